@@ -45,6 +45,16 @@ class BatchExecutorTest : public testing::Test {
     EXPECT_TRUE(cluster_.RunUntil([&] { return response.has_value(); }, Duration::Seconds(30)));
     return *response;
   }
+  absl::Status RunBody(TransactionManager& manager, const TransactionManager::Body& body) {
+    absl::Status ended = absl::UnknownError("not yet");
+    bool done = false;
+    Spawn(manager.Run({}, body), [&](const absl::StatusOr<RunOutcome>& outcome) {
+      ended = outcome.status();
+      done = true;
+    });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return done; }, Duration::Seconds(30)));
+    return ended;
+  }
 
   ToyCluster cluster_;
   ToyGateway& gateway_;
@@ -238,11 +248,8 @@ TEST_F(BatchExecutorTest, WhatIsReadAgainCountsAndTravelsOnce) {
     if (!made.ok()) co_return made.status();
     co_return std::string();
   };
-  std::optional<absl::Status> status;
-  Spawn(manager.Run({}, body),
-        [&](const absl::StatusOr<RunOutcome>& outcome) { status = outcome.status(); });
-  ASSERT_TRUE(cluster_.RunUntil([&] { return status.has_value(); }, Duration::Seconds(30)));
-  EXPECT_TRUE(status->ok()) << *status;
+  const absl::Status status = RunBody(manager, body);
+  EXPECT_TRUE(status.ok()) << status;
 }
 
 TEST_F(BatchExecutorTest, WhatIsWrittenAgainCountsOnce) {
@@ -313,11 +320,8 @@ TEST_F(BatchExecutorTest, WhoIsAbortedByAnotherRunsAgainHoweverLongItTook) {
     EXPECT_EQ(answer->state().state(), v1::TXN_ABORTED) << answer->ShortDebugString();
     co_return std::string();
   };
-  std::optional<absl::Status> status;
-  Spawn(manager.Run({}, body),
-        [&](const absl::StatusOr<RunOutcome>& outcome) { status = outcome.status(); });
-  ASSERT_TRUE(cluster_.RunUntil([&] { return status.has_value(); }, Duration::Seconds(30)));
-  EXPECT_TRUE(status->ok()) << *status;
+  const absl::Status status = RunBody(manager, body);
+  EXPECT_TRUE(status.ok()) << status;
   EXPECT_EQ(runs, 2);
 }
 
@@ -416,9 +420,7 @@ TEST_F(BatchExecutorTest, WhoeverHasEnoughReadsNoFurther) {
       ended = (co_await txn.Expand(std::move(spec), sink)).status();
       co_return std::string();
     };
-    bool done = false;
-    Spawn(manager.Run({}, body), [&](absl::StatusOr<RunOutcome>) { done = true; });
-    ASSERT_TRUE(cluster_.RunUntil([&] { return done; }, Duration::Seconds(30)));
+    (void)RunBody(manager, body);
     EXPECT_EQ(ended.ok(), enough != SIZE_MAX) << ended;
     if (ended.ok()) {
       EXPECT_EQ(given, enough);
