@@ -206,7 +206,8 @@ class ShardLeader::Impl {
 
   uint64_t switch_proposal_ = 0;   // of the cluster version
   uint64_t collect_proposal_ = 0;  // the last one
-  uint64_t floors_proposal_ = 0;   // the last one
+  uint64_t floors_proposal_ = 0;   // the last one that raised them
+  uint64_t drop_proposal_ = 0;     // and that only dropped
   bool more_to_drop_ = false;      // below the floors as they are
 
   uint64_t janitor_timer_ = 0;

@@ -183,7 +183,7 @@ void ShardLeader::Impl::ProposeFloors() {
   const bool collects = state_.collect_due != Timestamp() && read > state_.read_floor;
   const bool rises = start > state_.start_ts_floor || dedupe > state_.dedupe_floor || collects;
   if (!rises && more_to_drop_) return DropMore();
-  if (!rises) return;
+  if (!rises || proposals_.count(floors_proposal_) > 0) return;
   GRAPHDB_COVER("txn.floors_raised");
   v1::ShardCommand command;
   command.mutable_raise_floors()->set_start_ts_floor(start.value());
@@ -195,10 +195,10 @@ void ShardLeader::Impl::ProposeFloors() {
 // What is left below the floors as they are: to raise them, with each of many entries, would
 // take a look at all records each time.
 void ShardLeader::Impl::DropMore() {
-  if (proposals_.count(floors_proposal_) > 0) return;
+  if (proposals_.count(drop_proposal_) > 0) return;
   v1::ShardCommand command;
   command.mutable_raise_floors();
-  floors_proposal_ = Propose(std::move(command), {});
+  drop_proposal_ = Propose(std::move(command), {});
 }
 
 // The next step of a pass over the shard's versions, or the first one where a pass would

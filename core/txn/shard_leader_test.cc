@@ -459,6 +459,17 @@ TEST(ShardLeaderTest, T7WhatIsTooMuchForOneEntryIsDroppedByMore) {
   EXPECT_EQ(l.FloorsRaised(), 1u);
 }
 
+// As in a minority: else each period would add an entry.
+TEST(ShardLeaderTest, FloorsThatWaitForTheirCommitAreProposedOnce) {
+  Leader l(Leader::CollectsSoon());
+  l.Commit(1, 1100, 1);
+  l.AnswerOracle(1105);
+  l.ApplyAll();
+  l.Read(2, 1300, 1);
+  for (int period = 0; period < 40; ++period) l.FireTimers();
+  EXPECT_EQ(l.FloorsRaised(), 1u);
+}
+
 TEST(ShardLeaderTest, L5AReadBelowTheReadFloorIsRefused) {
   const auto holds = [] {
     Leader l(Leader::CollectsSoon());
