@@ -48,12 +48,11 @@ VotersView Recovery::VotersOf(ShardId group) const {
   return found == voters_.end() ? Founder() : found->second.rbegin()->second;
 }
 
-// None where one who may know of a newer one isn't there to tell.
-std::optional<LogIndex> Recovery::NewestInEffect(ShardId group) const {
+// None where one who may know of a newer one isn't up to tell.
+std::optional<LogIndex> Recovery::NewestInEffect(ShardId group,
+                                                 const std::vector<NodeId>& core) const {
   LogIndex newest;
-  for (uint32_t n = 0; n < world_.options().nodes; ++n) {
-    const NodeId node(n);
-    if (!world_.Sound(node)) continue;
+  for (const NodeId node : core) {
     if (!world_.Up(node)) return std::nullopt;
     world_.VisitReplicas(node, [&](const ReplicaView& view) {
       if (view.group == group) newest = std::max(newest, view.config_epoch);
@@ -62,9 +61,10 @@ std::optional<LogIndex> Recovery::NewestInEffect(ShardId group) const {
   return newest;
 }
 
-// Those by whom a leader can be elected, and those that it finds in its log then.
-std::vector<VotersView> Recovery::VotersToPass(ShardId group) const {
-  const std::optional<LogIndex> known = NewestInEffect(group);
+// Those by whom one of the core can be elected, and those that it finds in its log then.
+std::vector<VotersView> Recovery::VotersToPass(ShardId group,
+                                               const std::vector<NodeId>& core) const {
+  const std::optional<LogIndex> known = NewestInEffect(group, core);
   const auto found = voters_.find(group);
   if (!known || found == voters_.end()) return {VotersOf(group)};
   std::vector<VotersView> views;
@@ -79,32 +79,37 @@ bool Recovery::Linked(NodeId a, NodeId b) const {
   return !world_.CutForever(a, b) && !world_.CutForever(b, a);
 }
 
-// Tries every set of nodes: there are nine at most.
-bool Recovery::HasCore(const VotersView& voters) const {
-  const uint32_t nodes = world_.options().nodes;
-  const uint32_t sets = uint32_t{1} << nodes;
-  for (uint32_t set = 1; set < sets; ++set) {
-    const auto in_set = [set](NodeId node) { return ((set >> node.value()) & 1) != 0; };
-    if (!IsMajority(voters, in_set)) continue;
-    bool whole = true;
-    for (uint32_t a = 0; a < nodes && whole; ++a) {
-      if (!in_set(NodeId(a))) continue;
-      whole = world_.Sound(NodeId(a));
-      for (uint32_t b = 0; b < a && whole; ++b) {
-        whole = !in_set(NodeId(b)) || Linked(NodeId(a), NodeId(b));
-      }
+// Every set of sound nodes that are connected each with each: there are nine nodes at most.
+std::vector<std::vector<NodeId>> Recovery::Cores() const {
+  std::vector<std::vector<NodeId>> cores = {{}};
+  for (uint32_t n = 0; n < world_.options().nodes; ++n) {
+    const NodeId node(n);
+    if (!world_.Sound(node)) continue;
+    for (size_t i = 0, smaller = cores.size(); i < smaller; ++i) {
+      const bool joins = std::all_of(cores[i].begin(), cores[i].end(),
+                                     [&](NodeId other) { return Linked(node, other); });
+      if (!joins) continue;
+      cores.push_back(cores[i]);
+      cores.back().push_back(node);
     }
-    if (whole) return true;
   }
-  return false;
+  return cores;
 }
 
 std::optional<Excuse> Recovery::OfGroup(ShardId group) const {
-  const std::vector<VotersView> views = VotersToPass(group);
-  const auto lacking = std::find_if(views.begin(), views.end(),
-                                    [this](const VotersView& view) { return !HasCore(view); });
-  if (lacking == views.end()) return std::nullopt;
-  const VotersView& view = *lacking;
+  VotersView view = VotersOf(group);
+  for (const std::vector<NodeId>& core : Cores()) {
+    const auto in_core = [&core](NodeId node) {
+      return std::find(core.begin(), core.end(), node) != core.end();
+    };
+    if (!IsMajority(VotersOf(group), in_core)) continue;
+    const std::vector<VotersView> views = VotersToPass(group, core);
+    const auto lacking = std::find_if(views.begin(), views.end(), [&](const VotersView& voters) {
+      return !IsMajority(voters, in_core);
+    });
+    if (lacking == views.end()) return std::nullopt;
+    view = *lacking;
+  }
   std::string text = absl::StrCat(GroupName(group), " needs a majority of ", SetText(view.voters));
   if (!view.outgoing.empty()) absl::StrAppend(&text, " and one of ", SetText(view.outgoing));
   for (uint32_t n = 0; n < world_.options().nodes; ++n) {

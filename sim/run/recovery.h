@@ -11,8 +11,8 @@
 // as it reaches a majority itself, and nothing in Raft ends that. Those that it does not
 // reach can't follow it, but others take their requests to it (core/cluster/detours.h).
 //
-// Who committed a change may be lost at once. The rest have the entry and don't know that it
-// counts: they need a majority of the voters before it as well (rule L1).
+// Who committed a change may be lost at once, or not be heard. The rest have the entry and don't
+// know that it counts: they need a majority of the voters before it as well (rule L1).
 //
 // Deterministic thread only.
 #pragma once
@@ -66,11 +66,11 @@ class Recovery {
   std::optional<Excuse> OfGroup(ShardId group) const;
   VotersView Founder() const;
   VotersView VotersOf(ShardId group) const;
-  std::vector<VotersView> VotersToPass(ShardId group) const;
-  std::optional<LogIndex> NewestInEffect(ShardId group) const;
+  std::vector<VotersView> VotersToPass(ShardId group, const std::vector<NodeId>& core) const;
+  std::optional<LogIndex> NewestInEffect(ShardId group, const std::vector<NodeId>& core) const;
   // Whether messages go both ways.
   bool Linked(NodeId a, NodeId b) const;
-  bool HasCore(const VotersView& voters) const;
+  std::vector<std::vector<NodeId>> Cores() const;
   bool MayLeadForever(ShardId group, NodeId node) const;
   bool CannotFollow(ShardId group, NodeId node) const;
   std::vector<ShardId> Groups() const;
