@@ -338,13 +338,14 @@ TEST_F(RecoveryTest, MetaAndTheFencesNeedTheirs) {
 
 // --- Whole runs ---------------------------------------------------------------
 
-RunResult RunWith(const FaultPlan& plan) {
+RunResult RunWith(const FaultPlan& plan, bool spares_majorities = false) {
   RunOptions options;
   options.name = "liveness";
   options.seed = 3;
   options.duration = Duration::Seconds(10);
   options.workloads = {{"bank", 2}};
   options.plan = plan;
+  options.spares_majorities = spares_majorities;
   for (FaultAction& action : options.plan) action.at = action.at + Duration::Seconds(3);
   return ExecuteRun(options, ClusterProgramFactory(), {});
 }
@@ -380,6 +381,26 @@ TEST(LivenessRunTest, ARunThatLostItsMajorityEndsByName) {
             "meta needs a majority of {node1 node2 node3}; node2 is never restarted; node3 is "
             "never restarted");
   EXPECT_EQ(result.excused.at("no-majority"), 3u);
+}
+
+TEST(LivenessRunTest, ALossWaitsForAsLongAsItWouldTakeAMajority) {
+  const RunResult result = RunWith({NeverRestart(kSecond), NeverRestart(kThird)}, true);
+  EXPECT_EQ(result.oracle, "") << result.message;
+  EXPECT_EQ(result.unrecoverable, "");
+  EXPECT_EQ(result.faults.at("forever-crash"), 1u);
+}
+
+// Or `shrink` would drop the restart, and show a failure that is none.
+TEST(LivenessRunTest, NobodyStaysDownForWantOfARestartWhileFormingLasts) {
+  RunOptions options;
+  options.name = "liveness";
+  options.seed = 3;
+  options.duration = Duration::Seconds(1);
+  options.workloads = {{"bank", 1}};
+  options.forming_plan = {NeverRestart(kFirst)};
+  options.forming_plan[0].forever.reset();
+  const RunResult result = ExecuteRun(options, ClusterProgramFactory(), {});
+  EXPECT_EQ(result.oracle, "") << result.message;
 }
 
 // Nothing is wrong, and the time is too short for anything.

@@ -103,9 +103,12 @@ class Run final : public PresentRun {
     if (!Until("formed and set up", options_.form_limit, [&] {
           NoticeEarlyService();
           // Where nodes die faster than they come back no cluster forms: most of the time is
-          // without what kills them. Not later, or what a client made is forgotten before it
-          // hears of it (txn.dedupe_retention).
-          if (world_.loop().now() > options_.form_limit / 4) world_.LetDevicesFail(false);
+          // without what kills them, and nobody stays down for it. Not later, or what a client
+          // made is forgotten before it hears of it (txn.dedupe_retention).
+          if (world_.loop().now() > options_.form_limit / 4) {
+            world_.LetDevicesFail(false);
+            world_.StartWhoIsDown();
+          }
           return driver_.setup_done();
         })) {
       return false;

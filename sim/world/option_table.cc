@@ -98,6 +98,7 @@ constexpr Option kTable[] = {
     Run<&RunOptions::clock_error_ppb_max>("clock-error", Unit::kPartsPerBillion, 0, 100'000'000),
     Run<&RunOptions::supervisor_delay>("supervisor", Unit::kTime, 0, kHour),
     Run<&RunOptions::join_delay>("join", Unit::kTime, 0, kHour),
+    Run<&RunOptions::spares_majorities>("spare-majorities", Unit::kCount, 0, 1),
     Run<&RunOptions::version>("version", Unit::kCount, shard::kNewestClusterVersion,
                               shard::kTestClusterVersion),
     Row<&RunOptions::mistake>(Group::kRun, "mistake", Unit::kWord, 0, kMistakeCount - 1, kMistakes),

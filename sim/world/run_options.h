@@ -147,6 +147,9 @@ struct RunOptions {
   // node1 is there from the beginning, the others as many times later as they
   // have nodes before them.
   Duration join_delay;
+  // A node that would be lost for good, with the majority of a group, is lost when the group
+  // can do without it: liveness can be asked of that alone.
+  bool spares_majorities = false;
   Mistake mistake = Mistake::kNone;
   // The newest cluster version that the program of every node knows at first.
   uint32_t version = shard::kNewestClusterVersion;

@@ -320,6 +320,11 @@ bool HearsTheCluster(const RunOptions& options) {
   return network_sound && devices_sound && options.forming_plan.empty();
 }
 
+bool AnyLasts(const FaultPlan& plan) {
+  return std::any_of(plan.begin(), plan.end(),
+                     [](const FaultAction& action) { return action.forever.has_value(); });
+}
+
 // After all else is drawn.
 void DrawSecondFounder(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.second_founder", 0));
@@ -375,6 +380,7 @@ RunOptions DrawClusterOptions(uint64_t seed) {
   std::erase_if(options.plan, [&options](const FaultAction& action) {
     return !action.when && action.at > options.duration;
   });
+  options.spares_majorities = AnyLasts(options.forming_plan) || AnyLasts(options.plan);
   return options;
 }
 
@@ -398,6 +404,7 @@ void DropStatements(RunOptions* options) {
   for (FaultPlan* plan : {&options->forming_plan, &options->plan}) {
     std::erase_if(*plan, [](const FaultAction& action) { return action.forever.has_value(); });
   }
+  options->spares_majorities = false;
   std::erase_if(options->workloads, [](const WorkloadSpec& spec) {
     return spec.name == "leaves" || spec.name == "elements" || spec.name == "operator" ||
            spec.name == "bulk" ||

@@ -175,6 +175,12 @@ void World::StartOnceFormed(NodeId node) {
   loop_.After(kFormedPoll, world_life_, "world.start", [this, node] { StartOnceFormed(node); });
 }
 
+void World::StartWhoIsDown() {
+  for (uint32_t n = 0; n < slots_.size(); ++n) {
+    if (!slots_[n].wanted_up) Start(NodeId(n));
+  }
+}
+
 void World::Wipe(NodeId node) {
   Say(env::LogLevel::kWarning, NodeActor(node), "its disk is wiped");
   Crash(node, /*power=*/true);

@@ -81,6 +81,8 @@ class World {
 
   // node1 now, the others by RunOptions::join_delay.
   void StartAll();
+  // All but those that stay away for good.
+  void StartWhoIsDown();
   // The node dies and comes back at once with an empty disk and engine.
   void Wipe(NodeId node);
   uint32_t ever_started_count() const;
@@ -234,6 +236,9 @@ class World {
   void CountMilestones();
   // What waited for what has happened now.
   void PullTriggers(NodeId node);
+  // Applies what is due, unless it has to wait (RunOptions::spares_majorities).
+  void ApplyOrWait(const FaultAction& action);
+  bool CanDoWithout(NodeId lost) const;
   void NoteMoments(uint32_t number, const FaultAction& action);
   // Of Apply, what is done to each target.
   void Strike(NodeId node, const FaultAction& action);

@@ -21,7 +21,7 @@ void World::Schedule(const FaultAction& action, std::optional<uint32_t> noted_as
   loop_.After(action.at, world_life_, "world.fault", [this, action, noted_as] {
     if (!faults_on_) return;
     if (noted_as) NoteMoments(*noted_as, action);
-    Apply(action);
+    ApplyOrWait(action);
   });
 }
 
@@ -44,13 +44,35 @@ void World::PullTriggers(NodeId node) {
   });
   for (const FaultAction& action : due) {
     if (action.at == Duration()) {
-      Apply(action);
+      ApplyOrWait(action);
       continue;
     }
     loop_.After(action.at, world_life_, "world.fault", [this, action] {
-      if (faults_on_) Apply(action);
+      if (faults_on_) ApplyOrWait(action);
     });
   }
+}
+
+void World::ApplyOrWait(const FaultAction& action) {
+  constexpr Duration kAskAgain = Duration::Milliseconds(100);
+  if (!options_.spares_majorities || !action.forever || CanDoWithout(*action.forever)) {
+    return Apply(action);
+  }
+  loop_.After(kAskAgain, world_life_, "world.fault", [this, action] {
+    if (faults_on_) ApplyOrWait(action);
+  });
+}
+
+// By the config in effect on each of the others: one that lags behind has to catch up first, or
+// it could need those whom the newer config has replaced.
+bool World::CanDoWithout(NodeId lost) const {
+  const auto stays = [&](NodeId node) { return node != lost && !Faulty(node); };
+  bool can = true;
+  for (uint32_t n = 0; n < slots_.size() && can; ++n) {
+    if (!stays(NodeId(n))) continue;
+    VisitReplicas(NodeId(n), [&](const ReplicaView& view) { can = can && view.quorum(stays); });
+  }
+  return can;
 }
 
 void World::NoteMoments(uint32_t number, const FaultAction& action) {
