@@ -70,6 +70,9 @@ void Group::CheckLeaderState() const {
   size_t configs = 0;
   for (auto it = log_configs_.upper_bound(hard_.commit); it != log_configs_.end(); ++it) ++configs;
   GRAPHDB_CHECK_LE(configs, 1u) << "uncommitted config entries";
+  if (pending_config_ > first_own_) {
+    GRAPHDB_CHECK_GE(hard_.commit, first_own_) << "a config before a commit of the own term";
+  }
   for (const auto& [id, progress] : progress_) {
     GRAPHDB_CHECK_NE(id, options_.self);
     GRAPHDB_CHECK(config_.Contains(id)) << "progress of a stranger " << id;
