@@ -18,12 +18,13 @@ bool CostlyChecksEnabled() { return g_costly_checks; }
 
 namespace check_internal {
 
-Failure::Failure(const char* file, int line, const char* condition) {
-  message_ << "CHECK failed: " << condition << " at " << file << ":" << line << ": ";
+Failure::Failure(const char* file, int line, const char* condition)
+    : message_(new std::ostringstream) {
+  *message_ << "CHECK failed: " << condition << " at " << file << ":" << line << ": ";
 }
 
 Failure::~Failure() {
-  std::fprintf(stderr, "%s\n", message_.str().c_str());
+  std::fprintf(stderr, "%s\n", message_->str().c_str());
   if (g_context != nullptr) std::fprintf(stderr, "%s\n", g_context().c_str());
   std::fflush(stderr);
   std::abort();

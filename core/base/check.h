@@ -26,21 +26,23 @@ bool CostlyChecksEnabled();
 
 namespace check_internal {
 
+// Small, and cold in all its parts: a check that holds leaves nothing but a comparison and a jump
+// in the code that runs, and next to nothing on its stack.
 class Failure {
  public:
-  Failure(const char* file, int line, const char* condition);
+  [[gnu::cold]] Failure(const char* file, int line, const char* condition);
   Failure(const Failure&) = delete;
   Failure& operator=(const Failure&) = delete;
-  [[noreturn]] ~Failure();
+  [[noreturn, gnu::cold]] ~Failure();
 
   template <typename T>
-  Failure& operator<<(const T& value) {
-    message_ << value;
+  [[gnu::cold, gnu::noinline]] Failure& operator<<(const T& value) {
+    *message_ << value;
     return *this;
   }
 
  private:
-  std::ostringstream message_;
+  std::ostringstream* const message_;  // never freed: the process ends
 };
 
 struct Voidify {

@@ -49,11 +49,4 @@ bool ByteReader::Bytes(absl::string_view* v) {
   return false;
 }
 
-bool ByteReader::Raw(size_t n, absl::string_view* v) {
-  if (rest_.size() < n) return false;
-  *v = rest_.substr(0, n);
-  rest_.remove_prefix(n);
-  return true;
-}
-
 }  // namespace graphdb

@@ -116,7 +116,12 @@ class ByteReader {
     return true;
   }
   bool Bytes(absl::string_view* v);
-  bool Raw(size_t n, absl::string_view* v);
+  bool Raw(size_t n, absl::string_view* v) {
+    if (rest_.size() < n) return false;
+    *v = absl::string_view(rest_.data(), n);
+    rest_.remove_prefix(n);
+    return true;
+  }
 
   bool empty() const { return rest_.empty(); }
   absl::string_view rest() const { return rest_; }

@@ -15,11 +15,11 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <utility>
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 
 namespace graphdb::env {
@@ -63,7 +63,7 @@ class DurableTokens {
     LogIndex written;
     LogIndex reported;
   };
-  std::map<ShardId, Shard> shards_;
+  FlatMap<ShardId, Shard> shards_;
 };
 
 }  // namespace graphdb::env
