@@ -2,16 +2,19 @@
 // twenty small blocks per event; here that is a list per size to pop from and to
 // push to, which takes a tenth of the instructions of malloc and free.
 //
-//   | head: the class | the caller's bytes ...
+// Blocks of one size class fill a slab, and slabs one stretch of addresses on huge pages: so a
+// block needs no head, and a run few of the page faults and walks that cost a virtual machine most.
 //
 // Invariants:
-//   1. A block goes back to the list of the class it was made for. Memory is used
-//      again and never returned, so it is bounded by the largest run.
+//   1. A block goes back to the list of its slab's class. Memory is used again and never
+//      returned, so it is bounded by the largest run.
 //   2. Who looks at memory sees all of it: with the address sanitizer, or with
 //      MALLOC_PERTURB_ set (the two-process test), each block is malloc's own.
 //
 // For a program of one thread: workers of a campaign are processes.
 #if !defined(__SANITIZE_ADDRESS__)
+
+#include <sys/mman.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -20,102 +23,111 @@
 
 namespace {
 
-constexpr size_t kStep = 16;  // what classes differ by, and what malloc aligns to
-constexpr size_t kSmallBytesMax = 1024;
-constexpr size_t kClasses = kSmallBytesMax / kStep + 1;
-constexpr size_t kChunkBytes = size_t{256} << 10;
-constexpr uint64_t kOfMalloc = 0;  // the class of what is in no list
+// Classes differ by what malloc aligns to, and from kFineBytesMax on by more.
+constexpr size_t kFineStep = 16;
+constexpr size_t kFineBytesMax = 1024;
+constexpr size_t kFineClasses = kFineBytesMax / kFineStep;
+constexpr size_t kCoarseStep = 512;
+constexpr size_t kBlockBytesMax = size_t{8} << 10;
 
-struct alignas(kStep) Head {
-  uint64_t size_class;
-};
+constexpr size_t kSlabBytes = size_t{32} << 10;
+constexpr size_t kHugePageBytes = size_t{2} << 20;
+constexpr size_t kArenaBytes = size_t{1} << 30;  // of addresses; beyond them malloc goes on
+
+constexpr size_t ClassOf(size_t bytes) {
+  if (bytes <= kFineBytesMax) return (bytes + kFineStep - 1) / kFineStep;
+  return kFineClasses + (bytes - kFineBytesMax + kCoarseStep - 1) / kCoarseStep;
+}
+
+constexpr size_t BytesOf(size_t size_class) {
+  if (size_class > kFineClasses) return kFineBytesMax + (size_class - kFineClasses) * kCoarseStep;
+  return size_class == 0 ? kFineStep : size_class * kFineStep;
+}
+
 struct Free {
   Free* next;
 };
 
-Free* g_free[kClasses];  // LINT-OK(mutable-global): memory, not state of a run
-char* g_chunk = nullptr;
-size_t g_chunk_left = 0;
-bool g_watched = false;  // each block is malloc's: decided before the first one is made
+struct Arena {
+  uintptr_t begin;  // 0: there is none
+  size_t used_bytes;
+  bool asked_for;
+  Free* free[ClassOf(kBlockBytesMax) + 1];
+  uint8_t class_of_slab[kArenaBytes / kSlabBytes];
+};
 
-size_t ClassOf(size_t bytes) { return bytes == 0 ? 1 : (bytes + kStep - 1) / kStep; }
-
-void PutBack(void* block, size_t size_class) {
-  Free* free = static_cast<Free*>(block);
-  free->next = g_free[size_class];
-  g_free[size_class] = free;
-}
+constinit Arena g_arena = {};  // LINT-OK(mutable-global): memory, not state of a run
 
 // As the standard's operator new: who has a limit to tell of is asked first.
-void* FromMalloc(size_t bytes) {
-  void* raw = std::malloc(bytes);
-  while (raw == nullptr) {
+[[gnu::noinline]] void* FromMalloc(size_t bytes) {
+  void* block = std::malloc(bytes);
+  while (block == nullptr) {
     const std::new_handler handler = std::get_new_handler();
     if (handler == nullptr) std::abort();
     handler();
-    raw = std::malloc(bytes);
+    block = std::malloc(bytes);
   }
-  return raw;
+  return block;
 }
 
-void* Malloc(size_t bytes) {
-  void* raw = FromMalloc(sizeof(Head) + bytes);
-  Head* head = static_cast<Head*>(raw);
-  head->size_class = kOfMalloc;
-  return head + 1;
+// Addresses alone: they count against the limit of memory (memory_limit.h) as they are used.
+void ReserveArena() {
+  g_arena.asked_for = true;
+  if (std::getenv("MALLOC_PERTURB_") != nullptr) return;
+  constexpr size_t kBytes = kArenaBytes + kHugePageBytes;
+  void* const reserved = mmap(nullptr, kBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (reserved == MAP_FAILED) return;
+  madvise(reserved, kBytes, MADV_HUGEPAGE);  // without them it is slower, no more
+  g_arena.begin = (reinterpret_cast<uintptr_t>(reserved) / kHugePageBytes + 1) * kHugePageBytes;
 }
 
-// A block from the chunk at hand, or from a new one.
+// Null where the arena has none.
+char* NewSlab(size_t size_class) {
+  if (!g_arena.asked_for) ReserveArena();
+  if (g_arena.begin == 0 || g_arena.used_bytes == kArenaBytes) return nullptr;
+  char* const slab = reinterpret_cast<char*>(g_arena.begin + g_arena.used_bytes);
+  const bool begins_page = g_arena.used_bytes % kHugePageBytes == 0;
+  if (begins_page && mprotect(slab, kHugePageBytes, PROT_READ | PROT_WRITE) != 0) return nullptr;
+  g_arena.class_of_slab[g_arena.used_bytes / kSlabBytes] = static_cast<uint8_t>(size_class);
+  g_arena.used_bytes += kSlabBytes;
+  return slab;
+}
+
+void PutBack(void* block, size_t size_class) {
+  g_arena.free[size_class] = new (block) Free{g_arena.free[size_class]};
+}
+
+// The first block of a new slab; the others go to the list.
 [[gnu::noinline]] void* Fresh(size_t size_class) {
-  if (g_chunk == nullptr) g_watched = std::getenv("MALLOC_PERTURB_") != nullptr;
-  if (g_watched) return Malloc(size_class * kStep);
-  const size_t bytes = sizeof(Head) + size_class * kStep;
-  if (g_chunk_left < bytes) {
-    g_chunk = static_cast<char*>(FromMalloc(kChunkBytes));
-    g_chunk_left = kChunkBytes;
-  }
-  Head* head = reinterpret_cast<Head*>(g_chunk);
-  g_chunk += bytes;
-  g_chunk_left -= bytes;
-  head->size_class = size_class;
-  return head + 1;
+  const size_t bytes = BytesOf(size_class);
+  char* const slab = NewSlab(size_class);
+  if (slab == nullptr) return FromMalloc(bytes);
+  for (size_t i = kSlabBytes / bytes - 1; i > 0; --i) PutBack(slab + i * bytes, size_class);
+  return slab;
 }
 
 }  // namespace
 
 void* operator new(size_t bytes) {
+  if (bytes > kBlockBytesMax) return FromMalloc(bytes);
   const size_t size_class = ClassOf(bytes);
-  if (size_class >= kClasses) return Malloc(bytes);
-  Free* block = g_free[size_class];
+  Free* const block = g_arena.free[size_class];
   if (block == nullptr) return Fresh(size_class);
-  g_free[size_class] = block->next;
+  g_arena.free[size_class] = block->next;
   // It may have lain there for long; the next caller needn't wait for it.
   __builtin_prefetch(block->next, /*rw=*/1);
   return block;
 }
 
 void operator delete(void* block) noexcept {
-  if (block == nullptr) return;
-  Head* head = static_cast<Head*>(block) - 1;
-  if (head->size_class == kOfMalloc) {
-    std::free(head);
-    return;
-  }
-  PutBack(block, head->size_class);
+  const size_t offset = reinterpret_cast<uintptr_t>(block) - g_arena.begin;
+  if (offset >= g_arena.used_bytes) return std::free(block);
+  PutBack(block, g_arena.class_of_slab[offset / kSlabBytes]);
 }
 
-// Who says how large it was saves the wait for its head.
-void operator delete(void* block, size_t bytes) noexcept {
-  const size_t size_class = ClassOf(bytes);
-  if (block == nullptr || size_class >= kClasses || g_watched) {
-    operator delete(block);
-  } else {
-    PutBack(block, size_class);
-  }
-}
-
+void operator delete(void* block, size_t) noexcept { operator delete(block); }
 void* operator new[](size_t bytes) { return operator new(bytes); }
 void operator delete[](void* block) noexcept { operator delete(block); }
-void operator delete[](void* block, size_t bytes) noexcept { operator delete(block, bytes); }
+void operator delete[](void* block, size_t) noexcept { operator delete(block); }
 
 #endif
