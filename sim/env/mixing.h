@@ -35,7 +35,13 @@ inline uint64_t HashBytes(absl::string_view bytes) {
     hash = Mix(hash, word);
   }
   word = 0;
-  if (left > 0) std::memcpy(&word, p, left);
+  if (left > 0 && bytes.size() >= 8) {
+    // The last word without what is hashed of it: a copy of any length would be a call.
+    std::memcpy(&word, p + left - 8, 8);
+    word >>= 64 - 8 * left;
+  } else if (left > 0) {
+    std::memcpy(&word, p, left);
+  }
   return Mix(hash, word);
 }
 

@@ -17,9 +17,12 @@ SimClock::SimClock(const EventLoop& loop, const ClockModel& model)
 }
 
 Instant SimClock::Shown() const {
-  const __int128 elapsed = (loop_.now() - started_).nanoseconds();
-  const __int128 shown = elapsed * (kBillion + model_.rate_error_ppb) / kBillion;
-  return model_.origin + Duration::Nanoseconds(static_cast<int64_t>(shown));
+  // Whole seconds apart, so that it is exact in 64 bits: a division of 128 is a call.
+  constexpr int64_t kSecond = 1'000'000'000;
+  const int64_t elapsed = (loop_.now() - started_).nanoseconds();
+  const int64_t rate = kSecond + model_.rate_error_ppb;
+  const int64_t shown = elapsed / kSecond * rate + elapsed % kSecond * rate / kSecond;
+  return model_.origin + Duration::Nanoseconds(shown);
 }
 
 Instant SimClock::Monotonic() {

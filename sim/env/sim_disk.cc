@@ -57,11 +57,14 @@ bool SimDiskState::HasRoomFor(uint64_t bytes, uint64_t capacity) const {
 
 // A file goes with its last name, whichever face knows it, once nobody has it open.
 void SimDiskState::DropUnreachable() {
-  std::set<uint64_t> reachable(open_.begin(), open_.end());
-  for (const auto& [name, inode] : names_) reachable.insert(inode);
-  for (const auto& [name, inode] : durable_names_) reachable.insert(inode);
-  for (const NameOp& op : name_ops_) reachable.insert(op.inode);
-  std::erase_if(files_, [&](const auto& file) { return reachable.count(file.first) == 0; });
+  std::vector<uint64_t> reachable(open_.begin(), open_.end());
+  for (const auto& [name, inode] : names_) reachable.push_back(inode);
+  for (const auto& [name, inode] : durable_names_) reachable.push_back(inode);
+  for (const NameOp& op : name_ops_) reachable.push_back(op.inode);
+  std::sort(reachable.begin(), reachable.end());
+  std::erase_if(files_, [&](const auto& file) {
+    return !std::binary_search(reachable.begin(), reachable.end(), file.first);
+  });
 }
 
 // What becomes of one un-synced write at a power cut.
@@ -356,11 +359,11 @@ void SimDisk::StartWrite(const char* kind, env::FileId file, uint64_t offset, st
     latency = latency + SyncLatency();
     payload = payload * 2 + (sync->failed ? 1 : 0);
   }
-  const auto finish = [this, begun = *begun, sync = std::move(sync)] {
+  auto finish = [this, begun = *begun, sync = std::move(sync)] {
     const absl::Status written = FinishWrite(begun);
     return written.ok() && sync.has_value() ? FinishSync(*sync) : written;
   };
-  CompleteWrite(kind, latency, payload, finish, std::move(done));
+  CompleteWrite(kind, latency, payload, std::move(finish), std::move(done));
 }
 
 // What was complete when the sync was asked for; the caller may add its own write.

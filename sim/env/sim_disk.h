@@ -38,6 +38,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
+#include "core/base/flat_map.h"
 #include "core/env/disk.h"
 #include "core/env/random.h"
 #include "sim/env/sim_scheduler.h"
@@ -125,10 +126,10 @@ class SimDiskState {
   struct File {
     uint64_t size = 0;
     bool size_durable = false;
-    SparseBytes durable;                   // up to the highest byte written; zeros beyond
-    uint64_t newest = 0;                   // where the newest write that a Sync made durable begins
-    std::map<uint64_t, uint64_t> extents;  // of all such writes: offset and size
-    std::set<uint64_t> bad_sectors;        // where they begin
+    SparseBytes durable;                  // up to the highest byte written; zeros beyond
+    uint64_t newest = 0;                  // where the newest write that a Sync made durable begins
+    FlatMap<uint64_t, uint64_t> extents;  // of all such writes: offset and size
+    std::set<uint64_t> bad_sectors;       // where they begin
     std::vector<PendingWrite> pending;
   };
   // A block that a Sync made durable.

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "sim/env/versioned_map.h"
 
 namespace graphdb::sim {
 namespace {
@@ -96,113 +97,6 @@ bool SimKvState::Damage(Random& random) {
   return true;
 }
 
-// --- Versions ------------------------------------------------------------------------------------
-
-const std::string* VersionedMap::Visible(const Version& newest, uint64_t sequence) {
-  for (const Version* v = &newest; v != nullptr; v = v->older.get()) {
-    if (v->sequence <= sequence) return v->value.has_value() ? &*v->value : nullptr;
-  }
-  return nullptr;
-}
-
-const std::string* VersionedMap::Get(absl::string_view key, uint64_t sequence) const {
-  const auto it = map_.find(key);
-  return it == map_.end() ? nullptr : Visible(it->second, sequence);
-}
-
-// Whether a reader stands at a sequence in [from, before).
-bool VersionedMap::PinnedIn(uint64_t from, uint64_t before) const {
-  const auto it = pins_.lower_bound(from);
-  return it != pins_.end() && it->first < before;
-}
-
-// Drops the versions behind `newest` that no reader can see.
-void VersionedMap::Prune(Version* newest) const {
-  Version* v = newest;
-  while (v->older != nullptr) {
-    if (PinnedIn(v->older->sequence, v->sequence)) {
-      v = v->older.get();
-    } else {
-      v->older = std::move(v->older->older);
-    }
-  }
-}
-
-void VersionedMap::SetVersion(Map::iterator it, std::optional<std::string> value,
-                              uint64_t sequence) {
-  Version& newest = it->second;
-  if (!PinnedIn(newest.sequence, sequence)) {
-    newest.value = std::move(value);
-  } else {
-    auto older = std::make_unique<Version>(std::move(newest));
-    newest.value = std::move(value);
-    newest.older = std::move(older);
-  }
-  newest.sequence = sequence;
-  if (newest.older != nullptr) Prune(&newest);
-}
-
-void VersionedMap::Set(absl::string_view key, std::optional<std::string> value, uint64_t sequence) {
-  const auto it = map_.lower_bound(key);
-  if (it == map_.end() || it->first != key) {
-    if (!value.has_value()) return;
-    map_.emplace_hint(it, std::string(key), Version{sequence, std::move(value), nullptr});
-    ++shape_;
-    return;
-  }
-  const bool removed = !value.has_value();
-  SetVersion(it, std::move(value), sequence);
-  if (!removed) return;
-  if (it->second.older == nullptr) {
-    map_.erase(it);
-    ++shape_;
-  } else {
-    tombstones_.emplace_back(key);
-  }
-}
-
-void VersionedMap::Apply(const env::KvBatch& batch, uint64_t sequence) {
-  GRAPHDB_CHECK_GT(sequence, last_);
-  last_ = sequence;
-  for (const Op& op : batch.ops()) {
-    switch (op.kind) {
-      case Kind::kPut:
-        Set(op.key, op.value, sequence);
-        break;
-      case Kind::kDelete:
-        Set(op.key, std::nullopt, sequence);
-        break;
-      case Kind::kDeleteRange: {
-        std::vector<std::string> keys;
-        for (auto it = map_.lower_bound(op.key); it != map_.end() && it->first < op.value; ++it) {
-          keys.push_back(it->first);
-        }
-        for (const std::string& key : keys) Set(key, std::nullopt, sequence);
-        break;
-      }
-    }
-  }
-}
-
-void VersionedMap::Pin(uint64_t sequence) { ++pins_[sequence]; }
-
-void VersionedMap::Unpin(uint64_t sequence) {
-  const auto it = pins_.find(sequence);
-  GRAPHDB_CHECK(it != pins_.end());
-  if (--it->second == 0) pins_.erase(it);
-  if (pins_.empty() && !tombstones_.empty()) CollectTombstones();
-}
-
-void VersionedMap::CollectTombstones() {
-  for (const std::string& key : tombstones_) {
-    const auto it = map_.find(key);
-    if (it == map_.end() || it->second.value.has_value()) continue;
-    map_.erase(it);
-    ++shape_;
-  }
-  tombstones_.clear();
-}
-
 // --- Readers -------------------------------------------------------------------------------------
 
 namespace {
@@ -241,7 +135,7 @@ class Iterator : public env::KvIterator {
       valid_ = false;
       return;
     }
-    at_ = pinned_.map().map().lower_bound(std::max<absl::string_view>(key, lower_));
+    at_ = pinned_.map().LowerBound(std::max<absl::string_view>(key, lower_));
     shape_ = pinned_.map().shape();
     Settle();
   }
@@ -251,7 +145,7 @@ class Iterator : public env::KvIterator {
     if (shape_ == pinned_.map().shape()) {
       ++at_;
     } else {
-      at_ = pinned_.map().map().upper_bound(key_);
+      at_ = pinned_.map().UpperBound(key_);
       shape_ = pinned_.map().shape();
     }
     Settle();
@@ -264,13 +158,12 @@ class Iterator : public env::KvIterator {
   // On to the first key whose value this state sees. Copies it: the map's own
   // strings move when somebody writes.
   void Settle() {
-    const VersionedMap::Map& map = pinned_.map().map();
-    for (; at_ != map.end() && at_->first < upper_; ++at_) {
-      const std::string* value = VersionedMap::Visible(at_->second, pinned_.sequence());
+    for (; at_ != pinned_.map().end() && at_->row->key < upper_; ++at_) {
+      const std::string* value = at_->row->ValueAt(pinned_.sequence());
       if (value == nullptr) continue;
-      status_ = reads_.Reach(at_->first);
+      status_ = reads_.Reach(at_->row->key);
       if (!status_.ok()) break;
-      key_ = at_->first;
+      key_ = at_->row->key;
       value_ = *value;
       valid_ = true;
       return;
@@ -282,7 +175,7 @@ class Iterator : public env::KvIterator {
   EngineReads& reads_;
   const std::string lower_;
   const std::string upper_;
-  VersionedMap::Map::const_iterator at_;
+  VersionedMap::Cursor at_;
   uint64_t shape_ = 0;
   bool valid_ = false;
   absl::Status status_;
@@ -320,7 +213,7 @@ SimKv::SimKv(SimScheduler& scheduler, SimKvState& state, Random random, const Kv
       state_(state),
       random_(random),
       faults_(faults),
-      versions_(std::make_shared<VersionedMap>(state.durable_)),
+      versions_(std::make_shared<VersionedMap>()),
       // A stream of its own: how much is read may not shift what becomes of writes.
       reads_(std::make_unique<EngineReads>(
           scheduler, state.damage_,
@@ -329,6 +222,7 @@ SimKv::SimKv(SimScheduler& scheduler, SimKvState& state, Random random, const Kv
               (uint64_t{scheduler.life().actor.value()} << 32) | scheduler.life().incarnation)),
           faults)) {
   GRAPHDB_CHECK(state_.pending_.empty()) << "Crash was not called after the last incarnation";
+  for (const auto& [key, value] : state.durable_) versions_->Load(key, value);
 }
 
 bool SimKv::Happens(ChoiceKind kind, uint32_t ppm) {

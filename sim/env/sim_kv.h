@@ -6,9 +6,6 @@
 //   ...
 //   store.Crash(rng);                          // each shard keeps a prefix of its batches
 //
-// Keys map to a short chain of versions, newest first, so that a snapshot is a
-// sequence number; a version that no snapshot can see is overwritten in place.
-//
 // Invariants:
 //   1. The durable map and then the flushed batches are the state that a flush completed.
 //   2. A crash keeps, per shard, a prefix of the un-flushed batches, drawn per
@@ -71,47 +68,7 @@ class SimKvState final : public EngineStore {
   EngineDamage damage_;
 };
 
-// Keys to chains of versions. Used by SimKv alone.
-class VersionedMap {
- public:
-  struct Version {
-    uint64_t sequence = 0;
-    std::optional<std::string> value;  // none: deleted
-    std::unique_ptr<Version> older;
-  };
-  using Map = absl::btree_map<std::string, Version>;
-
-  // Begins with the given keys, as of sequence 0.
-  explicit VersionedMap(const absl::btree_map<std::string, std::string>& keys) {
-    for (const auto& [key, value] : keys) map_.emplace_hint(map_.end(), key, Version{0, value, {}});
-  }
-
-  void Apply(const env::KvBatch& batch, uint64_t sequence);
-  // The value of `key` as of `sequence`, or null. Valid until the next Apply.
-  const std::string* Get(absl::string_view key, uint64_t sequence) const;
-  static const std::string* Visible(const Version& newest, uint64_t sequence);
-
-  void Pin(uint64_t sequence);
-  void Unpin(uint64_t sequence);
-
-  const Map& map() const { return map_; }
-  // Changes with every insertion or removal of a key: iterators seek anew.
-  uint64_t shape() const { return shape_; }
-  uint64_t last() const { return last_; }
-
- private:
-  void Set(absl::string_view key, std::optional<std::string> value, uint64_t sequence);
-  void SetVersion(Map::iterator it, std::optional<std::string> value, uint64_t sequence);
-  bool PinnedIn(uint64_t from, uint64_t before) const;
-  void Prune(Version* newest) const;
-  void CollectTombstones();
-
-  Map map_;
-  std::map<uint64_t, int> pins_;
-  std::vector<std::string> tombstones_;  // keys to look at when the last pin goes
-  uint64_t shape_ = 0;
-  uint64_t last_ = 0;
-};
+class VersionedMap;
 
 class SimKv final : public SimEngine {
  public:
