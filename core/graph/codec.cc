@@ -15,7 +15,7 @@ namespace {
 constexpr uint64_t kCanonicalNan = 0x7ff8000000000000u;
 constexpr size_t kTextInErrorMax = 64;
 
-absl::Status Damaged(absl::string_view what) {
+[[gnu::cold, gnu::noinline]] absl::Status Damaged(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("element record: ", what));
 }
 
@@ -56,12 +56,13 @@ absl::StatusOr<PropertyMap> DecodeMap(ByteReader* in, int depth) {
   uint64_t count = 0;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
   PropertyMap map;
-  std::string key;
+  const std::string* last = nullptr;
   for (uint64_t i = 0; i < count; ++i) {
+    std::string key;
     GRAPHDB_RETURN_IF_ERROR(ReadText(in, &key));
-    if (!map.empty() && key <= map.rbegin()->first) return Damaged("keys are not in order");
+    if (last != nullptr && key <= *last) return Damaged("keys are not in order");
     GRAPHDB_ASSIGN_OR_RETURN(Value value, DecodeNested(in, depth));
-    map.emplace_hint(map.end(), key, std::move(value));
+    last = &map.emplace_hint(map.end(), std::move(key), std::move(value))->first;
   }
   return map;
 }

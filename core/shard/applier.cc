@@ -23,6 +23,13 @@ std::pair<uint32_t, uint64_t> AttemptOf(const Fence& fence) {
   return {fence.attempt(), fence.fence_ts()};
 }
 
+// Leaders refuse malformed requests; in the log it is damage.
+absl::StatusOr<Touched> TouchOfLogged(const v1::TxnPart& part) {
+  absl::StatusOr<Touched> touched = Touch(part);
+  if (!touched.ok()) touched = absl::DataLossError(touched.status().message());
+  return touched;
+}
+
 }  // namespace
 
 storage::SlotSet SlotsOf(const v1::ShardStateRecord& state) {
@@ -150,15 +157,8 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
   return true;
 }
 
-absl::StatusOr<bool> Applier::OwnsAll(const v1::TxnPart& part) const {
-  const absl::StatusOr<Touched> touched = Touch(part);
-  // Leaders refuse malformed requests; in the log it is damage.
-  if (!touched.ok()) return absl::DataLossError(touched.status().message());
-  return Owns(slots_, *touched);
-}
-
-absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part) {
-  GRAPHDB_ASSIGN_OR_RETURN(const Touched touched, Touch(part));
+absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
+                                       const Touched& touched) {
   GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> newer,
                            NewerVersion(reader_, start_ts, touched));
   if (newer.has_value()) {
@@ -187,8 +187,8 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
   const Timestamp start_ts(txn.start_ts());
   const Timestamp commit_ts(commit.commit_ts());
   result_->start_ts = start_ts;
-  GRAPHDB_ASSIGN_OR_RETURN(const bool owned, OwnsAll(commit.part()));
-  if (!owned || !slots_.Contains(HomeOf(txn))) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Touched touched, TouchOfLogged(commit.part()));
+  if (!Owns(slots_, touched) || !slots_.Contains(HomeOf(txn))) {
     result_->stale_epoch = true;
     return absl::OkStatus();
   }
@@ -203,7 +203,7 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     return absl::DataLossError(
         absl::StrCat("commit at ", commit_ts.value(), " of a start at ", start_ts.value()));
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(start_ts, commit.part()));
+  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(start_ts, commit.part(), touched));
   if (!valid) {
     // A copy of this request that comes later must not find the way free.
     PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
@@ -223,8 +223,8 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
   const v1::TxnId& txn = prepare.txn();
   const Timestamp start_ts(txn.start_ts());
   result_->start_ts = start_ts;
-  GRAPHDB_ASSIGN_OR_RETURN(const bool owned, OwnsAll(prepare.part()));
-  if (!owned || (prepare.home() && !slots_.Contains(HomeOf(txn)))) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Touched touched, TouchOfLogged(prepare.part()));
+  if (!Owns(slots_, touched) || (prepare.home() && !slots_.Contains(HomeOf(txn)))) {
     result_->stale_epoch = true;
     return absl::OkStatus();
   }
@@ -245,12 +245,11 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
     result_->verdict = v1::VERDICT_DONE;
     return absl::OkStatus();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(start_ts, prepare.part()));
+  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(start_ts, prepare.part(), touched));
   if (!valid) {
     if (prepare.home()) PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
     return absl::OkStatus();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const Touched touched, Touch(prepare.part()));
   PutIntents(prepare, touched);
   if (prepare.home()) {
     v1::TxnRecord record;

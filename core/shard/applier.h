@@ -54,8 +54,8 @@ class Applier {
   // verdict is set.
   absl::StatusOr<bool> Admit(const v1::TxnId& txn);
   // Rules T1 and T8; false: the verdict is set.
-  absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part);
-  absl::StatusOr<bool> OwnsAll(const v1::TxnPart& part) const;
+  absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part,
+                                const Touched& touched);
   void Refuse(v1::Verdict verdict, std::string message);
 
   void PutWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);

@@ -9,11 +9,10 @@ using storage::ShardKey;
 using storage::Tag;
 
 std::string MetaKey(ShardId shard, absl::string_view kind, std::initializer_list<uint64_t> fields) {
-  std::string suffix;
-  suffix.reserve(kind.size() + fields.size() * sizeof(uint64_t));
-  suffix.append(kind.data(), kind.size());
-  for (const uint64_t field : fields) PutBig64(&suffix, field);
-  return ShardKey(Tag::kShardMeta, shard, suffix);
+  std::string key = ShardKey(Tag::kShardMeta, shard, kind);
+  key.reserve(key.size() + fields.size() * sizeof(uint64_t));
+  for (const uint64_t field : fields) PutBig64(&key, field);
+  return key;
 }
 
 constexpr absl::string_view kState = "state";
@@ -136,6 +135,18 @@ std::string RangeIntentKey(const v1::KeyRange& range, Timestamp start_ts, uint32
 absl::StatusOr<Timestamp> StartOfReadIntent(absl::string_view engine_key) {
   if (engine_key.size() < 8) return absl::DataLossError("read intent: key too short");
   return Timestamp(LoadBig64(engine_key.data() + engine_key.size() - 8));
+}
+
+absl::Status ParseRecord(absl::string_view what, absl::string_view bytes,
+                         google::protobuf::MessageLite* message) {
+  if (bytes.empty()) return absl::DataLossError(absl::StrCat(what, ": empty record"));
+  if (bytes[0] != kRecordFormat) {
+    return absl::UnimplementedError(absl::StrCat(what, ": record format ", int{bytes[0]}));
+  }
+  if (!message->ParseFromArray(bytes.data() + 1, static_cast<int>(bytes.size() - 1))) {
+    return absl::DataLossError(absl::StrCat(what, ": malformed record"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::shard

@@ -69,27 +69,28 @@ std::string EncodeRecord(const Message& message) {
   return out;
 }
 
+// `what` names the record in an error: kDataLoss, or kUnimplemented for another format.
+absl::Status ParseRecord(absl::string_view what, absl::string_view bytes,
+                         google::protobuf::MessageLite* message);
+
 template <typename Message>
 absl::StatusOr<Message> DecodeRecord(absl::string_view what, absl::string_view bytes) {
-  Message message;
-  if (bytes.empty()) return absl::DataLossError(absl::StrCat(what, ": empty record"));
-  if (bytes[0] != kRecordFormat) {
-    return absl::UnimplementedError(absl::StrCat(what, ": record format ", int{bytes[0]}));
-  }
-  if (!message.ParseFromArray(bytes.data() + 1, static_cast<int>(bytes.size() - 1))) {
-    return absl::DataLossError(absl::StrCat(what, ": malformed record"));
-  }
-  return message;
+  absl::StatusOr<Message> record(absl::in_place);
+  if (absl::Status parsed = ParseRecord(what, bytes, &*record); !parsed.ok()) record = parsed;
+  return record;
 }
 
 // Unset: not there.
 template <typename Message>
 absl::StatusOr<std::optional<Message>> GetRecord(const env::KvReader& reader,
                                                  absl::string_view what, absl::string_view key) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, reader.Get(key));
-  if (!bytes.has_value()) return std::optional<Message>();
-  GRAPHDB_ASSIGN_OR_RETURN(Message message, DecodeRecord<Message>(what, *bytes));
-  return std::optional<Message>(std::move(message));
+  // Parsed where the caller gets it: to move a message costs as much as to read a small one.
+  absl::StatusOr<std::optional<Message>> record(absl::in_place);
+  const absl::StatusOr<std::optional<std::string>> bytes = reader.Get(key);
+  const bool there = bytes.ok() && bytes->has_value();
+  const absl::Status read = there ? ParseRecord(what, **bytes, &record->emplace()) : bytes.status();
+  if (!read.ok()) record = read;
+  return record;
 }
 
 }  // namespace graphdb::shard

@@ -131,7 +131,7 @@ class Overlay {
  private:
   const env::KvReader& reader_;
   const uint32_t edge_page_;
-  std::map<std::string, bool> writes_;  // key -> live afterwards
+  std::map<absl::string_view, bool> writes_;  // a key of the part -> live afterwards
 };
 
 absl::StatusOr<std::optional<std::string>> ViolationOf(const v1::TxnWrite& write,

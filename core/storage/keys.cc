@@ -45,7 +45,9 @@ std::string NumberedKey(Tag tag, uint16_t number, absl::string_view suffix) {
   const char head[] = {static_cast<char>(kGraphId >> 8), static_cast<char>(kGraphId & 0xff),
                        static_cast<char>(tag), static_cast<char>(number >> 8),
                        static_cast<char>(number & 0xff)};
-  return absl::StrCat(absl::string_view(head, sizeof(head)), suffix);
+  std::string key(head, sizeof(head));
+  key.append(suffix.data(), suffix.size());
+  return key;
 }
 
 std::string Head(Tag tag, Slot slot) { return NumberedKey(tag, slot.value(), {}); }

@@ -20,7 +20,9 @@ constexpr int kStepsBeforeSearch = 4;
 
 // Above every version of a logical key and below every later logical key.
 std::string AfterVersions(absl::string_view logical_key) {
-  std::string key(logical_key);
+  std::string key;
+  key.reserve(logical_key.size() + kTimestampBytes + 1);
+  key.append(logical_key.data(), logical_key.size());
   key.append(kTimestampBytes, '\xff');
   key.push_back('\0');
   return key;
@@ -87,7 +89,9 @@ class VersionWalk {
 }  // namespace
 
 std::string VersionedKey(absl::string_view logical_key, Timestamp ts) {
-  std::string key(logical_key);
+  std::string key;
+  key.reserve(logical_key.size() + kTimestampBytes);
+  key.append(logical_key.data(), logical_key.size());
   PutBig64(&key, ~ts.value());
   return key;
 }

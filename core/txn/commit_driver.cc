@@ -1,10 +1,10 @@
 // RunCommit and SendAll: coroutines around the coordinator's state machine.
-#include <deque>
 #include <memory>
 #include <utility>
 
 #include "core/base/buggify.h"
 #include "core/base/check.h"
+#include "core/env/inbox.h"
 #include "core/txn/distributed_transaction.h"
 
 namespace graphdb::txn {
@@ -17,26 +17,19 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
 
   Completion<CommitDecision> finished() const { return finished_; }
 
-  // One event at a time: an answer may come inside the call that asked.
   void Post(CommitEvent event) {
-    events_.push_back(std::move(event));
-    if (running_) return;
-    running_ = true;
     const std::shared_ptr<CommitDriver> self = shared_from_this();
-    while (!events_.empty()) {
-      const CommitEvent next = std::move(events_.front());
-      events_.pop_front();
+    inbox_.Post(std::move(event), [this](const CommitEvent& next) {
       std::vector<CommitEffect> effects;
       coordinator_.Step(next, &effects);
       for (CommitEffect& effect : effects) {
         std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
       }
-    }
-    running_ = false;
+    });
   }
 
  private:
-  void Carry(commit_effect::Send effect) {
+  void Carry(commit_effect::Send&& effect) {
     // Where the gateway doesn't resolve, the shards do.
     if (effect.request.has_resolve() && GRAPHDB_BUGGIFY("txn.resolve_unsent")) return;
     const bool decides = effect.request.has_commit() || effect.request.has_decide();
@@ -55,17 +48,16 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
       self->Post(commit_event::OracleReply{ts.ok(), ts.ok() ? *ts : Timestamp()});
     });
   }
-  void Carry(commit_effect::SetTimer effect) {
+  void Carry(commit_effect::SetTimer&& effect) {
     Spawn(client_.Sleep(effect.after), [self = shared_from_this(), id = effect.id](bool) {
       self->Post(commit_event::Timer{id});
     });
   }
-  void Carry(commit_effect::Finished effect) { finished_.Resolve(std::move(effect.decision)); }
+  void Carry(commit_effect::Finished&& effect) { finished_.Resolve(std::move(effect.decision)); }
 
   ShardClient& client_;
   CommitCoordinator coordinator_;
-  std::deque<CommitEvent> events_;
-  bool running_ = false;
+  Inbox<CommitEvent> inbox_;
   bool decided_ = false;  // what may commit was sent
   bool deaf_ = false;     // since then, as behind a link that has broken one way
   Completion<CommitDecision> finished_;
@@ -95,6 +87,7 @@ Task<std::vector<absl::StatusOr<v1::ShardResponse>>> SendAll(
           });
   }
   std::vector<Answer> answers;
+  answers.reserve(waiting.size());
   for (Completion<Answer>& completion : waiting) {
     Answer answer = co_await completion;
     answers.push_back(std::move(answer));

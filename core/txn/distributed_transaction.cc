@@ -156,7 +156,8 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
 
 // ---- reading ranges ----
 
-void DistributedTransaction::Overlay(const KeyRange& range, KeyValues* found) const {
+template <typename Found>
+void DistributedTransaction::Overlay(const KeyRange& range, Found* found) const {
   for (auto it = writes_.lower_bound(range.begin); it != writes_.end() && it->first < range.end;
        ++it) {
     if (it->second.value.has_value()) {
@@ -251,8 +252,10 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   const v1::ReadRangeResult& result = answer->read().ranges(0);
   if (!result.resume().empty()) range.end = result.resume();
 
-  KeyValues found;
-  for (const v1::ReadEntry& entry : result.entries()) found[entry.key()] = entry.value();
+  std::map<absl::string_view, absl::string_view> found;
+  for (const v1::ReadEntry& entry : result.entries()) {
+    found.emplace_hint(found.end(), entry.key(), entry.value());
+  }
   Overlay(range, &found);
   NodePage page;
   if (!result.resume().empty()) {
@@ -262,6 +265,7 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   }
   const absl::Status noted = NoteRange(std::move(range));
   if (!noted.ok()) co_return noted;
+  if (label.empty()) page.nodes.reserve(found.size());
   for (const auto& [key, value] : found) {
     const absl::StatusOr<storage::LogicalKey> parsed = storage::ParseLogicalKey(key);
     if (!parsed.ok()) co_return parsed.status();

@@ -91,7 +91,8 @@ class DistributedTransaction final : public GraphTransaction {
   // Moves the first open jobs of every shard on by a page of at most `page_max`
   // relationships, and notes what it has read; true: some are open still.
   AsyncOr<bool> ScanRound(std::vector<EdgeJob>* jobs, size_t page_max);
-  void Overlay(const storage::KeyRange& range, KeyValues* found) const;
+  template <typename Found>
+  void Overlay(const storage::KeyRange& range, Found* found) const;
   // Gives out edges to the sink and collects in edges, whose properties lie
   // elsewhere.
   absl::Status TakePage(const EdgeJob& job, bool loops_come_out, const RelationshipSink& sink,

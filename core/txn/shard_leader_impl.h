@@ -49,8 +49,9 @@ class ShardLeader::Impl {
   static constexpr uint32_t kBlockedPeriodsMax = 2;  // that a read waits for intents
 
   struct Read {
-    v1::ReadRequest body;
+    std::vector<std::string> keys;
     std::vector<storage::KeyRange> ranges;
+    std::vector<uint32_t> limits;  // of entries, for each range; 0: none
     Timestamp ts;
     bool confirmed = false;        // its ReadIndex round is done
     LogIndex index;                // has to be applied

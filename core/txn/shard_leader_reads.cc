@@ -37,12 +37,13 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
     if (!sound.ok()) return Reply(id, v1::SHARD_INVALID, std::string(sound.status().message()));
     owned = owned && shard::OwnsRange(state_.slots, *sound);
     read.ranges.push_back(*std::move(sound));
+    read.limits.push_back(range.limit());
   }
   if (!owned) return Reply(id, v1::SHARD_STALE_EPOCH);
-  read.body = request;
+  read.keys.assign(request.keys().begin(), request.keys().end());
   const bool plausible =
       request.read_ts() <= seen_.value() + kReadAhead && !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
-  reads_[id] = std::move(read);
+  reads_.insert_or_assign(id, std::move(read));
   if (plausible || GRAPHDB_MUTANT("rule-T3.floor-never-beyond")) return ConfirmRead(id);
   GRAPHDB_COVER("txn.read_ts_checked");
   const uint64_t ask = NextId();
@@ -103,9 +104,8 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
     GRAPHDB_COVER("txn.read_waits_for_pipeline");
     return;
   }
-  const std::vector<std::string> keys(read.body.keys().begin(), read.body.keys().end());
   absl::StatusOr<std::set<Timestamp>> blockers =
-      shard::IntentsBefore(engine_, read.ts, keys, read.ranges);
+      shard::IntentsBefore(engine_, read.ts, read.keys, read.ranges);
   if (blockers.ok() && !blockers->empty() && !GRAPHDB_MUTANT("rule-T2.reader-waits")) {
     GRAPHDB_COVER("txn.read_waits_for_intent");
     BlockRead(id, *std::move(blockers));
@@ -136,7 +136,7 @@ absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ServeRead(const Read& read) 
   size_t bytes = 0;
   // At least one key, or entry of a range, is always read: whoever asks gets on.
   const bool in_short = GRAPHDB_BUGGIFY("txn.short_read");
-  for (const std::string& key : read.body.keys()) {
+  for (const std::string& key : read.keys) {
     if (bytes >= options_.read_bytes_max || (in_short && out.keys_read() > 0)) break;
     GRAPHDB_ASSIGN_OR_RETURN(auto version, storage::ReadAt(engine_, key, read.ts));
     out.set_keys_read(out.keys_read() + 1);
@@ -153,7 +153,7 @@ absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ServeRead(const Read& read) 
       result->set_resume(read.ranges[i].begin);
       continue;
     }
-    const uint32_t limit = read.body.ranges(static_cast<int>(i)).limit();
+    const uint32_t limit = read.limits[i];
     storage::ScanOptions scan;
     scan.ts = read.ts;
     scan.entries_max =
