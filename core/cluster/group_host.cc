@@ -184,6 +184,7 @@ NodeId GroupHost::leader_node() const {
 }
 
 void GroupHost::Pump() {
+  NoteStep();
   if (pumping_) return;
   pumping_ = true;
   while (!halted_ && raft_->HasReady()) {
@@ -375,6 +376,7 @@ void GroupHost::MakeRoom() { LetGo(std::min(Settled(), log_.LastToGo(group_))); 
 void GroupHost::LetGo(LogIndex through) {
   if (raft_ == nullptr || halted_ || install_ != nullptr) return;
   if (through <= raft_->log().compacted_index()) return;
+  NoteStep();
   raft_->Compact(through);
   log_.Compact(group_, through);
 }

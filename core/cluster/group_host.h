@@ -21,8 +21,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/cluster/applied_record.h"
 #include "core/cluster/node.h"
@@ -78,6 +80,11 @@ class GroupHost {
   void MakeRoom();
   std::vector<raft::Entry> ReadEntries(LogIndex first, LogIndex last) const;
 
+  // For who watches from outside: Raft or the state machine has taken a step.
+  void NoteStep() { stepped_ = true; }
+  // Whether there was one since the last call; to begin to run is one.
+  bool TakeStepped() { return running() && std::exchange(stepped_, false); }
+
   ShardId group() const { return group_; }
   const raft::Group* raft() const { return raft_.get(); }
   raft::Group* raft() { return raft_.get(); }
@@ -117,6 +124,7 @@ class GroupHost {
   StateMachine* machine_ = nullptr;
 
   std::unique_ptr<raft::Group> raft_;
+  bool stepped_ = true;
   AppliedRecord applied_;
   LogIndex engine_durable_;
   bool pumping_ = false;
@@ -125,7 +133,7 @@ class GroupHost {
   bool led_ = false;
   bool announced_ = false;  // to the machine
   Term led_term_;
-  std::map<ReplicaId, NodeId> routes_;           // whom we heard from, beside the config
+  FlatMap<ReplicaId, NodeId> routes_;            // whom we heard from, beside the config
   std::multimap<LogIndex, raft::ReadId> reads_;  // given, not applied so far yet
 
   std::map<NodeId, std::unique_ptr<SnapshotSender>> senders_;

@@ -15,7 +15,7 @@ NodeId PreferredLeader(ShardId group, const v1::MetaStateView& meta, size_t node
   return meta.members_size() > 0 ? NodeId(meta.members(0).node()) : kNoNode;
 }
 
-bool Membership::Lately(const std::map<NodeId, Instant>& said, NodeId node) const {
+bool Membership::Lately(const FlatMap<NodeId, Instant>& said, NodeId node) const {
   const auto it = said.find(node);
   return it != said.end() && env_.clock.Monotonic() - it->second <= kHeardWithin;
 }
@@ -57,11 +57,12 @@ bool Membership::TakeInMembers(GroupHost& group, const raft::Status& status,
                                const v1::MetaStateView& meta) {
   for (const v1::MetaMember& member : meta.members()) {
     const ReplicaId replica(member.store_id());
+    if (status.config.IsVoter(replica)) continue;
     raft::Config target = status.config;
     if (!target.Contains(replica)) {
       const bool at_once = GRAPHDB_MUTANT("rule-I1.learner-first");
       (at_once ? target.voters : target.learners)[replica] = NodeId(member.node());
-    } else if (target.IsLearner(replica)) {
+    } else {
       const auto peer = status.peers.find(replica);
       const bool caught_up = peer != status.peers.end() &&
                              peer->second.state == raft::ProgressState::kReplicate &&
@@ -72,8 +73,6 @@ bool Membership::TakeInMembers(GroupHost& group, const raft::Status& status,
       }
       target.learners.erase(replica);
       target.voters[replica] = NodeId(member.node());
-    } else {
-      continue;
     }
     target.auto_leave = true;
     const absl::Status proposed = group.ProposeConfig(target);

@@ -15,6 +15,7 @@
 
 #include <map>
 
+#include "core/base/flat_map.h"
 #include "core/cluster/group_host.h"
 #include "core/cluster/node.h"
 #include "proto/shard.pb.h"
@@ -49,7 +50,7 @@ class Membership {
   bool HandAway(GroupHost& group, const v1::MetaStateView& meta);
 
  private:
-  bool Lately(const std::map<NodeId, Instant>& said, NodeId node) const;
+  bool Lately(const FlatMap<NodeId, Instant>& said, NodeId node) const;
   // Invariant 3, of a voter.
   bool MayLead(const raft::Status& status, ReplicaId replica, NodeId node) const;
   bool TakeInMembers(GroupHost& group, const raft::Status& status, const v1::MetaStateView& meta);
@@ -58,8 +59,8 @@ class Membership {
 
   const NodeOptions& options_;
   env::Env& env_;
-  std::map<NodeId, Instant> heard_;
-  std::map<NodeId, Instant> declined_;
+  FlatMap<NodeId, Instant> heard_;
+  FlatMap<NodeId, Instant> declined_;
   std::map<ShardId, Instant> transfer_tried_;
 };
 

@@ -111,22 +111,17 @@ absl::Status MetaHost::Restored() {
 }
 
 void MetaHost::Step(shard::MetaEvent event) {
-  events_.push_back(std::move(event));
-  if (stepping_) return;
-  stepping_ = true;
-  while (!events_.empty()) {
-    const shard::MetaEvent next = std::move(events_.front());
-    events_.pop_front();
-    std::vector<shard::MetaEffect> effects;
-    leader_.Step(next, &effects);
-    for (shard::MetaEffect& effect : effects) {
+  group_.NoteStep();
+  inbox_.Post(std::move(event), [this](const shard::MetaEvent& next) {
+    leader_.Step(next, &effects_);
+    for (shard::MetaEffect& effect : effects_) {
       std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
     }
-  }
-  stepping_ = false;
+    effects_.clear();
+  });
 }
 
-void MetaHost::Carry(shard::meta_effect::Reply effect) {
+void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
   Reply* found = replies_.Find(effect.id);
   GRAPHDB_CHECK(found != nullptr) << "a request is answered once, request " << effect.id;
   Reply reply = std::move(*found);
@@ -134,13 +129,13 @@ void MetaHost::Carry(shard::meta_effect::Reply effect) {
   reply(std::move(effect.response));
 }
 
-void MetaHost::Carry(shard::meta_effect::Propose effect) {
+void MetaHost::Carry(shard::meta_effect::Propose&& effect) {
   if (!group_.Propose(std::move(effect.bytes)).ok()) {
     Step(shard::meta_event::ProposalLost{effect.proposal});
   }
 }
 
-void MetaHost::Carry(shard::meta_effect::ReadIndex effect) {
+void MetaHost::Carry(shard::meta_effect::ReadIndex&& effect) {
   if (!group_.ReadIndex(raft::ReadId(effect.id)).ok()) {
     Step(shard::meta_event::ReadIndexDone{effect.id, false, LogIndex()});
   }

@@ -9,7 +9,6 @@
 // Deterministic thread only.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -20,6 +19,7 @@
 #include "core/cluster/group_host.h"
 #include "core/cluster/identity.h"
 #include "core/cluster/state_machine.h"
+#include "core/env/inbox.h"
 #include "core/shard/meta_leader.h"
 #include "core/shard/meta_state_machine.h"
 #include "core/shard/shard_map.h"
@@ -60,9 +60,9 @@ class MetaHost final : public StateMachine {
 
  private:
   void Step(shard::MetaEvent event);
-  void Carry(shard::meta_effect::Reply effect);
-  void Carry(shard::meta_effect::Propose effect);
-  void Carry(shard::meta_effect::ReadIndex effect);
+  void Carry(shard::meta_effect::Reply&& effect);
+  void Carry(shard::meta_effect::Propose&& effect);
+  void Carry(shard::meta_effect::ReadIndex&& effect);
   void ProposeFounding();
 
   const NodeOptions& options_;
@@ -75,8 +75,8 @@ class MetaHost final : public StateMachine {
   v1::MetaStateView view_;
   shard::ShardMap map_;
 
-  std::deque<shard::MetaEvent> events_;
-  bool stepping_ = false;
+  Inbox<shard::MetaEvent> inbox_;
+  std::vector<shard::MetaEffect> effects_;  // of the step under way
   uint64_t last_request_ = 0;
   LookupMap<uint64_t, Reply> replies_;
 };

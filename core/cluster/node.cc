@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
 #include "core/base/check.h"
+#include "core/base/flat_map.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin.h"
@@ -56,6 +57,7 @@ class Node::Impl final : public PeerHandler,
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
+  void VisitGroups(bool stepped_alone, absl::FunctionRef<void(const GroupView&)> visit);
 
   // PeerHandler and AdminHost
   bool declines_leadership() const override { return draining_ || !fitness_.fit(); }
@@ -75,7 +77,6 @@ class Node::Impl final : public PeerHandler,
   void BecameMember() override;
   // AdmissionHost
   bool LeadsMeta() const override { return meta_host_ != nullptr && meta_host_->serving(); }
-  void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;
   bool HasMajorityOfPeers() const override;
   std::optional<StoreId> MemberStore(NodeId node) const override;
   void ProposeMember(NodeId node, StoreId store) override;
@@ -135,7 +136,7 @@ class Node::Impl final : public PeerHandler,
 
   storage::AdjacencyCache adjacency_;
   raft::RecoveredLog recovered_;
-  std::map<ShardId, Replica> replicas_;
+  FlatMap<ShardId, Replica> replicas_;
   std::unique_ptr<MetaHost> meta_host_;
   const shard::ShardMap no_map_;
   const v1::MetaStateView no_view_;
@@ -202,10 +203,7 @@ absl::Status Node::Impl::Start() {
     if (it != replicas_.end()) it->second.group->OnEngineDurable(through);
   });
   SaveIdentity(env_.disk, identity_, [this](absl::Status status) {
-    if (!status.ok()) {
-      env_.process.Halt(status);
-      return;
-    }
+    if (!status.ok()) return env_.process.Halt(status);
     log_.Open(
         [this](absl::StatusOr<raft::RecoveredLog> recovered) { OnLogOpen(std::move(recovered)); });
   });
@@ -236,10 +234,7 @@ void Node::Impl::WriteFirstState() {
   const absl::Status made = MakeFirstState(options_, identity_.store, env_.kv, &recovered_, &batch);
   if (!made.ok()) return env_.process.Halt(made);
   Flush([this, batch = std::move(batch)](absl::Status flushed) mutable {
-    if (!flushed.ok()) {
-      env_.process.Halt(flushed);
-      return;
-    }
+    if (!flushed.ok()) return env_.process.Halt(flushed);
     log_.Append(std::move(batch), [this](absl::Status appended) {
       if (appended.ok()) bootstrap_.Founded();
     });
@@ -256,10 +251,7 @@ void Node::Impl::BecameMember() {
   for (auto& [group, recovered] : groups) {
     GroupHost* host = MakeGroup(group);
     const absl::Status started = host->Start(std::move(recovered));
-    if (!started.ok()) {
-      env_.process.Halt(started);
-      return;
-    }
+    if (!started.ok()) return env_.process.Halt(started);
   }
   admission_.Start();
 }
@@ -480,10 +472,10 @@ const GroupHost* Node::Impl::Group(ShardId group) const {
   return it == replicas_.end() ? nullptr : it->second.group.get();
 }
 
-void Node::Impl::VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const {
+void Node::Impl::VisitGroups(bool stepped_alone, absl::FunctionRef<void(const GroupView&)> visit) {
   for (const auto& [id, replica] : replicas_) {
-    const GroupHost& host = *replica.group;
-    if (!host.running()) continue;
+    GroupHost& host = *replica.group;
+    if (stepped_alone ? !host.TakeStepped() : !host.running()) continue;
     const ShardHost* shard = replica.shard.get();
     const size_t unanswered = shard ? shard->unanswered() : meta_host_->unanswered();
     visit({id, host.raft(), host.applied().index, shard ? nullptr : &meta_host_->oracle(),
@@ -592,7 +584,11 @@ AdjacencyStats Node::adjacency() const {
 }
 
 void Node::VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const {
-  impl_->VisitGroups(visit);
+  impl_->VisitGroups(/*stepped_alone=*/false, visit);
+}
+
+void Node::VisitStepped(absl::FunctionRef<void(const GroupView&)> visit) {
+  impl_->VisitGroups(/*stepped_alone=*/true, visit);
 }
 
 }  // namespace graphdb::cluster

@@ -137,6 +137,8 @@ class Node {
   bool ready() const;  // is in a formed cluster and knows a meta leader
   AdjacencyStats adjacency() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;
+  // Those alone that have taken a step since the last call of this: the others are as they were.
+  void VisitStepped(absl::FunctionRef<void(const GroupView&)> visit);
 
  private:
   class Impl;

@@ -24,10 +24,10 @@
 // Deterministic thread only.
 #pragma once
 
-#include <map>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/flat_map.h"
 #include "core/cluster/group_host.h"
 #include "core/cluster/identity.h"
 #include "core/cluster/peer_link.h"
@@ -76,11 +76,11 @@ class NodeBeats final : public raft::Liveness {
   const Identity& identity_;
   BeatHost& host_;
   ReplicaId self_;
-  std::map<ShardId, GroupHost*> groups_;
+  FlatMap<ShardId, GroupHost*> groups_;
   raft::Round round_;  // begun last, by whichever group
   // While all groups begin a round together.
   bool beating_ = false;
-  std::map<ReplicaId, Peer> peers_;
+  FlatMap<ReplicaId, Peer> peers_;
   // While the claims of one beat are stepped.
   std::vector<raft::Beat::Group>* answers_ = nullptr;
 };

@@ -192,26 +192,24 @@ void PeerLink::Frame(NodeId to, v1::PeerMessage* message) {
   env_.network.Send(to, message->SerializeAsString());
 }
 
-Task<absl::StatusOr<v1::RpcResponse>> PeerLink::Call(NodeId to, ShardId group, std::string body,
-                                                     Duration timeout, bool pass_on, NodeId meant) {
+Completion<CallResult> PeerLink::Call(NodeId to, ShardId group, std::string body, Duration timeout,
+                                      bool pass_on, NodeId meant) {
   const uint64_t id = next_call_++;
   PendingCall call;
   call.timer = env_.scheduler.After(timeout, "rpc.timeout", [this, id] {
     FinishCall(id, absl::UnavailableError("no answer in time"));
   });
-  const Completion<CallResult> completion = call.completion;
+  Completion<CallResult> completion = call.completion;
   calls_.Insert(id, std::move(call));
 
-  v1::PeerMessage message;
-  v1::RpcRequest* request = message.mutable_request();
+  v1::RpcRequest* request = request_.mutable_request();
   request->set_id(id);
   request->set_group(group.value());
   request->set_body(std::move(body));
   request->set_pass_on(pass_on);
   request->set_node(meant.value());
-  Send(to, std::move(message));
-  Completion<CallResult> wait = completion;
-  co_return co_await wait;
+  Frame(to, &request_);
+  return completion;
 }
 
 void PeerLink::FinishCall(uint64_t id, CallResult result) {
@@ -224,9 +222,8 @@ void PeerLink::FinishCall(uint64_t id, CallResult result) {
 }
 
 void PeerLink::Respond(NodeId to, v1::RpcResponse response) {
-  v1::PeerMessage message;
-  *message.mutable_response() = std::move(response);
-  Send(to, std::move(message));
+  *response_.mutable_response() = std::move(response);
+  Frame(to, &response_);
 }
 
 }  // namespace graphdb::cluster

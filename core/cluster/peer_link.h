@@ -14,13 +14,13 @@
 // Deterministic thread only.
 #pragma once
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/base/lookup_map.h"
 #include "core/cluster/identity.h"
@@ -29,6 +29,9 @@
 #include "proto/peer.pb.h"
 
 namespace graphdb::cluster {
+
+// The answer to a call; kUnavailable where none came in time.
+using CallResult = absl::StatusOr<v1::RpcResponse>;
 
 // What PeerLink hands messages to; implemented by the node.
 class PeerHandler {
@@ -67,13 +70,11 @@ class PeerLink {
 
   // `pass_on`: `to` is to hand it to the group's leader, or to `meant` where it is for a
   // node itself.
-  Task<absl::StatusOr<v1::RpcResponse>> Call(NodeId to, ShardId group, std::string body,
-                                             Duration timeout, bool pass_on = false,
-                                             NodeId meant = NodeId(0));
+  Completion<CallResult> Call(NodeId to, ShardId group, std::string body, Duration timeout,
+                              bool pass_on = false, NodeId meant = NodeId(0));
   void Respond(NodeId to, v1::RpcResponse response);
 
  private:
-  using CallResult = absl::StatusOr<v1::RpcResponse>;
   struct PendingCall {
     Completion<CallResult> completion;
     env::TimerId timer;
@@ -89,9 +90,11 @@ class PeerLink {
   env::Env& env_;
   const Identity& identity_;
   PeerHandler& handler_;
-  std::map<NodeId, std::vector<std::string>> raft_out_;
+  FlatMap<NodeId, std::vector<std::string>> raft_out_;
   bool raft_queued_ = false;
   // Their memory is used again: most messages are small and alike.
+  v1::PeerMessage request_;
+  v1::PeerMessage response_;
   v1::PeerMessage incoming_;
   bool handling_ = false;  // `incoming_` is in use
   bool corked_ = false;

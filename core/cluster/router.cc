@@ -19,27 +19,26 @@ Task<bool> Router::Sleep(Duration duration) {
   co_return co_await woken;
 }
 
-Task<absl::StatusOr<v1::RpcResponse>> Router::CallNode(NodeId node, ShardId group, std::string body,
-                                                       Duration timeout) {
-  if (node != options_.self) {
-    co_return co_await link_.Call(node, group, std::move(body), timeout);
-  }
-  using Answer = absl::StatusOr<v1::RpcResponse>;
-  Completion<Answer> answered;
+Completion<CallResult> Router::CallNode(NodeId node, ShardId group, std::string body,
+                                        Duration timeout) {
+  if (node != options_.self) return link_.Call(node, group, std::move(body), timeout);
+  Completion<CallResult> answered;
   const env::TimerId timer =
       env_.scheduler.After(timeout, "router.local_timeout", [answered]() mutable {
         if (!answered.resolved()) answered.Resolve(absl::UnavailableError("no answer in time"));
       });
-  host_.ServeLocally(group, std::move(body), [answered](v1::RpcResponse response) mutable {
-    if (!answered.resolved()) answered.Resolve(std::move(response));
-  });
-  Answer answer = co_await answered;
-  env_.scheduler.Cancel(timer);
-  co_return answer;
+  host_.ServeLocally(group, std::move(body),
+                     [this, answered, timer](v1::RpcResponse response) mutable {
+                       if (answered.resolved()) return;
+                       env_.scheduler.Cancel(timer);
+                       answered.Resolve(std::move(response));
+                     });
+  return answered;
 }
 
 std::vector<NodeId> Router::Helpers(NodeId leader) const {
   std::vector<NodeId> helpers;
+  helpers.reserve(options_.peers.size());
   for (uint32_t i = 0; i < options_.peers.size(); ++i) {
     const NodeId node(i);
     if (node != options_.self && node != leader && host_.Hears(node)) helpers.push_back(node);
@@ -47,30 +46,28 @@ std::vector<NodeId> Router::Helpers(NodeId leader) const {
   return helpers;
 }
 
-Task<absl::StatusOr<v1::RpcResponse>> Router::CallOnce(NodeId leader, NodeId helper, ShardId group,
-                                                       std::string body) {
+Completion<CallResult> Router::CallOnce(NodeId leader, NodeId helper, ShardId group,
+                                        std::string body) {
   const bool for_ever = GRAPHDB_MUTANT("cluster.waits-for-leader");
   const Duration call_for = for_ever ? Duration::Seconds(100'000) : kCallFor;
   if (helper != kNoNode) {
-    co_return co_await link_.Call(helper, group, std::move(body), call_for, /*pass_on=*/true);
+    return link_.Call(helper, group, std::move(body), call_for, /*pass_on=*/true);
   }
-  if (leader == kNoNode) {
-    co_return absl::UnavailableError(absl::StrCat("no leader of ", GroupText(group)));
-  }
-  co_return co_await CallNode(leader, group, std::move(body), call_for);
+  if (leader != kNoNode) return CallNode(leader, group, std::move(body), call_for);
+  Completion<CallResult> refused;
+  refused.Resolve(absl::UnavailableError(absl::StrCat("no leader of ", GroupText(group))));
+  return refused;
 }
 
-Task<absl::StatusOr<v1::RpcResponse>> Router::ReachNode(NodeId node, std::string body,
-                                                        Duration timeout) {
+Task<CallResult> Router::ReachNode(NodeId node, std::string body, Duration timeout) {
   const bool here = node == options_.self;
   const NodeId helper = here ? kNoNode : detours_.By(node, Helpers(node));
   if (helper == kNoNode) {
-    absl::StatusOr<v1::RpcResponse> answer =
-        co_await CallNode(node, kNodeGroup, std::move(body), timeout);
+    CallResult answer = co_await CallNode(node, kNodeGroup, std::move(body), timeout);
     if (!here) detours_.Note(node, kNoNode, answer.ok());
     co_return answer;
   }
-  absl::StatusOr<v1::RpcResponse> answer =
+  CallResult answer =
       co_await link_.Call(helper, kNodeGroup, std::move(body), timeout, /*pass_on=*/true, node);
   detours_.Note(node, helper, answer.ok() && answer->code() == 0);
   co_return answer;
@@ -91,20 +88,17 @@ void Router::PassOn(v1::RpcRequest request, absl::AnyInvocable<void(v1::RpcRespo
     host_.ServeLocally(group, std::move(*request.mutable_body()), std::move(reply));
     return;
   }
-  Relay(to, std::move(request), to_node ? kAskNodeForMax : kCallFor, std::move(reply));
+  Spawn(Relay(to, std::move(request), to_node ? kAskNodeForMax : kCallFor), std::move(reply));
 }
 
-void Router::Relay(NodeId to, v1::RpcRequest request, Duration timeout,
-                   absl::AnyInvocable<void(v1::RpcResponse)> reply) {
+Task<v1::RpcResponse> Router::Relay(NodeId to, v1::RpcRequest request, Duration timeout) {
   const ShardId group(static_cast<uint16_t>(request.group()));
-  Spawn(link_.Call(to, group, std::move(*request.mutable_body()), timeout),
-        [reply = std::move(reply)](absl::StatusOr<v1::RpcResponse> answer) mutable {
-          if (answer.ok()) return reply(*std::move(answer));
-          v1::RpcResponse failed;
-          failed.set_code(static_cast<int>(answer.status().code()));
-          failed.set_message(std::string(answer.status().message()));
-          reply(std::move(failed));
-        });
+  CallResult answer = co_await link_.Call(to, group, std::move(*request.mutable_body()), timeout);
+  if (answer.ok()) co_return *std::move(answer);
+  v1::RpcResponse failed;
+  failed.set_code(static_cast<int>(answer.status().code()));
+  failed.set_message(std::string(answer.status().message()));
+  co_return failed;
 }
 
 Task<absl::StatusOr<std::string>> Router::CallLeader(
@@ -117,7 +111,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
     const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
     const bool here = leader == options_.self;
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
-    absl::StatusOr<v1::RpcResponse> answer = co_await CallOnce(leader, helper, group, body);
+    CallResult answer = co_await CallOnce(leader, helper, group, body);
     const bool done = answer.ok() && answer->code() == 0 && !again(answer->body());
     // A link is whole that brings any answer, a helper is good for the leader's.
     if (!here) detours_.Note(leader, helper, helper == kNoNode ? answer.ok() : done);
@@ -147,7 +141,6 @@ Task<absl::StatusOr<v1::ShardResponse>> Router::Send(ShardId shard, v1::ShardReq
   v1::ShardResponse response;
   absl::StatusOr<std::string> body = co_await CallLeader(
       shard, request.SerializeAsString(), [&response](const std::string& bytes) {
-        response.Clear();
         return !response.ParseFromString(bytes) || response.status() == v1::SHARD_NOT_LEADER ||
                response.status() == v1::SHARD_BUSY;
       });
@@ -159,7 +152,6 @@ Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) 
   v1::MetaResponse response;
   absl::StatusOr<std::string> body = co_await CallLeader(
       kMetaGroup, request.SerializeAsString(), [&response](const std::string& bytes) {
-        response.Clear();
         return !response.ParseFromString(bytes) || response.status() == v1::SHARD_NOT_LEADER ||
                response.status() == v1::SHARD_BUSY;
       });

@@ -69,23 +69,20 @@ class Router final : public txn::ShardClient {
   // The first of `count` timestamps in a row, all issued after the call.
   Task<absl::StatusOr<Timestamp>> GetTimestamps(uint32_t count);
   Task<absl::StatusOr<v1::MetaResponse>> AskMeta(v1::MetaRequest request);
-  // One call to one node; an error where it did not answer.
-  Task<absl::StatusOr<v1::RpcResponse>> CallNode(NodeId node, ShardId group, std::string body,
-                                                 Duration timeout);
   // A request to the node itself, by way of another one where it is silent.
-  Task<absl::StatusOr<v1::RpcResponse>> ReachNode(NodeId node, std::string body, Duration timeout);
+  Task<CallResult> ReachNode(NodeId node, std::string body, Duration timeout);
   // For a node that has no way to the leader of the request's group, or to the node meant.
   void PassOn(v1::RpcRequest request, absl::AnyInvocable<void(v1::RpcResponse)> reply);
 
  private:
+  // One call to one node; an error where it did not answer.
+  Completion<CallResult> CallNode(NodeId node, ShardId group, std::string body, Duration timeout);
   // Hands a request on and brings the answer back.
-  void Relay(NodeId to, v1::RpcRequest request, Duration timeout,
-             absl::AnyInvocable<void(v1::RpcResponse)> reply);
+  Task<v1::RpcResponse> Relay(NodeId to, v1::RpcRequest request, Duration timeout);
   // Those that may know the leader, and a way to it.
   std::vector<NodeId> Helpers(NodeId leader) const;
   // One call of the leader, by the helper where there is one.
-  Task<absl::StatusOr<v1::RpcResponse>> CallOnce(NodeId leader, NodeId helper, ShardId group,
-                                                 std::string body);
+  Completion<CallResult> CallOnce(NodeId leader, NodeId helper, ShardId group, std::string body);
 
   // Calls the leader of `group` until `again(body)` says that the answer is final.
   Task<absl::StatusOr<std::string>> CallLeader(ShardId group, std::string body,

@@ -64,22 +64,17 @@ void ShardHost::Serve(v1::ShardRequest request, Reply reply) {
 }
 
 void ShardHost::Step(txn::ShardEvent event) {
-  events_.push_back(std::move(event));
-  if (stepping_) return;
-  stepping_ = true;
-  while (!events_.empty()) {
-    const txn::ShardEvent next = std::move(events_.front());
-    events_.pop_front();
-    std::vector<txn::ShardEffect> effects;
-    leader_.Step(next, &effects);
-    for (txn::ShardEffect& effect : effects) {
+  group_.NoteStep();
+  inbox_.Post(std::move(event), [this](const txn::ShardEvent& next) {
+    leader_.Step(next, &effects_);
+    for (txn::ShardEffect& effect : effects_) {
       std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
     }
-  }
-  stepping_ = false;
+    effects_.clear();
+  });
 }
 
-void ShardHost::Carry(txn::shard_effect::Reply effect) {
+void ShardHost::Carry(txn::shard_effect::Reply&& effect) {
   Reply* found = replies_.Find(effect.id);
   GRAPHDB_CHECK(found != nullptr) << "a request is answered once, request " << effect.id;
   Reply reply = std::move(*found);
@@ -87,26 +82,26 @@ void ShardHost::Carry(txn::shard_effect::Reply effect) {
   reply(std::move(effect.response));
 }
 
-void ShardHost::Carry(txn::shard_effect::Propose effect) {
+void ShardHost::Carry(txn::shard_effect::Propose&& effect) {
   if (!group_.Propose(std::move(effect.bytes)).ok()) {
     Step(txn::shard_event::ProposalLost{effect.proposal});
   }
 }
 
-void ShardHost::Carry(txn::shard_effect::ReadIndex effect) {
+void ShardHost::Carry(txn::shard_effect::ReadIndex&& effect) {
   if (!group_.ReadIndex(raft::ReadId(effect.id)).ok()) {
     Step(txn::shard_event::ReadIndexDone{effect.id, false, LogIndex()});
   }
 }
 
-void ShardHost::Carry(txn::shard_effect::AskOracle effect) {
+void ShardHost::Carry(txn::shard_effect::AskOracle&& effect) {
   Spawn(router_.GetTimestamps(effect.count),
         [this, id = effect.id](const absl::StatusOr<Timestamp>& first) {
           Step(txn::shard_event::OracleReply{id, first.ok(), first.ok() ? *first : Timestamp()});
         });
 }
 
-void ShardHost::Carry(txn::shard_effect::SendToSlot effect) {
+void ShardHost::Carry(txn::shard_effect::SendToSlot&& effect) {
   const ShardId to = router_.map().empty() ? group_.group() : router_.map().ShardOf(effect.slot);
   Spawn(router_.Send(to, std::move(effect.request)),
         [this, id = effect.id](absl::StatusOr<v1::ShardResponse> response) {
@@ -118,7 +113,7 @@ void ShardHost::Carry(txn::shard_effect::SendToSlot effect) {
         });
 }
 
-void ShardHost::Carry(txn::shard_effect::SetTimer effect) {
+void ShardHost::Carry(txn::shard_effect::SetTimer&& effect) {
   env_.scheduler.After(effect.after, "shard.timer",
                        [this, id = effect.id] { Step(txn::shard_event::Timer{id}); });
 }

@@ -11,7 +11,6 @@
 // Deterministic thread only.
 #pragma once
 
-#include <deque>
 #include <string>
 #include <vector>
 
@@ -20,6 +19,7 @@
 #include "core/cluster/group_host.h"
 #include "core/cluster/router.h"
 #include "core/cluster/state_machine.h"
+#include "core/env/inbox.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/adjacency_cache.h"
 #include "core/txn/shard_leader.h"
@@ -58,12 +58,12 @@ class ShardHost final : public StateMachine {
 
  private:
   void Step(txn::ShardEvent event);
-  void Carry(txn::shard_effect::Reply effect);
-  void Carry(txn::shard_effect::Propose effect);
-  void Carry(txn::shard_effect::ReadIndex effect);
-  void Carry(txn::shard_effect::AskOracle effect);
-  void Carry(txn::shard_effect::SendToSlot effect);
-  void Carry(txn::shard_effect::SetTimer effect);
+  void Carry(txn::shard_effect::Reply&& effect);
+  void Carry(txn::shard_effect::Propose&& effect);
+  void Carry(txn::shard_effect::ReadIndex&& effect);
+  void Carry(txn::shard_effect::AskOracle&& effect);
+  void Carry(txn::shard_effect::SendToSlot&& effect);
+  void Carry(txn::shard_effect::SetTimer&& effect);
 
   const NodeOptions& options_;
   env::Env& env_;
@@ -74,8 +74,8 @@ class ShardHost final : public StateMachine {
   txn::ShardLeader leader_;
   shard::ApplyResult result_;  // of the entry that is being applied
 
-  std::deque<txn::ShardEvent> events_;
-  bool stepping_ = false;
+  Inbox<txn::ShardEvent> inbox_;
+  std::vector<txn::ShardEffect> effects_;  // of the step under way
   uint64_t last_request_ = 0;
   LookupMap<uint64_t, Reply> replies_;
 };

@@ -26,7 +26,7 @@ constexpr size_t kMemberBytesMax = 2 * kVarintBytesMax;
 constexpr size_t kMessageHeadBytesMax = 3 + 11 * kVarintBytesMax;
 constexpr size_t kBeatGroupBytesMost = 12;  // of most groups; more grows
 
-absl::Status Bad(absl::string_view what) {
+[[gnu::cold, gnu::noinline]] absl::Status Bad(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("raft bytes: bad ", what));
 }
 

@@ -11,6 +11,7 @@ namespace graphdb::raft {
 std::optional<Term> EntryLog::TermAt(LogIndex index) const {
   if (index < compacted_ || index > last_index()) return std::nullopt;
   if (index == compacted_) return compacted_term_;
+  if (index == last_) return last_term_;
   return At(index).term;
 }
 

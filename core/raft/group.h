@@ -46,6 +46,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/env/random.h"
 #include "core/env/time.h"
@@ -160,7 +161,7 @@ struct Status {
   Config config;
   ReplicaId transfer_target;  // kNoReplica: none
   bool own_term_committed = false;
-  std::map<ReplicaId, PeerStatus> peers;  // leader only; without self
+  FlatMap<ReplicaId, PeerStatus> peers;  // leader only; without self
 };
 
 class Group {
@@ -391,7 +392,7 @@ class Group {
   std::map<ReplicaId, bool> votes_;
 
   // Leading.
-  std::map<ReplicaId, Progress> progress_;
+  FlatMap<ReplicaId, Progress> progress_;
   std::deque<std::pair<Round, Instant>> rounds_;  // begun lately, for check-quorum
   Round round_;
   Instant next_beat_;

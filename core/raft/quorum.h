@@ -28,7 +28,15 @@ T MajorityReached(const MemberSet& members, const ValueOf& value_of, T none) {
   if (members.empty()) return none;
   absl::InlinedVector<T, 7> values;
   for (const auto& [replica, node] : members) values.push_back(value_of(replica));
-  std::sort(values.begin(), values.end());
+  // Few values in no order: sorted without a branch that depends on them.
+  for (size_t sorted = 1; sorted < values.size(); ++sorted) {
+    for (T* upper = &values[sorted]; upper != values.data(); --upper) {
+      const T a = upper[-1];
+      const T b = upper[0];
+      upper[-1] = a < b ? a : b;
+      upper[0] = a < b ? b : a;
+    }
+  }
   return values[(values.size() - 1) / 2];
 }
 

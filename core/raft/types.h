@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 
 namespace graphdb::raft {
@@ -48,8 +48,7 @@ struct Member {
 };
 
 // Replica -> the node it lives on. Sorted: iteration order is part of the run.
-// A B-tree, because most sets are empty or small and copied with their message.
-using MemberSet = absl::btree_map<ReplicaId, NodeId>;
+using MemberSet = FlatMap<ReplicaId, NodeId>;
 
 // Who belongs to the group. Joint while `outgoing` is not empty: then decisions
 // need a majority of `voters` and one of `outgoing`.

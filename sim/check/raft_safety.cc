@@ -34,22 +34,21 @@ MaybeViolation RaftSafety::OnLeader(ShardId group, Term term, NodeId node) {
 }
 
 MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, const LogView& log) {
-  const uint64_t first = log.first.value();
-  for (auto it = committed_.lower_bound({group, first});
-       it != committed_.end() && it->first.first == group; ++it) {
+  const FlatMap<uint64_t, Commit>& commits = committed_[group];
+  for (auto it = commits.lower_bound(log.first.value()); it != commits.end(); ++it) {
     // An entry of a later term was committed after this leader's time.
     const LogEntryView& committed = it->second.entry;
     if (committed.term > term) continue;
-    const LogEntryView* held = log.At(it->first.second);
+    const LogEntryView* held = log.At(it->first);
     if (held != nullptr && *held == committed) continue;
     return Violation{
         "leader-completeness",
         absl::StrCat(Group(group), " term ", term.value(), ": leader ", Name(node),
-                     held == nullptr ? " lacks" : " has another", " entry ", it->first.second, " ",
+                     held == nullptr ? " lacks" : " has another", " entry ", it->first, " ",
                      Show(committed), ", committed at ", Name(it->second.first_seen_at)),
         {.nodes = {node, it->second.first_seen_at},
          .groups = {group},
-         .index = LogIndex(it->first.second),
+         .index = LogIndex(it->first),
          .term = term}};
   }
   return std::nullopt;
@@ -57,8 +56,8 @@ MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, co
 
 MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex index,
                                        const LogEntryView& entry) {
-  const auto [commit, inserted] =
-      committed_.emplace(GroupIndex(group, index.value()), Commit{entry, node});
+  const auto [commit, inserted] = committed_[group].emplace(index.value(), Commit{entry, node});
+  if (inserted) ++committed_count_;
   if (inserted || commit->second.entry == entry) return std::nullopt;
   return Violation{
       "state-machine-safety",
@@ -69,8 +68,7 @@ MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex inde
 }
 
 MaybeViolation RaftSafety::OnApplied(ShardId group, NodeId node, LogIndex index, uint64_t digest) {
-  const auto [seen, inserted] =
-      digests_.emplace(GroupIndex(group, index.value()), Digest{digest, node});
+  const auto [seen, inserted] = digests_[group].emplace(index.value(), Digest{digest, node});
   if (inserted) return std::nullopt;
   digests_compared_ += seen->second.first_seen_at == node ? 0 : 1;
   if (seen->second.value == digest) return std::nullopt;

@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "sim/check/history.h"
 
@@ -55,11 +56,13 @@ class RaftSafety {
   // What `node` wrote to its state for `index`, as a digest.
   MaybeViolation OnApplied(ShardId group, NodeId node, LogIndex index, uint64_t digest);
 
-  uint64_t committed_count() const { return committed_.size(); }
+  uint64_t committed_count() const { return committed_count_; }
   uint64_t digests_compared() const { return digests_compared_; }
 
  private:
-  using GroupIndex = std::pair<ShardId, uint64_t>;
+  // By group and index. Indexes come in their order, or nearly.
+  template <typename T>
+  using ByIndex = FlatMap<ShardId, FlatMap<uint64_t, T>>;
 
   struct Commit {
     LogEntryView entry;
@@ -71,8 +74,9 @@ class RaftSafety {
   };
 
   std::map<std::pair<ShardId, Term>, NodeId> leaders_;
-  std::map<GroupIndex, Commit> committed_;
-  std::map<GroupIndex, Digest> digests_;
+  ByIndex<Commit> committed_;
+  ByIndex<Digest> digests_;
+  uint64_t committed_count_ = 0;
   uint64_t digests_compared_ = 0;
 };
 

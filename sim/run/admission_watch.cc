@@ -1,21 +1,30 @@
 #include "sim/run/admission_watch.h"
 
 #include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
 #include "proto/peer.pb.h"
 
 namespace graphdb::sim {
 namespace {
 
-// An admission is shorter, and has this byte: the key of its field.
-constexpr size_t kAdmissionBytesMax = 256;
-constexpr char kAdmitKey = (v1::PeerMessage::kAdmitFieldNumber << 3) | 2;
+// By the keys of its fields alone, which are numbers or bytes: every message comes by here.
+bool HasAdmission(absl::string_view message) {
+  ByteReader in(message);
+  uint64_t key = 0;
+  while (in.Varint64(&key)) {
+    if (key >> 3 == v1::PeerMessage::kAdmitFieldNumber) return true;
+    uint64_t number = 0;
+    absl::string_view bytes;
+    if (!((key & 7) == 0 ? in.Varint64(&number) : in.Bytes(&bytes))) return false;
+  }
+  return false;
+}
 
 }  // namespace
 
 AdmissionWatch::AdmissionWatch(World& world) : world_(world), members_(world.options().nodes) {
   world.fabric().SetSendListener([this](NodeId, NodeId to, absl::string_view message) {
-    if (message.size() > kAdmissionBytesMax) return;
-    if (message.find(kAdmitKey) != absl::string_view::npos) OnSent(to, message);
+    if (HasAdmission(message)) OnSent(to, message);
   });
 }
 

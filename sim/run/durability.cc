@@ -20,7 +20,7 @@ Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what,
 // The term of an entry that the replica holds; false where it is in no log any more.
 bool TermOf(const ReplicaView& view, LogIndex index, Term* term) {
   if (index < view.first || index > view.last) return false;
-  *term = view.entry(index).term;
+  *term = view.term_at(index);
   return true;
 }
 

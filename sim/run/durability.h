@@ -17,11 +17,11 @@
 // Deterministic thread only.
 #pragma once
 
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/flat_map.h"
 #include "sim/run/durable_log.h"
 #include "sim/world/world.h"
 
@@ -52,8 +52,8 @@ class Durability {
     DurableLog log;
     DurableLog wiped;     // what it held until its disk was replaced: said, if forgotten
     DurableLog at_start;  // of this incarnation
-    std::map<ShardId, LogIndex> commit_at_start;  // durable then
-    std::map<ShardId, Seen> groups;
+    FlatMap<ShardId, LogIndex> commit_at_start;  // durable then
+    FlatMap<ShardId, Seen> groups;
     std::string problem;
   };
 

@@ -20,10 +20,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <vector>
 
+#include "core/base/flat_map.h"
 #include "sim/check/raft_safety.h"
 #include "sim/world/world.h"
 
@@ -99,7 +99,7 @@ class Leadership {
   Duration now_;
   std::vector<Node> nodes_;
   std::vector<Link> links_;
-  std::map<ShardId, Group> groups_;
+  FlatMap<ShardId, Group> groups_;
 };
 
 }  // namespace graphdb::sim

@@ -19,13 +19,6 @@ LogView CopyLog(const ReplicaView& view) {
 
 }  // namespace
 
-Observer::Seen& Observer::SeenOf(ShardId group, Groups* groups) {
-  const auto found = std::find_if(groups->begin(), groups->end(),
-                                  [group](const auto& known) { return known.first == group; });
-  if (found != groups->end()) return found->second;
-  return groups->emplace_back(group, Seen()).second;
-}
-
 MaybeViolation Observer::Look() {
   for (const AppliedBatch& batch : world_.TakeApplied()) {
     if (auto v = safety_.OnApplied(batch.group, batch.node, batch.index, batch.digest)) return v;
@@ -57,7 +50,7 @@ MaybeViolation Observer::Look() {
   MaybeViolation violation = admissions_.Look(id);
   world_.VisitNews(id, [&](const ReplicaView& view) {
     if (view.hands_over && !violation) violation = leadership_.OnHandOver(id, view);
-    if (!violation) violation = LookAtReplica(id, view, &SeenOf(view.group, &node.groups));
+    if (!violation) violation = LookAtReplica(id, view, &node.groups[view.group]);
   });
   return violation;
 }
@@ -225,7 +218,7 @@ bool Observer::HasAllCommitted(NodeId node, const ReplicaView& view) const {
   if (led == led_.end() || led->second.node != node || led->second.term != view.term) return false;
   if (!view.is_leader || view.applied < view.commit) return false;
   if (view.commit < view.first || view.commit > view.last) return false;
-  return view.entry(view.commit).term == view.term;
+  return view.term_at(view.commit) == view.term;
 }
 
 MaybeViolation Observer::LookAtPrepared() {
@@ -307,7 +300,7 @@ void Observer::RecordCommit(const ReplicaView& view, LogIndex index, const Decis
   event.at = world_.loop().now();
   event.actor = world_.loop().last_ran();
   event.group = view.group;
-  event.term = view.entry(index).term;
+  event.term = view.term_at(index);
   event.id = index.value();
   event.request = {decision.session, decision.sequence};
   event.txn = resolves ? decision.resolves : decision.txn;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "core/base/flat_map.h"
 #include "sim/check/raft_safety.h"
 #include "sim/run/admission_watch.h"
 #include "sim/run/collect_watch.h"
@@ -100,10 +101,9 @@ class Observer {
     ReplicaId vote;
     ReadWatch::Replica reads;
   };
-  using Groups = std::vector<std::pair<ShardId, Seen>>;
   struct Node {
     uint64_t incarnation = 0;
-    Groups groups;
+    FlatMap<ShardId, Seen> groups;
   };
 
   // The newest decision of a shard's log so far.
@@ -141,7 +141,6 @@ class Observer {
   MaybeViolation LookAtProposals(NodeId node, const ReplicaView& view);
   MaybeViolation LookAtReplica(NodeId node, const ReplicaView& view, Seen* seen);
   bool HasAllCommitted(NodeId node, const ReplicaView& view) const;
-  static Seen& SeenOf(ShardId group, Groups* groups);
   static bool HasNews(const ReplicaView& view, const Seen& seen) {
     return view.commit > seen.commit || view.is_leader != seen.leads ||
            (view.is_leader && view.term > seen.led_term) || !seen.looked ||
@@ -171,8 +170,8 @@ class Observer {
   CollectWatch collected_;
   Recovery recovery_;
   VersionWatch versions_;
-  std::map<ShardId, Decided> decided_;
-  std::map<ShardId, Led> led_;
+  FlatMap<ShardId, Decided> decided_;
+  FlatMap<ShardId, Led> led_;
   Issuer issuer_;
   std::map<Timestamp, Timestamp> resolved_;  // start -> commit; 0: without effect
   uint64_t leaders_seen_ = 0;

@@ -24,6 +24,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/flat_map.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -84,7 +85,7 @@ class ReadWatch {
     return view.voters > 1 ? issued_ : kMaxTimestamp;
   }
 
-  std::map<ShardId, Group> groups_;
+  FlatMap<ShardId, Group> groups_;
   Timestamp issued_ = kMaxTimestamp;
 };
 

@@ -27,6 +27,7 @@ class ReadWatchTest : public testing::Test {
             .config_epoch = {},
             .quorum = quorum_,
             .entry = entry_,
+            .term_at = term_at_,
             .decision = decision_,
             .reads_asked = asked_,
             .reads_waiting = waiting_,
@@ -44,6 +45,7 @@ class ReadWatchTest : public testing::Test {
   const std::function<bool(absl::FunctionRef<bool(NodeId)>)> quorum_ =
       [](absl::FunctionRef<bool(NodeId)>) { return false; };
   const std::function<LogEntryView(LogIndex)> entry_ = [](LogIndex) { return LogEntryView(); };
+  const std::function<Term(LogIndex)> term_at_ = [](LogIndex) { return Term(); };
   const std::function<DecisionView(LogIndex)> decision_ = [](LogIndex) { return DecisionView(); };
   LogIndex applied_;
   uint32_t voters_ = 3;

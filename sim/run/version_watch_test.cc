@@ -90,6 +90,7 @@ class Member final : public Program {
                       .config_epoch = LogIndex(0),
                       .quorum = quorum,
                       .entry = entry,
+                      .term_at = [&](LogIndex index) { return entry(index).term; },
                       .decision = decision});
   }
 

@@ -1,7 +1,6 @@
 #include "sim/world/cluster_program.h"
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -172,57 +171,14 @@ class ClusterProgram final : public Program {
   }
 
   void VisitReplicas(absl::FunctionRef<void(const ReplicaView&)> visit) const override {
-    node_.VisitGroups([&](const cluster::GroupView& group) {
-      if (group.raft != nullptr) Show(group, visit);
-    });
+    node_.VisitGroups([&](const cluster::GroupView& group) { Show(group, visit); });
   }
 
   void VisitNews(absl::FunctionRef<void(const ReplicaView&)> visit) override {
-    size_t place = 0;
-    node_.VisitGroups([&](const cluster::GroupView& group) {
-      if (group.raft == nullptr) return;
-      if (place == shown_.size()) shown_.emplace_back();
-      const Stamp stamp = StampOf(group);
-      const bool same = std::exchange(shown_[place++], stamp) == stamp;
-      if (!same || group.raft->transferring()) Show(group, visit);
-    });
+    node_.VisitStepped([&](const cluster::GroupView& group) { Show(group, visit); });
   }
 
  private:
-  // What a view holds, but for the entries and the config, which others tell of.
-  using Stamp = std::array<uint64_t, 20>;
-
-  static Stamp StampOf(const cluster::GroupView& group) {
-    const raft::Group& raft = *group.raft;
-    const raft::EntryLog& log = raft.log();
-    Stamp stamp = {group.group.value(),
-                   static_cast<uint64_t>(raft.role()),
-                   raft.term().value(),
-                   raft.vote().value(),
-                   raft.leader().value(),
-                   log.first_index().value(),
-                   log.last_index().value(),
-                   log.last_term().value(),
-                   raft.commit().value(),
-                   raft.durable().value(),
-                   raft.config().epoch.value(),
-                   group.applied.value(),
-                   raft.reads().asked(),
-                   raft.reads().size(),
-                   raft.reads().confirmed().value()};
-    if (group.serving != nullptr) {
-      const std::optional<Timestamp> floor = group.serving->commit_floor();
-      stamp[15] = group.serving->newest_read().value();
-      stamp[16] = floor.has_value() ? floor->value() + 1 : 0;
-    }
-    if (group.oracle != nullptr) {
-      stamp[17] = group.oracle->issued().value();
-      stamp[18] = group.oracle->last_round();
-      stamp[19] = group.oracle->confirmed_round();
-    }
-    return stamp;
-  }
-
   static void Show(const cluster::GroupView& group,
                    absl::FunctionRef<void(const ReplicaView&)> visit) {
     const raft::EntryLog& log = group.raft->log();
@@ -230,6 +186,7 @@ class ClusterProgram final : public Program {
       const raft::Entry& e = log.At(index);
       return LogEntryView{e.term, Mix(HashBytes(e.data), static_cast<uint64_t>(e.kind))};
     };
+    const auto term_at = [&log](LogIndex index) { return log.At(index).term; };
     const auto decision = [&log, &group](LogIndex index) {
       return DecisionOf(group.group, log.At(index));
     };
@@ -252,6 +209,7 @@ class ClusterProgram final : public Program {
                      .config_epoch = config.epoch,
                      .quorum = quorum,
                      .entry = entry,
+                     .term_at = term_at,
                      .decision = decision,
                      .knows_leader = group.raft->leader() != kNoReplica,
                      .hands_over = group.raft->transferring(),
@@ -276,7 +234,6 @@ class ClusterProgram final : public Program {
   }
 
   cluster::Node node_;
-  std::vector<Stamp> shown_;  // by the last VisitNews
 };
 
 }  // namespace

@@ -81,6 +81,7 @@ struct ReplicaView {
   uint64_t released_after = 0;
   // The entry at an index of [first, last].
   absl::FunctionRef<LogEntryView(LogIndex)> entry;
+  absl::FunctionRef<Term(LogIndex)> term_at;  // without the cost of its hash
   absl::FunctionRef<DecisionView(LogIndex)> decision;
   bool knows_leader = true;  // who leads its term
   bool hands_over = false;   // it leads, and is about to hand leadership to another
@@ -105,7 +106,7 @@ class Program {
   virtual absl::Status Start() = 0;
   virtual void HandleClient(v1::ClientRequest request, Reply reply) = 0;
   virtual void VisitReplicas(absl::FunctionRef<void(const ReplicaView&)> visit) const = 0;
-  // Those alone that look different than at the last call of this, or hand leadership over.
+  // Those alone that may look different than at the last call of this.
   virtual void VisitNews(absl::FunctionRef<void(const ReplicaView&)> visit) {
     VisitReplicas(visit);
   }

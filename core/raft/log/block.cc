@@ -1,7 +1,7 @@
 #include "core/raft/log/block.h"
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
@@ -220,11 +220,15 @@ std::string SegmentName(uint64_t segment) {
 }
 
 uint64_t SegmentOfName(absl::string_view name) {
-  const size_t prefix = sizeof(kPrefix) - 1;
-  if (name.size() != prefix + kSegmentDigits + sizeof(kSuffix) - 1) return 0;
+  if (!absl::ConsumePrefix(&name, kPrefix) || !absl::ConsumeSuffix(&name, kSuffix)) return 0;
+  if (name.size() != kSegmentDigits) return 0;
   uint64_t segment = 0;
-  if (!absl::SimpleHexAtoi(name.substr(prefix, kSegmentDigits), &segment)) return 0;
-  return SegmentName(segment) == name ? segment : 0;
+  for (const char c : name) {
+    const bool decimal = c >= '0' && c <= '9';
+    if (!decimal && (c < 'a' || c > 'f')) return 0;
+    segment = segment * 16 + static_cast<uint64_t>(decimal ? c - '0' : c - 'a' + 10);
+  }
+  return segment;
 }
 
 }  // namespace graphdb::raft
