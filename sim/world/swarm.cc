@@ -15,6 +15,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kFaultFreePercent = 12;
+constexpr uint64_t kFocusedPercent = 22;
 
 // Many short runs show as much as few long ones, and are easier to read. What needs time, or
 // one thing after another, has its long runs.
@@ -39,6 +40,9 @@ void DrawNetwork(Random& rng, RunOptions* options) {
                                    NodeId(static_cast<uint32_t>((from + step) % options->nodes)),
                                    mean});
   }
+}
+
+void DrawClientFaults(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) options->clients.lost_ppm = static_cast<uint32_t>(rng.Below(60'000));
   if (rng.Chance(1, 2)) options->clients.late_ppm = static_cast<uint32_t>(rng.Below(40'000));
   // The hasty ones cost little while all goes well: then answers are quicker still.
@@ -79,7 +83,7 @@ void DrawTardiness(uint64_t seed, RunOptions* options) {
   options->knobs.txn_life_periods = static_cast<uint32_t>(rng.Between(4, 40));
   options->knobs.dedupe_retention_periods =
       static_cast<uint32_t>(kept_ms / 500 + rng.Between(0, 10));
-  options->duration = Milliseconds(rng, 40'000, 50'000);
+  options->duration = std::max(options->duration, Milliseconds(rng, 40'000, 50'000));
 }
 
 // Clients that keep no session: the gateway carries their writes out in its own.
@@ -112,20 +116,25 @@ void DrawDevices(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 5)) options->kv.flush_error_ppm = static_cast<uint32_t>(rng.Below(200'000));
 }
 
+void DrawSizes(Random& rng, NodeKnobs* knobs) {
+  knobs->log_segment_bytes = uint64_t{32} << (10 + rng.Below(5));
+  knobs->log_bytes_max = knobs->log_segment_bytes * (3 + rng.Below(6));
+  // Few: who was away needs a snapshot.
+  knobs->log_entries_kept = uint64_t{1} << rng.Between(0, 9);
+  knobs->append_entries_max = uint32_t{1} << rng.Between(0, 8);
+  knobs->adjacency_cache_lists = rng.Chance(1, 4) ? rng.Below(4) : 1000;
+  if (rng.Chance(1, 2)) knobs->txn_life_periods = uint32_t{4} << rng.Below(4);
+}
+
 void DrawKnobs(Random& rng, RunOptions* options) {
   const bool hot = rng.Chance(1, 5);
   options->think_mean = hot ? Milliseconds(rng, 100, 250) : Milliseconds(rng, 500, 900);
   options->hop_max = Duration::Microseconds(rng.Between(1, rng.Chance(1, 4) ? 1'000 : 50));
   options->clock_error_ppb_max = rng.Between(0, rng.Chance(1, 5) ? 20'000'000 : 200'000);
   DrawNetwork(rng, options);
+  DrawClientFaults(rng, options);
   DrawDevices(rng, options);
-  options->knobs.log_segment_bytes = uint64_t{32} << (10 + rng.Below(5));
-  options->knobs.log_bytes_max = options->knobs.log_segment_bytes * (3 + rng.Below(6));
-  // Few: who was away needs a snapshot.
-  options->knobs.log_entries_kept = uint64_t{1} << rng.Between(0, 9);
-  options->knobs.append_entries_max = uint32_t{1} << rng.Between(0, 8);
-  options->knobs.adjacency_cache_lists = rng.Chance(1, 4) ? rng.Below(4) : 1000;
-  if (rng.Chance(1, 2)) options->knobs.txn_life_periods = uint32_t{4} << rng.Below(4);
+  DrawSizes(rng, &options->knobs);
   options->supervisor_delay = Milliseconds(rng, 100, 3'000);
 }
 
@@ -334,6 +343,48 @@ void DrawSecondFounder(uint64_t seed, RunOptions* options) {
   options->mistake = Mistake::kBootstrap;
 }
 
+// Pages end and windows are full where nothing goes wrong as well.
+void DrawFaultFree(uint64_t seed, Random& rng, RunOptions* options) {
+  if (rng.Chance(1, 2)) DrawTuning(seed, &options->knobs);
+  DrawCrowd(seed, options);
+  DrawRetention(seed, &options->knobs);
+}
+
+// One thing at a time goes wrong, again and again, over sound links and devices. In a storm few
+// transactions are under way when a fault strikes, a sequence rarely gets to its end as it was
+// meant, and a group has an excuse for whatever it does (sim/run/leadership.h).
+void DrawFocused(uint64_t seed, Random& rng, RunOptions* options) {
+  options->duration = Milliseconds(rng, 55'000, 70'000);
+  options->lull = Milliseconds(rng, 18'000, 45'000);
+  options->think_mean = Milliseconds(rng, 250, 550);
+  options->supervisor_delay = Milliseconds(rng, 100, 3'000);
+  DrawSizes(rng, &options->knobs);
+  if (rng.Chance(1, 2)) DrawClientFaults(rng, options);
+  if (rng.Chance(1, 2)) DrawTuning(seed, &options->knobs);
+  DrawCrowd(seed, options);
+  DrawTardiness(seed, options);
+  DrawAnonymity(seed, options);
+  DrawFocusedPlan(seed, options);
+  DrawRetention(seed, &options->knobs);
+  DrawBuggify(seed, options);
+}
+
+// Many faults at once, each at its own rate.
+void DrawStormy(uint64_t seed, Random& rng, RunOptions* options) {
+  DrawKnobs(rng, options);
+  DrawCrowd(seed, options);
+  DrawPatience(seed, options);
+  DrawStreams(seed, options);
+  DrawDeviceErrors(seed, options);
+  DrawTuning(seed, &options->knobs);
+  DrawTardiness(seed, options);
+  DrawAnonymity(seed, options);
+  DrawPlan(seed, rng, options);
+  DrawRetention(seed, &options->knobs);
+  DrawEngineFaults(seed, options);
+  DrawBuggify(seed, options);
+}
+
 RunOptions DrawAll(uint64_t seed) {
   Random rng(StreamSeed(seed, "swarm", 0));
   RunOptions options;
@@ -344,28 +395,14 @@ RunOptions DrawAll(uint64_t seed) {
   DrawStatements(seed, &options);
   DrawLimits(seed, &options);
   DrawForming(seed, &options);
-  if (rng.Below(100) < kFaultFreePercent) {
-    // Pages end and windows are full where nothing goes wrong as well.
-    if (rng.Chance(1, 2)) DrawTuning(seed, &options.knobs);
-    DrawCrowd(seed, &options);
-    DrawRetention(seed, &options.knobs);
-    DrawForever(seed, &options);
-    DrawUpgrades(seed, &options);
-    DrawSecondFounder(seed, &options);
-    return options;
+  const uint64_t percent = rng.Below(100);
+  if (percent < kFaultFreePercent) {
+    DrawFaultFree(seed, rng, &options);
+  } else if (percent < kFaultFreePercent + kFocusedPercent) {
+    DrawFocused(seed, rng, &options);
+  } else {
+    DrawStormy(seed, rng, &options);
   }
-  DrawKnobs(rng, &options);
-  DrawCrowd(seed, &options);
-  DrawPatience(seed, &options);
-  DrawStreams(seed, &options);
-  DrawDeviceErrors(seed, &options);
-  DrawTuning(seed, &options.knobs);
-  DrawTardiness(seed, &options);
-  DrawAnonymity(seed, &options);
-  DrawPlan(seed, rng, &options);
-  DrawRetention(seed, &options.knobs);
-  DrawEngineFaults(seed, &options);
-  DrawBuggify(seed, &options);
   DrawForever(seed, &options);
   DrawUpgrades(seed, &options);
   DrawSecondFounder(seed, &options);

@@ -51,6 +51,11 @@ void DrawSlowLink(const Draw& draw, Duration at);
 // What an operator does to a cluster that works.
 void DrawOperator(const Draw& draw, FaultAction action);
 
+// Faults that begin at `at`, with their ends.
+using Story = void (*)(const Draw& draw, Duration at);
+// One of the sequences that leave the cluster whole.
+Story DrawRepeatableSequence(Random& rng);
+
 // Whole stories beside the families: behind the plan and behind the forming plan. Some need
 // a knob as well.
 void DrawSequences(uint64_t seed, const std::vector<NodeId>& victims, RunOptions* options);
@@ -65,5 +70,7 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options);
 
 // The plan of a run, by time.
 void DrawPlan(uint64_t seed, Random& rng, RunOptions* options);
+// In its place: one sequence and one family in turns, with the time to recover in between.
+void DrawFocusedPlan(uint64_t seed, RunOptions* options);
 
 }  // namespace graphdb::sim

@@ -360,4 +360,25 @@ void DrawPlan(uint64_t seed, Random& rng, RunOptions* options) {
   SortPlan(&options->plan);
 }
 
+void DrawFocusedPlan(uint64_t seed, RunOptions* options) {
+  Random atlas(StreamSeed(seed, "swarm.atlas", 0));
+  const std::vector<NodeId> victims = FaultAtlas::Draw(atlas, options->nodes);
+  Random rng(StreamSeed(seed, "swarm.focused_plan", 0));
+  const Story sequence = DrawRepeatableSequence(rng);
+  const Families families = DrawFamilies(rng);
+  const FaultKind family = families.DrawKind(rng);
+  Duration at = Milliseconds(rng, 500, 4'000);
+  for (uint64_t i = 0; at < options->duration; ++i) {
+    Random own(StreamSeed(seed, "swarm.fault", i));
+    const Draw draw{*options, victims, own, &options->plan};
+    if (i % 2 == 0) {
+      sequence(draw, at);
+    } else {
+      DrawFault(draw, family, at);
+    }
+    at = at + Milliseconds(rng, 2'000, 10'000);
+  }
+  SortPlan(&options->plan);
+}
+
 }  // namespace graphdb::sim

@@ -328,13 +328,19 @@ void PartedWhileForming(Random& rng, RunOptions* options) {
   }
 }
 
+// The last one loses a node for good.
+constexpr Story kSequences[] = {
+    SlowLeaderCutOff,        TransferBehindCut, SlowAnswersToCutLeader, PartitionsHop,
+    LeaderDiesBehindOneCopy, TwoComeBackSlow,   SuccessorUnheard,       LeadersFall,
+    TermsAndLogsApart};
+
 }  // namespace
 
+Story DrawRepeatableSequence(Random& rng) {
+  return kSequences[rng.Below(std::size(kSequences) - 1)];
+}
+
 void DrawSequences(uint64_t seed, const std::vector<NodeId>& victims, RunOptions* options) {
-  constexpr void (*kSequences[])(const Draw&, Duration) = {
-      SlowLeaderCutOff,        TransferBehindCut, SlowAnswersToCutLeader, PartitionsHop,
-      LeaderDiesBehindOneCopy, TwoComeBackSlow,   SuccessorUnheard,       LeadersFall,
-      TermsAndLogsApart};
   const int64_t last_ms = std::max<int64_t>(500, options->duration.milliseconds() - kSequenceMs);
   const auto drawn = [](Random& rng) { return rng.Below(100) < kPercent; };
   for (size_t i = 0; i < std::size(kSequences); ++i) {
