@@ -129,14 +129,17 @@ void RestoreTrial::CutPower() {
 }
 
 MaybeViolation RestoreTrial::RestoreDamaged() {
-  job_.file = file_;
-  char& byte = job_.file[rng_.Below(job_.file.size())];
+  std::string flipped = file_;
+  char& byte = flipped[rng_.Below(flipped.size())];
   byte = static_cast<char>(byte ^ (1 << rng_.Below(8)));
-  Start(Runs::kRestore);
-  StepUntil(world_, kLimit, [this] { return job_.result.has_value(); });
-  CutPower();
-  if (!job_.result.has_value() || !job_.result->ok()) return std::nullopt;
-  return Wrong("a copy with one other bit was restored");
+  if (auto violation = RestoreToItsEnd(flipped)) return violation;
+  if (job_.result->ok()) return Wrong("a copy with one other bit was restored");
+  // Each of its lines is whole, and often no more than the last one is missing.
+  const size_t within = rng_.Chance(1, 2) ? file_.size() - 2 : rng_.Below(file_.size() - 1);
+  const std::string cut = file_.substr(0, file_.rfind('\n', within) + 1);
+  if (auto violation = RestoreToItsEnd(cut)) return violation;
+  if (job_.result->ok()) return Wrong("a copy without its end was restored");
+  return std::nullopt;
 }
 
 void RestoreTrial::RestoreCutShort(const std::string& file) {
