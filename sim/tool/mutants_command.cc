@@ -27,6 +27,8 @@ namespace {
 constexpr int kAllFound = 0, kSomeMissing = 1, kUsage = 2;
 // What is lost at most when a sitting ends.
 constexpr uint64_t kSeedsPerStep = 100;
+// For those that the swarm need not find.
+constexpr uint64_t kSeedsOfOtherKinds = 100;
 constexpr uint32_t kSeedTimeoutS = 120;
 
 class Hunt {
@@ -67,11 +69,14 @@ class Hunt {
 
   bool HuntOne(const KnownMutant& mutant) {
     MutantResult& result = table_.of(mutant.id);
-    const size_t bases = mutant.kind == KnownMutant::Kind::kSwarm ? kSeedBases : 1;
+    const bool of_swarm = mutant.kind == KnownMutant::Kind::kSwarm;
+    const size_t bases = of_swarm ? kSeedBases : 1;
+    const uint64_t seeds =
+        std::min(arguments_.seeds, of_swarm ? LimitOf(mutant.tier).seeds : kSeedsOfOtherKinds);
     for (size_t b = 0; b < bases; ++b) {
       BaseResult& base = result.bases[b];
-      while (!base.found && base.tried < arguments_.seeds) {
-        const std::string oracle = Step(mutant.id, b, &base);
+      while (!base.found && base.tried < seeds) {
+        const std::string oracle = Step(mutant.id, b, seeds, &base);
         if (result.oracle.empty()) result.oracle = oracle;
         if (!Write()) return false;
       }
@@ -88,11 +93,11 @@ class Hunt {
   }
 
   // Some more seeds of a base. Returns the oracle where one failed.
-  std::string Step(const std::string& mutant, size_t b, BaseResult* base) {
+  std::string Step(const std::string& mutant, size_t b, uint64_t seeds_max, BaseResult* base) {
     CampaignOptions campaign;
     campaign.jobs = arguments_.jobs;
     campaign.seed_timeout_s = kSeedTimeoutS;
-    const uint64_t end = std::min(base->tried + kSeedsPerStep, arguments_.seeds);
+    const uint64_t end = std::min(base->tried + kSeedsPerStep, seeds_max);
     for (uint64_t i = base->tried; i < end; ++i) campaign.seeds.push_back(FirstSeed(b) + i);
     const double started = WallSeconds();
     std::string oracle;

@@ -12,10 +12,10 @@
 namespace graphdb::sim {
 
 struct MutantsArguments {
-  uint64_t seeds = 200;    // from each base; those run before are not repeated
-  uint32_t shrink_s = 60;  // for each that was found; 0: none
-  uint32_t jobs = 0;       // 0: all cores
-  std::string only;        // ids that begin so
+  uint64_t seeds = 100'000;  // from each base, and no more than its tier allows
+  uint32_t shrink_s = 60;    // for each that was found; 0: none
+  uint32_t jobs = 0;         // 0: all cores
+  std::string only;          // ids that begin so
   std::string table = "docs/mutants.md";
   bool forget = false;  // the profile has changed: all anew
 };
