@@ -44,6 +44,10 @@ constexpr size_t BytesOf(size_t size_class) {
   return size_class == 0 ? kFineStep : size_class * kFineStep;
 }
 
+uintptr_t AddressOf(void* block) {
+  return reinterpret_cast<uintptr_t>(block);  // LINT-OK(pointer): no run sees it
+}
+
 struct Free {
   Free* next;
 };
@@ -78,7 +82,7 @@ void ReserveArena() {
   void* const reserved = mmap(nullptr, kBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (reserved == MAP_FAILED) return;
   madvise(reserved, kBytes, MADV_HUGEPAGE);  // without them it is slower, no more
-  g_arena.begin = (reinterpret_cast<uintptr_t>(reserved) / kHugePageBytes + 1) * kHugePageBytes;
+  g_arena.begin = (AddressOf(reserved) / kHugePageBytes + 1) * kHugePageBytes;
 }
 
 // Null where the arena has none.
@@ -120,7 +124,7 @@ void* operator new(size_t bytes) {
 }
 
 void operator delete(void* block) noexcept {
-  const size_t offset = reinterpret_cast<uintptr_t>(block) - g_arena.begin;
+  const size_t offset = AddressOf(block) - g_arena.begin;
   if (offset >= g_arena.used_bytes) return std::free(block);
   PutBack(block, g_arena.class_of_slab[offset / kSlabBytes]);
 }
