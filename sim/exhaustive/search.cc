@@ -11,6 +11,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr char kPathMark[] = "path: ";
+constexpr size_t kStatesPerLine = 500'000;
 
 std::vector<Action> g_path;  // LINT-OK(mutable-global): of the run that is going on
 
@@ -22,13 +23,17 @@ struct Branch {
 
 }  // namespace
 
-SearchResult SearchAll(const Scope& scope, uint64_t states_max) {
+SearchResult SearchAll(const Scope& scope, uint64_t states_max,
+                       void (*tell)(const std::string& line)) {
   SearchResult result;
   absl::flat_hash_set<uint64_t> seen;  // LINT-OK(hash): asked, never iterated
   std::vector<Branch> branches;
   g_path.clear();
   const auto enter = [&](Model model) {
     if (!seen.insert(HashBytes(model.StateBytes())).second) return false;
+    if (tell != nullptr && seen.size() % kStatesPerLine == 0) {
+      tell(absl::StrCat(seen.size(), " states so far"));
+    }
     std::vector<Action> choices = model.Enabled();
     if (choices.empty()) ++result.ends;
     branches.push_back({std::move(model), std::move(choices)});
@@ -44,7 +49,8 @@ SearchResult SearchAll(const Scope& scope, uint64_t states_max) {
       continue;
     }
     const Action action = branch.choices[branch.next++];
-    Model model = branch.model;
+    const bool last = branch.next == branch.choices.size();
+    Model model = last ? std::move(branch.model) : branch.model;
     g_path.push_back(action);
     model.Take(action);
     ++result.steps;

@@ -25,8 +25,9 @@ struct SearchResult {
   bool complete = false;
 };
 
-// Stops, incomplete, after `states_max`.
-SearchResult SearchAll(const Scope& scope, uint64_t states_max);
+// Stops, incomplete, after `states_max`. Where there is a `tell`, it hears how far the search is.
+SearchResult SearchAll(const Scope& scope, uint64_t states_max,
+                       void (*tell)(const std::string& line) = nullptr);
 
 // One run: steps that can't happen are left out. Each line of what the replicas
 // do goes to `tell`, where there is one.

@@ -134,7 +134,7 @@ class Exhaust {
 
   RunResult Search() const {
     const double started = WallSeconds();
-    const SearchResult found = SearchAll(arguments_.scope, arguments_.states_max);
+    const SearchResult found = SearchAll(arguments_.scope, arguments_.states_max, &PrintStep);
     RunResult result;
     if (!found.complete) result.verdict = RunResult::Verdict::kUndecided;
     result.message = absl::StrCat(

@@ -75,7 +75,7 @@ absl::Status Cluster::Restart(ReplicaId id) {
 void Cluster::Send(Machine* m, std::vector<Message> messages) {
   for (Message& message : messages) {
     const bool cut = cut_.count({m->id, message.to}) > 0;
-    Trace(absl::StrCat("send ", DescribeMessage(message), cut ? " (lost)" : ""));
+    if (tracing) Trace(absl::StrCat("send ", DescribeMessage(message), cut ? " (lost)" : ""));
     if (cut) continue;
     // Everything crosses the wire as bytes.
     std::string bytes;
@@ -129,7 +129,9 @@ bool Cluster::HandleReady(ReplicaId id) {
                        ready.hard_state->vote.value(), " commit ",
                        ready.hard_state->commit.value()));
   }
-  for (const Entry& entry : ready.entries) Trace(absl::StrCat("append ", DescribeEntry(entry)));
+  for (const Entry& entry : ready.entries) {
+    if (tracing) Trace(absl::StrCat("append ", DescribeEntry(entry)));
+  }
   CheckCommitted(m, ready);
   Send(&m, std::move(ready.messages));
   for (const ReadState& read : ready.reads) {
@@ -203,7 +205,7 @@ bool Cluster::Apply(ReplicaId id, size_t count) {
     m.to_apply.pop_front();
   }
   for (const Entry& entry : batch) {
-    Trace(absl::StrCat("apply ", DescribeEntry(entry)));
+    if (tracing) Trace(absl::StrCat("apply ", DescribeEntry(entry)));
     GRAPHDB_CHECK_EQ(entry.index, m.applied.Next());
     m.applied = entry.index;
     if (entry.kind != EntryKind::kConfig) continue;
@@ -231,7 +233,7 @@ void Cluster::Deliver(size_t at, bool duplicate) {
   if (!duplicate) DropMessage(at);
   const auto it = machines_.find(message.to);
   if (it == machines_.end() || !it->second.up) return;
-  Trace(absl::StrCat("recv ", DescribeMessage(message)));
+  if (tracing) Trace(absl::StrCat("recv ", DescribeMessage(message)));
   it->second.group->Step(message);
   NoteLeader(it->second);
 }
