@@ -22,7 +22,7 @@ profile, with no option of its own, has to find it, from three seed bases (seeds
 and 2,000,001 on); the worst counts. A base says after how many seeds it failed, or how many
 were run without (`>25`: a small number is no verdict), and in how many seconds. Faults (of
 the plan, and lines of the tape) and operations: of the first failing run, and of what
-`shrink` made of it within 60 s. Written by
+`shrink` made of it in the time beside them (60 s at most, or --shrink). Written by
 `graphdb-sim mutants` (`tools/dev campaign mutants`), which goes on where it was stopped; one
 that was found is run again with `tools/dev sim run --swarm --seed N --mutate=ID`.
 The swarm draws another run for a seed whenever it learns something: a row's seeds are those of

@@ -56,21 +56,24 @@ class Explorer {
       std::fprintf(stderr, "graphdb-sim: %s\n", std::string(opened.message()).c_str());
       return kUsage;
     }
+    if (!WriteJson()) return kUsage;
     signal(SIGINT, &OnStop);
     signal(SIGTERM, &OnStop);
-    while (!Over()) {
+    // What the journal holds is told even where no time is left.
+    while (!Over() || (g_stop == 0 && trials_ < out_.done().size())) {
       const Exploration::Round round = exploration_.Next();
       if (round.empty()) break;
       RunRound(round);
     }
+    out_.NoteSeconds(Seconds());
     if (!arguments_.out.empty() && arguments_.shrink_s > 0) ShrinkFirstOfEachOracle();
     return Conclude();
   }
 
  private:
+  double Seconds() const { return out_.seconds_before() + WallSeconds() - started_; }
   bool Over() const {
-    return g_stop != 0 ||
-           (arguments_.seconds != 0 && WallSeconds() - started_ >= arguments_.seconds);
+    return g_stop != 0 || (arguments_.seconds != 0 && Seconds() >= arguments_.seconds);
   }
 
   RunOptions OptionsOf(const Trial& trial) const {
@@ -103,6 +106,7 @@ class Explorer {
       exploration_.Take(round[i], done->second.fresh);
       Count(done->second);
     }
+    if (Over() && trials_ >= out_.done().size()) return;
     size_t next = 0;
     RunCampaign(
         campaign,
@@ -135,6 +139,7 @@ class Explorer {
 
   void Count(const JournalLine& line) {
     ++trials_;
+    if (line.trial.profile == line.trial.seed) ++uniform_;
     events_ += line.events;
     if (line.verdict == Verdict::kOk) return;
     (line.verdict == Verdict::kViolation ? failed_ : undecided_) += 1;
@@ -191,10 +196,11 @@ class Explorer {
     const double now = WallSeconds();
     if (now - progress_at_ < kProgressEvery) return;
     progress_at_ = now;
+    out_.NoteSeconds(Seconds());
     const double rate = static_cast<double>(totals_.runs()) / (now - started_);
     std::string left = "no end";
     if (arguments_.seconds != 0) {
-      left = absl::StrFormat("%.0f s", arguments_.seconds - (now - started_));
+      left = absl::StrFormat("%.0f s", arguments_.seconds - Seconds());
     } else if (arguments_.options.last_seed != ~uint64_t{0}) {
       const uint64_t all = arguments_.options.last_seed - arguments_.options.first_seed + 1;
       left = absl::StrFormat("%d to go, %.0f s", all - trials_,
@@ -206,23 +212,28 @@ class Explorer {
                  left.c_str());
   }
 
-  void WriteJson() {
-    if (arguments_.json.empty()) return;
-    const double wall = WallSeconds() - started_;
+  // False, with a complaint, where it can't be written.
+  bool WriteJson() {
+    if (arguments_.json.empty()) return true;
     const Json report = {{"failures", failures_},
                          {"totals",
                           {{"seeds", trials_},
+                           {"uniform", uniform_},
                            {"failed", failed_},
                            {"undecided", undecided_},
                            {"events", events_},
-                           {"wall_seconds", wall},
+                           {"wall_seconds", Seconds()},
                            {"cpu_seconds", CpuSeconds()},
                            {"corpus", exploration_.corpus().size()},
                            {"features", exploration_.features_seen()}}},
                          {"probes_never_hit", NeverHit(KnownProbes(), out_.probes())},
                          {"stopped", g_stop != 0}};
-    std::ofstream(arguments_.json)
-        << report.dump(2, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace) << "\n";
+    std::ofstream file(arguments_.json);
+    file << report.dump(2, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace) << "\n";
+    if (file.flush()) return true;
+    std::fprintf(stderr, "graphdb-sim: --json '%s': expected a file that can be written\n",
+                 arguments_.json.c_str());
+    return false;
   }
 
   void TellProbes() {
@@ -237,7 +248,7 @@ class Explorer {
   }
 
   int Conclude() {
-    WriteJson();
+    const bool written = WriteJson();
     std::printf(
         "%s",
         totals_.Summary(WallSeconds() - started_, CpuSeconds(), PeakMemoryKb(), arguments_.jobs)
@@ -249,6 +260,7 @@ class Explorer {
           arguments_.out.empty() || !arguments_.goes_on ? "" : "; the same command goes on");
     }
     if (failed_ > 0) return kFailed;
+    if (!written) return kUsage;
     return undecided_ > 0 ? kUndecided : kClean;
   }
 
@@ -263,6 +275,7 @@ class Explorer {
   const double started_;
   double progress_at_ = 0;
   uint64_t trials_ = 0;
+  uint64_t uniform_ = 0;  // of them: not guided
   uint64_t failed_ = 0;
   uint64_t undecided_ = 0;
   uint64_t events_ = 0;

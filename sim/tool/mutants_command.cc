@@ -31,22 +31,34 @@ constexpr uint64_t kSeedsPerStep = 100;
 constexpr uint64_t kSeedsOfOtherKinds = 100;
 constexpr uint32_t kSeedTimeoutS = 120;
 
+std::vector<KnownMutant> MutantsThatBegin(absl::string_view prefix) {
+  std::vector<KnownMutant> chosen = KnownMutants();
+  std::erase_if(chosen,
+                [prefix](const KnownMutant& one) { return !absl::StartsWith(one.id, prefix); });
+  return chosen;
+}
+
 class Hunt {
  public:
   Hunt(const MutantsArguments& arguments, const ProgramFactory& factory, bool statements)
       : arguments_(arguments), factory_(factory), statements_(statements) {}
 
   int Main() {
-    if (!arguments_.forget) Read();
+    Read();
+    const std::vector<KnownMutant> chosen = MutantsThatBegin(arguments_.only);
+    for (const KnownMutant& mutant : chosen) {
+      if (arguments_.forget) table_.of(mutant.id) = MutantResult();
+    }
     if (!Write()) return kUsage;
-    for (const KnownMutant& mutant : KnownMutants()) {
-      if (!absl::StartsWith(mutant.id, arguments_.only)) continue;
+    uint64_t seeds = 0;
+    for (const KnownMutant& mutant : chosen) {
       if (mutant.kind == KnownMutant::Kind::kLater) continue;
       if (!HuntOne(mutant)) return kUsage;
+      seeds = std::max(seeds, table_.of(mutant.id).seeds());
     }
-    const std::vector<std::string> missing = table_.Missing(KnownMutants());
+    const std::vector<std::string> missing = table_.Missing(chosen);
     std::printf("mutants: up to %llu seeds of each base, %zu not found in time\n",
-                static_cast<unsigned long long>(arguments_.seeds), missing.size());
+                static_cast<unsigned long long>(seeds), missing.size());
     return missing.empty() ? kAllFound : kSomeMissing;
   }
 
@@ -167,6 +179,9 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Mutan
         "' of mutants: expected --seeds, --only, --shrink, --jobs, --table or --forget"));
   }
   if (value.empty()) return Expected(option, value, "a text");
+  if (option == "--only" && MutantsThatBegin(value).empty()) {
+    return Expected(option, value, "the beginning of an ID of docs/mutants.md");
+  }
   *text = value;
   return absl::OkStatus();
 }

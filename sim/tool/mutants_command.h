@@ -17,7 +17,7 @@ struct MutantsArguments {
   uint32_t jobs = 0;         // 0: all cores
   std::string only;          // ids that begin so
   std::string table = "docs/mutants.md";
-  bool forget = false;  // the profile has changed: all anew
+  bool forget = false;  // the profile has changed: those of `only` anew
 };
 
 // InvalidArgument: names the argument, its value and what was expected.

@@ -30,6 +30,7 @@ void OutFolder::Forget(const std::string& folder) {
     if (file.path().extension() == ".txt") std::filesystem::remove(file.path(), none);
   }
   std::filesystem::remove(folder + "/probes", none);
+  std::filesystem::remove(folder + "/seconds", none);
   std::filesystem::remove(folder + "/journal", none);
 }
 
@@ -42,6 +43,7 @@ absl::Status OutFolder::Open(const std::string& folder, const std::string& head)
     }
   }
   GRAPHDB_RETURN_IF_ERROR(ReadJournal(head));
+  if (!fresh_) std::ifstream(folder + "/seconds") >> seconds_before_;
   std::ifstream probes(folder + "/probes");
   for (std::string name; std::getline(probes, name);) probes_.insert(name);
   probes_file_.open(folder + "/probes", std::ios::app);
@@ -78,6 +80,10 @@ absl::Status OutFolder::ReadJournal(const std::string& head) {
     done_.emplace(std::pair(line->trial.profile, line->trial.seed), *line);
   }
   return absl::OkStatus();
+}
+
+void OutFolder::NoteSeconds(double in_all) const {
+  if (!folder_.empty()) std::ofstream(folder_ + "/seconds") << in_all << "\n";
 }
 
 void OutFolder::Reach(const std::string& probe) {

@@ -1,5 +1,5 @@
 // OutFolder: what an exploration leaves on disk: its journal, the probes that were
-// reached, and each failure as a scenario file.
+// reached, the time that it has taken, and each failure as a scenario file.
 //
 //   OutFolder out;
 //   GRAPHDB_RETURN_IF_ERROR(out.Open(folder, JournalHead(...)));
@@ -38,6 +38,10 @@ class OutFolder {
   // Those reached.
   const std::set<std::string>& probes() const { return probes_; }
 
+  // Of wall time, in all sittings before this one.
+  double seconds_before() const { return seconds_before_; }
+
+  void NoteSeconds(double in_all) const;
   void Reach(const std::string& probe);
   void Append(const JournalLine& line);
   // Returns the file's name; empty without a folder.
@@ -56,6 +60,7 @@ class OutFolder {
   bool fresh_ = true;  // the journal has no head yet
   std::map<std::pair<uint64_t, uint64_t>, JournalLine> done_;
   std::set<std::string> probes_;
+  double seconds_before_ = 0;
 };
 
 }  // namespace graphdb::sim

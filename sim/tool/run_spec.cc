@@ -1,5 +1,6 @@
 #include "sim/tool/run_spec.h"
 
+#include <cstdio>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -31,6 +32,13 @@ std::string RunSpec::FoundAt(uint64_t seed) const {
 absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements) {
   arguments.commit = CommitOr(arguments.commit);
   GRAPHDB_RETURN_IF_ERROR(CheckCommit(arguments));
+  const bool names_commit = !arguments.at.empty() && arguments.at != kUnknownCommit;
+  if (names_commit && !arguments.force && arguments.commit == kUnknownCommit) {
+    std::fprintf(stderr,
+                 "graphdb-sim: --at '%s': cannot tell whether this program is of that commit; "
+                 "tools/dev sim or --commit tells it\n",
+                 arguments.at.c_str());
+  }
   RunSpec spec;
   spec.statements = statements;
   spec.arguments = std::move(arguments);

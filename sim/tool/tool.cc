@@ -188,6 +188,10 @@ class Tool {
     std::printf("%smemory: at most %lld MB\n%s", VerdictLine(result).c_str(),
                 static_cast<long long>(PeakMemoryKb() / 1024), StatsLines(result).c_str());
     if (result.oracle == "stopped") return kClean;
+    if (!arguments_.break_on.empty() && !reached) {
+      std::fprintf(stderr, "graphdb-sim: --break-on '%s': no line and no probe has this text\n",
+                   arguments_.break_on.c_str());
+    }
     const int status = StatusOf(result);
     if (status != kClean) std::printf("replay: %s\n", g_replay.c_str());
     return status;
@@ -348,6 +352,10 @@ int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statemen
              const MessageDescriber& describe) {
   const std::vector<std::string> args(argv + 1, argv + argc);
   const MessageDescriber describer = describe ? describe : MessageDescriber(&EscapedBytes);
+  if (args.size() == 2 && (args[1] == "--help" || args[1] == "-h")) {
+    std::printf("%s", std::string(Usage()).c_str());
+    return kClean;
+  }
   if (!args.empty() && args[0] == "explore") {
     return ExploreMain({args.begin() + 1, args.end()}, factory, statements);
   }

@@ -52,6 +52,8 @@ expect 0 '^verdict: undecided stopped: as asked' -- run --swarm --seed 1 --until
 expect 0 'virtual=5[.]' -- run --swarm --seed 1 --until 5s --log none
 expect 0 '^verdict: undecided stopped' -- run --swarm --seed 1 --break-on 'load starts' --log none
 expect 0 '^verdict: ok' -- run --swarm --seed 1 --break-on 'nobody says this' --log none
+expect 0 'no line and no probe has this text' -- run --swarm --break-on 'nobody says' --log none
+expect 0 'cannot tell whether' -- run --swarm --at ffff --commit unknown --log none
 expect 0 '^events=300 ' -- run --swarm --seed 1 --until event:300 --log none
 expect 2 "--until 'soon'" -- run --swarm --until soon
 # A rare path is in no line of the trace.
@@ -177,6 +179,11 @@ expect 2 'holds another exploration' -- explore --seeds 1..7 --mutate toy.check 
 sed -i '3s/ .*//' found/journal
 expect 2 "found/journal:3:1: '2': expected a line of a journal" \
   -- explore --seeds 1..6 --mutate toy.check --out found
+expect 2 "--json 'no/x.json': expected a file" -- explore --seeds 1..1 --out fine --json no/x.json
+expect 0 'graphdb-sim explore' -- explore --help
+# Its time is that of all sittings; what they found is told again.
+expect 1 '^runs [1-9]' -- explore --seconds 1 --mutate toy.check --out timed --shrink 0
+expect 1 '^runs 0,' -- explore --seconds 1 --mutate toy.check --out timed --shrink 0
 # The replay line of a guided trial replays it.
 expect 1 '^replay: .*--profile' -- explore --seeds 1..200 --guided yes --mutate toy.edges
 line=$(grep -m 1 -e '--profile' <<<"$output")
@@ -196,5 +203,12 @@ until [ "$(wc -l <killed/journal)" -gt 3 ]; do sleep 0.1; done 2>/dev/null
 kill -KILL $!
 wait $! 2>/dev/null
 grep -q . killed/probes || fail "the probes are forgotten"
+
+# mutants: of which the toy has none. Who forgets some keeps the rows of the others.
+expect 2 "--only 'nosuch': expected the beginning of an ID" -- mutants --only nosuch --table t.md
+expect 1 ', 1 not found in time' -- mutants --only raft.aba --seeds 2 --table t.md
+expect 1 '^mutants: up to 1 ' -- mutants --only raft.figure8 --seeds 1 --table t.md --forget
+grep -q 'raft.aba.* >2 ' t.md || fail "--forget took the row of another mutant"
+expect 1 '^mutants: up to 1 ' -- mutants --only raft.aba --seeds 1 --table t.md --forget
 
 [ "$failures" -eq 0 ]
