@@ -45,15 +45,36 @@ for command in "$root"/tools/dev.d/*; do
 done
 
 # Replay lines name a commit; a changed tree is none.
-mkdir -p "$tmp/tree/tools"
+mkdir -p "$tmp/tree/tools" "$tmp/tree/docs"
+touch "$tmp/tree/docs/campaigns.csv"
 cp "$root/tools/setup" "$tmp/tree/tools"
 git_there() { git -C "$tmp/tree" -c user.name=x -c user.email=x@localhost "$@"; }
 git_there init -q && git_there add . && git_there commit -q -m x
 head=$(git_there rev-parse --short=12 HEAD)
 named() { bash -c '. "$1/tools/setup"; tree_commit | sed "s/\$/;/"' - "$tmp/tree"; }
 expect 0 "$head;" named
+echo row >>"$tmp/tree/docs/campaigns.csv"
+expect 0 "$head;" named
 echo >>"$tmp/tree/tools/setup"
 expect 0 "$head-dirty;" named
+
+# A campaign whose simulator is stopped has no result, and runs again what was cut off.
+cp -r "$root/tools/campaigns" "$tmp/tree/tools"
+echo table >"$tmp/tree/docs/mutants.md"
+campaign() {
+  GRAPHDB_SIM=$tmp/sim CAMPAIGN_STATE=$tmp/$1/state CAMPAIGN_OUT=$tmp/$1/out \
+    "$tmp/tree/tools/campaigns/$1" "${@:2}"
+}
+results_of() { campaign "$@" 2>&1 | grep -c '^campaign: '; }
+expect 2 "'9..1': expected FIRST..LAST" campaign rocks 9..1
+stand_in sim 'kill -TERM $$'
+expect 1 0 results_of swarm 1..9
+expect 1 0 results_of explore
+expect 1 0 results_of mutants
+stand_in sim 'echo "seed 7: verdict: FAILED"; exit 1'
+expect 1 ";failed_seeds:7" campaign swarm 1..9
+stand_in sim 'echo "$@"; echo "mutants: up to 5 seeds of each base, 0 not found in time"'
+expect 0 "--forget" campaign mutants
 
 printf 'ID=ubuntu\nVERSION_ID="24.04"\n' >"$tmp/ubuntu"
 for command in test demo; do
