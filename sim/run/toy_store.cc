@@ -34,6 +34,11 @@ v1::Value* PropertyOf(v1::NodeValue* node, const std::string& name) {
   return entry->mutable_value();
 }
 
+// With its place: what a power cut leaves behind the last record may be a copy of an older one.
+uint32_t CrcAt(uint64_t offset, absl::string_view record) {
+  return Crc32c(record, static_cast<uint32_t>(offset));
+}
+
 bool IsWrite(const v1::ClientRequest& request) { return request.sequence() != 0; }
 
 }  // namespace
@@ -88,12 +93,15 @@ void ToyStore::OnRewritten(absl::Status status) {
 absl::Status ToyStore::Replay() {
   const absl::StatusOr<std::string> bytes = env_.disk.Read(kFile, 0, kFileBytes);
   if (!bytes.ok()) return absl::IsNotFound(bytes.status()) ? absl::OkStatus() : bytes.status();
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t file_bytes, env_.disk.Size(kFile));
+  if (bytes->size() < file_bytes) return absl::UnavailableError("toy.log: a short read");
   ByteReader in(*bytes);
   uint32_t size, crc;
   absl::string_view record;
   while (in.Fixed32(&size) && size > 0 && in.Fixed32(&crc) && in.Raw(size, &record)) {
     v1::ClientRequest request;
-    if (Crc32c(record) != crc || !request.ParseFromArray(record.data(), static_cast<int>(size))) {
+    if (CrcAt(file_end_, record) != crc ||
+        !request.ParseFromArray(record.data(), static_cast<int>(size))) {
       break;  // a torn last record was never acknowledged
     }
     Execute(request);
@@ -181,7 +189,7 @@ void ToyStore::Persist(v1::ClientResponse response) {
   const std::string record = queue_.front().request.SerializeAsString();
   std::string bytes;
   PutFixed32(&bytes, static_cast<uint32_t>(record.size()));
-  PutFixed32(&bytes, Crc32c(record));
+  PutFixed32(&bytes, CrcAt(file_end_, record));
   bytes += record;
   const uint64_t offset = file_end_;
   file_end_ += bytes.size();

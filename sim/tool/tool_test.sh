@@ -189,8 +189,7 @@ expect 1 '^replay: .*--profile' -- explore --seeds 1..200 --guided yes --mutate 
 line=$(grep -m 1 -e '--profile' <<<"$output")
 read -ra words <<<"${line#replay: tools/dev sim }"
 expect 1 '^verdict: FAILED' -- "${words[@]:0:6}" "${words[6]}"
-# Stopped, it says what it has, and leaves no worker behind. (Of seeds among which the toy has no
-# failure of its own: it has one in a thousand.)
+# Stopped, it says what it has, and leaves no worker behind.
 "$sim" explore --seconds 600 --seed-base 5000 --out stopped >stopped.txt 2>&1 &
 sleep 1
 kill -TERM $!
