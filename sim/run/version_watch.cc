@@ -51,12 +51,11 @@ MaybeViolation VersionWatch::Look(NodeId node, const ReplicaView& view) {
 MaybeViolation VersionWatch::LookAtProposals(NodeId node, const ReplicaView& view,
                                              absl::FunctionRef<bool(NodeId member)> hears) {
   // What it took over it need not answer for.
-  if (view.term != proposer_) proposed_ = view.last;
-  proposer_ = view.term;
-  proposed_ = std::max(proposed_, view.first.Prev());
-  while (proposed_ < view.last) {
-    proposed_ = proposed_.Next();
-    const uint32_t version = view.decision(proposed_).version;
+  LogIndex& judged = judged_.emplace(view.term, view.last).first->second;
+  judged = std::max(judged, view.first.Prev());
+  while (judged < view.last) {
+    judged = judged.Next();
+    const uint32_t version = view.decision(judged).version;
     if (version == 0) continue;
     for (const NodeId member : members_) {
       const uint32_t program = world_.ProgramVersion(member);

@@ -50,8 +50,7 @@ class VersionWatch {
   std::map<ShardId, Group> groups_;  // that have switched
   std::set<NodeId> members_;
   // Of meta's last leader, and how far its log has been looked at.
-  Term proposer_;
-  LogIndex proposed_;
+  std::map<Term, LogIndex> judged_;  // proposals of meta's leader of each term, through here
 };
 
 }  // namespace graphdb::sim
