@@ -350,9 +350,10 @@ void DrawFaultFree(uint64_t seed, Random& rng, RunOptions* options) {
   DrawRetention(seed, &options->knobs);
 }
 
-// One thing at a time goes wrong, again and again, over sound links and devices. In a storm few
+// Two things go wrong in turns, again and again, over sound links and devices. In a storm few
 // transactions are under way when a fault strikes, a sequence rarely gets to its end as it was
-// meant, and a group has an excuse for whatever it does (sim/run/leadership.h).
+// meant, and a group has an excuse for whatever it does (sim/run/leadership.h). For about
+// half of the time clients are silent: then no append covers up for what beats fail to do.
 void DrawFocused(uint64_t seed, Random& rng, RunOptions* options) {
   options->duration = Milliseconds(rng, 55'000, 70'000);
   options->lull = Milliseconds(rng, 18'000, 45'000);
@@ -417,7 +418,9 @@ RunOptions DrawClusterOptions(uint64_t seed) {
   std::erase_if(options.plan, [&options](const FaultAction& action) {
     return !action.when && action.at > options.duration;
   });
-  options.spares_majorities = AnyLasts(options.forming_plan) || AnyLasts(options.plan);
+  // In the others a node may be lost in the middle of a change of voters.
+  const bool spares = Random(StreamSeed(seed, "swarm.spares", 0)).Chance(3, 4);
+  options.spares_majorities = spares && (AnyLasts(options.forming_plan) || AnyLasts(options.plan));
   return options;
 }
 

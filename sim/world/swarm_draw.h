@@ -70,7 +70,7 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options);
 
 // The plan of a run, by time.
 void DrawPlan(uint64_t seed, Random& rng, RunOptions* options);
-// In its place: one sequence and one family in turns, with the time to recover in between.
+// In its place: one sequence and one family in turns, mostly with time to recover in between.
 void DrawFocusedPlan(uint64_t seed, RunOptions* options);
 
 }  // namespace graphdb::sim

@@ -64,7 +64,8 @@ void World::ApplyOrWait(const FaultAction& action) {
 }
 
 // By the config in effect on each of the others: one that lags behind has to catch up first, or
-// it could need those whom the newer config has replaced.
+// it could need those whom the newer config has replaced. One that is down has no say: where
+// that costs a majority after all, liveness explains it away.
 bool World::CanDoWithout(NodeId lost) const {
   const auto stays = [&](NodeId node) { return node != lost && !Faulty(node); };
   bool can = true;
