@@ -227,7 +227,7 @@ class Explorer {
                            {"corpus", exploration_.corpus().size()},
                            {"features", exploration_.features_seen()}}},
                          {"probes_never_hit", NeverHit(KnownProbes(), out_.probes())},
-                         {"stopped", g_stop != 0}};
+                         {"stopped", !complete_}};
     std::ofstream file(arguments_.json);
     file << report.dump(2, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace) << "\n";
     if (file.flush()) return true;
@@ -248,6 +248,7 @@ class Explorer {
   }
 
   int Conclude() {
+    complete_ = g_stop == 0;
     const bool written = WriteJson();
     std::printf(
         "%s",
@@ -273,6 +274,7 @@ class Explorer {
   Json failures_ = Json::array();
   std::vector<JournalLine> failed_lines_;  // of failures_, in its order
   const double started_;
+  bool complete_ = false;
   double progress_at_ = 0;
   uint64_t trials_ = 0;
   uint64_t uniform_ = 0;  // of them: not guided

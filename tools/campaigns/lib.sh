@@ -44,6 +44,6 @@ stop_if_interrupted() {
 conclude() {
   local result=failed
   [ "$1" -ne 0 ] || result=clean
-  echo "campaign: result=$result seeds=$2${3:+ note=$3}"
+  echo "campaign: result=$result seeds=$2${3:+ note=${3// /_}}"
   exit "$1"
 }
