@@ -114,6 +114,9 @@ TEST(ProposalTest, WhoIsHeardWithAnOlderProgramKeepsALeaderFromTheSwitch) {
       const auto hears = [heard](NodeId) { return heard; };
       leader.last = LogIndex(0);
       EXPECT_FALSE(watch.LookAtProposals(NodeId(0), leader, hears));
+      ReplicaView deposed = leader;
+      deposed.term = view.term.Prev();
+      EXPECT_FALSE(watch.LookAtProposals(kNode, deposed, hears));
       found = watch.LookAtProposals(NodeId(0), view, hears);
     });
     EXPECT_EQ(found.has_value(), heard);

@@ -61,6 +61,7 @@ prepare() {
   for page in README.md docs/config.md; do
     sed -E -f "$DEMO_TMP/names.sed" $page >"$DEMO_TMP/$page"
   done
+  ln -s "$PWD/scenarios" "$DEMO_TMP/scenarios"
   stand_in bin/graphdb "exec '$GRAPHDB' \"\$@\""
   # It finds the local config by itself, but not in this folder.
   stand_in bin/graphdb-cli "exec '$CLI' --config '$DEMO_TMP/etc/config.yaml' \"\$@\""
