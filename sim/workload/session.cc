@@ -153,6 +153,11 @@ void Session::OnAnswer(v1::ClientResponse response) {
   last_refusal_ = absl::StrCat(v1::ErrorReason_Name(reason), ": ", response.error().message());
   const bool insist = policy_.attempts_max == 0;
   if (reason == v1::OUTCOME_UNKNOWN) return Again(/*maybe_ran=*/true);
+  // Over pages of one entry a statement of several hops takes thousands of round trips.
+  if (insist && reason == v1::TIMED_OUT && request_.has_query()) {
+    policy_.timeout = policy_.timeout * 2;
+    request_.set_timeout_ms(static_cast<uint32_t>(policy_.timeout.milliseconds()));
+  }
   // Every other refusal says that this attempt had no effect.
   if (insist || (maybe_ran_ && !SettlesEarlierAttempts(reason))) return Again(false);
   // That it took too long says nothing of what was asked.
