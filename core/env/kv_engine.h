@@ -51,16 +51,23 @@ class KvBatch {
   };
 
   void Put(std::string key, std::string value) {
-    ops_.push_back({Kind::kPut, std::move(key), std::move(value)});
+    Add(Kind::kPut, std::move(key), std::move(value));
   }
-  void Delete(std::string key) { ops_.push_back({Kind::kDelete, std::move(key), {}}); }
+  void Delete(std::string key) { Add(Kind::kDelete, std::move(key), {}); }
   void DeleteRange(std::string begin, std::string end) {
-    ops_.push_back({Kind::kDeleteRange, std::move(begin), std::move(end)});
+    Add(Kind::kDeleteRange, std::move(begin), std::move(end));
   }
   const std::vector<Op>& ops() const { return ops_; }
+  std::vector<Op> TakeOps() && { return std::move(ops_); }
   bool empty() const { return ops_.empty(); }
 
  private:
+  void Add(Kind kind, std::string&& key, std::string&& value) {
+    constexpr size_t kUsualOps = 6;
+    if (ops_.empty()) ops_.reserve(kUsualOps);
+    ops_.emplace_back(kind, std::move(key), std::move(value));
+  }
+
   std::vector<Op> ops_;
 };
 

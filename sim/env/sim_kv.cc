@@ -7,15 +7,12 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
-#include "sim/env/versioned_map.h"
 
 namespace graphdb::sim {
 namespace {
 
 using Op = env::KvBatch::Op;
 using Kind = env::KvBatch::Kind;
-
-constexpr size_t kFlushedMax = 4'096;  // batches: bounds the memory of a long run
 
 uint64_t BatchBytes(const env::KvBatch& batch) {
   uint64_t bytes = 0;
@@ -27,73 +24,55 @@ uint64_t BatchBytes(const env::KvBatch& batch) {
 
 // --- What outlives the node ----------------------------------------------------------------------
 
-void SimKvState::ApplyDurable(const env::KvBatch& batch) {
-  for (const Op& op : batch.ops()) {
-    switch (op.kind) {
-      case Kind::kPut:
-        durable_[op.key] = op.value;
-        break;
-      case Kind::kDelete:
-        durable_.erase(op.key);
-        break;
-      case Kind::kDeleteRange:
-        if (op.key < op.value) {
-          durable_.erase(durable_.lower_bound(op.key), durable_.lower_bound(op.value));
-        }
-        break;
-    }
-  }
-}
-
 void SimKvState::FlushThrough(uint64_t sequence) {
-  while (!pending_.empty() && pending_.front().sequence <= sequence) {
-    flushed_.push_back(std::move(pending_.front().batch));
-    pending_.pop_front();
-  }
-  if (flushed_.size() >= kFlushedMax) ApplyFlushed();
-}
-
-void SimKvState::ApplyFlushed() {
-  for (const env::KvBatch& batch : flushed_) ApplyDurable(batch);
-  flushed_.clear();
+  while (!pending_.empty() && pending_.front().sequence <= sequence) pending_.pop_front();
 }
 
 std::unique_ptr<SimEngine> SimKvState::Open(SimScheduler& scheduler, Random random,
                                             const KvFaults& faults) {
-  ApplyFlushed();
   return std::make_unique<SimKv>(scheduler, *this, random, faults);
 }
 
 void SimKvState::Crash(Random& random) {
-  ApplyFlushed();
-  std::map<ShardId, uint64_t> keep;  // by shard: how many of its batches
-  for (const Pending& pending : pending_) ++keep[pending.shard];
-  for (auto& [shard, count] : keep) {
+  std::map<ShardId, uint64_t> lose;  // by shard: how many of its batches
+  for (const Pending& pending : pending_) ++lose[pending.shard];
+  for (auto& [shard, count] : lose) {
     // Often nothing or everything: the ends are where bugs are.
     const uint64_t mode = random.Below(4);
-    count = mode == 0 ? 0 : mode == 1 ? count : random.Below(count + 1);
+    count -= mode == 0 ? 0 : mode == 1 ? count : random.Below(count + 1);
   }
-  for (const Pending& pending : pending_) {
-    uint64_t& left = keep[pending.shard];
-    if (left == 0) {
-      GRAPHDB_COVER("sim_kv.batch_lost");
-      continue;
-    }
+  for (; !pending_.empty(); pending_.pop_back()) {
+    uint64_t& left = lose[pending_.back().shard];
+    if (left == 0) continue;
+    GRAPHDB_COVER("sim_kv.batch_lost");
     --left;
-    ApplyDurable(pending.batch);
+    versions_->Revert(std::move(pending_.back().undo));
   }
-  pending_.clear();
+}
+
+std::set<absl::string_view> SimKvState::FlushedKeys() const {
+  std::set<absl::string_view> keys;
+  for (auto at = versions_->LowerBound(""); at != versions_->end(); ++at) {
+    if (at->row->newest.value.has_value()) keys.insert(keys.end(), at->key());
+  }
+  for (auto pending = pending_.rbegin(); pending != pending_.rend(); ++pending) {
+    for (auto op = pending->undo.rbegin(); op != pending->undo.rend(); ++op) {
+      keys.erase(op->key);
+      if (op->kind == Kind::kPut) keys.insert(op->key);
+    }
+  }
+  return keys;
 }
 
 bool SimKvState::Damage(Random& random) {
-  ApplyFlushed();
-  if (durable_.empty()) return false;
+  const std::set<absl::string_view> keys = FlushedKeys();
+  if (keys.empty()) return false;
   // An eighth of the keys, as one of several files.
-  const uint64_t count = durable_.size();
+  const uint64_t count = keys.size();
   const uint64_t begin = random.Below(count);
   const uint64_t end = std::min(begin + count / 8, count - 1);
-  damage_.first = std::next(durable_.begin(), static_cast<ptrdiff_t>(begin))->first;
-  damage_.last = std::next(durable_.begin(), static_cast<ptrdiff_t>(end))->first;
+  damage_.first = std::string(*std::next(keys.begin(), static_cast<ptrdiff_t>(begin)));
+  damage_.last = std::string(*std::next(keys.begin(), static_cast<ptrdiff_t>(end)));
   return true;
 }
 
@@ -126,61 +105,60 @@ class Iterator : public env::KvIterator {
   Iterator(std::shared_ptr<VersionedMap> versions, uint64_t sequence, EngineReads& reads,
            absl::string_view lower, absl::string_view upper)
       : pinned_(std::move(versions), sequence), reads_(reads), lower_(lower), upper_(upper) {
-    Seek(lower_);
+    Begin(lower, lower);
   }
 
-  void Seek(absl::string_view key) override {
-    status_ = reads_.Begin(key);
-    if (!status_.ok()) {
-      valid_ = false;
-      return;
-    }
-    at_ = pinned_.map().LowerBound(std::max<absl::string_view>(key, lower_));
-    shape_ = pinned_.map().shape();
-    Settle();
-  }
-  bool Valid() const override { return valid_; }
+  void Seek(absl::string_view key) override { Begin(key, std::max(key, lower_.view())); }
+  bool Valid() const override { return row_ != nullptr; }
   void Next() override {
-    GRAPHDB_CHECK(valid_);
+    GRAPHDB_CHECK(Valid());
     if (shape_ == pinned_.map().shape()) {
       ++at_;
     } else {
-      at_ = pinned_.map().UpperBound(key_);
+      at_ = pinned_.map().UpperBound(key());
       shape_ = pinned_.map().shape();
     }
     Settle();
   }
-  absl::string_view key() const override { return key_; }
-  absl::string_view value() const override { return value_; }
+  absl::string_view key() const override { return row_->key.view(); }
+  // A copy: the map's own string moves when somebody writes.
+  absl::string_view value() const override {
+    if (std::exchange(copied_, row_) != row_) value_ = *row_->ValueAt(pinned_.sequence());
+    return value_;
+  }
   absl::Status status() const override { return status_; }
 
  private:
-  // On to the first key whose value this state sees. Copies it: the map's own
-  // strings move when somebody writes.
+  void Begin(absl::string_view asked, absl::string_view from) {
+    row_ = nullptr;
+    status_ = reads_.Begin(asked);
+    if (!status_.ok()) return;
+    at_ = pinned_.map().LowerBound(from);
+    shape_ = pinned_.map().shape();
+    Settle();
+  }
+  // On to the first key whose value this state sees.
   void Settle() {
-    for (; at_ != pinned_.map().end() && at_->row->key < upper_; ++at_) {
-      const std::string* value = at_->row->ValueAt(pinned_.sequence());
-      if (value == nullptr) continue;
-      status_ = reads_.Reach(at_->row->key);
-      if (!status_.ok()) break;
-      key_ = at_->row->key;
-      value_ = *value;
-      valid_ = true;
+    row_ = nullptr;
+    for (; pinned_.map().IsBelow(at_, bound_); ++at_) {
+      if (at_->row->ValueAt(pinned_.sequence()) == nullptr) continue;
+      status_ = reads_.Reach(at_->key());
+      if (status_.ok()) row_ = at_->row.get();
       return;
     }
-    valid_ = false;
   }
 
   const Pinned pinned_;
   EngineReads& reads_;
-  const std::string lower_;
-  const std::string upper_;
+  const VersionedMap::Key lower_;
+  const VersionedMap::Key upper_;
+  const VersionedMap::Bound bound_{upper_.view()};
   VersionedMap::Cursor at_;
   uint64_t shape_ = 0;
-  bool valid_ = false;
   absl::Status status_;
-  std::string key_;
-  std::string value_;
+  const VersionedMap::Row* row_ = nullptr;             // the pin keeps it
+  mutable const VersionedMap::Row* copied_ = nullptr;  // whose value_ it is
+  mutable std::string value_;
 };
 
 class SnapshotReader : public env::KvReader {
@@ -213,7 +191,6 @@ SimKv::SimKv(SimScheduler& scheduler, SimKvState& state, Random random, const Kv
       state_(state),
       random_(random),
       faults_(faults),
-      versions_(std::make_shared<VersionedMap>()),
       // A stream of its own: how much is read may not shift what becomes of writes.
       reads_(std::make_unique<EngineReads>(
           scheduler, state.damage_,
@@ -222,7 +199,6 @@ SimKv::SimKv(SimScheduler& scheduler, SimKvState& state, Random random, const Kv
               (uint64_t{scheduler.life().actor.value()} << 32) | scheduler.life().incarnation)),
           faults)) {
   GRAPHDB_CHECK(state_.pending_.empty()) << "Crash was not called after the last incarnation";
-  for (const auto& [key, value] : state.durable_) versions_->Load(key, value);
 }
 
 bool SimKv::Happens(ChoiceKind kind, uint32_t ppm) {
@@ -260,11 +236,9 @@ absl::Status SimKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
     write_listener_(shard, index, batch);
     reads_->SetWatching(false);
   }
-  const uint64_t sequence = versions_->last() + 1;
-  versions_->Apply(batch, sequence);
-  tokens_.Add(sequence, shard, index);
+  tokens_.Add(++written_, shard, index);
   bytes_since_flush_ += BatchBytes(batch);
-  state_.pending_.push_back({sequence, shard, index, std::move(batch)});
+  state_.pending_.push_back({written_, shard, state_.versions_->Apply(std::move(batch))});
   if (faults_.flush_every_bytes != 0) {
     if (bytes_until_flush_ == 0) {
       bytes_until_flush_ = faults_.flush_every_bytes / 2 + random_.Below(faults_.flush_every_bytes);
@@ -278,23 +252,24 @@ absl::Status SimKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
 }
 
 std::unique_ptr<env::KvReader> SimKv::Snapshot() {
-  return std::make_unique<SnapshotReader>(versions_, versions_->last(), *reads_);
+  return std::make_unique<SnapshotReader>(state_.versions_, state_.versions_->last(), *reads_);
 }
 
 absl::StatusOr<std::optional<std::string>> SimKv::Get(absl::string_view key) const {
   GRAPHDB_RETURN_IF_ERROR(reads_->Begin(key));
-  const std::string* value = versions_->Get(key, versions_->last());
+  const std::string* value = state_.versions_->Get(key, state_.versions_->last());
   if (value == nullptr) return std::optional<std::string>();
   return std::optional<std::string>(*value);
 }
 
 std::unique_ptr<env::KvIterator> SimKv::Iterate(absl::string_view lower,
                                                 absl::string_view upper) const {
-  return std::make_unique<Iterator>(versions_, versions_->last(), *reads_, lower, upper);
+  return std::make_unique<Iterator>(state_.versions_, state_.versions_->last(), *reads_, lower,
+                                    upper);
 }
 
 void SimKv::RequestFlush(Done done) {
-  const uint64_t sequence = versions_->last();
+  const uint64_t sequence = written_;
   bytes_since_flush_ = 0;
   absl::Status status = sticky_;
   if (status.ok() && Happens(ChoiceKind::kFlushError, faults_.flush_error_ppm)) {

@@ -7,7 +7,7 @@
 //   store.Crash(rng);                          // each shard keeps a prefix of its batches
 //
 // Invariants:
-//   1. The durable map and then the flushed batches are the state that a flush completed.
+//   1. The map with its pending batches reverted is the state that a flush completed.
 //   2. A crash keeps, per shard, a prefix of the un-flushed batches, drawn per
 //      shard on its own; a batch is kept whole or not at all. Batches of
 //      different shards touch different keys.
@@ -22,10 +22,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "core/env/durable_tokens.h"
 #include "core/env/kv_engine.h"
@@ -33,6 +33,7 @@
 #include "sim/env/engine_reads.h"
 #include "sim/env/engine_store.h"
 #include "sim/env/sim_scheduler.h"
+#include "sim/env/versioned_map.h"
 
 namespace graphdb::sim {
 
@@ -52,23 +53,18 @@ class SimKvState final : public EngineStore {
   struct Pending {
     uint64_t sequence = 0;
     ShardId shard;
-    LogIndex index;
-    env::KvBatch batch;
+    VersionedMap::Undo undo;
   };
   void FlushThrough(uint64_t sequence);
-  void ApplyFlushed();
-  void ApplyDurable(const env::KvBatch& batch);
+  std::set<absl::string_view> FlushedKeys() const;
 
-  // Lacks the batches of flushed_: a crash or a start is the first to ask for them.
-  absl::btree_map<std::string, std::string> durable_;
-  std::vector<env::KvBatch> flushed_;
+  // Shared with readers, which may outlive the store.
+  std::shared_ptr<VersionedMap> versions_ = std::make_shared<VersionedMap>();
   std::deque<Pending> pending_;
   uint64_t questions_ = 0;  // asked of Choices
   uint64_t stalls_asked_ = 0;
   EngineDamage damage_;
 };
-
-class VersionedMap;
 
 class SimKv final : public SimEngine {
  public:
@@ -93,11 +89,11 @@ class SimKv final : public SimEngine {
   SimKvState& state_;
   Random random_;
   const KvFaults& faults_;
-  std::shared_ptr<VersionedMap> versions_;  // shared with readers, which may outlive a crash
   const std::unique_ptr<EngineReads> reads_;
   env::DurableTokens tokens_;
   DurableListener listener_;
   absl::Status sticky_;
+  uint64_t written_ = 0;  // batches
   uint64_t bytes_since_flush_ = 0;
   uint64_t bytes_until_flush_ = 0;
 };

@@ -8,6 +8,9 @@
 namespace graphdb::sim {
 namespace {
 
+using Op = env::KvBatch::Op;
+using Kind = env::KvBatch::Kind;
+
 // Eight bytes from `offset` on, with zeros for those beyond the end.
 uint64_t WordAt(absl::string_view key, size_t offset) {
   if (offset + 8 <= key.size()) return LoadBig64(key.data() + offset);
@@ -52,8 +55,8 @@ bool VersionedMap::PinnedIn(uint64_t from, uint64_t before) const {
 VersionedMap::Version& VersionedMap::NewVersion(Row* row) const {
   Version& newest = row->newest;
   if (PinnedIn(newest.sequence, last_)) {
-    auto older = std::make_unique<Version>(std::move(newest));
-    newest.older = std::move(older);
+    newest.older =
+        std::make_unique<Version>(newest.sequence, newest.value, std::move(newest.older));
   }
   newest.sequence = last_;
   for (Version* v = &newest; v->older != nullptr;) {
@@ -66,34 +69,32 @@ VersionedMap::Version& VersionedMap::NewVersion(Row* row) const {
   return newest;
 }
 
-VersionedMap::Entry VersionedMap::NewRow(const std::string& key, const std::string& value) {
-  Entry entry{Sought(key).head, std::unique_ptr<Row>(new Row{key, {last_, value, nullptr}})};
-  const bool fresh = by_key_.Insert(entry.key(), entry.row.get());
+void VersionedMap::Insert(const std::string& key, std::string&& value) {
+  std::unique_ptr<Row> row(new Row{Key(key), {last_, std::move(value), nullptr}});
+  const bool fresh = by_key_.Insert(row->key.view(), row.get());
   GRAPHDB_CHECK(fresh);
+  in_order_.insert(Entry{Sought(key).head, std::move(row)});
   ++shape_;
-  return entry;
 }
 
-void VersionedMap::Load(const std::string& key, const std::string& value) {
-  GRAPHDB_CHECK_EQ(last_, 0u);
-  in_order_.insert(in_order_.end(), NewRow(key, value));
-}
-
-void VersionedMap::Put(const std::string& key, const std::string& value) {
-  if (Row** row = by_key_.Find(key)) {
-    NewVersion(*row).value = value;
-  } else {
-    in_order_.insert(NewRow(key, value));
+void VersionedMap::Exchange(Op* op) {
+  const bool puts = std::exchange(op->kind, Kind::kDelete) == Kind::kPut;
+  Row** row = by_key_.Find(op->key);
+  if (row == nullptr) {
+    if (puts) Insert(op->key, std::move(op->value));
+    return;
   }
-}
-
-void VersionedMap::Delete(const std::string& key) {
-  Row** row = by_key_.Find(key);
-  if (row == nullptr) return;
-  Version& tombstone = NewVersion(*row);
-  if (tombstone.older == nullptr) return Remove(key);
-  tombstone.value.reset();
-  tombstones_.push_back(key);
+  Version& version = NewVersion(*row);
+  if (version.value.has_value()) {
+    op->kind = Kind::kPut;
+  } else {
+    version.value.emplace();
+  }
+  version.value->swap(op->value);
+  if (puts) return;
+  if (version.older == nullptr) return Remove(op->key);
+  version.value.reset();
+  tombstones_.push_back(op->key);
 }
 
 void VersionedMap::Remove(absl::string_view key) {
@@ -102,27 +103,26 @@ void VersionedMap::Remove(absl::string_view key) {
   ++shape_;
 }
 
-void VersionedMap::Apply(const env::KvBatch& batch, uint64_t sequence) {
-  GRAPHDB_CHECK_GT(sequence, last_);
-  last_ = sequence;
-  for (const env::KvBatch::Op& op : batch.ops()) {
-    switch (op.kind) {
-      case env::KvBatch::Kind::kPut:
-        Put(op.key, op.value);
-        break;
-      case env::KvBatch::Kind::kDelete:
-        Delete(op.key);
-        break;
-      case env::KvBatch::Kind::kDeleteRange: {
-        std::vector<std::string> keys;
-        for (Cursor at = LowerBound(op.key); at != end() && at->key() < op.value; ++at) {
-          keys.push_back(at->row->key);
-        }
-        for (const std::string& key : keys) Delete(key);
-        break;
-      }
+VersionedMap::Undo VersionedMap::Apply(env::KvBatch batch) {
+  ++last_;
+  std::vector<Op> ops = std::move(batch).TakeOps();
+  for (auto op = ops.begin(); op != ops.end();) {
+    if (op->kind != Kind::kDeleteRange) {
+      Exchange(&*op++);
+      continue;
     }
+    std::vector<Op> one_by_one;
+    for (Cursor at = LowerBound(op->key); at != end() && at->key() < op->value; ++at) {
+      one_by_one.push_back({Kind::kDelete, std::string(at->key()), {}});
+    }
+    op = ops.insert(ops.erase(op), one_by_one.begin(), one_by_one.end());
   }
+  return ops;
+}
+
+void VersionedMap::Revert(Undo undo) {
+  ++last_;
+  for (auto op = undo.rbegin(); op != undo.rend(); ++op) Exchange(&*op);
 }
 
 void VersionedMap::Unpin(uint64_t sequence) {

@@ -1,9 +1,11 @@
-// VersionedMap: what the modelled engine (sim_kv.h) holds while its node runs. A key has a short
-// chain of versions, newest first, so that a snapshot is a sequence number.
+// VersionedMap: what the modelled engine (sim_kv.h) holds. A key has a short chain of versions,
+// newest first, so that a snapshot is a sequence number.
 //
-//   map.Pin(7);
-//   map.Apply(batch, 8);
-//   const std::string* value = map.Get(key, 7);   // as before the batch
+//   const uint64_t before = map.last();
+//   map.Pin(before);
+//   VersionedMap::Undo undo = map.Apply(batch);
+//   const std::string* value = map.Get(key, before);
+//   map.Revert(std::move(undo));
 //
 // Invariants:
 //   1. A version stays while it is the newest one, or a pinned sequence sees it.
@@ -17,9 +19,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "absl/container/btree_set.h"
+#include "absl/container/fixed_array.h"
 #include "absl/strings/string_view.h"
 #include "core/base/flat_map.h"
 #include "core/base/lookup_map.h"
@@ -29,16 +33,30 @@ namespace graphdb::sim {
 
 class VersionedMap {
  public:
+  // Puts and deletions that, from the last to the first, take a batch back.
+  using Undo = std::vector<env::KvBatch::Op>;
+
+  // A copy of a key. Those of the usual lengths need no memory elsewhere.
+  class Key {
+   public:
+    explicit Key(absl::string_view key) : bytes_(key.size()) {
+      key.copy(bytes_.data(), key.size());
+    }
+    absl::string_view view() const { return {bytes_.data(), bytes_.size()}; }
+
+   private:
+    absl::FixedArray<char, 56> bytes_;
+  };
   struct Version {
     uint64_t sequence = 0;
     std::optional<std::string> value;  // none: deleted
     std::unique_ptr<Version> older;
   };
   struct Row {
-    std::string key;
+    Key key;
     Version newest;
 
-    // Null where there is none. Valid until the next Apply.
+    // Null where there is none. Valid until the next sequence.
     const std::string* ValueAt(uint64_t sequence) const;
   };
 
@@ -49,7 +67,7 @@ class VersionedMap {
     Head head;
     std::unique_ptr<Row> row;
 
-    absl::string_view key() const { return row->key; }
+    absl::string_view key() const { return row->key.view(); }
   };
   struct Sought {
     explicit Sought(absl::string_view key);
@@ -60,6 +78,7 @@ class VersionedMap {
   };
   struct ByKey {
     using is_transparent = void;
+    using absl_btree_prefer_linear_node_search = std::true_type;  // a node has seven entries
     template <typename A, typename B>
     bool operator()(const A& a, const B& b) const {
       for (size_t i = 0; i < a.head.size(); ++i) {
@@ -73,16 +92,19 @@ class VersionedMap {
   // Has a `row`. Valid as long as shape() stays.
   using Cursor = absl::btree_set<Entry, ByKey>::const_iterator;
 
-  // As of sequence 0. REQUIRES: before the first Apply, each key once; fastest where they rise.
-  void Load(const std::string& key, const std::string& value);
-  // REQUIRES: sequence > last().
-  void Apply(const env::KvBatch& batch, uint64_t sequence);
-  // Null where there is none. Valid until the next Apply.
+  // Each of the two makes the next sequence.
+  Undo Apply(env::KvBatch batch);
+  // REQUIRES: later batches that touch its keys are reverted.
+  void Revert(Undo undo);
+  // Null where there is none. Valid until the next sequence.
   const std::string* Get(absl::string_view key, uint64_t sequence) const;
 
   void Pin(uint64_t sequence) { ++pins_[sequence]; }
   void Unpin(uint64_t sequence);
 
+  // The end of a range. Its key outlives it.
+  using Bound = Sought;
+  bool IsBelow(Cursor at, const Bound& bound) const { return at != end() && ByKey()(*at, bound); }
   Cursor LowerBound(absl::string_view key) const;
   Cursor UpperBound(absl::string_view key) const;
   Cursor end() const { return in_order_.end(); }
@@ -91,11 +113,11 @@ class VersionedMap {
   uint64_t last() const { return last_; }
 
  private:
-  Entry NewRow(const std::string& key, const std::string& value);
-  void Put(const std::string& key, const std::string& value);
-  void Delete(const std::string& key);
+  // Carries a put or a deletion out, and turns it into the one that takes it back.
+  void Exchange(env::KvBatch::Op* op);
+  void Insert(const std::string& key, std::string&& value);
   void Remove(absl::string_view key);
-  // The row's version of last(), whose value the caller sets.
+  // The row's version of last(), as yet with the value of the one before.
   Version& NewVersion(Row* row) const;
   bool PinnedIn(uint64_t from, uint64_t before) const;
   void CollectTombstones();
