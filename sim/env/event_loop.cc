@@ -151,7 +151,20 @@ void EventLoop::Cancel(EventId id) {
   Event& event = slots_[slot];
   if (event.generation != id.value() >> 32 || event.state != State::kPending) return;
   event.state = State::kCancelled;
-  event.callback = nullptr;
+  // Goes last: its destructor may schedule or cancel.
+  const Callback doomed = std::exchange(event.callback, nullptr);
+  if (++cancelled_ > heap_.size() / 2) SweepCancelled();
+}
+
+// Nearly every timeout is cancelled. Left until their time, they are most of the heap.
+void EventLoop::SweepCancelled() {
+  cancelled_ = 0;
+  std::erase_if(heap_, [this](const Entry& entry) {
+    if (slots_[entry.slot].state != State::kCancelled) return false;
+    FreeSlot(entry.slot);
+    return true;
+  });
+  std::make_heap(heap_.begin(), heap_.end(), Later());
 }
 
 bool EventLoop::Settle() {

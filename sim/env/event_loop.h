@@ -137,6 +137,9 @@ class EventLoop {
     int64_t time;
     uint64_t order;  // 24 drawn bits, then 40 bits of sequence
     uint32_t slot;
+
+    // One number, which is compared without a branch.
+    __int128 rank() const { return __int128{time} << 64 | order; }
   };
   struct Actor {
     uint32_t incarnation = 0;
@@ -152,14 +155,13 @@ class EventLoop {
   void Push(Duration when, uint32_t slot);
   // A type, not a function: the heap's algorithms call it inline.
   struct Later {
-    bool operator()(const Entry& a, const Entry& b) const {
-      return a.time != b.time ? a.time > b.time : a.order > b.order;
-    }
+    bool operator()(const Entry& a, const Entry& b) const { return a.rank() > b.rank(); }
   };
   // Brings a live, unpaused event to the front. False where none is left.
   bool Settle();
   // Takes the first entry off the heap.
   Entry Pop();
+  void SweepCancelled();
   void Dispatch(const Entry& entry);
 
   const uint64_t seed_;
@@ -168,6 +170,7 @@ class EventLoop {
   Duration hop_max_ = Duration::Microseconds(20);
   uint64_t sequence_ = 0;
   uint64_t events_ = 0;
+  size_t cancelled_ = 0;  // since the last sweep
   bool purge_due_ = false;
   bool ended_ = false;
   ActorId last_ran_ = kWorldActor;

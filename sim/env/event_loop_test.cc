@@ -62,6 +62,20 @@ TEST(EventLoopTest, CancelledEventNeverRunsAndItsSlotIsReused) {
   EXPECT_EQ(runs, 1);
 }
 
+TEST(EventLoopTest, WhereMostAreCancelledTheOthersRunInTheirOrder) {
+  EventLoop loop(1);
+  std::vector<int> ran;
+  std::vector<EventId> cancelled;
+  for (int i = 0; i < 100; ++i) {
+    const int at = i * 37 % 100;
+    const EventId id = loop.At(Duration::Seconds(at), kWorld, "x", [&, at] { ran.push_back(at); });
+    if (at % 10 != 0) cancelled.push_back(id);
+  }
+  for (const EventId id : cancelled) loop.Cancel(id);
+  loop.RunUntil(Duration::Seconds(100));
+  EXPECT_EQ(ran, std::vector<int>({0, 10, 20, 30, 40, 50, 60, 70, 80, 90}));
+}
+
 TEST(EventLoopTest, EndedLifeTakesItsEventsAlongAndNotThoseOfTheNext) {
   EventLoop loop(1);
   const ActorId node = NodeActor(NodeId(0));
