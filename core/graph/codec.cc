@@ -264,6 +264,22 @@ absl::StatusOr<Node> DecodeNode(ElementId id, absl::string_view bytes) {
   return node;
 }
 
+absl::StatusOr<bool> NodeHasLabel(absl::string_view bytes, absl::string_view label) {
+  ByteReader in(bytes);
+  GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
+  uint64_t count = 0;
+  GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
+  bool found = false;
+  absl::string_view own;
+  for (uint64_t i = 0; i < count; ++i) {
+    const absl::string_view before = own;
+    if (!in.Bytes(&own)) return Damaged("a text is longer than its record");
+    if (i > 0 && own <= before) return Damaged("labels are not in order");
+    found = found || own == label;
+  }
+  return found;
+}
+
 std::string EncodeRelationshipProperties(const PropertyMap& properties) {
   std::string out(1, static_cast<char>(kRecordVersion));
   EncodeProperties(&out, properties);

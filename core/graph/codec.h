@@ -51,6 +51,8 @@ absl::StatusOr<std::vector<std::string>> DecodeLabels(ByteReader* in);
 // Version byte, labels, properties. The id stands in the key.
 std::string EncodeNode(const Node& node);
 absl::StatusOr<Node> DecodeNode(ElementId id, absl::string_view bytes);
+// Reads the node's record no further than its labels.
+absl::StatusOr<bool> NodeHasLabel(absl::string_view bytes, absl::string_view label);
 
 // Version byte, properties. Id, type and ends stand in the key.
 std::string EncodeRelationshipProperties(const PropertyMap& properties);

@@ -117,6 +117,18 @@ TEST(CodecTest, RefusesAnUnknownVersionByName) {
   EXPECT_EQ(DecodeNode(ElementId(1), "").status().code(), absl::StatusCode::kDataLoss);
 }
 
+TEST(CodecTest, DamagedLabelsDoNotPassForTheAbsenceOfOne) {
+  Node node;
+  node.labels = {"A", "B"};
+  std::string bytes = EncodeNode(node);
+  EXPECT_TRUE(*NodeHasLabel(bytes, "A"));
+  EXPECT_TRUE(*NodeHasLabel(bytes, "B"));
+  EXPECT_FALSE(*NodeHasLabel(bytes, "AB"));
+  EXPECT_EQ(NodeHasLabel(bytes.substr(0, 5), "C").status().code(), absl::StatusCode::kDataLoss);
+  bytes[bytes.find('A')] = 'C';
+  EXPECT_EQ(NodeHasLabel(bytes, "A").status().code(), absl::StatusCode::kDataLoss);
+}
+
 TEST(CodecTest, Utf8) {
   for (const char* good :
        {"", "a", "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80", "\xed\x9f\xbf"}) {

@@ -106,7 +106,7 @@ bool SplitVersionedKey(absl::string_view key, absl::string_view* logical_key, Ti
 void PutVersion(env::KvBatch* batch, absl::string_view logical_key, Timestamp ts,
                 absl::string_view value) {
   GRAPHDB_CHECK_GT(ts.value(), 0u);
-  batch->Put(VersionedKey(logical_key, ts), absl::StrCat(std::string(1, kPayload), value));
+  batch->Put(VersionedKey(logical_key, ts), absl::StrCat(absl::string_view(&kPayload, 1), value));
 }
 
 void PutTombstone(env::KvBatch* batch, absl::string_view logical_key, Timestamp ts) {
@@ -154,10 +154,9 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
   size_t visits = 0;
   VersionWalk walk(reader, range);
   while (walk.Load()) {
-    const std::string logical(walk.logical_key());
     if (page.entries.size() >= options.entries_max || visits >= visits_max ||
         bytes >= options.bytes_max) {
-      page.next = logical;
+      page.next = std::string(walk.logical_key());
       return page;
     }
     ++visits;
@@ -165,8 +164,9 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
     if (!walk.SeekAt(options.ts)) continue;
     GRAPHDB_ASSIGN_OR_RETURN(Versioned version, walk.version());
     if (!version.tombstone) {
-      bytes += logical.size() + version.value.size();
-      page.entries.push_back({logical, version.ts, std::move(version.value)});
+      bytes += walk.logical_key().size() + version.value.size();
+      page.entries.emplace_back(std::string(walk.logical_key()), version.ts,
+                                std::move(version.value));
     }
     walk.NextLogicalKey();
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
@@ -252,9 +253,9 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   const v1::ReadRangeResult& result = answer->read().ranges(0);
   if (!result.resume().empty()) range.end = result.resume();
 
-  std::map<absl::string_view, absl::string_view> found;
+  absl::btree_map<absl::string_view, absl::string_view> found;
   for (const v1::ReadEntry& entry : result.entries()) {
-    found.emplace_hint(found.end(), entry.key(), entry.value());
+    found.try_emplace(found.end(), entry.key(), entry.value());
   }
   Overlay(range, &found);
   NodePage page;
@@ -265,13 +266,16 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   }
   const absl::Status noted = NoteRange(std::move(range));
   if (!noted.ok()) co_return noted;
-  if (label.empty()) page.nodes.reserve(found.size());
+  page.nodes.reserve(found.size());
   for (const auto& [key, value] : found) {
+    const absl::StatusOr<bool> wanted = label.empty() ? true : graph::NodeHasLabel(value, label);
+    if (!wanted.ok()) co_return wanted.status();
+    if (!*wanted) continue;
     const absl::StatusOr<storage::LogicalKey> parsed = storage::ParseLogicalKey(key);
     if (!parsed.ok()) co_return parsed.status();
     absl::StatusOr<graph::Node> node = graph::DecodeNode(parsed->node, value);
     if (!node.ok()) co_return node.status();
-    if (label.empty() || node->HasLabel(label)) page.nodes.push_back(*std::move(node));
+    page.nodes.push_back(*std::move(node));
   }
   co_return page;
 }
