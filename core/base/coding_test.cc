@@ -19,6 +19,25 @@ TEST(CodingTest, VarintsRoundTripAtTheirBoundaries) {
   }
 }
 
+// Where eight bytes are left they are read at once.
+TEST(CodingTest, AVarintOfAnyLengthEndsWhereItDoesWhateverFollows) {
+  for (int shift = 0; shift < 64; ++shift) {
+    for (const uint64_t bits : {~uint64_t{0}, uint64_t{0x9e3779b97f4a7c15}}) {
+      std::string bytes;
+      PutVarint64(&bytes, bits >> shift);
+      uint64_t back = 0;
+      EXPECT_FALSE(ByteReader({bytes.data(), bytes.size() - 1}).Varint64(&back));
+      for (size_t following = 0; following < 10; ++following) {
+        ByteReader in(bytes);
+        ASSERT_TRUE(in.Varint64(&back));
+        EXPECT_EQ(back, bits >> shift);
+        EXPECT_EQ(in.rest().size(), following);
+        bytes += following % 2 == 0 ? '\xff' : '\x7f';
+      }
+    }
+  }
+}
+
 TEST(CodingTest, TruncatedInputIsRefusedAndConsumesNothing) {
   std::string out;
   PutBytes(&out, "hello");

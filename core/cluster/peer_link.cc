@@ -1,5 +1,6 @@
 #include "core/cluster/peer_link.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -10,29 +11,35 @@
 namespace graphdb::cluster {
 namespace {
 
-// Most messages hold nothing but Raft's. Those are framed and unframed here, in
+// Most messages hold nothing but Raft's, or a call. Those are unframed here, and Raft's framed, in
 // the bytes that the generated code of PeerMessage writes and reads: tags of the
 // fields, and the lengths around their content. What a node says that drains, or knows
 // more than the first cluster version, is read by the generated code.
 constexpr uint64_t kClusterIdTag = 1 << 3 | 2;
 constexpr uint64_t kStoreIdTag = 2 << 3;
 constexpr uint64_t kRaftTag = 3 << 3 | 2;
+constexpr uint64_t kRequestTag = 7 << 3 | 2;
+constexpr uint64_t kResponseTag = 8 << 3 | 2;
 constexpr uint64_t kDeclinesTag = 12 << 3;
 constexpr uint64_t kNewestTag = 13 << 3;
 static_assert(v1::PeerMessage::kClusterIdFieldNumber == 1);
 static_assert(v1::PeerMessage::kStoreIdFieldNumber == 2);
 static_assert(v1::PeerMessage::kRaftFieldNumber == 3);
+static_assert(v1::PeerMessage::kRequestFieldNumber == 7);
+static_assert(v1::PeerMessage::kResponseFieldNumber == 8);
 static_assert(v1::PeerMessage::kDeclinesLeadershipFieldNumber == 12);
 static_assert(v1::PeerMessage::kNewestVersionFieldNumber == 13);
 constexpr size_t kFieldHeadBytesMax = 1 + 10;
 
-struct RaftFrame {
+struct PlainFrame {
   absl::string_view cluster_id;
   absl::InlinedVector<absl::string_view, 8> raft;
+  std::optional<v1::RpcRequest> request;
+  std::optional<v1::RpcResponse> response;
 };
 
 // False: it holds something else, or is damaged; the generated code tells which.
-bool ReadRaftFrame(absl::string_view bytes, RaftFrame* frame) {
+bool ReadPlainFrame(absl::string_view bytes, PlainFrame* frame) {
   ByteReader in(bytes);
   while (!in.empty()) {
     uint64_t tag = 0;
@@ -47,6 +54,10 @@ bool ReadRaftFrame(absl::string_view bytes, RaftFrame* frame) {
       frame->cluster_id = field;
     } else if (tag == kRaftTag) {
       frame->raft.push_back(field);
+    } else if (tag == kRequestTag && in.empty()) {
+      return frame->request.emplace().ParseFromArray(field.data(), static_cast<int>(field.size()));
+    } else if (tag == kResponseTag && in.empty()) {
+      return frame->response.emplace().ParseFromArray(field.data(), static_cast<int>(field.size()));
     } else {
       return false;
     }
@@ -62,24 +73,21 @@ PeerLink::PeerLink(env::Env& env, const Identity& identity, PeerHandler& handler
 }
 
 void PeerLink::OnMessage(NodeId from, absl::string_view bytes) {
-  RaftFrame frame;
-  if (ReadRaftFrame(bytes, &frame)) {
-    if (!identity_.cluster_id.empty() && frame.cluster_id == identity_.cluster_id) {
-      handler_.OnNewest(from, shard::kFirstClusterVersion);
-    }
-    return HandleRaft(from, frame.cluster_id, frame.raft);
-  }
-  if (handling_) {  // a handler came back in here
-    v1::PeerMessage message;
-    return Handle(from, bytes, &message);
-  }
-  handling_ = true;
-  Handle(from, bytes, &incoming_);
-  handling_ = false;
+  PlainFrame frame;
+  if (!ReadPlainFrame(bytes, &frame)) return Handle(from, bytes);
+  if (!IsOurs(frame.cluster_id)) return;
+  handler_.OnNewest(from, shard::kFirstClusterVersion);
+  HandleRaft(from, frame.raft);
+  if (frame.request) handler_.OnRequest(from, *std::move(frame.request));
+  if (frame.response) OnResponse(*std::move(frame.response));
 }
 
-void PeerLink::Handle(NodeId from, absl::string_view bytes, v1::PeerMessage* parsed) {
-  v1::PeerMessage& message = *parsed;
+bool PeerLink::IsOurs(absl::string_view cluster_id) const {
+  return !cluster_id.empty() && cluster_id == identity_.cluster_id;
+}
+
+void PeerLink::Handle(NodeId from, absl::string_view bytes) {
+  v1::PeerMessage message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     env_.log.Log(env::LogLevel::kWarning, "cluster",
                  absl::StrCat("dropped a malformed message of ", bytes.size(), " bytes from node ",
@@ -91,22 +99,17 @@ void PeerLink::Handle(NodeId from, absl::string_view bytes, v1::PeerMessage* par
     handler_.OnHello(from, message);
     return;
   }
-  if (identity_.cluster_id.empty() || message.cluster_id() != identity_.cluster_id) return;
+  if (!IsOurs(message.cluster_id())) return;
   if (message.declines_leadership()) handler_.OnDeclines(from);
   handler_.OnNewest(from, shard::VersionOf(message.newest_version()));
-  if (message.raft_size() > 0) {
-    const std::vector<absl::string_view> raft(message.raft().begin(), message.raft().end());
-    HandleRaft(from, message.cluster_id(), raft);
-  }
+  HandleRaft(from, std::vector<absl::string_view>(message.raft().begin(), message.raft().end()));
   switch (message.body_case()) {
     case v1::PeerMessage::kRequest:
       handler_.OnRequest(from, std::move(*message.mutable_request()));
       break;
-    case v1::PeerMessage::kResponse: {
-      const uint64_t id = message.response().id();
-      FinishCall(id, std::move(*message.mutable_response()));
+    case v1::PeerMessage::kResponse:
+      OnResponse(std::move(*message.mutable_response()));
       break;
-    }
     case v1::PeerMessage::kSnapshotPiece:
       handler_.OnSnapshotPiece(from, std::move(*message.mutable_snapshot_piece()));
       break;
@@ -118,9 +121,8 @@ void PeerLink::Handle(NodeId from, absl::string_view bytes, v1::PeerMessage* par
   }
 }
 
-void PeerLink::HandleRaft(NodeId from, absl::string_view cluster_id,
-                          absl::Span<const absl::string_view> messages) {
-  if (identity_.cluster_id.empty() || cluster_id != identity_.cluster_id) return;
+void PeerLink::HandleRaft(NodeId from, absl::Span<const absl::string_view> messages) {
+  if (messages.empty()) return;
   Cork();
   for (const absl::string_view raft : messages) handler_.OnRaftMessage(from, raft);
   Uncork();
@@ -212,11 +214,16 @@ Completion<CallResult> PeerLink::Call(NodeId to, ShardId group, std::string body
   return completion;
 }
 
-void PeerLink::FinishCall(uint64_t id, CallResult result) {
+void PeerLink::OnResponse(v1::RpcResponse&& response) {
+  const uint64_t id = response.id();
+  FinishCall(id, std::move(response));
+}
+
+void PeerLink::FinishCall(uint64_t id, CallResult&& result) {
   PendingCall* call = calls_.Find(id);
   if (call == nullptr) return;  // too late, a duplicate, or a dead incarnation's
   env_.scheduler.Cancel(call->timer);
-  Completion<CallResult> completion = call->completion;
+  Completion<CallResult> completion = std::move(call->completion);
   calls_.Erase(id);
   completion.Resolve(std::move(result));
 }

@@ -80,12 +80,13 @@ class PeerLink {
     env::TimerId timer;
   };
 
-  void Handle(NodeId from, absl::string_view bytes, v1::PeerMessage* parsed);
-  void HandleRaft(NodeId from, absl::string_view cluster_id,
-                  absl::Span<const absl::string_view> messages);
+  bool IsOurs(absl::string_view cluster_id) const;
+  void Handle(NodeId from, absl::string_view bytes);
+  void HandleRaft(NodeId from, absl::Span<const absl::string_view> messages);
+  void OnResponse(v1::RpcResponse&& response);
   size_t SendRaft(NodeId to, absl::Span<const std::string> messages, size_t first);
   void Frame(NodeId to, v1::PeerMessage* message);
-  void FinishCall(uint64_t id, CallResult result);
+  void FinishCall(uint64_t id, CallResult&& result);
 
   env::Env& env_;
   const Identity& identity_;
@@ -95,8 +96,6 @@ class PeerLink {
   // Their memory is used again: most messages are small and alike.
   v1::PeerMessage request_;
   v1::PeerMessage response_;
-  v1::PeerMessage incoming_;
-  bool handling_ = false;  // `incoming_` is in use
   bool corked_ = false;
   LookupMap<uint64_t, PendingCall> calls_;
   uint64_t next_call_;

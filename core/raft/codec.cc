@@ -73,11 +73,10 @@ class Numbers {
  public:
   void Byte(uint8_t v) { bytes_[size_++] = static_cast<char>(v); }
   void Number(uint64_t v) {
-    while (v >= 0x80) {
-      Byte(static_cast<uint8_t>(v | 0x80));
-      v >>= 7;
-    }
-    Byte(static_cast<uint8_t>(v));
+    size_t size = size_;  // a member would be read again after each byte that is stored
+    for (; v >= 0x80; v >>= 7) bytes_[size++] = static_cast<char>(v | 0x80);
+    bytes_[size] = static_cast<char>(v);
+    size_ = size + 1;
   }
   template <typename Id>
   void Number(Id id) {

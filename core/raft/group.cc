@@ -108,7 +108,7 @@ void Group::Tick(Instant now) {
   now_ = now;
   // Each event ticks first. Where nothing is due nothing changes, and what holds
   // was checked after the event before.
-  if (now_ < NextDeadline()) return;
+  if (LeadsAndHearsAll() || now_ < NextDeadline()) return;
   if (role_ == Role::kLeader) {
     TickLeader();
   } else {
@@ -116,6 +116,14 @@ void Group::Tick(Instant now) {
     if (MayCampaign()) StartPreVote();
   }
   Checked();
+}
+
+// The usual case, in which no deadline is past and no quorum has to be worked out.
+bool Group::LeadsAndHearsAll() const {
+  if (role_ != Role::kLeader || BeatsItself() || transfer_target_ != kNoReplica) return false;
+  return std::all_of(progress_.begin(), progress_.end(), [this](const auto& peer) {
+    return now_ < peer.second.heard + options_.election_timeout;
+  });
 }
 
 Instant Group::NextDeadline() const {

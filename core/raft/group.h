@@ -318,6 +318,7 @@ class Group {
   void TickLeader();
   bool BeatsItself() const { return options_.heartbeat_interval > Duration(); }
   Instant QuorumHeard() const;
+  bool LeadsAndHearsAll() const;
   bool ReadRoundDue() const;
   void StartRound(bool urgent);
   bool WantsAppend(const Progress& progress) const;

@@ -64,7 +64,7 @@ void Group::CheckLeaderState() const {
   GRAPHDB_CHECK_EQ(leader_, options_.self);
   GRAPHDB_CHECK_EQ(hard_.vote, options_.self);
   GRAPHDB_CHECK(TermIsDurable());
-  GRAPHDB_CHECK(log_.Matches(first_own_, hard_.term) || first_own_ <= log_.compacted_index());
+  GRAPHDB_CHECK(first_own_ <= log_.compacted_index() || log_.Matches(first_own_, hard_.term));
   // A byte that is counted twice, or never taken off, stays for as long as it leads.
   if (hard_.commit == log_.last_index()) GRAPHDB_CHECK_EQ(uncommitted_bytes_, 0u);
   size_t configs = 0;

@@ -33,6 +33,12 @@ TEST(ShardMapTest, GapsAndDoubleOwnersAreRefused) {
   v1::MetaShardMap two = proto;
   two.mutable_shards(1)->mutable_slots(0)->set_first(0);
   EXPECT_FALSE(ShardMap::FromProto(two).ok());
+  // As many slots as there should be.
+  gap.mutable_shards(1)->mutable_slots(0)->set_first(kSlotCount / 2 - 1);
+  for (int order = 0; order < 2; ++order) {
+    EXPECT_EQ(ShardMap::FromProto(gap).status().message(), "shard map: two owners of slot 8191");
+    gap.mutable_shards()->SwapElements(0, 1);
+  }
 }
 
 class Meta {

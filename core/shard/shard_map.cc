@@ -1,5 +1,7 @@
 #include "core/shard/shard_map.h"
 
+#include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -23,7 +25,7 @@ ShardMap ShardMap::Equal(uint32_t count) {
 absl::StatusOr<ShardMap> ShardMap::FromProto(const v1::MetaShardMap& proto) {
   ShardMap map;
   map.epoch_ = Epoch(proto.epoch());
-  std::vector<bool> owned(kSlotCount, false);
+  std::map<uint32_t, uint32_t> owned;  // the first slot of each span, by its last
   std::set<uint32_t> seen;
   size_t slots = 0;
   for (const v1::MetaShard& from : proto.shards()) {
@@ -36,13 +38,13 @@ absl::StatusOr<ShardMap> ShardMap::FromProto(const v1::MetaShardMap& proto) {
         return absl::InvalidArgumentError(
             absl::StrCat("shard map: slots ", range.first(), "-", range.last()));
       }
-      for (uint32_t slot = range.first(); slot <= range.last(); ++slot) {
-        if (owned[slot]) {
-          return absl::InvalidArgumentError(absl::StrCat("shard map: two owners of slot ", slot));
-        }
-        owned[slot] = true;
-        ++slots;
+      const auto other = owned.lower_bound(range.first());
+      if (other != owned.end() && other->second <= range.last()) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("shard map: two owners of slot ", std::max(range.first(), other->second)));
       }
+      owned.emplace(range.last(), range.first());
+      slots += range.last() - range.first() + 1;
       entry.slots.push_back(
           {Slot(static_cast<uint16_t>(range.first())), Slot(static_cast<uint16_t>(range.last()))});
     }

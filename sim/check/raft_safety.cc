@@ -17,6 +17,18 @@ std::string Show(const LogEntryView& entry) {
   return absl::StrCat("(term ", entry.term.value(), ", hash ", absl::Hex(entry.hash), ")");
 }
 
+// As emplace. Indexes have few gaps, so the distance from the last one mostly tells the place.
+template <typename Seen>
+auto NoteAt(LogIndex index, const Seen& seen, FlatMap<uint64_t, Seen>& by_index) {
+  if (!by_index.empty()) {
+    const auto last = by_index.end() - 1;
+    const uint64_t behind = last->first - index.value();
+    const auto guess = last - static_cast<ptrdiff_t>(behind < by_index.size() ? behind : 0);
+    if (guess->first == index.value()) return std::pair(guess, false);
+  }
+  return by_index.emplace(index.value(), seen);
+}
+
 }  // namespace
 
 const LogEntryView* LogView::At(uint64_t index) const {
@@ -56,7 +68,7 @@ MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, co
 
 MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex index,
                                        const LogEntryView& entry) {
-  const auto [commit, inserted] = committed_[group].emplace(index.value(), Commit{entry, node});
+  const auto [commit, inserted] = NoteAt(index, Commit{entry, node}, committed_[group]);
   if (inserted) ++committed_count_;
   if (inserted || commit->second.entry == entry) return std::nullopt;
   return Violation{
@@ -68,7 +80,7 @@ MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex inde
 }
 
 MaybeViolation RaftSafety::OnApplied(ShardId group, NodeId node, LogIndex index, uint64_t digest) {
-  const auto [seen, inserted] = digests_[group].emplace(index.value(), Digest{digest, node});
+  const auto [seen, inserted] = NoteAt(index, Digest{digest, node}, digests_[group]);
   if (inserted) return std::nullopt;
   digests_compared_ += seen->second.first_seen_at == node ? 0 : 1;
   if (seen->second.value == digest) return std::nullopt;

@@ -15,6 +15,10 @@ constexpr size_t kHeaderCrcAt = 60;
 constexpr char kPrefix[] = "raft-";
 constexpr char kSuffix[] = ".log";
 constexpr size_t kSegmentDigits = 16;
+// Of a block with a hard state and an entry or two.
+constexpr size_t kUsualRecords = 4;
+constexpr size_t kUsualDirectoryBytes = 60;
+constexpr size_t kUsualBodyBytes = 500;
 
 ParsedBlock Bad(std::string problem) {
   ParsedBlock parsed;
@@ -60,6 +64,7 @@ bool SecondCopyAgrees(ByteReader* in, const Record& record) {
 void ParseRecords(absl::string_view directory, absl::string_view body, ParsedBlock* parsed) {
   ByteReader lines(directory);
   ByteReader bodies(body);
+  parsed->records.reserve(kUsualRecords);
   for (uint32_t i = 0; i < parsed->header.record_count; ++i) {
     Record record;
     uint8_t kind = 0;
@@ -100,6 +105,10 @@ bool AllZero(absl::string_view bytes) {
 
 void BlockBuilder::Begin(RecordKind kind, ShardId shard, LogIndex index, Term term,
                          size_t body_bytes) {
+  if (empty()) {
+    directory_.reserve(kUsualDirectoryBytes);
+    body_.reserve(kUsualBodyBytes);
+  }
   directory_.push_back(static_cast<char>(kind));
   PutFixed16(&directory_, shard.value());
   PutVarint64(&directory_, index.value());
