@@ -62,7 +62,7 @@ expect 0 "$head-dirty;" named
 cp -r "$root/tools/campaigns" "$tmp/tree/tools"
 echo table >"$tmp/tree/docs/mutants.md"
 campaign() {
-  GRAPHDB_SIM=$tmp/sim CAMPAIGN_STATE=$tmp/$1/state CAMPAIGN_OUT=$tmp/$1/out \
+  GRAPHDB_SIM=$tmp/${simulator:-sim} CAMPAIGN_STATE=$tmp/$1/state CAMPAIGN_OUT=$tmp/$1/out \
     "$tmp/tree/tools/campaigns/$1" "${@:2}"
 }
 results_of() { campaign "$@" 2>&1 | grep -c '^campaign: '; }
@@ -75,6 +75,13 @@ stand_in sim 'echo "seed 7: verdict: FAILED"; exit 1'
 expect 1 ";failed_seeds:7" campaign swarm 1..9
 stand_in sim 'echo "$@"; echo "mutants: up to 5 seeds of each base, 0 not found in time"'
 expect 0 "--forget" campaign mutants
+
+# A tuned simulator counts for the sources that it was built from.
+simulator=graphdb-sim-$head
+cp "$tmp/sim" "$tmp/$simulator"
+expect 0 "result=clean" campaign mutants
+mkdir "$tmp/tree/core" && echo >"$tmp/tree/core/new.cc" && git_there add core
+expect 1 "built from $head: expected these sources" campaign mutants
 
 printf 'ID=ubuntu\nVERSION_ID="24.04"\n' >"$tmp/ubuntu"
 for command in test demo; do
