@@ -66,14 +66,15 @@ TEST(EventLoopTest, WhereMostAreCancelledTheOthersRunInTheirOrder) {
   EventLoop loop(1);
   std::vector<int> ran;
   std::vector<EventId> cancelled;
-  for (int i = 0; i < 100; ++i) {
-    const int at = i * 37 % 100;
+  for (int i = 0; i < 900; ++i) {
+    const int at = i * 337 % 900;
     const EventId id = loop.At(Duration::Seconds(at), kWorld, "x", [&, at] { ran.push_back(at); });
-    if (at % 10 != 0) cancelled.push_back(id);
+    if (at % 3 != 0) cancelled.push_back(id);
   }
   for (const EventId id : cancelled) loop.Cancel(id);
-  loop.RunUntil(Duration::Seconds(100));
-  EXPECT_EQ(ran, std::vector<int>({0, 10, 20, 30, 40, 50, 60, 70, 80, 90}));
+  loop.RunUntil(Duration::Seconds(900));
+  ASSERT_EQ(ran.size(), 300u);
+  for (int i = 0; i < 300; ++i) ASSERT_EQ(ran[i], 3 * i);
 }
 
 TEST(EventLoopTest, EndedLifeTakesItsEventsAlongAndNotThoseOfTheNext) {
