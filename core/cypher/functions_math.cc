@@ -109,7 +109,7 @@ double RoundDigits(double value, int64_t precision, const RoundingMode& mode) {
 Result Round(EvalContext&, const Datum* args, size_t count) {
   constexpr int64_t kMostDigits = 400;  // behind the point of any float
   if (!args[0].is_number()) return NotNumber(args[0]);
-  const double value = args[0].number();
+  const double value = args[0].number() + 0.0;  // never -0.0
   if (count == 1) return Datum::Float(RoundHalfUp(value));
   if (!args[1].is_integer() || args[1].integer() < 0) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
