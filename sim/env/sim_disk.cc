@@ -8,12 +8,14 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/crc32c.h"
+#include "sim/env/mixing.h"
 
 namespace graphdb::sim {
 namespace {
 
 using env::kSectorBytes;
 
+constexpr uint64_t kSparedFilesOneIn = 4;
 constexpr size_t kStaleWritesMax = 16;
 constexpr absl::string_view kStagedPrefix = "stage-";  // of core/cluster's snapshots
 constexpr size_t kStaleBytesMax = 64 << 10;            // longer writes are kept in part
@@ -394,7 +396,10 @@ void SimDisk::MaybeCorrupt(uint64_t inode, uint64_t write_id, std::string* bytes
     return name.second == inode && absl::StartsWith(name.first, kStagedPrefix);
   };
   if (bytes->empty() || std::none_of(state_.names_.begin(), state_.names_.end(), staged)) return;
-  const bool drawn = faults_.corrupt_ppm != 0 && random_.Chance(faults_.corrupt_ppm, 1'000'000);
+  // Else a snapshot of many pieces would never get through, and no cluster could do without.
+  const bool spared = Mix(inode, 0) % kSparedFilesOneIn == 0;
+  const bool drawn =
+      faults_.corrupt_ppm != 0 && random_.Chance(faults_.corrupt_ppm, 1'000'000) && !spared;
   if (!scheduler_.loop().choices().Happens(ChoiceKind::kCorrupt, scheduler_.life().actor,
                                            kWorldActor, write_id, drawn)) {
     return;

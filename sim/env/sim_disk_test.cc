@@ -359,14 +359,20 @@ TEST_F(SimDiskTest, WhenFaultsEndLiesComeTrue) {
   }
 }
 
-TEST_F(SimDiskTest, CorruptsOnlyStagedFiles) {
+TEST_F(SimDiskTest, CorruptsOnlyStagedFilesAndSparesSomeOfThem) {
   faults_.corrupt_ppm = 1'000'000;
-  for (const std::string name : {"f", "stage-1"}) {
-    const env::FileId file = Durable(name);
-    Write(file, 0, "solid");
-    Run();
-    EXPECT_EQ(Bytes(name, 0, 5) == "solid", name == "f");
-  }
+  const auto whole_of_forty = [this](const std::string& prefix) {
+    int whole = 0;
+    for (int i = 0; i < 40; ++i) {
+      const std::string name = prefix + std::to_string(i);
+      Write(Durable(name), 0, "solid");
+      Run();
+      whole += Bytes(name, 0, 5) == "solid" ? 1 : 0;
+    }
+    return whole;
+  };
+  EXPECT_EQ(whole_of_forty("f"), 40);
+  EXPECT_NEAR(whole_of_forty("stage-"), 10, 6);
 }
 
 TEST_F(SimDiskTest, AShortReadBringsTheBeginningAlone) {
