@@ -51,12 +51,20 @@ size_t SimFabric::PlaceOf(NodeId from, NodeId to) const {
 
 void SimFabric::SetProfile(const LinkProfile& profile) {
   for (uint32_t i = 0; i < links_.size(); ++i) {
-    if (i / node_count_ != i % node_count_) links_[i].profile = profile;
+    const NodeId from(i / node_count_);
+    const NodeId to(i % node_count_);
+    if (from != to) SetLinkProfile(from, to, profile);
   }
 }
 
 void SimFabric::SetLinkProfile(NodeId from, NodeId to, const LinkProfile& profile) {
-  LinkOf(from, to).profile = profile;
+  Link& link = LinkOf(from, to);
+  const bool quicker = profile.delay_mean < link.profile.delay_mean ||
+                       (profile.bytes_per_second == 0 && link.profile.bytes_per_second != 0);
+  link.profile = profile;
+  if (!quicker) return;
+  // As after a clog: what set out before comes when it was to come.
+  for (InFlight& sent : link.in_flight) sent.late = true;
 }
 
 void SimFabric::Cut(NodeId from, NodeId to) {

@@ -149,6 +149,19 @@ TEST_F(SimFabricTest, WhatTheNetworkHoldsBackTakesNoPlace) {
   EXPECT_EQ(fabric_.counters().overflowed, 0u);
 }
 
+TEST_F(SimFabricTest, ALinkThatIsQuickAgainHoldsBackWhatSetOutBefore) {
+  LinkProfile slow;
+  slow.delay_mean = Duration::Seconds(2);
+  fabric_.SetLinkProfile(NodeId(0), NodeId(1), slow);
+  fabric_.Send(NodeId(0), NodeId(1), "x");
+  fabric_.Send(NodeId(0), NodeId(2), "x");
+  fabric_.SetProfile(LinkProfile());
+  EXPECT_TRUE(fabric_.HoldsBack(NodeId(0), NodeId(1)));
+  EXPECT_FALSE(fabric_.HoldsBack(NodeId(0), NodeId(2)));
+  loop_.RunUntil(Duration::Seconds(100));
+  EXPECT_FALSE(fabric_.HoldsBack(NodeId(0), NodeId(1)));
+}
+
 TEST_F(SimFabricTest, OrTheOldestForIt) {
   LinkProfile profile;
   profile.queue_messages_max = 10;
