@@ -1,5 +1,6 @@
 #include "sim/run/answer_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,12 +10,15 @@ namespace {
 
 // Of a second, and of twenty parts one for a clock that is slow.
 constexpr Duration kSlack = Duration::Seconds(1);
+// A node that is awake ticks sooner. Where nothing happened for longer all of them slept, even
+// one that is awake by now.
+constexpr Duration kBetweenLooksMax = Duration::Milliseconds(250);
 
 }  // namespace
 
 MaybeViolation AnswerWatch::Look() {
   const Duration now = world_.loop().now();
-  const Duration passed = now - std::exchange(last_look_, now);
+  const Duration passed = std::min(now - std::exchange(last_look_, now), kBetweenLooksMax);
   std::map<uint64_t, Duration> waited;
   MaybeViolation violation;
   for (const World::WaitingCall& call : world_.TakeDeserted()) {
