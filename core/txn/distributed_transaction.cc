@@ -41,6 +41,15 @@ Slot SlotOfRange(const KeyRange& range) { return storage::SlotOfKey(range.begin)
 
 size_t SizeOf(const std::optional<std::string>& value) { return value ? value->size() : 0; }
 
+void AskFor(const ReadCache::PageRequest& page, v1::ShardRequest* request) {
+  v1::ReadRange* asked = request->mutable_read()->add_ranges();
+  asked->mutable_range()->set_begin(page.begin.data(), page.begin.size());
+  asked->mutable_range()->set_end(page.end.data(), page.end.size());
+  asked->set_limit(page.limit);
+}
+
+KeyRange AllNodes() { return storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}); }
+
 }  // namespace
 
 DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::TxnId identity,
@@ -92,7 +101,7 @@ absl::Status DistributedTransaction::Put(std::string key, std::optional<std::str
 
 // ---- reading keys ----
 
-absl::Status DistributedTransaction::TakeOwn(std::vector<std::string>* keys, KeyValues* found) {
+absl::Status DistributedTransaction::TakeKnown(std::vector<std::string>* keys, KeyValues* found) {
   std::vector<std::string> missing;
   for (std::string& key : *keys) {
     const auto own = writes_.find(key);
@@ -101,7 +110,12 @@ absl::Status DistributedTransaction::TakeOwn(std::vector<std::string>* keys, Key
       continue;
     }
     GRAPHDB_RETURN_IF_ERROR(NoteRead(key));
-    missing.push_back(std::move(key));
+    const std::optional<std::string>* known = cache_.FindKey(key);
+    if (known == nullptr) {
+      missing.push_back(std::move(key));
+    } else if (known->has_value()) {
+      (*found)[std::move(key)] = **known;
+    }
   }
   *keys = std::move(missing);
   return absl::OkStatus();
@@ -110,7 +124,7 @@ absl::Status DistributedTransaction::TakeOwn(std::vector<std::string>* keys, Key
 AsyncOr<DistributedTransaction::KeyValues> DistributedTransaction::Fetch(
     std::vector<std::string> keys) {
   KeyValues found;
-  const absl::Status begun = TakeOwn(&keys, &found);
+  const absl::Status begun = TakeKnown(&keys, &found);
   if (!begun.ok()) co_return begun;
   // Each round answers at least one key of every shard it asks.
   while (!keys.empty()) {
@@ -148,6 +162,10 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
       co_return absl::InternalError("a shard answered for no key");
     }
     for (const v1::ReadEntry& entry : read.found()) (*found)[entry.key()] = entry.value();
+    for (size_t i = 0; i < read.keys_read(); ++i) {
+      const auto live = found->find(wanted[i]);
+      cache_.AddKey(wanted[i], live == found->end() ? nullptr : &live->second);
+    }
     for (size_t i = read.keys_read(); i < wanted.size(); ++i) {
       keys->push_back(std::move(wanted[i]));
     }
@@ -169,67 +187,71 @@ void DistributedTransaction::Overlay(const KeyRange& range, Found* found) const 
   }
 }
 
+absl::Status DistributedTransaction::Advance(const v1::ReadRangeResult& result, EdgeJob* job) {
+  for (const v1::ReadEntry& entry : result.entries()) job->page[entry.key()] = entry.value();
+  job->done = result.resume().empty();
+  const std::string& read_to = job->done ? job->range.end : result.resume();
+  if (job->rest < read_to) {  // else the answer had no room for it
+    GRAPHDB_RETURN_IF_ERROR(NoteRange({job->range.begin, read_to}));
+  }
+  Overlay({job->rest, read_to}, &job->page);
+  job->rest = result.resume();
+  return absl::OkStatus();
+}
+
 AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size_t page_max) {
   ShardClient& client = manager_.client();
+  const auto limit = static_cast<uint32_t>(std::min<size_t>(page_max, UINT32_MAX));
   std::map<ShardId, std::vector<EdgeJob*>> by_shard;
-  bool all_asked = true;
+  size_t known_bytes = 0;
   for (EdgeJob& job : *jobs) {
     job.page.clear();
     if (job.done) continue;
-    std::vector<EdgeJob*>& of_shard = by_shard[client.map().ShardOf(SlotOfRange(job.range))];
-    if (of_shard.size() >= manager_.limits().ranges_per_read) {
-      all_asked = false;
+    if (const v1::ReadRangeResult* known = cache_.FindPage({job.rest, job.range.end, limit})) {
+      // Many jobs may be of one node, and each gets a copy.
+      if (known_bytes >= ReadCache::kBytesMax) continue;
+      const absl::Status advanced = Advance(*known, &job);
+      if (!advanced.ok()) co_return advanced;
+      for (const auto& [key, value] : job.page) known_bytes += key.size() + value.size();
       continue;
     }
-    of_shard.push_back(&job);
+    std::vector<EdgeJob*>& of_shard = by_shard[client.map().ShardOf(SlotOfRange(job.range))];
+    if (of_shard.size() < manager_.limits().ranges_per_read) of_shard.push_back(&job);
   }
   std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
   for (const auto& [shard, of_shard] : by_shard) {
     v1::ShardRequest request;
     request.mutable_read()->set_read_ts(identity_.start_ts());
-    for (const EdgeJob* job : of_shard) {
-      v1::ReadRange* asked = request.mutable_read()->add_ranges();
-      asked->mutable_range()->set_begin(job->rest);
-      asked->mutable_range()->set_end(job->range.end);
-      asked->set_limit(static_cast<uint32_t>(std::min<size_t>(page_max, UINT32_MAX)));
-    }
+    for (const EdgeJob* job : of_shard) AskFor({job->rest, job->range.end, limit}, &request);
     requests.emplace_back(shard, std::move(request));
   }
-  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
+  std::vector<absl::StatusOr<v1::ShardResponse>> answers =
       co_await SendAll(client, std::move(requests));
-  bool more = !all_asked;
   size_t next = 0;
   for (const auto& [shard, of_shard] : by_shard) {
-    const absl::StatusOr<v1::ShardResponse>& answer = answers[next++];
+    absl::StatusOr<v1::ShardResponse>& answer = answers[next++];
     const absl::Status status = ReadStatus(answer);
     if (!status.ok()) co_return status;
     if (answer->read().ranges_size() != static_cast<int>(of_shard.size())) {
       co_return absl::InternalError("a shard answered for other ranges");
     }
     for (size_t i = 0; i < of_shard.size(); ++i) {
-      const v1::ReadRangeResult& result = answer->read().ranges(static_cast<int>(i));
+      v1::ReadRangeResult& result = *answer->mutable_read()->mutable_ranges(static_cast<int>(i));
       EdgeJob& job = *of_shard[i];
-      for (const v1::ReadEntry& entry : result.entries()) job.page[entry.key()] = entry.value();
-      job.done = result.resume().empty();
-      const std::string& read_to = job.done ? job.range.end : result.resume();
-      if (job.rest < read_to) {  // else the answer had no room for it
-        const absl::Status noted = NoteRange({job.range.begin, read_to});
-        if (!noted.ok()) co_return noted;
-      }
-      Overlay({job.rest, read_to}, &job.page);
-      job.rest = result.resume();
-      more = more || !job.done;
+      const std::string begin = job.rest;
+      const absl::Status advanced = Advance(result, &job);
+      if (!advanced.ok()) co_return advanced;
+      cache_.AddPage({begin, job.range.end, limit}, std::move(result));
     }
   }
-  co_return more;
+  co_return std::any_of(jobs->begin(), jobs->end(), [](const EdgeJob& job) { return !job.done; });
 }
 
 AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
                                                     std::optional<std::string> cursor) {
   ShardClient& client = manager_.client();
   // The cursor is the logical key to go on at.
-  const std::string begin =
-      cursor.has_value() ? *cursor : storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}).begin;
+  const std::string begin = cursor.has_value() ? *cursor : AllNodes().begin;
   if (begin.size() < storage::kKeyHeadBytes + 2) {
     co_return absl::InvalidArgumentError("not a cursor of ScanNodes");
   }
@@ -239,45 +261,46 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   for (const shard::SlotSpan& span : client.map().Entry(shard).slots) {
     if (span.Contains(first)) last = span.last;
   }
-  KeyRange range{begin, storage::NodeRange({first, last}).end};
+  const KeyRange range{begin, storage::NodeRange({first, last}).end};
+  const ReadCache::PageRequest asked{range.begin, range.end, manager_.limits().page_nodes_max};
+  if (const v1::ReadRangeResult* known = cache_.FindPage(asked)) {
+    co_return NodesOf(*known, range, label);
+  }
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(identity_.start_ts());
-  v1::ReadRange* asked = request.mutable_read()->add_ranges();
-  asked->mutable_range()->set_begin(range.begin);
-  asked->mutable_range()->set_end(range.end);
-  asked->set_limit(manager_.limits().page_nodes_max);
-  const absl::StatusOr<v1::ShardResponse> answer = co_await client.Send(shard, std::move(request));
+  AskFor(asked, &request);
+  absl::StatusOr<v1::ShardResponse> answer = co_await client.Send(shard, std::move(request));
   const absl::Status status = ReadStatus(answer);
   if (!status.ok()) co_return status;
   if (answer->read().ranges_size() != 1) co_return absl::InternalError("no range in the answer");
-  const v1::ReadRangeResult& result = answer->read().ranges(0);
-  if (!result.resume().empty()) range.end = result.resume();
+  v1::ReadRangeResult& result = *answer->mutable_read()->mutable_ranges(0);
+  absl::StatusOr<NodePage> page = NodesOf(result, range, label);
+  cache_.AddPage(asked, std::move(result));
+  co_return page;
+}
 
+absl::StatusOr<NodePage> DistributedTransaction::NodesOf(const v1::ReadRangeResult& result,
+                                                         KeyRange range, absl::string_view label) {
+  if (!result.resume().empty()) range.end = result.resume();
   absl::btree_map<absl::string_view, absl::string_view> found;
   for (const v1::ReadEntry& entry : result.entries()) {
     found.try_emplace(found.end(), entry.key(), entry.value());
   }
   Overlay(range, &found);
   NodePage page;
-  if (!result.resume().empty()) {
-    page.next = result.resume();
-  } else if (last.value() + 1u < kSlotCount) {
-    page.next = range.end;
-  }
-  const absl::Status noted = NoteRange(std::move(range));
-  if (!noted.ok()) co_return noted;
+  if (range.end != AllNodes().end) page.next = range.end;
+  GRAPHDB_RETURN_IF_ERROR(NoteRange(std::move(range)));
   page.nodes.reserve(found.size());
   for (const auto& [key, value] : found) {
-    const absl::StatusOr<bool> wanted = label.empty() ? true : graph::NodeHasLabel(value, label);
-    if (!wanted.ok()) co_return wanted.status();
-    if (!*wanted) continue;
-    const absl::StatusOr<storage::LogicalKey> parsed = storage::ParseLogicalKey(key);
-    if (!parsed.ok()) co_return parsed.status();
-    absl::StatusOr<graph::Node> node = graph::DecodeNode(parsed->node, value);
-    if (!node.ok()) co_return node.status();
-    page.nodes.push_back(*std::move(node));
+    if (!label.empty()) {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool wanted, graph::NodeHasLabel(value, label));
+      if (!wanted) continue;
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(key));
+    GRAPHDB_ASSIGN_OR_RETURN(graph::Node node, graph::DecodeNode(parsed.node, value));
+    page.nodes.push_back(std::move(node));
   }
-  co_return page;
+  return page;
 }
 
 // ---- elements ----
@@ -412,7 +435,7 @@ AsyncOr<bool> DistributedTransaction::FetchProperties(std::vector<FoundEdge> in_
     std::sort(keys.begin(), keys.end());
     keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
     KeyValues found;
-    const absl::Status begun = TakeOwn(&keys, &found);
+    const absl::Status begun = TakeKnown(&keys, &found);
     if (!begun.ok()) co_return begun;
     if (!keys.empty()) {
       const absl::StatusOr<bool> round = co_await FetchRound(&keys, &found);

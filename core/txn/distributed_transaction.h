@@ -30,6 +30,7 @@
 #include "core/storage/keys.h"
 #include "core/txn/commit_coordinator.h"
 #include "core/txn/graph_transaction.h"
+#include "core/txn/read_cache.h"
 #include "core/txn/shard_client.h"
 #include "core/txn/transaction_manager.h"
 
@@ -85,12 +86,16 @@ class DistributedTransaction final : public GraphTransaction {
 
   // Live keys among `keys`: snapshot and buffer.
   AsyncOr<KeyValues> Fetch(std::vector<std::string> keys);
-  // Answers from the buffer what lies there, and notes the other keys as read.
-  absl::Status TakeOwn(std::vector<std::string>* keys, KeyValues* found);
+  // Leaves the keys that neither buffer nor cache answers for. Notes all but the buffer's as read.
+  absl::Status TakeKnown(std::vector<std::string>* keys, KeyValues* found);
   AsyncOr<bool> FetchRound(std::vector<std::string>* keys, KeyValues* found);
   // Moves the first open jobs of every shard on by a page of at most `page_max`
   // relationships, and notes what it has read; true: some are open still.
   AsyncOr<bool> ScanRound(std::vector<EdgeJob>* jobs, size_t page_max);
+  absl::Status Advance(const v1::ReadRangeResult& result, EdgeJob* job);
+  // `result`: the first page of `range`.
+  absl::StatusOr<NodePage> NodesOf(const v1::ReadRangeResult& result, storage::KeyRange range,
+                                   absl::string_view label);
   template <typename Found>
   void Overlay(const storage::KeyRange& range, Found* found) const;
   // Gives out edges to the sink and collects in edges, whose properties lie
@@ -121,6 +126,7 @@ class DistributedTransaction final : public GraphTransaction {
   std::vector<std::string> chosen_keys_;  // of nodes whose ids the cluster chose
   std::set<std::string> read_keys_;
   std::map<std::string, std::string> read_ranges_;  // begin -> the farthest end
+  ReadCache cache_;
   std::string result_;
   CommitDecision decision_;
   bool committed_ = false;
