@@ -10,6 +10,7 @@
 namespace graphdb::sim {
 namespace {
 
+constexpr char kMessageKind[] = "net.message";
 constexpr int kSequenceBits = 40;
 constexpr uint64_t kSequenceMask = (uint64_t{1} << kSequenceBits) - 1;
 
@@ -139,7 +140,7 @@ void EventLoop::Deliver(Duration when, ActorId from, ActorId to, uint64_t number
   event.is_message = true;
   event.life = Life{to, 0};
   event.from = from;
-  event.kind = "net.message";
+  event.kind = kMessageKind;
   event.payload = number;
   event.message = std::move(message);
   Push(when, slot);
@@ -231,7 +232,7 @@ void EventLoop::Dispatch(const Entry& entry) {
     const ActorId from = event.from;
     const uint64_t number = event.payload;
     std::string message = std::move(event.message);
-    hash_.Add(events_++, now_, (uint64_t{from.value()} << 32) | actor.value(), event.kind,
+    hash_.Add(events_++, now_, (uint64_t{from.value()} << 32) | actor.value(), kMessageKind,
               HashBytes(message));
     FreeSlot(entry.slot);
     GRAPHDB_CHECK(sink_ != nullptr) << "a message without a network";

@@ -145,7 +145,7 @@ MaybeViolation Observer::LookAt(NodeId node, const ReplicaView& view, Seen* seen
     SayLeader(node, view);
     if (auto v = safety_.OnLeader(view.group, view.term, node)) return v;
     if (auto v = safety_.OnLeaderLog(view.group, view.term, node, CopyLog(view))) return v;
-    if (auto v = CompareLogs()) return v;
+    if (auto v = CompareLogs(view.group)) return v;
   }
   seen->looked = true;
   seen->campaigns = view.campaigns;
@@ -214,23 +214,28 @@ MaybeViolation Observer::CheckResolution(ShardId group, LogIndex index,
 // A leader that dies in the middle of an event may have committed and answered what nobody
 // saw: only the newest one, once it has committed in its own term, is known to have all.
 bool Observer::HasAllCommitted(NodeId node, const ReplicaView& view) const {
+  if (!view.is_leader) return false;
   const auto led = led_.find(view.group);
   if (led == led_.end() || led->second.node != node || led->second.term != view.term) return false;
-  if (!view.is_leader || view.applied < view.commit) return false;
+  if (view.applied < view.commit) return false;
   if (view.commit < view.first || view.commit > view.last) return false;
   return view.term_at(view.commit) == view.term;
 }
 
 MaybeViolation Observer::LookAtPrepared() {
-  std::map<ShardId, const env::KvReader*> engines;
+  FlatMap<ShardId, NodeId> holders;
+  uint64_t stand = 0;
   for (uint32_t n = 0; n < nodes_.size(); ++n) {
     world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
-      if (HasAllCommitted(NodeId(n), view)) engines[view.group] = world_.engine(NodeId(n));
+      if (!HasAllCommitted(NodeId(n), view)) return;
+      holders[view.group] = NodeId(n);
+      stand = Mix(stand, view.group.value(), view.term.value(), view.applied.value());
     });
   }
+  if (std::exchange(prepared_seen_, stand) == stand) return std::nullopt;
   return CheckPrepared(world_.options().shards, [&](ShardId shard) {
-    const auto found = engines.find(shard);
-    return found == engines.end() ? nullptr : found->second;
+    const auto found = holders.find(shard);
+    return found == holders.end() ? nullptr : world_.engine(found->second);
   });
 }
 
@@ -313,11 +318,11 @@ void Observer::RecordCommit(const ReplicaView& view, LogIndex index, const Decis
   recorder->On(event);
 }
 
-MaybeViolation Observer::CompareLogs() const {
+MaybeViolation Observer::CompareLogs(std::optional<ShardId> only) const {
   std::map<ShardId, std::vector<std::pair<NodeId, LogView>>> logs;
   for (uint32_t n = 0; n < nodes_.size(); ++n) {
     world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
-      logs[view.group].emplace_back(NodeId(n), CopyLog(view));
+      if (!only || view.group == only) logs[view.group].emplace_back(NodeId(n), CopyLog(view));
     });
   }
   for (const auto& [group, replicas] : logs) {

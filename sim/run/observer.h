@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -62,8 +63,8 @@ class Observer {
   bool AnyUnanswered(NodeFilter of) const;
   // Whether no replica holds many more entries than it keeps for slow followers.
   bool LogsAreShort(NodeFilter of) const;
-  // Every pair of logs of each group; costly.
-  MaybeViolation CompareLogs() const;
+  // Every pair of logs of one group, or of each; costly.
+  MaybeViolation CompareLogs(std::optional<ShardId> only = std::nullopt) const;
 
   // Leaders of new terms since the run began.
   uint64_t leaders_seen() const { return leaders_seen_; }
@@ -174,6 +175,7 @@ class Observer {
   FlatMap<ShardId, Led> led_;
   Issuer issuer_;
   std::map<Timestamp, Timestamp> resolved_;  // start -> commit; 0: without effect
+  uint64_t prepared_seen_ = 0;               // a hash of where the engines stood at the last look
   uint64_t leaders_seen_ = 0;
   std::set<uint32_t> constellations_;
 };

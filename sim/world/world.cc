@@ -14,7 +14,7 @@ constexpr Duration kFormedPoll = Duration::Milliseconds(50);
 
 // MergeFrom keeps the last of two byte strings; a snapshot's pieces follow each other.
 void Merge(v1::ClientResponse part, v1::ClientResponse* merged) {
-  if (merged->ByteSizeLong() == 0) return merged->Swap(&part);
+  if (merged->body_case() == v1::ClientResponse::BODY_NOT_SET) return merged->Swap(&part);
   std::string data = merged->admin().snapshot().data();
   data += part.admin().snapshot().data();
   merged->MergeFrom(part);
