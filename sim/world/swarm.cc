@@ -169,9 +169,12 @@ void DrawTuning(uint64_t seed, NodeKnobs* knobs) {
   draw_power(&knobs->apply_bytes_max, 0, 12);
   draw_power(&knobs->snapshot_piece_bytes, 7, 14);
   draw_power(&knobs->install_step_bytes, 6, 12);
-  draw(&knobs->read_entries_max, 1, 6);
-  draw_power(&knobs->read_bytes_max, 0, 12);
-  draw(&knobs->scan_page_nodes, 1, 6);
+  // Any one of the three makes every scan a matter of many requests.
+  if (rng.Chance(1, 2)) {
+    draw(&knobs->read_entries_max, 1, 6);
+    draw_power(&knobs->read_bytes_max, 0, 12);
+    draw(&knobs->scan_page_nodes, 1, 6);
+  }
   draw(&knobs->read_keys_per_request, 1, 4);
   draw(&knobs->read_ranges_per_request, 1, 3);
   draw(&knobs->adjacency_list_edges_max, 0, 8);
@@ -213,17 +216,18 @@ void DrawRetention(uint64_t seed, NodeKnobs* knobs) {
   if (small_steps) knobs->collect_entries_max = step;
 }
 
-// Some kinds with several clients each rather than one of every kind: races
-// need company.
+// Some kinds with several clients each rather than one of every kind: races need company.
+// Registers are in each run: an operation of theirs costs less than half of another, and a stale
+// read shows only where it closely follows a write.
 void DrawClients(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.clients", 0));
-  std::vector<const char*> kinds = {"append", "bank",   "register", "skew",
-                                    "edges",  "leaves", "elements"};
-  for (const uint32_t clients : {3u, 3u, 2u, 2u}) {
+  std::vector<const char*> kinds = {"append", "bank", "skew", "edges", "leaves", "elements"};
+  for (const uint32_t clients : {3u, 2u, 2u}) {
     const uint64_t at = rng.Below(kinds.size());
     options->workloads.push_back({kinds[at], clients});
     kinds.erase(kinds.begin() + static_cast<int64_t>(at));
   }
+  options->workloads.push_back({"register", static_cast<uint32_t>(rng.Between(3, 6))});
 }
 
 // Many clients of one kind who think for long, then ask at once: as many requests as of a
@@ -278,8 +282,8 @@ void DrawLimits(uint64_t seed, RunOptions* options) {
 // Mostly the shape that all averages are of.
 void DrawShape(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.shape", 0));
-  const uint64_t nodes = rng.Below(10);
-  if (nodes < 2) options->nodes = nodes == 0 ? 4 : 5;
+  const uint64_t nodes = rng.Below(20);
+  if (nodes < 3) options->nodes = nodes == 0 ? 4 : 5;
   if (rng.Below(10) < 3) options->shards = static_cast<uint32_t>(1 + rng.Below(6));
   Random many(StreamSeed(seed, "swarm.shards", 0));
   if (many.Chance(1, 20)) options->shards = static_cast<uint32_t>(7 + many.Below(3));
@@ -355,9 +359,9 @@ void DrawFaultFree(uint64_t seed, Random& rng, RunOptions* options) {
 // meant, and a group has an excuse for whatever it does (sim/run/leadership.h). For about
 // half of the time clients are silent: then no append covers up for what beats fail to do.
 void DrawFocused(uint64_t seed, Random& rng, RunOptions* options) {
-  options->duration = Milliseconds(rng, 55'000, 70'000);
-  options->lull = Milliseconds(rng, 18'000, 45'000);
-  options->think_mean = Milliseconds(rng, 250, 550);
+  options->duration = Milliseconds(rng, 52'000, 66'000);
+  options->lull = Milliseconds(rng, 16'000, 42'000);
+  options->think_mean = Milliseconds(rng, 300, 700);
   options->supervisor_delay = Milliseconds(rng, 100, 3'000);
   DrawSizes(rng, &options->knobs);
   if (rng.Chance(1, 2)) DrawClientFaults(rng, options);

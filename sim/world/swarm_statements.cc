@@ -13,7 +13,8 @@ void DrawFirstNodes(Random& rng, RunOptions* options) {
 }
 
 void DrawQuestions(Random& rng, RunOptions* options) {
-  options->duration = Milliseconds(rng, 3'000, 6'000);
+  // By the count of statements: graphs grow with it, and a join costs their square.
+  options->duration = options->think_mean * rng.Between(150, 300);
   options->workloads.push_back({"queries", static_cast<uint32_t>(rng.Between(2, 3))});
   if (rng.Chance(1, 3)) options->workloads.push_back({"elements", 2u});
   // Who asks again is told what came of it the first time, in as many parts.
