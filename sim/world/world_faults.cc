@@ -1,6 +1,7 @@
 // What a fault does to the world: whom it meets, and the links, devices and processes
 // that it changes.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -87,18 +88,22 @@ void World::SetNetwork(const NetworkRates& rates) {
 
 void World::SetLinks(const LinkProfile& profile) {
   links_ = profile;
-  fabric_.SetProfile(profile);
+  // Each link is told once: one that stays slow is not quick in between.
+  std::map<std::pair<NodeId, NodeId>, LinkProfile> profiles;
+  for (uint32_t from = 0; from < options_.nodes; ++from) {
+    for (uint32_t to = 0; to < options_.nodes; ++to) {
+      if (from != to) profiles[{NodeId(from), NodeId(to)}] = profile;
+    }
+  }
   for (const SlowLink& link : options_.slow_links) {
-    LinkProfile slow = profile;
-    slow.delay_mean = link.delay_mean;
-    fabric_.SetLinkProfile(link.from, link.to, slow);
+    profiles[{link.from, link.to}].delay_mean = link.delay_mean;
   }
   for (const auto& [link, slowness] : slowed_) {
-    LinkProfile slow = profile;
+    LinkProfile& slow = profiles[link] = profile;
     if (slowness.delay_mean > Duration()) slow.delay_mean = slowness.delay_mean;
     if (slowness.bytes_per_second != 0) slow.bytes_per_second = slowness.bytes_per_second;
-    fabric_.SetLinkProfile(link.first, link.second, slow);
   }
+  for (const auto& [link, own] : profiles) fabric_.SetLinkProfile(link.first, link.second, own);
 }
 
 void World::VisitLinks(const FaultAction& action, absl::FunctionRef<void(NodeId, NodeId)> visit) {
