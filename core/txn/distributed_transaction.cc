@@ -4,6 +4,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -14,6 +15,8 @@ namespace {
 
 using graph::Direction;
 using storage::KeyRange;
+
+constexpr size_t kTinyCacheBytes = 200;  // room for one small node
 
 absl::Status Limit(absl::string_view name, size_t limit) {
   return absl::ResourceExhaustedError(
@@ -57,7 +60,8 @@ DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::
     : manager_(manager),
       identity_(std::move(identity)),
       read_only_(read_only),
-      begun_(manager.client().Now()) {}
+      begun_(manager.client().Now()),
+      cache_(GRAPHDB_BUGGIFY("txn.tiny_read_cache") ? kTinyCacheBytes : ReadCache::kBytesMax) {}
 
 // ---- what is touched ----
 
@@ -203,16 +207,12 @@ AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size
   ShardClient& client = manager_.client();
   const auto limit = static_cast<uint32_t>(std::min<size_t>(page_max, UINT32_MAX));
   std::map<ShardId, std::vector<EdgeJob*>> by_shard;
-  size_t known_bytes = 0;
   for (EdgeJob& job : *jobs) {
     job.page.clear();
     if (job.done) continue;
     if (const v1::ReadRangeResult* known = cache_.FindPage({job.rest, job.range.end, limit})) {
-      // Many jobs may be of one node, and each gets a copy.
-      if (known_bytes >= ReadCache::kBytesMax) continue;
       const absl::Status advanced = Advance(*known, &job);
       if (!advanced.ok()) co_return advanced;
-      for (const auto& [key, value] : job.page) known_bytes += key.size() + value.size();
       continue;
     }
     std::vector<EdgeJob*>& of_shard = by_shard[client.map().ShardOf(SlotOfRange(job.range))];

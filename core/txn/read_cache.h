@@ -9,6 +9,8 @@
 //   2. It holds at most `bytes_max`, and keeps what came first: a scan that is longer and comes
 //      again would find nothing in a cache that keeps the latest.
 //   3. A page that it holds moves its scan on.
+//   4. Between two answers of shards it gives out about `bytes_max`, and then knows nothing: a
+//      transaction that never had to wait would keep its node from all other work.
 //
 // Deterministic thread only.
 #pragma once
@@ -35,13 +37,13 @@ class ReadCache {
     uint32_t limit = 0;
   };
 
-  explicit ReadCache(size_t bytes_max = kBytesMax) : bytes_left_(bytes_max) {}
+  explicit ReadCache(size_t bytes_max = kBytesMax) : bytes_max_(bytes_max) {}
 
   // Null: not known. Valid until the next Add. No value: the snapshot has no such key.
-  const std::optional<std::string>* FindKey(absl::string_view key) const;
-  const v1::ReadRangeResult* FindPage(const PageRequest& asked) const;
+  const std::optional<std::string>* FindKey(absl::string_view key);
+  const v1::ReadRangeResult* FindPage(const PageRequest& asked);
 
-  // Each does nothing where there is no room. `value` is null where there is no such key.
+  // Nothing is kept where there is no room. `value` is null where there is no such key.
   void AddKey(const std::string& key, const std::string* value);
   void AddPage(const PageRequest& asked, v1::ReadRangeResult result);
 
@@ -50,11 +52,14 @@ class ReadCache {
     std::string end;
     uint32_t limit = 0;
     v1::ReadRangeResult result;
+    size_t bytes = 0;
   };
 
+  const size_t bytes_max_;
   LookupMap<std::string, std::optional<std::string>> keys_;
   LookupMap<std::string, Page> pages_;  // by where they begin
-  size_t bytes_left_;
+  size_t held_bytes_ = 0;
+  size_t given_bytes_ = 0;  // since the last Add
 };
 
 }  // namespace graphdb::txn

@@ -26,6 +26,19 @@ TEST(ReadCacheTest, KeepsWhatCameFirstAsFarAsThereIsRoom) {
   EXPECT_EQ(cache.FindPage({"c", "d"}), nullptr);
 }
 
+TEST(ReadCacheTest, SendsWhoHasTakenMuchToAShard) {
+  ReadCache cache(/*bytes_max=*/1'500);
+  const std::string value(1'000, 'v');
+  cache.AddPage({"a", "b"}, {});
+  cache.AddKey("k", &value);
+  EXPECT_NE(cache.FindKey("k"), nullptr);
+  EXPECT_NE(cache.FindKey("k"), nullptr);
+  EXPECT_EQ(cache.FindKey("k"), nullptr);
+  EXPECT_EQ(cache.FindPage({"a", "b"}), nullptr);
+  cache.AddKey("k", &value);
+  EXPECT_NE(cache.FindKey("k"), nullptr);
+}
+
 TEST(ReadCacheTest, APageAnswersItsOwnRequestAlone) {
   ReadCache cache;
   cache.AddPage({"a", "c", 5}, {});

@@ -32,6 +32,7 @@ constexpr const char* kSites[] = {
     "txn.reads_late",
     "txn.resolve_unsent",
     "txn.short_read",
+    "txn.tiny_read_cache",
 };
 
 constexpr uint64_t kOneIn = 4;
