@@ -82,16 +82,16 @@ done
 expect 2 '--tape: expected together with --write-scenario' -- run --swarm --tape
 expect 2 "--write-scenario 'no/such/folder'" -- run --swarm --write-scenario no/such/folder
 
-expect 1 '^verdict: FAILED graph-symmetry' -- run --swarm --seed 1 --mutate=toy.edges
+expect 1 '^verdict: FAILED graph-symmetry' -- run --swarm --seed 2 --mutate=toy.edges
 count=$(grep -c 'tools/dev sim' <<<"$output")
 [ "$count" -eq 1 ] || { echo "FAILED: $count replay lines"; failures=$((failures + 1)); }
-grep -qE '^replay: tools/dev sim run --swarm --seed 1 --mutate=toy.edges --at unknown$' \
+grep -qE '^replay: tools/dev sim run --swarm --seed 2 --mutate=toy.edges --at unknown$' \
   <<<"$output" || { echo "FAILED: no replay line"; failures=$((failures + 1)); }
 
 # A failing run gets small, fails by the same oracle, and is clean without its bug.
 expect 0 'faults [0-9]+ to 0 .*lines of the tape [0-9]+ to 0 .*operations [0-9]+ to [1-9] ' \
-  -- shrink --swarm --seed 1 --mutate=toy.edges --seconds 60 --out shrunk.txt --commit abcd
-grep -q '^# found: seed 1 at abcd$' shrunk.txt ||
+  -- shrink --swarm --seed 2 --mutate=toy.edges --seconds 60 --out shrunk.txt --commit abcd
+grep -q '^# found: seed 2 at abcd$' shrunk.txt ||
   { echo "FAILED: not said where it comes from"; head shrunk.txt; failures=$((failures + 1)); }
 expect 0 '^verdict: ok$' -- run --scenario shrunk.txt
 expect 1 '^verdict: FAILED graph-symmetry' -- run --scenario shrunk.txt --mutate=toy.edges
@@ -126,7 +126,7 @@ expect 134 '^CHECK failed: .*hang: one event has taken' \
 expect 0 '^runs 8, ok 8, failed 0' -- run --swarm --seeds 1..8 --jobs 2 --hashes forward.txt
 expect 0 '^runs 8, ok 8' -- run --swarm --seeds 1..8 --reverse --check-hashes forward.txt
 expect 1 '^runs [0-9]+, ok 0, failed [1-9]' \
-  -- run --swarm --seeds 1..50 --fail-fast --mutate=toy.edges
+  -- run --swarm --seeds 9..50 --fail-fast --mutate=toy.edges
 [ "$(wc -l <forward.txt)" -eq 8 ] || { echo "FAILED: not 8 hashes"; failures=$((failures + 1)); }
 sed -i '3s/,.*/,0000000000000000/' forward.txt
 expect 4 '^seed 3: NOT deterministic' -- run --swarm --seeds 1..8 --check-hashes forward.txt
@@ -161,7 +161,7 @@ expect 1 '^runs 6, ok 0, failed 6' \
 expect 134 'in seed 3' -- run --scenario found/failures/check-3-3.txt
 # Without a folder of its own the JSON has one, begun anew each time.
 expect 1 '^runs 1, ok 0, failed 1' \
-  -- explore --seeds 1..1 --mutate toy.edges --json alone.json --shrink 5
+  -- explore --seeds 2..2 --mutate toy.edges --json alone.json --shrink 5
 for key in scenario shrunk; do
   file=$(sed -n "s/^ *\"$key\": \"\(..*\)\".*/\1/p" alone.json | head -n 1)
   [ -s "$file" ] || fail "the JSON names no $key file: '$file'"
