@@ -60,11 +60,14 @@ absl::Status GroupHost::Start(raft::RecoveredGroup recovered) {
     GRAPHDB_ASSIGN_OR_RETURN(StagedSnapshot staged, DecodeManifest(recovered.installing->manifest));
     GRAPHDB_RETURN_IF_ERROR(VerifyStaged(env_.disk, staged));
     GRAPHDB_ASSIGN_OR_RETURN(const raft::Message header, raft::DecodeMessage(staged.meta));
+    if (!header.snapshot.has_value()) {
+      return absl::DataLossError(absl::StrCat(staged.file, ": its header is of no snapshot"));
+    }
     env_.log.Log(env::LogLevel::kInfo, "cluster",
                  absl::StrCat(GroupText(group_), ": redoing the install of a snapshot at index ",
-                              header.snapshot.index.value()));
+                              header.snapshot->index.value()));
     recovered_ = std::move(recovered);
-    Install(std::move(staged), header.snapshot);
+    Install(std::move(staged), *header.snapshot);
     return absl::OkStatus();
   }
   return MakeRaft(std::move(recovered));
@@ -193,7 +196,7 @@ void GroupHost::Pump() {
     if (ready.NeedsWrite()) Write(&ready);
     SendMessages(std::move(ready.messages));
     ApplyEntries(ready.committed);
-    for (const raft::ReadState& read : ready.reads) reads_.emplace(read.index, read.id);
+    for (const raft::ReadState& read : ready.reads) reads_.push_back(read);
     ReleaseReads();
     for (const raft::ReadId id : ready.reads_failed) machine_->ReadFailed(id);
     for (raft::SnapshotRequest& request : ready.snapshot_requests) {
@@ -241,7 +244,7 @@ void GroupHost::Write(raft::Ready* ready) {
     GRAPHDB_CHECK(staged_.has_value()) << GroupText(group_) << " was given a snapshot by nobody";
     write.installing = raft::InstallBegun{ready->snapshot->index, EncodeManifest(*staged_)};
   }
-  const std::optional<raft::SnapshotMeta> snapshot = ready->snapshot;
+  const std::optional<raft::SnapshotMeta>& snapshot = ready->snapshot;
   if (snapshot.has_value() && !ready->entries.empty()) {
     GRAPHDB_CHECK(false) << "entries and a snapshot in one write";
   }
@@ -343,10 +346,9 @@ void GroupHost::ApplyEntries(const std::vector<raft::Entry>& entries) {
 }
 
 void GroupHost::ReleaseReads() {
-  while (!reads_.empty() && reads_.begin()->first <= applied_.index) {
-    const auto [index, id] = *reads_.begin();
-    reads_.erase(reads_.begin());
-    machine_->ReadReady(id, index);
+  while (!reads_.empty() && reads_.front().index <= applied_.index) {
+    const raft::ReadState read = reads_.pop_front();
+    machine_->ReadReady(read.id, read.index);
   }
 }
 

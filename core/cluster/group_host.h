@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fifo.h"
 #include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/cluster/applied_record.h"
@@ -133,8 +134,8 @@ class GroupHost {
   bool led_ = false;
   bool announced_ = false;  // to the machine
   Term led_term_;
-  FlatMap<ReplicaId, NodeId> routes_;            // whom we heard from, beside the config
-  std::multimap<LogIndex, raft::ReadId> reads_;  // given, not applied so far yet
+  FlatMap<ReplicaId, NodeId> routes_;  // whom we heard from, beside the config
+  Fifo<raft::ReadState> reads_;        // given, not applied so far yet; as commit, they rise
 
   std::map<NodeId, std::unique_ptr<SnapshotSender>> senders_;
   uint64_t next_transfer_;

@@ -76,7 +76,7 @@ void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
   const absl::StatusOr<raft::Message> header = raft::DecodeMessage(piece.meta());
   if (!header.ok() || header->type != raft::MessageType::kSnapshot) return;
   routes_[header->from] = from;
-  if (!raft_->WantsSnapshot(header->snapshot)) {
+  if (!raft_->WantsSnapshot(*header->snapshot)) {
     // Raft answers a useless snapshot with what it has, and the leader goes on from there.
     raft_->Tick(env_.clock.Monotonic());
     raft_->Step(*header);
@@ -104,7 +104,7 @@ void GroupHost::OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSn
   }
   const absl::StatusOr<raft::Message> header = raft::DecodeMessage(staged->meta);
   GRAPHDB_CHECK(header.ok()) << "decoded when the first piece came";
-  if (!raft_->WantsSnapshot(header->snapshot)) {
+  if (!raft_->WantsSnapshot(*header->snapshot)) {
     env_.disk.Remove(staged->file, [](absl::Status) {});
     stage_->Answer(false);
     stage_.reset();

@@ -14,11 +14,11 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <utility>
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/fifo.h"
 #include "core/base/flat_map.h"
 #include "core/base/ids.h"
 
@@ -59,7 +59,7 @@ class DurableTokens {
     LogIndex index;
   };
   struct Shard {
-    std::deque<Token> tokens;
+    Fifo<Token> tokens;
     LogIndex written;
     LogIndex reported;
   };

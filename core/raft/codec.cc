@@ -226,8 +226,9 @@ void EncodeMessage(const Message& m, std::string* out) {
     PutBytes(out, entry.data);
   }
   if (snapshot) {
+    GRAPHDB_CHECK(m.snapshot.has_value());
     std::string meta;
-    EncodeSnapshotMeta(m.snapshot, &meta);
+    EncodeSnapshotMeta(*m.snapshot, &meta);
     PutBytes(out, meta);
   }
 }
@@ -298,7 +299,7 @@ absl::StatusOr<Message> DecodeMessage(absl::string_view bytes) {
     absl::string_view meta;
     GRAPHDB_RETURN_IF_ERROR(in.Bytes("snapshot", &meta));
     GRAPHDB_ASSIGN_OR_RETURN(m.snapshot, DecodeSnapshotMeta(meta));
-    if (m.snapshot.term > m.term) return Bad("snapshot term: newer than the message");
+    if (m.snapshot->term > m.term) return Bad("snapshot term: newer than the message");
   }
   GRAPHDB_RETURN_IF_ERROR(in.End());
   return m;

@@ -54,9 +54,7 @@ Message Snapshot() {
   m.from = ReplicaId(1);
   m.to = ReplicaId(2);
   m.term = Term(4);
-  m.snapshot.index = LogIndex(40);
-  m.snapshot.term = Term(3);
-  m.snapshot.config = Joint();
+  m.snapshot = SnapshotMeta{LogIndex(40), Term(3), Joint()};
   return m;
 }
 

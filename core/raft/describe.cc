@@ -65,9 +65,9 @@ std::string DescribeMessage(const Message& m) {
   if (m.reject && m.type == MessageType::kAppendReply) {
     absl::StrAppend(&out, " hint ", m.log_term.value(), "/", m.hint.value());
   }
-  if (m.type == MessageType::kSnapshot) {
-    absl::StrAppend(&out, " at ", m.snapshot.term.value(), "/", m.snapshot.index.value(), " ",
-                    DescribeConfig(m.snapshot.config));
+  if (m.snapshot.has_value()) {
+    absl::StrAppend(&out, " at ", m.snapshot->term.value(), "/", m.snapshot->index.value(), " ",
+                    DescribeConfig(m.snapshot->config));
   }
   if (m.entries.empty()) return out;
   absl::StrAppend(&out, " [");

@@ -3,6 +3,7 @@
 #include "core/raft/group.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -59,6 +60,12 @@ absl::Status ValidateRestart(const RestartState& state) {
     return Damaged("durable commit", commit.value(), state.config.epoch.value());
   }
   return absl::OkStatus();
+}
+
+void MoveBehind(std::vector<Message>* from, std::vector<Message>* to) {
+  if (to->empty()) return to->swap(*from);
+  std::move(from->begin(), from->end(), std::back_inserter(*to));
+  from->clear();
 }
 
 }  // namespace
@@ -241,7 +248,7 @@ bool Group::TermIsDurable() const { return durable_hard_.term == hard_.term; }
 // What a message promises decides when it may leave. Votes, requests for them
 // and append replies promise what the next write holds; the others only that
 // we are in this term.
-void Group::Send(Message m) {
+void Group::Send(Message&& m) {
   switch (m.type) {
     case MessageType::kVoteReply:
       (GRAPHDB_MUTANT("raft.vote-before-durable") ? out_ : held_).push_back(std::move(m));
@@ -338,16 +345,14 @@ void Group::FillWrite(Ready* ready) {
 void Group::OnAppendDone(const AppendDone& done) {
   GRAPHDB_CHECK_LE(done.seq, last_seq_) << "completion of a write never given out";
   while (!writes_.empty() && writes_.front().seq <= done.seq) {
-    PendingWrite& write = writes_.front();
+    PendingWrite write = writes_.pop_front();
     if (write.seq == done.seq) {
       GRAPHDB_CHECK_EQ(done.index, write.last) << "completion of another write";
       GRAPHDB_CHECK_EQ(done.term, write.last_term) << "completion of another write";
     }
     durable_hard_ = write.hard;
     durable_ = std::max(durable_, write.valid);
-    out_.insert(out_.end(), std::make_move_iterator(write.held.begin()),
-                std::make_move_iterator(write.held.end()));
-    writes_.pop_front();
+    MoveBehind(&write.held, &out_);
   }
   if (role_ == Role::kCandidate && TermIsDurable()) {
     GRAPHDB_CHECK_EQ(durable_hard_.vote, options_.self);
@@ -473,16 +478,9 @@ Ready Group::TakeReady() {
   }
   if (MustWrite()) {
     FillWrite(&ready);
-  } else if (!writes_.empty()) {
-    // Everything these promise is in writes that are on their way.
-    std::vector<Message>& held = writes_.back().held;
-    held.insert(held.end(), std::make_move_iterator(held_.begin()),
-                std::make_move_iterator(held_.end()));
-    held_.clear();
   } else {
-    out_.insert(out_.end(), std::make_move_iterator(held_.begin()),
-                std::make_move_iterator(held_.end()));
-    held_.clear();
+    // Everything these promise is durable, or in writes that are on their way.
+    MoveBehind(&held_, writes_.empty() ? &out_ : &writes_.back().held);
   }
   FillCommitted(&ready);
   ready.messages = std::exchange(out_, {});

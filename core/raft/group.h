@@ -35,7 +35,6 @@
 // Deterministic thread only; not reentrant.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -46,6 +45,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/fifo.h"
 #include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/env/random.h"
@@ -285,7 +285,7 @@ class Group {
   bool Acceptable(const Message& m) const;
   bool HigherTerm(const Message& m);
   void LowerTerm(const Message& m);
-  void Send(Message m);
+  void Send(Message&& m);
   Message To(ReplicaId to, MessageType type) const;
   bool TermIsDurable() const;
   bool MustWrite() const;
@@ -371,7 +371,7 @@ class Group {
   LogIndex durable_;                       // entries through here are durable, and still the log's
   bool restore_pending_ = false;           // a snapshot is to be given out
   std::optional<SnapshotMeta> restoring_;  // until ApplyDone of its index
-  std::deque<PendingWrite> writes_;
+  Fifo<PendingWrite> writes_;
   std::vector<Message> held_;  // for the next write, or the last one in flight
   std::vector<Message> out_;
 
@@ -394,7 +394,7 @@ class Group {
 
   // Leading.
   FlatMap<ReplicaId, Progress> progress_;
-  std::deque<std::pair<Round, Instant>> rounds_;  // begun lately, for check-quorum
+  Fifo<std::pair<Round, Instant>> rounds_;  // begun lately, for check-quorum
   Round round_;
   Instant next_beat_;
   LogIndex first_own_;       // index of this term's no-op

@@ -190,7 +190,8 @@ void Group::BecomeLeader() {
   progress_.clear();
   SyncProgress();
   round_ = liveness_->Begin(Round(0));
-  rounds_.assign(1, {round_, now_});
+  rounds_.clear();
+  rounds_.push_back({round_, now_});
   next_beat_ = now_ + options_.heartbeat_interval;
   transfer_target_ = kNoReplica;
   // There may be a config entry among what we inherited.

@@ -102,7 +102,8 @@ bool Group::WantsSnapshot(const SnapshotMeta& meta) const {
 
 void Group::OnSnapshot(const Message& m) {
   if (!HeardFromLeader(m)) return;
-  const SnapshotMeta& meta = m.snapshot;
+  GRAPHDB_CHECK(m.snapshot.has_value());
+  const SnapshotMeta& meta = *m.snapshot;
   Message reply = To(m.from, MessageType::kAppendReply);
   if (!WantsSnapshot(meta)) {
     GRAPHDB_COVER("raft.snapshot_not_wanted");

@@ -63,7 +63,7 @@ void Group::StartRound(bool urgent) {
   const Round round = liveness_->Begin(round_);
   GRAPHDB_CHECK_GT(round, round_);
   round_ = round;
-  rounds_.emplace_back(round_, now_);
+  rounds_.push_back({round_, now_});
   // Answers to older rounds can't keep check-quorum satisfied anyway.
   while (now_ - rounds_.front().second > options_.election_timeout * 2) rounds_.pop_front();
   if (hard_.commit >= first_own_ || GRAPHDB_MUTANT("raft.read-before-own-commit")) {
@@ -87,8 +87,9 @@ void Group::NoteAnswer(Progress* progress, Round round) {
   if (GRAPHDB_MUTANT("raft.stale-read-round")) round = round_;
   if (round <= progress->round_answered) return;
   if (round >= rounds_.front().first) {
+    // Most answers are to the newest round.
     const auto begun = std::lower_bound(
-        rounds_.begin(), rounds_.end(), round,
+        round == round_ ? rounds_.end() - 1 : rounds_.begin(), rounds_.end(), round,
         [](const std::pair<Round, Instant>& each, Round r) { return each.first < r; });
     if (begun->first != round) return;  // another group's
     progress->heard = std::max(progress->heard, begun->second);
@@ -184,7 +185,7 @@ void Group::SendAppend(ReplicaId to, Progress* progress) {
   for (const Entry& entry : m.entries) bytes += EntryBytes(entry);
   const LogIndex last(m.index.value() + m.entries.size());
   progress->Sent(m.entries.size(), bytes, last, m.commit);
-  if (GRAPHDB_BUGGIFY("raft.append_again")) Send(m);
+  if (GRAPHDB_BUGGIFY("raft.append_again")) Send(Message(m));
   Send(std::move(m));
 }
 

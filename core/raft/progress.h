@@ -17,8 +17,7 @@
 // Deterministic thread only.
 #pragma once
 
-#include <deque>
-
+#include "core/base/fifo.h"
 #include "core/env/time.h"
 #include "core/raft/types.h"
 
@@ -42,7 +41,7 @@ class Inflights {
     LogIndex last;
     size_t bytes;
   };
-  std::deque<Append> window_;
+  Fifo<Append> window_;
   size_t bytes_ = 0;
 };
 

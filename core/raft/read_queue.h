@@ -12,9 +12,9 @@
 // Deterministic thread only. Belongs to one leader term; FailAll() ends it.
 #pragma once
 
-#include <deque>
 #include <vector>
 
+#include "core/base/fifo.h"
 #include "core/raft/types.h"
 
 namespace graphdb::raft {
@@ -31,10 +31,10 @@ class ReadQueue {
   template <typename Done>
   void Confirm(Round round, const Done& done) {
     while (!batches_.empty() && batches_.front().round <= round) {
-      for (const ReadId id : batches_.front().ids) done(id, batches_.front().index);
-      riding_ -= batches_.front().ids.size();
-      confirmed_ = batches_.front().index;
-      batches_.pop_front();
+      const Batch batch = batches_.pop_front();
+      for (const ReadId id : batch.ids) done(id, batch.index);
+      riding_ -= batch.ids.size();
+      confirmed_ = batch.index;
     }
   }
   // In order of arrival.
@@ -56,7 +56,7 @@ class ReadQueue {
     std::vector<ReadId> ids;
   };
   std::vector<ReadId> waiting_;
-  std::deque<Batch> batches_;
+  Fifo<Batch> batches_;
   size_t riding_ = 0;
   uint64_t asked_ = 0;
   LogIndex confirmed_;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -120,7 +121,7 @@ struct Message {
   Round round;
   // kVote: by leader transfer, so leader stickiness does not apply.
   bool force = false;
-  SnapshotMeta snapshot;  // kSnapshot
+  std::optional<SnapshotMeta> snapshot;  // of every kSnapshot that is sent or stepped
 
   friend bool operator==(const Message&, const Message&) = default;
 };

@@ -142,7 +142,7 @@ bool Cluster::HandleReady(ReplicaId id) {
   for (const ReadId read : ready.reads_failed)
     Trace(absl::StrCat("read ", read.value(), " failed"));
   for (SnapshotRequest& request : ready.snapshot_requests) {
-    SnapshotMeta& meta = request.header.snapshot;
+    SnapshotMeta& meta = request.header.snapshot.emplace();
     meta.index = m.applied;
     meta.term = m.group->log().TermAt(m.applied).value_or(Term(0));
     meta.config = std::prev(m.configs.upper_bound(m.applied))->second;

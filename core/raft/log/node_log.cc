@@ -210,8 +210,7 @@ void NodeLog::WriteData() {
   if (checkpoint_due_) EmitCheckpoint(&block);
   EmitCompactions(&block);
   for (; count > 0; --count) {
-    Waiting waiting = std::move(waiting_.front());
-    waiting_.pop_front();
+    Waiting waiting = waiting_.pop_front();
     EmitBatch(waiting.batch, &block);
     in_flight_done_.push_back(std::move(waiting.done));
   }

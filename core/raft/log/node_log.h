@@ -29,7 +29,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -38,6 +37,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/fifo.h"
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/env/disk.h"
 #include "core/env/env.h"
@@ -198,8 +199,8 @@ class NodeLog {
   NodeLogHost& host_;
   NodeLogOptions options_;
 
-  std::map<ShardId, GroupLog> groups_;
-  std::deque<Waiting> waiting_;
+  FlatMap<ShardId, GroupLog> groups_;
+  Fifo<Waiting> waiting_;
   bool opened_ = false;
   bool adopts_ = false;  // what was read is not written again yet
 
