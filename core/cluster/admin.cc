@@ -90,14 +90,11 @@ Task<v1::ClientResponse> Admin::Dispatch(v1::AdminRequest request, std::shared_p
 }
 
 Task<Admin::Answer> Admin::AskNode(NodeId node, v1::NodeRequest request, Duration timeout) {
-  absl::StatusOr<v1::RpcResponse> answer =
-      co_await router_.ReachNode(node, request.SerializeAsString(), timeout);
+  const CallResult answer = co_await router_.ReachNode(node, request.SerializeAsString(), timeout);
   if (!answer.ok()) co_return answer.status();
+  if (!answer->status.ok()) co_return answer->status;
   v1::NodeResponse response;
-  if (answer->code() != 0) {
-    co_return absl::Status(static_cast<absl::StatusCode>(answer->code()), answer->message());
-  }
-  if (!response.ParseFromString(answer->body())) co_return absl::DataLossError("malformed answer");
+  if (!response.ParseFromString(answer->body)) co_return absl::DataLossError("malformed answer");
   if (response.has_refusal()) co_return absl::UnavailableError(response.refusal());
   co_return response;
 }

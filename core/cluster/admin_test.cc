@@ -15,7 +15,7 @@ namespace {
 // The only node: it leads everything, says how it is, and scans until the test ends that.
 class ScanningNode final : public RouterHost {
  public:
-  using Reply = absl::AnyInvocable<void(v1::RpcResponse)>;
+  using Reply = absl::AnyInvocable<void(RpcResponse)>;
 
   NodeId LeaderOf(ShardId) const override { return NodeId(0); }
   const shard::ShardMap& Map() const override { return map_; }
@@ -51,9 +51,7 @@ class ScanningNode final : public RouterHost {
 
   template <typename Message>
   static void Answer(const Message& message, Reply* reply) {
-    v1::RpcResponse response;
-    response.set_body(message.SerializeAsString());
-    (*reply)(std::move(response));
+    (*reply)({.body = message.SerializeAsString()});
   }
 
   const shard::ShardMap map_;

@@ -17,7 +17,7 @@ MetaHost::MetaHost(const NodeOptions& options, env::Env& env, const Identity& id
       machine_(options.newest_version),
       leader_(env.kv, options.tuning.oracle_bound_window, options.tuning.oracle_queue_max) {}
 
-void MetaHost::Serve(v1::MetaRequest request, Reply reply) {
+void MetaHost::Serve(v1::MetaRequest&& request, Reply reply) {
   const uint64_t id = ++last_request_;
   replies_.Insert(id, std::move(reply));
   Step(shard::meta_event::Request{id, std::move(request)});

@@ -69,7 +69,7 @@ class Node::Impl final : public PeerHandler,
   void OnHello(NodeId from, const v1::PeerMessage& message) override;
   void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) override;
   void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) override;
-  void OnRequest(NodeId from, v1::RpcRequest request) override;
+  void OnRequest(NodeId from, RpcRequest request) override;
   // BeatHost
   GroupHost* GroupForMessage(ShardId group, ReplicaId to) override;
   // BootstrapHost
@@ -84,7 +84,7 @@ class Node::Impl final : public PeerHandler,
   // RouterHost
   NodeId LeaderOf(ShardId group) const override;
   void ServeLocally(ShardId group, std::string body,
-                    absl::AnyInvocable<void(v1::RpcResponse)> reply) override;
+                    absl::AnyInvocable<void(RpcResponse)> reply) override;
   const shard::ShardMap& Map() const override;
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
   // AdminHost
@@ -395,25 +395,22 @@ void Node::Impl::OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) {
   if (it != replicas_.end()) it->second.group->OnSnapshotAck(from, ack);
 }
 
-void Node::Impl::OnRequest(NodeId from, v1::RpcRequest request) {
-  auto reply = [this, from, id = request.id()](v1::RpcResponse response) {
-    response.set_id(id);
+void Node::Impl::OnRequest(NodeId from, RpcRequest request) {
+  auto reply = [this, from, id = request.id](RpcResponse&& response) {
+    response.id = id;
     link_.Respond(from, std::move(response));
   };
-  if (request.pass_on()) {
+  if (request.pass_on) {
     router_.PassOn(std::move(request), std::move(reply));
     return;
   }
-  ServeLocally(ShardId(static_cast<uint16_t>(request.group())), std::move(*request.mutable_body()),
-               std::move(reply));
+  ServeLocally(request.group, std::move(request.body), std::move(reply));
 }
 
 void Node::Impl::ServeLocally(ShardId group, std::string body,
-                              absl::AnyInvocable<void(v1::RpcResponse)> reply) {
+                              absl::AnyInvocable<void(RpcResponse)> reply) {
   auto finish = [reply = std::move(reply)](const auto& answer) mutable {
-    v1::RpcResponse out;
-    out.set_body(answer.SerializeAsString());
-    reply(std::move(out));
+    reply({.body = answer.SerializeAsString()});
   };
   const auto it = replicas_.find(group);
   const bool hosted = it != replicas_.end() && it->second.group->running();

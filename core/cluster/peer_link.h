@@ -19,11 +19,11 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "absl/types/span.h"
 #include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/base/lookup_map.h"
 #include "core/cluster/identity.h"
+#include "core/cluster/peer_frame.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "proto/peer.pb.h"
@@ -31,7 +31,7 @@
 namespace graphdb::cluster {
 
 // The answer to a call; kUnavailable where none came in time.
-using CallResult = absl::StatusOr<v1::RpcResponse>;
+using CallResult = absl::StatusOr<RpcResponse>;
 
 // What PeerLink hands messages to; implemented by the node.
 class PeerHandler {
@@ -51,7 +51,7 @@ class PeerHandler {
   virtual void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) = 0;
   virtual void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) = 0;
   // The answer goes to PeerLink::Respond with the request's id.
-  virtual void OnRequest(NodeId from, v1::RpcRequest request) = 0;
+  virtual void OnRequest(NodeId from, RpcRequest request) = 0;
 };
 
 class PeerLink {
@@ -72,7 +72,7 @@ class PeerLink {
   // node itself.
   Completion<CallResult> Call(NodeId to, ShardId group, std::string body, Duration timeout,
                               bool pass_on = false, NodeId meant = NodeId(0));
-  void Respond(NodeId to, v1::RpcResponse response);
+  void Respond(NodeId to, RpcResponse response);
 
  private:
   struct PendingCall {
@@ -81,11 +81,11 @@ class PeerLink {
   };
 
   bool IsOurs(absl::string_view cluster_id) const;
-  void Handle(NodeId from, absl::string_view bytes);
-  void HandleRaft(NodeId from, absl::Span<const absl::string_view> messages);
-  void OnResponse(v1::RpcResponse&& response);
-  size_t SendRaft(NodeId to, absl::Span<const std::string> messages, size_t first);
-  void Frame(NodeId to, v1::PeerMessage* message);
+  void OnRareMessage(NodeId from, absl::string_view bytes);
+  void OnFrame(NodeId from, PeerFrame&& frame);
+  // With what this node says of itself in every message.
+  PeerFrame NewFrame() const;
+  void SendRaft(NodeId to, const std::vector<std::string>& messages);
   void FinishCall(uint64_t id, CallResult&& result);
 
   env::Env& env_;
@@ -93,9 +93,6 @@ class PeerLink {
   PeerHandler& handler_;
   FlatMap<NodeId, std::vector<std::string>> raft_out_;
   bool raft_queued_ = false;
-  // Their memory is used again: most messages are small and alike.
-  v1::PeerMessage request_;
-  v1::PeerMessage response_;
   bool corked_ = false;
   LookupMap<uint64_t, PendingCall> calls_;
   uint64_t next_call_;

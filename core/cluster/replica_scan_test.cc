@@ -17,7 +17,7 @@ constexpr ShardId kShard{0};
 class NobodyLeads final : public RouterHost {
  public:
   NodeId LeaderOf(ShardId) const override { return kNoNode; }
-  void ServeLocally(ShardId, std::string, absl::AnyInvocable<void(v1::RpcResponse)>) override {}
+  void ServeLocally(ShardId, std::string, absl::AnyInvocable<void(RpcResponse)>) override {}
   const shard::ShardMap& Map() const override { return map_; }
   bool Hears(NodeId) const override { return false; }
 

@@ -28,7 +28,7 @@ Completion<CallResult> Router::CallNode(NodeId node, ShardId group, std::string 
         if (!answered.resolved()) answered.Resolve(absl::UnavailableError("no answer in time"));
       });
   host_.ServeLocally(group, std::move(body),
-                     [this, answered, timer](v1::RpcResponse response) mutable {
+                     [this, answered, timer](RpcResponse&& response) mutable {
                        if (answered.resolved()) return;
                        env_.scheduler.Cancel(timer);
                        answered.Resolve(std::move(response));
@@ -69,36 +69,30 @@ Task<CallResult> Router::ReachNode(NodeId node, std::string body, Duration timeo
   }
   CallResult answer =
       co_await link_.Call(helper, kNodeGroup, std::move(body), timeout, /*pass_on=*/true, node);
-  detours_.Note(node, helper, answer.ok() && answer->code() == 0);
+  detours_.Note(node, helper, answer.ok() && answer->status.ok());
   co_return answer;
 }
 
-void Router::PassOn(v1::RpcRequest request, absl::AnyInvocable<void(v1::RpcResponse)> reply) {
-  const ShardId group(static_cast<uint16_t>(request.group()));
+void Router::PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> reply) {
+  const ShardId group = request.group;
   const bool to_node = group == kNodeGroup;
-  if (to_node && request.node() >= options_.peers.size()) {
-    v1::RpcResponse refused;
-    refused.set_code(static_cast<int>(absl::StatusCode::kInvalidArgument));
-    refused.set_message(absl::StrCat("node: ", request.node(), ": expected a number below ",
-                                     options_.peers.size()));
-    return reply(std::move(refused));
+  if (to_node && request.node.value() >= options_.peers.size()) {
+    const std::string why = absl::StrCat("node: ", request.node.value(),
+                                         ": expected a number below ", options_.peers.size());
+    return reply({.status = absl::InvalidArgumentError(why)});
   }
-  const NodeId to = to_node ? NodeId(request.node()) : host_.LeaderOf(group);
+  const NodeId to = to_node ? request.node : host_.LeaderOf(group);
   if (to == kNoNode || to == options_.self) {
-    host_.ServeLocally(group, std::move(*request.mutable_body()), std::move(reply));
+    host_.ServeLocally(group, std::move(request.body), std::move(reply));
     return;
   }
   Spawn(Relay(to, std::move(request), to_node ? kAskNodeForMax : kCallFor), std::move(reply));
 }
 
-Task<v1::RpcResponse> Router::Relay(NodeId to, v1::RpcRequest request, Duration timeout) {
-  const ShardId group(static_cast<uint16_t>(request.group()));
-  CallResult answer = co_await link_.Call(to, group, std::move(*request.mutable_body()), timeout);
+Task<RpcResponse> Router::Relay(NodeId to, RpcRequest request, Duration timeout) {
+  CallResult answer = co_await link_.Call(to, request.group, std::move(request.body), timeout);
   if (answer.ok()) co_return *std::move(answer);
-  v1::RpcResponse failed;
-  failed.set_code(static_cast<int>(answer.status().code()));
-  failed.set_message(std::string(answer.status().message()));
-  co_return failed;
+  co_return RpcResponse{.status = answer.status()};
 }
 
 Task<absl::StatusOr<std::string>> Router::CallLeader(
@@ -112,14 +106,14 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
     const bool here = leader == options_.self;
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
     CallResult answer = co_await CallOnce(leader, helper, group, body);
-    const bool done = answer.ok() && answer->code() == 0 && !again(answer->body());
+    const bool done = answer.ok() && answer->status.ok() && !again(answer->body);
     // A link is whole that brings any answer, a helper is good for the leader's.
     if (!here) detours_.Note(leader, helper, helper == kNoNode ? answer.ok() : done);
-    if (done) co_return std::move(*answer->mutable_body());
+    if (done) co_return std::move(answer->body);
     if (!answer.ok()) {
       last = answer.status();
-    } else if (answer->code() != 0) {
-      last = absl::UnavailableError(answer->message());
+    } else if (!answer->status.ok()) {
+      last = absl::UnavailableError(answer->status.message());
     } else {
       const NodeId asked = helper != kNoNode ? helper : leader;
       last = absl::UnavailableError(

@@ -40,7 +40,7 @@ class RouterHost {
   virtual NodeId LeaderOf(ShardId group) const = 0;
   // A request to a group's serving side on this very node.
   virtual void ServeLocally(ShardId group, std::string body,
-                            absl::AnyInvocable<void(v1::RpcResponse)> reply) = 0;
+                            absl::AnyInvocable<void(RpcResponse)> reply) = 0;
   virtual const shard::ShardMap& Map() const = 0;
   // Whether something came from that node just now.
   virtual bool Hears(NodeId node) const = 0;
@@ -72,13 +72,13 @@ class Router final : public txn::ShardClient {
   // A request to the node itself, by way of another one where it is silent.
   Task<CallResult> ReachNode(NodeId node, std::string body, Duration timeout);
   // For a node that has no way to the leader of the request's group, or to the node meant.
-  void PassOn(v1::RpcRequest request, absl::AnyInvocable<void(v1::RpcResponse)> reply);
+  void PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> reply);
 
  private:
   // One call to one node; an error where it did not answer.
   Completion<CallResult> CallNode(NodeId node, ShardId group, std::string body, Duration timeout);
   // Hands a request on and brings the answer back.
-  Task<v1::RpcResponse> Relay(NodeId to, v1::RpcRequest request, Duration timeout);
+  Task<RpcResponse> Relay(NodeId to, RpcRequest request, Duration timeout);
   // Those that may know the leader, and a way to it.
   std::vector<NodeId> Helpers(NodeId leader) const;
   // One call of the leader, by the helper where there is one.

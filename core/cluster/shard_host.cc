@@ -47,7 +47,7 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
       leader_(LeaderOptions(options, group.group()), env.kv, cache) {}
 
-void ShardHost::Serve(v1::ShardRequest request, Reply reply) {
+void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
   const bool forming = group_.raft() != nullptr &&
                        group_.raft()->config().voters.size() < MajorityOf(options_.peers.size());
   if (forming && !GRAPHDB_MUTANT("rule-I1.forming")) {

@@ -37,7 +37,7 @@ class ShardHost final : public StateMachine {
   ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
             storage::AdjacencyCache& cache);
 
-  void Serve(v1::ShardRequest request, Reply reply);
+  void Serve(v1::ShardRequest&& request, Reply reply);
 
   absl::Status Apply(const raft::Entry& entry, env::KvBatch* batch) override;
   void Advance(const raft::Entry& entry, env::KvBatch* batch) override;
@@ -50,7 +50,9 @@ class ShardHost final : public StateMachine {
   absl::Status Restored() override;
 
   // Meta has this version: a leader's shard follows.
-  void OnClusterVersion(uint32_t version) { Step(txn::shard_event::ClusterVersion{version}); }
+  void OnClusterVersion(uint32_t version) {
+    if (leader_.leading()) Step(txn::shard_event::ClusterVersion{version});
+  }
 
   const txn::ShardLeader& leader() const { return leader_; }
   // Requests that wait for their answer.
