@@ -316,7 +316,7 @@ class Lexer {
     };
     const absl::string_view rest = text_.substr(at_);
     for (const auto& [symbol, kind] : kSymbols) {
-      if (rest.substr(0, symbol.size()) != symbol) continue;
+      if (rest[0] != symbol[0] || rest.substr(0, symbol.size()) != symbol) continue;
       at_ += symbol.size();
       Add(kind);
       return absl::OkStatus();

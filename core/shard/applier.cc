@@ -42,10 +42,8 @@ storage::SlotSet SlotsOf(const v1::ShardStateRecord& state) {
 }
 
 absl::Status Applier::Run(const v1::ShardCommand& command) {
-  GRAPHDB_ASSIGN_OR_RETURN(
-      std::optional<v1::ShardStateRecord> state,
-      GetRecord<v1::ShardStateRecord>(reader_, "shard state", StateKey(shard_)));
-  if (state.has_value()) state_ = *std::move(state);
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> state, reader_.Get(StateKey(shard_)));
+  if (state.has_value()) GRAPHDB_RETURN_IF_ERROR(ParseRecord("shard state", *state, &state_));
   slots_ = SlotsOf(state_);
   using Body = v1::ShardCommand;
   if (command.body_case() == Body::kAdopt) return Adopt(command.adopt());

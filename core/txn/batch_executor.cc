@@ -315,7 +315,9 @@ class Runner {
       co_return absl::InvalidArgumentError(absl::StrCat(
           append.property(), ": is a ", graph::KindName(before.kind()), ", expected a list"));
     }
-    graph::ValueList items = before.list();
+    graph::ValueList items;
+    items.reserve(before.list().size() + 1);
+    items.assign(before.list().begin(), before.list().end());
     items.push_back(*std::move(item));
     properties[append.property()] = Value::List(std::move(items));
     const absl::StatusOr<bool> written = co_await txn_.UpdateNode(**std::move(node));
@@ -358,12 +360,20 @@ class Runner {
   size_t result_bytes_ = 0;
 };
 
-Task<absl::StatusOr<std::string>> RunBatch(const v1::BatchRequest& batch, GraphTransaction& txn,
-                                           const TransactionLimits& limits) {
+// Of the newest attempt that got through all operations.
+struct Attempted {
+  v1::BatchResult result;
+  std::string bytes;
+};
+
+AsyncOr<std::string> RunBatch(const v1::BatchRequest& batch, GraphTransaction& txn,
+                              const TransactionLimits& limits, Attempted* attempted) {
   Runner runner(batch, txn, limits);
-  const absl::StatusOr<v1::BatchResult> result = co_await runner.Run();
+  absl::StatusOr<v1::BatchResult> result = co_await runner.Run();
   if (!result.ok()) co_return result.status();
-  co_return result->SerializeAsString();
+  attempted->result = *std::move(result);
+  attempted->bytes = attempted->result.SerializeAsString();
+  co_return attempted->bytes;
 }
 
 // Under an outage such work would keep a node from all other.
@@ -428,8 +438,9 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   run.retry = request.retry();
   run.attempt = request.attempt();
   run.read_only = OnlyReads(batch);
-  const TransactionManager::Body body = [&batch, &manager, &awaited](GraphTransaction& txn) {
-    return awaited() ? RunBatch(batch, txn, manager.limits()) : GiveUp();
+  Attempted attempted;
+  const TransactionManager::Body body = [&](GraphTransaction& txn) {
+    return awaited() ? RunBatch(batch, txn, manager.limits(), &attempted) : GiveUp();
   };
   const absl::StatusOr<RunOutcome> outcome = co_await manager.Run(run, body);
   if (!outcome.ok()) {
@@ -437,7 +448,10 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
     co_return response;
   }
   response.set_commit_timestamp(outcome->commit_ts.value());
-  if (!response.mutable_batch()->ParseFromString(outcome->result)) {
+  // Unless another attempt has committed, whose results are in the dedupe record.
+  if (outcome->result == attempted.bytes) {
+    *response.mutable_batch() = std::move(attempted.result);
+  } else if (!response.mutable_batch()->ParseFromString(outcome->result)) {
     *response.mutable_error() = ToErrorInfo(absl::DataLossError("stored results are malformed"));
   }
   co_return response;

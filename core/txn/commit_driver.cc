@@ -12,8 +12,10 @@ namespace {
 
 class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
  public:
-  CommitDriver(ShardClient& client, CommitCoordinator coordinator)
-      : client_(client), coordinator_(std::move(coordinator)) {}
+  // The coordinator is made in place: to move one would copy all that the transaction writes.
+  template <typename... Arguments>
+  explicit CommitDriver(ShardClient& client, Arguments&&... arguments)
+      : client_(client), coordinator_(std::forward<Arguments>(arguments)...) {}
 
   Completion<CommitDecision> finished() const { return finished_; }
 
@@ -67,9 +69,8 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
 
 Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<CommitPart> parts,
                                size_t home, std::string result, CommitOptions options) {
-  const auto driver = std::make_shared<CommitDriver>(
-      client,
-      CommitCoordinator(std::move(txn), std::move(parts), home, std::move(result), options));
+  const auto driver = std::make_shared<CommitDriver>(client, std::move(txn), std::move(parts), home,
+                                                     std::move(result), options);
   driver->Post(commit_event::Start{});
   Completion<CommitDecision> finished = driver->finished();
   CommitDecision decision = co_await finished;
