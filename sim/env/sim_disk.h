@@ -148,7 +148,7 @@ class SimDiskState {
     std::string link;   // empty: none
     uint64_t inode = 0;
   };
-  using Names = std::map<std::string, uint64_t>;
+  using Names = FlatMap<std::string, uint64_t>;
 
   // What a power cut draws from, and asks.
   struct Fate {
@@ -250,7 +250,7 @@ class SimDisk : public env::Disk {
   SimDiskState& state_;
   Random random_;
   const DiskFaults& faults_;
-  std::map<env::FileId, uint64_t> open_;  // to inode
+  FlatMap<env::FileId, uint64_t> open_;  // to inode
   uint64_t next_file_ = 1;
   DiskStats stats_;
   uint32_t writes_under_way_ = 0;

@@ -46,33 +46,33 @@ void SimKvState::Crash(Random& random) {
     if (left == 0) continue;
     GRAPHDB_COVER("sim_kv.batch_lost");
     --left;
-    versions_->Revert(std::move(pending_.back().undo));
+    versions_->Revert(pending_.back().undo);
   }
 }
 
-std::set<absl::string_view> SimKvState::FlushedKeys() const {
-  std::set<absl::string_view> keys;
+std::set<std::string> SimKvState::FlushedKeys() const {
+  std::set<std::string> keys;
   for (auto at = versions_->LowerBound(""); at != versions_->end(); ++at) {
-    if (at->row->newest.value.has_value()) keys.insert(keys.end(), at->key());
+    if (at->row->newest.value.has_value()) keys.emplace_hint(keys.end(), at->key());
   }
   for (auto pending = pending_.rbegin(); pending != pending_.rend(); ++pending) {
-    for (auto op = pending->undo.rbegin(); op != pending->undo.rend(); ++op) {
-      keys.erase(op->key);
-      if (op->kind == Kind::kPut) keys.insert(op->key);
+    for (const Op& op : pending->undo.Ops()) {
+      keys.erase(op.key);
+      if (op.kind == Kind::kPut) keys.insert(op.key);
     }
   }
   return keys;
 }
 
 bool SimKvState::Damage(Random& random) {
-  const std::set<absl::string_view> keys = FlushedKeys();
+  const std::set<std::string> keys = FlushedKeys();
   if (keys.empty()) return false;
   // An eighth of the keys, as one of several files.
   const uint64_t count = keys.size();
   const uint64_t begin = random.Below(count);
   const uint64_t end = std::min(begin + count / 8, count - 1);
-  damage_.first = std::string(*std::next(keys.begin(), static_cast<ptrdiff_t>(begin)));
-  damage_.last = std::string(*std::next(keys.begin(), static_cast<ptrdiff_t>(end)));
+  damage_.first = *std::next(keys.begin(), static_cast<ptrdiff_t>(begin));
+  damage_.last = *std::next(keys.begin(), static_cast<ptrdiff_t>(end));
   return true;
 }
 
@@ -141,6 +141,7 @@ class Iterator : public env::KvIterator {
   void Settle() {
     row_ = nullptr;
     for (; pinned_.map().IsBelow(at_, bound_); ++at_) {
+      pinned_.map().PrefetchAfter(at_);
       if (at_->row->ValueAt(pinned_.sequence()) == nullptr) continue;
       status_ = reads_.Reach(at_->key());
       if (status_.ok()) row_ = at_->row.get();

@@ -56,7 +56,7 @@ class SimKvState final : public EngineStore {
     VersionedMap::Undo undo;
   };
   void FlushThrough(uint64_t sequence);
-  std::set<absl::string_view> FlushedKeys() const;
+  std::set<std::string> FlushedKeys() const;
 
   // Shared with readers, which may outlive the store.
   std::shared_ptr<VersionedMap> versions_ = std::make_shared<VersionedMap>();

@@ -1,9 +1,11 @@
 #include "sim/env/versioned_map.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/coding.h"
+#include "sim/env/mixing.h"
 
 namespace graphdb::sim {
 namespace {
@@ -14,6 +16,9 @@ using Kind = env::KvBatch::Kind;
 // Eight bytes from `offset` on, with zeros for those beyond the end.
 uint64_t WordAt(absl::string_view key, size_t offset) {
   if (offset + 8 <= key.size()) return LoadBig64(key.data() + offset);
+  if (offset >= key.size()) return 0;
+  if (key.size() >= 8)
+    return LoadBig64(key.data() + key.size() - 8) << 8 * (offset + 8 - key.size());
   uint64_t word = 0;
   for (size_t i = offset; i < key.size(); ++i) {
     word |= uint64_t{static_cast<uint8_t>(key[i])} << (56 - 8 * (i - offset));
@@ -22,6 +27,27 @@ uint64_t WordAt(absl::string_view key, size_t offset) {
 }
 
 }  // namespace
+
+void VersionedMap::Undo::Add(absl::string_view key, const std::string* before) {
+  PutBytes(&bytes_, key);
+  bytes_.push_back(before != nullptr ? 1 : 0);
+  if (before != nullptr) PutBytes(&bytes_, *before);
+}
+
+std::vector<Op> VersionedMap::Undo::Ops() const {
+  std::vector<Op> ops;
+  for (ByteReader in(bytes_); !in.empty();) {
+    absl::string_view key, before;
+    uint8_t had = 0;
+    const bool whole = in.Bytes(&key) && in.Fixed8(&had) && (had == 0 || in.Bytes(&before));
+    GRAPHDB_CHECK(whole);
+    ops.push_back({had != 0 ? Kind::kPut : Kind::kDelete, std::string(key), std::string(before)});
+  }
+  std::reverse(ops.begin(), ops.end());
+  return ops;
+}
+
+VersionedMap::Hashed::Hashed(absl::string_view of) : hash(HashBytes(of)), key(of) {}
 
 VersionedMap::Sought::Sought(absl::string_view key)
     : head{WordAt(key, 0), WordAt(key, 8), WordAt(key, 16)}, whole(key) {}
@@ -34,7 +60,7 @@ const std::string* VersionedMap::Row::ValueAt(uint64_t sequence) const {
 }
 
 const std::string* VersionedMap::Get(absl::string_view key, uint64_t sequence) const {
-  Row* const* row = by_key_.Find(key);
+  Row* const* row = by_key_.Find(Hashed(key));
   return row == nullptr ? nullptr : (*row)->ValueAt(sequence);
 }
 
@@ -46,6 +72,12 @@ VersionedMap::Cursor VersionedMap::UpperBound(absl::string_view key) const {
   return in_order_.upper_bound(Sought(key));
 }
 
+void VersionedMap::PrefetchAfter(Cursor at) const {
+  if (++at == end()) return;
+  __builtin_prefetch(&at->row->key);
+  __builtin_prefetch(&at->row->newest);
+}
+
 // Whether a reader stands at a sequence in [from, before).
 bool VersionedMap::PinnedIn(uint64_t from, uint64_t before) const {
   const auto it = pins_.lower_bound(from);
@@ -55,8 +87,8 @@ bool VersionedMap::PinnedIn(uint64_t from, uint64_t before) const {
 VersionedMap::Version& VersionedMap::NewVersion(Row* row) const {
   Version& newest = row->newest;
   if (PinnedIn(newest.sequence, last_)) {
-    newest.older =
-        std::make_unique<Version>(newest.sequence, newest.value, std::move(newest.older));
+    newest.older = std::make_unique<Version>(newest.sequence, std::move(newest.value),
+                                             std::move(newest.older));
   }
   newest.sequence = last_;
   for (Version* v = &newest; v->older != nullptr;) {
@@ -69,60 +101,63 @@ VersionedMap::Version& VersionedMap::NewVersion(Row* row) const {
   return newest;
 }
 
-void VersionedMap::Insert(const std::string& key, std::string&& value) {
-  std::unique_ptr<Row> row(new Row{Key(key), {last_, std::move(value), nullptr}});
-  const bool fresh = by_key_.Insert(row->key.view(), row.get());
+void VersionedMap::Insert(Hashed hashed, std::string&& value) {
+  std::unique_ptr<Row> row(new Row{Key(hashed.key), {last_, std::move(value), nullptr}});
+  const Head head = Sought(hashed.key).head;
+  hashed.key = row->key.view();
+  const bool fresh = by_key_.Insert(hashed, row.get());
   GRAPHDB_CHECK(fresh);
-  in_order_.insert(Entry{Sought(key).head, std::move(row)});
+  in_order_.insert(Entry{head, std::move(row)});
   ++shape_;
 }
 
-void VersionedMap::Exchange(Op* op) {
-  const bool puts = std::exchange(op->kind, Kind::kDelete) == Kind::kPut;
-  Row** row = by_key_.Find(op->key);
+void VersionedMap::Change(Op&& op) {
+  const bool puts = op.kind == Kind::kPut;
+  const Hashed hashed(op.key);
+  Row** row = by_key_.Find(hashed);
+  undo_.Add(op.key, row == nullptr ? nullptr : (*row)->ValueAt(last_));
   if (row == nullptr) {
-    if (puts) Insert(op->key, std::move(op->value));
+    if (puts) Insert(hashed, std::move(op.value));
     return;
   }
   Version& version = NewVersion(*row);
-  if (version.value.has_value()) {
-    op->kind = Kind::kPut;
+  if (puts) {
+    version.value = std::move(op.value);
+  } else if (version.older == nullptr) {
+    Remove(hashed);
   } else {
-    version.value.emplace();
+    version.value.reset();
+    tombstones_.push_back(std::move(op.key));
   }
-  version.value->swap(op->value);
-  if (puts) return;
-  if (version.older == nullptr) return Remove(op->key);
-  version.value.reset();
-  tombstones_.push_back(op->key);
 }
 
-void VersionedMap::Remove(absl::string_view key) {
-  by_key_.Erase(key);
-  in_order_.erase(LowerBound(key));
+void VersionedMap::Remove(const Hashed& hashed) {
+  by_key_.Erase(hashed);
+  in_order_.erase(LowerBound(hashed.key));
   ++shape_;
 }
 
 VersionedMap::Undo VersionedMap::Apply(env::KvBatch batch) {
   ++last_;
-  std::vector<Op> ops = std::move(batch).TakeOps();
-  for (auto op = ops.begin(); op != ops.end();) {
-    if (op->kind != Kind::kDeleteRange) {
-      Exchange(&*op++);
+  undo_.Clear();
+  for (Op& op : std::move(batch).TakeOps()) {
+    if (op.kind != Kind::kDeleteRange) {
+      Change(std::move(op));
       continue;
     }
-    std::vector<Op> one_by_one;
-    for (Cursor at = LowerBound(op->key); at != end() && at->key() < op->value; ++at) {
-      one_by_one.push_back({Kind::kDelete, std::string(at->key()), {}});
+    std::vector<std::string> keys;
+    for (Cursor at = LowerBound(op.key); at != end() && at->key() < op.value; ++at) {
+      keys.emplace_back(at->key());
     }
-    op = ops.insert(ops.erase(op), one_by_one.begin(), one_by_one.end());
+    for (std::string& key : keys) Change({Kind::kDelete, std::move(key), {}});
   }
-  return ops;
+  return undo_;
 }
 
-void VersionedMap::Revert(Undo undo) {
+void VersionedMap::Revert(const Undo& undo) {
   ++last_;
-  for (auto op = undo.rbegin(); op != undo.rend(); ++op) Exchange(&*op);
+  undo_.Clear();
+  for (Op& op : undo.Ops()) Change(std::move(op));
 }
 
 void VersionedMap::Unpin(uint64_t sequence) {
@@ -134,8 +169,9 @@ void VersionedMap::Unpin(uint64_t sequence) {
 
 void VersionedMap::CollectTombstones() {
   for (const std::string& key : tombstones_) {
-    Row** row = by_key_.Find(key);
-    if (row != nullptr && !(*row)->newest.value.has_value()) Remove(key);
+    const Hashed hashed(key);
+    Row** row = by_key_.Find(hashed);
+    if (row != nullptr && !(*row)->newest.value.has_value()) Remove(hashed);
   }
   tombstones_.clear();
 }

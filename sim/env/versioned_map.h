@@ -5,7 +5,7 @@
 //   map.Pin(before);
 //   VersionedMap::Undo undo = map.Apply(batch);
 //   const std::string* value = map.Get(key, before);
-//   map.Revert(std::move(undo));
+//   map.Revert(undo);
 //
 // Invariants:
 //   1. A version stays while it is the newest one, or a pinned sequence sees it.
@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_set.h"
@@ -33,8 +34,18 @@ namespace graphdb::sim {
 
 class VersionedMap {
  public:
-  // Puts and deletions that, from the last to the first, take a batch back.
-  using Undo = std::vector<env::KvBatch::Op>;
+  // What takes a batch back. In one piece: it lies for long, and is hardly ever read.
+  class Undo {
+   public:
+    // `before`: null where the key had no value.
+    void Add(absl::string_view key, const std::string* before);
+    // Puts and deletions, in the order in which they are to be carried out.
+    std::vector<env::KvBatch::Op> Ops() const;
+    void Clear() { bytes_.clear(); }
+
+   private:
+    std::string bytes_;
+  };
 
   // A copy of a key. Those of the usual lengths need no memory elsewhere.
   class Key {
@@ -76,6 +87,18 @@ class VersionedMap {
 
     absl::string_view key() const { return whole; }
   };
+  // With its hash beside it: the table grows without a look at the rows.
+  struct Hashed {
+    explicit Hashed(absl::string_view of);
+    uint64_t hash;
+    absl::string_view key;
+
+    friend bool operator==(const Hashed&, const Hashed&) = default;
+    template <typename State>
+    friend State AbslHashValue(State state, const Hashed& hashed) {
+      return State::combine(std::move(state), hashed.hash);
+    }
+  };
   struct ByKey {
     using is_transparent = void;
     using absl_btree_prefer_linear_node_search = std::true_type;  // a node has seven entries
@@ -95,7 +118,7 @@ class VersionedMap {
   // Each of the two makes the next sequence.
   Undo Apply(env::KvBatch batch);
   // REQUIRES: later batches that touch its keys are reverted.
-  void Revert(Undo undo);
+  void Revert(const Undo& undo);
   // Null where there is none. Valid until the next sequence.
   const std::string* Get(absl::string_view key, uint64_t sequence) const;
 
@@ -107,25 +130,28 @@ class VersionedMap {
   bool IsBelow(Cursor at, const Bound& bound) const { return at != end() && ByKey()(*at, bound); }
   Cursor LowerBound(absl::string_view key) const;
   Cursor UpperBound(absl::string_view key) const;
+  // For a scan: has the row that follows `at` fetched into the processor's cache.
+  void PrefetchAfter(Cursor at) const;
   Cursor end() const { return in_order_.end(); }
   // Changes with every insertion or removal of a key.
   uint64_t shape() const { return shape_; }
   uint64_t last() const { return last_; }
 
  private:
-  // Carries a put or a deletion out, and turns it into the one that takes it back.
-  void Exchange(env::KvBatch::Op* op);
-  void Insert(const std::string& key, std::string&& value);
-  void Remove(absl::string_view key);
-  // The row's version of last(), as yet with the value of the one before.
+  // Carries a put or a deletion out, and adds to undo_.
+  void Change(env::KvBatch::Op&& op);
+  void Insert(Hashed hashed, std::string&& value);
+  void Remove(const Hashed& hashed);
+  // The row's version of last(), whose value is to be set.
   Version& NewVersion(Row* row) const;
   bool PinnedIn(uint64_t from, uint64_t before) const;
   void CollectTombstones();
 
   absl::btree_set<Entry, ByKey> in_order_;
-  LookupMap<absl::string_view, Row*> by_key_;
+  LookupMap<Hashed, Row*> by_key_;
   FlatMap<uint64_t, int> pins_;
   std::vector<std::string> tombstones_;  // keys to look at when the last pin goes
+  Undo undo_;                            // of the last sequence
   uint64_t shape_ = 0;
   uint64_t last_ = 0;
 };

@@ -42,10 +42,10 @@ std::string DurableLog::SetHardState(const raft::HardState& hard, DurableGroup* 
 }
 
 void DurableLog::StartAt(LogIndex index, DurableGroup* group) {
-  while (group->start < index && !group->terms.empty()) {
-    group->terms.pop_front();
-    group->start = group->start.Next();
-  }
+  const LogIndex through = std::clamp(index, group->start, group->last());
+  const auto gone = static_cast<ptrdiff_t>(through.value() - group->start.value());
+  group->terms.erase(group->terms.begin(), group->terms.begin() + gone);
+  group->start = through;
   if (group->terms.empty()) group->start = index;
 }
 
@@ -115,7 +115,9 @@ void DurableLog::KeepNamed(const std::vector<raft::Record>& records) {
   for (const raft::Record& record : records) {
     if (record.kind == raft::RecordKind::kGroup) named.insert(record.shard);
   }
-  std::erase_if(groups_, [&](const auto& group) { return named.count(group.first) == 0; });
+  for (auto it = groups_.begin(); it != groups_.end();) {
+    it = named.count(it->first) > 0 ? it + 1 : groups_.erase(it);
+  }
 }
 
 void DurableLog::BeginSegment(uint64_t segment, const Block& first) {

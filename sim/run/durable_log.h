@@ -17,12 +17,11 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/raft/log/block.h"
 #include "core/raft/types.h"
@@ -31,9 +30,9 @@ namespace graphdb::sim {
 
 struct DurableGroup {
   raft::HardState hard;
-  LogIndex start;          // applied, and given up by the log
-  LogIndex installing;     // rule L6: redone from staged files
-  std::deque<Term> terms;  // of the entries start + 1 and on
+  LogIndex start;           // applied, and given up by the log
+  LogIndex installing;      // rule L6: redone from staged files
+  std::vector<Term> terms;  // of the entries start + 1 and on
 
   LogIndex last() const { return LogIndex(start.value() + terms.size()); }
   // The entry, or a snapshot that covers it.
@@ -66,7 +65,7 @@ class DurableLog {
   static std::string SetHardState(const raft::HardState& hard, DurableGroup* group);
   static void StartAt(LogIndex index, DurableGroup* group);
 
-  std::map<ShardId, DurableGroup> groups_;
+  FlatMap<ShardId, DurableGroup> groups_;
   uint64_t alone_ = 0;          // newest segment with none before it that could name it
   uint64_t newest_ = 0;         // segment whose first block is durable
   uint64_t named_ = 0;          // newest segment that the one before it names

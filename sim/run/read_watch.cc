@@ -26,7 +26,8 @@ MaybeViolation ReadWatch::LookAtConfirmed(NodeId node, const ReplicaView& view, 
     // What it was asked for meanwhile it may have been asked for before.
     seen->term = view.term;
     seen->asked = view.reads_asked;
-    seen->due.assign(view.reads_waiting, LogIndex(0));
+    seen->due.clear();
+    while (seen->due.size() < view.reads_waiting) seen->due.push_back(LogIndex(0));
     seen->covered = CoveredNow(view);
   }
   for (; seen->asked < view.reads_asked; ++seen->asked) seen->due.push_back(committed);

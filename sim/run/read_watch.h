@@ -24,6 +24,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/fifo.h"
 #include "core/base/flat_map.h"
 #include "sim/world/world.h"
 
@@ -35,7 +36,7 @@ class ReadWatch {
   struct Replica {
     Term term;  // in which it leads
     uint64_t asked = 0;
-    std::deque<LogIndex> due;  // by each read that waits, in order
+    Fifo<LogIndex> due;  // by each read that waits, in order
     Timestamp newest_read;
     Timestamp covered = kMaxTimestamp;  // issued through here when it was confirmed last
     bool has_floor = false;

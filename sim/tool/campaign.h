@@ -24,7 +24,8 @@ struct CampaignOptions {
   std::vector<uint64_t> seeds;  // in the order in which they are run and reported
   uint32_t jobs = 1;
   uint32_t seed_timeout_s = 600;
-  uint32_t seeds_per_worker = 250;
+  // A new process has its free blocks in order again, which saves more than its start costs.
+  uint32_t seeds_per_worker = 20;
 };
 
 // `run` is called in the workers. `report` is called here, in order; it returns

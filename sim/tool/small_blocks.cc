@@ -129,7 +129,12 @@ void operator delete(void* block) noexcept {
   PutBack(block, g_arena.class_of_slab[offset / kSlabBytes]);
 }
 
-void operator delete(void* block, size_t) noexcept { operator delete(block); }
+// Most sizes are known to the compiler, and with them the list.
+void operator delete(void* block, size_t bytes) noexcept {
+  if (AddressOf(block) - g_arena.begin >= g_arena.used_bytes) return std::free(block);
+  PutBack(block, ClassOf(bytes));
+}
+
 void* operator new[](size_t bytes) { return operator new(bytes); }
 void operator delete[](void* block) noexcept { operator delete(block); }
 void operator delete[](void* block, size_t) noexcept { operator delete(block); }
