@@ -129,7 +129,8 @@ void operator delete(void* block) noexcept {
   PutBack(block, g_arena.class_of_slab[offset / kSlabBytes]);
 }
 
-// Most sizes are known to the compiler, and with them the list.
+// Most sizes are known to the compiler, and with them the list. Invariant 1 holds as far as
+// the size is the one that was asked for, as the standard demands.
 void operator delete(void* block, size_t bytes) noexcept {
   if (AddressOf(block) - g_arena.begin >= g_arena.used_bytes) return std::free(block);
   PutBack(block, ClassOf(bytes));
