@@ -31,8 +31,12 @@ constexpr uint32_t kGoodQueue = 500;
 constexpr uint32_t kFairLossPpm = 50'000;
 constexpr Duration kFairDelay = Duration::Milliseconds(30);
 
+// What comes later than the next beat counts as lost.
+constexpr Duration kHarmlessTail = Duration::Milliseconds(100);
+
 bool IsWithin(const LinkProfile& profile, uint32_t loss_ppm, Duration delay) {
-  return profile.drop_ppm + profile.stale_ppm + profile.reset_ppm <= loss_ppm &&
+  const uint32_t too_late_ppm = profile.tail_max > kHarmlessTail ? profile.tail_ppm : 0;
+  return profile.drop_ppm + profile.stale_ppm + profile.reset_ppm + too_late_ppm <= loss_ppm &&
          profile.delay_mean <= delay && profile.bytes_per_second == 0 &&
          profile.queue_messages_max >= kGoodQueue;
 }

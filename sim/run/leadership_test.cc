@@ -45,6 +45,22 @@ TEST(LeadershipTest, ALeaderThatAQuorumHearsStays) {
   EXPECT_EQ(OracleOf(one_link, "raft.no-stickiness"), "leadership");
 }
 
+// A leader that hears nothing in time is deposed with good reason.
+TEST(LeadershipTest, WhatComesVeryLateIsNotHeard) {
+  RunOptions options;
+  options.duration = Duration::Seconds(60);
+  options.workloads = {{"bank", 1}};
+  options.network.tail_max = Duration::Seconds(3);
+  FaultAction tails;
+  tails.at = Duration::Seconds(8);
+  tails.kind = FaultKind::kNetwork;
+  tails.network.tail_ppm = 800'000;
+  options.plan = {tails};
+  const RunResult result = ExecuteRun(options, ClusterProgramFactory(), {});
+  EXPECT_EQ(result.oracle, "") << result.message;
+  EXPECT_GT(result.leader_changes, 0u);
+}
+
 TEST(LeadershipTest, AnOperatorMayMoveLeaders) {
   FaultPlan plan;
   for (int at = 3; at < 18; at += 3) {

@@ -351,6 +351,20 @@ TEST(SwarmTest, SeedsDifferAndSomeAreFaultFree) {
   EXPECT_LT(fault_free, 75);
 }
 
+TEST(SwarmTest, SomeRunsReachTheFarEndsOfTheContracts) {
+  int clocks = 0, tails = 0, write_errors = 0, stale_for_minutes = 0;
+  for (uint64_t seed = 1; seed <= 2'000; ++seed) {
+    const RunOptions options = DrawSwarmOptions(seed);
+    clocks += options.clock_error_ppb_max > 40'000'000 ? 1 : 0;
+    tails += options.network.tail_max > Duration::Seconds(1) ? 1 : 0;
+    write_errors += options.disk.write_error_ppm > 0 ? 1 : 0;
+    if (options.network.stale_max < Duration::Seconds(120)) continue;
+    ++stale_for_minutes;
+    EXPECT_GE(options.lull, options.network.stale_max) << "they would never come: seed " << seed;
+  }
+  for (const int runs : {clocks, tails, write_errors, stale_for_minutes}) EXPECT_GT(runs, 2);
+}
+
 TEST(SwarmTest, EachSiteIsOnInAQuarterOfTheRunsWithFaults) {
   constexpr int kSeeds = 2'000;
   std::map<std::string, int> on;

@@ -325,11 +325,12 @@ bool HearsTheCluster(const RunOptions& options) {
   constexpr uint32_t kFewDropped = 10'000;
   const LinkProfile& network = options.network;
   const bool network_sound = network.drop_ppm <= kFewDropped && network.bytes_per_second == 0 &&
-                             network.queue_messages_max == LinkProfile().queue_messages_max;
+                             network.queue_messages_max == LinkProfile().queue_messages_max &&
+                             network.tail_max == LinkProfile().tail_max;
   const bool devices_sound = options.disk.sync_error_ppm == 0 && options.disk.read_error_ppm == 0 &&
                              options.disk.name_error_ppm == 0 && options.kv.write_error_ppm == 0 &&
                              options.kv.flush_error_ppm == 0 && options.kv.read_error_ppm == 0 &&
-                             options.disk.short_read_ppm == 0;
+                             options.disk.short_read_ppm == 0 && options.disk.write_error_ppm == 0;
   return network_sound && devices_sound && options.forming_plan.empty();
 }
 
@@ -374,6 +375,31 @@ void DrawFocused(uint64_t seed, Random& rng, RunOptions* options) {
   DrawBuggify(seed, options);
 }
 
+// The far ends of the ports' contracts, which would leave little else to see if many runs had
+// them: clocks a twentieth off, tails that outlast an election, writes that fail once.
+void DrawExtremes(uint64_t seed, RunOptions* options) {
+  Random rng(StreamSeed(seed, "swarm.extremes", 0));
+  if (!rng.Chance(1, 12)) return;
+  if (rng.Chance(1, 2)) options->clock_error_ppb_max = rng.Between(20'000'000, 50'000'000);
+  if (rng.Chance(1, 2)) {
+    options->network.tail_ppm = static_cast<uint32_t>(rng.Between(2'000, 50'000));
+    options->network.tail_max = Duration::Milliseconds(int64_t{100} << rng.Between(0, 5));
+  }
+  if (rng.Chance(1, 2)) {
+    options->disk.write_error_ppm = static_cast<uint32_t>(rng.Between(100, 3'000));
+  }
+}
+
+// Messages that come minutes later, to a cluster that has long forgotten what they were about.
+// After the plans are drawn: the minutes are a lull behind them, which costs few events.
+void DrawLongStaleness(uint64_t seed, RunOptions* options) {
+  Random rng(StreamSeed(seed, "swarm.long_staleness", 0));
+  if (!rng.Chance(1, 40) || options->network.stale_ppm == 0) return;
+  options->network.stale_max = Milliseconds(rng, 60'000, 180'000);
+  options->duration = options->duration + options->network.stale_max;
+  options->lull = options->lull + options->network.stale_max;
+}
+
 // Many faults at once, each at its own rate.
 void DrawStormy(uint64_t seed, Random& rng, RunOptions* options) {
   DrawKnobs(rng, options);
@@ -381,6 +407,7 @@ void DrawStormy(uint64_t seed, Random& rng, RunOptions* options) {
   DrawPatience(seed, options);
   DrawStreams(seed, options);
   DrawDeviceErrors(seed, options);
+  DrawExtremes(seed, options);
   DrawTuning(seed, &options->knobs);
   DrawTardiness(seed, options);
   DrawAnonymity(seed, options);
@@ -410,6 +437,7 @@ RunOptions DrawAll(uint64_t seed) {
   }
   DrawForever(seed, &options);
   DrawUpgrades(seed, &options);
+  DrawLongStaleness(seed, &options);
   DrawSecondFounder(seed, &options);
   return options;
 }
