@@ -7,6 +7,8 @@
 // shards at one moment (rule T6): the one at its home is undecided, no writes of one are
 // left that all have resolved as committed, and none began below the start_ts floor.
 //
+// Not seen: what is wrong between two looks and right again at the next.
+//
 // Pure functions; thread-safe.
 #pragma once
 

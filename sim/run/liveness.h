@@ -9,6 +9,8 @@
 // Each pair of gateway and shard has a client of its own, which asks this gateway alone
 // and insists: another gateway's answer does not speak for one that waits for ever.
 //
+// Not seen: what stands still while faults go on, or for less than the limit.
+//
 // Deterministic thread only.
 #pragma once
 

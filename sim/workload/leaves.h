@@ -7,6 +7,8 @@
 // acknowledged before the look began, and none that was refused. Of those that were
 // acknowledged it shows what was committed up to its own timestamp, and nothing newer.
 //
+// Not seen: a leaf that was made a second time without its relationship.
+//
 // Deterministic thread only.
 #pragma once
 
