@@ -1,5 +1,6 @@
 #include <string>
 
+#include "absl/strings/match.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/explain/brief.h"
@@ -225,6 +226,36 @@ TEST(PageTest, ALongRunStaysBelowTheBound) {
   // The failure is at 30 s: what is near it is there, the first message isn't.
   EXPECT_THAT(page, HasSubstr("message number 29999\""));
   EXPECT_THAT(page, Not(HasSubstr("message number 1\"")));
+}
+
+TEST(PageTest, OfManyOperationsTheWitnessAndTheNearestStay) {
+  Recording recording;
+  for (int64_t ms = 1; ms <= 60'000; ++ms) {
+    Operate(&recording, 3, static_cast<uint64_t>(ms), ms, ms + 1);
+    Send(&recording, static_cast<uint64_t>(ms), ms, "message number " + std::to_string(ms));
+  }
+  const std::string page = HtmlPage({"swarm", "", "", 2}, recording,
+                                    Failed("client3@0.002000s and client3@30.000000s"), &Verbatim);
+  EXPECT_LT(page.size(), kPageBytesMax);
+  EXPECT_TRUE(absl::StrContains(page, "[3,2000,3000,")) << "of the witness";
+  EXPECT_TRUE(absl::StrContains(page, "[3,29000000,29001000,"));
+  EXPECT_FALSE(absl::StrContains(page, "[3,3000,4000,"));
+  EXPECT_TRUE(absl::StrContains(page, "message number 29999\""));
+  EXPECT_TRUE(absl::StrContains(page, "\"left_out\":52000,"));
+}
+
+TEST(PageTest, FewerStayOfWhatIsLongAndABandKeepsItsEnds) {
+  Recording recording;
+  recording.On(Event(Kind::kStart, 1, NodeActor(NodeId(0))));
+  for (int64_t ms = 2; ms < 40'000; ++ms) {
+    recording.On(Event(Kind::kFault, ms, kWorldActor, std::string(500, 'x')));
+  }
+  recording.On(Event(Kind::kCrash, 40'000, NodeActor(NodeId(0)), "at last"));
+  const std::string page = HtmlPage({"swarm", "", "", 2}, recording, Failed("late"), &Verbatim);
+  EXPECT_LT(page.size(), kPageBytesMax);
+  EXPECT_TRUE(absl::StrContains(page, "[1,29999000,-1,"));
+  EXPECT_TRUE(absl::StrContains(page, "[2,1000,0,")) << "the start";
+  EXPECT_TRUE(absl::StrContains(page, "[3,40000000,0,")) << "the crash";
 }
 
 }  // namespace

@@ -7,8 +7,9 @@
 // page and its data are always written together.
 //
 // Invariants:
-//   1. At most kPageBytesMax. Messages around the failure come first; the page
-//      says which part of the run they cover.
+//   1. At most kPageBytesMax, unless what the oracle names, which is always there, is more by
+//      itself. Of the rest it has what is nearest to the failure, and says which part of the
+//      run its messages cover and how much else is left out.
 //
 // Pure function; thread-safe.
 #pragma once

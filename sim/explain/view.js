@@ -59,6 +59,7 @@ function redraw() {
     const covered = `messages from ${seconds(raw.covered[0])} to ${seconds(raw.covered[1])}; `;
     byId("hint").textContent =
       (left > 0 ? `${left} messages in view, some not drawn: zoom in; ` : "") +
+      (raw.left_out > 0 ? `up to ${raw.left_out} items far from the failure are left out; ` : "") +
       `${raw.omitted > 0 ? covered : ""}wheel or + - zoom, drag or arrows move, n p go through the story, Esc lets go`;
   });
 }
