@@ -52,6 +52,14 @@ TEST(AnyRunTest, AMigrationOfTheSwarmIsAFunctionOfItsSeed) {
   EXPECT_NE(Play(options).trace_hash, once.trace_hash);
 }
 
+TEST(AnyRunTest, TimeGoesOnInTheSecondWorld) {
+  const RunOptions options = FirstMigration();
+  const Duration late = Play(options).virtual_time - Duration::Milliseconds(100);
+  RunTrace trace;
+  trace.stop = [late](Duration now) { return now >= late; };
+  EXPECT_EQ(ExecuteAnyRun(options, ClusterProgramFactory(), std::move(trace)).oracle, "stopped");
+}
+
 TEST(AnyRunTest, APlantedBugIsAViolationWithItsOracle) {
   RunOptions options = SmallMigration(MigrationPlan());
   options.mutant = "rule-M1.oracle-above-restore";

@@ -10,7 +10,6 @@
 #include "absl/strings/str_split.h"
 #include "core/storage/keys.h"
 #include "core/storage/slots.h"
-#include "sim/env/mixing.h"
 #include "sim/migrate/graph_clients.h"
 #include "sim/migrate/joined_recorder.h"
 #include "sim/migrate/restore_program.h"
@@ -82,25 +81,6 @@ std::string Damaged(const MigrationPlan& plan, const std::string& file) {
   return out;
 }
 
-void AddCounts(const std::map<std::string, uint64_t>& from, std::map<std::string, uint64_t>* to) {
-  for (const auto& [name, count] : from) (*to)[name] += count;
-}
-
-void AddStage(Stage& stage, RunResult* run) {
-  RunResult world = stage.SoFar();
-  AddCounts(run->faults, &world.faults);
-  world.trace_hash = Mix(run->trace_hash, world.trace_hash);
-  world.events += run->events;
-  world.virtual_time = world.virtual_time + run->virtual_time;
-  world.self_halts += run->self_halts;
-  world.leader_changes += run->leader_changes;
-  world.commits_observed += run->commits_observed;
-  world.clients = run->clients;
-  world.constellations.insert(world.constellations.end(), run->constellations.begin(),
-                              run->constellations.end());
-  *run = std::move(world);
-}
-
 // ---- the Milestone 2 node ---------------------------------------------------
 
 class Source {
@@ -118,7 +98,9 @@ class Source {
   // False: failed, see `result`.
   bool Run(MigrationResult* result) {
     const bool done = Play(result) && Judge(result);
-    AddStage(stage_, &result->run);
+    if (done)
+      stage_.world().Record(TraceEvent::Kind::kCrash, NodeActor(kFirst), 0, "the source is left");
+    result->run = stage_.SoFar();
     return done && !stage_.ended();
   }
 
@@ -143,6 +125,7 @@ class Source {
 
   // As an operator asks: again where the answer broke off.
   bool Snapshot(MigrationResult* result) {
+    stage_.Say("snapshot");
     for (uint32_t i = 0; i < kSnapshotsMax; ++i) {
       if (i == kSnapshotsMax / 2) stage_.world().EndFaults();
       const uint32_t crash_after =
@@ -243,9 +226,10 @@ class Target {
 
   void Run(MigrationResult* result) {
     result_ = result;
+    stage_.ComeAfter(result->run);
     if (Restore() && Form() && Healthy() && NewWrites()) Judge();
     result->target_transactions = clients_.ledger().size();
-    AddStage(stage_, &result->run);
+    result->run = stage_.SoFar();
   }
 
  private:
@@ -279,6 +263,7 @@ class Target {
     const std::string damaged = Damaged(plan_, source_.file());
     const bool is_damaged = damaged != source_.file();
     job_.file = damaged;
+    stage_.Say(is_damaged ? "restore of a damaged copy" : "restore");
     for (uint32_t i = 0;; ++i) {  // ends with the plan's crashes
       uint64_t crash_after = 0;
       if (i < plan_.restore_crashes.size()) {
@@ -363,6 +348,7 @@ class Target {
   }
 
   bool Form() {
+    stage_.Say("the cluster forms");
     for (uint32_t n = 1; n < kNodes; ++n) stage_.Stop(NodeId(n), /*power=*/false);
     slot_ = Slot::kNode;
     forming_ = true;

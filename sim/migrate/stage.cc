@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/env/mixing.h"
 #include "sim/env/mutants_on.h"
 
 namespace graphdb::sim {
@@ -44,16 +45,18 @@ bool Stage::GiveUp(absl::string_view reason, absl::string_view message) {
 
 RunResult Stage::SoFar() {
   RunResult result = result_;
-  result.events = world_.loop().events_dispatched();
-  result.virtual_time = world_.loop().now();
-  result.trace_hash = world_.loop().trace_hash().value();
+  result.events = before_.events + world_.loop().events_dispatched();
+  result.virtual_time = before_.virtual_time + world_.loop().now();
+  result.trace_hash = Mix(before_.trace_hash, world_.loop().trace_hash().value());
   result.network = world_.fabric().counters();
-  result.faults = world_.fault_counts();
-  result.self_halts = world_.self_halts();
-  result.leader_changes = observer_.leaders_seen();
-  result.commits_observed = observer_.safety().committed_count();
+  result.faults = before_.faults;
+  for (const auto& [kind, count] : world_.fault_counts()) result.faults[kind] += count;
+  result.self_halts = before_.self_halts + world_.self_halts();
+  result.leader_changes = before_.leader_changes + observer_.leaders_seen();
+  result.commits_observed = before_.commits_observed + observer_.safety().committed_count();
   result.cover = CoverCounts();
-  result.constellations.assign(observer_.constellations().begin(),
+  result.constellations = before_.constellations;
+  result.constellations.insert(result.constellations.end(), observer_.constellations().begin(),
                                observer_.constellations().end());
   return result;
 }
@@ -66,7 +69,9 @@ bool Stage::Step() {
   if (!stepped) return Fail("stalled", "no event is left");
   if (trace_.after_event) trace_.after_event(world_.loop());
   if (auto violation = observer_.Look()) return Fail(violation->oracle, violation->message);
-  if (trace_.stop && trace_.stop(world_.loop().now())) return GiveUp("stopped", "as asked");
+  if (trace_.stop && trace_.stop(before_.virtual_time + world_.loop().now())) {
+    return GiveUp("stopped", "as asked");
+  }
   if (world_.loop().events_dispatched() < world_.options().events_max) return true;
   return GiveUp("budget", "more events than events-max");
 }
@@ -100,6 +105,10 @@ bool Stage::For(Duration time) {
     if (!Step()) return false;
   }
   return !ended();
+}
+
+void Stage::Say(absl::string_view phase) {
+  world_.Record(TraceEvent::Kind::kPhase, kWorldActor, 0, phase);
 }
 
 void Stage::Start(NodeId node) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -26,6 +27,8 @@ class Stage final : public PresentRun {
 
   World& world() { return world_; }
   Observer& observer() { return observer_; }
+  // Of the run's second world: times, events and counts go on from those of the first.
+  void ComeAfter(RunResult before) { before_ = std::move(before); }
   // Verdict, oracle and message are set, and what both worlds of a run can be added up by.
   RunResult SoFar() override;
   uint64_t seed() const override { return result_.seed; }
@@ -43,6 +46,8 @@ class Stage final : public PresentRun {
   bool Until(absl::string_view what, Duration limit, absl::FunctionRef<bool()> condition);
   bool For(Duration time);
 
+  // The next phase, for the story of the run.
+  void Say(absl::string_view phase);
   void Start(NodeId node);
   void Stop(NodeId node, bool power);
   // Asks `node` once. Unset: it was down, went down, or the run has ended.
@@ -60,6 +65,7 @@ class Stage final : public PresentRun {
   RunTrace& trace_;
   World world_;
   Observer observer_;
+  RunResult before_;
   RunResult result_;
   std::optional<uint64_t> event_under_way_;
 };
