@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -10,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/types/span.h"
 
 namespace graphdb::sim {
 namespace {
@@ -20,8 +22,9 @@ Each mutant takes one sentence of a lettered rule (docs/rules.md), or one line t
 systems have got wrong, out of the database while the simulator runs. The default swarm
 profile, with no option of its own, has to find it, from three seed bases (seeds 1, 1,000,001
 and 2,000,001 on); the worst counts. A base says after how many seeds it failed, or how many
-were run without (`>25`: a small number is no verdict), and in how many seconds. Faults (of
-the plan, and lines of the tape) and operations: of the first failing run, and of what
+were run without (`>25`: a small number is no verdict), and in how many seconds. Faults of
+the plan, lines of the tape (each lost message, torn sector, tie of the scheduler and the
+like) and operations: of the first failing run, and of what
 `shrink` made of it in the time beside them (60 s at most, or --shrink). Written by
 `graphdb-sim mutants` (`tools/dev campaign mutants`), which goes on where it was stopped; one
 that was found is run again with `tools/dev sim run --swarm --seed N --mutate=ID`.
@@ -38,9 +41,19 @@ holds it. Those two kinds are run from the first base too: what the swarm says o
 the table. `later`: the feature that it would be planted in isn't built yet; it joins with it.
 
 )";
-constexpr absl::string_view kColumnNames[] = {
-    "ID",     "Other name", "Tier",   "Kind",       "Oracle",    "Base 1",
-    "Base 2", "Base 3",     "Faults", "Operations", "Shrunk in", "What it takes away"};
+constexpr absl::string_view kColumnNames[] = {"ID",
+                                              "Other name",
+                                              "Tier",
+                                              "Kind",
+                                              "Oracle",
+                                              "Base 1",
+                                              "Base 2",
+                                              "Base 3",
+                                              "Faults",
+                                              "Tape",
+                                              "Operations",
+                                              "Shrunk in",
+                                              "What it takes away"};
 constexpr size_t kColumns = std::size(kColumnNames);
 
 // "17 (3 s)", ">25 (4 s)", "-" where none was run.
@@ -60,18 +73,25 @@ BaseResult ParseBase(absl::string_view cell) {
   return base;
 }
 
+// In the order of their columns.
+constexpr ShrinkResult::Count ShrinkResult::*kCounts[] = {
+    &ShrinkResult::faults, &ShrinkResult::tape, &ShrinkResult::operations};
+
 // "61 to 2".
-bool ParseFromTo(absl::string_view cell, uint64_t* from, uint64_t* to) {
+bool ParseCount(absl::string_view cell, ShrinkResult::Count* count) {
   const std::vector<absl::string_view> words = absl::StrSplit(cell, ' ');
-  return words.size() == 3 && absl::SimpleAtoi(words[0], from) && absl::SimpleAtoi(words[2], to);
+  return words.size() == 3 && absl::SimpleAtoi(words[0], &count->before) &&
+         absl::SimpleAtoi(words[2], &count->after);
 }
 
-ShrinkResult ParseShrunk(absl::string_view faults, absl::string_view operations,
-                         absl::string_view seconds) {
+// From the column of faults on.
+ShrinkResult ParseShrunk(absl::Span<const std::string> cells) {
   ShrinkResult shrunk;
-  shrunk.known = ParseFromTo(faults, &shrunk.faults_before, &shrunk.faults_after) &&
-                 ParseFromTo(operations, &shrunk.operations_before, &shrunk.operations_after) &&
-                 absl::SimpleAtod(absl::StripSuffix(seconds, " s"), &shrunk.seconds);
+  for (const auto count : kCounts) {
+    if (!ParseCount(cells.front(), &(shrunk.*count))) return {};
+    cells.remove_prefix(1);
+  }
+  shrunk.known = absl::SimpleAtod(absl::StripSuffix(cells.front(), " s"), &shrunk.seconds);
   return shrunk.known ? shrunk : ShrinkResult{};
 }
 
@@ -81,8 +101,28 @@ double Median(std::vector<double> values) {
   return values[values.size() / 2];
 }
 
-double GoneOf(uint64_t before, uint64_t after) {
-  return 100.0 * (1 - static_cast<double>(after) / static_cast<double>(before));
+// In percent, over those that had any before.
+double MedianGone(const std::vector<ShrinkResult>& shrunk,
+                  ShrinkResult::Count ShrinkResult::*what) {
+  std::vector<double> gone;
+  for (const ShrinkResult& one : shrunk) {
+    const auto [before, after] = one.*what;
+    if (before == 0) continue;
+    gone.push_back(100.0 * (1 - static_cast<double>(after) / static_cast<double>(before)));
+  }
+  return Median(std::move(gone));
+}
+
+std::string Medians(const std::vector<ShrinkResult>& shrunk) {
+  if (shrunk.empty()) return "";
+  std::vector<double> seconds;
+  for (const ShrinkResult& one : shrunk) seconds.push_back(one.seconds);
+  return absl::StrFormat(
+      " Shrunk: %d; medians: %.0f %% of faults gone, %.0f %% of the tape, %.0f %% of operations, "
+      "in %.0f s.",
+      shrunk.size(), MedianGone(shrunk, &ShrinkResult::faults),
+      MedianGone(shrunk, &ShrinkResult::tape), MedianGone(shrunk, &ShrinkResult::operations),
+      Median(std::move(seconds)));
 }
 
 std::string Row(const KnownMutant& mutant, const MutantResult& result) {
@@ -91,8 +131,9 @@ std::string Row(const KnownMutant& mutant, const MutantResult& result) {
                                     result.oracle};
   for (const BaseResult& base : result.bases) cells.push_back(BaseCell(base));
   const ShrinkResult& s = result.shrunk;
-  cells.push_back(s.known ? absl::StrCat(s.faults_before, " to ", s.faults_after) : "");
-  cells.push_back(s.known ? absl::StrCat(s.operations_before, " to ", s.operations_after) : "");
+  for (const auto count : kCounts) {
+    cells.push_back(s.known ? absl::StrCat((s.*count).before, " to ", (s.*count).after) : "");
+  }
   cells.push_back(s.known ? absl::StrFormat("%.0f s", s.seconds) : "");
   cells.push_back(mutant.takes_away);
   return absl::StrCat("| ", absl::StrJoin(cells, " | "), " |\n");
@@ -130,7 +171,7 @@ MutantTable MutantTable::Parse(absl::string_view markdown) {
     MutantResult& result = table.results_[std::string(absl::StripSuffix(cells[0], "`"))];
     result.oracle = cells[4];
     for (size_t b = 0; b < kSeedBases; ++b) result.bases[b] = ParseBase(cells[5 + b]);
-    result.shrunk = ParseShrunk(cells[8], cells[9], cells[10]);
+    result.shrunk = ParseShrunk(absl::MakeConstSpan(cells).subspan(5 + kSeedBases));
   }
   return table;
 }
@@ -151,31 +192,24 @@ std::string MutantTable::Markdown(const std::vector<KnownMutant>& mutants) const
   std::string text = absl::StrCat(kHead, "| ", absl::StrJoin(kColumnNames, " | "), " |\n|");
   for (size_t i = 0; i < kColumns; ++i) text += "---|";
   text += "\n";
-  std::vector<double> faults, operations, seconds;
-  size_t swarm = 0;
+  std::vector<ShrinkResult> shrunk;
+  size_t swarm = 0, unfound_others = 0;
   for (const KnownMutant& mutant : mutants) {
     const auto known = results_.find(mutant.id);
     const MutantResult result = known == results_.end() ? MutantResult() : known->second;
     text += Row(mutant, result);
-    if (mutant.kind == KnownMutant::Kind::kSwarm) ++swarm;
-    const ShrinkResult& s = result.shrunk;
-    if (!s.known) continue;
-    if (s.faults_before > 0) faults.push_back(GoneOf(s.faults_before, s.faults_after));
-    if (s.operations_before > 0) {
-      operations.push_back(GoneOf(s.operations_before, s.operations_after));
+    if (mutant.kind == KnownMutant::Kind::kSwarm) {
+      ++swarm;
+    } else if (mutant.kind != KnownMutant::Kind::kLater && !result.bases[0].found) {
+      ++unfound_others;
     }
-    seconds.push_back(s.seconds);
+    if (result.shrunk.known) shrunk.push_back(result.shrunk);
   }
   const std::vector<std::string> missing = Missing(mutants);
   absl::StrAppend(&text, "\nOf ", swarm, " that the swarm has to find, ", swarm - missing.size(),
-                  " are found from all three bases within their tier's limit.");
-  if (!seconds.empty()) {
-    absl::StrAppendFormat(&text,
-                          " Shrunk: %d; medians: %.0f %% of faults gone, %.0f %% of operations, "
-                          "in %.0f s.",
-                          seconds.size(), Median(faults), Median(operations), Median(seconds));
-  }
-  text += "\n";
+                  " are found from all three bases within their tier's limit.", Medians(shrunk),
+                  "\n\nNot found by the swarm, and held by a test of their own: ", unfound_others,
+                  ".\n");
   absl::StrAppend(&text, "\nNot yet: ",
                   missing.empty() ? "none" : absl::StrCat("`", absl::StrJoin(missing, "`, `"), "`"),
                   ".\n\nWhere another one is held, and why the swarm need not find it:\n\n");

@@ -28,9 +28,13 @@ struct BaseResult {
 };
 
 struct ShrinkResult {
+  struct Count {
+    uint64_t before = 0, after = 0;
+  };
   bool known = false;
-  uint64_t faults_before = 0, faults_after = 0;
-  uint64_t operations_before = 0, operations_after = 0;
+  Count faults;  // of the plan
+  Count tape;    // its lines
+  Count operations;
   double seconds = 0;
 };
 

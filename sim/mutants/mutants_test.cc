@@ -75,19 +75,31 @@ TEST(MutantTableTest, IsReadAsItIsWritten) {
   MutantResult& a = table.of("raft.a");
   a.oracle = "check";
   a.bases = {{{3, true, 1}, {17, true, 4}, {1, true, 0}}};
-  a.shrunk = {true, 61, 2, 310, 4, 33};
+  a.shrunk = {true, {61, 2}, {900, 450}, {310, 4}, 33};
   table.of("raft.b").bases[0] = {25, false, 6};
   EXPECT_FALSE(absl::StrContains(MutantTable().Markdown(mutants), "medians")) << "of nothing";
   const std::string text = table.Markdown(mutants);
   EXPECT_EQ(MutantTable::Parse(text).Markdown(mutants), text);
   EXPECT_TRUE(absl::StrContains(
       text,
-      "| `raft.a` |  | 1 | swarm | check | 3 (1 s) | 17 (4 s) | 1 (0 s) | 61 to 2 | 310 to 4 "
-      "| 33 s | Something. |\n"))
+      "| `raft.a` |  | 1 | swarm | check | 3 (1 s) | 17 (4 s) | 1 (0 s) | 61 to 2 | 900 to 450 "
+      "| 310 to 4 | 33 s | Something. |\n"))
       << text;
   EXPECT_TRUE(absl::StrContains(text, "| >25 (6 s) | - | - |")) << text;
-  EXPECT_TRUE(absl::StrContains(text, "medians: 97 % of faults gone, 99 % of operations, in 33 s"))
+  EXPECT_TRUE(absl::StrContains(
+      text, "medians: 97 % of faults gone, 50 % of the tape, 99 % of operations, in 33 s"))
       << text;
+}
+
+TEST(MutantTableTest, SaysHowManyOnlyTheirOwnTestsHold) {
+  std::vector<KnownMutant> mutants(4, Mutant("raft.a", 2));
+  mutants[1].kind = KnownMutant::Kind::kUnit;
+  mutants[2].kind = KnownMutant::Kind::kLater;
+  mutants[3].kind = KnownMutant::Kind::kCount;
+  mutants[3].id = "raft.found";
+  MutantTable table;
+  table.of("raft.found").bases[0] = {7, true, 1};
+  EXPECT_THAT(table.Markdown(mutants), testing::HasSubstr("a test of their own: 1.\n"));
 }
 
 TEST(MutantTableTest, TheWorstBaseCounts) {

@@ -73,7 +73,11 @@ std::optional<ShrinkState> Shrinker::Run(const RunOptions& options) {
   for (int round = 0; round < kRoundsMax && !judge_.TimeIsUp(); ++round) {
     if (!Round()) break;
   }
-  if (now_.options.migration) return now_;
+  judge_.ReleaseReserve();
+  if (now_.options.migration) {
+    CutMigrationLoad();
+    return now_;
+  }
   UseTriggers();
   CutTime();  // a fault that waits for something no longer needs its time to come
   return now_;
@@ -108,6 +112,18 @@ bool Shrinker::CutMigration() {
     if (may_go) smaller = Cut(pieces) || smaller;
   }
   return smaller;
+}
+
+// Last, for the rounds take each size back to what it usually is.
+void Shrinker::CutMigrationLoad() {
+  for (const auto size : {&MigrationPlan::clients, &MigrationPlan::load_ms}) {
+    std::vector<RunOptions> lighter;
+    for (uint32_t less = 1; less < (*now_.options.migration).*size; less *= 4) {
+      lighter.push_back(now_.options);
+      (*lighter.back().migration).*size = less;
+    }
+    Try("load", lighter);
+  }
 }
 
 // In chunks of all, half, a quarter ... down to one.

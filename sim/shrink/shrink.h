@@ -35,7 +35,6 @@ struct ShrinkState {
   uint64_t operation_count() const;
   uint64_t planned_count() const;    // faults of the plans, their ends not counted
   uint64_t exception_count() const;  // lines of the tape
-  uint64_t fault_count() const { return planned_count() + exception_count(); }
 };
 
 class ShrinkJudge {
@@ -52,7 +51,10 @@ class ShrinkJudge {
                                             uint32_t fresh_seeds) = 0;
   // What came before each fault of the plan that has a time, newest first.
   virtual std::vector<FaultMoment> Moments(const RunOptions& options) = 0;
+  // A part of the time is kept back until ReleaseReserve: however long the cutting goes
+  // on, the last passes get their turn.
   virtual bool TimeIsUp() const = 0;
+  virtual void ReleaseReserve() = 0;
 };
 
 class Shrinker {
@@ -84,6 +86,7 @@ class Shrinker {
   bool CutTape();
   bool CutTime();
   bool CutSizes();
+  void CutMigrationLoad();
   bool ListOperations();
   void UseTriggers();
   uint32_t FreshSeeds() const;

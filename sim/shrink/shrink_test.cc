@@ -54,14 +54,17 @@ class FakeJudge final : public ShrinkJudge {
   }
 
   bool TimeIsUp() const override { return runs_ >= runs_max_; }
+  void ReleaseReserve() override { runs_max_ += kReserveRuns; }
 
   static constexpr Trigger kNewest{Trigger::Kind::kCommits, ShardId(1), 40};
   Tape recorded_;
   uint64_t runs_ = 0;
 
  private:
+  static constexpr uint64_t kReserveRuns = 10;
+
   const Predicate fails_;
-  const uint64_t runs_max_;
+  uint64_t runs_max_;
 };
 
 bool HasCrashOf(const RunOptions& options, NodeId node) {
@@ -128,7 +131,8 @@ TEST(ShrinkTest, OnlyWhatIsNeededIsLeft) {
   EXPECT_EQ(UnusualCount(options), 1u) << ToText(options);
   EXPECT_TRUE(options.forming_plan.empty());
   EXPECT_EQ(smallest.operation_count(), 1u);
-  EXPECT_EQ(smallest.fault_count(), 1u);
+  EXPECT_EQ(smallest.planned_count(), 1u);
+  EXPECT_EQ(smallest.exception_count(), 0u);
 }
 
 TEST(ShrinkTest, OneExceptionOfTheTapeIsLeft) {
@@ -174,11 +178,19 @@ TEST(ShrinkTest, WhenTimeIsUpTheSmallestSoFarIsReturned) {
   }
 }
 
+TEST(ShrinkTest, FaultsGetTriggersThoughTheCuttingTookAllItsTime) {
+  FakeJudge judge([](const RunOptions& options) { return HasCrashOf(options, NodeId(1)); }, 3);
+  const FaultPlan plan = ShrunkBy(judge, BigRun()).options.plan;
+  EXPECT_TRUE(std::any_of(plan.begin(), plan.end(), [](const FaultAction& action) {
+    return action.when == FakeJudge::kNewest;
+  }));
+}
+
 TEST(ShrinkTest, OfAMigrationWhatItNeedsStays) {
   FakeJudge judge([](const RunOptions& options) {
     const auto& crashes = options.migration->restore_crashes;
     return options.migration->batch == 3 && options.knobs.log_entries_kept == 2 &&
-           std::count(crashes.begin(), crashes.end(), 700) > 0;
+           std::count(crashes.begin(), crashes.end(), 700) > 0 && options.migration->load_ms > 9;
   });
   RunOptions options;
   options.knobs.log_entries_kept = 2;
@@ -186,7 +198,8 @@ TEST(ShrinkTest, OfAMigrationWhatItNeedsStays) {
   options.migration =
       *ParsePlan("batch=3 ids=9 restore_crashes=5,700,9 damage=flip forming=deaf:1@2+3,kill:2@5+6");
   const ShrinkState smallest = ShrunkBy(judge, options);
-  EXPECT_EQ(PlanFields(*smallest.options.migration), "batch=3 restore_crashes=700");
+  EXPECT_EQ(PlanFields(*smallest.options.migration),
+            "batch=3 clients=1 load_ms=16 restore_crashes=700");
   EXPECT_EQ(smallest.options.knobs.id_block, NodeKnobs().id_block);
   EXPECT_EQ(smallest.options.knobs.log_entries_kept, 2u);
 }

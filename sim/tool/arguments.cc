@@ -1,10 +1,13 @@
 #include "sim/tool/arguments.h"
 
+#include <algorithm>
 #include <cstdlib>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
@@ -15,10 +18,16 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kSeedsMax = 100'000'000;
-constexpr char kDirty[] = "-dirty";  // as git describe has it
 
 bool ParseNumber(absl::string_view text, uint64_t* value) {
   return !text.empty() && text[0] >= '0' && text[0] <= '9' && absl::SimpleAtoi(text, value);
+}
+
+std::string ForTheShell(const std::string& word) {
+  const bool plain = std::all_of(word.begin(), word.end(), [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("_-+./:,@", c);
+  });
+  return plain ? word : absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 absl::Status SetSeeds(absl::string_view value, Arguments* arguments) {
@@ -205,9 +214,9 @@ absl::string_view Usage() {
                                                looks for unknown bugs: every failure with
                                                its replay line; with DIR a stopped one goes
                                                on, and in the end the first failure of each
-                                               oracle is made small for S seconds (20).
-                                               With --json alone, DIR is FILE.d, each time
-                                               begun anew.
+                                               oracle and check is made small for S seconds
+                                               (20). With --json alone, DIR is FILE.d, and is
+                                               begun anew unless the same one was stopped.
                                                By the clock, every second run tries a
                                                profile again that showed something new
   graphdb-sim explain ... [--html FILE] [--lines N]
@@ -290,12 +299,17 @@ std::string CommitOr(const std::string& given) {
 }
 
 absl::Status CheckCommit(const Arguments& arguments) {
-  const absl::string_view ours = absl::StripSuffix(arguments.commit, kDirty);
-  const absl::string_view theirs = absl::StripSuffix(arguments.at, kDirty);
+  const absl::string_view ours = absl::StripSuffix(arguments.commit, kDirtySuffix);
+  const absl::string_view theirs = absl::StripSuffix(arguments.at, kDirtySuffix);
   const auto known = [](absl::string_view commit) {
     return !commit.empty() && commit != kUnknownCommit;
   };
-  if (arguments.force || !known(ours) || !known(theirs)) return absl::OkStatus();
+  if (arguments.force || !known(theirs)) return absl::OkStatus();
+  if (!known(ours)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("--at '", arguments.at, "': this program was not told its commit; run it by ",
+                     "tools/dev sim, say the commit with --commit, or add --force"));
+  }
   if (absl::StartsWith(ours, theirs) || absl::StartsWith(theirs, ours)) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("--at '", arguments.at, "': this program is of commit ", arguments.commit,
@@ -307,7 +321,7 @@ std::string ReplayLine(const Arguments& arguments, uint64_t seed) {
   if (arguments.scenario.empty()) {
     absl::StrAppend(&line, " --swarm");
   } else {
-    absl::StrAppend(&line, " --scenario ", arguments.scenario);
+    absl::StrAppend(&line, " --scenario ", ForTheShell(arguments.scenario));
   }
   absl::StrAppend(&line, " --seed ", seed);
   if (arguments.profile_given) absl::StrAppend(&line, " --profile ", arguments.profile);

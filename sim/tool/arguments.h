@@ -16,6 +16,7 @@ namespace graphdb::sim {
 enum class LogDetail { kNone, kShort, kFull };
 
 inline constexpr char kUnknownCommit[] = "unknown";
+inline constexpr char kDirtySuffix[] = "-dirty";  // as git describe has it
 
 struct Arguments {
   bool help = false;
@@ -58,8 +59,8 @@ absl::StatusOr<Arguments> ParseArguments(const std::vector<std::string>& args);
 // What --commit says this program is of, else $GRAPHDB_COMMIT, else kUnknownCommit.
 std::string CommitOr(const std::string& given);
 
-// FailedPrecondition where the run is of another commit than this program, as far
-// as both are known. Changes beside a commit ("-dirty") are nobody's to compare.
+// FailedPrecondition where the run is of another commit than this program, or this
+// program doesn't know its own. Changes beside a commit ("-dirty") are nobody's to compare.
 absl::Status CheckCommit(const Arguments& arguments);
 
 // The one line that runs this seed again from a clone.

@@ -71,12 +71,12 @@ TEST(ExploreArgumentsTest, TheFilesThatTheJsonNamesHaveAPlace) {
   const auto out_of = [](std::vector<std::string> args) {
     args.insert(args.end(), {"--seeds", "1..2"});
     const auto arguments = ParseExploreArguments(args);
-    return arguments->out + (arguments->goes_on ? " goes on" : " begins anew");
+    return arguments->out + (arguments->out_given ? " given" : " of the JSON");
   };
-  EXPECT_EQ(out_of({"--json", "a/x.json"}), "a/x.json.d begins anew");
-  EXPECT_EQ(out_of({"--json", "x.json", "--out", "kept"}), "kept goes on");
-  EXPECT_EQ(out_of({"--json", "/dev/stdout"}), " goes on");
-  EXPECT_EQ(out_of({}), " goes on");
+  EXPECT_EQ(out_of({"--json", "a/x.json"}), "a/x.json.d of the JSON");
+  EXPECT_EQ(out_of({"--json", "x.json", "--out", "kept"}), "kept given");
+  EXPECT_EQ(out_of({"--json", "/dev/stdout"}), " given");
+  EXPECT_EQ(out_of({}), " given");
 }
 
 TEST(ExploreArgumentsTest, TheReplayLineOfAGuidedTrialNamesItsProfile) {
@@ -105,6 +105,8 @@ TEST(ArgumentsTest, AnotherCommitIsRefused) {
   EXPECT_TRUE(check("0123456", "0123456789ab", false).ok());
   EXPECT_TRUE(check("unknown", "0123456789ab", false).ok());
   EXPECT_TRUE(check("ffffffff", "0123456789ab", true).ok());
+  EXPECT_FALSE(check("0123456789ab", "unknown", false).ok());
+  EXPECT_TRUE(check("0123456789ab", "unknown", true).ok());
   EXPECT_TRUE(check("0123456789ab-dirty", "0123456789ab", false).ok());
   EXPECT_TRUE(check("0123456", "0123456789ab-dirty", false).ok());
   EXPECT_FALSE(check("ffffffff-dirty", "0123456789ab-dirty", false).ok());

@@ -18,9 +18,9 @@ TEST(BisectTest, SplitsWhereTheShareRoseForGood) {
   EXPECT_EQ(LikelySplit(Failed({1, 12, 0, 1, 0, 14, 15, 16})), 5u);
 }
 
-TEST(BisectTest, WhereNothingRisesTheLastMomentIsNearest) {
-  EXPECT_EQ(LikelySplit(Failed({16, 16, 16})), 2u);
-  EXPECT_EQ(LikelySplit(Failed({5, 3, 0})), 2u);
+TEST(BisectTest, WhereNothingRisesNoMomentIsNamed) {
+  EXPECT_EQ(LikelySplit(Failed({16, 16, 16})), std::nullopt);
+  EXPECT_EQ(LikelySplit(Failed({5, 3, 0})), std::nullopt);
 }
 
 }  // namespace

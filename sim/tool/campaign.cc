@@ -25,6 +25,7 @@
 #include "sim/tool/hang_watch.h"
 #include "sim/tool/memory_limit.h"
 #include "sim/tool/wire.h"
+#include "sim/tripwire/tripwire.h"
 
 namespace graphdb::sim {
 namespace {
@@ -54,7 +55,8 @@ constexpr uint32_t kLast = uint32_t{1} << 31;  // in the header of a worker's la
 
 // LINT-OK(mutable-global): of a worker process, for its last words
 int g_worker_out = -1;
-uint64_t g_worker_seed = 0;  // LINT-OK(mutable-global): as above
+uint64_t g_worker_seed = 0;                         // LINT-OK(mutable-global): as above
+const CampaignOptions* g_worker_options = nullptr;  // LINT-OK(mutable-global): as above
 
 bool SendResult(const RunResult& result, uint32_t flags) {
   const std::string bytes = EncodeResult(result);
@@ -72,23 +74,6 @@ bool SendResult(const RunResult& result, uint32_t flags) {
   result.message = MemoryMessage();
   SendResult(result, kLast);
   _exit(1);
-}
-
-// Runs seeds until the parent closes the pipe.
-[[noreturn]] void WorkerMain(int in, int out, const std::function<RunResult(uint64_t)>& run) {
-  // Who stops a campaign from the keyboard means the parent, which ends the workers.
-  signal(SIGINT, SIG_IGN);
-  signal(SIGTERM, SIG_IGN);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  g_worker_out = out;
-  WatchForHangs();
-  LimitMemory(kRunMemoryMbMax, &EndOfMemory);
-  char seed[8];
-  while (ReadAll(in, seed, sizeof(seed))) {
-    g_worker_seed = LoadFixed64(seed);
-    if (!SendResult(run(g_worker_seed), 0)) break;
-  }
-  _exit(0);
 }
 
 // The end of what was written to a worker's standard error.
@@ -109,9 +94,45 @@ void CallDeath(absl::string_view words, RunResult* result) {
   result->message = absl::StrCat("the run ended its process: ", words);
 }
 
+// The context of a failed check: what is known of the run goes to the parent.
+std::string TellBeforeDeath() {
+  SetCheckContext(nullptr);  // one more that fails on the way just ends the process
+  TripwireSafe outside_the_world;
+  const CheckContext whereabouts = g_worker_options->whereabouts;
+  const std::string where = whereabouts ? whereabouts() : "  in " + DescribePresentRun();
+  std::fprintf(stderr, "%s\n", where.c_str());
+  std::fflush(stderr);
+  RunResult result = PresentResult();
+  result.seed = g_worker_seed;
+  CallDeath(LastWords(STDERR_FILENO), &result);
+  if (g_worker_options->before_death) g_worker_options->before_death(result);
+  SendResult(result, kLast);
+  return "";
+}
+
+// Runs seeds until the parent closes the pipe.
+[[noreturn]] void WorkerMain(int in, int out, const CampaignOptions& options,
+                             const std::function<RunResult(uint64_t)>& run) {
+  // Who stops a campaign from the keyboard means the parent, which ends the workers.
+  signal(SIGINT, SIG_IGN);
+  signal(SIGTERM, SIG_IGN);
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  g_worker_out = out;
+  g_worker_options = &options;
+  SetCheckContext(&TellBeforeDeath);
+  WatchForHangs();
+  LimitMemory(kRunMemoryMbMax, &EndOfMemory);
+  char seed[8];
+  while (ReadAll(in, seed, sizeof(seed))) {
+    g_worker_seed = LoadFixed64(seed);
+    if (!SendResult(run(g_worker_seed), 0)) break;
+  }
+  _exit(0);
+}
+
 class Worker {
  public:
-  explicit Worker(const std::function<RunResult(uint64_t)>& run) {
+  Worker(const CampaignOptions& options, const std::function<RunResult(uint64_t)>& run) {
     int to_child[2];
     int from_child[2];
     GRAPHDB_CHECK(pipe2(to_child, O_CLOEXEC) == 0);
@@ -126,7 +147,7 @@ class Worker {
       close(to_child[1]);
       close(from_child[0]);
       dup2(words_, STDERR_FILENO);
-      WorkerMain(to_child[0], from_child[1], run);
+      WorkerMain(to_child[0], from_child[1], options, run);
     }
     close(to_child[0]);
     close(from_child[1]);
@@ -224,7 +245,7 @@ class Campaign {
       if (next_ == options_.seeds.size() || next_ >= ahead_max) return;
       if (worker != nullptr && worker->busy()) continue;
       if (worker != nullptr && worker->given() >= options_.seeds_per_worker) worker.reset();
-      if (worker == nullptr) worker = std::make_unique<Worker>(run_);
+      if (worker == nullptr) worker = std::make_unique<Worker>(options_, run_);
       place_[worker.get()] = next_;
       worker->Give(options_.seeds[next_++]);
     }
@@ -277,13 +298,6 @@ uint32_t Cores() {
   CPU_ZERO(&set);
   if (sched_getaffinity(0, sizeof(set), &set) != 0) return 1;
   return static_cast<uint32_t>(std::max(1, CPU_COUNT(&set)));
-}
-
-void SendLastResult(RunResult result) {
-  if (g_worker_out < 0) return;
-  std::fflush(stderr);
-  CallDeath(LastWords(STDERR_FILENO), &result);
-  SendResult(result, kLast);
 }
 
 double WallSeconds() {

@@ -1,7 +1,8 @@
 // Campaign: many seeds on all cores. Each worker is a forked process that gets
 // one seed at a time and sends back its result; a worker that dies of a seed (a
-// failed check) is that seed's failure, and another takes its place. Results
-// come out in the order of the seeds, whatever the order in which they end.
+// failed check) is that seed's failure, with all that its run knew until then, and another
+// takes its place. Results come out in the order of the seeds, whatever the order in which they
+// end.
 //
 // Invariants:
 //   1. Each seed is reported exactly once.
@@ -16,6 +17,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/base/check.h"
 #include "sim/run/run.h"
 
 namespace graphdb::sim {
@@ -26,16 +28,16 @@ struct CampaignOptions {
   uint32_t seed_timeout_s = 600;
   // A new process has its free blocks in order again, which saves more than its start costs.
   uint32_t seeds_per_worker = 20;
+  // Where a worker is when a check fails, for its message; null: in the present run.
+  CheckContext whereabouts = nullptr;
+  // Called in a worker that is about to die of a failed check; may be empty.
+  std::function<void(const RunResult&)> before_death;
 };
 
 // `run` is called in the workers. `report` is called here, in order; it returns
 // false to stop.
 void RunCampaign(const CampaignOptions& options, const std::function<RunResult(uint64_t)>& run,
                  const std::function<bool(const RunResult&)>& report);
-
-// In a worker that is about to die: `result` counts as that of its seed, with
-// what it wrote to standard error as the message.
-void SendLastResult(RunResult result);
 
 // Processors that this process may use.
 uint32_t Cores();

@@ -4,79 +4,83 @@
 #include <cstdio>
 
 #include "absl/strings/str_format.h"
-#include "sim/migrate/any_run.h"
+#include "core/base/coding.h"
 #include "sim/run/run.h"
 #include "sim/tool/event_story.h"
 #include "sim/tool/report.h"
+#include "sim/tool/run_apart.h"
 #include "sim/tool/run_spec.h"
-#include "sim/tripwire/tripwire.h"
+#include "sim/tool/shrink_run.h"
 
 namespace graphdb::sim {
 namespace {
 
-constexpr int kEqual = 0, kDiffer = 1, kUsage = 2;
+constexpr int kEqual = 0, kDiffer = 1, kUsage = 2, kCannotTell = 3;
 constexpr size_t kAround = 6;  // events shown on either side
+constexpr size_t kHashBytes = 8;
 
-struct Followed {
-  std::vector<uint64_t> hashes;  // rolling, after each event
-  std::vector<std::string> shown;
-  RunResult result;
-};
-
-// The window [from, to) of events, counted from 0, is described; `story` tells one of them.
-Followed Follow(const RunOptions& options, const ProgramFactory& factory, size_t from, size_t to,
-                EventStory* story) {
-  Followed followed;
+// Its one note: the rolling hash after each event.
+Apart Hashes(const RunOptions& options, const ProgramFactory& factory) {
+  std::string hashes;
   RunTrace trace;
-  trace.recorder = story;
-  trace.after_event = [&followed, from, to, story](EventLoop& loop) {
-    const size_t event = followed.hashes.size();
-    followed.hashes.push_back(loop.trace_hash().value());
-    if (story != nullptr) story->Passed();
-    if (event < from || event >= to) return;
-    followed.shown.push_back(absl::StrFormat("event %d %12s %-8s %s", event + 1,
-                                             FormatTime(loop.now()), ActorName(loop.last_ran()),
-                                             loop.last_kind()));
+  trace.after_event = [&hashes](EventLoop& loop) {
+    PutFixed64(&hashes, loop.trace_hash().value());
   };
-  SetCostlyChecks(true);
-  TripwireArmed armed;
-  followed.result = ExecuteAnyRun(options, factory, std::move(trace));
-  return followed;
+  return RunApart(options, factory, std::move(trace),
+                  [&](const RunResult&) { return Notes{hashes}; });
 }
 
-void Show(const char* which, const Followed& followed, size_t from, size_t first) {
-  std::printf("%s:\n", which);
-  for (size_t i = 0; i < followed.shown.size(); ++i) {
-    std::printf("%s %s\n", from + i == first ? ">" : " ", followed.shown[i].c_str());
+// Prints the events around `first`, which counts from 0, and returns the story of that one.
+Notes Show(const RunOptions& options, const ProgramFactory& factory, size_t first,
+           const MessageDescriber& describe) {
+  EventStory story(first + 1);
+  size_t passed = 0;
+  std::string shown;
+  RunTrace trace;
+  trace.recorder = &story;
+  trace.after_event = [&](EventLoop& loop) {
+    const size_t event = passed++;
+    story.Passed();
+    if (event + kAround < first || event >= first + kAround) return;
+    absl::StrAppendFormat(&shown, "%s event %d %12s %-8s %s\n", event == first ? ">" : " ",
+                          event + 1, FormatTime(loop.now()), ActorName(loop.last_ran()),
+                          loop.last_kind());
+  };
+  Apart apart = RunApart(options, factory, std::move(trace), [&](const RunResult&) {
+    Notes notes = story.Lines(describe);
+    notes.push_back(shown + (passed <= first ? ">  the end of the run\n" : ""));
+    return notes;
+  });
+  if (!apart.notes.empty()) {
+    std::printf("%s", apart.notes.back().c_str());
+    apart.notes.pop_back();
   }
-  if (followed.hashes.size() <= first) std::printf(">  the end of the run\n");
-  std::printf("  %s", VerdictLine(followed.result).c_str());
+  std::printf("  %s", VerdictLine(apart.result).c_str());
+  return std::move(apart.notes);
 }
 
 // Both runs around the first event that differs, and what is not the same in it.
 void Tell(const RunOptions& a, const RunOptions& b, const ProgramFactory& factory, size_t first,
           const MessageDescriber& describe) {
-  const size_t from = first > kAround ? first - kAround : 0;
-  EventStory story_a(first + 1);
-  EventStory story_b(first + 1);
-  Show("first run", Follow(a, factory, from, first + kAround, &story_a), from, first);
-  Show("second run", Follow(b, factory, from, first + kAround, &story_b), from, first);
-  const std::string part = WhereStoriesPart(story_a.Lines(describe), story_b.Lines(describe));
+  std::printf("first run:\n");
+  const Notes story_a = Show(a, factory, first, describe);
+  std::printf("second run:\n");
+  const Notes story_b = Show(b, factory, first, describe);
+  const std::string part = WhereStoriesPart(story_a, story_b);
   std::printf(
       "what differs in event %zu:\n%s", first + 1,
       part.empty() ? "  its kind, actor or time, or the bytes that it writes\n" : part.c_str());
 }
 
 absl::StatusOr<RunOptions> OptionsOf(std::vector<std::string> args, bool statements) {
-  args.insert(args.begin(), "run");
-  absl::StatusOr<Arguments> arguments = ParseArguments(args);
-  if (!arguments.ok()) return arguments.status();
-  if (arguments->many) {
-    return absl::InvalidArgumentError("diverge --seeds: expected one run, with --seed N");
-  }
-  absl::StatusOr<RunSpec> spec = LoadRunSpec(*std::move(arguments), statements);
+  const absl::StatusOr<RunSpec> spec = LoadWholeRun("diverge", std::move(args), statements);
   if (!spec.ok()) return spec.status();
   return spec->OptionsFor(spec->arguments.seed);
+}
+
+bool EndAlike(const RunResult& a, const RunResult& b) {
+  return a.trace_hash == b.trace_hash &&
+         SignatureOf(a.oracle, a.message) == SignatureOf(b.oracle, b.message);
 }
 
 }  // namespace
@@ -92,17 +96,25 @@ int DivergeMain(const std::vector<std::string>& args, const ProgramFactory& fact
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(options->status().message()).c_str());
     return kUsage;
   }
-  const Followed whole_a = Follow(*a, factory, 0, 0, nullptr);
-  const Followed whole_b = Follow(*b, factory, 0, 0, nullptr);
-  const auto [end_a, end_b] = std::mismatch(whole_a.hashes.begin(), whole_a.hashes.end(),
-                                            whole_b.hashes.begin(), whole_b.hashes.end());
-  if (end_a == whole_a.hashes.end() && end_b == whole_b.hashes.end() &&
-      whole_a.result.trace_hash == whole_b.result.trace_hash) {
-    std::printf("equal: %d events, trace=%s\n", static_cast<int>(whole_a.hashes.size()),
+  const Apart whole_a = Hashes(*a, factory);
+  const Apart whole_b = Hashes(*b, factory);
+  for (const Apart* whole : {&whole_a, &whole_b}) {
+    if (!whole->notes.empty()) continue;
+    std::printf("cannot tell: a run died without telling its events\n%s",
+                VerdictLine(whole->result).c_str());
+    return kCannotTell;
+  }
+  const std::string& hashes_a = whole_a.notes[0];
+  const std::string& hashes_b = whole_b.notes[0];
+  if (hashes_a == hashes_b && EndAlike(whole_a.result, whole_b.result)) {
+    std::printf("equal: %llu events, trace=%s\n",
+                static_cast<unsigned long long>(whole_a.result.events),
                 TraceHash::HexOf(whole_a.result.trace_hash).c_str());
     return kEqual;
   }
-  const auto first = static_cast<size_t>(end_a - whole_a.hashes.begin());
+  const auto differs =
+      std::mismatch(hashes_a.begin(), hashes_a.end(), hashes_b.begin(), hashes_b.end()).first;
+  const size_t first = static_cast<size_t>(differs - hashes_a.begin()) / kHashBytes;
   std::printf("the first event that differs: %zu\n", first + 1);
   Tell(*a, *b, factory, first, describe);
   return kDiffer;

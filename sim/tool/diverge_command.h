@@ -4,7 +4,7 @@
 //   graphdb-sim diverge RUN -- RUN      each as after `graphdb-sim run`
 //   graphdb-sim diverge RUN             the same run twice: is it deterministic?
 //
-// One thread.
+// One thread; forks.
 #pragma once
 
 #include <string>
@@ -16,7 +16,8 @@
 namespace graphdb::sim {
 
 // Everything after the word `diverge`. The exit status: 0 where they are equal, 1
-// where they differ. `describe` says what a message between nodes means.
+// where they differ, 3 where one died of something else than a check.
+// `describe` says what a message between nodes means.
 int DivergeMain(const std::vector<std::string>& args, const ProgramFactory& factory,
                 bool statements, const MessageDescriber& describe);
 

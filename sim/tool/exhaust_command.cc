@@ -89,7 +89,6 @@ class Exhaust {
 
   int Main() {
     SetCostlyChecks(true);
-    SetCheckContext(&PathContext);
     SetActiveMutant(arguments_.mutant);
     const RunResult result = InAProcess([this] { return arguments_.play ? Play() : Search(); });
     if (result.verdict == RunResult::Verdict::kOk) {
@@ -115,6 +114,7 @@ class Exhaust {
     CampaignOptions campaign;
     campaign.seeds = {1};
     campaign.seed_timeout_s = arguments_.seconds;
+    campaign.whereabouts = &PathContext;
     RunResult only;
     RunCampaign(
         campaign, [&run](uint64_t) { return run(); },

@@ -79,7 +79,7 @@ absl::StatusOr<ExploreArguments> ParseExploreArguments(const std::vector<std::st
   if (given.count("--out") == 0 && !arguments.json.empty() &&
       !absl::StartsWith(arguments.json, "/dev/")) {
     arguments.out = arguments.json + ".d";
-    arguments.goes_on = false;
+    arguments.out_given = false;
   }
   // A range is asked for to be run as it is; time is best spent on what is new.
   if (given.count("--guided") == 0) arguments.options.guided = given.count("--seeds") == 0;

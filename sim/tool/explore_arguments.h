@@ -17,10 +17,10 @@ struct ExploreArguments {
   uint32_t seconds = 0;  // 0: until the last seed
   uint32_t jobs = 0;     // 0: all cores
   uint32_t seed_timeout_s = 600;
-  uint32_t shrink_s = 20;  // with a folder: spent on the first failure of each oracle; 0: none
+  uint32_t shrink_s = 20;  // with a folder: spent on the first failure of each kind; 0: none
   std::string json;        // a file
   std::string out;         // a folder; not given: that of the JSON, FILE.d
-  bool goes_on = true;     // with what is in `out`; false: nobody named it, so it begins anew
+  bool out_given = true;   // false: what another exploration left there may go
   std::string mutant;
   std::string commit;
 };

@@ -1,7 +1,5 @@
 #include "sim/tool/explore_command.h"
 
-#include <signal.h>  // LINT-OK(include): stops cleanly when asked to
-
 #include <cstdio>
 #include <fstream>
 #include <optional>
@@ -9,10 +7,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
+#include "core/base/crc32c.h"
 #include "nlohmann/json.hpp"
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
@@ -23,6 +23,7 @@
 #include "sim/tool/out_folder.h"
 #include "sim/tool/report.h"
 #include "sim/tool/shrink_run.h"
+#include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
 #include "sim/world/scenario.h"
 #include "sim/world/swarm.h"
@@ -36,8 +37,18 @@ using Json = nlohmann::json;
 constexpr int kClean = 0, kFailed = 1, kUsage = 2, kUndecided = 3;
 constexpr double kProgressEvery = 5;  // seconds
 
-volatile sig_atomic_t g_stop = 0;  // LINT-OK(mutable-global): set by a signal
-void OnStop(int) { g_stop = 1; }
+// What a journal is of. Where no commit tells the sources, the program's own bytes do: the
+// results of one with another bug in it must not count for this one.
+std::string BuildName(const std::string& commit) {
+  if (commit != kUnknownCommit && !absl::EndsWith(commit, kDirtySuffix)) return commit;
+  std::ifstream program("/proc/self/exe", std::ios::binary);
+  std::string piece(size_t{1} << 16, '\0');
+  uint32_t crc = 0;
+  while (program.read(piece.data(), std::ssize(piece)) || program.gcount() > 0) {
+    crc = Crc32c({piece.data(), static_cast<size_t>(program.gcount())}, crc);
+  }
+  return absl::StrCat(commit, ".", absl::Hex(crc, absl::kZeroPad8));
+}
 
 class Explorer {
  public:
@@ -49,31 +60,33 @@ class Explorer {
         started_(WallSeconds()) {}
 
   int Main() {
-    if (!arguments_.goes_on) OutFolder::Forget(arguments_.out);
-    const absl::Status opened = out_.Open(
-        arguments_.out, JournalHead(arguments_.options, arguments_.commit, arguments_.mutant));
+    std::string build = BuildName(arguments_.commit);
+    // In a folder that was named more seconds go on where fewer have ended.
+    if (!arguments_.out_given) absl::StrAppend(&build, " seconds=", arguments_.seconds);
+    const std::string head = JournalHead(arguments_.options, build, arguments_.mutant);
+    if (!arguments_.out_given) OutFolder::ForgetUnlessStopped(arguments_.out, head);
+    const absl::Status opened = out_.Open(arguments_.out, head);
     if (!opened.ok()) {
       std::fprintf(stderr, "graphdb-sim: %s\n", std::string(opened.message()).c_str());
       return kUsage;
     }
     if (!WriteJson()) return kUsage;
-    signal(SIGINT, &OnStop);
-    signal(SIGTERM, &OnStop);
+    WatchForStop();
     // What the journal holds is told even where no time is left.
-    while (!Over() || (g_stop == 0 && trials_ < out_.done().size())) {
+    while (!Over() || (!StopAsked() && trials_ < out_.done().size())) {
       const Exploration::Round round = exploration_.Next();
       if (round.empty()) break;
       RunRound(round);
     }
     out_.NoteSeconds(Seconds());
-    if (!arguments_.out.empty() && arguments_.shrink_s > 0) ShrinkFirstOfEachOracle();
+    if (!arguments_.out.empty() && arguments_.shrink_s > 0) ShrinkFirstOfEachKind();
     return Conclude();
   }
 
  private:
   double Seconds() const { return out_.seconds_before() + WallSeconds() - started_; }
   bool Over() const {
-    return g_stop != 0 || (arguments_.seconds != 0 && Seconds() >= arguments_.seconds);
+    return StopAsked() || (arguments_.seconds != 0 && Seconds() >= arguments_.seconds);
   }
 
   RunOptions OptionsOf(const Trial& trial) const {
@@ -171,11 +184,12 @@ class Explorer {
     WriteJson();
   }
 
-  void ShrinkFirstOfEachOracle() {
-    std::set<std::string> oracles;
-    for (size_t i = 0; i < failed_lines_.size() && g_stop == 0; ++i) {
+  void ShrinkFirstOfEachKind() {
+    std::set<std::string> kinds;
+    for (size_t i = 0; i < failed_lines_.size() && !StopAsked(); ++i) {
       const JournalLine& line = failed_lines_[i];
-      if (line.verdict != Verdict::kViolation || !oracles.insert(line.oracle).second) continue;
+      if (line.verdict != Verdict::kViolation) continue;
+      if (!kinds.insert(SignatureOf(line.oracle, line.message)).second) continue;
       const std::string file = out_.ShrunkName(line);
       if (!std::ifstream(file).good() && !Shrink(line, file)) continue;
       failures_[i]["shrunk"] = file;
@@ -187,7 +201,7 @@ class Explorer {
   bool Shrink(const JournalLine& line, const std::string& file) {
     const std::optional<Shrunk> shrunk = ShrinkRun(
         OptionsOf(line.trial), {arguments_.shrink_s, arguments_.jobs}, factory_, /*tell=*/false);
-    if (!shrunk) return false;
+    if (!shrunk || StopAsked()) return false;  // who goes on gives it all its time
     std::ofstream(file) << ShrunkFile(*shrunk, FoundAt(line.trial), "", file);
     return true;
   }
@@ -248,17 +262,17 @@ class Explorer {
   }
 
   int Conclude() {
-    complete_ = g_stop == 0;
+    complete_ = !StopAsked();
     const bool written = WriteJson();
+    if (complete_ && written) out_.NoteFinished();
     std::printf(
         "%s",
         totals_.Summary(WallSeconds() - started_, CpuSeconds(), PeakMemoryKb(), arguments_.jobs)
             .c_str());
     TellProbes();
-    if (g_stop != 0) {
-      std::printf(
-          "stopped after %llu trials%s\n", static_cast<unsigned long long>(trials_),
-          arguments_.out.empty() || !arguments_.goes_on ? "" : "; the same command goes on");
+    if (StopAsked()) {
+      std::printf("stopped after %llu trials%s\n", static_cast<unsigned long long>(trials_),
+                  arguments_.out.empty() ? "" : "; the same command goes on");
     }
     if (failed_ > 0) return kFailed;
     if (!written) return kUsage;

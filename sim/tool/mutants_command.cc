@@ -135,13 +135,13 @@ class Hunt {
     const ShrinkLimits limits{arguments_.shrink_s, arguments_.jobs};
     const std::optional<Shrunk> shrunk =
         ShrinkRun(OptionsOf(mutant, seed), limits, factory_, /*tell=*/false);
-    SetCheckContext(nullptr);
     if (!shrunk) return;  // it took the time of its first run to fail
     out->known = true;
-    out->faults_before = shrunk->first.fault_count();
-    out->faults_after = shrunk->smallest.fault_count();
-    out->operations_before = shrunk->first.operation_count();
-    out->operations_after = shrunk->smallest.operation_count();
+    const ShrinkState& first = shrunk->first;
+    const ShrinkState& smallest = shrunk->smallest;
+    out->faults = {first.planned_count(), smallest.planned_count()};
+    out->tape = {first.exception_count(), smallest.exception_count()};
+    out->operations = {first.operation_count(), smallest.operation_count()};
     out->seconds = shrunk->seconds;
   }
 

@@ -23,15 +23,18 @@ absl::Status Unusable(absl::string_view folder, absl::string_view expected) {
 
 }  // namespace
 
-void OutFolder::Forget(const std::string& folder) {
+void OutFolder::ForgetUnlessStopped(const std::string& folder, const std::string& head) {
   std::error_code none;  // what can't be taken away, Open complains of
-  if (!std::filesystem::exists(folder + "/journal", none)) return;
+  std::ifstream journal(folder + "/journal");
+  std::string its_head;
+  if (!std::getline(journal, its_head)) return;
+  if (its_head + "\n" == head && !std::filesystem::exists(folder + "/finished", none)) return;
   for (const auto& file : std::filesystem::directory_iterator(folder + "/failures", none)) {
     if (file.path().extension() == ".txt") std::filesystem::remove(file.path(), none);
   }
-  std::filesystem::remove(folder + "/probes", none);
-  std::filesystem::remove(folder + "/seconds", none);
-  std::filesystem::remove(folder + "/journal", none);
+  for (const char* name : {"/probes", "/seconds", "/journal"}) {
+    std::filesystem::remove(folder + name, none);
+  }
 }
 
 absl::Status OutFolder::Open(const std::string& folder, const std::string& head) {
@@ -43,6 +46,7 @@ absl::Status OutFolder::Open(const std::string& folder, const std::string& head)
     }
   }
   GRAPHDB_RETURN_IF_ERROR(ReadJournal(head));
+  unlink((folder + "/finished").c_str());
   if (!fresh_) std::ifstream(folder + "/seconds") >> seconds_before_;
   std::ifstream probes(folder + "/probes");
   for (std::string name; std::getline(probes, name);) probes_.insert(name);
@@ -69,7 +73,7 @@ absl::Status OutFolder::ReadJournal(const std::string& head) {
   if (lines[0] + "\n" != head) {
     return absl::InvalidArgumentError(
         absl::StrCat("--out '", folder_, "' holds another exploration (", lines[0],
-                     "): expected a fresh folder, or the same arguments and commit"));
+                     "): expected a fresh folder, or the same arguments and sources"));
   }
   for (size_t i = 1; i < lines.size(); ++i) {
     const std::optional<JournalLine> line = ParseJournalLine(lines[i]);
@@ -84,6 +88,10 @@ absl::Status OutFolder::ReadJournal(const std::string& head) {
 
 void OutFolder::NoteSeconds(double in_all) const {
   if (!folder_.empty()) std::ofstream(folder_ + "/seconds") << in_all << "\n";
+}
+
+void OutFolder::NoteFinished() const {
+  if (!folder_.empty()) std::ofstream(folder_ + "/finished").flush();
 }
 
 void OutFolder::Reach(const std::string& probe) {

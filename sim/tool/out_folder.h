@@ -1,5 +1,6 @@
 // OutFolder: what an exploration leaves on disk: its journal, the probes that were
-// reached, the time that it has taken, and each failure as a scenario file.
+// reached, the time that it has taken, whether it got to its end, and each failure as a
+// scenario file.
 //
 //   OutFolder out;
 //   GRAPHDB_RETURN_IF_ERROR(out.Open(folder, JournalHead(...)));
@@ -28,8 +29,9 @@ namespace graphdb::sim {
 
 class OutFolder {
  public:
-  // Takes away what an earlier exploration left in the folder, and nothing else.
-  static void Forget(const std::string& folder);
+  // Takes away what an earlier exploration left in the folder, and nothing else; but not where
+  // that one has this head and did not get to its end.
+  static void ForgetUnlessStopped(const std::string& folder, const std::string& head);
   // InvalidArgument where the folder can't be used or holds another exploration.
   absl::Status Open(const std::string& folder, const std::string& head);
 
@@ -42,6 +44,8 @@ class OutFolder {
   double seconds_before() const { return seconds_before_; }
 
   void NoteSeconds(double in_all) const;
+  // Holds until the folder is opened again.
+  void NoteFinished() const;
   void Reach(const std::string& probe);
   void Append(const JournalLine& line);
   // Returns the file's name; empty without a folder.

@@ -1,14 +1,36 @@
 #include "sim/tool/run_spec.h"
 
-#include <cstdio>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
+#include "sim/mutants/known_mutants.h"
+#include "sim/tool/campaign.h"
 #include "sim/tool/text_file.h"
+#include "sim/world/line_reader.h"
 #include "sim/world/swarm.h"
 
 namespace graphdb::sim {
+namespace {
+
+// Of the line `mutant NAME`, to the ID: an unknown one would plant nothing, and the run pass.
+absl::Status ResolveMutant(absl::string_view text, absl::string_view file, std::string* mutant) {
+  const absl::StatusOr<std::string> id = MutantId(*mutant);
+  if (id.ok()) {
+    *mutant = *id;
+    return absl::OkStatus();
+  }
+  size_t number = 0;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    LineReader in(file, ++number, absl::StripSuffix(line, "\r"));
+    if (in.TakeIf("mutant")) return in.Error("the ID of a mutant that is built (docs/mutants.md)");
+  }
+  return id.status();
+}
+
+}  // namespace
 
 RunOptions RunSpec::OptionsFor(uint64_t seed) const {
   const uint64_t profile = arguments.profile_given ? arguments.profile : seed;
@@ -32,13 +54,6 @@ std::string RunSpec::FoundAt(uint64_t seed) const {
 absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements) {
   arguments.commit = CommitOr(arguments.commit);
   GRAPHDB_RETURN_IF_ERROR(CheckCommit(arguments));
-  const bool names_commit = !arguments.at.empty() && arguments.at != kUnknownCommit;
-  if (names_commit && !arguments.force && arguments.commit == kUnknownCommit) {
-    std::fprintf(stderr,
-                 "graphdb-sim: --at '%s': cannot tell whether this program is of that commit; "
-                 "tools/dev sim or --commit tells it\n",
-                 arguments.at.c_str());
-  }
   RunSpec spec;
   spec.statements = statements;
   spec.arguments = std::move(arguments);
@@ -47,6 +62,7 @@ absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements) {
     GRAPHDB_ASSIGN_OR_RETURN(const std::string text,
                              ReadTextFile("--scenario", file, kScenarioBytesMax));
     GRAPHDB_ASSIGN_OR_RETURN(spec.scenario, ParseScenario(text, file));
+    GRAPHDB_RETURN_IF_ERROR(ResolveMutant(text, file, &spec.scenario.options.mutant));
     if (!spec.arguments.seed_given) spec.arguments.seed = spec.scenario.options.seed;
   }
   if (spec.arguments.tape && spec.OptionsFor(spec.arguments.seed).migration) {
@@ -54,6 +70,26 @@ absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements) {
         "--tape: a migration has none; --write-scenario alone writes it whole");
   }
   return spec;
+}
+
+absl::StatusOr<RunSpec> LoadWholeRun(absl::string_view command, std::vector<std::string> args,
+                                     bool statements) {
+  for (const absl::string_view arg : args) {
+    const absl::string_view option = arg.substr(0, arg.find('='));
+    if (option == "--seeds") {
+      return absl::InvalidArgumentError(
+          absl::StrCat(command, " --seeds: expected one run, with --seed N"));
+    }
+    for (const char* of_run : {"--until", "--break-on", "--write-scenario", "--history"}) {
+      if (option != of_run) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat(command, " ", option, ": expected with the command run"));
+    }
+  }
+  args.insert(args.begin(), "run");
+  GRAPHDB_ASSIGN_OR_RETURN(Arguments arguments, ParseArguments(args));
+  if (arguments.jobs == 0) arguments.jobs = Cores();
+  return LoadRunSpec(std::move(arguments), statements);
 }
 
 }  // namespace graphdb::sim

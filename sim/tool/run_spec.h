@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "sim/tool/arguments.h"
@@ -31,5 +32,8 @@ struct RunSpec {
 // refuses a run of another one (CheckCommit) and reads the scenario file.
 // InvalidArgument, with file, line and column.
 absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements);
+// The same for a `command` that takes one whole run, said as after `graphdb-sim run`.
+absl::StatusOr<RunSpec> LoadWholeRun(absl::string_view command, std::vector<std::string> args,
+                                     bool statements);
 
 }  // namespace graphdb::sim

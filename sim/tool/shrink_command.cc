@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "sim/tool/arguments.h"
-#include "sim/tool/campaign.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/run_spec.h"
 #include "sim/tool/shrink_run.h"
+#include "sim/tool/stop_signal.h"
 
 namespace graphdb::sim {
 namespace {
@@ -42,13 +42,8 @@ absl::StatusOr<ShrinkArguments> Parse(const std::vector<std::string>& args, bool
                                          (option == "--out" ? shrink.out : shrink.name) = value;
                                          return absl::OkStatus();
                                        }));
-  rest.insert(rest.begin(), "run");
-  GRAPHDB_ASSIGN_OR_RETURN(Arguments arguments, ParseArguments(rest));
-  if (arguments.many) {
-    return absl::InvalidArgumentError("shrink --seeds: expected one run, with --seed N");
-  }
-  shrink.limits.jobs = arguments.jobs != 0 ? arguments.jobs : Cores();
-  GRAPHDB_ASSIGN_OR_RETURN(shrink.spec, LoadRunSpec(std::move(arguments), statements));
+  GRAPHDB_ASSIGN_OR_RETURN(shrink.spec, LoadWholeRun("shrink", std::move(rest), statements));
+  shrink.limits.jobs = shrink.spec.arguments.jobs;
   return shrink;
 }
 
@@ -80,6 +75,7 @@ int ShrinkMain(const std::vector<std::string>& args, const ProgramFactory& facto
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());
     return kUsage;
   }
+  WatchForStop();  // then the smallest so far is written
   const uint64_t seed = arguments->spec.arguments.seed;
   const std::optional<Shrunk> shrunk =
       ShrinkRun(arguments->spec.OptionsFor(seed), arguments->limits, factory, /*tell=*/true);

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "sim/migrate/any_run.h"
 #include "sim/tool/campaign.h"
+#include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
 #include "sim/world/scenario.h"
 
@@ -17,24 +18,8 @@ namespace {
 
 constexpr char kCheckBegins[] = "CHECK failed: ";
 
-// What has to be the same for a failure to be the same: the oracle and, of a
-// failed check, which one.
-std::string SignatureOf(const RunResult& result) {
-  if (result.verdict != RunResult::Verdict::kViolation) return "";
-  const size_t begin = result.message.find(kCheckBegins);
-  if (result.oracle != "check" || begin == std::string::npos) return result.oracle;
-  const size_t place = result.message.find(" at ", begin);
-  const size_t end = result.message.find(": ", place);
-  return absl::StrCat("check ", result.message.substr(begin, end - begin));
-}
-
-// In a worker: what is known of the run goes to the parent before the process dies.
-std::string TellBeforeDeath() {
-  const std::string text = absl::StrCat("  in ", DescribePresentRun());
-  std::fprintf(stderr, "%s\n", text.c_str());
-  SendLastResult(PresentResult());
-  return "";
-}
+// Of the time limit, for the last passes.
+constexpr double kReserveShare = 0.2;
 
 // Runs candidates in worker processes.
 class ProcessJudge final : public ShrinkJudge {
@@ -53,7 +38,8 @@ class ProcessJudge final : public ShrinkJudge {
     }
     std::optional<Found> found;
     Each(attempts, /*moments=*/false, [&](size_t attempt, const RunResult& result) {
-      const std::string signature = SignatureOf(result);
+      const bool fails = result.verdict == RunResult::Verdict::kViolation;
+      const std::string signature = fails ? SignatureOf(result.oracle, result.message) : "";
       if (signature.empty() || (!signature_.empty() && signature != signature_)) return !TimeIsUp();
       signature_ = signature;
       oracle_ = result.oracle;
@@ -76,8 +62,10 @@ class ProcessJudge final : public ShrinkJudge {
   }
 
   bool TimeIsUp() const override {
-    return limits_.seconds != 0 && WallSeconds() - started_ > limits_.seconds;
+    if (StopAsked()) return true;
+    return limits_.seconds != 0 && seconds() > limits_.seconds * (1 - reserve_share_);
   }
+  void ReleaseReserve() override { reserve_share_ = 0; }
 
   double seconds() const { return WallSeconds() - started_; }
   uint64_t runs() const { return runs_; }
@@ -128,6 +116,7 @@ class ProcessJudge final : public ShrinkJudge {
   const ProgramFactory& factory_;
   const uint64_t first_seed_;
   const double started_;
+  double reserve_share_ = kReserveShare;
   uint64_t runs_ = 0;
   std::string signature_;
   std::string oracle_;
@@ -151,9 +140,16 @@ void TellStep(const ProcessJudge& judge, const ShrinkState& state, const char* p
 
 }  // namespace
 
+std::string SignatureOf(const std::string& oracle, const std::string& message) {
+  const size_t begin = message.find(kCheckBegins);
+  if (oracle != "check" || begin == std::string::npos) return oracle;
+  const size_t place = message.find(" at ", begin);
+  const size_t end = message.find(": ", place);
+  return absl::StrCat("check ", message.substr(begin, end - begin));
+}
+
 std::optional<Shrunk> ShrinkRun(const RunOptions& options, const ShrinkLimits& limits,
                                 const ProgramFactory& factory, bool tell) {
-  SetCheckContext(&TellBeforeDeath);
   ProcessJudge judge(limits, options.seed, factory);
   Shrinker shrinker(judge, [&judge, tell](const ShrinkState& state, const char* pass) {
     if (tell) TellStep(judge, state, pass);

@@ -30,8 +30,12 @@ struct Shrunk {
   uint64_t runs = 0;
 };
 
+// What has to be the same for a failure to be the same: the oracle and, of a
+// failed check, which one.
+std::string SignatureOf(const std::string& oracle, const std::string& message);
+
 // None where `options` don't fail in time. Each step that succeeds is told on standard
-// error where `tell` is set.
+// error where `tell` is set. Once StopAsked, time is up.
 std::optional<Shrunk> ShrinkRun(const RunOptions& options, const ShrinkLimits& limits,
                                 const ProgramFactory& factory, bool tell);
 

@@ -1,6 +1,6 @@
 #include "sim/tool/tool.h"
 
-#include <unistd.h>  // LINT-OK(include): ends a run that is out of memory
+#include <unistd.h>  // LINT-OK(include): ends a run that can not go on
 
 #include <algorithm>
 #include <cstdio>
@@ -34,6 +34,7 @@
 #include "sim/tool/memory_limit.h"
 #include "sim/tool/mutants_command.h"
 #include "sim/tool/report.h"
+#include "sim/tool/run_apart.h"
 #include "sim/tool/run_spec.h"
 #include "sim/tool/shrink_command.h"
 #include "sim/tripwire/tripwire.h"
@@ -44,18 +45,22 @@ namespace {
 
 enum ExitStatus { kClean = 0, kFailed = 1, kUsage = 2, kUndecided = 3, kNotDeterministic = 4 };
 
-// For the text of a failed check: SetCheckContext takes a plain function.
-std::string g_replay;         // LINT-OK(mutable-global): set before each run, read when it dies
-bool g_print_replay = false;  // LINT-OK(mutable-global): a worker's parent prints it instead
+// The hooks of a process that dies take plain functions.
+std::string g_replay;  // LINT-OK(mutable-global): of the one run, read when it dies
+// Says what is still to be said of it, and gives the exit status.
+std::function<int(const RunResult&)> g_conclude;  // LINT-OK(mutable-global): as above
 
-// What is still to be said of a run that dies.
-std::function<void()> g_last_words;  // LINT-OK(mutable-global): as above
-
-std::string CheckContext() {
-  if (g_last_words) std::exchange(g_last_words, nullptr)();
-  std::string text = absl::StrCat("  in ", DescribePresentRun());
-  if (g_print_replay) absl::StrAppend(&text, "\nreplay: ", g_replay);
-  return text;
+// The context of a failed check: it ends the run as the failure of any oracle does.
+[[noreturn]] std::string EndOfCheck() {
+  SetCheckContext(nullptr);  // one more that fails on the way just ends the process
+  TripwireSafe outside_the_world;
+  RunResult result = PresentResult();
+  result.verdict = RunResult::Verdict::kViolation;
+  result.oracle = "check";
+  result.message = absl::StrCat("as standard error says, in ", DescribePresentRun());
+  const int status = g_conclude(result);
+  std::fflush(stdout);
+  _exit(status);
 }
 
 int Complain(absl::string_view message) {
@@ -100,8 +105,7 @@ class Tool {
         describe_(describe) {}
 
   int Main() {
-    SetCheckContext(&CheckContext);
-    WatchForHangs();
+    g_replay = ReplayLine(arguments_, arguments_.seed);
     if (arguments_.explain) return ExplainOne();
     return arguments_.many ? Many() : One();
   }
@@ -110,7 +114,6 @@ class Tool {
   RunOptions OptionsFor(uint64_t seed) const { return spec_.OptionsFor(seed); }
 
   RunResult RunOnce(const RunOptions& options, RunTrace trace) const {
-    g_replay = ReplayLine(arguments_, options.seed);
     SetCostlyChecks(true);
     TripwireArmed armed;
     return ExecuteAnyRun(options, factory_, std::move(trace));
@@ -146,8 +149,9 @@ class Tool {
   // At --until, or once `reached` is set.
   void StopWhere(RunTrace* trace, bool* reached) const {
     if (arguments_.until_event != 0) {
-      trace->after_event = [this, reached](EventLoop& loop) {
-        *reached = *reached || loop.events_dispatched() >= arguments_.until_event;
+      // Counted here: the second world of a migration has a loop of its own.
+      trace->after_event = [this, reached, events = uint64_t{0}](EventLoop&) mutable {
+        *reached = ++events >= arguments_.until_event || *reached;
       };
     }
     trace->stop = [this, reached](Duration now) {
@@ -155,7 +159,9 @@ class Tool {
     };
   }
 
+  // In this process, for a debugger's sake.
   int One() {
+    std::setvbuf(stdout, nullptr, _IOLBF, 0);  // whatever ends the process, the trace is out
     const RunOptions options = OptionsFor(arguments_.seed);
     if (!arguments_.write_scenario.empty() && !Write(options)) return kUsage;
     std::printf("run: %s seed %llu\noptions: %s\n", options.name.c_str(),
@@ -167,7 +173,9 @@ class Tool {
     if (!arguments_.break_on.empty()) trace.recorder = &probes;
     StopWhere(&trace, &reached);
     trace.tape = arguments_.tape;
-    g_print_replay = true;
+    g_conclude = [&](const RunResult& result) { return Conclude(options, result, reached); };
+    SetCheckContext(&EndOfCheck);
+    WatchForHangs();
     LimitMemory(kRunMemoryMbMax, &EndOfMemory);
     bool written = true;
     if (!arguments_.history.empty()) {
@@ -180,6 +188,11 @@ class Tool {
       return Complain(absl::StrCat("--history '", arguments_.history,
                                    "': expected a folder that files can be written to"));
     }
+    return Conclude(options, result, reached);
+  }
+
+  // `reached`: what --break-on waits for.
+  int Conclude(const RunOptions& options, const RunResult& result, bool reached) const {
     if (arguments_.tape) {
       RunOptions taped = options;
       taped.tape = result.tape;
@@ -206,45 +219,31 @@ class Tool {
     return static_cast<bool>(out.flush());
   }
 
-  int ExplainOne() {
+  // Apart, for the text of a failed check belongs into the story and onto the page.
+  int ExplainOne() const {
     const RunOptions options = OptionsFor(arguments_.seed);
     Recording recording;
     RunTrace trace;
     trace.recorder = &recording;
-    g_print_replay = true;
-    g_last_words = [this, &options, &recording] {
-      TripwireSafe outside_the_world;
-      RunResult result = PresentResult();
-      result.verdict = RunResult::Verdict::kViolation;
-      result.oracle = "check";
-      result.message = "a check failed, as standard error says";
-      Tell(options, recording, result);
-      std::fflush(stdout);
-    };
-    const RunResult result = RunOnce(options, std::move(trace));
-    g_last_words = nullptr;
-    return Tell(options, recording, result) ? StatusOf(result) : kUsage;
-  }
-
-  // False, with a complaint, where the page can't be written.
-  bool Tell(const RunOptions& options, const Recording& recording, const RunResult& result) const {
+    const Apart apart = RunApart(options, factory_, std::move(trace), [&](const RunResult& result) {
+      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, options.shards};
+      return Notes{Explain(recording, result, describe_, arguments_.lines),
+                   arguments_.html.empty() ? "" : HtmlPage(title, recording, result, describe_)};
+    });
+    const RunResult& result = apart.result;
+    const bool told = apart.notes.size() == 2;
     std::printf("run: %s seed %llu\n%s%s", options.name.c_str(),
                 static_cast<unsigned long long>(options.seed),
-                Explain(recording, result, describe_, arguments_.lines).c_str(),
-                StatsLines(result).c_str());
+                (told ? apart.notes[0] : VerdictLine(result)).c_str(), StatsLines(result).c_str());
     if (result.verdict != RunResult::Verdict::kOk) std::printf("replay: %s\n", g_replay.c_str());
-    if (!arguments_.html.empty()) {
-      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, options.shards};
-      std::ofstream out(arguments_.html);
-      out << HtmlPage(title, recording, result, describe_);
-      if (!out.flush()) {
-        Complain(
-            absl::StrCat("--html '", arguments_.html, "': expected a file that can be written"));
-        return false;
-      }
-      std::printf("page: %s\n", arguments_.html.c_str());
+    if (arguments_.html.empty() || !told) return StatusOf(result);
+    std::ofstream out(arguments_.html);
+    if (!(out << apart.notes[1]).flush()) {
+      return Complain(
+          absl::StrCat("--html '", arguments_.html, "': expected a file that can be written"));
     }
-    return true;
+    std::printf("page: %s\n", arguments_.html.c_str());
+    return StatusOf(result);
   }
 
   int StatusOf(const RunResult& result) const {

@@ -7,6 +7,8 @@ cd "$TEST_TMPDIR" || exit 1
 sim=$OLDPWD/$sim
 failures=0
 
+fail() { echo "FAILED: $*"; failures=$((failures + 1)); }
+
 # expect STATUS PATTERN -- ARGS...: exit status and a line that matches.
 expect() {
   local status=$1 pattern=$2 got
@@ -39,6 +41,10 @@ expect 0 'trace=[0-9a-f]{16}$' -- run --scenario ok.txt --seed 7
 expect 0 'node2 .*crashes: power$' -- run --scenario ok.txt
 expect 1 'expected a violation' -- run --scenario wants_violation.txt
 expect 2 "bad.txt:7:13: 'node9': expected node1 to node3" -- run --scenario bad.txt
+{ cat ok.txt && echo 'mutant raft.figure9'; } >no_bug.txt
+expect 2 "no_bug.txt:10:8: 'raft.figure9': expected the ID" -- run --scenario no_bug.txt
+cp wants_violation.txt "it's two.txt"
+expect 1 "^replay: .* --scenario 'it'.''s two.txt' " -- run --scenario "it's two.txt"
 expect 2 "--scenario 'nowhere.txt'" -- run --scenario nowhere.txt
 expect 2 "--scenario '/': expected a file, it is a folder" -- run --scenario /
 expect 2 "--scenario '/dev/zero': expected at most 8388608 bytes" -- run --scenario /dev/zero
@@ -53,14 +59,14 @@ expect 0 'virtual=5[.]' -- run --swarm --seed 1 --until 5s --log none
 expect 0 '^verdict: undecided stopped' -- run --swarm --seed 1 --break-on 'load starts' --log none
 expect 0 '^verdict: ok' -- run --swarm --seed 1 --break-on 'nobody says this' --log none
 expect 0 'no line and no probe has this text' -- run --swarm --break-on 'nobody says' --log none
-expect 0 'cannot tell whether' -- run --swarm --at ffff --commit unknown --log none
+expect 2 'was not told its commit' -- run --swarm --at ffff --commit unknown --log none
 expect 0 '^events=300 ' -- run --swarm --seed 1 --until event:300 --log none
 expect 2 "--until 'soon'" -- run --swarm --until soon
 # A rare path is in no line of the trace.
 probe=$("$sim" run --swarm --seed 1 --log none | sed -n 's/^probes: \([^= ]*\)=.*/\1/p')
 expect 0 " reaches $probe\$" -- run --swarm --seed 1 --break-on "$probe" --log none
 grep -q '^verdict: undecided stopped' <<<"$output" ||
-  { echo "FAILED: no stop at $probe"; failures=$((failures + 1)); }
+  fail "no stop at $probe"
 # Another commit is refused by whoever runs something.
 for command in run explain shrink bisect diverge; do
   expect 2 "--at 'ffff': this program is of commit abcd" \
@@ -77,16 +83,16 @@ for seed in 1 2 3 4 5 6 7 8; do
   expect 0 "$trace" -- run --swarm --seed "$seed" --write-scenario "taped$seed.txt" --tape
   expect 0 "$trace" -- run --scenario "taped$seed.txt"
   grep -q '^choices listed$' "taped$seed.txt" ||
-    { echo "FAILED: no tape"; failures=$((failures + 1)); }
+    fail "no tape"
 done
 expect 2 '--tape: expected together with --write-scenario' -- run --swarm --tape
 expect 2 "--write-scenario 'no/such/folder'" -- run --swarm --write-scenario no/such/folder
 
 expect 1 '^verdict: FAILED graph-symmetry' -- run --swarm --seed 2 --mutate=toy.edges
 count=$(grep -c 'tools/dev sim' <<<"$output")
-[ "$count" -eq 1 ] || { echo "FAILED: $count replay lines"; failures=$((failures + 1)); }
+[ "$count" -eq 1 ] || fail "$count replay lines"
 grep -qE '^replay: tools/dev sim run --swarm --seed 2 --mutate=toy.edges --at unknown$' \
-  <<<"$output" || { echo "FAILED: no replay line"; failures=$((failures + 1)); }
+  <<<"$output" || fail "no replay line"
 
 # A failing run gets small, fails by the same oracle, and is clean without its bug.
 expect 0 'faults [0-9]+ to 0 .*lines of the tape [0-9]+ to 0 .*operations [0-9]+ to [1-9] ' \
@@ -100,34 +106,44 @@ grep -q '^# mutant: toy.edges$' shrunk.txt && grep -q '^# oracle: graph-symmetry
 expect 0 '^# oracle: check$' -- shrink --swarm --seed 1 --mutate=toy.check --seconds 60
 expect 0 '^# oracle: check$' \
   -- shrink --swarm --seed 1 --mutate=toy.hang --seconds 1
+# Stopped, it writes the smallest so far.
+"$sim" shrink --swarm --seed 1 --mutate=toy.storm --seconds 0 --out half.txt 2>half.log &
+until grep -qs begin half.log; do sleep 0.1; done
+kill -TERM $!
+wait $! && grep -q '^# oracle: storm$' half.txt || fail "a stopped shrink leaves nothing"
 expect 1 "^the run doesn't fail" -- shrink --swarm --seed 1 --seconds=60
 expect 2 "--seconds 'x': expected a number of seconds" -- shrink --swarm --seed 1 --seconds=x
 expect 2 'expected one of --swarm and --scenario FILE' -- run
 expect 2 'shrink --seeds: expected one run' -- shrink --swarm --seeds 1..3
 
-# A failed check: in one run the context has the replay line; in a campaign the
+# A failed check: one run ends as by any other oracle; in a campaign the
 # parent reports the seed and goes on.
-expect 134 '^replay: tools/dev sim run --swarm --seed 1 --mutate=toy.check' \
+expect 1 '^replay: tools/dev sim run --swarm --seed 1 --mutate=toy.check' \
   -- run --swarm --seed 1 --mutate=toy.check
+expect 1 '^verdict: FAILED check: .*node[0-9] at [0-9.]+s, event' \
+  -- run --swarm --seed 1 --mutate=toy.late --write-scenario late.txt --tape
+grep -q '^run: swarm seed 1' <<<"$output" || fail "what it had printed is lost"
+expect 1 "$(grep -o 'trace=.*' <<<"$output")" -- run --scenario late.txt
+grep -q '^choices listed$' late.txt || fail "a failed check leaves no tape"
 expect 1 '^runs 3, ok 0, failed 3' -- run --swarm --seeds 1..3 --mutate=toy.check
 grep -q '^seed 2: verdict: FAILED check: .*planted' <<<"$output" ||
-  { echo "FAILED: seed 2 isn't reported"; failures=$((failures + 1)); }
+  fail "seed 2 isn't reported"
 
 # It gets its page all the same.
-expect 134 '^page: check.html$' -- explain --swarm --seed 1 --mutate=toy.late --html check.html
-grep -q 'a check failed' check.html || { echo "FAILED: no page"; failures=$((failures + 1)); }
+expect 1 '^page: check.html$' -- explain --swarm --seed 1 --mutate=toy.late --html check.html
+grep -q 'CHECK failed: .*planted' check.html || fail "no page"
 
 # What never comes to rest is a failure too.
 expect 1 '^verdict: FAILED storm: more than [0-9]+ events within a second' \
   -- run --swarm --seed 1 --mutate=toy.storm
-expect 134 '^CHECK failed: .*hang: one event has taken' \
+expect 1 '^CHECK failed: .*hang: one event has taken' \
   -- run --swarm --seed 1 --mutate=toy.hang
 
 expect 0 '^runs 8, ok 8, failed 0' -- run --swarm --seeds 1..8 --jobs 2 --hashes forward.txt
 expect 0 '^runs 8, ok 8' -- run --swarm --seeds 1..8 --reverse --check-hashes forward.txt
 expect 1 '^runs [0-9]+, ok 0, failed [1-9]' \
   -- run --swarm --seeds 9..50 --fail-fast --mutate=toy.edges
-[ "$(wc -l <forward.txt)" -eq 8 ] || { echo "FAILED: not 8 hashes"; failures=$((failures + 1)); }
+[ "$(wc -l <forward.txt)" -eq 8 ] || fail "not 8 hashes"
 sed -i '3s/,.*/,0000000000000000/' forward.txt
 expect 4 '^seed 3: NOT deterministic' -- run --swarm --seeds 1..8 --check-hashes forward.txt
 
@@ -145,21 +161,38 @@ expect 1 '^the first event that differs: [0-9]+$' \
   -- diverge --scenario edges.txt -- --scenario edges.txt --mutate=toy.edges
 grep -A1 '^what differs in event' <<<"$output" | tail -n 1 | grep -q '^  [a-z]' ||
   { echo "FAILED: not said what differs"; tail -n 5 <<<"$output"; failures=$((failures + 1)); }
+expect 0 '^equal: 0 events' -- diverge --swarm --seed 1 --mutate=toy.check
+expect 2 'diverge --until: expected with the command run' -- diverge --swarm --until=3s
 expect 2 "diverge --seeds" -- diverge --swarm --seeds 1..3
-expect 0 '^the failure became likely between events' \
+expect 3 '^no moment stands out' \
   -- bisect --scenario edges.txt --mutate=toy.edges --moments 3 --futures 2
+# A failed check ends its process, and neither of the two.
+expect 0 '^the failure became likely between events' \
+  -- bisect --scenario ok.txt --mutate=toy.race --moments 6 --futures 8
+grep -q '^from [0-9.]*s to ' <<<"$output" || fail "not told what happened then"
+expect 0 '^equal: [1-9][0-9]* events' -- diverge --scenario ok.txt --mutate=toy.late
+expect 1 'verdict: FAILED check' -- diverge --scenario ok.txt -- --scenario ok.txt --mutate=toy.late
 expect 1 'expected a run that fails' -- bisect --scenario ok.txt
 expect 2 "--moments '1': expected a number from 2 to 1000" -- bisect --swarm --moments 1
 
 # explore: failures with their replay lines, a journal that goes on, JSON.
-fail() { echo "FAILED: $*"; failures=$((failures + 1)); }
 expect 2 'expected --seeds A..B or --seconds S' -- explore
 expect 2 "--guided 'perhaps': expected yes or no" -- explore --seconds 1 --guided perhaps
 expect 1 '^runs 6, ok 0, failed 6' \
   -- explore --seeds 1..6 --mutate toy.check --json check.json --out found
 [ "$(grep -c '"oracle": "check"' check.json)" -eq 6 ] || fail "not 6 failures in the JSON"
-expect 134 'in seed 3' -- run --scenario found/failures/check-3-3.txt
-# Without a folder of its own the JSON has one, begun anew each time.
+expect 1 'in seed 3' -- run --scenario found/failures/check-3-3.txt
+expect 1 '^runs 1, ok 0' -- explore --seeds 1..1 --mutate toy.late --json late.json --shrink 0
+grep -q '"event": [1-9]' late.json || fail "a failed check has no event"
+# Without a folder of its own the JSON has one, begun anew unless the same one was stopped.
+expect 1 '^runs 1, ok 0' -- explore --seeds 1..1 --mutate toy.late --json late.json --shrink 0
+rm late.json.d/finished
+expect 1 '^runs 0,' -- explore --seeds 1..1 --mutate toy.late --json late.json --shrink 0
+grep -q '"event": [1-9]' late.json || fail "what the stopped one had found is lost"
+# Nor does another program go on with it, where no commit tells them apart.
+{ cat "$sim" && echo other; } >other-sim && chmod +x other-sim
+expect 0 '^runs 1, ok 1' -- explore --seeds 1..1 --out mine
+sim=./other-sim expect 2 'holds another exploration' -- explore --seeds 1..1 --out mine
 expect 1 '^runs 1, ok 0, failed 1' \
   -- explore --seeds 2..2 --mutate toy.edges --json alone.json --shrink 5
 for key in scenario shrunk; do
@@ -202,6 +235,11 @@ until [ "$(wc -l <killed/journal)" -gt 3 ]; do sleep 0.1; done 2>/dev/null
 kill -KILL $!
 wait $! 2>/dev/null
 grep -q . killed/probes || fail "the probes are forgotten"
+
+# exhaust: the path to a failure is told, and fails again.
+expect 1 "^replay: .* --path '.+'$" -- exhaust --entries 1 --mutate raft.vote-twice
+path=$(sed -n 's/^path: //p' <<<"$output" | tail -n 1)
+expect 1 '^FAILED' -- exhaust --entries 1 --mutate raft.vote-twice --path "$path"
 
 # mutants: of which the toy has none. Who forgets some keeps the rows of the others.
 expect 2 "--only 'nosuch': expected the beginning of an ID" -- mutants --only nosuch --table t.md

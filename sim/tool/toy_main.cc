@@ -1,6 +1,7 @@
 // The tool over the toy store, for its own tests. --mutate=toy.BUG switches a bug on:
-// toy.check fails a check at once and toy.late in the run, toy.storm and toy.hang never
-// come to rest, toy.hoard takes all memory, toy.edges loses incoming relationships.
+// toy.check fails a check at once and toy.late in the run, toy.race where events came in one
+// order long before, toy.storm and toy.hang never come to rest, toy.hoard takes all memory,
+// toy.edges loses incoming relationships.
 #include <memory>
 #include <vector>
 
@@ -23,6 +24,18 @@ void Hoard(env::Env& env, std::vector<std::unique_ptr<char[]>>* all) {
   env.scheduler.After(Duration::Milliseconds(10), "toy.hoard", [&env, all] { Hoard(env, all); });
 }
 
+// Which of two events of one instant comes first decides what happens a second later.
+void Race(env::Env& env) {
+  const auto winner = std::make_shared<int>(0);
+  for (const int runner : {1, 2}) {
+    env.scheduler.Post("toy.race", [winner, runner] {
+      if (*winner == 0) *winner = runner;
+    });
+  }
+  env.scheduler.After(Duration::Seconds(1), "toy.race",
+                      [winner] { GRAPHDB_CHECK(*winner == 1) << "planted"; });
+}
+
 std::unique_ptr<Program> MakeToy(const ProgramOptions& options, env::Env& env) {
   const char* mutant = ActiveMutant();
   const std::string id = mutant == nullptr ? "" : mutant;
@@ -35,6 +48,9 @@ std::unique_ptr<Program> MakeToy(const ProgramOptions& options, env::Env& env) {
   if (id == "toy.late") {
     env.scheduler.After(Duration::Seconds(5), "toy.late",
                         [] { GRAPHDB_CHECK(false) << "planted"; });
+  }
+  if (id == "toy.race") {
+    env.scheduler.After(Duration::Seconds(2), "toy.race", [&env] { Race(env); });
   }
   if (id == "toy.hang") {
     env.scheduler.Post("toy.hang", [] {
