@@ -76,6 +76,16 @@ expect 1 ";failed_seeds:7" campaign swarm 1..9
 stand_in sim 'echo "$@"; echo "mutants: up to 5 seeds of each base, 0 not found in time"'
 expect 0 "--forget" campaign mutants
 
+# One build whose traces differ is enough.
+expect 2 "'o3': expected clang, o0" campaign builds o0+o3
+for build in o0+zero:0 pattern:4; do
+  mkdir -p "$tmp/builds/state/${build%:*}"
+  stand_in "builds/state/${build%:*}/graphdb-sim" \
+    "case \"\$*\" in *'--seeds 1..1000 --check-hashes '*) exit ${build#*:};; esac; exit 1"
+done
+expect 1 "result=failed seeds=1..1000 note=o0+zero:equal;pattern:differs" \
+  campaign builds o0+zero pattern
+
 # A tuned simulator counts for the sources that it was built from.
 simulator=graphdb-sim-$head
 cp "$tmp/sim" "$tmp/$simulator"

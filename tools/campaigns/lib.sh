@@ -10,13 +10,13 @@ mkdir -p "$state" "$out"
 GRAPHDB_COMMIT=$(tree_commit)
 export GRAPHDB_COMMIT
 
-# program //PACKAGE:NAME: prints the path of the campaign's own copy of it, which no build
-# beside the campaign changes.
+# program //PACKAGE:NAME [FLAG...]: prints the path of the campaign's own copy of it, which no
+# build beside the campaign changes.
 program() {
   local label=${1#//} copy=$state/${1#*:}
   if [ ! -x "$copy" ]; then
-    bazel_do build "$1" >&2 && cp -fL "bazel-bin/${label/:/\/}" "$copy.new" &&
-      mv "$copy.new" "$copy" || return 1
+    bazel_do build "${@:2}" "$1" >&2 && mkdir -p "$state" &&
+      cp -fL "bazel-bin/${label/:/\/}" "$copy.new" && mv "$copy.new" "$copy" || return 1
   fi
   echo "$copy"
 }
