@@ -143,7 +143,7 @@ class PageData {
       // What led to the failure matters more than what followed: three to one.
       const bool back = before > 0 && (after == messages.size() || n % 4 != 3);
       const size_t index = back ? --before : after++;
-      used += AddMessage(index, std::move(texts[index]));
+      used += AddMessage(index, texts[index]);
     }
     Json& list = data_["messages"];
     std::sort(list.begin(), list.end(), [](const Json& a, const Json& b) { return a[0] < b[0]; });
@@ -301,14 +301,11 @@ class PageData {
   }
 
   // Returns how many bytes it takes.
-  size_t AddMessage(size_t index, std::string text) {
+  size_t AddMessage(size_t index, const std::string& text) {
     const RecordedMessage& message = recording_.messages()[index];
-    if (text.size() > kMessageTextMax) {
-      text =
-          absl::StrCat(text.substr(0, kMessageTextMax), " ... (", message.bytes.size(), " bytes)");
-    }
     size_t bytes = 0;
-    const auto [found, fresh] = strings_.try_emplace(std::move(text), strings_.size());
+    const auto [found, fresh] =
+        strings_.try_emplace(Shortened(text, kMessageTextMax), strings_.size());
     if (fresh) bytes += Append(found->first, &data_["strings"]);
     const Json row = {recording_.first_message() + index,
                       ActorNumber(message.from),

@@ -61,7 +61,7 @@ class Explorer {
 
   int Main() {
     std::string build = BuildName(arguments_.commit);
-    // In a folder that was named more seconds go on where fewer have ended.
+    // Only in a folder that the user named may a run of more seconds extend one of fewer.
     if (!arguments_.out_given) absl::StrAppend(&build, " seconds=", arguments_.seconds);
     const std::string head = JournalHead(arguments_.options, build, arguments_.mutant);
     if (!arguments_.out_given) OutFolder::ForgetUnlessStopped(arguments_.out, head);
