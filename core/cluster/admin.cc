@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "core/base/buggify.h"
 #include "core/base/mutant.h"
 #include "core/cluster/gateway.h"
@@ -406,24 +407,23 @@ Task<v1::ClientResponse> Admin::Snapshot(std::shared_ptr<Caller> caller) {
   header.at = *at;
   header.id_bound = meta->id_bound();
   header.num_shards = options_.num_shards;
-  header.snapshot_id = env_.random.Stream("cluster.snapshot", at->value()).Next();
+  header.snapshot_id =
+      absl::StrFormat("%032x", env_.random.Stream("cluster.snapshot", at->value()).Next());
   const std::unique_ptr<SnapshotFileWriter> writer = options_.make_snapshot_writer();
   std::string bytes;
   status = writer->Begin(header, &bytes);
   SnapshotSource source(router_, *std::move(map), *at, options_.snapshot_page_entries);
+  const SnapshotSource::Visit add = [&](const ElementVersion& e) { return writer->Add(e, &bytes); };
   while (status.ok()) {  // ends with the source
     status = co_await WaitFor(*caller);
     if (!status.ok()) break;
     // As for a reader that is slow.
     if (GRAPHDB_BUGGIFY("cluster.snapshot_dawdles")) (void)co_await router_.Sleep(kDawdlesFor);
-    absl::StatusOr<std::optional<SnapshotPage>> page = co_await source.Next();
-    status = page.status();
-    if (!status.ok()) break;
-    if (!page->has_value()) {
+    if (source.done()) {
       status = writer->Finish(&bytes);
       break;
     }
-    status = writer->Add(**page, &bytes);
+    status = co_await source.Next(add);
     if (bytes.size() < options_.tuning.snapshot_piece_bytes) continue;
     v1::ClientResponse part;
     *part.mutable_admin()->mutable_snapshot()->mutable_data() = std::exchange(bytes, {});

@@ -8,13 +8,11 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "core/base/ids.h"
-#include "core/graph/element.h"
 
 namespace graphdb::cluster {
 
@@ -22,34 +20,30 @@ struct SnapshotHeader {
   std::string cluster_id;  // 16 bytes
   Timestamp at;            // S: the state is that of this timestamp, exactly
   uint16_t num_shards = 0;
-  uint64_t id_bound = 0;     // ids of the elements are at or below it
-  uint64_t snapshot_id = 0;  // drawn
+  uint64_t id_bound = 0;    // ids of the elements are at or below it
+  std::string snapshot_id;  // 32 hex digits
+  // A delta holds every change with a commit timestamp in (from, at].
+  bool delta = false;
+  Timestamp from;
+  std::string base_id;  // snapshot_id of the file whose timestamp is `from`; may be empty
 };
 
-struct VersionedNode {
-  graph::Node node;
-  Timestamp version;
+// One version of a node, or of a relationship under its out edge, as the engine stores it.
+struct ElementVersion {
+  absl::string_view key;  // a logical key
+  Timestamp timestamp;
+  absl::string_view record;  // docs/formats/element.md; empty if deleted
+  bool deleted = false;      // in a delta only
 };
 
-struct VersionedRelationship {
-  graph::Relationship relationship;
-  Timestamp version;
-};
-
-// All nodes come before the first relationship, each kind in the order of shard
-// and key.
-struct SnapshotPage {
-  ShardId shard;
-  std::vector<VersionedNode> nodes;
-  std::vector<VersionedRelationship> relationships;
-};
-
+// A full snapshot is given all nodes and then all relationships, each in key order. A delta is
+// given its versions in any order, and may be given several versions of one element.
 class SnapshotFileWriter {
  public:
   virtual ~SnapshotFileWriter() = default;
   // Each appends the bytes that are complete to `out`.
   virtual absl::Status Begin(const SnapshotHeader& header, std::string* out) = 0;
-  virtual absl::Status Add(const SnapshotPage& page, std::string* out) = 0;
+  virtual absl::Status Add(const ElementVersion& element, std::string* out) = 0;
   virtual absl::Status Finish(std::string* out) = 0;
 };
 

@@ -4,8 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
-#include "core/base/status_macros.h"
-#include "core/graph/codec.h"
+#include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::cluster {
@@ -13,12 +12,6 @@ namespace {
 
 storage::KeyRange RangeOf(storage::Tag tag, const shard::SlotSpan& span) {
   return storage::LogicalRange(tag, storage::SlotRange{span.first, span.last});
-}
-
-// A planted bug.
-void DropLast(SnapshotPage* page) {
-  if (!page->nodes.empty()) page->nodes.pop_back();
-  if (!page->relationships.empty()) page->relationships.pop_back();
 }
 
 }  // namespace
@@ -42,30 +35,15 @@ void SnapshotSource::NextRange() {
   phase_ = phase_ == Phase::kNodes ? Phase::kRelationships : Phase::kDone;
 }
 
-absl::Status SnapshotSource::AddEntry(const v1::ReadEntry& entry, SnapshotPage* page) const {
-  GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(entry.key()));
-  const Timestamp version(entry.version());
-  if (key.tag == storage::Tag::kNode) {
-    GRAPHDB_ASSIGN_OR_RETURN(graph::Node node, graph::DecodeNode(key.node, entry.value()));
-    page->nodes.push_back({std::move(node), version});
-    return absl::OkStatus();
-  }
-  if (!key.outgoing) return absl::OkStatus();  // the out edge owns the relationship
-  graph::Relationship relationship;
-  relationship.id = key.relationship;
-  relationship.type = key.type;
-  relationship.start = key.node;
-  relationship.end = key.other;
-  GRAPHDB_ASSIGN_OR_RETURN(relationship.properties,
-                           graph::DecodeRelationshipProperties(entry.value()));
-  page->relationships.push_back({std::move(relationship), version});
-  return absl::OkStatus();
+double SnapshotSource::PhaseDone() const {
+  if (phase_ == Phase::kDone) return 1;
+  const Slot slot =
+      resume_.empty() ? map_.shards()[shard_].slots[span_].first : storage::SlotOfKey(resume_);
+  return static_cast<double>(slot.value()) / kSlotCount;
 }
 
-Task<absl::StatusOr<std::optional<SnapshotPage>>> SnapshotSource::Next() {
-  if (phase_ == Phase::kDone) co_return std::optional<SnapshotPage>();
-  SnapshotPage page;
-  page.shard = map_.shards()[shard_].shard;
+Task<absl::Status> SnapshotSource::Next(Visit visit) {
+  const ShardId shard = map_.shards()[shard_].shard;
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(at_.value());
   if (GRAPHDB_MUTANT("prop-P7.at-one-timestamp")) {
@@ -77,28 +55,32 @@ Task<absl::StatusOr<std::optional<SnapshotPage>>> SnapshotSource::Next() {
   range->mutable_range()->set_begin(resume_.empty() ? BeginOfRange() : resume_);
   range->mutable_range()->set_end(EndOfRange());
   const absl::StatusOr<v1::ShardResponse> response =
-      co_await router_.Send(page.shard, std::move(request));
+      co_await router_.Send(shard, std::move(request));
   if (!response.ok()) co_return response.status();
   if (response->status() == v1::SHARD_TOO_OLD) {
     co_return absl::AbortedError(
-        "too old: the snapshot began more than txn.version_retention ago; begin it again");
+        "the versions that the snapshot reads are no longer kept, because its hold has ended; "
+        "create the snapshot again");
   }
   if (response->status() != v1::SHARD_OK || response->read().ranges_size() != 1) {
     co_return absl::UnavailableError(
-        absl::StrCat("shard ", page.shard.value(), ": ", response->message()));
+        absl::StrCat("shard ", shard.value(), ": ", response->message()));
   }
   const v1::ReadRangeResult& result = response->read().ranges(0);
-  for (const v1::ReadEntry& entry : result.entries()) {
-    const absl::Status added = AddEntry(entry, &page);
+  int count = result.entries_size();
+  if (GRAPHDB_MUTANT("prop-P7.page-boundary") && !result.resume().empty()) --count;
+  for (int i = 0; i < count; ++i) {
+    const v1::ReadEntry& entry = result.entries(i);
+    if (!storage::IsElementKey(entry.key())) continue;
+    const absl::Status added = visit({entry.key(), Timestamp(entry.version()), entry.value()});
     if (!added.ok()) co_return added;
   }
-  if (GRAPHDB_MUTANT("prop-P7.page-boundary") && !result.resume().empty()) DropLast(&page);
   if (result.resume().empty()) {
     NextRange();
   } else {
     resume_ = result.resume();
   }
-  co_return std::optional<SnapshotPage>(std::move(page));
+  co_return absl::OkStatus();
 }
 
 }  // namespace graphdb::cluster

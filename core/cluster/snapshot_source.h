@@ -5,7 +5,7 @@
 // Deterministic thread only.
 #pragma once
 
-#include <optional>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -23,8 +23,13 @@ class SnapshotSource {
   SnapshotSource(Router& router, shard::ShardMap map, Timestamp at, uint32_t page_entries)
       : router_(router), map_(std::move(map)), at_(at), page_entries_(page_entries) {}
 
-  // Unset at the end.
-  Task<absl::StatusOr<std::optional<SnapshotPage>>> Next();
+  using Visit = std::function<absl::Status(const ElementVersion&)>;
+  // Reads the next page and visits its elements. Requires !done().
+  Task<absl::Status> Next(Visit visit);
+  bool done() const { return phase_ == Phase::kDone; }
+  const char* phase() const { return phase_ == Phase::kNodes ? "nodes" : "relationships"; }
+  // 0 to 1. Slots are a hash of the id, so the position among them measures progress.
+  double PhaseDone() const;
 
  private:
   enum class Phase { kNodes, kRelationships, kDone };
@@ -32,7 +37,6 @@ class SnapshotSource {
   std::string BeginOfRange() const;
   std::string EndOfRange() const;
   void NextRange();
-  absl::Status AddEntry(const v1::ReadEntry& entry, SnapshotPage* page) const;
 
   Router& router_;
   const shard::ShardMap map_;

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_format.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/snapshot_writer.h"
+#include "core/storage/elements.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
@@ -19,7 +19,7 @@ class FileWriter : public cluster::SnapshotFileWriter {
   absl::Status Begin(const cluster::SnapshotHeader& header, std::string* out) override {
     SnapshotHeader line;
     line.cluster = absl::BytesToHexString(header.cluster_id);
-    line.snapshot_id = absl::StrFormat("%032x", header.snapshot_id);
+    line.snapshot_id = header.snapshot_id;
     line.to_seq = header.at;
     line.shards = header.num_shards;
     line.id_bound = header.id_bound;
@@ -29,12 +29,15 @@ class FileWriter : public cluster::SnapshotFileWriter {
     return absl::OkStatus();
   }
 
-  absl::Status Add(const cluster::SnapshotPage& page, std::string* out) override {
-    for (const cluster::VersionedNode& node : page.nodes) {
-      GRAPHDB_RETURN_IF_ERROR(writer_->Add(node.node, node.version));
-    }
-    for (const cluster::VersionedRelationship& r : page.relationships) {
-      GRAPHDB_RETURN_IF_ERROR(writer_->Add(r.relationship, r.version));
+  absl::Status Add(const cluster::ElementVersion& element, std::string* out) override {
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(element.key));
+    if (key.tag == storage::Tag::kNode) {
+      GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(key.node, element.record));
+      GRAPHDB_RETURN_IF_ERROR(writer_->Add(node, element.timestamp));
+    } else {
+      GRAPHDB_ASSIGN_OR_RETURN(const graph::Relationship relationship,
+                               storage::RelationshipFrom(element.key, element.record));
+      GRAPHDB_RETURN_IF_ERROR(writer_->Add(relationship, element.timestamp));
     }
     out->append(writer_->TakeOutput());
     return absl::OkStatus();
@@ -66,6 +69,8 @@ absl::StatusOr<cluster::FoundingState> ReadFoundingState(const env::KvReader& re
   state.restored = true;
   state.oracle_bound = marker->to_seq.value() + 1;
   state.id_bound = marker->id_bound;
+  state.source_cluster = marker->source_cluster;
+  state.source_through = marker->to_seq;
   return state;
 }
 

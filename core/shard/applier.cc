@@ -77,6 +77,7 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
     case Body::kClusterVersion:
       SetVersion(command.cluster_version().version());
       return absl::OkStatus();
+    case Body::kControl:
     case Body::kAdopt:
     case Body::BODY_NOT_SET:
       break;

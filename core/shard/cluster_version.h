@@ -19,8 +19,10 @@ namespace graphdb::shard {
 
 // What every cluster is founded with; state that says nothing has it.
 inline constexpr uint32_t kFirstClusterVersion = 1;
+// Adds the change log, holds, the write fence and imports.
+inline constexpr uint32_t kMigrationClusterVersion = 2;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = 1;
+inline constexpr uint32_t kNewestClusterVersion = kMigrationClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

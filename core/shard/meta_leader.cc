@@ -71,6 +71,8 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
       effects->push_back(meta_effect::ReadIndex{round});
       return;
     }
+    case Body::kPutCopy:
+    case Body::kRaiseAllocators:
     case Body::BODY_NOT_SET:
       break;
   }

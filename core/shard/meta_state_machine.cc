@@ -90,6 +90,8 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
       state->set_cluster_version(
           std::max(state->cluster_version(), command.cluster_version().version()));
       return absl::OkStatus();
+    case Body::kPutCopy:
+    case Body::kRaiseAllocators:
     case Body::BODY_NOT_SET:
       break;
   }

@@ -63,6 +63,8 @@ struct ApplyResult {
   size_t collected = 0;                     // versions, by a collect
   bool more_to_drop = false;                // by raised floors: more than goes with one entry
   bool state_changed = false;               // what LoadShardState reads is another now
+  bool control_refused = false;             // control: the action had no effect
+  std::string undo_after;                   // control: as in ShardControlReply
 };
 
 class ShardStateMachine {
@@ -93,6 +95,12 @@ struct ShardStateView {
   std::string collect_after;  // as in ShardStateRecord
   Timestamp collect_due;
   uint32_t cluster_version = kFirstClusterVersion;
+  Timestamp versions_held_from;  // 0: no hold keeps versions
+  uint64_t first_change = 0;     // the oldest record of the change log
+  uint64_t hold_clock_ms = 0;
+  uint64_t next_hold_expiry_ms = 0;  // 0: there is no hold
+  v1::WriteFence write_fence;
+  v1::ShardImport import;
 };
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine);
 

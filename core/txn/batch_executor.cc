@@ -11,6 +11,7 @@
 #include "core/graph/codec.h"
 #include "core/graph/proto_convert.h"
 #include "core/txn/delete_in_parts.h"
+#include "core/txn/writes_disabled.h"
 
 namespace graphdb::txn {
 namespace {
@@ -397,7 +398,7 @@ v1::ErrorInfo ToErrorInfo(const absl::Status& status) {
       info.set_reason(v1::OUTCOME_UNKNOWN);
       break;
     case absl::StatusCode::kFailedPrecondition:
-      info.set_reason(v1::CONSTRAINT);
+      info.set_reason(IsWritesDisabled(status) ? v1::WRITES_DISABLED : v1::CONSTRAINT);
       break;
     case absl::StatusCode::kNotFound:
       info.set_reason(v1::NO_SUCH_ELEMENT);

@@ -14,6 +14,8 @@ CommitState StateOf(v1::Verdict verdict) {
   switch (verdict) {
     case v1::VERDICT_CONFLICT:
       return CommitState::kConflict;
+    case v1::VERDICT_READ_ONLY:
+      return CommitState::kReadOnly;
     case v1::VERDICT_CONSTRAINT:
       return CommitState::kConstraint;
     case v1::VERDICT_REFUSED:

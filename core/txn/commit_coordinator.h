@@ -42,6 +42,7 @@ struct CommitOptions {
 enum class CommitState : uint8_t {
   kCommitted,
   kConflict,     // no effect; run the transaction again
+  kReadOnly,     // no effect; the shard is fenced, or an import is running
   kConstraint,   // no effect; rule T8
   kRefused,      // no effect; aborted by another
   kTooOld,       // no effect; it has lived longer than its shards allow

@@ -33,6 +33,8 @@ absl::Status ReadStatus(const absl::StatusOr<v1::ShardResponse>& response) {
       return absl::AbortedError("the shard map has changed");
     case v1::SHARD_TOO_OLD:
       return absl::AbortedError(response->message());
+    case v1::SHARD_IMPORTING:
+      return absl::UnavailableError(response->message());
     case v1::SHARD_INVALID:
       return absl::InternalError(absl::StrCat("read refused: ", response->message()));
     default:

@@ -39,6 +39,9 @@ class ShardClient {
   // Issued after the call. kUnavailable.
   virtual Task<absl::StatusOr<Timestamp>> GetTimestamp() = 0;
   virtual Task<absl::StatusOr<IdBlock>> AllocateIds(uint32_t count) = 0;
+  // Ids that were allocated at or below this value must not be used: an import may have brought
+  // the same ids. Current as of the last timestamp that was received.
+  virtual uint64_t IdFloor() const { return 0; }
   virtual Task<bool> Sleep(Duration duration) = 0;
   virtual Instant Now() const = 0;
   // The newest map this node knows of; not empty once the cluster is founded.

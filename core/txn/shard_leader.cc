@@ -17,6 +17,7 @@ void ShardLeader::Step(const ShardEvent& event, std::vector<ShardEffect>* effect
   impl_->Step(event, effects);
 }
 bool ShardLeader::leading() const { return impl_->leading(); }
+const shard::ShardStateView& ShardLeader::state() const { return impl_->state(); }
 Timestamp ShardLeader::read_floor() const { return impl_->read_floor(); }
 Timestamp ShardLeader::newest_read() const { return impl_->newest_read(); }
 std::optional<Timestamp> ShardLeader::commit_floor() const { return impl_->commit_floor(); }

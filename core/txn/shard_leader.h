@@ -168,8 +168,9 @@ class ShardLeader {
   void Step(const ShardEvent& event, std::vector<ShardEffect>* effects);
 
   bool leading() const;
-  Timestamp read_floor() const;   // for tests and traces; meaningful while leading
-  Timestamp newest_read() const;  // answered by this leadership; 0: none
+  const shard::ShardStateView& state() const;  // meaningful while leading
+  Timestamp read_floor() const;                // for tests and traces; meaningful while leading
+  Timestamp newest_read() const;               // answered by this leadership; 0: none
   // The floor that it takes timestamps for commits by; nullopt until it has one.
   std::optional<Timestamp> commit_floor() const;
 

@@ -33,6 +33,7 @@ class ShardLeader::Impl {
 
   void Step(const ShardEvent& event, std::vector<ShardEffect>* effects);
   bool leading() const { return leading_; }
+  const shard::ShardStateView& state() const { return state_; }
   Timestamp read_floor() const { return floor_; }
   Timestamp newest_read() const { return newest_read_; }
   std::optional<Timestamp> commit_floor() const {

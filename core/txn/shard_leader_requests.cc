@@ -135,6 +135,8 @@ void ShardLeader::Impl::On(const shard_event::Request& event) {
     case v1::ShardRequest::kFinish:
       *command.mutable_finish() = event.request.finish();
       break;
+    case v1::ShardRequest::kControl:
+    case v1::ShardRequest::kChanges:
     case v1::ShardRequest::BODY_NOT_SET:
       return Reply(event.id, v1::SHARD_INVALID, "empty request");
   }

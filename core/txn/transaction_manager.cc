@@ -33,7 +33,7 @@ TransactionManager::TransactionManager(ShardClient& client, Random random, Trans
       own_session_(DrawSession(&random_)) {}
 
 AsyncOr<uint64_t> TransactionManager::NextIdCounter() {
-  if (ids_.count == 0) {
+  while (ids_.count == 0 || ids_.first <= client_.IdFloor()) {  // a new block is above the floor
     const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(limits_.id_block);
     if (!block.ok()) co_return absl::UnavailableError(block.status().message());
     // Two may have asked at once: the later block wins, the other's rest is lost.

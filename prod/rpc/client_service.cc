@@ -37,7 +37,7 @@ void BoundTimeout(const grpc::CallbackServerContext& context, v1::ClientRequest*
   if (deadline == SystemTime::max()) return;
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
       deadline - std::chrono::system_clock::now());
-  constexpr int64_t kTimeoutMsMax = 24 * 3600 * 1000;
+  constexpr int64_t kTimeoutMsMax = int64_t{30} * 24 * 3600 * 1000;  // an export may take days
   const auto left_ms = static_cast<uint32_t>(std::clamp<int64_t>(left.count(), 1, kTimeoutMsMax));
   if (request->timeout_ms() == 0 || request->timeout_ms() > left_ms)
     request->set_timeout_ms(left_ms);

@@ -99,7 +99,7 @@ constexpr Option kTable[] = {
     Run<&RunOptions::supervisor_delay>("supervisor", Unit::kTime, 0, kHour),
     Run<&RunOptions::join_delay>("join", Unit::kTime, 0, kHour),
     Run<&RunOptions::spares_majorities>("spare-majorities", Unit::kCount, 0, 1),
-    Run<&RunOptions::version>("version", Unit::kCount, shard::kNewestClusterVersion,
+    Run<&RunOptions::version>("version", Unit::kCount, shard::kFirstClusterVersion,
                               shard::kTestClusterVersion),
     Row<&RunOptions::mistake>(Group::kRun, "mistake", Unit::kWord, 0, kMistakeCount - 1, kMistakes),
     Row<&RunOptions::epilogue>(Group::kRun, "epilogue", Unit::kWord, 0, kEpilogueCount - 1,

@@ -152,7 +152,7 @@ struct RunOptions {
   bool spares_majorities = false;
   Mistake mistake = Mistake::kNone;
   // The newest cluster version that the program of every node knows at first.
-  uint32_t version = shard::kNewestClusterVersion;
+  uint32_t version = shard::kFirstClusterVersion;
   std::vector<std::string> buggify;  // the sites that are on (sim/env/buggify.h)
   FaultPlan forming_plan;            // from the first start on
   FaultPlan plan;                    // from the begin of the load on

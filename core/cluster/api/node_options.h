@@ -1,0 +1,79 @@
+// NodeOptions: everything that a program tells a node before it starts.
+//
+// Plain values; thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "core/base/ids.h"
+#include "core/cluster/snapshot_service.h"
+#include "core/cluster/tuning.h"
+#include "core/env/kv_engine.h"
+#include "core/env/time.h"
+#include "core/shard/cluster_version.h"
+
+namespace graphdb::cluster {
+
+struct PeerSpec {
+  std::string name;            // node_id
+  std::string raft_address;    // as configured: part of what all nodes must agree on
+  std::string client_address;  // sharding.cluster_nodes; shown to clients as leader hint
+};
+
+// What a founder starts from: 0 on a fresh disk; on a disk that was restored
+// into, above everything restored (rule M1).
+struct FoundingState {
+  bool restored = false;  // the engine holds a snapshot's data, and no cluster has it yet
+  uint64_t oracle_bound = 0;
+  uint64_t id_bound = 0;
+  std::string source_cluster;  // of the restored file, 32 hex digits
+  Timestamp source_through;    // its timestamp
+};
+
+// How long holds last and how much they may keep.
+struct HoldOptions {
+  // A finished snapshot keeps the changes since its timestamp for this long. 0: it keeps none.
+  Duration retention = Duration::Seconds(int64_t{48} * 3600);
+  // A hold whose reader has stopped renewing it ends after this time.
+  Duration lease = Duration::Seconds(3600);
+  // A hold ends when the changes since it was taken exceed this size, divided among the shards.
+  uint64_t budget_bytes = uint64_t{10} << 30;
+};
+
+// Answers AskNodesRequest.question for this process. `done` must be called exactly once, on the
+// node's thread.
+using AnswerQuestion =
+    std::function<void(std::string question, absl::AnyInvocable<void(std::string)> done)>;
+
+struct NodeOptions {
+  NodeId self;                  // place in `peers`
+  std::vector<PeerSpec> peers;  // one entry: a single node (Milestone 2 mode)
+  bool bootstrap = false;
+  uint16_t num_shards = 9;
+  uint32_t max_append_entries = 1024;        // raft.max_append_entries
+  uint64_t adjacency_cache_lists = 100'000;  // storage.cache_size
+  Duration heartbeat = Duration::Milliseconds(100);
+  Duration election_timeout = Duration::Milliseconds(500);  // randomised up to twice that
+  uint64_t log_segment_bytes = 16u << 20;
+  uint64_t log_bytes_max = 256u << 20;  // beyond it the engine is asked to flush
+  uint64_t log_entries_kept = 1024;     // per group after compaction, for slow followers
+  uint32_t txn_life_periods = 60;       // as in txn::ShardLeaderOptions
+  // Reads what a restore left in the engine. An error, an unfinished restore's for
+  // one, refuses the start of a node that is no member yet. Null: none.
+  std::function<absl::StatusOr<FoundingState>(const env::KvReader&)> founding_state;
+  // Writes snapshot files. Null: snapshots are refused.
+  MakeSnapshotWriter make_snapshot_writer;
+  uint32_t snapshot_page_entries = 2'000;  // read at once
+  // The newest cluster version that this program knows: more in the simulator alone.
+  uint32_t newest_version = shard::kNewestClusterVersion;
+  HoldOptions holds;
+  AnswerQuestion answer_question;  // null: questions are refused
+  Tuning tuning;
+};
+
+}  // namespace graphdb::cluster
