@@ -20,7 +20,7 @@
 #include "prod/exit/exit_code.h"
 #include "prod/rpc/library_logs.h"
 #include "prod/server/preflight.h"
-#include "prod/server/restore_command.h"
+#include "prod/server/restore_flags.h"
 #include "prod/server/server.h"
 
 namespace graphdb::prod {
@@ -56,13 +56,6 @@ int CheckConfig(const std::string& path) {
   const absl::StatusOr<TlsMaterial> checked = CheckMachine(*config);
   if (!checked.ok()) return Report(checked.status());
   std::fputs(config::Describe(*config).c_str(), stdout);
-  return 0;
-}
-
-int Restore(const RestoreOptions& options) {
-  const absl::StatusOr<std::string> done = RestoreSnapshot(options);
-  if (!done.ok()) return Report(done.status());
-  std::fputs(done->c_str(), stdout);
   return 0;
 }
 
@@ -109,16 +102,13 @@ int Main(int argc, char** argv) {
                "check the config file and what it names, then exit");
   app.add_flag("--version", version, "print the version this config would run as, then exit");
   RestoreOptions restore;
-  CLI::App* const restoring = app.add_subcommand(
-      "restore", "Put a snapshot into the data folder of a node that was never started.");
-  restoring->add_option("--snapshot", restore.snapshot_file, "snapshot file")->required();
-  restoring->add_option("--data-dir", restore.data_dir, "storage.data_dir of the node")->required();
+  const CLI::App* const restoring = AddRestoreCommand(app, &restore);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& e) {
     return app.exit(e) == 0 ? kOk : kUsage;
   }
-  if (restoring->parsed()) return Restore(restore);
+  if (restoring->parsed()) return RunRestoreCommand(restore);
   if (version) return PrintVersion(config_path, config_given->count() > 0);
   if (check_config) return CheckConfig(config_path);
   return RunServer(config_path);
