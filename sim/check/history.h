@@ -54,6 +54,12 @@ struct Clue {
   LogIndex index = {};  // of an entry of the first group
   Term term = {};       // of its leader
   Timestamp txn = {};   // the start of a transaction
+  // The ids of graph nodes and relationships, the most specific one first.
+  std::vector<uint64_t> elements = {};
+  // A property value that identifies one write, where the client does not know the element's id.
+  std::optional<uint64_t> tag = {};
+  // When the first of `nodes` halted, if the message leads with that.
+  std::optional<Duration> halted_at = {};
 };
 
 struct Violation {

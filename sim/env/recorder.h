@@ -32,6 +32,8 @@ struct TraceEvent {
     kFollows,    // `actor` leads it no more
     kLog,        // what `actor` says
     kProbe,      // a rare path was reached; `text` is its name
+    kHalt,       // `actor` stops by itself for the reason `text`; its kCrash follows
+    kInstall,    // `actor` begins to install a snapshot of `group` at index `id`
     kCommitted,  // `group` has entry `id` of `term`, as `actor` shows first; `text`: what it does
                  // to the transaction `txn` (commit, prepare, decide, resolve), or nothing
     kSent,       // message `id` of `actor` to `peer`, due `until`; `text` is its bytes

@@ -253,6 +253,7 @@ void World::Start(NodeId node) {
   const absl::Status started = slot.live->program->Start();
   if (started.ok()) return;
   start_failure_ = started;
+  NoteHalt(node, started);
   GiveUpIfLost(node, started);
   NoteIfTooOld(node, started);
   Say(env::LogLevel::kError, life.actor, absl::StrCat("did not start: ", started.ToString()));
@@ -314,6 +315,23 @@ void World::OnRarePath() {
   });
 }
 
+void World::NoteHalt(NodeId node, const absl::Status& reason) {
+  Halt& halt = slots_[node.value()].halt;
+  const bool repeats = halt.count > 0 && halt.reason.code() == reason.code() &&
+                       now() - halt.last <= options_.supervisor_delay + Halt::kRecoveredAfter;
+  if (!repeats) {
+    halt = Halt();
+    halt.reason = reason;
+    halt.first = now();
+  }
+  ++halt.count;
+  halt.last = now();
+  halt.incarnation = incarnation(node);
+  halt.during_faults = faults_on_;
+  if (trace_.recorder() == nullptr) return;
+  Record(TraceEvent::Kind::kHalt, NodeActor(node), halt.incarnation, reason.ToString());
+}
+
 void World::BuryTheHalted() {
   for (uint32_t n = 0; n < slots_.size(); ++n) {
     Slot& slot = slots_[n];
@@ -322,6 +340,7 @@ void World::BuryTheHalted() {
     if (!reason.ok()) {
       Say(env::LogLevel::kWarning, NodeActor(NodeId(n)),
           absl::StrCat("halted: ", reason.ToString()));
+      NoteHalt(NodeId(n), reason);
     }
     ++self_halts_;
     GiveUpIfLost(NodeId(n), reason);

@@ -46,6 +46,7 @@
 #include "sim/env/trace_log.h"
 #include "sim/world/applied_batches.h"
 #include "sim/world/fault_atlas.h"
+#include "sim/world/halt.h"
 #include "sim/world/milestones.h"
 #include "sim/world/program.h"
 #include "sim/world/run_options.h"
@@ -171,6 +172,8 @@ class World {
   const absl::Status& start_failure() const { return start_failure_; }
   const std::map<std::string, uint64_t>& fault_counts() const { return fault_counts_; }
   uint64_t self_halts() const { return self_halts_; }
+  const Halt& last_halt(NodeId node) const { return slots_[node.value()].halt; }
+  Duration now() const { return loop_.now(); }
   // The newest cluster version that the node's program knows, that any of its programs so
   // far has known, and whether any action of this run has changed a program.
   uint32_t ProgramVersion(NodeId node) const { return slots_[node.value()].runs; }
@@ -210,6 +213,7 @@ class World {
     bool gone = false;                // it is never restarted
     Duration always_slow;             // the least that its disk's longest sync takes; 0: none
     std::optional<ArmedCrash> armed;
+    Halt halt;
   };
   struct Slowness {
     Duration delay_mean;            // 0: as the others
@@ -232,6 +236,7 @@ class World {
   // Destroys the program and what hangs off it; the durable state takes the crash.
   void Bury(NodeId node, bool power);
   void BuryTheHalted();
+  void NoteHalt(NodeId node, const absl::Status& reason);
   void Schedule(const FaultAction& action, std::optional<uint32_t> noted_as);
   void CountMilestones();
   // What waited for what has happened now.
