@@ -1,130 +1,116 @@
 #!/usr/bin/env bash
-# Goal: what README tells people to type works and prints what README says.
-# Method: each `$` line of its console blocks is run, in one shell as by somebody
-# who pastes them, against the nodes that these lines start; the lines below it must
-# be the last ones of its output (any figure stands for any other). Only names are
-# others here, in README as in docs/config.md: folders and ports of the machine are
-# not a test's to take, nor are its users and services. What would build or test the whole
-# tree is not run.
+# Runs the commands of a manual page and compares their output with the page.
+#
+#   tools/demo.d/readme_test.sh [PAGE]        default: README.md
+#
+# Outside Bazel, run it from the repository root with GRAPHDB and CLI (and SIM, PROPERTY_TEST or
+# CLIENT_EXAMPLE, if the page uses them) set to the programs. To add a page to the gate, add it to
+# _PAGES in BUILD.bazel.
+#
+# Commands
+#   - In each ```console block, a line that starts with "$ " is a command. It continues after a
+#     trailing backslash and through a here-document (<<EOF or <<'EOF'). Other blocks are ignored.
+#   - All commands of a page run in one shell, in a scratch folder. Variables and background jobs
+#     persist; `kill $pid; wait $pid` stops a node. Jobs that remain are stopped at the end.
+#   - A command must exit with status 0, unless the next command is `echo $?`.
+#   - "<!-- not run: REASON -->" on a line before a block skips that block.
+#   - "<!-- test: COMMAND -->" on a line of its own runs a command that readers do not see, for
+#     example to start the node that a skipped `systemctl` block would have started.
+#
+# Output
+#   - The lines below a command must equal the last lines of its standard output and standard
+#     error. Blank lines and the amount of white space are ignored. No lines: nothing is compared.
+#   - A line "..." matches any number of lines, and <lower-case words> in angle brackets match any
+#     text within a line.
+#   - These values match any other value of their kind: 16 or more hexadecimal digits; dates and
+#     times of day; numbers with a decimal point or a unit of time or size (ms, s, MB, MiB, ...);
+#     the number after the word "timestamp". All other numbers, such as counts, must be equal.
+#   - "<!-- numbers vary -->" on a line before a block makes every number in it match any number.
+#
+# Names that the test replaces, in commands and in expected output
+#   - /etc/graphdb, /var/lib/graphdb, /var/log, /backup and /tmp are below the scratch folder, and
+#     so are HOME and XDG_CONFIG_HOME. Without --config, both programs read that /etc/graphdb.
+#   - 0.0.0.0 becomes 127.0.0.1, and 10.0.X.Y becomes 127.0.X.Y.
+#   - Ports :7000 to :7999 and :9000 to :9999 become free ports with the same last digit, so
+#     ":900$n" works. A config must set grpc.listen_addr and metrics.listen_addr (or `off`),
+#     because the test cannot replace a default.
 set -eu
-for name in GRAPHDB CLI SIM PROPERTY_TEST; do export "$name=$PWD/${!name}"; done
-export DEMO_TMP=$TEST_TMPDIR/readme
-. tools/demo.d/lib.sh
+page_name=${1:-README.md}
+for name in GRAPHDB CLI SIM PROPERTY_TEST CLIENT_EXAMPLE; do
+  [ -z "${!name:-}" ] || export "$name=$(realpath -s "${!name}")"
+done
+page_tool=$(realpath -s "$(dirname "$0")/manual_page.py")
+page_scratch=$(mktemp -d "${TEST_TMPDIR:-/tmp}/page.XXXXXX")
 
-not_run() {
-  case $1 in
-    tools/demo | tools/test | .ci/run | 'tools/test --only '*) return 0 ;;
-    'tools/dev install /usr/local/bin' | 'tools/dev property --plans '*) return 0 ;;
-    'useradd '* | 'systemctl '* | 'journalctl '*) return 0 ;;
-    *) return 1 ;;
-  esac
-}
-
-# stand_in PATH BODY: a program for the folder in which README is followed.
+# stand_in PATH BODY: creates a program in the scratch folder.
 stand_in() {
-  mkdir -p "$(dirname "$DEMO_TMP/$1")"
-  printf '#!/usr/bin/env bash\n%s\n' "$2" >"$DEMO_TMP/$1"
-  chmod +x "$DEMO_TMP/$1"
-}
-
-# Free ports for those in README, as a sed script. Ports that end with a node's number
-# still do.
-other_ports() {
-  python3 - <<'PY'
-import random, socket
-taken = []
-def free(port):
-    s = socket.socket()
-    try:
-        s.bind(("127.0.0.1", port))
-    except OSError:
-        return False
-    taken.append(s)
-    return True
-for port, last in (("9000", "0"), ("9464", "0"), ("700", "123"), ("900", "123"), ("946", "123")):
-    while True:
-        decade = random.SystemRandom().randrange(2000, 3200)
-        if all(free(decade * 10 + int(digit)) for digit in last):
-            break
-    print(f"s/:{port}\\b/:{decade}0/g" if last == "0" else f"s/:{port}([{last}])\\b/:{decade}\\1/g")
-PY
+  mkdir -p "$(dirname "$page_scratch/$1")"
+  printf '#!/usr/bin/env bash\n%s\n' "$2" >"$page_scratch/$1"
+  chmod +x "$page_scratch/$1"
 }
 
 prepare() {
-  mkdir -p "$DEMO_TMP/docs" "$DEMO_TMP/log"
-  {
-    other_ports
-    echo "s|/etc/graphdb|$DEMO_TMP/etc|g"
-    echo "s|/var/lib/graphdb|$DEMO_TMP/var|g"
-    echo "s|/var/log/|$DEMO_TMP/log/|g"
-  } >"$DEMO_TMP/names.sed"
-  for page in README.md docs/config.md; do
-    sed -E -f "$DEMO_TMP/names.sed" $page >"$DEMO_TMP/$page"
-  done
-  ln -s "$PWD/scenarios" "$DEMO_TMP/scenarios"
-  stand_in bin/graphdb "exec '$GRAPHDB' \"\$@\""
-  # It finds the local config by itself, but not in this folder.
-  stand_in bin/graphdb-cli "exec '$CLI' --config '$DEMO_TMP/etc/config.yaml' \"\$@\""
+  local address config=$page_scratch/etc/graphdb/config.yaml
+  mkdir -p "$page_scratch"/{etc,var/lib,var/log,backup,tmp,home}
+  address=$(python3 "$page_tool" split "$page_name" "$page_scratch")
+  ln -s "$PWD/scenarios" "$page_scratch/scenarios"
+  stand_in bin/graphdb "case \" \$* \" in
+*' --config'[\ =]* | ' '[a-z]*) exec '$GRAPHDB' \"\$@\" ;;
+esac
+exec '$GRAPHDB' --config '$config' \"\$@\""
+  # Without a config file the CLI would use the machine's own port 9000.
+  printf 'node_id: none\nstorage: {data_dir: %s}\ngrpc: {listen_addr: "%s"}\n' \
+    "$page_scratch/none" "$address" >"$page_scratch/bin/default.yaml"
+  stand_in bin/graphdb-cli "case \" \$* \" in *' --config'[\ =]*) exec '$CLI' \"\$@\" ;; esac
+[ ! -e '$config' ] || exec '$CLI' --config '$config' \"\$@\"
+exec '$CLI' --config '$page_scratch/bin/default.yaml' \"\$@\""
+  stand_in bin/graphdb-sim "exec '${SIM:-false}' \"\$@\""
+  stand_in bazel-bin/prod/client/example/example "exec '${CLIENT_EXAMPLE:-false}' \"\$@\""
   stand_in tools/dev "case \$1 in
-sim) exec '$SIM' \"\${@:2}\" ;;
-property) exec '$PROPERTY_TEST' \"\${@:2}\" ;;
+sim) exec '${SIM:-false}' \"\${@:2}\" ;;
+property) exec '${PROPERTY_TEST:-false}' \"\${@:2}\" ;;
 esac
 exit 2"
-  export PATH=$DEMO_TMP/bin:$PATH
-  cd "$DEMO_TMP"
+  export PATH=$page_scratch/bin:$PATH HOME=$page_scratch/home
+  export XDG_CONFIG_HOME=$page_scratch/home/.config
+  unset GRAPHDB_ADDRESS GRAPHDB_CA_FILE
+  cd "$page_scratch"
 }
 
-stop_nodes() {
+clean_up() {
   local pids
   pids=$(jobs -p)
-  # shellcheck disable=SC2086  # one word each
+  # shellcheck disable=SC2086  # one word for each process
   [ -z "$pids" ] || kill $pids 2>/dev/null || true
   wait
+  rm -rf "$page_scratch"
 }
-trap stop_nodes EXIT
+trap clean_up EXIT
 
-figures() { sed -E 's/[0-9a-f]{16}/HASH/g; s/[0-9]+(\.[0-9]+)?/N/g; s/ +$//'; }
+# fail STEP MESSAGE: prints the command's output and the end of each log, and ends the test.
+fail() {
+  echo "--- output" && cat "$1.output"
+  find "$page_scratch" -maxdepth 3 -name '*.log' -exec tail -v -n 15 {} +
+  echo "$page_name:$(cat "$1.line"): $2"
+  exit 1
+}
 
-commands=0
-# follow COMMAND EXPECTED-OUTPUT
+# follow STEP: runs one command in this shell, so that its variables and jobs persist.
 follow() {
-  [ -n "$1" ] || return 0
-  if not_run "$1"; then
-    echo "not run here: $1"
-    return 0
+  local page_step=$1 page_command
+  page_command=$(cat "$page_step.command")
+  echo "\$ $page_command"
+  [ "$page_command" != 'echo $?' ] || page_command="echo $page_status"
+  page_status=0
+  eval "$page_command" >"$page_step.output" 2>&1 </dev/null || page_status=$?
+  if [ "$page_status" -ne 0 ] && [ ! -e "$page_step.may_fail" ]; then
+    fail "$page_step" "the command exited with status $page_status"
   fi
-  echo "\$ $1"
-  commands=$((commands + 1))
-  local lines status=0
-  # In this shell: what it starts in the background stays.
-  eval "$1" >"$DEMO_TMP/output" </dev/null || status=$?
-  if [ "$status" -ne 0 ]; then
-    cat "$DEMO_TMP/output" "$DEMO_TMP"/log/*
-    echo "ended with $status: $1"
-    return 1
-  fi
-  [ -n "$2" ] || return 0
-  lines=$(wc -l <<<"$2")
-  expect "the end of the output of: $1" \
-    "$(tail -n "$lines" "$DEMO_TMP/output" | figures)" "$(figures <<<"$2")"
+  python3 "$page_tool" match "$page_step" || fail "$page_step" "the output differs from the page"
 }
 
 prepare
-command='' expected='' inside=0
-while IFS= read -r line <&3; do
-  case $inside$line in
-    '0```console') inside=1 ;;
-    '1```')
-      inside=0
-      follow "$command" "$expected"
-      command='' expected=''
-      ;;
-    '1$ '*)
-      follow "$command" "$expected"
-      command=${line#\$ } expected=''
-      ;;
-    1*) expected+=${expected:+$'\n'}$line ;;
-  esac
-done 3<README.md
-[ "$commands" -ge 14 ] || { echo "README has only $commands commands to follow"; exit 1; }
-echo "followed $commands commands"
+page_status=0
+page_steps=("$page_scratch"/steps/*.command)
+for page_file in "${page_steps[@]}"; do follow "${page_file%.command}"; done
+echo "$page_name: ran ${#page_steps[@]} commands"
