@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/check.h"
 #include "sim/env/mutants_on.h"
 #include "sim/migrate/migration_run.h"
 
@@ -11,11 +10,8 @@ namespace graphdb::sim {
 RunResult ExecuteAnyRun(const RunOptions& options, const ProgramFactory& factory, RunTrace trace) {
   if (!options.migration) return ExecuteRun(options, factory, std::move(trace));
   SetActiveMutant(options.mutant);
-  SetCostlyChecks(true);
-  ResetCoverCounts();
   const MigrationResult migration = RunMigration(options, std::move(trace));
   SetActiveMutant("");
-  SetCostlyChecks(false);
   RunResult result = migration.run;
   // What a client asked here it asked until it knew the outcome.
   result.operations = {migration.source_transactions, migration.target_transactions};

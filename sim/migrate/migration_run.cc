@@ -6,10 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/check.h"
 #include "core/storage/keys.h"
 #include "core/storage/slots.h"
+#include "sim/env/mutants_on.h"
 #include "sim/migrate/graph_clients.h"
 #include "sim/migrate/joined_recorder.h"
 #include "sim/migrate/restore_program.h"
@@ -544,6 +547,7 @@ RunOptions SmallMigration(const MigrationPlan& plan) {
   RunOptions options;
   options.name = "migration";
   options.seed = plan.seed;
+  options.version = shard::kNewestClusterVersion;
   options.knobs.log_segment_bytes = 64 << 10;
   options.knobs.log_entries_kept = 32;
   options.kv.flush_every_bytes = 16 << 10;
@@ -555,6 +559,9 @@ MigrationResult RunMigration(const RunOptions& options, RunTrace trace) {
   RunOptions run = options;
   run.migration->seed = run.seed;
   MigrationResult result;
+  ResetCoverCounts();  // they decide which paths are rare
+  SetCostlyChecks(true);
+  const absl::Cleanup checks_off = [] { SetCostlyChecks(false); };
   std::optional<JoinedRecorder> joined;
   if (trace.recorder != nullptr) trace.recorder = &joined.emplace(*trace.recorder);
   Source source(run, trace);

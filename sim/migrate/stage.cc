@@ -4,95 +4,46 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/env/mixing.h"
-#include "sim/env/mutants_on.h"
 
 namespace graphdb::sim {
 
 Stage::Stage(uint64_t seed, const RunOptions& options, ProgramFactory factory, RunTrace& trace)
-    : trace_(trace), world_(options, std::move(factory)), observer_(world_) {
-  result_.seed = seed;
-  if (trace.detail != TraceLog::Detail::kOff && trace.sink) {
-    world_.trace().SetSink(trace.detail, [&trace](absl::string_view line) { trace.sink(line); });
-  }
-  world_.SetRecorder(trace.recorder);
-  if (trace.recorder != nullptr) {
-    SetCoverListener([this](const char* probe) {
-      world_.Record(TraceEvent::Kind::kProbe, world_.loop().running(), 0, probe);
-    });
-  }
-  SetPresentRun(this);
+    : seed_(seed), stepper_(options, std::move(factory), trace), world_(stepper_.world()) {
+  stepper_.Activate(this, Duration());
 }
 
-Stage::~Stage() {
-  SetPresentRun(nullptr);
-  SetCoverListener(nullptr);
+void Stage::ComeAfter(RunResult before) {
+  before_ = std::move(before);
+  stepper_.Activate(this, before_.virtual_time);
 }
 
 bool Stage::Fail(absl::string_view oracle, absl::string_view message) {
-  if (ended()) return false;
-  result_.verdict = RunResult::Verdict::kViolation;
-  result_.oracle = std::string(oracle);
-  result_.message = std::string(message);
-  return false;
-}
-
-bool Stage::GiveUp(absl::string_view reason, absl::string_view message) {
-  if (ended()) return false;
-  Fail(reason, message);
-  result_.verdict = RunResult::Verdict::kUndecided;
-  return false;
+  return !ended() && stepper_.Fail(oracle, message);
 }
 
 RunResult Stage::SoFar() {
-  RunResult result = result_;
-  result.events = before_.events + world_.loop().events_dispatched();
-  result.virtual_time = before_.virtual_time + world_.loop().now();
-  result.trace_hash = Mix(before_.trace_hash, world_.loop().trace_hash().value());
-  result.network = world_.fabric().counters();
-  result.faults = before_.faults;
-  for (const auto& [kind, count] : world_.fault_counts()) result.faults[kind] += count;
-  result.self_halts = before_.self_halts + world_.self_halts();
-  result.leader_changes = before_.leader_changes + observer_.leaders_seen();
-  result.commits_observed = before_.commits_observed + observer_.safety().committed_count();
-  result.cover = CoverCounts();
-  result.constellations = before_.constellations;
-  result.constellations.insert(result.constellations.end(), observer_.constellations().begin(),
-                               observer_.constellations().end());
+  stepper_.Collect();
+  RunResult result = stepper_.result();
+  result.seed = seed_;
+  result.events += before_.events;
+  result.virtual_time = result.virtual_time + before_.virtual_time;
+  result.trace_hash = Mix(before_.trace_hash, result.trace_hash);
+  for (const auto& [kind, count] : before_.faults) result.faults[kind] += count;
+  result.self_halts += before_.self_halts;
+  result.leader_changes = before_.leader_changes + observer().leaders_seen();
+  result.commits_observed += before_.commits_observed;
+  result.constellations.insert(result.constellations.begin(), before_.constellations.begin(),
+                               before_.constellations.end());
   return result;
 }
 
-bool Stage::Step() {
-  if (ended()) return false;
-  event_under_way_ = world_.loop().events_dispatched();
-  const bool stepped = world_.Step();
-  event_under_way_.reset();
-  if (!stepped) return Fail("stalled", "no event is left");
-  if (trace_.after_event) trace_.after_event(world_.loop());
-  if (auto violation = observer_.Look()) return Fail(violation->oracle, violation->message);
-  if (trace_.stop && trace_.stop(before_.virtual_time + world_.loop().now())) {
-    return GiveUp("stopped", "as asked");
-  }
-  if (world_.loop().events_dispatched() < world_.options().events_max) return true;
-  return GiveUp("budget", "more events than events-max");
-}
+bool Stage::Step() { return !ended() && stepper_.Step(); }
 
 bool Stage::Until(absl::string_view what, Duration limit, absl::FunctionRef<bool()> condition) {
-  const Duration end = world_.loop().now() + limit;
-  Duration next_poll = world_.loop().now();
-  while (!ended()) {
-    Duration due;
-    const bool nothing_left = !world_.loop().NextDue(&due);
-    if (nothing_left || world_.loop().now() >= next_poll) {
-      if (condition()) return !ended();
-      next_poll = world_.loop().now() + kPoll;
-    }
-    if (world_.loop().now() > end) {
-      return Fail("liveness", absl::StrCat("not ", what, " within ", DurationText(limit), "; ",
-                                           world_.start_failure().ToString()));
-    }
-    if (!Step()) return false;
-  }
-  return false;
+  if (ended()) return false;
+  if (stepper_.WaitFor(limit, condition) != Stepper::Waited::kTooLong) return !ended();
+  return Fail("liveness", absl::StrCat("not ", what, " within ", DurationText(limit), "; ",
+                                       world_.start_failure().ToString()));
 }
 
 bool Stage::For(Duration time) {
@@ -100,16 +51,10 @@ bool Stage::For(Duration time) {
   const Duration end = loop.now() + time;
   // Time goes by where nothing else happens, too.
   loop.At(end, loop.LifeOf(kWorldActor), "stage.wait", [] {});
-  Duration due;
-  while (loop.NextDue(&due) && due <= end) {
-    if (!Step()) return false;
-  }
-  return !ended();
+  return !ended() && stepper_.StepFor(time) && !ended();
 }
 
-void Stage::Say(absl::string_view phase) {
-  world_.Record(TraceEvent::Kind::kPhase, kWorldActor, 0, phase);
-}
+void Stage::Say(absl::string_view phase) { stepper_.Say(phase); }
 
 void Stage::Start(NodeId node) {
   FaultAction action;

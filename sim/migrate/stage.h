@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "sim/run/observer.h"
 #include "sim/run/run.h"
+#include "sim/run/stepper.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -23,26 +24,25 @@ class Stage final : public PresentRun {
  public:
   // `seed` is that of the whole run. `trace` outlives the stage.
   Stage(uint64_t seed, const RunOptions& options, ProgramFactory factory, RunTrace& trace);
-  ~Stage() override;
 
-  World& world() { return world_; }
-  Observer& observer() { return observer_; }
+  World& world() { return stepper_.world(); }
+  Observer& observer() { return stepper_.observer(); }
   // Of the run's second world: times, events and counts go on from those of the first.
-  void ComeAfter(RunResult before) { before_ = std::move(before); }
+  void ComeAfter(RunResult before);
   // Verdict, oracle and message are set, and what both worlds of a run can be added up by.
   RunResult SoFar() override;
-  uint64_t seed() const override { return result_.seed; }
-  EventLoop& loop() override { return world_.loop(); }
-  std::optional<uint64_t> event_under_way() const override { return event_under_way_; }
+  uint64_t seed() const override { return seed_; }
+  EventLoop& loop() override { return world().loop(); }
+  std::optional<uint64_t> event_under_way() const override { return stepper_.event_under_way(); }
 
   // Whether the run has ended early, by a violation or undecided.
-  bool ended() const { return result_.verdict != RunResult::Verdict::kOk; }
+  bool ended() const { return stepper_.ended(); }
   // Keeps the first.
   bool Fail(absl::string_view oracle, absl::string_view message);
 
   // One event. False: the run has ended.
   bool Step();
-  // Until the condition holds, looked at every `kPoll`; fails after `limit`.
+  // Until the condition holds; fails after `limit`.
   bool Until(absl::string_view what, Duration limit, absl::FunctionRef<bool()> condition);
   bool For(Duration time);
 
@@ -58,16 +58,10 @@ class Stage final : public PresentRun {
   static constexpr Duration kLimit = Duration::Seconds(60);
 
  private:
-  static constexpr Duration kPoll = Duration::Milliseconds(50);
-
-  bool GiveUp(absl::string_view reason, absl::string_view message);
-
-  RunTrace& trace_;
-  World world_;
-  Observer observer_;
+  const uint64_t seed_;
+  Stepper stepper_;
+  World& world_;
   RunResult before_;
-  RunResult result_;
-  std::optional<uint64_t> event_under_way_;
 };
 
 }  // namespace graphdb::sim

@@ -11,9 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
-#include "sim/env/buggify.h"
 #include "sim/env/mutants_on.h"
-#include "sim/run/answer_watch.h"
 #include "sim/run/engine_equality.h"
 #include "sim/run/intents.h"
 #include "sim/run/liveness.h"
@@ -21,6 +19,7 @@
 #include "sim/run/requests.h"
 #include "sim/run/restore_trial.h"
 #include "sim/run/status_trial.h"
+#include "sim/run/stepper.h"
 #include "sim/workload/driver.h"
 #include "sim/world/world.h"
 
@@ -31,56 +30,32 @@ PresentRun* g_present = nullptr;  // LINT-OK(mutable-global): for the text of a 
 
 // Longer than a founder asks its peers, and than supervisor and hellos take.
 constexpr Duration kEpilogue = Duration::Seconds(10);
-constexpr Duration kPoll = Duration::Milliseconds(50);
-// Of all nodes, within a second of virtual time: the busiest one of 300 seeds of the swarm
-// has 21,595.
-constexpr uint64_t kStormEvents = 200'000;
 
 class Run final : public PresentRun {
  public:
   Run(const RunOptions& options, const ProgramFactory& factory, RunTrace trace)
       : options_(options),
         factory_(factory),
-        world_(options, factory, std::move(trace.engines)),
-        buggify_(world_.loop(), options.buggify),
+        trace_(std::move(trace)),
+        stepper_(options, factory, trace_),
+        world_(stepper_.world()),
+        observer_(stepper_.observer()),
+        result_(stepper_.result()),
         driver_(world_, Driver::MakeAssignments(options)),
-        observer_(world_),
-        liveness_(world_, driver_.client_count()),
-        answers_(world_) {
-    result_.seed = options.seed;
-    if (trace.detail != TraceLog::Detail::kOff) {
-      world_.trace().SetSink(trace.detail, std::move(trace.sink));
-    }
-    world_.SetRecorder(trace.recorder);
-    after_event_ = std::move(trace.after_event);
-    stop_ = std::move(trace.stop);
-    history_ = std::move(trace.history);
-    if (trace.tape) world_.loop().choices().Record();
-    if (trace.recorder != nullptr) {
-      SetCoverListener([this](const char* probe) {
-        world_.Record(TraceEvent::Kind::kProbe, world_.loop().running(), 0, probe);
-      });
-    }
-    if (!options.buggify.empty()) {
-      SetBuggify([this](const char* site) { return buggify_.Fires(site); });
-    }
-    g_present = this;
+        liveness_(world_, driver_.client_count()) {
+    if (trace_.tape) world_.loop().choices().Record();
+    stepper_.Activate(this, Duration());
     SetCostlyChecks(true);
-    note_moments_ = trace.moments;
   }
-  ~Run() override {
-    g_present = nullptr;
-    SetCostlyChecks(false);
-    SetCoverListener(nullptr);
-    SetBuggify(nullptr);
-  }
+  ~Run() override { SetCostlyChecks(false); }
 
   RunResult Execute() {
     if (Phases() && Judge()) Epilogue();
     Collect();
     for (const Driver::Assignment& assignment : driver_.assignments()) {
       const History* history = assignment.workload->history();
-      if (history_ && history != nullptr) history_(assignment.workload->name(), *history);
+      if (trace_.history && history != nullptr)
+        trace_.history(assignment.workload->name(), *history);
     }
     return std::move(result_);
   }
@@ -91,13 +66,16 @@ class Run final : public PresentRun {
   }
   uint64_t seed() const override { return options_.seed; }
   EventLoop& loop() override { return world_.loop(); }
-  std::optional<uint64_t> event_under_way() const override { return event_under_way_; }
+  std::optional<uint64_t> event_under_way() const override { return stepper_.event_under_way(); }
 
  private:
+  using Waited = Stepper::Waited;
+
   // False where the run ended early, with the verdict set.
   bool Phases() {
     world_.StartAll();
     forms_cluster_ = world_.program(NodeId(0))->FormsCluster();
+    if (!forms_cluster_) stepper_.AllowUnansweredRequests();
     world_.Play(options_.forming_plan);
     driver_.StartSetup();
     if (!Until("formed and set up", options_.form_limit, [&] {
@@ -118,18 +96,18 @@ class Run final : public PresentRun {
       return Fail("forming", "requests were served before a majority had ever been up");
     }
     if (!NoMistakenMember()) return false;
-    Say("load starts");
+    stepper_.Say("load starts");
     const uint64_t leaders_before = observer_.leaders_seen();
-    if (note_moments_) {
+    if (trace_.moments) {
       world_.PlayAndNote(options_.plan);
     } else {
       world_.Play(options_.plan);
     }
     driver_.StartLoad();
     const Duration lull = std::min(options_.lull, options_.duration);
-    if (!StepFor(options_.duration - lull)) return false;
+    if (!stepper_.StepFor(options_.duration - lull)) return false;
     driver_.StopLoad();
-    if (!StepFor(lull)) return false;
+    if (!stepper_.StepFor(lull)) return false;
     world_.EndFaults();
     result_.leader_changes = observer_.leaders_seen() - leaders_before;
     if (!EveryShardAcknowledges()) return false;
@@ -137,7 +115,7 @@ class Run final : public PresentRun {
                [&] { return driver_.idle() && world_.AllUp(); })) {
       return false;
     }
-    Say("final reads");
+    stepper_.Say("final reads");
     driver_.StartFinal();
     if (!Until("answered the final reads", options_.final_limit,
                [&] { return driver_.final_done(); })) {
@@ -195,7 +173,7 @@ class Run final : public PresentRun {
   bool EveryShardAcknowledges() {
     if (!forms_cluster_) return true;
     liveness_.Start();
-    const Waited waited = WaitFor(options_.ack_limit, [&] { return liveness_.Done(); });
+    const Waited waited = stepper_.WaitFor(options_.ack_limit, [&] { return liveness_.Done(); });
     result_.slowest_ack = liveness_.slowest();
     if (waited != Waited::kTooLong) return waited == Waited::kMet;
     std::string text;
@@ -233,78 +211,10 @@ class Run final : public PresentRun {
     return true;
   }
 
-  // False where the run ended early, with the verdict set.
-  bool StepFor(Duration time) {
-    const Duration end = world_.loop().now() + time;
-    Duration due;
-    while (world_.loop().NextDue(&due) && due <= end) {
-      if (!StepOnce()) return false;
-    }
-    return true;
-  }
-
-  bool StepOnce() {
-    event_under_way_ = world_.loop().events_dispatched();
-    const uint64_t rare_before = RarePathsMet();
-    const bool stepped = world_.Step();
-    event_under_way_.reset();
-    if (RarePathsMet() != rare_before) world_.OnRarePath();
-    if (!stepped) return Fail("stalled", "no event is left");
-    if (Storms()) return false;
-    if (after_event_) after_event_(world_.loop());
-    if (auto violation = observer_.Look()) return Fail(*violation);
-    if (stop_ && stop_(world_.loop().now())) {
-      return GiveUp("stopped", absl::StrCat("as asked", observer_.Describe()));
-    }
-    if (world_.loop().now() >= next_look_) {
-      next_look_ = world_.loop().now() + kLeadershipPoll;
-      if (auto v = observer_.leadership().Look()) return Fail(*v);
-      if (auto v = observer_.LookAtPrepared()) return Fail(*v);
-      if (auto v = LookAtAnswers()) return Fail(*v);
-    }
-    if (world_.loop().events_dispatched() < options_.events_max) return true;
-    return GiveUp("budget", absl::StrCat("more than ", options_.events_max, " events"));
-  }
-
-  // A toy may leave its clients waiting.
-  MaybeViolation LookAtAnswers() { return forms_cluster_ ? answers_.Look() : std::nullopt; }
-
-  // Messages or timers that answer each other without end, at any distance in time,
-  // keep a cluster busy with nothing. True where the run ended of it.
-  bool Storms() {
-    if (world_.loop().now() >= storm_window_end_) {
-      storm_window_end_ = world_.loop().now() + Duration::Seconds(1);
-      storm_window_begin_ = world_.loop().events_dispatched();
-    }
-    if (world_.loop().events_dispatched() - storm_window_begin_ <= kStormEvents) return false;
-    Fail("storm",
-         absl::StrCat("more than ", kStormEvents, " events within a second", observer_.Describe()));
-    return true;
-  }
-
-  enum class Waited : uint8_t { kMet, kTooLong, kEnded };
-
-  // Polls the condition, for it may be costly. kEnded: the verdict is set.
-  template <typename Condition>
-  Waited WaitFor(Duration limit, Condition condition) {
-    const Duration end = world_.loop().now() + limit;
-    Duration next_poll = world_.loop().now();
-    for (;;) {
-      Duration due;
-      const bool nothing_left = !world_.loop().NextDue(&due);
-      if (nothing_left || world_.loop().now() >= next_poll) {
-        if (condition()) return Waited::kMet;
-        next_poll = world_.loop().now() + kPoll;
-      }
-      if (world_.loop().now() > end) return Waited::kTooLong;
-      if (!StepOnce()) return Waited::kEnded;
-    }
-  }
-
   // False where the run ended, with the verdict set.
   template <typename Condition>
   bool Until(absl::string_view what, Duration limit, Condition condition) {
-    const Waited waited = WaitFor(limit, std::move(condition));
+    const Waited waited = stepper_.WaitFor(limit, condition);
     if (waited != Waited::kTooLong) return waited == Waited::kMet;
     if (EndsUnrecoverable()) return false;
     return Fail("liveness", absl::StrCat("not ", what, " within ", DurationText(limit),
@@ -315,22 +225,9 @@ class Run final : public PresentRun {
                                          driver_.Waiting(), observer_.Describe()));
   }
 
-  bool Fail(const Violation& violation) {
-    result_.clue = violation.clue;
-    return Fail(violation.oracle, violation.message);
-  }
-
+  bool Fail(const Violation& violation) { return stepper_.Fail(violation); }
   bool Fail(absl::string_view oracle, absl::string_view message) {
-    result_.verdict = RunResult::Verdict::kViolation;
-    result_.oracle = std::string(oracle);
-    result_.message = std::string(message);
-    return false;
-  }
-
-  bool GiveUp(absl::string_view oracle, absl::string_view message) {
-    Fail(oracle, message);
-    result_.verdict = RunResult::Verdict::kUndecided;
-    return false;
+    return stepper_.Fail(oracle, message);
   }
 
   // Rule I1: no read and no write until a majority of the configured peers votes.
@@ -429,7 +326,7 @@ class Run final : public PresentRun {
       return;
     }
     if (options_.epilogue == sim::Epilogue::kNone) return;
-    Say("epilogue");
+    stepper_.Say("epilogue");
     if (options_.epilogue == sim::Epilogue::kRestore) return TryRestore();
     WipeFounder();
   }
@@ -491,21 +388,12 @@ class Run final : public PresentRun {
   }
 
   void Collect() {
-    result_.events = world_.loop().events_dispatched();
-    result_.virtual_time = world_.loop().now();
-    result_.trace_hash = world_.loop().trace_hash().value();
+    stepper_.Collect();
     result_.clients = driver_.counters();
-    result_.network = world_.fabric().counters();
-    result_.faults = world_.fault_counts();
-    result_.self_halts = world_.self_halts();
     result_.left_out = world_.faults_on() ? "" : LeftOut();
-    result_.commits_observed = observer_.safety().committed_count();
     result_.operations = driver_.operation_counts();
     result_.tape = world_.loop().RecordedTape();
     result_.moments = world_.moments();
-    result_.cover = CoverCounts();
-    result_.constellations.assign(observer_.constellations().begin(),
-                                  observer_.constellations().end());
     result_.conflicts = result_.clients.conflicts;
     const auto retried = result_.cover.find("txn.conflict_retried");
     if (retried != result_.cover.end()) result_.conflicts += retried->second;
@@ -519,32 +407,17 @@ class Run final : public PresentRun {
     return absl::StrJoin(reasons, "; ");
   }
 
-  void Say(absl::string_view text) {
-    world_.Record(TraceEvent::Kind::kPhase, kWorldActor, 0, text);
-    if (world_.trace().enabled()) {
-      world_.trace().Line(env::LogLevel::kInfo, kWorldActor, "world", text);
-    }
-  }
-
   const RunOptions options_;
   const ProgramFactory factory_;
-  World world_;
-  Buggify buggify_;
+  RunTrace trace_;
+  Stepper stepper_;
+  World& world_;
+  Observer& observer_;
+  RunResult& result_;
   Driver driver_;
-  Observer observer_;
   Liveness liveness_;
-  AnswerWatch answers_;
-  absl::AnyInvocable<void(EventLoop&)> after_event_;
-  absl::AnyInvocable<bool(Duration)> stop_;
-  absl::AnyInvocable<void(absl::string_view, const History&)> history_;
-  RunResult result_;
-  std::optional<uint64_t> event_under_way_;  // also read where a tick interrupts it
-  Duration next_look_;                       // at who leads
-  Duration storm_window_end_;
-  uint64_t storm_window_begin_ = 0;
   bool forms_cluster_ = true;
   bool served_while_forming_ = false;
-  bool note_moments_ = false;
 };
 
 }  // namespace

@@ -14,8 +14,8 @@ Violation Wrong(std::string message) { return Violation{"version", std::move(mes
 MaybeViolation VersionWatch::OnSwitchOfMeta(uint32_t version) const {
   for (const NodeId member : members_) {
     if (world_.KnownVersion(member) >= version) continue;
-    return Wrong(absl::StrCat("meta switches to version ", version, ", which no program of ",
-                              NodeName(member), " has known"));
+    return Wrong(absl::StrCat("meta switches to version ", version, ", but ", NodeName(member),
+                              " has never run a program that supports it"));
   }
   return std::nullopt;
 }
@@ -43,8 +43,8 @@ MaybeViolation VersionWatch::Look(NodeId node, const ReplicaView& view) {
   const auto group = groups_.find(view.group);
   if (group == groups_.end() || group->second.version <= program) return std::nullopt;
   if (view.applied < group->second.since) return std::nullopt;
-  return Wrong(absl::StrCat(NodeName(node), ", whose program knows version ", program,
-                            ", goes on with ", GroupName(view.group), " at ",
+  return Wrong(absl::StrCat(NodeName(node), " supports cluster versions up to ", program,
+                            " but keeps applying ", GroupName(view.group), " at version ",
                             group->second.version));
 }
 
@@ -60,8 +60,9 @@ MaybeViolation VersionWatch::LookAtProposals(NodeId node, const ReplicaView& vie
     for (const NodeId member : members_) {
       const uint32_t program = world_.ProgramVersion(member);
       if (member == node || program >= version || !hears(member)) continue;
-      return Wrong(absl::StrCat(NodeName(node), " proposes version ", version, ", and hears from ",
-                                NodeName(member), " that its program knows ", program, " alone"));
+      return Wrong(absl::StrCat(NodeName(node), " proposes version ", version, " although ",
+                                NodeName(member), " reports that it supports versions only up to ",
+                                program));
     }
   }
   return std::nullopt;
@@ -94,16 +95,16 @@ MaybeViolation VersionWatch::OnTooOld(const World::TooOld& stopped) const {
       meta == groups_.end() ? shard::kFirstClusterVersion : meta->second.version;
   if (version > stopped.version) return std::nullopt;
   if (MayHaveSwitched(stopped.node, stopped.version)) return std::nullopt;
-  return Wrong(absl::StrCat(NodeName(stopped.node), " stops because its program knows version ",
-                            stopped.version, " alone, and meta is at ", version));
+  return Wrong(absl::StrCat(NodeName(stopped.node), " stopped as too old, but it supports version ",
+                            stopped.version, " and meta is at version ", version));
 }
 
 bool VersionWatch::Switched() const {
-  if (!world_.upgrades()) return true;
+  const uint32_t newest = world_.options().version + (world_.upgrades() ? 1 : 0);
+  if (newest == shard::kFirstClusterVersion) return true;
   if (groups_.size() != world_.options().shards + 1) return false;
-  return std::all_of(groups_.begin(), groups_.end(), [](const auto& group) {
-    return group.second.version == shard::kTestClusterVersion;
-  });
+  return std::all_of(groups_.begin(), groups_.end(),
+                     [newest](const auto& group) { return group.second.version == newest; });
 }
 
 }  // namespace graphdb::sim

@@ -47,8 +47,8 @@ enum class FaultKind : uint8_t {
   kLieSync,    // target: until it loses power its syncs lie
   kLoseFile,   // target: the newest file of its log is gone; it loses power
   kUpgrade,    // target: ends, or drains, amount at most, and starts again with the program
-               // of the test-only cluster version
-  kDowngrade,  // target: likewise with today's program
+               // of the cluster version after RunOptions::version
+  kDowngrade,  // target: likewise with the program one version below that
   kRotEngine,  // target: a stretch of its engine's keys can't be read any more
 };
 inline constexpr int kFaultKindCount = 26;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/types/span.h"
 #include "core/base/status_macros.h"
 
 namespace graphdb::sim {
@@ -19,8 +20,11 @@ using Damage = MigrationPlan::Damage;
 
 constexpr absl::string_view kDamageNames[] = {"none",     "flip",       "truncate",
                                               "dropline", "repeatline", "swaplines"};
+constexpr absl::string_view kTransferNames[] = {"snapshot", "restore", "import", "restore-import"};
+constexpr absl::string_view kFileNames[] = {"default", "chained", "full"};
 constexpr const char* kFaultNames[kPlannedFaultKinds] = {
-    "power", "kill", "partition", "deaf", "slow-disk", "pause", "fail-sync", "fail-write", "lossy"};
+    "power",      "kill",  "partition", "deaf",      "slow-disk", "pause",    "fail-sync",
+    "fail-write", "lossy", "rare-path", "mid-write", "mid-flush", "full-disk"};
 constexpr size_t kItemsMax = 1000;
 constexpr uint32_t kTimeMsMax = 600'000;
 
@@ -39,8 +43,49 @@ std::map<std::string, uint32_t*> Numbers(MigrationPlan* plan) {
           {"shards", &plan->shards},
           {"target_clients", &plan->target_clients},
           {"node2_ms", &plan->node2_ms},
-          {"node3_ms", &plan->node3_ms}};
+          {"node3_ms", &plan->node3_ms},
+          {"lost_percent", &plan->lost_percent},
+          {"retention_periods", &plan->retention_periods},
+          {"source_nodes", &plan->source_nodes},
+          {"source_shards", &plan->source_shards},
+          {"purge_percent", &plan->purge_percent},
+          {"round_ms", &plan->round_ms},
+          {"late_purge_percent", &plan->late_purge_percent},
+          {"hold_ms", &plan->hold_ms},
+          {"hold_bytes", &plan->hold_bytes},
+          {"fence_restarts", &plan->fence_restarts}};
 }
+
+template <typename T>
+struct Field {
+  absl::string_view name;
+  T MigrationPlan::*member;
+};
+
+constexpr Field<bool> kFlags[] = {{"start_unfinished", &MigrationPlan::start_unfinished},
+                                  {"buggify", &MigrationPlan::buggify},
+                                  {"release_hold", &MigrationPlan::release_hold},
+                                  {"wrong_files", &MigrationPlan::wrong_files},
+                                  {"read_only_first", &MigrationPlan::read_only_first},
+                                  {"import_abort", &MigrationPlan::import_abort},
+                                  {"repair", &MigrationPlan::repair},
+                                  {"rollback", &MigrationPlan::rollback}};
+
+constexpr Field<std::vector<uint32_t>> kInterruptions[] = {
+    {"snapshot_crashes", &MigrationPlan::snapshot_crashes},
+    {"restore_crashes", &MigrationPlan::restore_crashes},
+    {"import_stops", &MigrationPlan::import_stops}};
+
+constexpr Field<std::vector<PlannedFault>> kFaultLists[] = {
+    {"source", &MigrationPlan::source},
+    {"round_faults", &MigrationPlan::round_faults},
+    {"fence_faults", &MigrationPlan::fence_faults},
+    {"delta_faults", &MigrationPlan::delta_faults},
+    {"forming", &MigrationPlan::forming},
+    {"import_faults", &MigrationPlan::import_faults},
+    {"compare_faults", &MigrationPlan::compare_faults},
+    {"cutover_faults", &MigrationPlan::cutover_faults},
+    {"rollback_faults", &MigrationPlan::rollback_faults}};
 
 std::string FaultsText(const std::vector<PlannedFault>& faults) {
   return absl::StrJoin(faults, ",", [](std::string* out, const PlannedFault& fault) {
@@ -84,21 +129,42 @@ bool ParseList(absl::string_view text, std::vector<uint32_t>* out) {
   return true;
 }
 
-bool ParseDamage(absl::string_view text, Damage* out) {
-  const auto name = std::find(std::begin(kDamageNames), std::end(kDamageNames), text);
-  if (name == std::end(kDamageNames)) return false;
-  *out = static_cast<Damage>(name - std::begin(kDamageNames));
+template <typename Enum>
+bool ParseName(absl::Span<const absl::string_view> names, absl::string_view text, Enum* out) {
+  const auto name = std::find(names.begin(), names.end(), text);
+  if (name == names.end()) return false;
+  *out = static_cast<Enum>(name - names.begin());
   return true;
+}
+
+bool ParseRounds(absl::string_view text, std::vector<MigrationPlan::File>* out) {
+  for (const absl::string_view item : absl::StrSplit(text, ',')) {
+    if (out->size() == kItemsMax || !ParseName(kFileNames, item, &out->emplace_back())) {
+      return false;
+    }
+  }
+  return true;
+}
+
+void AppendFileName(std::string* out, MigrationPlan::File file) {
+  absl::StrAppend(out, kFileNames[static_cast<size_t>(file)]);
 }
 
 bool ParseField(const std::string& name, const std::string& value, MigrationPlan* plan) {
   if (name == "seed") return absl::SimpleAtoi(value, &plan->seed);
-  if (name == "source") return ParseFaults(value, &plan->source);
-  if (name == "forming") return ParseFaults(value, &plan->forming);
-  if (name == "snapshot_crashes") return ParseList(value, &plan->snapshot_crashes);
-  if (name == "restore_crashes") return ParseList(value, &plan->restore_crashes);
-  if (name == "damage") return ParseDamage(value, &plan->damage);
-  if (name == "start_unfinished") return absl::SimpleAtob(value, &plan->start_unfinished);
+  if (name == "damage") return ParseName(kDamageNames, value, &plan->damage);
+  if (name == "transfer") return ParseName(kTransferNames, value, &plan->transfer);
+  if (name == "last") return ParseName(kFileNames, value, &plan->last);
+  if (name == "rounds") return ParseRounds(value, &plan->rounds);
+  for (const auto& field : kFlags) {
+    if (name == field.name) return absl::SimpleAtob(value, &(plan->*field.member));
+  }
+  for (const auto& field : kInterruptions) {
+    if (name == field.name) return ParseList(value, &(plan->*field.member));
+  }
+  for (const auto& field : kFaultLists) {
+    if (name == field.name) return ParseFaults(value, &(plan->*field.member));
+  }
   const auto numbers = Numbers(plan);
   const auto it = numbers.find(name);
   return it != numbers.end() && absl::SimpleAtoi(value, it->second);
@@ -112,13 +178,24 @@ absl::Status CheckLimits(const MigrationPlan& plan) {
   if (plan.target_clients > 16) return absl::InvalidArgumentError("plan: target_clients: 0 to 16");
   if (!within(plan.ids, 1, 100'000)) return absl::InvalidArgumentError("plan: ids: 1 to 100000");
   if (!within(plan.shards, 1, 64)) return absl::InvalidArgumentError("plan: shards: 1 to 64");
+  if (!within(plan.source_nodes, 1, 3)) {
+    return absl::InvalidArgumentError("plan: source_nodes: 1 to 3");
+  }
+  if (!within(plan.source_shards, 1, 64)) {
+    return absl::InvalidArgumentError("plan: source_shards: 1 to 64");
+  }
+  if (plan.fence_restarts > 100) {
+    return absl::InvalidArgumentError("plan: fence_restarts: 0 to 100");
+  }
   if (plan.page == 0) return absl::InvalidArgumentError("plan: page: at least 1");
   if (plan.batch == 0) return absl::InvalidArgumentError("plan: batch: at least 1");
   for (const uint32_t percent :
-       {plan.read_error_percent, plan.flush_error_percent, plan.write_error_percent}) {
+       {plan.read_error_percent, plan.flush_error_percent, plan.write_error_percent,
+        plan.lost_percent, plan.purge_percent, plan.late_purge_percent}) {
     if (percent > 100) return absl::InvalidArgumentError("plan: a percentage above 100");
   }
-  for (const uint32_t ms : {plan.load_ms, plan.think_ms, plan.node2_ms, plan.node3_ms}) {
+  for (const uint32_t ms :
+       {plan.load_ms, plan.think_ms, plan.node2_ms, plan.node3_ms, plan.round_ms, plan.hold_ms}) {
     if (ms > kTimeMsMax) return absl::InvalidArgumentError("plan: a time above 600000 ms");
   }
   return absl::OkStatus();
@@ -180,6 +257,21 @@ void AddFault(const PlannedFault& fault, uint32_t nodes, FaultPlan* out) {
     case Kind::kFailWrite:
       begin.kind = FaultKind::kFailWrite;
       break;
+    case Kind::kRarePath:
+      begin.moment = CrashMoment::kRarePath;
+      begin.power = true;
+      break;
+    case Kind::kMidWrite:
+      begin.moment = CrashMoment::kMidWrite;
+      begin.power = true;
+      break;
+    case Kind::kMidFlush:
+      begin.moment = CrashMoment::kMidFlush;
+      begin.power = true;
+      break;
+    case Kind::kFullDisk:
+      begin.kind = FaultKind::kFullDisk;
+      break;
     case Kind::kLossy: {
       begin.kind = FaultKind::kNetwork;
       FaultAction quiet = ActionAt(end_ms, FaultKind::kNetwork, node);
@@ -191,9 +283,20 @@ void AddFault(const PlannedFault& fault, uint32_t nodes, FaultPlan* out) {
     }
   }
   out->push_back(begin);
+  // A node that is already down when its crash is armed stays down until it is restarted.
+  if (begin.moment != CrashMoment::kNow) {
+    out->push_back(ActionAt(end_ms, FaultKind::kRestart, node));
+  }
 }
 
 }  // namespace
+
+uint64_t MigrationPlan::fault_count() const {
+  uint64_t count = fence_restarts + (damage == Damage::kNone ? 0 : 1);
+  for (const auto& field : kInterruptions) count += (this->*field.member).size();
+  for (const auto& field : kFaultLists) count += (this->*field.member).size();
+  return count;
+}
 
 const char* PlannedFaultName(Kind kind) { return kFaultNames[static_cast<int>(kind)]; }
 
@@ -210,18 +313,28 @@ std::string PlanFields(const MigrationPlan& plan) {
   for (const auto& [name, value] : Numbers(&copy)) {
     if (*value != *standard.at(name)) absl::StrAppend(&text, " ", name, "=", *value);
   }
-  if (!plan.source.empty()) absl::StrAppend(&text, " source=", FaultsText(plan.source));
-  if (!plan.snapshot_crashes.empty()) {
-    absl::StrAppend(&text, " snapshot_crashes=", absl::StrJoin(plan.snapshot_crashes, ","));
+  if (plan.transfer != defaults.transfer) {
+    absl::StrAppend(&text, " transfer=", kTransferNames[static_cast<size_t>(plan.transfer)]);
+  }
+  if (!plan.rounds.empty()) {
+    absl::StrAppend(&text, " rounds=", absl::StrJoin(plan.rounds, ",", AppendFileName));
+  }
+  if (plan.last != defaults.last) {
+    absl::StrAppend(&text, " last=", kFileNames[static_cast<size_t>(plan.last)]);
   }
   if (plan.damage != Damage::kNone) {
     absl::StrAppend(&text, " damage=", kDamageNames[static_cast<size_t>(plan.damage)]);
   }
-  if (!plan.restore_crashes.empty()) {
-    absl::StrAppend(&text, " restore_crashes=", absl::StrJoin(plan.restore_crashes, ","));
+  for (const auto& [name, member] : kFlags) {
+    if (plan.*member) absl::StrAppend(&text, " ", name, "=1");
   }
-  if (plan.start_unfinished) absl::StrAppend(&text, " start_unfinished=1");
-  if (!plan.forming.empty()) absl::StrAppend(&text, " forming=", FaultsText(plan.forming));
+  for (const auto& [name, member] : kInterruptions) {
+    if ((plan.*member).empty()) continue;
+    absl::StrAppend(&text, " ", name, "=", absl::StrJoin(plan.*member, ","));
+  }
+  for (const auto& [name, member] : kFaultLists) {
+    if (!(plan.*member).empty()) absl::StrAppend(&text, " ", name, "=", FaultsText(plan.*member));
+  }
   return text.empty() ? text : text.substr(1);
 }
 

@@ -1,6 +1,6 @@
-// MigrationPlan: one way from a Milestone 2 node to a cluster of three, with
-// everything that goes wrong on it, as data that can be drawn, cut, written down
-// and read back. What happens is in //sim/migrate:migration_run.h.
+// MigrationPlan: one migration from an old database to a cluster of three nodes, with all its
+// faults, as data that can be drawn, shrunk, printed and parsed. sim/migrate/migration_run.h runs
+// it, and docs/simulator/migration-tests.md lists the fields.
 //
 //   "seed=7 clients=2 ids=9 load_ms=700 source=crash:1@300+200 restore_crashes=400,90"
 //
@@ -35,7 +35,11 @@ struct PlannedFault {
     kPause,
     kFailSync,  // until the node has restarted; it does so by itself
     kFailWrite,
-    kLossy,  // every link
+    kLossy,     // every link
+    kRarePath,  // a power cut just after the node's next rarely executed code path
+    kMidWrite,  // a power cut during a write to the log
+    kMidFlush,  // a power cut during a flush of the engine
+    kFullDisk,
   };
   Kind kind = Kind::kPowerCut;
   uint32_t node = 0;  // from 0; modulo the nodes there are
@@ -44,12 +48,25 @@ struct PlannedFault {
 
   friend bool operator==(const PlannedFault&, const PlannedFault&) = default;
 };
-inline constexpr int kPlannedFaultKinds = 9;
+inline constexpr int kPlannedFaultKinds = 13;
 const char* PlannedFaultName(PlannedFault::Kind kind);
 
 struct MigrationPlan {
   // To the copy of the file that the restore is given.
   enum class Damage : uint8_t { kNone, kFlip, kTruncate, kDropLine, kRepeatLine, kSwapLines };
+  // How the graph reaches the cluster. All but kSnapshot are Type 2 of the migration guide.
+  enum class Transfer : uint8_t {
+    kSnapshot,       // restore one full snapshot
+    kRestore,        // restore the snapshot and its deltas, then start the cluster
+    kImport,         // import every file into a running, empty cluster
+    kRestoreImport,  // restore the snapshot, start the cluster, import the other files
+  };
+  // A file that the operator takes after the first snapshot.
+  enum class File : uint8_t {
+    kDefault,  // a delta without --base; it overlaps the earlier deltas
+    kChained,  // a delta based on the last file that the cluster will receive
+    kFull,     // a full snapshot: a scheduled backup, or the last file of an import
+  };
 
   uint64_t seed = 1;  // in RunOptions it stays 1: the run's own counts
   // The Milestone 2 node.
@@ -76,10 +93,41 @@ struct MigrationPlan {
   uint32_t node3_ms = 0;
   std::vector<PlannedFault> forming;
 
-  uint64_t fault_count() const {
-    return source.size() + snapshot_crashes.size() + restore_crashes.size() + forming.size() +
-           (damage == Damage::kNone ? 0 : 1);
-  }
+  // Both databases.
+  bool buggify = false;            // switches on half of the buggify sites, chosen by the seed
+  uint32_t lost_percent = 0;       // of client and operator requests, and of their answers
+  uint32_t retention_periods = 0;  // how long old versions are kept; 0: as in the run's options
+  // The old database.
+  uint32_t source_nodes = 1;
+  uint32_t source_shards = 1;
+  uint32_t purge_percent = 0;  // of the nodes, deleted just before the first snapshot
+
+  // The remaining fields apply to Type 2 only. Fault times count from the start of their step.
+  Transfer transfer = Transfer::kSnapshot;
+  std::vector<File> rounds;  // each round: writes for round_ms, then one file
+  uint32_t round_ms = 200;
+  std::vector<PlannedFault> round_faults;  // injected in every round
+  uint32_t late_purge_percent = 0;         // of the nodes, deleted just before the fence
+  uint32_t hold_ms = 0;                    // retention of a finished hold; 0: the default
+  uint32_t hold_bytes = 0;                 // budget of a hold; 0: the default
+  bool release_hold = false;               // the operator releases the first snapshot's hold
+  std::vector<PlannedFault> fence_faults;
+  uint32_t fence_restarts = 0;  // power cuts of the whole old database after the fence
+  File last = File::kDefault;   // the file that is taken after the fence
+  std::vector<PlannedFault> delta_faults;
+  bool wrong_files = false;      // first offer a delta with a gap and one of another source
+  bool read_only_first = false;  // the cluster is read-only until the cutover
+  // The i-th attempt at each import is interrupted after so many requests.
+  std::vector<uint32_t> import_stops;
+  bool import_abort = false;  // an interrupted import is aborted before it is run again
+  std::vector<PlannedFault> import_faults;  // injected in every import
+  bool repair = false;                      // import a full copy with --force-consistency
+  std::vector<PlannedFault> compare_faults;
+  std::vector<PlannedFault> cutover_faults;
+  bool rollback = false;
+  std::vector<PlannedFault> rollback_faults;
+
+  uint64_t fault_count() const;
   friend bool operator==(const MigrationPlan&, const MigrationPlan&) = default;
 };
 

@@ -421,6 +421,7 @@ RunOptions DrawAll(uint64_t seed) {
   Random rng(StreamSeed(seed, "swarm", 0));
   RunOptions options;
   options.seed = seed;
+  options.version = shard::kNewestClusterVersion;
   options.duration = DrawLoad(seed);
   DrawShape(seed, &options);
   DrawClients(seed, &options);
@@ -459,8 +460,12 @@ RunOptions DrawClusterOptions(uint64_t seed) {
 RunOptions DrawSwarmOptions(uint64_t seed) {
   RunOptions options;
   options.seed = seed;
-  const bool other = DrawMigration(seed, &options) || DrawStatementRun(seed, &options);
-  return other ? options : DrawClusterOptions(seed);
+  options.version = shard::kNewestClusterVersion;
+  if (DrawMigration(seed, &options)) {
+    DrawBuggify(seed, &options);
+    return options;
+  }
+  return DrawStatementRun(seed, &options) ? options : DrawClusterOptions(seed);
 }
 
 RunOptions DrawStoreOptions(uint64_t seed) {

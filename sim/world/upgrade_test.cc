@@ -92,6 +92,21 @@ TEST_F(UpgradeTest, GoesUpWhenAllProgramsAreNewAndTheShardsFollow) {
   EXPECT_TRUE(ShardsHave(2)) << trace_;
 }
 
+TEST_F(UpgradeTest, GoesFromTheNewestVersionToTheTestVersion) {
+  RunOptions options;
+  options.version = shard::kNewestClusterVersion;
+  Fresh(options);
+  EXPECT_EQ(Version(), shard::kNewestClusterVersion) << trace_;
+  for (const NodeId node : {kFounder, NodeId(1), kLast}) Do(FaultKind::kUpgrade, node);
+  Run(Duration::Seconds(10));
+  EXPECT_EQ(Version(), shard::kTestClusterVersion) << trace_;
+  EXPECT_TRUE(ShardsHave(shard::kTestClusterVersion)) << trace_;
+  Do(FaultKind::kDowngrade, kLast);
+  Run(Duration::Seconds(5));
+  EXPECT_EQ(world_->ProgramVersion(kLast), shard::kNewestClusterVersion);
+  EXPECT_GT(world_->self_halts(), 0u);
+}
+
 TEST_F(UpgradeTest, WaitsForAMemberThatIsNotHeard) {
   Do(FaultKind::kCrash, kLast);
   Do(FaultKind::kUpgrade, kFounder);
@@ -162,18 +177,18 @@ TEST_F(UpgradeTest, AnOldProgramThatIsHandedNewerStateStops) {
 TEST_F(UpgradeTest, AnOldProgramIsNotAdmitted) {
   const auto join = [this] {
     RunOptions options;
-    options.version = 2;
+    options.version = shard::kTestClusterVersion;
     options.join_delay = Duration::Seconds(15);  // the last one 30 s late
     Fresh(options);
     Do(FaultKind::kDowngrade, kLast);
     Run(Duration::Seconds(23));
-    EXPECT_EQ(Version(), 2u) << trace_;
+    EXPECT_EQ(Version(), 3u) << trace_;
     Run(Duration::Seconds(5));
   };
   join();
   EXPECT_TRUE(absl::StrContains(trace_,
                                 "halted: FAILED_PRECONDITION: refused: the cluster is at cluster "
-                                "version 2, this program knows versions through 1"))
+                                "version 3, this program knows versions through 2"))
       << trace_;
   SetActiveMutant("upgrade.admits-old");
   join();

@@ -10,6 +10,14 @@
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
+namespace {
+
+// No program knows a version after the test-only one.
+uint32_t UpgradedVersion(const RunOptions& options) {
+  return std::min(options.version + 1, shard::kTestClusterVersion);
+}
+
+}  // namespace
 
 std::optional<NodeId> World::FindReplica(ShardId group, bool leader) const {
   // Of several leaders the one of the newest term.
@@ -246,10 +254,10 @@ void World::Strike(NodeId node, const FaultAction& action) {
       Drain(node, action.amount);
       break;
     case FaultKind::kUpgrade:
-      ChangeProgram(node, shard::kTestClusterVersion, action.amount);
+      ChangeProgram(node, UpgradedVersion(options_), action.amount);
       break;
     case FaultKind::kDowngrade:
-      ChangeProgram(node, shard::kNewestClusterVersion, action.amount);
+      ChangeProgram(node, UpgradedVersion(options_) - 1, action.amount);
       break;
     case FaultKind::kFailSync:
       slot.disk_faults.sync_error_ppm = 1'000'000;
