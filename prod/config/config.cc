@@ -1,14 +1,19 @@
 #include "prod/config/config.h"
 
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "prod/config/cross_checks.h"
+#include "prod/config/typos.h"
+#include "prod/config/units.h"
 #include "prod/config/yaml_section.h"
 
 namespace graphdb::config {
@@ -65,7 +70,7 @@ void ReadStorage(const YamlSection& storage, Mistakes* mistakes, StorageConfig* 
   storage.Boolean("disk_backed_edges", &out->disk_backed_edges);
   if (!out->disk_backed_edges) {
     mistakes->AddValue(*storage.Find("disk_backed_edges"), storage.PathOf("disk_backed_edges"),
-                       "true: edges that are held in memory only are not supported yet");
+                       "true; keeping relationships only in memory is not supported");
   }
   storage.Integer("cache_size", 0, 1'000'000'000, &out->cache_size);
 }
@@ -78,6 +83,13 @@ void ReadMetrics(const YamlSection& metrics, MetricsConfig* out) {
   out->listen_addr = address;
 }
 
+void ReadHolds(const YamlSection& holds, HoldsConfig* out) {
+  constexpr uint64_t kYearSeconds = uint64_t{365} * 86400;
+  holds.Seconds("retention", 0, kYearSeconds, &out->retention_seconds);
+  holds.Seconds("lease", 1, kYearSeconds, &out->lease_seconds);
+  holds.Bytes("budget", uint64_t{1} << 10, uint64_t{1} << 50, &out->budget_bytes);
+}
+
 void ReadNodeId(const YamlSection& root, Mistakes* mistakes, std::string* out) {
   root.Require("node_id", "node1");
   root.String("node_id", out);
@@ -85,7 +97,7 @@ void ReadNodeId(const YamlSection& root, Mistakes* mistakes, std::string* out) {
   constexpr size_t kNodeIdBytesMax = 64;
   if (!All(*out, IsHostCharacter) || out->size() > kNodeIdBytesMax) {
     mistakes->AddValue(*root.Find("node_id"), "node_id",
-                       "letters, digits, '.', '-' and '_', at most 64");
+                       "at most 64 letters, digits, '.', '-' and '_'");
     out->clear();
   }
 }
@@ -111,11 +123,13 @@ void ReadSingleNode(const Sections& in, Mistakes* mistakes, Config* config) {
   in.sharding.Integer("num_shards", 1, kShardsMax, &num_shards);
   if (num_shards != 1) {
     mistakes->AddValue(*in.sharding.Find("num_shards"), "sharding.num_shards",
-                       "1, or a raft section: without one the node runs in Milestone 2 mode");
+                       "1, because a file without a raft section describes a single node; add a "
+                       "raft section to run a cluster");
   }
   if (in.sharding.Has("cluster_nodes")) {
-    mistakes->Add(in.sharding.MarkOf("cluster_nodes"), "sharding.cluster_nodes",
-                  "given without a raft section; a cluster needs both");
+    mistakes->Add(
+        in.sharding.MarkOf("cluster_nodes"), "sharding.cluster_nodes",
+        "set without a raft section; add a raft section to run a cluster, or remove this key");
   }
   config->num_shards = 1;
   HostPort advertised = config->grpc.listen_addr;
@@ -128,7 +142,7 @@ void ReadSingleNode(const Sections& in, Mistakes* mistakes, Config* config) {
 absl::Status CheckSize(absl::string_view text, const std::string& file) {
   if (text.size() <= kConfigBytesMax) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      file, ": ", text.size(), " bytes, expected at most ", kConfigBytesMax, " for a config file"));
+      file, ": the file is too large; a config file has at most ", kConfigBytesMax, " bytes"));
 }
 
 // At most one byte more than a config may have.
@@ -137,20 +151,71 @@ absl::StatusOr<std::string> ReadConfigFile(const std::string& path) {
   if (in == nullptr) {
     const int error = errno;
     const std::string text =
-        absl::StrCat(path, ": can't read the config file: ", std::strerror(error));
+        absl::StrCat(path, ": cannot read the config file: ", std::strerror(error));
     return error == ENOENT ? absl::NotFoundError(text) : absl::InvalidArgumentError(text);
   }
   std::string bytes(kConfigBytesMax + 1, '\0');
   bytes.resize(std::fread(bytes.data(), 1, bytes.size(), in));
-  const bool failed = std::ferror(in) != 0;
+  const int error = std::ferror(in) != 0 ? errno : 0;
   std::fclose(in);
-  if (failed) return absl::InvalidArgumentError(absl::StrCat(path, ": can't read the config file"));
+  if (error != 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ": cannot read the config file: ", std::strerror(error)));
+  }
   return bytes;
 }
 
 std::string DescribeTls(const TlsConfig& tls) {
   if (!tls.enabled) return "no TLS";
   return absl::StrCat("TLS with ", tls.cert_file, tls.ca_file.empty() ? "" : ", CA ", tls.ca_file);
+}
+
+absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& file) {
+  GRAPHDB_ASSIGN_OR_RETURN(const YAML::Node document, LoadYaml(text, file));
+  Config config;
+  config.file = file;
+  Mistakes mistakes(file);
+  const YamlSection root(&mistakes, "", document, document.Mark());
+  if (!document.IsMap()) return mistakes.ToStatus();
+  const YamlSection raft = root.Section("raft");
+  const YamlSection grpc = root.Section("grpc");
+  const YamlSection storage = root.Section("storage");
+  const YamlSection sharding = root.Section("sharding");
+  const YamlSection metrics = root.Section("metrics");
+
+  ReadNodeId(root, &mistakes, &config.node_id);
+  root.IpAddress("bind_addr", &config.bind_addr);
+  config.grpc.listen_addr = *ParseHostPort(kDefaultGrpcListenAddress);
+  grpc.Address("listen_addr", &config.grpc.listen_addr);
+  config.grpc.tls = ReadTls(grpc, false, &mistakes);
+  root.Require("storage", "{data_dir: /var/lib/graphdb/data}");
+  if (storage.present()) ReadStorage(storage, &mistakes, &config.storage);
+  ReadMetrics(metrics, &config.metrics);
+  ReadHolds(root.Section("holds"), &config.holds);
+  const Sections sections{root, raft, grpc, storage, sharding, metrics};
+  if (raft.present()) {
+    ReadCluster(sections, &mistakes, &config);
+  } else {
+    ReadSingleNode(sections, &mistakes, &config);
+  }
+  CheckListenAddresses(sections, &mistakes, config);
+  CheckFolders(sections, &mistakes, config);
+  if (!mistakes.empty()) return mistakes.ToStatus();
+  config.places = mistakes.places();
+  config.warnings = mistakes.warnings();
+  return config;
+}
+
+// A typing mistake makes the parser misread the following lines, so it replaces their errors.
+absl::Status WithBestReason(const absl::Status& error, absl::string_view text,
+                            const std::string& file) {
+  const absl::Status typos = FindTypos(text, file);
+  return typos.ok() ? error : typos;
+}
+
+// Returns `preferred` if neither exists, so that the error names that one.
+std::string FirstExisting(const char* preferred, const char* other) {
+  return access(preferred, F_OK) != 0 && access(other, F_OK) == 0 ? other : preferred;
 }
 
 }  // namespace
@@ -191,38 +256,16 @@ std::string Config::LogFolder() const {
   return raft.has_value() ? raft->data_dir : absl::StrCat(storage.data_dir, "/raft");
 }
 
+std::string DefaultConfigPath() { return FirstExisting(kDefaultConfigPath, kMilestone2ConfigPath); }
+
+std::string Milestone2ConfigPath() {
+  return FirstExisting(kMilestone2ConfigPath, kDefaultConfigPath);
+}
+
 absl::StatusOr<Config> ParseConfig(absl::string_view text, const std::string& file) {
   GRAPHDB_RETURN_IF_ERROR(CheckSize(text, file));
-  GRAPHDB_ASSIGN_OR_RETURN(const YAML::Node document, LoadYaml(text, file));
-  Config config;
-  config.file = file;
-  Mistakes mistakes(file);
-  const YamlSection root(&mistakes, "", document, document.Mark());
-  if (!document.IsMap()) return mistakes.ToStatus();
-  const YamlSection raft = root.Section("raft");
-  const YamlSection grpc = root.Section("grpc");
-  const YamlSection storage = root.Section("storage");
-  const YamlSection sharding = root.Section("sharding");
-  const YamlSection metrics = root.Section("metrics");
-
-  ReadNodeId(root, &mistakes, &config.node_id);
-  root.IpAddress("bind_addr", &config.bind_addr);
-  config.grpc.listen_addr = *ParseHostPort(kDefaultGrpcListenAddress);
-  grpc.Address("listen_addr", &config.grpc.listen_addr);
-  config.grpc.tls = ReadTls(grpc, false, &mistakes);
-  root.Require("storage", "{data_dir: /var/lib/graphdb/data}");
-  if (storage.present()) ReadStorage(storage, &mistakes, &config.storage);
-  ReadMetrics(metrics, &config.metrics);
-  const Sections sections{root, raft, grpc, storage, sharding, metrics};
-  if (raft.present()) {
-    ReadCluster(sections, &mistakes, &config);
-  } else {
-    ReadSingleNode(sections, &mistakes, &config);
-  }
-  CheckListenAddresses(sections, &mistakes, config);
-  CheckFolders(sections, &mistakes, config);
-  if (!mistakes.empty()) return mistakes.ToStatus();
-  config.places = mistakes.places();
+  absl::StatusOr<Config> config = ReadDocument(text, file);
+  if (!config.ok()) return WithBestReason(config.status(), text, file);
   return config;
 }
 
@@ -234,13 +277,16 @@ absl::StatusOr<Config> LoadConfig(const std::string& path) {
 absl::StatusOr<bool> IsMilestone2File(const std::string& path) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::string text, ReadConfigFile(path));
   GRAPHDB_RETURN_IF_ERROR(CheckSize(text, path));
-  GRAPHDB_ASSIGN_OR_RETURN(const YAML::Node document, LoadYaml(text, path));
+  const absl::StatusOr<YAML::Node> loaded = LoadYaml(text, path);
+  if (!loaded.ok()) return WithBestReason(loaded.status(), text, path);
+  const YAML::Node& document = *loaded;
   if (!document.IsMap()) {
     return absl::InvalidArgumentError(absl::StrCat(path, ": got ", Shown(document),
                                                    ", expected a map with keys such as node_id"));
   }
   for (const auto& item : document) {
-    if (item.first.IsScalar() && item.first.Scalar() == "raft") return false;
+    const std::string key = item.first.IsScalar() ? item.first.Scalar() : "";
+    if (key == "raft" || absl::StartsWith(key, "raft.")) return false;
   }
   return true;
 }
@@ -269,6 +315,9 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "data      ", config.storage.data_dir, ", log in ", config.LogFolder(),
                   "\n");
   absl::StrAppend(&out, "cache     ", config.storage.cache_size, " adjacency lists\n");
+  absl::StrAppend(&out, "holds     retention ", FormatSeconds(config.holds.retention_seconds),
+                  ", lease ", FormatSeconds(config.holds.lease_seconds), ", budget ",
+                  FormatBytes(config.holds.budget_bytes), "\n");
   absl::StrAppend(&out, "metrics   ",
                   config.metrics.listen_addr ? config.metrics.listen_addr->ToString() : "off",
                   "\n");

@@ -28,6 +28,7 @@
 namespace graphdb::config {
 
 inline constexpr char kDefaultConfigPath[] = "/etc/graphdb/config.yaml";
+inline constexpr char kMilestone2ConfigPath[] = "/etc/graphdb/milestone2.yaml";
 inline constexpr char kDefaultGrpcListenAddress[] = "0.0.0.0:9000";
 inline constexpr char kDefaultMetricsListenAddress[] = "127.0.0.1:9464";
 inline constexpr uint32_t kConfigBytesMax = 1u << 20;
@@ -84,6 +85,12 @@ struct MetricsConfig {
   std::optional<HostPort> listen_addr;  // unset: off
 };
 
+struct HoldsConfig {
+  uint64_t retention_seconds = uint64_t{48} * 3600;  // 0: a finished snapshot keeps no changes
+  uint64_t lease_seconds = 3600;
+  uint64_t budget_bytes = uint64_t{10} << 30;
+};
+
 struct Config {
   std::string file;
   std::string node_id;
@@ -92,12 +99,14 @@ struct Config {
   GrpcConfig grpc;
   StorageConfig storage;
   MetricsConfig metrics;
+  HoldsConfig holds;
   uint32_t num_shards = 1;
 
   uint32_t node_index = 0;
   std::vector<std::string> client_addresses;
 
   std::map<std::string, std::string> places;  // "FILE:LINE:COLUMN" of each key that is given
+  std::vector<std::string> warnings;  // Valid settings that are probably not what was intended.
 
   // "FILE:LINE:COLUMN: key", as messages begin; without line where the key isn't given.
   std::string At(const std::string& key) const;
@@ -107,6 +116,12 @@ struct Config {
   // Where this node's listener of clients is reached by others.
   const std::string& AdvertisedClientAddress() const { return client_addresses[node_index]; }
 };
+
+// The file that the programs read without --config: kDefaultConfigPath, or kMilestone2ConfigPath
+// if only that one exists.
+std::string DefaultConfigPath();
+// The file of the service graphdb-milestone2: the same two, in the opposite order.
+std::string Milestone2ConfigPath();
 
 // `file` is used in messages only.
 absl::StatusOr<Config> ParseConfig(absl::string_view text, const std::string& file);

@@ -18,6 +18,7 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 // Word for word what the migration guide prints for node 1.
 constexpr char kGuide[] = R"(node_id: node1
@@ -96,19 +97,21 @@ TEST(ConfigTest, GuideFileMeansWhatItSays) {
 }
 
 TEST(ConfigTest, AddressesThatMeetOnAPortAreRefused) {
-  EXPECT_THAT(Refusal(Guide("listen_addr: 0.0.0.0:9000", "listen_addr: 0.0.0.0:7000")),
-              HasSubstr("grpc.listen_addr: is 0.0.0.0:7000, expected a port of its own; "
-                        "raft.raft_addr is 10.0.1.10:7000"));
+  EXPECT_THAT(
+      Refusal(Guide("listen_addr: 0.0.0.0:9000", "listen_addr: 0.0.0.0:7000")),
+      HasSubstr(
+          "grpc.listen_addr: 0.0.0.0:7000 uses the same port as raft.raft_addr (10.0.1.10:7000)"));
   const std::string metrics = absl::StrCat(kGuide, "metrics:\n  listen_addr: ");
   EXPECT_THAT(Refusal(absl::StrCat(metrics, "127.0.0.1:9000\n")),
-              HasSubstr("metrics.listen_addr: is 127.0.0.1:9000, expected a port of its own; "
-                        "grpc.listen_addr is 0.0.0.0:9000"));
+              HasSubstr("metrics.listen_addr: 127.0.0.1:9000 uses the same port as "
+                        "grpc.listen_addr (0.0.0.0:9000)"));
   EXPECT_EQ(Refusal(absl::StrCat(metrics, "127.0.0.1:7000\n")), "") << "raft is on 10.0.1.10";
 }
 
 TEST(ConfigTest, LogAndDataLieInTwoFolders) {
-  EXPECT_THAT(Refusal(Guide("data_dir: /var/lib/graphdb/raft", "data_dir: /var/lib/graphdb/data/")),
-              HasSubstr("raft.data_dir: got '/var/lib/graphdb/data/', expected another folder"));
+  EXPECT_THAT(
+      Refusal(Guide("data_dir: /var/lib/graphdb/raft", "data_dir: /var/lib/graphdb/data/")),
+      HasSubstr("raft.data_dir: got '/var/lib/graphdb/data/', expected a folder other than"));
 }
 
 TEST(ConfigTest, OptionalKeysAreRead) {
@@ -136,9 +139,8 @@ TEST(ConfigTest, WithoutRaftItIsMilestone2) {
   EXPECT_EQ(config->num_shards, 1u);
   EXPECT_EQ(config->AdvertisedClientAddress(), "127.0.0.1:9000");
   EXPECT_EQ(config->LogFolder(), "/tmp/d/raft");
-  EXPECT_THAT(
-      Refusal(absl::StrCat(kSingle, "sharding: {num_shards: 9}\n")),
-      HasSubstr("c.yaml:4:24: sharding.num_shards: got '9', expected 1, or a raft section"));
+  EXPECT_THAT(Refusal(absl::StrCat(kSingle, "sharding: {num_shards: 9}\n")),
+              HasSubstr("c.yaml:4:24: sharding.num_shards: got '9', expected 1, because"));
 }
 
 TEST(ConfigTest, UnknownKeyNamesTheNearest) {
@@ -203,7 +205,7 @@ TEST(ConfigTest, MalformedTextNamesLineAndColumn) {
 
 TEST(ConfigTest, WhatIsNotThereStandsWhereItsKeyDoes) {
   EXPECT_THAT(Refusal("node_id:\nstorage:\n  data_dir: /d\n"),
-              HasSubstr("c.yaml:1:1: node_id: got nothing, expected a text that is not empty"));
+              HasSubstr("c.yaml:1:1: node_id: got nothing, expected a non-empty string"));
   EXPECT_THAT(Refusal("node_id: x\nstorage:\ngrpc: {}\n"),
               HasSubstr("c.yaml:2:1: storage: got nothing, expected a map with the keys data_dir"));
   EXPECT_THAT(Refusal(Guide("- node3: 10.0.1.12:7000", "- node3:")),
@@ -228,8 +230,89 @@ TEST(ConfigTest, TheKindOfAValueIsSaid) {
   EXPECT_THAT(Refusal("raft:\n  peers:\n"),
               HasSubstr("c.yaml:2:3: raft.peers: got nothing, expected a list of lines"));
   EXPECT_EQ(Refusal(std::string("\xff\xfen\0o\0", 6)),
-            "c.yaml: byte 3 is 0, as in UTF-16; expected UTF-8 text");
-  EXPECT_THAT(Refusal(""), HasSubstr("expected node_id, storage"));
+            "c.yaml: the file is not UTF-8 text (byte 3 is 0, as in UTF-16); save it as UTF-8");
+  EXPECT_THAT(Refusal(""), HasSubstr("needs at least node_id and storage"));
+}
+
+TEST(ConfigTest, HoldsHaveDefaultsAndTakeUnits) {
+  const auto holds = [](const std::string& keys) {
+    const HoldsConfig read = ParseConfig(absl::StrCat(kSingle, keys), "c.yaml").value().holds;
+    return std::vector<uint64_t>{read.retention_seconds, read.lease_seconds, read.budget_bytes};
+  };
+  EXPECT_THAT(holds(""), ElementsAre(172'800, 3600, 10'737'418'240));
+  EXPECT_THAT(holds("holds: {retention: 0, lease: 1h30m, budget: 1.5 GB}"),
+              ElementsAre(0, 5400, 1'500'000'000));
+  EXPECT_THAT(holds("holds: {retention: 7d, lease: 0.1s, budget: 64kib}"),
+              ElementsAre(604'800, 1, 65'536));
+  for (const char* bad : {"48", "-1h", "h", "1h1h", "1.2.3h", "400d", "1 week", "[1h]", "''"}) {
+    EXPECT_THAT(Refusal(absl::StrCat(kSingle, "holds: {retention: ", bad, "}")),
+                HasSubstr("expected a duration from 0 to 365d with a unit"))
+        << bad;
+  }
+  for (const char* bad : {"0", "10", "10G", "10h", "99999999999999999999TiB"}) {
+    EXPECT_THAT(Refusal(absl::StrCat(kSingle, "holds: {budget: ", bad, "}")),
+                HasSubstr("expected a size from 1KiB"))
+        << bad;
+  }
+  EXPECT_THAT(Refusal(absl::StrCat(kSingle, "holds: {lease: 0}")), HasSubstr("from 1s"));
+}
+
+TEST(ConfigTest, TypingMistakesAreReportedAtTheirOwnLine) {
+  EXPECT_EQ(Refusal(Guide("  bootstrap:", "\tbootstrap:")),
+            "c.yaml:7:1: the line is indented with a tab; YAML requires spaces for indentation");
+  EXPECT_THAT(Refusal(Guide("  ", "\t")),
+              StartsWith("c.yaml:5:1: the line is indented with a tab"));
+  EXPECT_EQ(Refusal(Guide("num_shards: 9", "num_shards:9")),
+            "c.yaml:26:13: num_shards: a space is missing after the colon; write 'num_shards: 9'");
+  EXPECT_THAT(Refusal(Guide("cache_size: 1", "cache_size:1")),
+              StartsWith("c.yaml:23:13: cache_size: a space is missing"));
+  EXPECT_EQ(Refusal(absl::StrCat(kGuide, "raft.max_append_entries = 100\n")),
+            "c.yaml:31:25: raft.max_append_entries: YAML uses a colon, not '='; write "
+            "'raft.max_append_entries: 100'");
+  EXPECT_THAT(Refusal(Guide("  num_shards", "\xC2\xA0 num_shards")),
+              StartsWith("c.yaml:26:1: the line contains a no-break space"));
+  EXPECT_EQ(Refusal(Guide("num_shards: 9", "num_shards:\t9\t# num_shards:9")), "");
+}
+
+TEST(ConfigTest, AKeyInAnotherSpellingGetsASuggestion) {
+  for (const char* key : {"Node_ID:", "NODE_ID:", "nodeId:", "node-id:"}) {
+    EXPECT_THAT(Refusal(Guide("node_id:", key)), HasSubstr("did you mean 'node_id'?")) << key;
+  }
+  EXPECT_THAT(Refusal(absl::StrCat(kGuide, "CACHE_SIZE: 1\n")),
+              HasSubstr("did you mean 'storage.cache_size'?"));
+}
+
+TEST(ConfigTest, DottedKeysMeanTheSameAsNestedKeys) {
+  const absl::StatusOr<Config> config = ParseConfig(
+      absl::StrCat(kGuide, "raft.max_append_entries: 100\ngrpc.tls.ca_file: ca\nholds.lease: 5m\n"),
+      "c.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->raft->max_append_entries, 100u);
+  EXPECT_EQ(config->grpc.tls.ca_file, "ca");
+  EXPECT_TRUE(config->grpc.tls.enabled);
+  EXPECT_EQ(config->holds.lease_seconds, 300u);
+  EXPECT_EQ(config->At("holds.lease"), "c.yaml:33:1: holds.lease");
+  EXPECT_EQ(Refusal("node_id: a\nstorage.data_dir: /d\n"), "");
+  EXPECT_EQ(Refusal(absl::StrCat(kGuide, "raft.bootstrap: false\n")),
+            "c.yaml:31:1: raft.bootstrap: set twice; it is also set in line 7");
+  EXPECT_THAT(Refusal(absl::StrCat(kGuide, "raft.max_apend_entries: 1\n")),
+              HasSubstr("did you mean 'raft.max_append_entries'?"));
+  EXPECT_THAT(Refusal(absl::StrCat(kGuide, "rafft.max_append_entries: 1\n")),
+              HasSubstr("did you mean 'raft.max_append_entries'?"));
+  EXPECT_THAT(Refusal(absl::StrCat(kGuide, "node_id.x: 1\n.x: 1\n")), HasSubstr(".x: unknown key"));
+}
+
+TEST(ConfigTest, TlsFilesWithoutEnabledGiveAWarning) {
+  const auto warnings = [](const std::string& text) {
+    return ParseConfig(text, "c.yaml").value().warnings;
+  };
+  EXPECT_THAT(warnings(kGuide), ElementsAre());
+  EXPECT_THAT(warnings(Guide("enabled: true", "enabled: false")), ElementsAre());
+  EXPECT_THAT(warnings(Guide("    enabled: true\n", "")),
+              ElementsAre(StartsWith("c.yaml:16:5: grpc.tls.enabled: not set, so connections are "
+                                     "not encrypted")));
+  EXPECT_THAT(warnings(absl::StrCat(kGuide, "raft.tls.cert_file: a\n")),
+              ElementsAre(HasSubstr("raft.tls.enabled: not set")));
 }
 
 TEST(ConfigTest, EachKeyKnowsItsPlace) {
@@ -262,7 +345,7 @@ TEST(ConfigTest, TheFilesOfTheDocumentationAreGood) {
 
 TEST(ConfigTest, AllMistakesAreNamedAtOnce) {
   const std::string text = Refusal("node_id: x\nnode_id: y\nstorage:\n  data_dirs: /d\n");
-  EXPECT_THAT(text, HasSubstr("c.yaml:2:1: node_id: given twice; first in line 1"));
+  EXPECT_THAT(text, HasSubstr("c.yaml:2:1: node_id: set twice; it is also set in line 1"));
   EXPECT_THAT(text, HasSubstr("c.yaml:4:3: storage.data_dirs: unknown key"));
   EXPECT_THAT(text, HasSubstr("storage.data_dir: missing"));
 }
@@ -279,9 +362,9 @@ TEST(ConfigTest, NodeIdMustBeAPeer) {
 
 TEST(ConfigTest, PeersAreDistinct) {
   EXPECT_THAT(Refusal(Guide("- node2: 10.0.1.11:7000", "- node1: 10.0.1.11:7000")),
-              HasSubstr("each name once"));
+              HasSubstr("a name that is not already in the list"));
   EXPECT_THAT(Refusal(Guide("- node2: 10.0.1.11:7000", "- node2: 10.0.1.10:7000")),
-              HasSubstr("raft.peers.node2: got '10.0.1.10:7000', expected an address of its own; "
+              HasSubstr("raft.peers.node2: got '10.0.1.10:7000', expected a unique address; "
                         "node1 has the same"));
   EXPECT_THAT(Refusal(Guide("- node2: 10.0.1.11:7000", "- 10.0.1.11:7000")),
               HasSubstr("raft.peers"));
@@ -349,7 +432,7 @@ TEST(ConfigTest, BindAddrIsAnAddress) {
 
 TEST(ConfigTest, UnsupportedAndIncompleteAreSaid) {
   EXPECT_THAT(Refusal(Guide("disk_backed_edges: true", "disk_backed_edges: false")),
-              HasSubstr("not supported yet"));
+              HasSubstr("not supported"));
   EXPECT_THAT(Refusal(Guide("    key_file: /etc/graphdb/server.key\n", "")),
               HasSubstr("grpc.tls.key_file: missing"));
   EXPECT_THAT(Refusal("node_id: x\n"), HasSubstr("storage: missing"));

@@ -33,7 +33,7 @@ bool ReadAddresses(const YamlSection& section, const std::string& key, Mistakes*
                    std::vector<HostPort>* out) {
   const YAML::Node& node = *section.Find(key);
   if (!node.IsSequence() || node.size() == 0) {
-    section.AddValue(key, "a list of host:port, one for each of raft.peers");
+    section.AddValue(key, "a list of host:port, one for each entry of raft.peers");
     return false;
   }
   bool good = true;
@@ -42,7 +42,7 @@ bool ReadAddresses(const YamlSection& section, const std::string& key, Mistakes*
     ++number;
     const absl::StatusOr<HostPort> address =
         item.IsScalar() ? ParseHostPort(item.Scalar())
-                        : absl::StatusOr<HostPort>(absl::InvalidArgumentError("not a text"));
+                        : absl::StatusOr<HostPort>(absl::InvalidArgumentError("not a string"));
     if (!address.ok()) {
       AddEntry(section, key, number, item,
                absl::StrCat("host:port such as 10.0.1.10:9000 (", address.status().message(), ")"),
@@ -51,7 +51,7 @@ bool ReadAddresses(const YamlSection& section, const std::string& key, Mistakes*
       continue;
     }
     if (std::find(out->begin(), out->end(), *address) != out->end()) {
-      mistakes->AddValue(item, section.PathOf(key), "each address once");
+      mistakes->AddValue(item, section.PathOf(key), "an address that is not already in the list");
       good = false;
       continue;
     }
@@ -86,21 +86,23 @@ void ReadPeers(const YamlSection& raft, Mistakes* mistakes, std::vector<Peer>* p
     const YAML::Node value = item.begin()->second;
     const absl::StatusOr<HostPort> address =
         value.IsScalar() ? ParseHostPort(value.Scalar())
-                         : absl::StatusOr<HostPort>(absl::InvalidArgumentError("not a text"));
+                         : absl::StatusOr<HostPort>(absl::InvalidArgumentError("not a string"));
     if (name.empty() || !address.ok() || address->is_any_host()) {
       const YAML::Mark at = value.IsNull() ? item.begin()->first.Mark() : value.Mark();
-      mistakes->Add(at, absl::StrCat("raft.peers.", name),
+      mistakes->Add(at, absl::StrCat("raft.peers.", Escaped(name)),
                     absl::StrCat("got ", Shown(value),
-                                 ", expected host:port such as 10.0.1.10:7000, as the other nodes "
-                                 "reach it"));
+                                 ", expected host:port such as 10.0.1.10:7000, an address that the "
+                                 "other nodes can reach"));
       continue;
     }
     for (const Peer& other : *peers) {
       if (other.name == name)
-        mistakes->AddValue(item.begin()->first, "raft.peers", "each name once");
+        mistakes->AddValue(item.begin()->first, "raft.peers",
+                           "a name that is not already in the list");
       if (other.address == *address) {
-        mistakes->AddValue(value, absl::StrCat("raft.peers.", name),
-                           absl::StrCat("an address of its own; ", other.name, " has the same"));
+        mistakes->AddValue(
+            value, absl::StrCat("raft.peers.", Escaped(name)),
+            absl::StrCat("a unique address; ", Escaped(other.name), " has the same one"));
       }
     }
     peers->push_back({name, *address});
@@ -128,8 +130,9 @@ void CheckIdentity(const Sections& in, Mistakes* mistakes, Config* config) {
     if (config->bind_addr.empty()) {
       mistakes->Add(
           in.root.mark(), "bind_addr",
-          absl::StrCat("missing; raft.raft_addr is ", advertised.ToString(),
-                       ", so this must say under which address the peers reach this node"));
+          absl::StrCat(
+              "missing; raft.raft_addr is ", advertised.ToString(),
+              ", so bind_addr must give the address at which the other nodes reach this one"));
       return;
     }
     advertised.host = config->bind_addr;
@@ -168,7 +171,9 @@ void MatchClientAddresses(const Sections& in, Mistakes* mistakes, Config* config
     if (here.size() > used[host]) {
       mistakes->Add(
           node->Mark(), kKey,
-          absl::StrCat(here[used[host]].ToString(), " matches no entry of raft.peers by its host"));
+          absl::StrCat(
+              here[used[host]].ToString(),
+              " matches no entry of raft.peers; the hosts in both lists must be the same"));
       return;
     }
   }
@@ -207,8 +212,8 @@ void CheckListenAddresses(const Sections& in, Mistakes* mistakes, const Config& 
       if (one.port == 0 || one.port != other.port || !meet) continue;
       const YAML::Node* node = listeners[i].node != nullptr ? listeners[i].node : listeners[j].node;
       mistakes->Add(node == nullptr ? in.root.mark() : node->Mark(), listeners[i].key,
-                    absl::StrCat("is ", one.ToString(), ", expected a port of its own; ",
-                                 listeners[j].key, " is ", other.ToString()));
+                    absl::StrCat(one.ToString(), " uses the same port as ", listeners[j].key, " (",
+                                 other.ToString(), "); choose another port"));
     }
   }
 }
@@ -220,11 +225,17 @@ void CheckFolders(const Sections& in, Mistakes* mistakes, const Config& config) 
   const YAML::Node* node = in.raft.Find("data_dir");
   if (!config.raft.has_value() || node == nullptr) return;
   if (normal(config.raft->data_dir) != normal(config.storage.data_dir)) return;
-  mistakes->AddValue(*node, "raft.data_dir", "another folder than storage.data_dir");
+  mistakes->AddValue(*node, "raft.data_dir", "a folder other than storage.data_dir");
 }
 
 void CheckTls(const YamlSection& tls, const TlsConfig& value, bool ca_required,
               Mistakes* mistakes) {
+  const bool has_files = tls.Has("cert_file") || tls.Has("key_file") || tls.Has("ca_file");
+  if (has_files && !tls.Has("enabled")) {
+    mistakes->Warn(tls.mark(), tls.PathOf("enabled"),
+                   "not set, so connections are not encrypted although certificate files are "
+                   "configured; add 'enabled: true', or 'enabled: false' to confirm plain text");
+  }
   if (!value.enabled) return;
   tls.Require("cert_file", "/etc/graphdb/server.crt");
   tls.Require("key_file", "/etc/graphdb/server.key");

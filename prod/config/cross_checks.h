@@ -30,7 +30,7 @@ void CheckListenAddresses(const Sections& in, Mistakes* mistakes, const Config& 
 // The log and the data lie in two folders.
 void CheckFolders(const Sections& in, Mistakes* mistakes, const Config& config);
 
-// An enabled tls section has its files.
+// An enabled tls section has its files. One with files but without `enabled` gets a warning.
 void CheckTls(const YamlSection& tls, const TlsConfig& value, bool ca_required, Mistakes* mistakes);
 
 }  // namespace graphdb::config

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "prod/config/nearest.h"
@@ -14,7 +15,7 @@ using Sections = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
 const Sections& AllSections() {
   static const Sections* const sections = new Sections{
-      {"", {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics"}},
+      {"", {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds"}},
       {"raft",
        {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers", "max_append_entries", "tls"}},
       {"raft.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
@@ -22,7 +23,8 @@ const Sections& AllSections() {
       {"grpc.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
       {"storage", {"data_dir", "disk_backed_edges", "cache_size"}},
       {"sharding", {"num_shards", "cluster_nodes"}},
-      {"metrics", {"listen_addr"}}};
+      {"metrics", {"listen_addr"}},
+      {"holds", {"retention", "lease", "budget"}}};
   return *sections;
 }
 
@@ -35,11 +37,23 @@ const std::vector<std::string>& KnownKeys(const std::string& section) {
   return found->second;
 }
 
+bool IsSection(const std::string& path) {
+  return std::any_of(AllSections().begin(), AllSections().end(),
+                     [&](const auto& known) { return known.first == path; });
+}
+
+bool IsKnownInSomeSection(absl::string_view key) {
+  return std::any_of(AllSections().begin(), AllSections().end(), [&](const auto& known) {
+    return std::find(known.second.begin(), known.second.end(), key) != known.second.end();
+  });
+}
+
 std::string JoinKeys(const std::string& section, absl::string_view key) {
   return section.empty() ? std::string(key) : absl::StrCat(section, ".", key);
 }
 
-std::vector<std::string> MeantKeys(const std::string& section, absl::string_view key) {
+std::vector<std::string> MeantKeys(const std::string& section, absl::string_view written) {
+  const std::string key = absl::AsciiStrToLower(written);
   const std::optional<std::string> near = Nearest(key, KnownKeys(section));
   // Elsewhere only what is hardly a slip: a short word is near to too many.
   int best = static_cast<int>(key.size()) / 3;

@@ -16,11 +16,15 @@ namespace graphdb::config {
 // `section` is a path such as "grpc.tls"; "" is the top of the file.
 const std::vector<std::string>& KnownKeys(const std::string& section);
 
+// Whether `path` names a section, such as "grpc.tls".
+bool IsSection(const std::string& path);
+bool IsKnownInSomeSection(absl::string_view key);
+
 // "grpc", "tls" -> "grpc.tls"
 std::string JoinKeys(const std::string& section, absl::string_view key);
 
 // The nearest known key of the section; where another section has a nearer one, as after
 // wrong indentation, that of each such section. Paths; empty where nothing is near.
-std::vector<std::string> MeantKeys(const std::string& section, absl::string_view key);
+std::vector<std::string> MeantKeys(const std::string& section, absl::string_view written);
 
 }  // namespace graphdb::config

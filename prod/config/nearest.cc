@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
 
 namespace graphdb::config {
 
@@ -28,7 +28,8 @@ std::optional<std::string> Nearest(absl::string_view word, const std::vector<std
   std::optional<std::string> best;
   int best_distance = 0;
   for (const std::string& candidate : known) {
-    const int distance = EditDistance(word, candidate);
+    const int distance =
+        EditDistance(absl::AsciiStrToLower(word), absl::AsciiStrToLower(candidate));
     if (!best.has_value() || distance < best_distance) {
       best = candidate;
       best_distance = distance;

@@ -17,7 +17,7 @@ namespace graphdb::config {
 // turn `a` into `b`.
 int EditDistance(absl::string_view a, absl::string_view b);
 
-// The closest of `known`, unless even that is too far off to be a slip.
+// The closest of `known`, unless even that is too far off to be a slip. Case is ignored.
 std::optional<std::string> Nearest(absl::string_view word, const std::vector<std::string>& known);
 
 }  // namespace graphdb::config

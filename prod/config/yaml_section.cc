@@ -6,10 +6,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "prod/config/known_keys.h"
+#include "prod/config/units.h"
 
 namespace graphdb::config {
 namespace {
@@ -20,6 +22,13 @@ constexpr size_t kShownBytesMax = 60;
 absl::string_view View(const std::string& text) { return {text.data(), text.size()}; }
 
 std::string HintFor(const std::string& section, const std::string& key) {
+  // In a dotted key whose section is misspelled, correct the section.
+  if (const size_t dot = key.find('.'); dot != std::string::npos) {
+    for (const std::string& head : MeantKeys(section, View(key).substr(0, dot))) {
+      if (IsSection(head))
+        return absl::StrCat("did you mean '", head, Escaped(key.substr(dot)), "'?");
+    }
+  }
   const std::vector<std::string> meant = MeantKeys(section, View(key));
   if (meant.empty()) return absl::StrCat("known keys: ", absl::StrJoin(KnownKeys(section), ", "));
   return absl::StrCat("did you mean '", absl::StrJoin(meant, "' or '"), "'?");
@@ -27,14 +36,16 @@ std::string HintFor(const std::string& section, const std::string& key) {
 
 }  // namespace
 
+std::string Escaped(absl::string_view text) {
+  return absl::StrCat(absl::CHexEscape(text.substr(0, kShownBytesMax)),
+                      text.size() > kShownBytesMax ? "..." : "");
+}
+
 std::string Shown(const YAML::Node& node) {
   if (node.IsMap()) return "a map";
   if (node.IsSequence()) return node.size() == 0 ? "an empty list" : "a list";
   if (!node.IsScalar()) return "nothing";
-  const std::string text = node.Scalar();
-  const bool cut = text.size() > kShownBytesMax;
-  return absl::StrCat("'", absl::CHexEscape(View(text).substr(0, kShownBytesMax)),
-                      cut ? "...'" : "'", node.Tag() == "!" ? " in quotes" : "");
+  return absl::StrCat("'", Escaped(node.Scalar()), "'", node.Tag() == "!" ? " in quotes" : "");
 }
 
 void Mistakes::Add(const YAML::Mark& mark, absl::string_view key, absl::string_view what) {
@@ -43,6 +54,10 @@ void Mistakes::Add(const YAML::Mark& mark, absl::string_view key, absl::string_v
   const std::string text = key.empty() ? absl::StrCat(position, ": ", what)
                                        : absl::StrCat(position, ": ", key, ": ", what);
   lines_.push_back({placed ? mark.line : 0, placed ? mark.column : 0, text});
+}
+
+void Mistakes::Warn(const YAML::Mark& mark, absl::string_view key, absl::string_view what) {
+  warnings_.push_back(absl::StrCat(Position(mark), ": ", key, ": ", what));
 }
 
 void Mistakes::NotePlace(const std::string& path, const YAML::Mark& mark) {
@@ -89,20 +104,32 @@ YamlSection::YamlSection(Mistakes* mistakes, std::string path, const YAML::Node&
   }
   for (const auto& item : node) {
     const std::string key = item.first.IsScalar() ? item.first.Scalar() : Shown(item.first);
-    const YAML::Mark at = item.first.Mark();
-    if (std::find(known.begin(), known.end(), key) == known.end()) {
-      mistakes_->Add(at, PathOf(absl::CHexEscape(View(key).substr(0, kShownBytesMax))),
-                     absl::StrCat("unknown key; ", HintFor(path_, key)));
-      continue;
-    }
-    if (Find(key) != nullptr) {
-      mistakes_->Add(at, PathOf(key),
-                     absl::StrCat("given twice; first in line ", MarkOf(key).line + 1));
-      continue;
-    }
-    entries_.push_back({key, at, item.second});
-    mistakes_->NotePlace(PathOf(key), at);
+    AddEntry({key, item.first.Mark(), item.second});
   }
+}
+
+void YamlSection::AddEntry(const Entry& entry) {
+  const std::string& key = entry.key;
+  const std::vector<std::string>& known = KnownKeys(path_);
+  const size_t dot = key.find('.');
+  if (dot != std::string::npos && dot > 0 && IsSection(PathOf(key.substr(0, dot)))) {
+    dotted_.push_back(entry);
+  } else if (std::find(known.begin(), known.end(), key) == known.end()) {
+    mistakes_->Add(entry.mark, PathOf(Escaped(key)),
+                   absl::StrCat("unknown key; ", HintFor(path_, key)));
+  } else if (Find(key) != nullptr) {
+    mistakes_->Add(entry.mark, PathOf(key),
+                   absl::StrCat("set twice; it is also set in line ", MarkOf(key).line + 1));
+  } else {
+    entries_.push_back(entry);
+    mistakes_->NotePlace(PathOf(key), entry.mark);
+  }
+}
+
+bool YamlSection::Has(const std::string& key) const {
+  return Find(key) != nullptr || std::any_of(dotted_.begin(), dotted_.end(), [&](const Entry& e) {
+           return absl::StartsWith(e.key, key + ".");
+         });
 }
 
 std::string YamlSection::PathOf(const std::string& key) const { return JoinKeys(path_, View(key)); }
@@ -123,8 +150,15 @@ YAML::Mark YamlSection::MarkOf(const std::string& key) const {
 
 YamlSection YamlSection::Section(const std::string& key) const {
   const YAML::Node* node = Find(key);
-  return YamlSection(mistakes_, PathOf(key),
-                     node == nullptr ? YAML::Node(YAML::NodeType::Undefined) : *node, MarkOf(key));
+  YamlSection section(mistakes_, PathOf(key),
+                      node == nullptr ? YAML::Node(YAML::NodeType::Undefined) : *node, MarkOf(key));
+  for (const Entry& entry : dotted_) {
+    if (!absl::StartsWith(entry.key, key + ".")) continue;
+    if (!section.present_) section.mark_ = entry.mark;
+    section.present_ = true;
+    section.AddEntry({entry.key.substr(key.size() + 1), entry.mark, entry.value});
+  }
+  return section;
 }
 
 void YamlSection::Require(const std::string& key, absl::string_view example) const {
@@ -144,7 +178,7 @@ void YamlSection::String(const std::string& key, std::string* out) const {
   const YAML::Node* node = Find(key);
   if (node == nullptr) return;
   if (!node->IsScalar() || node->Scalar().empty()) {
-    AddValue(key, "a text that is not empty");
+    AddValue(key, "a non-empty string");
     return;
   }
   *out = node->Scalar();
@@ -177,12 +211,37 @@ void YamlSection::Integer(const std::string& key, uint64_t low, uint64_t high,
   *out = value;
 }
 
+void YamlSection::Seconds(const std::string& key, uint64_t low, uint64_t high,
+                          uint64_t* out) const {
+  const YAML::Node* node = Find(key);
+  if (node == nullptr) return;
+  const std::optional<uint64_t> value = ParseSeconds(node->IsScalar() ? node->Scalar() : "");
+  if (!value.has_value() || *value < low || *value > high) {
+    AddValue(key, absl::StrCat("a duration from ", FormatSeconds(low), " to ", FormatSeconds(high),
+                               " with a unit (s, m, h or d), such as 12h"));
+    return;
+  }
+  *out = *value;
+}
+
+void YamlSection::Bytes(const std::string& key, uint64_t low, uint64_t high, uint64_t* out) const {
+  const YAML::Node* node = Find(key);
+  if (node == nullptr) return;
+  const std::optional<uint64_t> value = ParseBytes(node->IsScalar() ? node->Scalar() : "");
+  if (!value.has_value() || *value < low || *value > high) {
+    AddValue(key, absl::StrCat("a size from ", FormatBytes(low), " to ", FormatBytes(high),
+                               " with a unit, such as 500MB or 10GiB"));
+    return;
+  }
+  *out = *value;
+}
+
 void YamlSection::Address(const std::string& key, HostPort* out) const {
   const YAML::Node* node = Find(key);
   if (node == nullptr) return;
   const absl::StatusOr<HostPort> address =
       node->IsScalar() ? ParseHostPort(node->Scalar())
-                       : absl::StatusOr<HostPort>(absl::InvalidArgumentError("not a text"));
+                       : absl::StatusOr<HostPort>(absl::InvalidArgumentError("not a string"));
   if (!address.ok()) {
     AddValue(key,
              absl::StrCat("host:port such as 10.0.1.10:9000 (", address.status().message(), ")"));
@@ -209,26 +268,28 @@ void YamlSection::IpAddress(const std::string& key, std::string* out) const {
 absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& file) {
   const size_t zero = text.find('\0');
   if (zero != absl::string_view::npos) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(file, ": byte ", zero, " is 0, as in UTF-16; expected UTF-8 text"));
+    return absl::InvalidArgumentError(absl::StrCat(file, ": the file is not UTF-8 text (byte ",
+                                                   zero, " is 0, as in UTF-16); save it as UTF-8"));
   }
   try {
     std::vector<YAML::Node> documents = YAML::LoadAll(std::string(text));
     if (documents.empty() || !documents[0].IsDefined() || documents[0].IsNull()) {
       return absl::InvalidArgumentError(
           absl::StrCat(file,
-                       ": the file is empty; expected node_id, storage and more (docs/config.md "
-                       "has whole files)"));
+                       ": the file is empty; it needs at least node_id and storage.data_dir (see "
+                       "docs/config.md for examples)"));
     }
     if (documents.size() > 1) {
-      return absl::InvalidArgumentError(absl::StrCat(file, ":", documents[1].Mark().line + 1,
-                                                     ": a second YAML document; one is expected"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(file, ":", documents[1].Mark().line + 1,
+                       ": a second YAML document starts here; the file must contain only one"));
     }
     return documents[0];
   } catch (const YAML::Exception& e) {
     const std::string position =
         e.mark.is_null() ? file : absl::StrCat(file, ":", e.mark.line + 1, ":", e.mark.column + 1);
-    return absl::InvalidArgumentError(absl::StrCat(position, ": not valid YAML: ", e.msg));
+    return absl::InvalidArgumentError(
+        absl::StrCat(position, ": not valid YAML: ", absl::CHexEscape(e.msg)));
   } catch (const std::exception& e) {
     return absl::InvalidArgumentError(absl::StrCat(file, ": not valid YAML: ", e.what()));
   }

@@ -4,6 +4,9 @@
 //   YamlSection grpc = root.Section("grpc");
 //   grpc.Address("listen_addr", &config.grpc.listen_addr);
 //
+// A dotted key such as `tls.enabled: true` means the same as the nested form, and the two
+// forms can be mixed.
+//
 // A getter leaves its target alone where the key is absent or wrong. Nothing
 // here throws: yaml-cpp's exceptions end in LoadYaml.
 //
@@ -32,6 +35,9 @@ class Mistakes {
   // `mark` may be the null mark: a key that is absent has no position.
   void Add(const YAML::Mark& mark, absl::string_view key, absl::string_view what);
   void AddValue(const YAML::Node& node, absl::string_view key, absl::string_view expected);
+  // Records something that does not make the file invalid.
+  void Warn(const YAML::Mark& mark, absl::string_view key, absl::string_view what);
+  const std::vector<std::string>& warnings() const { return warnings_; }
   void NotePlace(const std::string& path, const YAML::Mark& mark);
   // "FILE:LINE:COLUMN" of each known key that is given, by its path.
   const std::map<std::string, std::string>& places() const { return places_; }
@@ -48,6 +54,7 @@ class Mistakes {
 
   std::string file_;
   std::vector<Line> lines_;
+  std::vector<std::string> warnings_;
   std::map<std::string, std::string> places_;
 };
 
@@ -58,7 +65,7 @@ class YamlSection {
   YamlSection(Mistakes* mistakes, std::string path, const YAML::Node& node, const YAML::Mark& mark);
 
   bool present() const { return present_; }
-  bool Has(const std::string& key) const { return Find(key) != nullptr; }
+  bool Has(const std::string& key) const;
   YAML::Mark MarkOf(const std::string& key) const;
   YAML::Mark mark() const { return mark_; }
   std::string PathOf(const std::string& key) const;
@@ -73,6 +80,8 @@ class YamlSection {
   void String(const std::string& key, std::string* out) const;
   void Boolean(const std::string& key, bool* out) const;
   void Integer(const std::string& key, uint64_t low, uint64_t high, uint64_t* out) const;
+  void Seconds(const std::string& key, uint64_t low, uint64_t high, uint64_t* out) const;
+  void Bytes(const std::string& key, uint64_t low, uint64_t high, uint64_t* out) const;
   void Address(const std::string& key, HostPort* out) const;
   void IpAddress(const std::string& key, std::string* out) const;
 
@@ -82,15 +91,21 @@ class YamlSection {
     YAML::Mark mark;
     YAML::Node value;
   };
+  void AddEntry(const Entry& entry);
+
   Mistakes* mistakes_;
   std::string path_;
   YAML::Mark mark_;
   bool present_ = false;
   std::vector<Entry> entries_;
+  std::vector<Entry> dotted_;  // Keys such as "tls.enabled", which Section hands down.
 };
 
 // The one document of `text`, or the position of the first syntax error.
 absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& file);
+
+// `text` for a message: shortened, with control characters escaped.
+std::string Escaped(absl::string_view text);
 
 // The text of a scalar for messages: quoted, shortened; "a list", "a map" else.
 std::string Shown(const YAML::Node& node);

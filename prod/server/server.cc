@@ -56,6 +56,9 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.self = NodeId(config.node_index);
   options.num_shards = static_cast<uint16_t>(config.num_shards);
   options.adjacency_cache_lists = config.storage.cache_size;
+  options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
+  options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
+  options.holds.budget_bytes = config.holds.budget_bytes;
   migrate::FillNodeSeams(
       absl::StrCat("graphdb ", config.milestone2() ? kMilestone2Version : kProgramVersion),
       &options);
@@ -299,6 +302,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   impl.log.Log(env::LogLevel::kInfo, "server",
                absl::StrCat("graphdb ", config.milestone2() ? kMilestone2Version : kProgramVersion,
                             " starts with ", config.file));
+  for (const std::string& warning : config.warnings) {
+    impl.log.Log(env::LogLevel::kWarning, "config", warning);
+  }
   GRAPHDB_RETURN_IF_ERROR(impl.OpenStorage());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenNetwork(tls));
   env::Network& network =

@@ -403,7 +403,7 @@ TEST_F(SingleNodeTest, VersionAndCheckConfigReadTheConfig) {
   EXPECT_THAT(broken.err, HasSubstr("v.yaml:2:1: not valid YAML"));
   const Finished folder = RunProgram({server(), "--version", "--config", folder_}, folder_);
   EXPECT_EQ(folder.code, 2) << "can't be read";
-  EXPECT_THAT(folder.err, HasSubstr("can't read the config file"));
+  EXPECT_THAT(folder.err, HasSubstr("cannot read the config file"));
   EXPECT_EQ(RunProgram({server(), "--version", "--config", folder_ + "/none"}, folder_).code, 2);
   const Finished check =
       RunProgram({server(), "--check-config", "--config", folder_ + "/c.yaml"}, folder_);
