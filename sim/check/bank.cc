@@ -10,17 +10,18 @@ namespace graphdb::sim {
 MaybeViolation CheckBank(const std::vector<BankRead>& reads, size_t accounts, int64_t total) {
   for (const BankRead& read : reads) {
     const auto bad = [&](absl::string_view what) {
-      return Violation{"bank", absl::StrCat(what, ": ", OpName(read.client, read.at), " read [",
-                                            absl::StrJoin(read.balances, " "), "], expected sum ",
-                                            total, " over ", accounts, " accounts")};
+      return Violation{
+          "bank", absl::StrCat(OpName(read.client, read.at), " read the balances [",
+                               absl::StrJoin(read.balances, " "), "], but ", what, "; expected ",
+                               accounts, " accounts with a total of ", total)};
     };
     if (read.balances.size() != accounts) return bad("an account is missing");
     int64_t sum = 0;
     for (const int64_t balance : read.balances) {
-      if (balance < 0) return bad("a balance below zero");
+      if (balance < 0) return bad("a balance is negative");
       sum += balance;
     }
-    if (sum != total) return bad(absl::StrCat("sum ", sum));
+    if (sum != total) return bad(absl::StrCat("their total is ", sum));
   }
   return std::nullopt;
 }

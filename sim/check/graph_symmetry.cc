@@ -15,14 +15,16 @@ std::string Show(const ListedEdge& e) {
 }
 
 Violation Bad(const ListedEdge& edge, absl::string_view what) {
-  return Violation{"graph-symmetry", absl::StrCat(Show(edge), " ", what)};
+  return Violation{"graph-symmetry",
+                   absl::StrCat(Show(edge), " ", what),
+                   {.elements = {edge.id, edge.start, edge.end}}};
 }
 
 MaybeViolation Collect(const std::vector<ListedEdge>& list, uint64_t owner, bool out, ById* all) {
   for (const ListedEdge& edge : list) {
     const char* side = out ? "source" : "destination";
     if ((out ? edge.start : edge.end) != owner) {
-      return Bad(edge, absl::StrCat("is listed at ", owner, ", which is not its ", side));
+      return Bad(edge, absl::StrCat("is listed at node ", owner, ", which is not its ", side));
     }
     if (!all->emplace(edge.id, edge).second) {
       return Bad(edge, absl::StrCat("is listed twice at its ", side));

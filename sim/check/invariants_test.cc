@@ -60,7 +60,8 @@ TEST(LedgerTest, RefusesLostUnwantedDoubledAndUnheardOf) {
   ledger.Acknowledged(1);
   ledger.Refused(2);
   ASSERT_TRUE(ledger.CheckFinal({}));
-  EXPECT_EQ(ledger.CheckFinal({})->message, "write 1 was acknowledged and is lost");
+  EXPECT_EQ(ledger.CheckFinal({})->message,
+            "write 1 was acknowledged, but is missing from the final read");
   EXPECT_TRUE(ledger.CheckFinal({1, 2}));
   EXPECT_TRUE(ledger.CheckFinal({1, 1}));
   EXPECT_TRUE(ledger.CheckFinal({1, 9}));

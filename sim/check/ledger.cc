@@ -14,18 +14,20 @@ size_t Ledger::acknowledged() const {
 
 MaybeViolation Ledger::CheckFinal(const std::vector<uint64_t>& present) const {
   const auto bad = [&](uint64_t id, absl::string_view what) {
-    return Violation{absl::StrCat("ledger.", name_), absl::StrCat("write ", id, " ", what)};
+    return Violation{
+        absl::StrCat("ledger.", name_), absl::StrCat("write ", id, " ", what), {.elements = {id}}};
   };
   std::set<uint64_t> seen;
   for (const uint64_t id : present) {
-    if (!seen.insert(id).second) return bad(id, "is there twice");
+    if (!seen.insert(id).second) return bad(id, "appears twice in the final read");
     const auto fate = fate_.find(id);
-    if (fate == fate_.end()) return bad(id, "is there and nobody asked for it");
-    if (fate->second == Fate::kRefused) return bad(id, "was refused or deleted and is there");
+    if (fate == fate_.end()) return bad(id, "appears in the final read, but no client made it");
+    if (fate->second == Fate::kRefused)
+      return bad(id, "was refused or deleted, but appears in the final read");
   }
   for (const auto& [id, fate] : fate_) {
     if (fate == Fate::kAcknowledged && seen.count(id) == 0) {
-      return bad(id, "was acknowledged and is lost");
+      return bad(id, "was acknowledged, but is missing from the final read");
     }
   }
   return std::nullopt;

@@ -105,31 +105,38 @@ class Checker {
     std::sort(sorted.begin(), sorted.end());
     const auto twice = std::adjacent_find(sorted.begin(), sorted.end());
     if (twice != sorted.end()) {
-      return Bad("duplicate", absl::StrCat("value ", *twice, " twice in ", Show(op)));
+      return Bad("duplicate",
+                 absl::StrCat("value ", *twice, " appears twice in a list\n    ", Show(op)));
     }
     const Write* before = nullptr;
     for (const int64_t value : mop.list) {
       const Write* write = key.writes.Find(value);
       if (write == nullptr) {
-        return Bad("garbage", absl::StrCat("nobody appended ", value, ", read by ", Show(op)));
+        return Bad("garbage", absl::StrCat("a read returned ", value,
+                                           ", which no transaction appended\n    ", Show(op)));
       }
       if (history_[write->op].outcome == Outcome::kFail) {
-        return Bad("G1a", absl::StrCat(Show(op), " read ", value, " of failed ", Show(write->op)));
+        return Bad("G1a", absl::StrCat("a read returned ", value,
+                                       ", which a failed transaction appended\n    ", Show(op),
+                                       "\n    ", Show(write->op)));
       }
       if (write->op == op && write->place > place) {
-        return Bad("internal", absl::StrCat("sees ", value, " before it appends it: ", Show(op)));
+        return Bad("internal", absl::StrCat("a transaction read ", value,
+                                            " before it appended it\n    ", Show(op)));
       }
       if (before != nullptr && before->op == write->op && before->place > write->place) {
         return Bad("incompatible-order",
-                   absl::StrCat(Show(op), " read in another order ", Show(write->op)));
+                   absl::StrCat("a read returned the appends of one transaction out of order\n    ",
+                                Show(op), "\n    ", Show(write->op)));
       }
       before = write;
     }
     if (!mop.list.empty()) {
       const Write* write = key.writes.Find(mop.list.back());
       if (write->op != op && !write->last_of_op_on_key) {
-        return Bad("G1b", absl::StrCat(Show(op), " read the intermediate ", mop.list.back(), " of ",
-                                       Show(write->op)));
+        return Bad("G1b", absl::StrCat("a read ended with ", mop.list.back(),
+                                       ", an intermediate value of another transaction\n    ",
+                                       Show(op), "\n    ", Show(write->op)));
       }
     }
     if (mop.list.size() > key.order.size()) {
@@ -155,8 +162,10 @@ class Checker {
                           std::equal(mine.rbegin(), mine.rend(), mop.list.rbegin());
       const auto expected = known.find(mop.key);
       if (!suffix || (expected != known.end() && expected->second != mop.list)) {
-        return Bad("internal",
-                   absl::StrCat("does not see its own writes or an unrepeatable read: ", Show(op)));
+        return Bad(
+            "internal",
+            absl::StrCat("a transaction's read contradicts its own earlier reads or writes\n    ",
+                         Show(op)));
       }
       known[mop.key] = mop.list;
     }
@@ -170,9 +179,10 @@ class Checker {
         if (mop.kind != Mop::Kind::kReadList) continue;
         const Key& key = keys_[mop.key];
         if (std::equal(mop.list.begin(), mop.list.end(), key.order.begin())) continue;
-        return Bad("incompatible-order", absl::StrCat("key ", names_.Key(mop.key), ": ", Show(op),
-                                                      " is no prefix of what T", key.longest_reader,
-                                                      " read: ", ShowList(key.order)));
+        return Bad("incompatible-order",
+                   absl::StrCat("two reads of key ", names_.Key(mop.key),
+                                " disagree on the order of its values\n    ", Show(op), "\n    ",
+                                Show(key.longest_reader)));
       }
     }
     return std::nullopt;
@@ -289,7 +299,7 @@ class Checker {
   Violation Cycle(absl::string_view name, const std::vector<DependencyEdge>& cycle) const {
     static constexpr const char* kWhy[] = {"overwritten by", "read by", "did not see",
                                            "completed before"};
-    std::string message = "no serial order:";
+    std::string message = "these transactions form a dependency cycle, so no serial order exists:";
     for (const DependencyEdge& edge : cycle) {
       absl::StrAppend(&message, "\n    ", Show(edge.from), " -- ", kWhy[static_cast<int>(edge.why)],
                       " T", edge.to);

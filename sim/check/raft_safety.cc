@@ -40,8 +40,8 @@ MaybeViolation RaftSafety::OnLeader(ShardId group, Term term, NodeId node) {
   const auto [leader, inserted] = leaders_.emplace(std::pair(group, term), node);
   if (inserted || leader->second == node) return std::nullopt;
   return Violation{"election-safety",
-                   absl::StrCat(Group(group), " term ", term.value(), ": both ",
-                                Name(leader->second), " and ", Name(node), " lead"),
+                   absl::StrCat(Name(leader->second), " and ", Name(node), " are both leaders of ",
+                                Group(group), " in term ", term.value()),
                    {.nodes = {leader->second, node}, .groups = {group}, .term = term}};
 }
 
@@ -56,8 +56,8 @@ MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, co
     return Violation{
         "leader-completeness",
         absl::StrCat(Group(group), " term ", term.value(), ": leader ", Name(node),
-                     held == nullptr ? " lacks" : " has another", " entry ", it->first, " ",
-                     Show(committed), ", committed at ", Name(it->second.first_seen_at)),
+                     held == nullptr ? " lacks" : " has a different", " entry ", it->first, " ",
+                     Show(committed), ", which was committed on ", Name(it->second.first_seen_at)),
         {.nodes = {node, it->second.first_seen_at},
          .groups = {group},
          .index = LogIndex(it->first),
@@ -74,7 +74,7 @@ MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex inde
   return Violation{
       "state-machine-safety",
       absl::StrCat(Group(group), " index ", index.value(), ": ", Name(node), " committed ",
-                   Show(entry), ", ", Name(commit->second.first_seen_at), " had committed ",
+                   Show(entry), ", but ", Name(commit->second.first_seen_at), " had committed ",
                    Show(commit->second.entry)),
       {.nodes = {node, commit->second.first_seen_at}, .groups = {group}, .index = index}};
 }
@@ -87,7 +87,7 @@ MaybeViolation RaftSafety::OnApplied(ShardId group, NodeId node, LogIndex index,
   return Violation{
       "state-equality",
       absl::StrCat(Group(group), " at applied index ", index.value(), ": ", Name(node),
-                   " has digest ", absl::Hex(digest), ", ", Name(seen->second.first_seen_at),
+                   " has digest ", absl::Hex(digest), ", but ", Name(seen->second.first_seen_at),
                    " has ", absl::Hex(seen->second.value)),
       {.nodes = {node, seen->second.first_seen_at}, .groups = {group}, .index = index}};
 }
@@ -104,8 +104,8 @@ MaybeViolation CheckLogMatching(ShardId group, NodeId a, const LogView& log_a, N
     if (must_be_equal && !(x == y)) {
       return Violation{"log-matching",
                        absl::StrCat(Group(group), " index ", index - 1, ": ", Name(a), " has ",
-                                    Show(x), ", ", Name(b), " has ", Show(y),
-                                    matched_above ? ", and they agree further on" : ""),
+                                    Show(x), ", but ", Name(b), " has ", Show(y),
+                                    matched_above ? ", although a later entry matches" : ""),
                        {.nodes = {a, b}, .groups = {group}, .index = LogIndex(index - 1)}};
     }
     matched_above |= must_be_equal;

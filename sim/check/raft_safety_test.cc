@@ -19,7 +19,7 @@ TEST(RaftSafetyTest, OneLeaderPerTerm) {
   const auto bad = safety.OnLeader(kGroup, Term(1), kB);
   ASSERT_TRUE(bad);
   EXPECT_EQ(bad->oracle, "election-safety");
-  EXPECT_EQ(bad->message, "shard 2 term 1: both node1 and node2 lead");
+  EXPECT_EQ(bad->message, "node1 and node2 are both leaders of shard 2 in term 1");
 }
 
 TEST(RaftSafetyTest, CommittedEntryNeverChanges) {

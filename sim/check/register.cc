@@ -71,8 +71,9 @@ Judged JudgeOne(const History& history, const std::vector<size_t>& ops, uint64_t
   }
   const LinearizeResult search = Linearize<RegisterModel>(calls, budget);
   if (search.verdict != LinearizeVerdict::kViolation) return {search.verdict, ""};
-  return {search.verdict, absl::StrCat("no order places ", Show(history[ops[search.stuck]], names),
-                                       " after:", lines(search.last))};
+  return {search.verdict,
+          absl::StrCat("the first operation cannot be ordered after the others:\n    ",
+                       Show(history[ops[search.stuck]], names), lines(search.last))};
 }
 
 }  // namespace
@@ -111,6 +112,7 @@ RegisterVerdict CheckRegisters(const History& history, uint64_t budget_per_key,
     verdict.violation =
         Violation{"register", absl::StrCat("register", name.empty() ? "" : " ", name,
                                            " is not linearizable; ", judged.proof)};
+    if (!names.of_file) verdict.violation->clue.elements = {key};
     return verdict;
   }
   return verdict;

@@ -132,7 +132,7 @@ class Judge {
       const RegisterCall& call = calls_[i].call;
       if (call.kind == Mop::Kind::kWrite) continue;
       const size_t writer = WriterOf(call.kind == Mop::Kind::kRead ? call.value : call.expected);
-      if (writer == kNone) return Refuse("nobody wrote what this saw:", {i});
+      if (writer == kNone) return Refuse("an operation saw a value that was never written:", {i});
       if (writer == kSeveral) {
         left_out_ = true;
         continue;
@@ -178,7 +178,7 @@ class Judge {
       if (!IsCluster(i) || clusters_[i].place != kNone) continue;
       std::vector<size_t> circle = {i};
       while (clusters_[circle.back()].next != i) circle.push_back(clusters_[circle.back()].next);
-      return Refuse("each expected what another one wrote:", std::move(circle));
+      return Refuse("these operations depend on each other in a cycle:", std::move(circle));
     }
     return true;
   }
@@ -190,7 +190,8 @@ class Judge {
       Cluster& cluster = clusters_[i];
       cluster.place = place++;
       const Moment& early = cluster.zone.first_return;
-      if (early.time < Invoked(i)) return Refuse("seen before it was written:", {i, early.call});
+      if (early.time < Invoked(i))
+        return Refuse("a value was seen before it was written:", {i, early.call});
       const Moment& late = chain.zone.last_invocation;
       if (early.time < late.time) {
         std::vector<size_t> proof = {early.call, late.call};
@@ -227,7 +228,7 @@ class Judge {
           proof.push_back(zone.last_invocation.call);
           AddWriters(zone.first_return.cluster, zone.last_invocation.cluster, &proof);
         }
-        return Refuse("a value would have to come back:", std::move(proof));
+        return Refuse("an overwritten value was seen again:", std::move(proof));
       }
       if (chain.zone.last_invocation.time > latest->zone.last_invocation.time) latest = &chain;
     }
@@ -264,7 +265,7 @@ class Judge {
       const Moment& early = expected.zone.first_return;
       const Moment& late = expected.zone.last_invocation;
       if (early.time < Invoked(i) && Returned(i) < late.time) {
-        return Refuse("what was expected was there all the time:",
+        return Refuse("a compare-and-set failed although the value matched:",
                       {writer, early.call, i, late.call});
       }
       const bool before = writer != beginning_ && Invoked(i) <= written[expected.place];

@@ -19,9 +19,11 @@ MaybeViolation CheckRing(const std::vector<std::pair<uint64_t, uint64_t>>& links
     if (whole) at = link->second;
   }
   if (whole) return std::nullopt;
-  return Violation{"ring",
-                   absl::StrCat(reader, " read no ring of ", nodes, " nodes from ", first,
-                                " but: ", absl::StrJoin(links, ", ", absl::PairFormatter(" -> ")))};
+  return Violation{
+      "ring",
+      absl::StrCat(reader, " read links that do not form a ring of ", nodes, " nodes through node ",
+                   first, "\n    ", absl::StrJoin(links, ", ", absl::PairFormatter(" -> "))),
+      {.elements = {first}}};
 }
 
 }  // namespace graphdb::sim

@@ -21,9 +21,9 @@ MaybeViolation CheckTimeOrder(std::vector<TimedAnswer> answers) {
     if (answer.at > latest.at) continue;
     return Violation{
         "time-order",
-        absl::StrCat(OpName(answer.client, answer.invoked), " was answered at timestamp ",
-                     answer.at.value(), ", and ", OpName(latest.client, latest.completed),
-                     ", which had ended before, at ", latest.at.value())};
+        absl::StrCat(OpName(answer.client, answer.invoked), " got timestamp ", answer.at.value(),
+                     ", but ", OpName(latest.client, latest.completed),
+                     " had finished before it started and got timestamp ", latest.at.value())};
   }
   return std::nullopt;
 }

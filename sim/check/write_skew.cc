@@ -13,10 +13,11 @@ MaybeViolation CheckWriteSkew(const std::vector<SkewSide>& acknowledged) {
     blind[side.side][side.pair] = &side;
     const auto other = blind[1 - side.side].find(side.pair);
     if (other == blind[1 - side.side].end()) continue;
-    return Violation{"write-skew",
-                     absl::StrCat("pair ", side.pair, ": ", OpName(side.client, side.at), " and ",
-                                  OpName(other->second->client, other->second->at),
-                                  " both committed without seeing the other")};
+    return Violation{
+        "write-skew",
+        absl::StrCat(OpName(side.client, side.at), " and ",
+                     OpName(other->second->client, other->second->at),
+                     " both committed, but neither saw the other's write to pair ", side.pair)};
   }
   return std::nullopt;
 }

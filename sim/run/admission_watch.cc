@@ -38,8 +38,8 @@ MaybeViolation AdmissionWatch::OnMember(NodeId node, StoreId store) const {
   const bool founds = node == NodeId(world_.options().founder - 1);
   if (founds || admitted_.count({node, store}) > 0) return std::nullopt;
   return Violation{"admission",
-                   absl::StrCat(NodeName(node), " takes itself for a member as store ",
-                                store.value(), ", which nobody has admitted"),
+                   absl::StrCat(NodeName(node), " acts as a member with store id ", store.value(),
+                                ", which was never admitted"),
                    {.nodes = {node}}};
 }
 

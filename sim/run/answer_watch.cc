@@ -22,10 +22,11 @@ MaybeViolation AnswerWatch::Look() {
   std::map<uint64_t, Duration> waited;
   MaybeViolation violation;
   for (const World::WaitingCall& call : world_.TakeDeserted()) {
-    violation = Violation{"answers", absl::StrCat(NodeName(call.gateway),
-                                                  " was shut down in order, had time left, and has "
-                                                  "not answered client",
-                                                  call.client)};
+    violation = Violation{
+        "answers",
+        absl::StrCat(NodeName(call.gateway),
+                     " shut down gracefully with time to spare, but did not answer client",
+                     call.client)};
   }
   world_.VisitWaiting([&](const World::WaitingCall& call) {
     const auto before = waited_.find(call.id);
@@ -34,10 +35,11 @@ MaybeViolation AnswerWatch::Look() {
     time = before->second;
     if (world_.Awake(call.gateway)) time = time + passed;
     if (time <= call.timeout + call.timeout / 20 + kSlack) return;
-    violation = Violation{
-        "answers", absl::StrCat(NodeName(call.gateway), " has not answered client", call.client,
-                                ", whose request had ", DurationText(call.timeout), ", after ",
-                                DurationText(time))};
+    violation =
+        Violation{"answers",
+                  absl::StrCat(NodeName(call.gateway), " has not answered client", call.client,
+                               " after ", DurationText(time),
+                               ", although the request's timeout is ", DurationText(call.timeout))};
   });
   waited_ = std::move(waited);
   return violation;

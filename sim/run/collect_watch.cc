@@ -10,6 +10,7 @@
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/run/key_elements.h"
 
 namespace graphdb::sim {
 namespace {
@@ -46,13 +47,15 @@ std::string Loss(const env::KvReader& before, const env::KvBatch& batch, const s
                  Timestamp floor) {
   absl::string_view logical;
   Timestamp ts;
-  if (!storage::SplitVersionedKey(key, &logical, &ts)) return "it is no version";
-  if (ts > floor) return "a read at its timestamp sees it";
+  if (!storage::SplitVersionedKey(key, &logical, &ts)) return "the key is not a version";
+  if (ts > floor) return "the version is newer than the floor";
   const auto seen = storage::ReadAt(before, logical, floor);
-  if (!seen.ok() || !seen->has_value()) return "it was not there";
+  if (!seen.ok() || !seen->has_value()) return "the version did not exist";
   if ((*seen)->ts > ts) return "";
-  if (!(*seen)->tombstone) return "a read at the floor sees it";
-  return LeavesOlder(before, batch, key, std::string(logical)) ? "what it had deleted is back" : "";
+  if (!(*seen)->tombstone) return "a read at the floor needs that version";
+  return LeavesOlder(before, batch, key, std::string(logical))
+             ? "that uncovers an older version of a deleted element"
+             : "";
 }
 
 // A version that may go at a floor below `due`; empty: there is none.
@@ -91,9 +94,10 @@ void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& befo
     const std::string loss = Loss(before, batch, op.key, *floor);
     if (loss.empty()) continue;
     violation_ =
-        Violation{"collection", absl::StrCat(NodeName(node), " ", GroupName(group), " took away ",
-                                             storage::DescribeKey(op.key), " with a read floor of ",
-                                             floor->value(), ", and ", loss)};
+        Violation{"collection",
+                  absl::StrCat(NodeName(node), " removed ", storage::DescribeKey(op.key), " from ",
+                               GroupName(group), " at read floor ", floor->value(), ", but ", loss),
+                  {.nodes = {node}, .groups = {group}, .elements = ElementsOfKey(op.key)}};
   }
 }
 
@@ -111,8 +115,10 @@ MaybeViolation CheckCollectDue(const env::KvReader& engine, uint32_t shards) {
         if (left.empty()) continue;
         return Violation{
             "collection",
-            absl::StrCat(GroupName(shard), " never collects ", left, ": it looks for ",
-                         none ? "nothing" : absl::StrCat("what goes at ", due.value())),
+            absl::StrCat(GroupName(shard), " never collects ", left, ": ",
+                         none ? "no collection is scheduled"
+                              : absl::StrCat("the next collection is scheduled for timestamp ",
+                                             due.value())),
             {.groups = {shard}}};
       }
     }

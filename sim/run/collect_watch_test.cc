@@ -51,10 +51,11 @@ TEST_F(CollectWatchTest, WhatIsHiddenAtTheFloorMayGo) {
 }
 
 TEST_F(CollectWatchTest, WhatAReaderSeesMayNot) {
-  EXPECT_THAT(Wrong(25, {20}), testing::HasSubstr("a read at the floor sees it"));
-  EXPECT_THAT(Wrong(25, {40}), testing::HasSubstr("a read at its timestamp sees it"));
-  EXPECT_THAT(Wrong(40, {40}), testing::HasSubstr("a read at the floor sees it"));
-  EXPECT_THAT(Wrong(30, {10, 30}), testing::HasSubstr("what it had deleted is back"));
+  EXPECT_THAT(Wrong(25, {20}), testing::HasSubstr("a read at the floor needs that version"));
+  EXPECT_THAT(Wrong(25, {40}), testing::HasSubstr("the version is newer than the floor"));
+  EXPECT_THAT(Wrong(40, {40}), testing::HasSubstr("a read at the floor needs that version"));
+  EXPECT_THAT(Wrong(30, {10, 30}),
+              testing::HasSubstr("that uncovers an older version of a deleted element"));
 }
 
 TEST_F(CollectWatchTest, AShardKnowsWhenItsNextVersionGoes) {
@@ -72,7 +73,7 @@ TEST_F(CollectWatchTest, AShardKnowsWhenItsNextVersionGoes) {
   EXPECT_EQ(wrong(20), "");
   EXPECT_EQ(wrong(5), "");
   EXPECT_THAT(wrong(21), testing::HasSubstr("never collects"));
-  EXPECT_THAT(wrong(0), testing::HasSubstr("it looks for nothing"));
+  EXPECT_THAT(wrong(0), testing::HasSubstr("no collection is scheduled"));
   EXPECT_EQ(wrong(0, "k"), "") << "a pass is under way";
 }
 

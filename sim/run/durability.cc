@@ -12,8 +12,8 @@ namespace {
 Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what,
                  LogIndex index = {}) {
   return Violation{"durability",
-                   absl::StrCat(GroupName(view.group), " ", NodeName(node), " term ",
-                                view.term.value(), ": ", what),
+                   absl::StrCat(NodeName(node), " (", GroupName(view.group), ", term ",
+                                view.term.value(), ") ", what),
                    {.nodes = {node}, .groups = {view.group}, .index = index, .term = view.term}};
 }
 
@@ -68,10 +68,11 @@ bool Durability::Holds(NodeId node, ShardId group, LogIndex index, Term term) co
 MaybeViolation Durability::OnInstall(NodeId node, ShardId group, LogIndex index) {
   const DurableGroup* held = nodes_[node.value()].log.Find(group);
   if (held != nullptr && held->installing == index) return std::nullopt;
-  return Violation{"durability",
-                   absl::StrCat(GroupName(group), " ", NodeName(node), ": the snapshot at ",
-                                index.value(), " goes in before the log says so durably"),
-                   {.nodes = {node}, .groups = {group}, .index = index}};
+  return Violation{
+      "durability",
+      absl::StrCat(NodeName(node), " installs the snapshot of ", GroupName(group), " at index ",
+                   index.value(), " before the log's record of the install is durable"),
+      {.nodes = {node}, .groups = {group}, .index = index}};
 }
 
 // A tail that no sync had covered may have outlived the crash. It reaches less far
@@ -84,35 +85,38 @@ MaybeViolation Durability::LookAtRecovered(NodeId node, const ReplicaView& view)
   }
   if (!was->terms.empty() && term > was->terms.back()) return std::nullopt;
   return Broken(node, view,
-                absl::StrCat("starts with entries through ", view.last.value(),
-                             ", its disk held them through ", was->last().value()),
+                absl::StrCat("restarted with a log that ends at entry ", view.last.value(),
+                             ", but its disk held entries up to ", was->last().value()),
                 was->last());
 }
 
 MaybeViolation Durability::LookAtClaims(NodeId node, const ReplicaView& view,
                                         const DurableGroup& held, Seen* seen) {
   if (view.term < held.hard.term) {
-    return Broken(node, view, absl::StrCat("term ", held.hard.term.value(), " is forgotten"));
+    return Broken(
+        node, view,
+        absl::StrCat("has lost term ", held.hard.term.value(), ", which was on its disk"));
   }
   if (view.commit > view.last && view.commit >= view.first) {
-    return Broken(node, view, absl::StrCat("commit ", view.commit.value(), " beyond the log"),
-                  view.commit);
+    return Broken(
+        node, view,
+        absl::StrCat("has commit index ", view.commit.value(), ", beyond the end of its log"),
+        view.commit);
   }
-  for (const auto& [name, now, before] :
-       {std::tuple("applied", view.applied, &seen->applied),
-        std::tuple("taken as durable", view.durable, &seen->durable)}) {
+  for (const auto& [name, now, before] : {std::tuple("applied", view.applied, &seen->applied),
+                                          std::tuple("durable", view.durable, &seen->durable)}) {
     Term term;
     if (now == std::exchange(*before, now)) continue;
     if (now < view.first && now > std::max(held.last(), held.installing)) {
       return Broken(node, view,
-                    absl::StrCat("a snapshot at ", now.value(), " is ", name,
-                                 ", and the disk does not say so"),
+                    absl::StrCat("treats the snapshot at index ", now.value(), " as ", name,
+                                 ", but its disk has no record of it"),
                     now);
     }
     if (!TermOf(view, now, &term) || held.Holds(now, term)) continue;
     return Broken(node, view,
-                  absl::StrCat("entry ", now.value(), " of term ", term.value(), " is ", name,
-                               ", and the disk could still lose it"),
+                  absl::StrCat("treats entry ", now.value(), " of term ", term.value(), " as ",
+                               name, ", but a crash could still lose it"),
                   now);
   }
   return std::nullopt;
@@ -122,7 +126,7 @@ MaybeViolation Durability::LookAtLeader(NodeId node, const ReplicaView& view, Se
   if (view.term > seen->led) {
     seen->led = view.term;
     if (!view.quorum([&](NodeId voter) { return Voted(voter, view); })) {
-      return Broken(node, view, "leads, and no majority of disks holds the votes for it");
+      return Broken(node, view, "became leader before a majority of its votes was durable");
     }
   }
   Term term;
@@ -133,7 +137,7 @@ MaybeViolation Durability::LookAtLeader(NodeId node, const ReplicaView& view, Se
   if (view.quorum(holds)) return std::nullopt;
   return Broken(
       node, view,
-      absl::StrCat("commits entry ", view.commit.value(), ", and no majority of disks holds it"),
+      absl::StrCat("committed entry ", view.commit.value(), " before it was durable on a majority"),
       view.commit);
 }
 
@@ -149,8 +153,8 @@ MaybeViolation Durability::Look(NodeId node, const ReplicaView& view) {
   const LogIndex replay = of.commit_at_start.emplace(view.group, held->hard.commit).first->second;
   if (view.campaigns && view.applied < replay) {
     return Broken(node, view,
-                  absl::StrCat("campaigns at applied index ", view.applied.value(),
-                               ", its disk knew commit ", replay.value()));
+                  absl::StrCat("started an election at applied index ", view.applied.value(),
+                               ", but its disk has commit index ", replay.value()));
   }
   if (auto v = LookAtClaims(node, view, *held, &seen)) return v;
   if (view.is_leader) {

@@ -32,11 +32,12 @@ const DurableGroup* DurableLog::Find(ShardId group) const {
 std::string DurableLog::SetHardState(const raft::HardState& hard, DurableGroup* group) {
   const raft::HardState before = std::exchange(group->hard, hard);
   if (hard.term < before.term) {
-    return absl::StrCat("term ", hard.term.value(), " is written over term ", before.term.value());
+    return absl::StrCat("term ", hard.term.value(), " overwrites the later term ",
+                        before.term.value());
   }
   const bool again = hard.term == before.term && before.vote != kNoReplica;
   if (again && hard.vote != before.vote) {
-    return absl::StrCat("the vote of term ", hard.term.value(), " changes");
+    return absl::StrCat("the vote in term ", hard.term.value(), " was changed");
   }
   return "";
 }
@@ -55,19 +56,19 @@ std::string DurableLog::Apply(const raft::Record& record) {
   switch (record.kind) {
     case RecordKind::kHardState: {
       const auto hard = raft::DecodeHardState(record.body);
-      return hard.ok() ? SetHardState(*hard, &group) : "an unreadable hard state";
+      return hard.ok() ? SetHardState(*hard, &group) : "a hard state record cannot be decoded";
     }
     case RecordKind::kMovedEntry:
       // Known already, or of the tail that a restart found and writes again: there
       // it may take the place of what the lost tail had replaced.
       if (record.index <= group.start) return "";
-      if (record.index > group.last().Next()) return "an entry beyond a gap";
+      if (record.index > group.last().Next()) return "an entry leaves a gap in the log";
       if (record.index == group.last().Next()) group.terms.push_back(record.term);
       group.terms[record.index.value() - group.start.value() - 1] = record.term;
       return "";
     case RecordKind::kEntry:
-      if (record.index <= group.start) return "an entry below the log's start";
-      if (record.index > group.last().Next()) return "an entry beyond a gap";
+      if (record.index <= group.start) return "an entry precedes the start of the log";
+      if (record.index > group.last().Next()) return "an entry leaves a gap in the log";
       group.terms.resize(record.index.value() - group.start.value() - 1);
       group.terms.push_back(record.term);
       return "";
@@ -88,7 +89,7 @@ std::string DurableLog::Apply(const raft::Record& record) {
       return "";
     case RecordKind::kGroup: {
       const auto state = raft::DecodeCheckpoint(record.body);
-      if (!state.ok()) return "an unreadable checkpoint";
+      if (!state.ok()) return "a checkpoint record cannot be decoded";
       StartAt(state->start_index, &group);
       const uint64_t kept = state->last_index.value() - group.start.value();
       if (group.terms.size() > kept) group.terms.resize(kept);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/storage/keys.h"
 #include "sim/env/mixing.h"
+#include "sim/run/key_elements.h"
 
 namespace graphdb::sim {
 namespace {
@@ -19,9 +20,9 @@ void SkipNodeKeyed(env::KvIterator& it) {
 }
 
 std::string Show(const env::KvIterator& it) {
-  return it.Valid() ? absl::StrCat(absl::CHexEscape(it.key()), " = ",
+  return it.Valid() ? absl::StrCat(storage::DescribeKey(it.key()), " = ",
                                    absl::CHexEscape(it.value().substr(0, 80)))
-                    : "the end";
+                    : "no more keys";
 }
 
 }  // namespace
@@ -34,11 +35,13 @@ MaybeViolation CompareEngines(const World& world, NodeId node_a, NodeId node_b) 
     SkipNodeKeyed(*b);
     if (!a->Valid() && !b->Valid()) return std::nullopt;
     if (a->Valid() && b->Valid() && a->key() == b->key() && a->value() == b->value()) continue;
-    return Violation{"state-equality",
-                     absl::StrCat("the states of ", NodeName(node_a), " and ", NodeName(node_b),
-                                  " differ: ", NodeName(node_a), " has ", Show(*a), ", ",
-                                  NodeName(node_b), " has ", Show(*b)),
-                     {.nodes = {node_a, node_b}}};
+    const env::KvIterator& first = !b->Valid() || (a->Valid() && a->key() < b->key()) ? *a : *b;
+    return Violation{
+        "state-equality",
+        absl::StrCat(NodeName(node_a), " and ", NodeName(node_b),
+                     " hold different data at the end of the run\n    ", NodeName(node_a), " has ",
+                     Show(*a), "\n    ", NodeName(node_b), " has ", Show(*b)),
+        {.nodes = {node_a, node_b}, .elements = ElementsOfKey(first.key())}};
   }
 }
 

@@ -4,7 +4,6 @@
 #include <set>
 #include <string>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/shard/records.h"
@@ -42,7 +41,7 @@ absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, std::set<st
 Violation Of(ShardId shard, const v1::TxnId& txn, absl::string_view what) {
   return Violation{"prepared",
                    absl::StrCat("shard ", shard.value(), ": transaction ", txn.start_ts(),
-                                " of session ", txn.session(), " is prepared here", what),
+                                " of session ", txn.session(), " is still prepared", what),
                    {.groups = {shard}, .txn = Timestamp(txn.start_ts())}};
 }
 
@@ -53,7 +52,8 @@ absl::StatusOr<MaybeViolation> CheckOne(ShardId shard, const v1::PreparedRecord&
   GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::GetRecord<v1::ShardStateRecord>(
                                                  engine, "shard state", shard::StateKey(shard)));
   if (state.has_value() && txn.start_ts() < state->start_ts_floor()) {
-    return Of(shard, txn, absl::StrCat(", below the floor ", state->start_ts_floor()));
+    return Of(shard, txn,
+              absl::StrCat(", but it started below the floor ", state->start_ts_floor()));
   }
   if (home == nullptr) return std::nullopt;
   const std::string key =
@@ -61,16 +61,17 @@ absl::StatusOr<MaybeViolation> CheckOne(ShardId shard, const v1::PreparedRecord&
   GRAPHDB_ASSIGN_OR_RETURN(const auto record,
                            shard::GetRecord<v1::TxnRecord>(*home, "transaction record", key));
   const bool pending = record.has_value() && record->state() == v1::TXN_PENDING;
-  if (prepared.home() && !pending) return Of(shard, txn, " at its home, and not undecided");
+  if (prepared.home() && !pending)
+    return Of(shard, txn, " on its home shard, but its record is not pending");
   // A late copy of a prepare may come again, but no write behind its own commit.
   const bool all_done =
       record.has_value() && record->finished() && record->state() == v1::TXN_COMMITTED;
   if (!all_done || prepared.write_keys().empty()) return std::nullopt;
-  return Of(shard, txn, " with writes, and its home has seen everybody resolve it");
+  return Of(shard, txn, " with writes, but its home shard records it as resolved everywhere");
 }
 
 Violation About(absl::string_view key, absl::string_view what) {
-  return Violation{"intents", absl::StrCat("intent ", absl::CHexEscape(key), what)};
+  return Violation{"intents", absl::StrCat("the ", storage::DescribeKey(key), what)};
 }
 
 }  // namespace

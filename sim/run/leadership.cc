@@ -148,11 +148,12 @@ MaybeViolation Leadership::JudgeLonely(ShardId id, const Group& group) const {
       if (!Held(LinkOf(from, n).silent, kLonelyMax)) ++heard;
     }
     if (heard > count_ / 2) continue;
-    return Violation{"leadership",
-                     absl::StrCat(NodeName(NodeId(n)), " still leads ", GroupName(id), " in term ",
-                                  replica.term.value(), ", and could hear no quorum for ",
-                                  DurationText(kLonelyMax)),
-                     {.nodes = {NodeId(n)}, .groups = {id}, .term = replica.term}};
+    return Violation{
+        "leadership",
+        absl::StrCat(NodeName(NodeId(n)), " still leads ", GroupName(id), " in term ",
+                     replica.term.value(), ", although it has had no contact with a quorum for ",
+                     DurationText(kLonelyMax)),
+        {.nodes = {NodeId(n)}, .groups = {id}, .term = replica.term}};
   }
   return std::nullopt;
 }
@@ -203,11 +204,12 @@ MaybeViolation Leadership::JudgeDeposed(ShardId id, Group* group) const {
     if (n != *before && GoodBothWays(n, *before, kCalmBefore)) ++heard;
   }
   if (heard <= count_ / 2) return std::nullopt;
-  return Violation{"leadership",
-                   absl::StrCat(NodeName(NodeId(*before)), " led ", GroupName(id),
-                                ", heard a quorum over good links for ", DurationText(kCalmBefore),
-                                ", handed nothing over, and was deposed"),
-                   {.nodes = {NodeId(*before)}, .groups = {id}}};
+  return Violation{
+      "leadership",
+      absl::StrCat(NodeName(NodeId(*before)), " lost the leadership of ", GroupName(id),
+                   " without a transfer, although its links to a quorum had been healthy for ",
+                   DurationText(kCalmBefore)),
+      {.nodes = {NodeId(*before)}, .groups = {id}}};
 }
 
 MaybeViolation Leadership::JudgeAstray(ShardId id, Group* group) const {
@@ -221,12 +223,13 @@ MaybeViolation Leadership::JudgeAstray(ShardId id, Group* group) const {
     Keep(may_follow && !(replica.follows && replica.term == leading.term), &replica.astray);
     if (!Held(replica.astray, kAstrayMax) || !Held(leading.leading, kAstrayMax)) continue;
     if (!GoodBothWays(n, leader, kAstrayMax)) continue;
-    return Violation{"leadership",
-                     absl::StrCat(NodeName(NodeId(n)), " is in term ", replica.term.value(), " of ",
-                                  GroupName(id), " and does not follow ", NodeName(NodeId(leader)),
-                                  ", which leads term ", leading.term.value(),
-                                  ", over good links for ", DurationText(kAstrayMax)),
-                     {.nodes = {NodeId(n), NodeId(leader)}, .groups = {id}, .term = leading.term}};
+    return Violation{
+        "leadership",
+        absl::StrCat(NodeName(NodeId(n)), " is in term ", replica.term.value(), " of ",
+                     GroupName(id), " and does not follow ", NodeName(NodeId(leader)),
+                     ", which leads term ", leading.term.value(),
+                     ", although their links have been healthy for ", DurationText(kAstrayMax)),
+        {.nodes = {NodeId(n), NodeId(leader)}, .groups = {id}, .term = leading.term}};
   }
   return std::nullopt;
 }
@@ -249,11 +252,12 @@ MaybeViolation Leadership::OnHandOver(NodeId node, const ReplicaView& view) {
     group.tried = now;
     return std::nullopt;
   }
-  return Violation{"leadership",
-                   absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
-                                view.term.value(), ", began to hand over ", DurationText(since),
-                                " ago, and still or again refuses writes for it"),
-                   {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+  return Violation{
+      "leadership",
+      absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ", view.term.value(),
+                   " and still refuses writes because of a leadership transfer that began ",
+                   DurationText(since), " ago"),
+      {.nodes = {node}, .groups = {view.group}, .term = view.term}};
 }
 
 }  // namespace graphdb::sim

@@ -412,9 +412,9 @@ TEST(LivenessRunTest, AFailureSaysHowThingsStand) {
   options.ack_limit = Duration::Milliseconds(1);
   const RunResult result = ExecuteRun(options, ClusterProgramFactory(), {});
   EXPECT_EQ(result.oracle, "liveness");
-  for (const char* part :
-       {"no write acknowledged within 1ms of the end of the faults; shard=0 through node1: client0",
-        "; node3 is up", "; meta committed entry ", ", led last by node1 from ", ", term "}) {
+  for (const char* part : {"a write was not acknowledged within 1ms of the end of the faults\n",
+                           "shard=0 through node1: client0", ", node3 is up", "meta: entry ",
+                           "; last leader node1, elected at ", ": term "}) {
     EXPECT_TRUE(absl::StrContains(result.message, part)) << part << ": " << result.message;
   }
 }

@@ -1,9 +1,11 @@
 #include "sim/run/observer.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "sim/env/mixing.h"
 #include "sim/run/intents.h"
 
@@ -17,6 +19,38 @@ LogView CopyLog(const ReplicaView& view) {
   return log;
 }
 
+void RecordInstall(World& world, const InstallBegun& begun) {
+  Recorder* recorder = world.trace().recorder();
+  if (recorder == nullptr) return;
+  TraceEvent event;
+  event.kind = TraceEvent::Kind::kInstall;
+  event.at = world.now();
+  event.actor = NodeActor(begun.node);
+  event.group = begun.group;
+  event.id = begun.index.value();
+  recorder->On(event);
+}
+
+// One line for each distinct state among the replicas of a group.
+std::string DescribeReplicas(const World& world, ShardId group) {
+  std::map<std::string, std::vector<std::string>> nodes_by_state;
+  for (uint32_t n = 0; n < world.options().nodes; ++n) {
+    world.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      if (view.group != group) return;
+      std::string state = absl::StrCat("term ", view.term.value(), ", log ", view.first.value(),
+                                       "..", view.last.value(), ", commit ", view.commit.value(),
+                                       ", applied ", view.applied.value());
+      if (view.unanswered > 0) absl::StrAppend(&state, ", ", view.unanswered, " unanswered");
+      nodes_by_state[state].push_back(NodeName(NodeId(n)) + (view.is_leader ? " (leader)" : ""));
+    });
+  }
+  std::string text;
+  for (const auto& [state, nodes] : nodes_by_state) {
+    absl::StrAppend(&text, "\n        ", absl::StrJoin(nodes, ", "), ": ", state);
+  }
+  return text;
+}
+
 }  // namespace
 
 MaybeViolation Observer::Look() {
@@ -24,6 +58,7 @@ MaybeViolation Observer::Look() {
     if (auto v = safety_.OnApplied(batch.group, batch.node, batch.index, batch.digest)) return v;
   }
   for (const InstallBegun& begun : world_.TakeInstallsBegun()) {
+    RecordInstall(world_, begun);
     if (auto v = durability_.OnInstall(begun.node, begun.group, begun.index)) return v;
   }
   for (const World::TooOld& stopped : world_.TakeTooOld()) {
@@ -34,9 +69,10 @@ MaybeViolation Observer::Look() {
   if (!IsNodeActor(actor)) return std::nullopt;
   const NodeId id = NodeOf(actor);
   if (world_.IgnoresDamage(id)) {
-    return Violation{"damage",
-                     absl::StrCat(NodeName(id), " found damage in its engine, and goes on"),
-                     {.nodes = {id}}};
+    return Violation{
+        "damage",
+        absl::StrCat(NodeName(id), " found damage in its storage engine, but kept running"),
+        {.nodes = {id}}};
   }
   Node& node = nodes_[id.value()];
   if (node.incarnation != world_.incarnation(id)) {
@@ -190,8 +226,8 @@ MaybeViolation Observer::CheckCommitOrder(const ReplicaView& view, LogIndex inde
   if (!decision.one_shard || decision.commit_ts > before) return std::nullopt;
   return Violation{"commit-order",
                    absl::StrCat(GroupName(view.group), " index ", index.value(),
-                                ": a one-shard commit at timestamp ", decision.commit_ts.value(),
-                                " comes behind a decision at ", before.value()),
+                                ": a single-shard commit at timestamp ", decision.commit_ts.value(),
+                                " follows a decision at the later timestamp ", before.value()),
                    {.groups = {view.group}, .index = index, .txn = decision.txn}};
 }
 
@@ -204,11 +240,12 @@ MaybeViolation Observer::CheckResolution(ShardId group, LogIndex index,
     return commit == Timestamp() ? std::string("aborted")
                                  : absl::StrCat("committed at ", commit.value());
   };
-  return Violation{"resolution",
-                   absl::StrCat(GroupName(group), " index ", index.value(), ": transaction ",
-                                decision.resolves.value(), " is resolved as ",
-                                text(decision.commit_ts), ", before as ", text(first->second)),
-                   {.groups = {group}, .index = index, .txn = decision.resolves}};
+  return Violation{
+      "resolution",
+      absl::StrCat(GroupName(group), " index ", index.value(), ": transaction ",
+                   decision.resolves.value(), " is resolved as ", text(decision.commit_ts),
+                   ", but was resolved earlier as ", text(first->second)),
+      {.groups = {group}, .index = index, .txn = decision.resolves}};
 }
 
 // A leader that dies in the middle of an event may have committed and answered what nobody
@@ -341,10 +378,10 @@ std::string Observer::DescribeNodes() const {
   std::string text;
   for (uint32_t n = 0; n < nodes_.size(); ++n) {
     const NodeId node(n);
-    absl::StrAppend(&text, "; ", NodeName(node),
+    absl::StrAppend(&text, n == 0 ? "" : ", ", NodeName(node),
                     !world_.Up(node)     ? " is down"
                     : world_.Awake(node) ? " is up"
-                                         : " stands still");
+                                         : " is paused");
     const std::string why = world_.WhyFaulty(node);
     if (!why.empty()) absl::StrAppend(&text, " (", why, ")");
   }
@@ -352,30 +389,31 @@ std::string Observer::DescribeNodes() const {
 }
 
 std::string Observer::DescribeGroups() const {
+  std::set<ShardId> groups;
+  for (const auto& [group, decided] : decided_) groups.insert(group);
+  for (uint32_t n = 0; n < nodes_.size(); ++n) {
+    world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) { groups.insert(view.group); });
+  }
   std::string text;
-  for (const auto& [group, decided] : decided_) {
-    absl::StrAppend(&text, "; ", GroupName(group), " committed entry ", decided.through.value(),
-                    " last, at ", FormatTime(decided.at));
+  for (const ShardId group : groups) {
+    absl::StrAppend(&text, "\n      ", GroupName(group), ": ");
+    const auto decided = decided_.find(group);
+    absl::StrAppend(&text, decided == decided_.end()
+                               ? "no entry committed"
+                               : absl::StrCat("entry ", decided->second.through.value(),
+                                              " committed at ", FormatTime(decided->second.at)));
     const auto led = led_.find(group);
-    if (led == led_.end()) continue;
-    absl::StrAppend(&text, ", led last by ", NodeName(led->second.node), " from ",
-                    FormatTime(led->second.since), " on, term ", led->second.term.value());
+    if (led != led_.end()) {
+      absl::StrAppend(&text, "; last leader ", NodeName(led->second.node), ", elected at ",
+                      FormatTime(led->second.since), " in term ", led->second.term.value());
+    }
+    text += DescribeReplicas(world_, group);
   }
   return text;
 }
 
 std::string Observer::Describe() const {
-  std::string text = absl::StrCat(DescribeNodes(), DescribeGroups());
-  for (uint32_t n = 0; n < nodes_.size(); ++n) {
-    world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
-      absl::StrAppend(&text, "; ", NodeName(NodeId(n)), " ", GroupName(view.group), " term ",
-                      view.term.value(), view.is_leader ? " leads" : "", ", first ",
-                      view.first.value(), ", last ", view.last.value(), ", commit ",
-                      view.commit.value(), ", applied ", view.applied.value());
-      if (view.unanswered > 0) absl::StrAppend(&text, ", ", view.unanswered, " unanswered");
-    });
-  }
-  return text;
+  return absl::StrCat("\n    cluster state: ", DescribeNodes(), DescribeGroups());
 }
 
 bool Observer::AnyUnanswered(NodeFilter of) const {

@@ -9,8 +9,8 @@ namespace {
 
 Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what) {
   return Violation{"timestamps",
-                   absl::StrCat(NodeName(node), " term ", view.term.value(),
-                                " issued timestamps through ", view.issued.value(), ": ", what),
+                   absl::StrCat(NodeName(node), " issued timestamps up to ", view.issued.value(),
+                                " in term ", view.term.value(), ", but ", what),
                    {.nodes = {node}, .groups = {view.group}, .term = view.term}};
 }
 
@@ -38,7 +38,8 @@ MaybeViolation OracleWatch::Look(NodeId node, const ReplicaView& view) {
 
 MaybeViolation OracleWatch::LookAtIssue(NodeId node, const ReplicaView& view, Node* seen) {
   if (view.issued > bound_) {
-    return Broken(node, view, absl::StrCat("the log holds no bound above ", bound_.value()));
+    return Broken(node, view,
+                  absl::StrCat("the log reserves timestamps only up to ", bound_.value()));
   }
   Range& own = leaders_[view.term];
   own.last = view.issued;
@@ -47,18 +48,18 @@ MaybeViolation OracleWatch::LookAtIssue(NodeId node, const ReplicaView& view, No
     const bool newer = term > view.term && own.last > range.above;
     if (!older && !newer) continue;
     return Broken(node, view,
-                  absl::StrCat("the leader of term ", term.value(), " issued from ",
-                               range.above.value() + 1, " through ", range.last.value()));
+                  absl::StrCat("the leader of term ", term.value(), " had issued ",
+                               range.above.value() + 1, " to ", range.last.value()));
   }
   const auto round = seen->rounds.find(view.confirmed_round);
-  if (view.confirmed_round == 0) return Broken(node, view, "no round of reads came first");
+  if (view.confirmed_round == 0) return Broken(node, view, "it had not confirmed its leadership");
   if (view.confirmed_round <= view.released_after) {
-    return Broken(node, view, "the round of reads had begun before they were asked for");
+    return Broken(node, view, "it confirmed its leadership before they were requested");
   }
   if (round != seen->rounds.end() && round->second > view.term) {
     return Broken(node, view,
                   absl::StrCat("the leader of term ", round->second.value(),
-                               " had issued some before the round began"));
+                               " had issued some before this leadership was confirmed"));
   }
   seen->rounds.erase(seen->rounds.begin(), round);
   seen->issued = view.issued;

@@ -13,8 +13,9 @@ constexpr size_t kAloneMax = 256;
 Violation PassedBy(ShardId group, LogIndex index, Timestamp commit, Timestamp read) {
   return Violation{"read-floor",
                    absl::StrCat(GroupName(group), " index ", index.value(),
-                                ": a one-shard commit at timestamp ", commit.value(),
-                                " was not applied when a read at ", read.value(), " was answered"),
+                                ": a single-shard commit at timestamp ", commit.value(),
+                                " had not been applied when a read at timestamp ", read.value(),
+                                " was answered"),
                    {.groups = {group}, .index = index}};
 }
 
@@ -38,8 +39,8 @@ MaybeViolation ReadWatch::LookAtConfirmed(NodeId node, const ReplicaView& view, 
         "read-index",
         absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
                      view.term.value(), " and confirms a read at index ", view.reads_index.value(),
-                     "; index ", seen->due.front().value(),
-                     " had been committed when it was asked for"),
+                     ", but index ", seen->due.front().value(),
+                     " was committed before the read was requested"),
         {.nodes = {node}, .groups = {view.group}, .index = seen->due.front(), .term = view.term}};
   }
   return std::nullopt;
@@ -63,12 +64,12 @@ MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Repl
   for (const auto& [term, read] : groups_[view.group].newest_reads) {
     if (term >= view.term) break;
     if (read <= *view.commit_floor) continue;
-    return Violation{
-        "read-floor",
-        absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
-                     view.term.value(), " with a floor of ", view.commit_floor->value(),
-                     "; a read at ", read.value(), " was answered in term ", term.value()),
-        {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+    return Violation{"read-floor",
+                     absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
+                                  view.term.value(), " with read floor ",
+                                  view.commit_floor->value(), ", but a read at timestamp ",
+                                  read.value(), " was answered in term ", term.value()),
+                     {.nodes = {node}, .groups = {view.group}, .term = view.term}};
   }
   return std::nullopt;
 }
@@ -76,13 +77,13 @@ MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Repl
 MaybeViolation ReadWatch::LookAtNewestRead(NodeId node, const ReplicaView& view, Replica* seen) {
   seen->newest_read = view.newest_read;
   if (view.is_leader && view.newest_read > seen->covered) {
-    return Violation{
-        "read-floor",
-        absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
-                     view.term.value(), " and answers a read at ", view.newest_read.value(),
-                     "; when its group confirmed it last, timestamps were issued through ",
-                     seen->covered.value()),
-        {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+    return Violation{"read-floor",
+                     absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
+                                  view.term.value(), " and answered a read at timestamp ",
+                                  view.newest_read.value(),
+                                  ", but its leadership was confirmed only for timestamps up to ",
+                                  seen->covered.value()),
+                     {.nodes = {node}, .groups = {view.group}, .term = view.term}};
   }
   Group& of = groups_[view.group];
   of.newest_read = std::max(of.newest_read, view.newest_read);
@@ -92,8 +93,9 @@ MaybeViolation ReadWatch::LookAtNewestRead(NodeId node, const ReplicaView& view,
     return Violation{
         "read-floor",
         absl::StrCat(NodeName(node), " led ", GroupName(view.group), " in term ", view.term.value(),
-                     " and answers a read at ", view.newest_read.value(), "; the leader of term ",
-                     later->first.value(), " began with a floor of ", later->second.value()),
+                     " and answered a read at timestamp ", view.newest_read.value(),
+                     ", but the leader of term ", later->first.value(), " began with read floor ",
+                     later->second.value()),
         {.nodes = {node}, .groups = {view.group}, .term = later->first}};
   }
   for (auto it = of.alone.rbegin(); it != of.alone.rend() && it->first > view.applied; ++it) {

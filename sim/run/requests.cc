@@ -28,18 +28,18 @@ absl::Status AddCommits(const env::KvReader& engine, ShardId shard, Commits* com
 std::string Wrong(const WriteOutcome& write, const std::vector<Timestamp>* commits, bool all_kept) {
   if (commits == nullptr) {
     const bool lost = write.outcome == Outcome::kOk && write.writes_surely && all_kept;
-    return lost ? "was acknowledged, and no shard has a record of it" : "";
+    return lost ? "was acknowledged, but no shard has a record of it" : "";
   }
   if (commits->size() > 1) {
-    return absl::StrCat("was committed at timestamps ", (*commits)[0].value(), " and ",
+    return absl::StrCat("was committed twice, at timestamps ", (*commits)[0].value(), " and ",
                         (*commits)[1].value());
   }
   if (write.outcome == Outcome::kFail) {
-    return absl::StrCat("was refused, and is committed at timestamp ", commits->front().value());
+    return absl::StrCat("was refused, but was committed at timestamp ", commits->front().value());
   }
   if (write.outcome == Outcome::kOk && write.commit != commits->front()) {
     return absl::StrCat("was acknowledged at timestamp ", write.commit.value(),
-                        ", and is committed at ", commits->front().value());
+                        ", but was committed at ", commits->front().value());
   }
   return "";
 }

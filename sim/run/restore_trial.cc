@@ -133,12 +133,12 @@ MaybeViolation RestoreTrial::RestoreDamaged() {
   char& byte = flipped[rng_.Below(flipped.size())];
   byte = static_cast<char>(byte ^ (1 << rng_.Below(8)));
   if (auto violation = RestoreToItsEnd(flipped)) return violation;
-  if (job_.result->ok()) return Wrong("a copy with one other bit was restored");
+  if (job_.result->ok()) return Wrong("restore accepted a snapshot file with a flipped bit");
   // Each of its lines is whole, and often no more than the last one is missing.
   const size_t within = rng_.Chance(1, 2) ? file_.size() - 2 : rng_.Below(file_.size() - 1);
   const std::string cut = file_.substr(0, file_.rfind('\n', within) + 1);
   if (auto violation = RestoreToItsEnd(cut)) return violation;
-  if (job_.result->ok()) return Wrong("a copy without its end was restored");
+  if (job_.result->ok()) return Wrong("restore accepted a truncated snapshot file");
   return std::nullopt;
 }
 
@@ -160,7 +160,7 @@ MaybeViolation RestoreTrial::RestoreToItsEnd(const std::string& file) {
   const bool ended = StepUntil(world_, kLimit, [this] { return job_.result.has_value(); });
   CutPower();
   if (ended) return std::nullopt;
-  return Wrong("a restore does not end");
+  return Wrong("a restore did not finish");
 }
 
 MaybeViolation RestoreTrial::RestoreWhole() {
@@ -174,8 +174,8 @@ MaybeViolation RestoreTrial::RestoreAgain() {
   const bool same = rng_.Chance(1, 3);
   if (auto violation = RestoreToItsEnd(same ? file_ : other_file_)) return violation;
   if (job_.result->ok() == same) return std::nullopt;
-  return Wrong(same ? "refused where the same snapshot had been restored"
-                    : "another snapshot was taken where one had been restored");
+  return Wrong(same ? "restore refused to repeat the same snapshot"
+                    : "restore accepted a different snapshot into a restored data folder");
 }
 
 // Through the API: each node's lists lie in other places than a snapshot reads.
@@ -189,7 +189,7 @@ MaybeViolation RestoreTrial::JudgeReads(const SnapshotGraph& expected) {
     AddExpand(batch, id, v1::INCOMING);
   }
   const auto answer = AskUntilAnswered(world_, kOnly, request);
-  if (!answer) return Wrong("the restored cluster answers no read");
+  if (!answer) return Wrong("the restored cluster did not answer a read");
   const std::string difference = CompareReads(*batch, answer->batch(), expected.graph);
   if (difference.empty()) return std::nullopt;
   return Wrong(absl::StrCat("read: ", difference));
@@ -200,16 +200,17 @@ MaybeViolation RestoreTrial::JudgeNews(const SnapshotGraph& expected) {
   v1::ClientRequest request;
   AddCreateNode(request.mutable_batch(), /*id=*/0, "New");
   const auto answer = AskUntilAnswered(world_, kOnly, request);
-  if (!answer) return Wrong("the restored cluster takes no write");
+  if (!answer) return Wrong("the restored cluster did not accept a write");
   const migrate::SnapshotHeader& header = expected.summary.header;
   if (answer->commit_timestamp() <= header.to_seq.value()) {
-    return Wrong(absl::StrCat("a commit at ", answer->commit_timestamp(), ", the snapshot is of ",
-                              header.to_seq.value()));
+    return Wrong(
+        absl::StrCat("the restored cluster committed at timestamp ", answer->commit_timestamp(),
+                     ", which is not above the snapshot's timestamp ", header.to_seq.value()));
   }
   const uint64_t id = ResultAt(answer->batch(), 0).node().id();
   if (id > header.id_bound && expected.graph.nodes.count(id) == 0) return std::nullopt;
-  return Wrong(absl::StrCat("the new node has id ", id, ", the old cluster gave out ids through ",
-                            header.id_bound));
+  return Wrong(absl::StrCat("the restored cluster assigned node id ", id,
+                            ", but the source had assigned ids up to ", header.id_bound));
 }
 
 MaybeViolation RestoreTrial::Judge() {
@@ -218,7 +219,7 @@ MaybeViolation RestoreTrial::Judge() {
   v1::ClientRequest request;
   request.mutable_admin()->mutable_snapshot();
   const auto answer = AskUntilAnswered(world_, kOnly, request);
-  if (!answer) return Wrong("the restored cluster makes no snapshot");
+  if (!answer) return Wrong("the restored cluster did not produce a snapshot");
   const absl::StatusOr<SnapshotGraph> found = ReadSnapshot(answer->admin().snapshot().data());
   if (!found.ok()) return Wrong(found.status().ToString());
   const std::string difference = Difference(found->graph, expected->graph);

@@ -176,6 +176,7 @@ class Run final : public PresentRun {
     const Waited waited = stepper_.WaitFor(options_.ack_limit, [&] { return liveness_.Done(); });
     result_.slowest_ack = liveness_.slowest();
     if (waited != Waited::kTooLong) return waited == Waited::kMet;
+    constexpr size_t kSilencesShown = 4;
     std::string text;
     Clue clue;
     for (const Liveness::Silence& silence : liveness_.Silences()) {
@@ -188,17 +189,22 @@ class Run final : public PresentRun {
         ++result_.excused[WhyNotName(WhyNot::kNotJoined)];
         continue;
       }
-      absl::StrAppend(&text, "; ", GroupName(silence.shard), " through ", NodeName(silence.gateway),
-                      ": ", silence.asked);
+      if (clue.nodes.size() < kSilencesShown) {
+        absl::StrAppend(&text, "\n    ", GroupName(silence.shard), " through ",
+                        NodeName(silence.gateway), ": ", silence.asked);
+      }
       clue.nodes.push_back(silence.gateway);
       clue.groups.push_back(silence.shard);
     }
     if (text.empty()) return !EndsUnrecoverable();
-    return Fail(
-        Violation{"liveness",
-                  absl::StrCat("no write acknowledged within ", DurationText(options_.ack_limit),
-                               " of the end of the faults", text, observer_.Describe()),
-                  std::move(clue)});
+    if (clue.nodes.size() > kSilencesShown) {
+      absl::StrAppend(&text, "\n    and ", clue.nodes.size() - kSilencesShown, " more");
+    }
+    return Fail(Violation{
+        "liveness",
+        absl::StrCat("a write was not acknowledged within ", DurationText(options_.ack_limit),
+                     " of the end of the faults", text, observer_.Describe()),
+        std::move(clue)});
   }
 
   // Of a cluster that can't go on nothing is asked any more: true where the run ends for that.
@@ -217,12 +223,9 @@ class Run final : public PresentRun {
     const Waited waited = stepper_.WaitFor(limit, condition);
     if (waited != Waited::kTooLong) return waited == Waited::kMet;
     if (EndsUnrecoverable()) return false;
-    return Fail("liveness", absl::StrCat("not ", what, " within ", DurationText(limit),
-                                         world_.start_failure().ok()
-                                             ? std::string()
-                                             : absl::StrCat("; a node did not start: ",
-                                                            world_.start_failure().ToString()),
-                                         driver_.Waiting(), observer_.Describe()));
+    return Fail("liveness",
+                absl::StrCat("the cluster has not ", what, " within ", DurationText(limit),
+                             driver_.Waiting(), observer_.Describe()));
   }
 
   bool Fail(const Violation& violation) { return stepper_.Fail(violation); }

@@ -147,8 +147,8 @@ MaybeViolation CheckHealth(World& world, NodeId asked) {
     if (!ailing || ailing->empty()) return std::nullopt;
     if (world.loop().now() > end) {
       return Violation{"status",
-                       absl::StrCat("for ", DurationText(kRecovers),
-                                    " nothing has been wrong, and not healthy: ", *ailing)};
+                       absl::StrCat("cluster status is still unhealthy after ",
+                                    DurationText(kRecovers), " without faults\n    ", *ailing)};
     }
     const Duration next = world.loop().now() + kAsksAgain;
     while (world.loop().now() < next && world.Step()) {
@@ -167,15 +167,17 @@ MaybeViolation CheckStatus(World& world, NodeId asked) {
     for (int i = 0; i < kTries; ++i) {
       const Truth before = Look(world);
       const auto answer = AskUntilAnswered(world, asked, request);
-      if (!answer) return Violation{"status", "a cluster that is calm does not tell its status"};
+      if (!answer)
+        return Violation{"status", "a cluster without faults did not answer a status request"};
       const Truth truth = Look(world);
       const bool calm = truth == before && truth.all_follow &&
                         truth.leaders.size() == world.options().shards + 1u;
       if (!calm) continue;
       if (Fits(answer->admin(), asked, truth, world.options())) break;
-      return Violation{"status",
-                       absl::StrCat(NodeName(asked), " said ", answer->admin().ShortDebugString(),
-                                    ", and ", Describe(truth))};
+      return Violation{
+          "status",
+          absl::StrCat(NodeName(asked), " reported a wrong cluster status\n    reported: ",
+                       answer->admin().ShortDebugString(), "\n    actual: ", Describe(truth))};
     }
   }
   return CheckHealth(world, asked);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "sim/env/mutants_on.h"
+#include "sim/run/halt_report.h"
 
 namespace graphdb::sim {
 namespace {
@@ -115,20 +116,22 @@ Stepper::Waited Stepper::WaitFor(Duration limit, absl::FunctionRef<bool()> condi
 }
 
 bool Stepper::Fail(const Violation& violation) {
-  result_.clue = violation.clue;
-  return Fail(violation.oracle, violation.message);
-}
-
-bool Stepper::Fail(absl::string_view oracle, absl::string_view message) {
+  const Violation reported = WithHalts(world_, violation);
   result_.verdict = RunResult::Verdict::kViolation;
-  result_.oracle = std::string(oracle);
-  result_.message = std::string(message);
+  result_.oracle = reported.oracle;
+  result_.message = reported.message;
+  result_.clue = reported.clue;
   return false;
 }
 
+bool Stepper::Fail(absl::string_view oracle, absl::string_view message) {
+  return Fail(Violation{std::string(oracle), std::string(message)});
+}
+
 bool Stepper::GiveUp(absl::string_view reason, absl::string_view message) {
-  Fail(reason, message);
   result_.verdict = RunResult::Verdict::kUndecided;
+  result_.oracle = std::string(reason);
+  result_.message = std::string(message);
   return false;
 }
 

@@ -9,7 +9,7 @@ MaybeViolation TimestampWatch::OnCommitted(ShardId group, LogIndex index,
                                            const DecisionView& decision) {
   if (decision.txn == Timestamp()) return std::nullopt;
   const auto text = [](const Use& use) {
-    return absl::StrCat(use.commits ? "the commit" : "the beginning", " of transaction ",
+    return absl::StrCat(use.commits ? "the commit" : "the start", " of transaction ",
                         use.txn.value());
   };
   for (const Use& use : {Use{decision.txn, false}, Use{decision.txn, true}}) {
@@ -17,10 +17,11 @@ MaybeViolation TimestampWatch::OnCommitted(ShardId group, LogIndex index,
     if (ts == Timestamp()) continue;
     const Use& first = uses_.emplace(ts, use).first->second;
     if (first.txn == use.txn && first.commits == use.commits) continue;
-    return Violation{"timestamps",
-                     absl::StrCat(GroupName(group), " index ", index.value(), ": timestamp ",
-                                  ts.value(), " is ", text(use), ", and ", text(first)),
-                     {.groups = {group}, .index = index, .txn = decision.txn}};
+    return Violation{
+        "timestamps",
+        absl::StrCat(GroupName(group), " index ", index.value(), ": timestamp ", ts.value(),
+                     " is used twice, for ", text(use), " and for ", text(first)),
+        {.groups = {group}, .index = index, .txn = decision.txn}};
   }
   return std::nullopt;
 }

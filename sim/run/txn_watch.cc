@@ -11,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/run/key_elements.h"
 
 namespace graphdb::sim {
 
@@ -26,7 +27,7 @@ class TxnWatch::Names {
 
   std::string Of(Timestamp start, const Txn& txn) const {
     const auto operation = operations_.find(txn.request);
-    return absl::StrCat("the transaction begun at ", start.value(),
+    return absl::StrCat("the transaction started at ", start.value(),
                         operation == operations_.end() ? "" : " for ",
                         operation == operations_.end() ? "" : operation->second);
   }
@@ -97,9 +98,9 @@ class TxnWatch::Versions {
     for (size_t i = 0; i < told.size(); ++i) {
       if (told[i] == there[i]) continue;
       return Violation{"transactions",
-                       absl::StrCat("a client was told that at ", told[i].at.value(), " there are ",
-                                    told[i].nodes, " nodes and ", told[i].edges,
-                                    " relationships; the versions of then are ", there[i].nodes,
+                       absl::StrCat("a client was told that at timestamp ", told[i].at.value(),
+                                    " the graph has ", told[i].nodes, " nodes and ", told[i].edges,
+                                    " relationships, but the stored versions give ", there[i].nodes,
                                     " and ", there[i].edges)};
     }
     return std::nullopt;
@@ -110,7 +111,8 @@ class TxnWatch::Versions {
         if (version.explained) continue;
         return Violation{"transactions",
                          absl::StrCat(storage::DescribeKey(key), " has a version at ", ts.value(),
-                                      " that no transaction wrote")};
+                                      " that no transaction wrote"),
+                         {.elements = ElementsOfKey(key)}};
       }
     }
     return std::nullopt;
@@ -132,7 +134,7 @@ class TxnWatch::Versions {
     absl::string_view key;
     Timestamp ts;
     if (!storage::SplitVersionedKey(engine_key, &key, &ts)) {
-      return absl::DataLossError("a version with a short key");
+      return absl::DataLossError("a stored version has a truncated key");
     }
     versions_[std::string(key)].emplace(ts, Version{std::string(bytes), false});
     return absl::OkStatus();
@@ -171,23 +173,23 @@ std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* 
     }
   }
   if (effects.size() > 1) {
-    return absl::StrCat("took effect at ", effects.begin()->value(), " and at ",
+    return absl::StrCat("took effect twice, at ", effects.begin()->value(), " and at ",
                         effects.rbegin()->value());
   }
   if (effects.empty()) {
     *commit = Timestamp();
     if (!txn.resolved || writes.empty()) return "";
-    return "was resolved as committed, and nothing that it wrote is there";
+    return "was resolved as committed, but none of its writes is stored";
   }
   *commit = *effects.begin();
   if (txn.first_alone != Timestamp() && txn.first_alone != *commit) {
-    return absl::StrCat("took effect at ", commit->value(), ", and had been refused at ",
+    return absl::StrCat("took effect at ", commit->value(), ", but had been refused at ",
                         txn.first_alone.value());
   }
   for (const v1::TxnWrite& write : writes) {
     if (versions->Explain(write, *commit)) continue;
-    return absl::StrCat("took effect at ", commit->value(), ", and its write of ",
-                        storage::DescribeKey(write.key()), " is not there as it was written");
+    return absl::StrCat("took effect at ", commit->value(), ", but its write of ",
+                        storage::DescribeKey(write.key()), " is missing or altered");
   }
   return "";
 }
@@ -230,7 +232,7 @@ std::string TxnWatch::WriterOf(const std::string& key, Timestamp ts, const Names
       if (write.key() == key) return names.Of(start, txn);
     }
   }
-  return "nobody";
+  return "no known transaction";
 }
 
 std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn& txn,
@@ -239,8 +241,9 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
     const auto version = versions.Between(begin, end, start, commit);
     if (!version) return "";
     return absl::StrCat("committed at ", commit.value(),
-                        ", and what it touched changed: ", storage::DescribeKey(version->first),
-                        " has a version at ", version->second.value(), ", written by ",
+                        ", but data that it read or wrote changed after it started\n    ",
+                        storage::DescribeKey(version->first), " has a version at ",
+                        version->second.value(), ", written by ",
                         WriterOf(version->first, version->second, names));
   };
   // No logical key is a prefix of another.
@@ -276,9 +279,9 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
     if (wrong.empty()) wrong = CheckTouched(start, commit, txn, versions, names);
     const auto [before, first] = carried_out.emplace(txn.request, start);
     if (wrong.empty() && !first) {
-      wrong = absl::StrCat("took effect, as did that begun at ", before->second.value(),
-                           ": both are of request ", txn.request.second, " of session ",
-                           txn.request.first);
+      wrong = absl::StrCat("took effect, as did the transaction started at ",
+                           before->second.value(), ": both belong to request ", txn.request.second,
+                           " of session ", txn.request.first);
     }
     if (wrong.empty()) continue;
     return Violation{

@@ -87,9 +87,9 @@ TEST_F(TxnWatchTest, TakesEffectWholeOrNotAtAll) {
   Decided(10, 20);
   EXPECT_EQ(Wrong(), "") << "the decision may have been refused";
   Version(1, 20);
-  EXPECT_THAT(Wrong(), testing::HasSubstr("is not there as it was written"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("is missing or altered"));
   Version(2, 20, "other");
-  EXPECT_THAT(Wrong(), testing::HasSubstr("is not there as it was written"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("is missing or altered"));
   Version(2, 20);
   EXPECT_EQ(Wrong(), "");
 }
@@ -99,7 +99,7 @@ TEST_F(TxnWatchTest, WhatWasResolvedAsCommittedIsThere) {
   Resolved(1, 10, 0);
   EXPECT_EQ(Wrong(), "");
   Resolved(1, 10, 20);
-  EXPECT_THAT(Wrong(), testing::HasSubstr("nothing that it wrote is there"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("none of its writes is stored"));
 }
 
 TEST_F(TxnWatchTest, CountsAreOfWhatWasThere) {
@@ -109,7 +109,7 @@ TEST_F(TxnWatchTest, CountsAreOfWhatWasThere) {
   counts_ = {{Timestamp(19), 0, 0}, {Timestamp(20), 2, 0}};
   EXPECT_EQ(Wrong(), "");
   counts_.push_back({Timestamp(25), 1, 0});
-  EXPECT_THAT(Wrong(), testing::HasSubstr("told that at 25 there are 1 nodes"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("at timestamp 25 the graph has 1 nodes"));
 }
 
 TEST_F(TxnWatchTest, TakesEffectOnce) {
@@ -118,7 +118,7 @@ TEST_F(TxnWatchTest, TakesEffectOnce) {
   Version(1, 20);
   EXPECT_EQ(Wrong(), "");
   Version(1, 30);
-  EXPECT_THAT(Wrong(), testing::HasSubstr("took effect at 20 and at 30"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("took effect twice, at 20 and at 30"));
 }
 
 TEST_F(TxnWatchTest, WhatOneShardRefusedStaysRefused) {
@@ -127,7 +127,7 @@ TEST_F(TxnWatchTest, WhatOneShardRefusedStaysRefused) {
   Begins(0, 10, Writes({1}), 30);  // a copy that came late
   EXPECT_EQ(Wrong(), "");
   Version(1, 30);
-  EXPECT_THAT(Wrong(), testing::HasSubstr("took effect at 30, and had been refused at 20"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("took effect at 30, but had been refused at 20"));
 }
 
 TEST_F(TxnWatchTest, ARequestIsCarriedOutOnce) {
@@ -137,7 +137,7 @@ TEST_F(TxnWatchTest, ARequestIsCarriedOutOnce) {
   Begins(1, 30, Writes({2}), 40);
   EXPECT_EQ(Wrong(), "");
   Version(2, 40);
-  EXPECT_THAT(Wrong(), testing::HasSubstr("both are of request 3 of session 7"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("both belong to request 3 of session 7"));
 }
 
 TEST_F(TxnWatchTest, WritesNoMoreKeysThanTheLimit) {
@@ -194,7 +194,7 @@ TEST_F(TxnWatchTest, CollectedVersionsCountAsIfTheyWereThere) {
   storage::PutVersion(&batch, Key(1), Timestamp(20), "v");
   collected_[batch.ops().front().key] = batch.ops().front().value;
   Version(1, 30);
-  EXPECT_THAT(Wrong(), testing::HasSubstr("what it touched changed"));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("data that it read or wrote changed after it started"));
 }
 
 TEST_F(TxnWatchTest, WhatItTouchedStaysAsItWasUntilItsCommit) {
@@ -211,14 +211,16 @@ TEST_F(TxnWatchTest, WhatItTouchedStaysAsItWasUntilItsCommit) {
   reads.add_read_keys(Key(7));
   watch_ = TxnWatch(Limits());
   Begins(0, 15, Writes({7}), 20);
-  EXPECT_THAT(with(reads), testing::HasSubstr("what it touched changed"));
+  EXPECT_THAT(with(reads),
+              testing::HasSubstr("data that it read or wrote changed after it started"));
 
   v1::TxnPart scans = Writes({1});
   scans.add_read_ranges()->set_begin(Key(7));
   scans.mutable_read_ranges(0)->set_end(Key(7) + "\xff");
   watch_ = TxnWatch(Limits());
   Begins(0, 15, Writes({7}), 20);
-  EXPECT_THAT(with(scans), testing::HasSubstr("what it touched changed"));
+  EXPECT_THAT(with(scans),
+              testing::HasSubstr("data that it read or wrote changed after it started"));
 }
 
 TEST_F(TxnWatchTest, NamesTheOperationsOfBothTransactions) {
@@ -228,8 +230,8 @@ TEST_F(TxnWatchTest, NamesTheOperationsOfBothTransactions) {
   Version(7, 30);
   writes_.push_back({3, Duration::Microseconds(1'200'000), 7, 10, Outcome::kOk, Timestamp(30)});
   writes_.push_back({4, Duration::Microseconds(1'500'000), 7, 15, Outcome::kOk, Timestamp(20)});
-  EXPECT_THAT(Wrong(), testing::AllOf(testing::HasSubstr("begun at 10 for client3@1.200000s "),
-                                      testing::HasSubstr("begun at 15 for client4@1.500000s")));
+  EXPECT_THAT(Wrong(), testing::AllOf(testing::HasSubstr("started at 10 for client3@1.200000s "),
+                                      testing::HasSubstr("started at 15 for client4@1.500000s")));
 }
 
 }  // namespace

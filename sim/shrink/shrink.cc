@@ -49,7 +49,7 @@ const std::vector<Shrinker::Pieces>& Shrinker::AllPieces() {
       {"faults", &FaultPairCount, &WithoutFaultPairs},
       {"clients", &ClientCount, &WithoutClients},
       {"migration", &MigrationPieceCount, &WithoutMigrationPieces},
-      {"exceptions", &ExceptionCount, &WithoutExceptions},
+      {"recorded choices", &ExceptionCount, &WithoutExceptions},
       {"options", &UnusualCount, &WithoutUnusual},
       {"faults while forming", &FormingActionCount, &WithoutFormingActions},
       {"operations", &OperationCount, &WithoutOperations},

@@ -150,10 +150,10 @@ void Driver::NoteRefusal(const Client& client, const OpOutcome& outcome) {
                      IsOfContent(outcome.reason);
   if (wrong_refusal_ || !wrong) return;
   wrong_refusal_ =
-      Violation{"refusal", absl::StrCat(OpName(client.session->client(), outcome.invoked), " of ",
-                                        client.workload->name(), " was refused with ",
-                                        v1::ErrorReason_Name(outcome.reason),
-                                        ", and nothing that it asks for is wrong")};
+      Violation{"refusal", absl::StrCat(OpName(client.session->client(), outcome.invoked),
+                                        " (workload ", client.workload->name(),
+                                        ") was refused with ", v1::ErrorReason_Name(outcome.reason),
+                                        ", although its request is valid")};
 }
 
 void Driver::NoteAnswer(const Client& client, const PlannedOp& op, const OpOutcome& outcome) {
@@ -186,7 +186,7 @@ bool Driver::idle() const {
 std::string Driver::Waiting() const {
   std::string text;
   for (const Client& client : clients_) {
-    if (client.session->busy()) absl::StrAppend(&text, "; ", client.session->Describe());
+    if (client.session->busy()) absl::StrAppend(&text, "\n    ", client.session->Describe());
   }
   return text;
 }

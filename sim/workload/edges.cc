@@ -162,7 +162,7 @@ void EdgesWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
 
 void EdgesWorkload::CheckLook(const PlannedOp& op, const OpOutcome& outcome) {
   if (outcome.outcome != Outcome::kOk || look_violation_) return;
-  NoteSeen(outcome);
+  NoteSeen(op.client, outcome);
   const uint64_t a = op.batch.ops(0).expand().id();
   const uint64_t b = op.batch.ops(1).expand().id();
   std::map<uint64_t, int> seen;  // bit 0: at the source, bit 1: at the destination
@@ -173,39 +173,50 @@ void EdgesWorkload::CheckLook(const PlannedOp& op, const OpOutcome& outcome) {
   }
   for (const auto& [id, sides] : seen) {
     if (sides == 3) continue;
-    look_violation_ =
-        Violation{"graph-symmetry",
-                  absl::StrCat("relationship ", id, " from ", a, " to ", b, ": client", op.client,
-                               " at ", outcome.completed.nanoseconds(), "ns saw it at its ",
-                               sides == 1 ? "source" : "destination", " only, in one transaction")};
+    look_violation_ = Violation{
+        "graph-symmetry",
+        absl::StrCat(OpName(op.client, outcome.invoked), " read both ends of relationship ", id,
+                     " (node ", a, " to node ", b, ") in one transaction, but saw it only at its ",
+                     sides == 1 ? "source" : "destination"),
+        {.elements = {id, a, b}}};
     return;
   }
 }
 
-void EdgesWorkload::NoteSeen(const OpOutcome& look) {
+void EdgesWorkload::NoteSeen(uint32_t client, const OpOutcome& look) {
+  const std::string reader = OpName(client, look.invoked);
   for (const v1::ElementResult& result : look.result.results()) {
     for (const v1::RelationshipValue& seen : result.edges().edges()) {
       const auto edge = edges_.find(IntProperty(seen.properties(), "tag").value_or(0));
       if (edge == edges_.end()) continue;
-      edge->second.first_seen = std::min(edge->second.first_seen, look.commit);
-      edge->second.last_seen = std::max(edge->second.last_seen, look.commit);
+      Edge& known = edge->second;
+      if (look.commit < known.first_seen) {
+        known.first_seen = look.commit;
+        known.first_reader = reader;
+      }
+      if (look.commit > known.last_seen) {
+        known.last_seen = look.commit;
+        known.last_reader = reader;
+      }
     }
   }
 }
 
 MaybeViolation EdgesWorkload::CheckSeen() const {
-  const auto wrong = [](const Edge& edge, Timestamp seen, absl::string_view what, Timestamp then) {
+  const auto wrong = [](const Edge& edge, absl::string_view reader, Timestamp seen,
+                        absl::string_view what, Timestamp then) {
     return Violation{"time-travel",
-                     absl::StrCat("relationship ", edge.id, " from ", edge.start, " to ", edge.end,
-                                  " was seen at timestamp ", seen.value(), ", and ", what, " at ",
-                                  then.value())};
+                     absl::StrCat(reader, " saw relationship ", edge.id, " (node ", edge.start,
+                                  " to node ", edge.end, ") at timestamp ", seen.value(),
+                                  ", but it ", what, " at ", then.value()),
+                     {.elements = {edge.id, edge.start, edge.end}}};
   };
   for (const auto& [tag, edge] : edges_) {
     if (edge.created == Outcome::kOk && edge.first_seen < edge.commit) {
-      return wrong(edge, edge.first_seen, "was made", edge.commit);
+      return wrong(edge, edge.first_reader, edge.first_seen, "was created", edge.commit);
     }
     if (edge.removal.outcome == Outcome::kOk && edge.last_seen > edge.removal.commit) {
-      return wrong(edge, edge.last_seen, "was taken away", edge.removal.commit);
+      return wrong(edge, edge.last_reader, edge.last_seen, "was deleted", edge.removal.commit);
     }
   }
   return std::nullopt;
@@ -283,8 +294,11 @@ MaybeViolation EdgesWorkload::CheckIds() const {
     if (edge.id == 0) continue;
     const auto [first, fresh] = given.emplace(edge.id, tag);
     if (fresh) continue;
-    return Violation{"unique-id", absl::StrCat("relationship ", edge.id, " was given to tag ",
-                                               first->second, " and to tag ", tag)};
+    return Violation{
+        "unique-id",
+        absl::StrCat("id ", edge.id, " was assigned to two relationships, with the tags ",
+                     first->second, " and ", tag),
+        {.elements = {edge.id}}};
   }
   return std::nullopt;
 }
@@ -303,7 +317,17 @@ MaybeViolation EdgesWorkload::CheckEdgeLedger() const {
       ledger.Acknowledged(id);
     }
   }
-  return ledger.CheckFinal(present_tags_);
+  MaybeViolation violation = ledger.CheckFinal(present_tags_);
+  if (!violation) return violation;
+  // The ledger's ids are tags.
+  const uint64_t tag = violation->clue.elements.front();
+  violation->clue = {.tag = tag};
+  const auto edge = edges_.find(static_cast<int64_t>(tag));
+  if (edge == edges_.end()) return violation;
+  if (edge->second.id != 0) violation->clue.elements = {edge->second.id};
+  violation->clue.elements.insert(violation->clue.elements.end(),
+                                  {edge->second.start, edge->second.end});
+  return violation;
 }
 
 MaybeViolation EdgesWorkload::CheckNodeLedger() const {
@@ -323,7 +347,8 @@ MaybeViolation EdgesWorkload::CheckNodeLedger() const {
   for (const auto& [id, contest] : contests_) {
     if (contest.won > 1) {
       return Violation{"unique-id",
-                       absl::StrCat("node ", id, " was created ", contest.won, " times")};
+                       absl::StrCat("node ", id, " was created ", contest.won, " times"),
+                       {.elements = {id}}};
     }
     if (contest.won == 1) {
       ledger.Acknowledged(id);

@@ -57,6 +57,8 @@ class EdgesWorkload final : public Workload {
     // Of the transactions that saw it.
     Timestamp first_seen = kMaxTimestamp;
     Timestamp last_seen = {};
+    std::string first_reader = {};
+    std::string last_reader = {};
   };
   struct Node {
     uint32_t client = 0;
@@ -78,7 +80,7 @@ class EdgesWorkload final : public Workload {
   void PlanLook(Random& rng, PlannedOp* op);
   // What one transaction saw of two hubs: their common relationships, once each side.
   void CheckLook(const PlannedOp& op, const OpOutcome& outcome);
-  void NoteSeen(const OpOutcome& look);
+  void NoteSeen(uint32_t client, const OpOutcome& look);
   // Nobody saw a relationship before it was made, or after it was taken away.
   MaybeViolation CheckSeen() const;
   bool EdgeIsGone(const Edge& edge) const;

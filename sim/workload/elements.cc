@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/storage/slots.h"
 #include "sim/workload/batches.h"
+#include "sim/workload/judge_answer.h"
 
 namespace graphdb::sim {
 namespace {
@@ -361,13 +362,14 @@ void ElementsWorkload::Judge(const v1::BatchRequest& batch, const OpOutcome& out
   const Carried verdict = model.Carry();
   if (answered && verdict != Carried::kFits) {
     violation_ = Violation{
-        "elements",
-        absl::StrCat(model.about(), verdict == Carried::kRefused ? " has to be refused" : "")};
+        "elements", absl::StrCat(model.about(),
+                                 verdict == Carried::kRefused ? " should have been refused" : "")};
   } else if (!answered && verdict == Carried::kRefused && model.reason() != v1::REASON_NONE &&
              model.reason() != outcome.reason) {
-    violation_ = Violation{"elements", absl::StrCat(model.about(), " was refused as ",
-                                                    v1::ErrorReason_Name(outcome.reason), ", not ",
-                                                    v1::ErrorReason_Name(model.reason()))};
+    violation_ =
+        Violation{"elements", absl::StrCat(model.about(), " was refused with ",
+                                           v1::ErrorReason_Name(outcome.reason), " instead of ",
+                                           v1::ErrorReason_Name(model.reason()))};
   } else if (!answered && verdict != Carried::kRefused) {
     violation_ = Violation{"elements", absl::StrCat("a valid batch was refused (",
                                                     v1::ErrorReason_Name(outcome.reason), "): {",
@@ -401,16 +403,18 @@ std::optional<PlannedOp> ElementsWorkload::NextFinal() {
   return op;
 }
 
-void ElementsWorkload::FinalDone(uint32_t, const OpOutcome& outcome) {
+void ElementsWorkload::FinalDone(uint32_t reader, const OpOutcome& outcome) {
   const uint32_t client = finals_.back();
   finals_.pop_back();
-  Judge(final_batch_, outcome, &regions_[client]);
+  JudgeAnswerOf(reader, outcome, &violation_,
+                [&] { Judge(final_batch_, outcome, &regions_[client]); });
 }
 
 void ElementsWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
   // A read has no effect, whatever became of it.
   if (outcome.outcome == Outcome::kInfo && !op.write) return;
-  Judge(op.batch, outcome, &regions_[op.client]);
+  JudgeAnswerOf(op.client, outcome, &violation_,
+                [&] { Judge(op.batch, outcome, &regions_[op.client]); });
 }
 
 }  // namespace graphdb::sim

@@ -116,7 +116,7 @@ ElementsModel::Verdict ElementsModel::CreateNode(const v1::CreateNode& create, i
     node.set_id(actual_ == nullptr ? kMadeUp + static_cast<uint64_t>(place)
                                    : ResultAt(*actual_, place).node().id());
     if (node.id() == 0 || region_.nodes.count(node.id()) > 0) {
-      about_ = absl::StrCat("id ", node.id(), " was chosen");
+      about_ = absl::StrCat("the assigned id ", node.id(), " is zero or already in use");
       return Verdict::kWrong;
     }
   }
@@ -207,7 +207,7 @@ ElementsModel::Verdict ElementsModel::CreateEdge(const v1::CreateEdge& create, i
   made_[edge.id()] = region_.gone_nodes.size();
   const bool is_new = edge.id() != 0 && region_.edges.emplace(edge.id(), edge).second;
   if (!is_new) {
-    about_ = absl::StrCat("id ", edge.id(), " was chosen");
+    about_ = absl::StrCat("the assigned id ", edge.id(), " is zero or already in use");
     return Verdict::kWrong;
   }
   if (actual_ == nullptr) return Verdict::kFits;
@@ -281,7 +281,7 @@ ElementsModel::Verdict ElementsModel::Carry() {
   // The order of operations does not matter to what has to hold at the end.
   for (const auto& [id, edge] : region_.edges) {
     if (region_.nodes.count(edge.start()) + region_.nodes.count(edge.end()) == 2) continue;
-    about_ = absl::StrCat("relationship ", id, " would be left without an end");
+    about_ = absl::StrCat("relationship ", id, " would be left without one of its nodes");
     return Verdict::kRefused;
   }
   return Verdict::kFits;

@@ -54,12 +54,12 @@ class Replay {
         if (graph_.relationships.erase(op.delete_edge().id()) == 1) return absl::OkStatus();
         return Absent("relationship", op.delete_edge().id());
       default:
-        return absl::UnimplementedError("an operation the ledger doesn't know");
+        return absl::UnimplementedError("the ledger does not support this operation");
     }
   }
 
   static absl::Status Absent(absl::string_view what, uint64_t id) {
-    return absl::DataLossError(absl::StrCat(what, " ", id, " was not there"));
+    return absl::DataLossError(absl::StrCat(what, " ", id, " did not exist"));
   }
 
   static absl::Status Change(const v1::MapValue& set, graph::PropertyMap* properties) {
@@ -81,7 +81,7 @@ class Replay {
 
   absl::Status CreateNode(const v1::CreateNode& op, uint64_t id) {
     if (id == 0 || graph_.nodes.contains(id)) {
-      return absl::DataLossError(absl::StrCat("node id ", id, " was in use"));
+      return absl::DataLossError(absl::StrCat("node id ", id, " was already in use"));
     }
     graph::Node node;
     node.id = ElementId(id);
@@ -117,7 +117,8 @@ class Replay {
 
   absl::Status CreateEdge(const v1::CreateEdge& op, const v1::RelationshipValue& made) {
     if (made.id() == 0 || graph_.relationships.contains(made.id())) {
-      return absl::DataLossError(absl::StrCat("relationship id ", made.id(), " was in use"));
+      return absl::DataLossError(
+          absl::StrCat("relationship id ", made.id(), " was already in use"));
     }
     graph::Relationship r;
     r.id = RelationshipId(made.id());
@@ -148,7 +149,7 @@ std::string DifferenceOf(absl::string_view what, const Map& found, const Map& ex
   while (a != found.end() || b != expected.end()) {
     if (b == expected.end() || (a != found.end() && a->first < b->first)) {
       return absl::StrCat(what, " ", a->first, " of version ", a->second.ts.value(),
-                          " is there and was not committed, or was deleted");
+                          " is present, but was never committed or was deleted");
     }
     if (a == found.end() || b->first < a->first) {
       return absl::StrCat(what, " ", b->first, ", committed at ", b->second.ts.value(),
@@ -156,11 +157,11 @@ std::string DifferenceOf(absl::string_view what, const Map& found, const Map& ex
     }
     if (a->second.ts != b->second.ts) {
       return absl::StrCat(what, " ", a->first, " has version ", a->second.ts.value(),
-                          ", was committed at ", b->second.ts.value());
+                          ", but was committed at ", b->second.ts.value());
     }
     if (!(a->second.element == b->second.element)) {
       return absl::StrCat(what, " ", a->first, " of version ", a->second.ts.value(),
-                          " has other content than was committed");
+                          " differs from what was committed");
     }
     ++a;
     ++b;

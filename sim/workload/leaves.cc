@@ -41,34 +41,37 @@ void LeavesWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
     return;
   }
   if (outcome.outcome != Outcome::kOk) return;
-  Look(op.batch.ops(0).expand().id(), outcome);
+  Look(op.client, op.batch.ops(0).expand().id(), outcome);
 }
 
-void LeavesWorkload::Look(uint64_t hub, const OpOutcome& outcome) {
+void LeavesWorkload::Look(uint32_t client, uint64_t hub, const OpOutcome& outcome) {
   const Duration invoked = outcome.invoked;
+  const std::string reader = OpName(client, invoked);
   std::set<uint64_t> seen;
   const auto bad = [&](uint64_t tag, absl::string_view what) {
     if (look_violation_) return;
-    look_violation_ =
-        Violation{"leaves", absl::StrCat("leaf ", tag, " of hub ", hub, " ", what,
-                                         ", looked at from ", invoked.nanoseconds(), "ns on")};
+    look_violation_ = Violation{"leaves",
+                                absl::StrCat(reader, " read the relationships of node ", hub,
+                                             ", and the one with tag ", tag, " ", what),
+                                {.elements = {hub}, .tag = tag}};
   };
   for (const v1::RelationshipValue& edge : ResultAt(outcome.result, 0).edges().edges()) {
     const auto tag = static_cast<uint64_t>(IntProperty(edge.properties(), "tag").value_or(0));
-    if (!seen.insert(tag).second) bad(tag, "is there twice");
+    if (!seen.insert(tag).second) bad(tag, "appears twice");
     const auto leaf = leaves_.find(tag);
     if (leaf == leaves_.end()) {
-      bad(tag, "was never asked for");
+      bad(tag, "was never created");
     } else if (leaf->second.created == Outcome::kFail && leaf->second.completed < invoked) {
-      bad(tag, "was refused and is seen");
+      bad(tag, "appears although its write was refused");
     }
   }
   for (const auto& [tag, leaf] : leaves_) {
     const bool due = leaf.hub == hub && leaf.created == Outcome::kOk && leaf.completed < invoked;
-    if (due && seen.count(tag) == 0) bad(tag, "was acknowledged and is not seen");
+    if (due && seen.count(tag) == 0) bad(tag, "is missing although its write was acknowledged");
   }
   // A toy tells no timestamps.
-  if (outcome.commit != Timestamp()) snapshots_.push_back({hub, outcome.commit, std::move(seen)});
+  if (outcome.commit != Timestamp())
+    snapshots_.push_back({hub, outcome.commit, std::move(seen), reader});
 }
 
 // In the end: a leaf may be acknowledged long after it was seen.
@@ -78,10 +81,12 @@ MaybeViolation LeavesWorkload::CheckSnapshots() const {
       if (leaf.hub != snapshot.hub || leaf.created != Outcome::kOk) continue;
       const bool seen = snapshot.tags.count(tag) > 0;
       if (seen == (leaf.commit <= snapshot.at)) continue;
-      return Violation{"time-travel", absl::StrCat("leaf ", tag, " of hub ", leaf.hub,
-                                                   ", committed at timestamp ", leaf.commit.value(),
-                                                   seen ? ", is seen at " : ", is not seen at ",
-                                                   snapshot.at.value())};
+      return Violation{"time-travel",
+                       absl::StrCat(snapshot.reader, " read node ", leaf.hub, " at timestamp ",
+                                    snapshot.at.value(), seen ? " and saw" : " and did not see",
+                                    " its relationship with tag ", tag, ", which was committed at ",
+                                    leaf.commit.value()),
+                       {.elements = {leaf.hub}, .tag = tag}};
     }
   }
   return std::nullopt;
@@ -120,7 +125,14 @@ Workload::Verdict LeavesWorkload::Check() {
       ledger.Unknown(tag);
     }
   }
-  return {ledger.CheckFinal(present_), false};
+  MaybeViolation violation = ledger.CheckFinal(present_);
+  if (!violation) return {violation, false};
+  // The ledger's ids are tags.
+  const uint64_t tag = violation->clue.elements.front();
+  violation->clue = {.tag = tag};
+  const auto leaf = leaves_.find(tag);
+  if (leaf != leaves_.end()) violation->clue.elements = {leaf->second.hub};
+  return {violation, false};
 }
 
 }  // namespace graphdb::sim

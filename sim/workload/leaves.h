@@ -48,10 +48,11 @@ class LeavesWorkload final : public Workload {
     uint64_t hub = 0;
     Timestamp at;
     std::set<uint64_t> tags;
+    std::string reader;
   };
 
   // What a look at `hub` has shown.
-  void Look(uint64_t hub, const OpOutcome& outcome);
+  void Look(uint32_t client, uint64_t hub, const OpOutcome& outcome);
   MaybeViolation CheckSnapshots() const;
 
   const uint64_t first_;

@@ -7,6 +7,7 @@
 #include "core/storage/slots.h"
 #include "sim/workload/batches.h"
 #include "sim/workload/generators.h"
+#include "sim/workload/judge_answer.h"
 #include "sim/workload/snapshot_graph.h"
 
 namespace graphdb::sim {
@@ -109,17 +110,19 @@ std::optional<PlannedOp> OperatorWorkload::NextFinal() {
 
 void OperatorWorkload::Wrong(uint32_t client, absl::string_view what) {
   if (violation_) return;
-  violation_ = Violation{"operator", absl::StrCat("client", client, ": ", what)};
+  violation_ = Violation{"operator", absl::StrCat(what, " (client", client, ")")};
 }
 
 void OperatorWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
   if (op.write) return Wrote(op, outcome, &parts_[op.client]);
-  Judge(op.client, outcome);
+  JudgeAnswerOf(op.client, outcome, &violation_, [&] { Judge(op.client, outcome); });
 }
 
 void OperatorWorkload::FinalDone(uint32_t client, const OpOutcome& outcome) {
-  Judge(client, outcome);
-  if (outcome.outcome == Outcome::kOk) JudgeFinal(client, outcome.admin);
+  JudgeAnswerOf(client, outcome, &violation_, [&] {
+    Judge(client, outcome);
+    if (outcome.outcome == Outcome::kOk) JudgeFinal(client, outcome.admin);
+  });
 }
 
 void OperatorWorkload::JudgeFinal(uint32_t client, const v1::AdminResponse& answer) {
@@ -136,9 +139,10 @@ void OperatorWorkload::JudgeFinal(uint32_t client, const v1::AdminResponse& answ
   const bool same = final_stats_.nodes() == digest.nodes && final_stats_.edges() == digest.edges &&
                     final_stats_.digest() == digest.exact.ToHex();
   if (same) return;
-  Wrong(client, absl::StrCat("stats: ", final_stats_.nodes(), " nodes, ", final_stats_.edges(),
-                             " relationships, digest ", final_stats_.digest(), "; a snapshot has ",
-                             digest.nodes, ", ", digest.edges, ", ", digest.exact.ToHex()));
+  Wrong(client,
+        absl::StrCat("stats report ", final_stats_.nodes(), " nodes, ", final_stats_.edges(),
+                     " relationships, digest ", final_stats_.digest(), ", but a snapshot has ",
+                     digest.nodes, ", ", digest.edges, ", ", digest.exact.ToHex()));
 }
 
 void OperatorWorkload::Wrote(const PlannedOp& op, const OpOutcome& outcome, Part* part) {
@@ -172,18 +176,20 @@ void OperatorWorkload::JudgeStatus(uint32_t client, const v1::ClusterStatus& sta
     const bool votes = node.groups_voting() == status.num_shards() + 1;
     sound = sound && (votes || node.health() != v1::HEALTHY);
   }
-  if (!sound) Wrong(client, absl::StrCat("cluster status: ", status.ShortDebugString()));
+  if (!sound)
+    Wrong(client, absl::StrCat("the cluster status is inconsistent: ", status.ShortDebugString()));
 }
 
 void OperatorWorkload::JudgeSnapshot(uint32_t client, const OpOutcome& outcome,
                                      const std::string& file) {
   const absl::StatusOr<SnapshotGraph> snapshot = ReadSnapshot(file);
   if (!snapshot.ok()) {
-    return Wrong(client, absl::StrCat("snapshot: ", snapshot.status().ToString()));
+    return Wrong(client,
+                 absl::StrCat("the snapshot cannot be read: ", snapshot.status().ToString()));
   }
   if (outcome.commit <= parts_[client].last) {
-    return Wrong(client, absl::StrCat("a snapshot at ", outcome.commit.value(),
-                                      " asked for after the acknowledgement of ",
+    return Wrong(client, absl::StrCat("the snapshot has timestamp ", outcome.commit.value(),
+                                      ", but was requested after a write was acknowledged at ",
                                       parts_[client].last.value()));
   }
   const storage::GraphDigest& whole = snapshot->summary.digest;
@@ -216,7 +222,7 @@ void OperatorWorkload::JudgeWhole(uint32_t client, Timestamp at, const LedgerGra
     for (const ElementId end : {r.element.start, r.element.end}) {
       if (found.nodes.contains(end.value())) continue;
       return Wrong(client, absl::StrCat("snapshot at ", at.value(), ": relationship ", id,
-                                        " without its node ", end.value()));
+                                        " is present without its node ", end.value()));
     }
   }
   int64_t accounts = 0;
@@ -230,8 +236,8 @@ void OperatorWorkload::JudgeWhole(uint32_t client, Timestamp at, const LedgerGra
   }
   if (sum != accounts * kInitialBalance) {
     Wrong(client,
-          absl::StrCat("snapshot at ", at.value(), ": ", accounts, " accounts have together ", sum,
-                       ", expected ", accounts * kInitialBalance));
+          absl::StrCat("snapshot at ", at.value(), ": ", accounts, " accounts have a total of ",
+                       sum, ", expected ", accounts * kInitialBalance));
   }
 }
 
@@ -251,12 +257,13 @@ void OperatorWorkload::JudgeStats(uint32_t client, const v1::Stats& stats) {
     }
   }
   if (nodes != stats.nodes() || edges != stats.edges()) {
-    Wrong(client, absl::StrCat("stats: ", stats.nodes(), " nodes and ", stats.edges(),
-                               " relationships, the shards have ", nodes, " and ", edges));
+    Wrong(client, absl::StrCat("stats report ", stats.nodes(), " nodes and ", stats.edges(),
+                               " relationships, but the shards add up to ", nodes, " and ", edges));
   }
   if (stats.replicas_equal() != (stats.skipped_size() == 0)) {
-    Wrong(client, absl::StrCat("stats: ", stats.skipped_size(), " replicas were skipped, and all ",
-                               stats.replicas_equal() ? "are" : "are not", " called equal"));
+    Wrong(client, absl::StrCat("stats: ", stats.skipped_size(),
+                               " replicas were skipped, but replicas_equal is ",
+                               stats.replicas_equal() ? "true" : "false"));
   }
 }
 
@@ -277,7 +284,8 @@ void OperatorWorkload::JudgeMap(uint32_t client, const v1::ShardMap& map) {
 void OperatorWorkload::JudgeRaft(uint32_t client, const v1::RaftStats& stats) {
   for (const v1::RaftGroupStats& group : stats.groups()) {
     if (group.applied() <= group.commit() && group.commit() <= group.last_index()) continue;
-    Wrong(client, absl::StrCat("raft stats: ", group.ShortDebugString()));
+    Wrong(client, absl::StrCat("raft stats violate applied <= commit <= last index: ",
+                               group.ShortDebugString()));
   }
 }
 

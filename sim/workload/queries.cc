@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "sim/workload/judge_answer.h"
 
 namespace graphdb::sim {
 namespace {
@@ -55,7 +56,7 @@ PlannedOp QueriesWorkload::Plan(const PlanContext& context, Random& rng) {
 }
 
 void QueriesWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
-  Judge(&RegionOf(op.client), outcome);
+  JudgeAnswerOf(op.client, outcome, &violation_, [&] { Judge(&RegionOf(op.client), outcome); });
 }
 
 std::optional<PlannedOp> QueriesWorkload::NextFinal() {
@@ -80,9 +81,9 @@ std::optional<PlannedOp> QueriesWorkload::NextFinal() {
   return op;
 }
 
-void QueriesWorkload::FinalDone(uint32_t, const OpOutcome& outcome) {
+void QueriesWorkload::FinalDone(uint32_t reader, const OpOutcome& outcome) {
   Region& region = regions_[finals_.back()];
-  Judge(&region, outcome);
+  JudgeAnswerOf(reader, outcome, &violation_, [&] { Judge(&region, outcome); });
   const bool done = ++region.questions > kQuestions || region.lost || violation_.has_value();
   if (done) finals_.pop_back();
 }
@@ -104,10 +105,12 @@ void QueriesWorkload::AddWhatMayHaveCome(std::vector<Possible>* possible) {
 void QueriesWorkload::Violate(const Region& region, const std::string& answered,
                               const std::string& expected) {
   const v1::QueryRequest query = ToQuery(region.asked);
-  violation_ = Violation{"queries",
-                         absl::StrCat(query.text(), " with ", query.parameters().ShortDebugString(),
-                                      " answered ", answered, ", a naive graph ", expected, " (",
-                                      region.possible.size(), " were possible)")};
+  violation_ =
+      Violation{"queries", absl::StrCat("statement: ", query.text(),
+                                        "\n    parameters: ", query.parameters().ShortDebugString(),
+                                        "\n    answer: ", answered,
+                                        "\n    expected by the reference model: ", expected, " (",
+                                        region.possible.size(), " possible states were checked)")};
 }
 
 bool QueriesWorkload::Settled(const Region& region) {
@@ -141,7 +144,7 @@ void QueriesWorkload::Judge(Region* region, const OpOutcome& outcome) {
     return Violate(
         *region,
         told ? ToText(ReadAnswer(statement, outcome.rows)) : v1::ErrorReason_Name(outcome.reason),
-        "would tell its plan");
+        "a query plan");
   }
   AddWhatMayHaveCome(&region->possible);
   if (region->possible.size() > kPossibleMax) return Lose(region);
@@ -157,7 +160,7 @@ void QueriesWorkload::JudgeRefusal(Region* region, const OpOutcome& outcome) {
     if (ReasonOf(its.fate) == outcome.reason) left.push_back(possible);
   }
   if (left.empty()) {
-    return Violate(*region, v1::ErrorReason_Name(outcome.reason), "that it is valid");
+    return Violate(*region, v1::ErrorReason_Name(outcome.reason), "success");
   }
   GRAPHDB_COVER("queries.refused");
   region->possible = std::move(left);
@@ -177,7 +180,7 @@ void QueriesWorkload::JudgeAnswer(Region* region, const OpOutcome& outcome) {
     if (answered && SameAnswer(statement, its, answer)) {
       left.push_back(std::move(possible));
     } else if (expected.empty()) {
-      expected = answered ? ToText(its) : "that it is refused";
+      expected = answered ? ToText(its) : "an error";
     }
   }
   if (left.empty()) Violate(*region, ToText(answer), expected);

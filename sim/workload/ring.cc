@@ -78,11 +78,11 @@ void RingWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
 void RingWorkload::CheckRotation(const PlannedOp& op, const OpOutcome& outcome) {
   const v1::QueryCounters& counters = outcome.rows.counters();
   if (counters.relationships_created() == 3 && counters.relationships_deleted() == 3) return;
-  violation_ =
-      Violation{"ring", absl::StrCat(OpName(op.client, outcome.completed), " rotated at ",
-                                     Parameter(op), " and was told of ",
-                                     counters.relationships_created(), " links made and ",
-                                     counters.relationships_deleted(), " taken away, not 3 and 3")};
+  violation_ = Violation{
+      "ring", absl::StrCat(OpName(op.client, outcome.completed), " rotated the ring at node ",
+                           Parameter(op), ", and the result reports ",
+                           counters.relationships_created(), " relationships created and ",
+                           counters.relationships_deleted(), " deleted instead of 3 and 3")};
 }
 
 void RingWorkload::CheckWalk(const PlannedOp& op, const OpOutcome& outcome) {
@@ -90,8 +90,9 @@ void RingWorkload::CheckWalk(const PlannedOp& op, const OpOutcome& outcome) {
   const v1::QueryRows& rows = outcome.rows;
   if (rows.rows_size() == 1 && NodeId64(rows.rows(0), 0) == from) return;
   violation_ = Violation{
-      "ring", absl::StrCat(OpName(op.client, outcome.completed), " went ", kNodes, " links from ",
-                           from, " and came to ", rows.rows_size(), " ends, the first ",
+      "ring", absl::StrCat(OpName(op.client, outcome.completed), " followed ", kNodes,
+                           " links from node ", from, " and should have returned to it, but got ",
+                           rows.rows_size(), " rows, the first with node ",
                            rows.rows_size() == 0 ? 0 : NodeId64(rows.rows(0), 0))};
 }
 

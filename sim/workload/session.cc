@@ -180,8 +180,8 @@ void Session::Record(TraceEvent::Kind kind, NodeId peer, absl::string_view text)
 }
 
 std::string Session::Describe() const {
-  return absl::StrCat("client", client_, ": attempt ", attempts_, " of a ",
-                      write_ ? "write" : "read", ", last refusal ", last_refusal_);
+  return absl::StrCat("client", client_, " is waiting on attempt ", attempts_, " of a ",
+                      write_ ? "write" : "read", "; last error: ", last_refusal_);
 }
 
 void Session::Again(bool maybe_ran) {

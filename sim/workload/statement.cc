@@ -33,7 +33,7 @@ NaiveValue ValueOf(const v1::Value& value) {
     case v1::Value::kMapValue:
       return NaiveValue::Map(PropertiesOf(value.map_value()));
     default:
-      return NaiveValue::Text(absl::StrCat("not expected: ", value.ShortDebugString()));
+      return NaiveValue::Text(absl::StrCat("unexpected value: ", value.ShortDebugString()));
   }
 }
 
@@ -80,7 +80,7 @@ NaiveValue CellOf(const v1::Value& value) {
   }
   if (!value.has_path_value()) return ValueOf(value);
   const v1::PathValue& path = value.path_value();
-  if (!Connected(path)) return NaiveValue::Text("a path that does not hang together");
+  if (!Connected(path)) return NaiveValue::Text("a path whose elements are not connected");
   for (int i = 0; i < path.nodes_size(); ++i) {
     parts.push_back(NodeOf(path.nodes(i)));
     if (i < path.relationships_size()) parts.push_back(EdgeOf(path.relationships(i)));

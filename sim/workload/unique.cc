@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/workload/judge_answer.h"
 
 namespace graphdb::sim {
 namespace {
@@ -44,8 +45,11 @@ void UniqueWorkload::Found(int64_t key, int64_t node, uint32_t client) {
   Key& known = keys_[key];
   if (known.node == 0) known.node = node;
   if (known.node == node || violation_) return;
-  violation_ = Violation{"unique", absl::StrCat("key ", key, " is node ", known.node,
-                                                ", and client", client, " was given ", node)};
+  violation_ =
+      Violation{"unique",
+                absl::StrCat("key ", key, " belongs to node ", known.node, ", but client", client,
+                             " got node ", node),
+                {.elements = {static_cast<uint64_t>(known.node), static_cast<uint64_t>(node)}}};
 }
 
 void UniqueWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
@@ -54,10 +58,12 @@ void UniqueWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
   if (outcome.outcome != Outcome::kOk) return;
   ++key.merges;
   if (outcome.rows.rows_size() == 1) {
-    Found(KeyOf(op), Int(outcome.rows.rows(0), 0), op.client);
+    JudgeAnswerOf(op.client, outcome, &violation_,
+                  [&] { Found(KeyOf(op), Int(outcome.rows.rows(0), 0), op.client); });
   } else if (!violation_) {
-    violation_ = Violation{"unique", absl::StrCat("MERGE of key ", KeyOf(op), " gave ",
-                                                  outcome.rows.rows_size(), " rows, not 1")};
+    violation_ = Violation{
+        "unique", absl::StrCat(OpName(op.client, outcome.invoked), " merged key ", KeyOf(op),
+                               " and got ", outcome.rows.rows_size(), " rows instead of 1")};
   }
 }
 
@@ -79,9 +85,11 @@ void UniqueWorkload::FinalDone(uint32_t client, const OpOutcome& outcome) {
   for (const auto& [number, key] : keys_) {
     const auto counted = static_cast<uint64_t>(merges[number]);
     if (violation_ || (counted >= key.merges && counted <= key.merges + key.unknown)) continue;
-    violation_ = Violation{
-        "unique", absl::StrCat("key ", number, " was merged ", key.merges, " times (", key.unknown,
-                               " more are unknown), and has counted ", counted)};
+    violation_ =
+        Violation{"unique",
+                  absl::StrCat("key ", number, " was merged ", key.merges, " times (", key.unknown,
+                               " more have an unknown outcome), but its counter is ", counted),
+                  {.elements = {static_cast<uint64_t>(key.node)}}};
   }
 }
 
