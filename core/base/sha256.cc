@@ -6,6 +6,11 @@
 
 #include "absl/strings/escaping.h"
 
+#if defined(__x86_64__)
+#include <cpuid.h>
+#include <immintrin.h>
+#endif
+
 namespace graphdb {
 namespace {
 
@@ -66,6 +71,54 @@ uint32_t Big32At(const uint8_t* p) {
   return uint32_t{p[0]} << 24 | uint32_t{p[1]} << 16 | uint32_t{p[2]} << 8 | uint32_t{p[3]};
 }
 
+#if defined(__x86_64__)
+bool HasShaInstructions() {
+  static const bool kHas = [] {
+    unsigned a = 0, b = 0, c = 0, d = 0;
+    return __get_cpuid_count(7, 0, &a, &b, &c, &d) != 0 && (b & bit_SHA) != 0;
+  }();
+  return kHas;
+}
+
+__m128i Load128(const void* p) { return _mm_loadu_si128(static_cast<const __m128i*>(p)); }
+
+// The instructions keep the state in two registers, in the orders ABEF and CDGH, and do two rounds
+// each. `w` holds the last sixteen words of the message schedule.
+__attribute__((target("sha,ssse3"))) void BlocksByHardware(const uint8_t* p, size_t blocks,
+                                                           std::array<uint32_t, 8>* state) {
+  auto& [a, b, c, d, e, f, g, h] = *state;
+  uint32_t words[] = {f, e, b, a, h, g, d, c};
+  __m128i abef = Load128(words);
+  __m128i cdgh = Load128(words + 4);
+  const __m128i big_endian = _mm_set_epi8(12, 13, 14, 15, 8, 9, 10, 11, 4, 5, 6, 7, 0, 1, 2, 3);
+  for (; blocks > 0; --blocks) {
+    const __m128i abef_before = abef;
+    const __m128i cdgh_before = cdgh;
+    __m128i w[4];
+#pragma GCC unroll 16
+    for (size_t i = 0; i < kRounds / 4; ++i) {
+      __m128i& next = w[i % 4];
+      if (i < 4) {
+        next = _mm_shuffle_epi8(Load128(p), big_endian);
+        p += sizeof(next);
+      } else {
+        const __m128i seven_back = _mm_alignr_epi8(w[(i + 3) % 4], w[(i + 2) % 4], 4);
+        next = _mm_add_epi32(_mm_sha256msg1_epu32(next, w[(i + 1) % 4]), seven_back);
+        next = _mm_sha256msg2_epu32(next, w[(i + 3) % 4]);
+      }
+      const __m128i input = _mm_add_epi32(next, Load128(&kConstants[4 * i]));
+      cdgh = _mm_sha256rnds2_epu32(cdgh, abef, input);
+      abef = _mm_sha256rnds2_epu32(abef, cdgh, _mm_unpackhi_epi64(input, input));
+    }
+    abef = _mm_add_epi32(abef, abef_before);
+    cdgh = _mm_add_epi32(cdgh, cdgh_before);
+  }
+  std::memcpy(words, &abef, sizeof(abef));
+  std::memcpy(words + 4, &cdgh, sizeof(cdgh));
+  *state = {words[3], words[2], words[7], words[6], words[1], words[0], words[5], words[4]};
+}
+#endif
+
 }  // namespace
 
 std::string Sha256Digest::ToHex() const {
@@ -116,6 +169,13 @@ void Sha256::Update(absl::string_view bytes) {
     Block(partial_.data());
     partial_bytes_ = 0;
   }
+#if defined(__x86_64__)
+  if (HasShaInstructions()) {
+    BlocksByHardware(p, rest / kBlockBytes, &state_);
+    p += rest - rest % kBlockBytes;
+    rest %= kBlockBytes;
+  }
+#endif
   for (; rest >= kBlockBytes; rest -= kBlockBytes, p += kBlockBytes) Block(p);
   if (rest > 0) std::memcpy(partial_.data(), p, rest);
   partial_bytes_ = rest;

@@ -6,7 +6,6 @@
 #include "absl/strings/escaping.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/snapshot_writer.h"
-#include "core/storage/elements.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
@@ -21,6 +20,11 @@ class FileWriter : public cluster::SnapshotFileWriter {
     line.cluster = absl::BytesToHexString(header.cluster_id);
     line.snapshot_id = header.snapshot_id;
     line.to_seq = header.at;
+    line.delta = header.delta;
+    if (header.delta) {
+      line.from_seq = header.from;
+      line.base = header.base_id;
+    }
     line.shards = header.num_shards;
     line.id_bound = header.id_bound;
     line.created_by = created_by_;
@@ -30,15 +34,8 @@ class FileWriter : public cluster::SnapshotFileWriter {
   }
 
   absl::Status Add(const cluster::ElementVersion& element, std::string* out) override {
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(element.key));
-    if (key.tag == storage::Tag::kNode) {
-      GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(key.node, element.record));
-      GRAPHDB_RETURN_IF_ERROR(writer_->Add(node, element.timestamp));
-    } else {
-      GRAPHDB_ASSIGN_OR_RETURN(const graph::Relationship relationship,
-                               storage::RelationshipFrom(element.key, element.record));
-      GRAPHDB_RETURN_IF_ERROR(writer_->Add(relationship, element.timestamp));
-    }
+    GRAPHDB_RETURN_IF_ERROR(
+        writer_->Add({element.key, element.timestamp, element.record, element.deleted}));
     out->append(writer_->TakeOutput());
     return absl::OkStatus();
   }

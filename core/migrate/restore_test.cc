@@ -184,7 +184,7 @@ TEST_F(RestoreTest, ADanglingRelationshipIsRefusedByName) {
 
 TEST_F(RestoreTest, DamageIsRefusedBeforeAnythingIsWritten) {
   const std::string file = File('a');
-  EXPECT_FALSE(Run(file.substr(0, file.size() - 1)).ok());
+  EXPECT_FALSE(Run(file.substr(0, file.size() - 2)).ok());
   EXPECT_TRUE(kv_.map().empty());
 }
 

@@ -160,7 +160,10 @@ void Field(std::string* out, absl::string_view name, const std::vector<std::stri
 
 }  // namespace
 
+void AppendValueText(std::string* out, const graph::Value& value) { AppendValue(out, value); }
+
 absl::string_view SectionName(SnapshotSection section) {
+  if (section == SnapshotSection::kChanges) return "changes";
   return section == SnapshotSection::kNodes ? "nodes" : "edges";
 }
 
@@ -174,12 +177,16 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
   absl::StrAppend(out, R"({"r":"hdr","fmt":"gsnap")");
   Field(out, "ver", line.version);
   Field(out, "min_reader", line.min_reader);
-  Field(out, "kind", "full");
+  Field(out, "kind", line.delta ? "delta" : "full");
   Field(out, "cluster", line.cluster);
   absl::StrAppend(out, ",\"migration\":null");
   Field(out, "snapshot_id", line.snapshot_id);
-  absl::StrAppend(out, ",\"base\":null");
-  Field(out, "from_seq", 0);
+  if (line.base.empty()) {
+    absl::StrAppend(out, ",\"base\":null");
+  } else {
+    Field(out, "base", line.base);
+  }
+  Field(out, "from_seq", line.from_seq.value());
   Field(out, "to_seq", line.to_seq.value());
   Field(out, "epoch", line.epoch.value());
   absl::StrAppend(out, ",\"schema_hash\":null");
@@ -190,7 +197,9 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
   Field(out, "digest_key_id", "default");
   Field(out, "created_by", line.created_by);
   Field(out, "features", line.features);
-  Field(out, "required_features", line.required_features);
+  std::vector<std::string> required = line.required_features;
+  if (line.delta) required.emplace_back(kDeltaFeature);
+  Field(out, "required_features", required);
   absl::StrAppend(out, "}\n");
 }
 
@@ -202,24 +211,28 @@ void AppendLine(std::string* out, const SectionLine& line) {
 }
 
 void AppendLine(std::string* out, const NodeLine& line) {
-  absl::StrAppend(out, R"({"r":"n")");
+  absl::StrAppend(out, line.deleted ? R"({"r":"dn")" : R"({"r":"n")");
   Field(out, "id", line.node.id.value());
   AppendVersion(out, line.epoch, line.ts);
-  Field(out, "l", line.node.labels);
-  absl::StrAppend(out, ",\"p\":");
-  AppendProperties(out, line.node.properties);
+  if (!line.deleted) {
+    Field(out, "l", line.node.labels);
+    absl::StrAppend(out, ",\"p\":");
+    AppendProperties(out, line.node.properties);
+  }
   absl::StrAppend(out, "}\n");
 }
 
 void AppendLine(std::string* out, const EdgeLine& line) {
-  absl::StrAppend(out, R"({"r":"e")");
+  absl::StrAppend(out, line.deleted ? R"({"r":"de")" : R"({"r":"e")");
   Field(out, "id", line.relationship.id.value());
   AppendVersion(out, line.epoch, line.ts);
   Field(out, "y", line.relationship.type);
   Field(out, "s", line.relationship.start.value());
   Field(out, "d", line.relationship.end.value());
-  absl::StrAppend(out, ",\"p\":");
-  AppendProperties(out, line.relationship.properties);
+  if (!line.deleted) {
+    absl::StrAppend(out, ",\"p\":");
+    AppendProperties(out, line.relationship.properties);
+  }
   absl::StrAppend(out, "}\n");
 }
 
@@ -237,7 +250,7 @@ void AppendLine(std::string* out, const EndLine& line) {
   absl::StrAppend(out, R"({"r":"end")");
   Field(out, "id", static_cast<uint64_t>(line.section));
   Field(out, "n", line.records);
-  Field(out, "tomb", 0);
+  Field(out, "tomb", line.tombstones);
   Field(out, "bytes", line.bytes);
   Field(out, "sha256", line.sha256);
   Field(out, "digest", line.digest);
@@ -258,7 +271,7 @@ void AppendLine(std::string* out, const FooterLine& line) {
   out->push_back(']');
   Field(out, "nodes", line.nodes);
   Field(out, "edges", line.edges);
-  Field(out, "tomb", 0);
+  Field(out, "tomb", line.tombstones);
   Field(out, "digest", line.digest);
   Field(out, "digest_content", line.digest_content);
   Field(out, "root", line.root);

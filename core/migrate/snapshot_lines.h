@@ -30,6 +30,8 @@ inline constexpr uint64_t kSnapshotVersion = 1;
 // No timestamp of a snapshot is above it, so that each has a successor.
 inline constexpr uint64_t kSnapshotTimestampMax = uint64_t{1} << 62;
 inline constexpr size_t kSnapshotLineBytesMax = size_t{64} << 20;
+// A required feature, so that a program that knows no deltas refuses them.
+inline constexpr char kDeltaFeature[] = "delta";
 
 struct SnapshotHeader {
   uint64_t version = kSnapshotVersion;
@@ -37,16 +39,21 @@ struct SnapshotHeader {
   std::string cluster;      // 32 hex digits
   std::string snapshot_id;  // 32 hex digits
   Timestamp to_seq;         // S
+  // A delta holds every version with a commit timestamp in (from_seq, to_seq].
+  bool delta = false;
+  Timestamp from_seq;  // 0 in a full snapshot
+  std::string base;    // snapshot_id of the file whose to_seq is from_seq; empty if unknown
   Epoch epoch;
   uint64_t shards = 0;    // of the source
   uint64_t id_bound = 0;  // the source's allocators stand at or below this
   std::string created_by;
   std::vector<std::string> features;
-  std::vector<std::string> required_features;
+  std::vector<std::string> required_features;  // without kDeltaFeature, which `delta` implies
   friend bool operator==(const SnapshotHeader&, const SnapshotHeader&) = default;
 };
 
-enum class SnapshotSection : uint64_t { kNodes = 1, kEdges = 2 };
+// A full snapshot has the first two sections, and a delta has only the third.
+enum class SnapshotSection : uint64_t { kNodes = 1, kEdges = 2, kChanges = 3 };
 absl::string_view SectionName(SnapshotSection section);
 
 struct SectionLine {
@@ -56,11 +63,13 @@ struct NodeLine {
   graph::Node node;
   Timestamp ts;
   Epoch epoch;
+  bool deleted = false;  // a tombstone: no labels and no properties
 };
 struct EdgeLine {
   graph::Relationship relationship;
   Timestamp ts;
   Epoch epoch;
+  bool deleted = false;  // a tombstone: no properties
 };
 // Closes up to kBlockRecordsMax records: count, bytes and CRC-32C of their lines.
 struct BlockLine {
@@ -73,6 +82,7 @@ struct BlockLine {
 struct EndLine {
   SnapshotSection section = SnapshotSection::kNodes;
   uint64_t records = 0;
+  uint64_t tombstones = 0;  // among the records
   uint64_t bytes = 0;
   std::string sha256;  // of the section's bytes, its own line excluded
   std::string digest;  // exact, of the section's elements
@@ -88,6 +98,7 @@ struct FooterLine {
   std::vector<SectionEntry> sections;
   uint64_t nodes = 0;
   uint64_t edges = 0;
+  uint64_t tombstones = 0;
   std::string digest;          // exact: with versions
   std::string digest_content;  // without
   std::string root;            // SectionsRoot
@@ -100,6 +111,9 @@ struct IgnoredLine {};  // a kind whose name starts with '_'
 
 using SnapshotLine = std::variant<SnapshotHeader, SectionLine, NodeLine, EdgeLine, BlockLine,
                                   EndLine, FooterLine, IgnoredLine>;
+
+// Appends the canonical text of a property value. Requires graph::IsStorable.
+void AppendValueText(std::string* out, const graph::Value& value);
 
 // Appends the line with its LF.
 void AppendLine(std::string* out, const SnapshotHeader& line);

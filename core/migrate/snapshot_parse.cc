@@ -123,6 +123,12 @@ class Fields {
       Fail(Expected(name, Json(*v), absl::StrCat(digits, " hex digits")));
     }
   }
+  // Null is read as an empty string.
+  void HexOrNull(const char* name, size_t digits, std::string* v) {
+    const auto it = object_.find(name);
+    if (it != object_.end() && it->is_null()) return Is(name, nullptr);
+    Hex(name, digits, v);
+  }
   void Texts(const char* name, std::vector<std::string>* v) {
     const Json* json = Take(name);
     if (json == nullptr) return;
@@ -183,8 +189,8 @@ void ReadSection(Fields* fields, SnapshotSection* section) {
   uint64_t id = 0;
   fields->Unsigned("id", &id);
   if (!fields->status().ok()) return;
-  if (id != 1 && id != 2) {
-    fields->Fail(Expected("id", Json(id), "section 1 (nodes) or 2 (edges)"));
+  if (id < 1 || id > 3) {
+    fields->Fail(Expected("id", Json(id), "section 1 (nodes), 2 (edges) or 3 (changes)"));
   }
   *section = static_cast<SnapshotSection>(id);
 }
@@ -200,18 +206,25 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
                                                  "; expected at most ", kSnapshotVersion,
                                                  ": use a newer program"));
   }
+  out.delta = std::erase(out.required_features, kDeltaFeature) > 0;
   if (!out.required_features.empty()) {
-    return absl::UnimplementedError(absl::StrCat("field 'required_features' names '",
-                                                 out.required_features[0],
-                                                 "'; expected none: use a newer program"));
+    return absl::UnimplementedError(absl::StrCat(
+        "field 'required_features' names '", absl::Utf8SafeCEscape(out.required_features[0]),
+        "', which this program does not support; use a newer program"));
   }
   fields->Unsigned("ver", &out.version);
-  fields->Is("kind", "full");
+  fields->Is("kind", out.delta ? "delta" : "full");
   fields->Hex("cluster", kHex128, &out.cluster);
   fields->Is("migration", nullptr);
   fields->Hex("snapshot_id", kHex128, &out.snapshot_id);
-  fields->Is("base", nullptr);
-  fields->Is("from_seq", uint64_t{0});
+  uint64_t from_seq = 0;
+  if (out.delta) {
+    fields->HexOrNull("base", kHex128, &out.base);
+    fields->Unsigned("from_seq", &from_seq);
+  } else {
+    fields->Is("base", nullptr);
+    fields->Is("from_seq", uint64_t{0});
+  }
   uint64_t to_seq = 0;
   uint64_t epoch = 0;
   fields->Unsigned("to_seq", &to_seq);
@@ -228,6 +241,8 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
     return absl::InvalidArgumentError(
         absl::StrCat("field 'to_seq' is ", to_seq, ", expected at most ", kSnapshotTimestampMax));
   }
+  if (from_seq > to_seq) fields->Fail(Expected("from_seq", Json(from_seq), "at most to_seq"));
+  out.from_seq = Timestamp(from_seq);
   out.to_seq = Timestamp(to_seq);
   out.epoch = Epoch(epoch);
   return SnapshotLine(std::move(out));
@@ -241,21 +256,25 @@ absl::StatusOr<SnapshotLine> ReadSectionLine(Fields* fields) {
   return SnapshotLine(out);
 }
 
-absl::StatusOr<SnapshotLine> ReadNode(Fields* fields) {
+absl::StatusOr<SnapshotLine> ReadNode(Fields* fields, bool deleted) {
   NodeLine out;
+  out.deleted = deleted;
   uint64_t id = 0;
   fields->Unsigned("id", &id);
   fields->Version(&out.epoch, &out.ts);
-  fields->Texts("l", &out.node.labels);
-  fields->Properties(&out.node.properties);
+  if (!deleted) {
+    fields->Texts("l", &out.node.labels);
+    fields->Properties(&out.node.properties);
+  }
   GRAPHDB_RETURN_IF_ERROR(fields->status());
   out.node.id = ElementId(id);
   GRAPHDB_RETURN_IF_ERROR(graph::ValidateNode(out.node));
   return SnapshotLine(std::move(out));
 }
 
-absl::StatusOr<SnapshotLine> ReadEdge(Fields* fields) {
+absl::StatusOr<SnapshotLine> ReadEdge(Fields* fields, bool deleted) {
   EdgeLine out;
+  out.deleted = deleted;
   uint64_t id = 0;
   uint64_t start = 0;
   uint64_t end = 0;
@@ -264,7 +283,7 @@ absl::StatusOr<SnapshotLine> ReadEdge(Fields* fields) {
   fields->Text("y", &out.relationship.type);
   fields->Unsigned("s", &start);
   fields->Unsigned("d", &end);
-  fields->Properties(&out.relationship.properties);
+  if (!deleted) fields->Properties(&out.relationship.properties);
   GRAPHDB_RETURN_IF_ERROR(fields->status());
   out.relationship.id = RelationshipId(id);
   out.relationship.start = ElementId(start);
@@ -290,7 +309,7 @@ absl::StatusOr<SnapshotLine> ReadEnd(Fields* fields) {
   EndLine out;
   ReadSection(fields, &out.section);
   fields->Unsigned("n", &out.records);
-  fields->Is("tomb", uint64_t{0});
+  fields->Unsigned("tomb", &out.tombstones);
   fields->Unsigned("bytes", &out.bytes);
   fields->Hex("sha256", kHex256, &out.sha256);
   fields->Hex("digest", kHex128, &out.digest);
@@ -315,7 +334,7 @@ absl::StatusOr<SnapshotLine> ReadFooter(Fields* fields) {
   }
   fields->Unsigned("nodes", &out.nodes);
   fields->Unsigned("edges", &out.edges);
-  fields->Is("tomb", uint64_t{0});
+  fields->Unsigned("tomb", &out.tombstones);
   fields->Hex("digest", kHex128, &out.digest);
   fields->Hex("digest_content", kHex128, &out.digest_content);
   fields->Hex("root", kHex256, &out.root);
@@ -324,14 +343,14 @@ absl::StatusOr<SnapshotLine> ReadFooter(Fields* fields) {
 }
 
 absl::StatusOr<SnapshotLine> ReadKind(const std::string& kind, Fields* fields) {
-  if (kind == "n") return ReadNode(fields);
-  if (kind == "e") return ReadEdge(fields);
+  if (kind == "n" || kind == "dn") return ReadNode(fields, kind == "dn");
+  if (kind == "e" || kind == "de") return ReadEdge(fields, kind == "de");
   if (kind == "blk") return ReadBlock(fields);
   if (kind == "hdr") return ReadHeader(fields);
   if (kind == "sec") return ReadSectionLine(fields);
   if (kind == "end") return ReadEnd(fields);
   if (kind == "ftr") return ReadFooter(fields);
-  return Expected("r", Json(kind), "hdr, sec, n, e, blk, end or ftr");
+  return Expected("r", Json(kind), "hdr, sec, n, e, dn, de, blk, end or ftr");
 }
 
 std::string CanonicalText(const SnapshotLine& line) {

@@ -8,71 +8,73 @@
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
-#include "core/graph/element_digest.h"
+#include "core/migrate/snapshot_record_text.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::migrate {
+namespace {
+
+absl::Status Named(absl::string_view key, const absl::Status& status) {
+  if (status.ok()) return status;
+  return absl::Status(status.code(),
+                      absl::StrCat(storage::DescribeKey(key), ": ", status.message()));
+}
+
+}  // namespace
 
 SnapshotWriter::SnapshotWriter(const SnapshotHeader& header) : header_(header) {
   std::string line;
   AppendLine(&line, header_);
   Emit(line);
-  BeginSection(SnapshotSection::kNodes);
-}
-
-absl::Status SnapshotWriter::Check(absl::Status valid, const std::string& key, Timestamp ts) const {
-  if (!valid.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(storage::DescribeKey(key), ": ", valid.message()));
-  }
-  if (ts.value() == 0 || ts > header_.to_seq) {
-    return absl::OutOfRangeError(absl::StrCat(storage::DescribeKey(key), " has version ",
-                                              ts.value(), "; expected 1 to ",
-                                              header_.to_seq.value()));
-  }
-  return absl::OkStatus();
+  BeginSection(header_.delta ? SnapshotSection::kChanges : SnapshotSection::kNodes);
 }
 
 absl::Status SnapshotWriter::Add(const graph::Node& node, Timestamp ts) {
-  GRAPHDB_CHECK(!finished_);
-  std::string key = storage::NodeKey(node.id);
-  GRAPHDB_RETURN_IF_ERROR(Check(graph::ValidateNode(node), key, ts));
-  if (section_ != SnapshotSection::kNodes) return absl::InternalError("a node after relationships");
-  std::string line;
-  AppendLine(&line, NodeLine{node, ts, header_.epoch});
-  GRAPHDB_RETURN_IF_ERROR(AddRecord(std::move(line), std::move(key)));
-  total_.AddNode(graph::kDefaultDigestKey, node, ts);
-  return absl::OkStatus();
+  const std::string key = storage::NodeKey(node.id);
+  GRAPHDB_RETURN_IF_ERROR(Named(key, graph::ValidateNode(node)));
+  return Add({key, ts, graph::EncodeNode(node)});
 }
 
 absl::Status SnapshotWriter::Add(const graph::Relationship& relationship, Timestamp ts) {
+  const std::string key = storage::OutKey(relationship);
+  GRAPHDB_RETURN_IF_ERROR(Named(key, graph::ValidateRelationship(relationship)));
+  return Add({key, ts, graph::EncodeRelationshipProperties(relationship.properties)});
+}
+
+absl::Status SnapshotWriter::CheckPlace(const SnapshotRecord& record, bool is_node) const {
+  if (record.timestamp <= header_.from_seq || record.timestamp > header_.to_seq) {
+    return absl::OutOfRangeError(
+        absl::StrCat(storage::DescribeKey(record.key), " has version ", record.timestamp.value(),
+                     "; expected ", header_.from_seq.value() + 1, " to ", header_.to_seq.value()));
+  }
+  if (header_.delta) return absl::OkStatus();
+  if (record.deleted) return absl::InternalError("a tombstone in a full snapshot");
+  if (is_node && section_ != SnapshotSection::kNodes) {
+    return absl::InternalError("a node after relationships");
+  }
+  if (record.key > last_key_) return absl::OkStatus();
+  return absl::InternalError(absl::StrCat(storage::DescribeKey(record.key), " after ",
+                                          storage::DescribeKey(last_key_),
+                                          "; expected ascending keys"));
+}
+
+absl::Status SnapshotWriter::Add(const SnapshotRecord& record) {
   GRAPHDB_CHECK(!finished_);
-  std::string key = storage::OutKey(relationship);
-  GRAPHDB_RETURN_IF_ERROR(Check(graph::ValidateRelationship(relationship), key, ts));
-  if (section_ == SnapshotSection::kNodes) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ElementKey key, ParseElementKey(record.key));
+  if (!key.is_node && section_ == SnapshotSection::kNodes) {
     EndSection();
     BeginSection(SnapshotSection::kEdges);
   }
-  std::string line;
-  AppendLine(&line, EdgeLine{relationship, ts, header_.epoch});
-  GRAPHDB_RETURN_IF_ERROR(AddRecord(std::move(line), std::move(key)));
-  total_.AddRelationship(graph::kDefaultDigestKey, relationship, ts);
-  return absl::OkStatus();
-}
-
-absl::Status SnapshotWriter::AddRecord(std::string line, std::string key) {
-  if (line.size() > kSnapshotLineBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat(storage::DescribeKey(key), " takes ",
-                                                   line.size(), " bytes; expected at most ",
+  GRAPHDB_RETURN_IF_ERROR(CheckPlace(record, key.is_node));
+  const size_t begin = block_.size();
+  GRAPHDB_RETURN_IF_ERROR(Named(record.key, AppendRecordLine(&block_, record, header_.epoch)));
+  if (const size_t bytes = block_.size() - begin; bytes > kSnapshotLineBytesMax) {
+    return absl::InvalidArgumentError(absl::StrCat(storage::DescribeKey(record.key), " takes ",
+                                                   bytes, " bytes; expected at most ",
                                                    kSnapshotLineBytesMax));
   }
-  if (!last_key_.empty() && key <= last_key_) {
-    return absl::InternalError(absl::StrCat(storage::DescribeKey(key), " after ",
-                                            storage::DescribeKey(last_key_),
-                                            "; expected ascending keys"));
-  }
-  last_key_ = std::move(key);
-  block_ += line;
+  total_.Add(record);
+  last_key_.assign(record.key.data(), record.key.size());
   ++block_records_;
   ++section_records_;
   if (block_records_ >= kBlockRecordsMax || block_.size() >= kBlockBytesMax) CloseBlock();
@@ -84,7 +86,7 @@ void SnapshotWriter::BeginSection(SnapshotSection section) {
   section_hash_ = Sha256();
   section_offset_ = offset_;
   section_records_ = 0;
-  before_section_ = total_;
+  before_section_ = digest();
   last_key_.clear();
   std::string line;
   AppendLine(&line, SectionLine{section});
@@ -108,11 +110,12 @@ void SnapshotWriter::CloseBlock() {
 void SnapshotWriter::EndSection() {
   CloseBlock();
   const Sha256Digest hash = section_hash_.Finish();
-  Hash128 digest = total_.exact;
+  Hash128 digest = total_.digest().exact;
   digest.Subtract(before_section_.exact);
   EndLine end;
   end.section = *section_;
   end.records = section_records_;
+  end.tombstones = total_.tombstones();
   end.bytes = offset_ - section_offset_;
   end.sha256 = hash.ToHex();
   end.digest = digest.ToHex();
@@ -133,10 +136,11 @@ void SnapshotWriter::Finish() {
   finished_ = true;
   FooterLine footer;
   footer.sections = sections_;
-  footer.nodes = total_.nodes;
-  footer.edges = total_.edges;
-  footer.digest = total_.exact.ToHex();
-  footer.digest_content = total_.content.ToHex();
+  footer.nodes = digest().nodes;
+  footer.edges = digest().edges;
+  footer.tombstones = total_.tombstones();
+  footer.digest = digest().exact.ToHex();
+  footer.digest_content = digest().content.ToHex();
   footer.root = SectionsRoot(sections_);
   footer.file_sha256 = Sha256(file_hash_).Finish().ToHex();
   std::string line;

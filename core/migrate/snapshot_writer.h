@@ -7,13 +7,15 @@
 //   writer.Finish();                       // footer
 //   Send(writer.TakeOutput());             // any time: what was made since
 //
+// A delta (`header.delta`) takes its records in any order, tombstones included.
+//
 // Invariants:
 //   1. Without Finish the file has no footer, and no reader takes it.
-//   2. Keys ascend strictly, so no element can be there twice.
+//   2. In a full snapshot keys ascend strictly, so no element can be there twice.
 //   3. Holds at most one block of records besides what wasn't taken.
 //
 // Errors of Add: kInvalidArgument (an element that can't be written, named),
-// kInternal (order), kOutOfRange (a version outside 1..S). After one the file
+// kInternal (order), kOutOfRange (a version outside (from_seq, to_seq]). After one the file
 // is to be thrown away.
 // Deterministic thread only.
 #pragma once
@@ -26,6 +28,7 @@
 #include "absl/status/status.h"
 #include "core/base/sha256.h"
 #include "core/migrate/snapshot_lines.h"
+#include "core/migrate/snapshot_record.h"
 #include "core/storage/digest.h"
 
 namespace graphdb::migrate {
@@ -37,16 +40,16 @@ class SnapshotWriter {
  public:
   explicit SnapshotWriter(const SnapshotHeader& header);
 
+  absl::Status Add(const SnapshotRecord& record);
   absl::Status Add(const graph::Node& node, Timestamp ts);
   absl::Status Add(const graph::Relationship& relationship, Timestamp ts);
   void Finish();
 
   std::string TakeOutput();
-  const storage::GraphDigest& digest() const { return total_; }
+  const storage::GraphDigest& digest() const { return total_.digest(); }
 
  private:
-  absl::Status Check(absl::Status valid, const std::string& key, Timestamp ts) const;
-  absl::Status AddRecord(std::string line, std::string key);
+  absl::Status CheckPlace(const SnapshotRecord& record, bool is_node) const;
   void BeginSection(SnapshotSection section);
   void EndSection();
   void CloseBlock();
@@ -56,7 +59,7 @@ class SnapshotWriter {
   std::string output_;
   uint64_t offset_ = 0;  // bytes made so far
   Sha256 file_hash_;
-  storage::GraphDigest total_;
+  RecordTally total_;
 
   // The open section and its open block.
   std::optional<SnapshotSection> section_;

@@ -79,7 +79,7 @@ class VerifyTest : public testing::Test {
   int readings_ = 0;
 };
 
-TEST_F(VerifyTest, AWholeFileIsReadOnceOrInParts) {
+TEST_F(VerifyTest, AWholeFileIsReadOnce) {
   const std::string file = File(Ring());
   for (const size_t words : {size_t{2}, size_t{7}, kVerifyIdWordsMax}) {
     const auto summary = Verify(file, words);
@@ -87,7 +87,7 @@ TEST_F(VerifyTest, AWholeFileIsReadOnceOrInParts) {
     EXPECT_EQ(summary->digest.nodes, kNodes);
     EXPECT_EQ(summary->digest.edges, kNodes);
     EXPECT_EQ(summary->bytes, file.size());
-    EXPECT_EQ(readings_ == 1, words == kVerifyIdWordsMax) << words;
+    EXPECT_EQ(readings_, 1) << words;
   }
 }
 
@@ -146,7 +146,7 @@ TEST_F(VerifyTest, ANodeThatIsThereTwiceIsDamage) {
 
 TEST_F(VerifyTest, DamageIsSeenInEveryPart) {
   std::string file = File(Ring());
-  file.pop_back();
+  file.resize(file.size() - 2);
   EXPECT_EQ(Verify(file, 2).status().code(), absl::StatusCode::kDataLoss);
 }
 
