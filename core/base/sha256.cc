@@ -6,8 +6,9 @@
 
 #include "absl/strings/escaping.h"
 
-#if defined(__x86_64__)
-#include <cpuid.h>
+// Not every supported version of clang can ask for the SHA instructions at run time.
+#if defined(__x86_64__) && !defined(__clang__)
+#define GRAPHDB_SHA_INSTRUCTIONS
 #include <immintrin.h>
 #endif
 
@@ -71,15 +72,7 @@ uint32_t Big32At(const uint8_t* p) {
   return uint32_t{p[0]} << 24 | uint32_t{p[1]} << 16 | uint32_t{p[2]} << 8 | uint32_t{p[3]};
 }
 
-#if defined(__x86_64__)
-bool HasShaInstructions() {
-  static const bool kHas = [] {
-    unsigned a = 0, b = 0, c = 0, d = 0;
-    return __get_cpuid_count(7, 0, &a, &b, &c, &d) != 0 && (b & bit_SHA) != 0;
-  }();
-  return kHas;
-}
-
+#ifdef GRAPHDB_SHA_INSTRUCTIONS
 __m128i Load128(const void* p) { return _mm_loadu_si128(static_cast<const __m128i*>(p)); }
 
 // The instructions keep the state in two registers, in the orders ABEF and CDGH, and do two rounds
@@ -169,8 +162,8 @@ void Sha256::Update(absl::string_view bytes) {
     Block(partial_.data());
     partial_bytes_ = 0;
   }
-#if defined(__x86_64__)
-  if (HasShaInstructions()) {
+#ifdef GRAPHDB_SHA_INSTRUCTIONS
+  if (__builtin_cpu_supports("sha") != 0) {
     BlocksByHardware(p, rest / kBlockBytes, &state_);
     p += rest - rest % kBlockBytes;
     rest %= kBlockBytes;

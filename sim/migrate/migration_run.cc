@@ -66,7 +66,7 @@ std::string Damaged(const MigrationPlan& plan, const std::string& file) {
       out[byte] = static_cast<char>(out[byte] ^ (1 << (plan.seed % 8)));
       return out;
     case Damage::kTruncate:
-      return out.substr(0, byte);
+      return out.substr(0, byte % (file.size() - 1));  // the last LF is optional
     case Damage::kDropLine:
       lines.erase(lines.begin() + static_cast<int64_t>(line));
       break;
