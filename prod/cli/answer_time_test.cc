@@ -61,11 +61,11 @@ class AnswerTimeTest : public ::testing::Test {
   std::thread thread_;
 };
 
-TEST_F(AnswerTimeTest, WhatReadsTheWholeGraphMayTakeAsLongAsVersionsAreKept) {
+TEST_F(AnswerTimeTest, CommandsThatReadTheWholeGraphHaveThirtyDays) {
   const std::string file = folder_ + "/graph.json";
   EXPECT_EQ(GivenSeconds({"cluster", "status"}), 30u);
-  EXPECT_EQ(GivenSeconds({"stats"}), 660u);
-  EXPECT_EQ(GivenSeconds({"snapshot", "create", file}), 660u);
+  EXPECT_EQ(GivenSeconds({"stats"}), 30u * 24 * 3600);
+  EXPECT_EQ(GivenSeconds({"snapshot", "create", file}), 30u * 24 * 3600);
   EXPECT_EQ(GivenSeconds({"snapshot", "create", file, "--timeout", "20"}), 20u);
 }
 

@@ -24,13 +24,8 @@ expect() {
 }
 
 expect 0 '^graphdb-cli [0-9]+\.[0-9]+\.[0-9]+$' 1 - -- --version
-expect 1 "^graphdb-cli: standard output can't be written" 1 /dev/full -- --version
-for command in 'cluster readonly' 'snapshot create --incremental' 'export d' 'logs --cluster=a'; do
-  # shellcheck disable=SC2086  # words
-  expect 2 '^graphdb-cli: `.*` is in the migration guide, but not in this version yet\.$' 1 - \
-    -- $command
-done
-expect 2 'graphdb-cli --help' 2 - -- cluster statsu
+expect 1 "^graphdb-cli: cannot write to standard output" 1 /dev/full -- --version
+expect 2 "unknown command 'statsu'; did you mean 'graphdb-cli cluster status'" 2 - -- cluster statsu
 # What follows a parameter is the statement, whatever comes behind it.
 expect 2 '^graphdb-cli: --param' 1 - -- \
   --address 127.0.0.1:1 query --param a 'RETURN 1' --format json

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 
@@ -10,6 +11,15 @@ size_t DisplayWidth(absl::string_view text) {
   return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) {
     return (static_cast<unsigned char>(c) & 0xc0) != 0x80;  // not a continuation byte
   }));
+}
+
+Table::Table(std::vector<Column> columns) : columns_(std::move(columns)) {
+  for (Column& column : columns_) column.title = terminal::EscapeControl(column.title);
+}
+
+void Table::AddRow(std::vector<std::string> cells) {
+  for (std::string& cell : cells) cell = terminal::EscapeControl(cell);
+  rows_.push_back(std::move(cells));
 }
 
 std::string Table::ToString() const {

@@ -1,4 +1,5 @@
-// Table: text in aligned columns, two spaces apart, no trailing spaces.
+// Table: text in aligned columns, two spaces apart, no trailing spaces. Control characters in
+// titles and cells are escaped.
 //
 //   Table table({{"Node", 12}, {"Role", 8}, {"Shards", 0}});
 //   table.AddRow({"node1", "Leader", "0,3,6"});
@@ -21,14 +22,14 @@ struct Column {
 
 class Table {
  public:
-  explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
+  explicit Table(std::vector<Column> columns);
   // One cell per column.
-  void AddRow(std::vector<std::string> cells) { rows_.push_back(std::move(cells)); }
+  void AddRow(std::vector<std::string> cells);
   // Header and rows, each line ended with a newline.
   std::string ToString() const;
 
  private:
-  const std::vector<Column> columns_;
+  std::vector<Column> columns_;
   std::vector<std::vector<std::string>> rows_;
 };
 

@@ -9,6 +9,15 @@ namespace {
 
 constexpr char kDefaultAddress[] = "127.0.0.1:9000";
 
+// Where a program on the node itself reaches the listener.
+std::string LocalAddress(const config::Config& local) {
+  config::HostPort address = local.grpc.listen_addr;
+  if (address.is_any_host()) address.host = local.bind_addr.empty() ? "127.0.0.1" : local.bind_addr;
+  return address.ToString();
+}
+
+}  // namespace
+
 absl::StatusOr<std::vector<std::string>> SplitAddresses(const std::string& text,
                                                         const char* source) {
   std::vector<std::string> out;
@@ -24,15 +33,6 @@ absl::StatusOr<std::vector<std::string>> SplitAddresses(const std::string& text,
   }
   return out;
 }
-
-// Where a program on the node itself reaches the listener.
-std::string LocalAddress(const config::Config& local) {
-  config::HostPort address = local.grpc.listen_addr;
-  if (address.is_any_host()) address.host = local.bind_addr.empty() ? "127.0.0.1" : local.bind_addr;
-  return address.ToString();
-}
-
-}  // namespace
 
 absl::StatusOr<Target> ChooseTarget(const TargetInputs& in) {
   Target target;

@@ -35,6 +35,10 @@ struct Target {
   std::string pinned_file;  // exactly this certificate
 };
 
+// Parses HOST:PORT addresses separated by commas. An error begins with `source`.
+absl::StatusOr<std::vector<std::string>> SplitAddresses(const std::string& text,
+                                                        const char* source);
+
 // kInvalidArgument names the source and the value that is wrong.
 absl::StatusOr<Target> ChooseTarget(const TargetInputs& in);
 

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/check.h"
-#include "prod/cli/format_admin.h"
+#include "prod/cli/commands/cluster.h"
 #include "prod/client/grpc_transport.h"
 
 namespace graphdb::prod {

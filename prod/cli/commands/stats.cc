@@ -1,6 +1,7 @@
-#include "prod/cli/format_admin.h"
+#include "prod/cli/commands/stats.h"
 
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -8,49 +9,14 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
+#include "prod/cli/text.h"
 
 namespace graphdb::cli {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-constexpr uint32_t kMetaNumber = 65535;
-
-std::string HealthText(v1::NodeHealth health) {
-  switch (health) {
-    case v1::HEALTHY:
-      return "Healthy";
-    case v1::DEGRADED:
-      return "Degraded";
-    case v1::UNREACHABLE:
-      return "Unreachable";
-    case v1::NODE_DRAINING:
-      return "Draining";
-    case v1::NODE_FORMING:
-      return "Forming";
-    default:
-      return "Unknown";
-  }
-}
-
-std::string OrDash(const std::string& text) { return text.empty() ? "-" : text; }
-
-std::string GroupText(uint32_t group) {
-  return group == kMetaNumber ? "meta" : absl::StrCat(group);
-}
-
-std::string BytesText(uint64_t bytes) {
-  if (bytes < 1024) return absl::StrCat(bytes, " B");
-  const char* const units[] = {"KiB", "MiB", "GiB", "TiB"};
-  double value = static_cast<double>(bytes) / 1024;
-  size_t unit = 0;
-  while (value >= 1024 && unit < 3) {
-    value /= 1024;
-    ++unit;
-  }
-  return absl::StrFormat("%.1f %s", value, units[unit]);
-}
 
 struct NodeTotals {
   std::string name;
@@ -93,60 +59,34 @@ const char* EqualityText(const v1::Stats& stats) {
   return stats.replicas_equal() ? "equal" : "equal as far as compared";
 }
 
-template <typename Repeated>
-Json Array(const Repeated& items) {
-  Json out = Json::array();
-  for (const auto& item : items) out.push_back(item);
-  return out;
+ExitCode Stats(Invocation& call, bool digest) {
+  const Console& console = call.console();
+  client::Client* const client = call.Connect({.long_running = true});
+  if (client == nullptr) return kUsage;
+  v1::AdminRequest request;
+  request.mutable_stats()->set_digest(digest);
+  const absl::StatusOr<v1::AdminResponse> answer = client->Admin(request);
+  if (!answer.ok()) return Report(answer.status(), console);
+  // The counts come from shard leaders only. The status adds the nodes that lead nothing.
+  request.mutable_cluster_status();
+  const absl::StatusOr<v1::AdminResponse> nodes = client->Admin(request);
+  if (!nodes.ok()) return Report(nodes.status(), console);
+  const v1::Stats& stats = answer->stats();
+  if (call.json()) {
+    PrintJson(StatsJson(stats, nodes->cluster_status(), digest), console);
+  } else {
+    console.out << StatsText(stats, nodes->cluster_status(), digest);
+  }
+  if (!digest) return kOk;
+  if (ReplicasDiffer(stats)) return Fail(kRefused, "the replicas differ", console);
+  if (stats.replicas_equal()) return kOk;
+  return Fail(kUnavailable,
+              CountText(stats.skipped_size(), "replica") +
+                  " could not be compared; try again when all nodes are up",
+              console);
 }
 
 }  // namespace
-
-std::string StatusText(const v1::ClusterStatus& status) {
-  Table table({{"Node", 12}, {"Role", 8}, {"Status", 8}, {"Shards", 0}});
-  for (const v1::NodeStatus& node : status.nodes()) {
-    table.AddRow({node.name(), node.meta_leader() ? "Leader" : "Follower",
-                  HealthText(node.health()), OrDash(absl::StrJoin(node.shards_led(), ","))});
-  }
-  std::string out = table.ToString();
-  if (status.voters() < status.configured()) {
-    absl::StrAppend(&out, "forming: ", status.voters(), " of ", status.configured(),
-                    " configured nodes are voters\n");
-  }
-  return out;
-}
-
-bool IsHealthy(const v1::ClusterStatus& status) {
-  if (status.cluster_id().empty() || status.nodes().empty()) return false;
-  if (status.voters() < status.configured() || !status.preferred_leaders()) return false;
-  for (const v1::NodeStatus& node : status.nodes()) {
-    if (node.health() != v1::HEALTHY) return false;
-  }
-  return true;
-}
-
-Json StatusJson(const v1::ClusterStatus& status) {
-  Json out;
-  out["cluster_id"] = status.cluster_id();
-  out["healthy"] = IsHealthy(status);
-  out["voters"] = status.voters();
-  out["configured"] = status.configured();
-  out["num_shards"] = status.num_shards();
-  out["preferred_leaders"] = status.preferred_leaders();
-  out["nodes"] = Json::array();
-  for (const v1::NodeStatus& node : status.nodes()) {
-    Json line;
-    line["node"] = node.name();
-    line["role"] = node.meta_leader() ? "Leader" : "Follower";
-    line["status"] = HealthText(node.health());
-    line["shards"] = Array(node.shards_led());
-    line["client_address"] = node.client_address();
-    line["store_id"] = absl::StrFormat("%016x", node.store_id());
-    line["groups_voting"] = node.groups_voting();
-    out["nodes"].push_back(std::move(line));
-  }
-  return out;
-}
 
 bool ReplicasDiffer(const v1::Stats& stats) {
   if (stats.skipped().empty()) return !stats.replicas_equal();
@@ -243,79 +183,14 @@ Json StatsJson(const v1::Stats& stats, const v1::ClusterStatus& status, bool dig
   return out;
 }
 
-std::string RaftText(const v1::RaftStats& stats) {
-  Table table({{"Group", 0},
-               {"Role", 8},
-               {"Term", 0},
-               {"Commit", 8},
-               {"Applied", 8},
-               {"Log", 8},
-               {"Leader", 8},
-               {"Voters", 8},
-               {"Learners", 0}});
-  for (const v1::RaftGroupStats& group : stats.groups()) {
-    table.AddRow({GroupText(group.group()), group.role(), absl::StrCat(group.term()),
-                  absl::StrCat(group.commit()), absl::StrCat(group.applied()),
-                  absl::StrCat(group.first_index(), "..", group.last_index()),
-                  OrDash(group.leader()), OrDash(absl::StrJoin(group.voters(), ",")),
-                  OrDash(absl::StrJoin(group.learners(), ","))});
-  }
-  return absl::StrCat("Node: ", stats.node(), "\n", table.ToString(),
-                      "Log: ", BytesText(stats.log_bytes()), "\n");
-}
-
-Json RaftJson(const v1::RaftStats& stats) {
-  Json out;
-  out["node"] = stats.node();
-  out["log_bytes"] = stats.log_bytes();
-  out["groups"] = Json::array();
-  for (const v1::RaftGroupStats& group : stats.groups()) {
-    Json line;
-    line["group"] = GroupText(group.group());
-    line["role"] = group.role();
-    line["term"] = group.term();
-    line["commit"] = group.commit();
-    line["applied"] = group.applied();
-    line["first_index"] = group.first_index();
-    line["last_index"] = group.last_index();
-    line["leader"] = group.leader();
-    line["voters"] = Array(group.voters());
-    line["learners"] = Array(group.learners());
-    out["groups"].push_back(std::move(line));
-  }
-  return out;
-}
-
-std::string ShardMapText(const v1::ShardMap& map) {
-  Table table({{"Shard", 0}, {"Slots", 12}, {"Leader", 12}, {"Replicas", 12}, {"Epoch", 0}});
-  for (const v1::ShardInfo& shard : map.shards()) {
-    const std::string slots =
-        absl::StrJoin(shard.slots(), ",", [](std::string* out, const v1::SlotRange& range) {
-          absl::StrAppend(out, range.first(), "-", range.last());
-        });
-    table.AddRow({absl::StrCat(shard.shard()), OrDash(slots), OrDash(shard.leader()),
-                  absl::StrJoin(shard.replicas(), ","), absl::StrCat(shard.epoch())});
-  }
-  return absl::StrCat("Map epoch: ", map.epoch(), "\n", table.ToString());
-}
-
-Json ShardMapJson(const v1::ShardMap& map) {
-  Json out;
-  out["epoch"] = map.epoch();
-  out["shards"] = Json::array();
-  for (const v1::ShardInfo& shard : map.shards()) {
-    Json line;
-    line["shard"] = shard.shard();
-    line["slots"] = Json::array();
-    for (const v1::SlotRange& range : shard.slots()) {
-      line["slots"].push_back({{"first", range.first()}, {"last", range.last()}});
-    }
-    line["leader"] = shard.leader();
-    line["replicas"] = Array(shard.replicas());
-    line["epoch"] = shard.epoch();
-    out["shards"].push_back(std::move(line));
-  }
-  return out;
+void AddStatsCommand(CommandSet* set) {
+  const auto digest = std::make_shared<bool>(false);
+  set->Add(
+      {.name = "stats",
+       .summary = "Count nodes and relationships, and show memory and disk usage.",
+       .examples = {"stats", "stats --cluster=old", "stats --digest --format json"},
+       .options = {{"--digest", "Also scan every replica and compare the digests", digest.get()}},
+       .run = [digest](Invocation& call) { return Stats(call, *digest); }});
 }
 
 }  // namespace graphdb::cli

@@ -1,8 +1,10 @@
-#include "prod/cli/format_admin.h"
-
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/cluster.h"
+#include "prod/cli/commands/raft.h"
+#include "prod/cli/commands/shard.h"
+#include "prod/cli/commands/stats.h"
 
 namespace graphdb::cli {
 namespace {

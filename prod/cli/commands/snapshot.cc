@@ -1,17 +1,19 @@
-#include "prod/cli/snapshot_verify.h"
+#include "prod/cli/commands/snapshot.h"
 
 #include <algorithm>
-#include <ostream>
+#include <memory>
+#include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/invocation.h"
+#include "prod/cli/partial_file.h"
 #include "prod/env/file_import_source.h"
-#include "prod/exit/exit_code.h"
 
 namespace graphdb::cli {
-
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -40,12 +42,6 @@ Json ToJson(const std::string& file, const migrate::SnapshotSummary& summary) {
           {"digest", summary.digest.exact.ToHex()}};
 }
 
-void Print(const Json& json, const Console& console) {
-  console.out << json.dump(2, ' ', false, Json::error_handler_t::replace) << "\n";
-}
-
-}  // namespace
-
 ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& files) {
   ExitCode code = kOk;
   Json lines = Json::array();
@@ -61,7 +57,7 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
     lines.push_back(ToJson(file, *summary));
     if (console.format == Format::kTable) console.out << file << ": ok, " << Text(*summary) << "\n";
   }
-  if (console.format == Format::kJson) Print(lines, console);
+  if (console.format == Format::kJson) PrintJson(lines, console);
   return code;
 }
 
@@ -73,11 +69,60 @@ ExitCode SnapshotWritten(const Console& console, const std::string& file) {
     return kRefused;
   }
   if (console.format == Format::kJson) {
-    Print(ToJson(file, *summary), console);
+    PrintJson(ToJson(file, *summary), console);
   } else {
     console.out << "wrote " << file << ": " << Text(*summary) << "\n";
   }
   return kOk;
+}
+
+ExitCode SnapshotCreate(client::Client& client, const Console& console, const std::string& file) {
+  PartialFile partial(file);
+  const absl::Status opened = partial.Open();
+  if (!opened.ok()) return Fail(kUsage, opened.message(), console);
+  v1::AdminRequest request;
+  request.mutable_snapshot();
+  absl::Status written;
+  const absl::Status status =
+      client.AdminStream(std::move(request), [&](const v1::AdminResponse& chunk) {
+        written = partial.Append(chunk.snapshot().data());
+        return written.ok();
+      });
+  if (!status.ok()) return Report(status, console);
+  if (written.ok()) written = partial.Commit();
+  if (!written.ok()) {
+    console.err << "graphdb-cli: " << std::string(written.message()) << "\n";
+    return kRefused;
+  }
+  return kOk;
+}
+
+}  // namespace
+
+void AddSnapshotCommands(CommandSet* set) {
+  set->AddGroup("snapshot", "Create and verify snapshot files.");
+  const auto file = std::make_shared<std::string>();
+  set->Add(
+      {.name = "snapshot create",
+       .summary = "Write the graph to a new file.",
+       .examples = {"snapshot create /backup/graph.json"},
+       .options =
+           {{.name = "file", .help = "The file to create", .value = file.get(), .required = true}},
+       .run = [file](Invocation& call) {
+         client::Client* const client = call.Connect({.long_running = true});
+         if (client == nullptr) return kUsage;
+         const ExitCode code = SnapshotCreate(*client, call.console(), *file);
+         return code == kOk ? SnapshotWritten(call.console(), *file) : code;
+       }});
+  const auto files = std::make_shared<std::vector<std::string>>();
+  set->Add({.name = "snapshot verify",
+            .summary = "Check snapshot files against their checksums and digests.",
+            .examples = {"snapshot verify /backup/*.json"},
+            .options = {{.name = "files",
+                         .help = "The files to check",
+                         .value = files.get(),
+                         .required = true}},
+            .run = [files](Invocation& call) { return SnapshotVerify(call.console(), *files); }});
 }
 
 }  // namespace graphdb::cli

@@ -1,0 +1,25 @@
+#include "prod/cli/commands/all.h"
+
+#include "prod/cli/commands/cluster.h"
+#include "prod/cli/commands/context.h"
+#include "prod/cli/commands/query.h"
+#include "prod/cli/commands/raft.h"
+#include "prod/cli/commands/shard.h"
+#include "prod/cli/commands/snapshot.h"
+#include "prod/cli/commands/stats.h"
+
+namespace graphdb::cli {
+
+CommandSet AllCommands() {
+  CommandSet set;
+  AddQueryCommands(&set);
+  AddStatsCommand(&set);
+  AddClusterCommands(&set);
+  AddShardCommands(&set);
+  AddRaftCommands(&set);
+  AddSnapshotCommands(&set);
+  AddContextCommands(&set);
+  return set;
+}
+
+}  // namespace graphdb::cli

@@ -1,0 +1,136 @@
+#include "prod/cli/commands/cluster.h"
+
+#include <chrono>
+#include <memory>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "nlohmann/json.hpp"
+#include "prod/cli/invocation.h"
+#include "prod/cli/table.h"
+#include "prod/cli/text.h"
+#include "prod/terminal/escape.h"
+
+namespace graphdb::cli {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr auto kPollEvery = std::chrono::milliseconds(200);
+// While waiting for health, one unresponsive node must not use up the whole timeout.
+constexpr Duration kPollTimeout = Duration::Seconds(2);
+
+v1::AdminRequest StatusRequest() {
+  v1::AdminRequest request;
+  request.mutable_cluster_status();
+  return request;
+}
+
+ExitCode PrintStatus(const Invocation& call, const v1::ClusterStatus& status) {
+  if (call.json()) {
+    PrintJson(StatusJson(status), call.console());
+  } else {
+    call.console().out << StatusText(status);
+  }
+  return kOk;
+}
+
+ExitCode Status(Invocation& call) {
+  v1::AdminResponse response;
+  const ExitCode code = call.Admin(StatusRequest(), &response);
+  return code == kOk ? PrintStatus(call, response.cluster_status()) : code;
+}
+
+ExitCode WaitHealthy(Invocation& call) {
+  client::Client* const client = call.Connect({.timeout = kPollTimeout});
+  if (client == nullptr) return kUsage;
+  const int64_t timeout_s = call.timeout().milliseconds() / 1000;
+  const auto begun = std::chrono::steady_clock::now();
+  const auto silent_for = std::chrono::milliseconds(client::Client::kSilentFor.milliseconds());
+  std::ostream& err = call.console().err;
+  for (bool silent = true;; std::this_thread::sleep_for(kPollEvery)) {
+    const absl::StatusOr<v1::AdminResponse> answer = client->Admin(StatusRequest());
+    if (answer.ok() && IsHealthy(answer->cluster_status())) {
+      return PrintStatus(call, answer->cluster_status());
+    }
+    const std::string last = answer.ok()
+                                 ? StatusText(answer->cluster_status())
+                                 : terminal::EscapeControl(answer.status().message()) + "\n";
+    const auto waited = std::chrono::steady_clock::now() - begun;
+    if (waited >= std::chrono::seconds(timeout_s)) {
+      err << "graphdb-cli: the cluster is not healthy after " << timeout_s << " s; last status:\n"
+          << last;
+      return kUnavailable;
+    }
+    if (silent && waited >= silent_for) {
+      err << "graphdb-cli: waiting up to " << timeout_s
+          << " s (--timeout) for every node to become healthy; current status:\n"
+          << last << std::flush;
+      silent = false;
+    }
+  }
+}
+
+}  // namespace
+
+std::string StatusText(const v1::ClusterStatus& status) {
+  Table table({{"Node", 12}, {"Role", 8}, {"Status", 8}, {"Shards", 0}});
+  for (const v1::NodeStatus& node : status.nodes()) {
+    table.AddRow({node.name(), node.meta_leader() ? "Leader" : "Follower",
+                  HealthText(node.health()), OrDash(absl::StrJoin(node.shards_led(), ","))});
+  }
+  std::string out = table.ToString();
+  if (status.voters() < status.configured()) {
+    absl::StrAppend(&out, "forming: ", status.voters(), " of ", status.configured(),
+                    " configured nodes are voters\n");
+  }
+  return out;
+}
+
+bool IsHealthy(const v1::ClusterStatus& status) {
+  if (status.cluster_id().empty() || status.nodes().empty()) return false;
+  if (status.voters() < status.configured() || !status.preferred_leaders()) return false;
+  for (const v1::NodeStatus& node : status.nodes()) {
+    if (node.health() != v1::HEALTHY) return false;
+  }
+  return true;
+}
+
+Json StatusJson(const v1::ClusterStatus& status) {
+  Json out;
+  out["cluster_id"] = status.cluster_id();
+  out["healthy"] = IsHealthy(status);
+  out["voters"] = status.voters();
+  out["configured"] = status.configured();
+  out["num_shards"] = status.num_shards();
+  out["preferred_leaders"] = status.preferred_leaders();
+  out["nodes"] = Json::array();
+  for (const v1::NodeStatus& node : status.nodes()) {
+    Json line;
+    line["node"] = node.name();
+    line["role"] = node.meta_leader() ? "Leader" : "Follower";
+    line["status"] = HealthText(node.health());
+    line["shards"] = List(node.shards_led());
+    line["client_address"] = node.client_address();
+    line["store_id"] = absl::StrFormat("%016x", node.store_id());
+    line["groups_voting"] = node.groups_voting();
+    out["nodes"].push_back(std::move(line));
+  }
+  return out;
+}
+
+void AddClusterCommands(CommandSet* set) {
+  set->AddGroup("cluster", "Check the health and the network of the cluster.");
+  const auto wait = std::make_shared<bool>(false);
+  set->Add(
+      {.name = "cluster status",
+       .summary = "Show each node's role, health and the shards that it leads.",
+       .examples = {"cluster status", "cluster status --wait-healthy --timeout 120"},
+       .options = {{"--wait-healthy", "Wait until all nodes are healthy and leadership is balanced",
+                    wait.get()}},
+       .run = [wait](Invocation& call) { return *wait ? WaitHealthy(call) : Status(call); }});
+}
+
+}  // namespace graphdb::cli

@@ -1,0 +1,24 @@
+// GlobalFlags: the flags that every graphdb-cli command accepts.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace graphdb::cli {
+
+inline constexpr int64_t kTimeoutSecondsDefault = 30;
+// The longest deadline that a server accepts.
+inline constexpr int64_t kTimeoutSecondsMax = int64_t{30} * 24 * 3600;
+
+struct GlobalFlags {
+  std::string address;
+  std::string cluster;
+  std::string ca_file;
+  bool no_tls = false;
+  std::optional<std::string> config;
+  std::string format;  // one of the command's formats
+  std::optional<int64_t> timeout_s;
+};
+
+}  // namespace graphdb::cli

@@ -1,0 +1,136 @@
+#include "prod/cli/invocation.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/status_macros.h"
+#include "prod/cli/contexts.h"
+#include "prod/cli/target.h"
+
+namespace graphdb::cli {
+namespace {
+
+std::string Environment(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+Format FormatOf(const std::string& name) {
+  if (name == "json") return Format::kJson;
+  return name == "jsonl" ? Format::kJsonLines : Format::kTable;
+}
+
+// The target for `address`, or for the default address if it is empty.
+absl::StatusOr<Target> TargetOfAddress(const std::string& address, const GlobalFlags& flags,
+                                       const Console& console) {
+  TargetInputs inputs;
+  inputs.address_flag = address;
+  inputs.address_env = Environment("GRAPHDB_ADDRESS");
+  inputs.ca_flag = flags.ca_file;
+  inputs.ca_env = Environment("GRAPHDB_CA_FILE");
+  inputs.no_tls = flags.no_tls;
+  const std::string path = flags.config.value_or(config::kDefaultConfigPath);
+  absl::StatusOr<config::Config> local = config::LoadConfig(path);
+  if (local.ok()) {
+    inputs.local = *std::move(local);
+  } else if (flags.config.has_value()) {
+    return local.status();
+  } else if (access(path.c_str(), R_OK) == 0) {
+    // With an explicit address, the default config file could only have supplied the CA.
+    if (address.empty() && inputs.address_env.empty()) return local.status();
+    PrintError(absl::StrCat("ignoring the local config: ", local.status().message()), console);
+  }
+  return ChooseTarget(inputs);
+}
+
+absl::StatusOr<Target> ResolveTarget(const ConnectOptions& options, const GlobalFlags& flags,
+                                     const Console& console) {
+  const bool global = options.cluster.empty();
+  if (global && flags.cluster.empty()) return TargetOfAddress(flags.address, flags, console);
+  if (global && !flags.address.empty()) {
+    return absl::InvalidArgumentError("--cluster and --address cannot be used together");
+  }
+  const std::string& text = global ? flags.cluster : options.cluster;
+  GRAPHDB_ASSIGN_OR_RETURN(const Contexts contexts, LoadContexts(ContextsPath()));
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<Context> context,
+                           ResolveContext(contexts, text, global ? "--cluster" : options.flag));
+  if (!context.has_value()) return TargetOfAddress(text, flags, console);
+  // A context carries its own trust. A command with two targets applies --ca-file and --no-tls
+  // only to those given as addresses.
+  TargetInputs inputs;
+  inputs.address_flag = context->address;
+  inputs.ca_env = context->ca_file;
+  if (global) {
+    inputs.ca_flag = flags.ca_file;
+    inputs.no_tls = flags.no_tls;
+  }
+  return ChooseTarget(inputs);
+}
+
+absl::StatusOr<std::optional<prod::ChannelTls>> TlsOf(const Target& target) {
+  std::optional<prod::ChannelTls> tls;
+  if (!target.tls) return tls;
+  tls.emplace();
+  if (!target.ca_file.empty()) {
+    GRAPHDB_ASSIGN_OR_RETURN(tls->ca_pem, prod::ReadCertificateFile(target.ca_file));
+  } else {
+    GRAPHDB_ASSIGN_OR_RETURN(tls->pinned_pem, prod::ReadCertificateFile(target.pinned_file));
+  }
+  return tls;
+}
+
+}  // namespace
+
+Invocation::Invocation(GlobalFlags flags, std::ostream& out, std::ostream& err,
+                       TransportFactory transports)
+    : flags_(std::move(flags)),
+      console_{out, err, FormatOf(flags_.format)},
+      make_transport_(std::move(transports)) {}
+
+Duration Invocation::timeout() const {
+  return Duration::Seconds(flags_.timeout_s.value_or(kTimeoutSecondsDefault));
+}
+
+client::Client* Invocation::Connect(const ConnectOptions& options) {
+  const absl::StatusOr<Target> target = ResolveTarget(options, flags_, console_);
+  absl::StatusOr<std::optional<prod::ChannelTls>> tls =
+      target.ok() ? TlsOf(*target) : target.status();
+  if (!tls.ok()) {
+    // A config file's error has one line for each mistake.
+    for (const absl::string_view line : absl::StrSplit(tls.status().message(), '\n')) {
+      PrintError(line, console_);
+    }
+    return nullptr;
+  }
+  client::ClientOptions client_options;
+  client_options.addresses = target->addresses;
+  client_options.timeout = options.timeout.value_or(timeout());
+  if (options.long_running && !flags_.timeout_s.has_value()) {
+    client_options.retry_for = client_options.timeout;
+    client_options.timeout = Duration::Seconds(kTimeoutSecondsMax);
+  }
+  client_options.on_long_wait = [this](const v1::ErrorInfo& last) {
+    PrintError(absl::StrCat("still trying, for up to ", timeout().milliseconds() / 1000,
+                            " s (--timeout): ", last.message()),
+               console_);
+  };
+  transports_.push_back(make_transport_(*std::move(tls)));
+  clients_.push_back(std::make_unique<client::Client>(client_options, transports_.back().get()));
+  return clients_.back().get();
+}
+
+ExitCode Invocation::Admin(v1::AdminRequest request, v1::AdminResponse* response,
+                           const ConnectOptions& options) {
+  client::Client* const client = Connect(options);
+  if (client == nullptr) return kUsage;
+  absl::StatusOr<v1::AdminResponse> answer = client->Admin(std::move(request));
+  if (!answer.ok()) return Report(answer.status(), console_);
+  *response = *std::move(answer);
+  return kOk;
+}
+
+}  // namespace graphdb::cli
