@@ -2,10 +2,16 @@
 
 import posixpath
 import re
+import urllib.parse
 
 from tree import Finding
 
-_LINK = re.compile(r"(?<!!)\[[^\]]*\]\(([^)\s]+)\)")
+# The target of a link or image, whose text may begin on an earlier line; of a link
+# definition; of an HTML attribute.
+_LINK = re.compile(r"""\]\(<?([^)\s>]+)>?(?:\s+"[^"]*")?\)|^ {0,3}\[[^\]^]+\]:\s+(\S+)\s*$"""
+                   r'|<(?:a|img)\s[^>]*?\b(?:href|src)="([^"]+)"')
+_HEADING = re.compile(r" {0,3}#{1,6}\s+(.*?)(?:\s+#+)?\s*")
+_HTML_ANCHOR = re.compile(r'<\w+\s[^>]*?\b(?:id|name)="([^"]+)"')
 _SPAN = re.compile(r"`([^`]+)`")
 _PATH = re.compile(r"(?:\.ci|core|sim|prod|proto|scenarios|fuzz|bench|docs|tools)/[\w./-]*\w/?")
 _LABEL = re.compile(r"//([\w/-]*):([\w./-]+)")
@@ -31,6 +37,35 @@ def _check_title(path, lines):
                       f"{len(titles)} lines start with `# `, expected exactly one title")
     elif any(line.strip() for line in lines[:titles[0] - 1]):
         yield Finding(path, titles[0], "title", "the title isn't the first line")
+
+
+def _anchors(lines):
+    """The anchors of a page, as GitHub derives them from its headings."""
+    anchors, repeats = set(), {}
+    for _, line, fenced in _prose(lines):
+        if fenced:
+            continue
+        anchors.update(_HTML_ANCHOR.findall(line))
+        heading = _HEADING.fullmatch(line)
+        if heading:
+            text = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading.group(1))
+            slug = re.sub(r"[^\w -]", "", text.lower()).replace(" ", "-")
+            anchors.add(f"{slug}-{repeats[slug]}" if slug in repeats else slug)
+            repeats[slug] = repeats.get(slug, 0) + 1
+    return anchors
+
+
+def _check_links(tree, path, number, line):
+    for groups in _LINK.findall(_SPAN.sub("code", line)):
+        link = "".join(groups)
+        if re.match(r"[a-z]+:", link):
+            continue
+        file, _, anchor = (urllib.parse.unquote(part) for part in link.partition("#"))
+        target = posixpath.normpath(posixpath.join(posixpath.dirname(path), file)) if file else path
+        if target.startswith(("/", "../")) or not tree.exists(target):
+            yield Finding(path, number, "link", f"`{link}` leads nowhere")
+        elif anchor and target.endswith(".md") and anchor not in _anchors(tree.lines(target)):
+            yield Finding(path, number, "anchor", f"`{link}`: {target} has no such heading")
 
 
 def _label_exists(tree, package, name):
@@ -69,10 +104,5 @@ def check(tree):
             if fenced:
                 yield from _check_command(tree, path, number, line)
                 continue
-            for link in _LINK.findall(line):
-                target = link.split("#")[0]
-                if re.match(r"[a-z]+:", link) or not target:
-                    continue
-                if not tree.exists(posixpath.join(posixpath.dirname(path), target)):
-                    yield Finding(path, number, "link", f"`{link}` leads nowhere")
+            yield from _check_links(tree, path, number, line)
             yield from _check_names(tree, path, number, line)

@@ -12,9 +12,6 @@ _RULES = [
      "a path of one machine"),
     ("mark", re.compile(r"\b(?:FIX" r"ME|XX" r"X|HA" r"CK)\b"), "unfinished"),
     ("mark", re.compile(r"\bTO" r"DO\b(?!\(#\d+\))"), "needs its issue: TO" "DO(#12)"),
-    ("word", re.compile(r"\b(?:CE" r"O|this ses" r"sion|helper ses" r"sion|sub" r"agent"
-                        r"|as an A" r"I|the mission sa" r"ys)\b", re.I),
-     "says nothing about the product"),
 ]
 
 

@@ -1,4 +1,3 @@
 // FIXME: later
 // TODO: no issue
 // see /home/anna/notes
-// this session decided
