@@ -1,0 +1,169 @@
+"""The external analyzers: which files each takes, what its result depends on, how it runs."""
+
+import hashlib
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+_INCLUDE = re.compile(r'^#\s*include\s*"([^"]+)"', re.MULTILINE)
+_SOURCED = re.compile(r"# shellcheck source=(\S+)")
+_SHELL = re.compile(r"#!.*\b(?:ba|da)?sh\b|# shellcheck shell=")
+_PYTHON = re.compile(r"#!.*\bpython")
+_PYTHON_TEST = re.compile(r"test_.*|.*_test(?:\.py)?|.*selftest\.py")
+_DIAGNOSTIC = re.compile(r"^(?=(?:\S+:\d+:\d+: )?(?:warning|error): )", re.MULTILINE)
+
+
+class Analyzer:
+    """One program. Paths are relative to `root`; `new` holds those that are not exempt."""
+
+    name = ""
+    program = ""
+
+    def __init__(self, root: Path, cache: Path, new: set[str]) -> None:
+        self.root = root
+        self.cache = cache
+        self.new = new
+
+    def text(self, path: str) -> str:
+        file = self.root / path
+        return file.read_text(encoding="utf-8", errors="replace") if file.is_file() else ""
+
+    def takes(self, path: str) -> bool:
+        raise NotImplementedError
+
+    def units(self, paths: list[str]) -> list[str]:
+        """Returns the files to run the program on so that all of `paths` are checked."""
+        return paths
+
+    def inputs(self, path: str) -> list[str]:
+        """Returns the other files whose content can change the findings."""
+        return []
+
+    def prepare(self) -> None:
+        """Runs once before the first call of `findings`."""
+
+    def arguments(self, path: str) -> list[str]:
+        raise NotImplementedError
+
+    def execute(self, path: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([self.program, *self.arguments(path)], cwd=self.root,
+                              stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8",
+                              errors="replace", check=False)
+
+    def findings(self, path: str) -> str:
+        """Returns the program's complaints, or "" if the file is clean."""
+        result = self.execute(path)
+        if result.returncode == 0:
+            return ""
+        return (result.stdout + result.stderr).strip() or f"exit status {result.returncode}"
+
+
+class ClangTidy(Analyzer):
+    name = "clang-tidy"
+    program = "clang-tidy-14"
+
+    def takes(self, path: str) -> bool:
+        return path.endswith((".cc", ".h"))
+
+    def _new_headers(self, path: str) -> set[str]:
+        seen: set[str] = set()
+        waiting = [path]
+        while waiting:
+            included = set(_INCLUDE.findall(self.text(waiting.pop()))) - seen
+            seen |= included
+            waiting += included
+        return seen & self.new
+
+    def units(self, paths: list[str]) -> list[str]:
+        # A header is checked with the sources that include it, and alone only without one.
+        covered = {header for path in paths if path.endswith(".cc")
+                   for header in self._new_headers(path)}
+        return [path for path in paths if path not in covered]
+
+    def inputs(self, path: str) -> list[str]:
+        return [".clang-tidy", *sorted(self._new_headers(path))]
+
+    def prepare(self) -> None:
+        protos = sorted(f"proto/{file.name}" for file in self.root.glob("proto/*.proto"))
+        content = "\0".join(path + self.text(path) for path in protos)
+        self._generated = self.cache / f"proto-{hashlib.sha256(content.encode()).hexdigest()}"
+        if self._generated.exists() or not protos:
+            return
+        folder = tempfile.mkdtemp(dir=self.cache)
+        try:
+            subprocess.run(["protoc", "-I.", f"--cpp_out={folder}", f"--grpc_out={folder}",
+                            "--plugin=protoc-gen-grpc=/usr/bin/grpc_cpp_plugin", *protos],
+                           cwd=self.root, check=True)
+            os.rename(folder, self._generated)
+        except OSError:
+            if not self._generated.exists():  # Otherwise a concurrent run was faster.
+                raise
+        finally:
+            shutil.rmtree(folder, ignore_errors=True)
+
+    def arguments(self, path: str) -> list[str]:
+        headers = "|".join(re.escape(header) for header in sorted(self._new_headers(path)))
+        return ["--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({headers})$", path,
+                "--", "-xc++", "-std=c++20", "-DNDEBUG", "-w", "-ferror-limit=0",
+                "-fdelayed-template-parsing", "-iquote", ".", "-iquote", str(self._generated)]
+
+    def findings(self, path: str) -> str:
+        result = self.execute(path)
+        diagnostics = [text for text in _DIAGNOSTIC.split(result.stdout) if text.strip()]
+        if result.returncode != 0 and (result.returncode < 0 or not diagnostics):
+            return result.stderr.strip() or f"exit status {result.returncode}"
+        # The build decides what compiles: clang 14 rejects parts of C++20 that g++ accepts, and
+        # still analyzes the rest. A missing header, however, leaves nothing to analyze.
+        return "".join(text for text in diagnostics
+                       if "[clang-diagnostic-error]" not in text or "file not found" in text
+                       ).replace(f"{self.root}/", "").strip()
+
+
+class ShellCheck(Analyzer):
+    name = program = "shellcheck"
+
+    def takes(self, path: str) -> bool:
+        return path.endswith(".sh") or bool(_SHELL.match(self.text(path)))
+
+    def inputs(self, path: str) -> list[str]:
+        return _SOURCED.findall(self.text(path))
+
+    def arguments(self, path: str) -> list[str]:
+        return ["--norc", "--external-sources", "--source-path=SCRIPTDIR", "--format=gcc", path]
+
+
+class Flake8(Analyzer):
+    name = program = "flake8"
+
+    def takes(self, path: str) -> bool:
+        return path.endswith(".py") or bool(_PYTHON.match(self.text(path)))
+
+    def inputs(self, path: str) -> list[str]:
+        return [".flake8"]
+
+    def arguments(self, path: str) -> list[str]:
+        return ["--config=.flake8", path]
+
+
+class Mypy(Flake8):
+    name = program = "mypy"
+
+    def takes(self, path: str) -> bool:
+        return super().takes(path) and not _PYTHON_TEST.fullmatch(Path(path).name)
+
+    def inputs(self, path: str) -> list[str]:
+        return sorted(str(file.relative_to(self.root))
+                      for file in (self.root / path).parent.glob("*.py"))
+
+    def arguments(self, path: str) -> list[str]:
+        # mypy's own cache goes by module name, which only a folder makes unique.
+        folder = hashlib.sha256(str(Path(path).parent).encode()).hexdigest()[:16]
+        return ["--config-file=", "--disallow-untyped-defs", "--follow-imports=silent",
+                "--ignore-missing-imports", "--no-error-summary",
+                f"--cache-dir={self.cache}/mypy-{folder}", path]
+
+
+ANALYZERS: list[type[Analyzer]] = [ClangTidy, ShellCheck, Flake8, Mypy]
