@@ -46,14 +46,15 @@ done
 
 # Replay lines name a commit; a changed tree is none.
 mkdir -p "$tmp/tree/tools" "$tmp/tree/docs"
-touch "$tmp/tree/docs/campaigns.csv"
+touch "$tmp/tree/docs/mutants.md"
+cp "$root/.gitignore" "$tmp/tree"
 cp "$root/tools/setup" "$tmp/tree/tools"
 git_there() { git -C "$tmp/tree" -c user.name=x -c user.email=x@localhost "$@"; }
 git_there init -q && git_there add . && git_there commit -q -m x
 head=$(git_there rev-parse --short=12 HEAD)
 named() { bash -c '. "$1/tools/setup"; tree_commit | sed "s/\$/;/"' - "$tmp/tree"; }
 expect 0 "$head;" named
-echo row >>"$tmp/tree/docs/campaigns.csv"
+echo row >>"$tmp/tree/docs/mutants.md"
 expect 0 "$head;" named
 echo >>"$tmp/tree/tools/setup"
 expect 0 "$head-dirty;" named
@@ -115,6 +116,19 @@ stand_in dpkg-query 'exit 1'
 stand_in id 'echo 1000'
 stand_in sudo 'exit 1'
 expect 2 "apt-get update && apt-get install -y" with_stand_ins "$root/tools/demo"
+
+# A finished campaign is recorded in the ledger, and git sees no change.
+mkdir -p "$tmp/installed" "$tmp/tree/tools/dev.d"
+stand_in installed/dpkg-query 'echo installed'
+cp "$root/tools/dev" "$tmp/tree/tools" && cp "$root/tools/dev.d/campaign" "$tmp/tree/tools/dev.d"
+stand_in tree/tools/campaigns/quick 'echo "campaign: result=clean seeds=1..2"'
+git_there add . && git_there commit -q -m campaign
+quick() { env PATH="$tmp/installed:$PATH" "$@" "$tmp/tree/tools/dev" campaign quick; }
+expect 0 ",quick," quick
+expect 0 ",1..2," cat "$tmp/tree/out/campaigns/ledger.csv"
+expect 0 "" test -z "$(git_there status --porcelain)"
+expect 0 ",quick," quick GRAPHDB_CAMPAIGN_LEDGER="$tmp/elsewhere/ledger.csv"
+expect 0 ",1..2," cat "$tmp/elsewhere/ledger.csv"
 
 # As root: update comes first, nothing is asked, a failure stops the command.
 stand_in id 'echo 0'
