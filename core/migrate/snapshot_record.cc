@@ -126,9 +126,10 @@ void RecordTally::Add(const SnapshotRecord& record) {
     ++digest_.nodes;
   } else {
     ++digest_.edges;
-    begin[1] = 'h';
-    StoreFixed(begin + 2, key.id);
-    digest_.out_ends.Add(HashOf(begin + 1, ends));
+    char* const half = body - 1 - kIdBytes;
+    half[0] = 'h';
+    StoreFixed(half + 1, key.id);
+    digest_.out_ends.Add(HashOf(half, ends));
   }
 
   char* const content = begin + kIdBytes;

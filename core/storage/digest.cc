@@ -11,11 +11,10 @@
 namespace graphdb::storage {
 namespace {
 
-Hash128 EndsDigest(const Hash128& key, RelationshipId id, const graph::RelationshipEnds& ends,
-                   Timestamp ts) {
+// Without the version: an update of properties writes the out edge alone.
+Hash128 EndsDigest(const Hash128& key, RelationshipId id, const graph::RelationshipEnds& ends) {
   std::string bytes(1, 'h');
   PutFixed64(&bytes, id.value());
-  PutFixed64(&bytes, ts.value());
   PutBytes(&bytes, ends.type);
   PutFixed64(&bytes, ends.start.value());
   PutFixed64(&bytes, ends.end.value());
@@ -34,7 +33,7 @@ void GraphDigest::AddRelationship(const Hash128& key, const graph::Relationship&
                                   Timestamp version) {
   exact.Add(graph::RelationshipDigest(key, r, version));
   content.Add(graph::RelationshipDigest(key, r, std::nullopt));
-  out_ends.Add(EndsDigest(key, r.id, {r.type, r.start, r.end}, version));
+  out_ends.Add(EndsDigest(key, r.id, {r.type, r.start, r.end}));
   ++edges;
 }
 
@@ -81,7 +80,7 @@ absl::Status DigestScan::AddEntry(const ScanEntry& entry) {
   }
   if (key.tag == Tag::kRelationship) {
     GRAPHDB_ASSIGN_OR_RETURN(const auto ends, graph::DecodeEnds(entry.value));
-    result_.record_ends.Add(EndsDigest(key_, key.relationship, ends, entry.ts));
+    result_.record_ends.Add(EndsDigest(key_, key.relationship, ends));
     return absl::OkStatus();
   }
   GRAPHDB_ASSIGN_OR_RETURN(const graph::Relationship r,
@@ -89,7 +88,7 @@ absl::Status DigestScan::AddEntry(const ScanEntry& entry) {
   if (key.outgoing) {
     result_.AddRelationship(key_, r, entry.ts);
   } else {
-    result_.in_ends.Add(EndsDigest(key_, r.id, {r.type, r.start, r.end}, entry.ts));
+    result_.in_ends.Add(EndsDigest(key_, r.id, {r.type, r.start, r.end}));
   }
   return absl::OkStatus();
 }
