@@ -45,14 +45,19 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> state, reader_.Get(StateKey(shard_)));
   if (state.has_value()) GRAPHDB_RETURN_IF_ERROR(ParseRecord("shard state", *state, &state_));
   slots_ = SlotsOf(state_);
-  using Body = v1::ShardCommand;
-  if (command.body_case() == Body::kAdopt) return Adopt(command.adopt());
+  if (command.has_adopt()) return Adopt(command.adopt());
   if (command.epoch() != state_.epoch() && !GRAPHDB_MUTANT("rule-O1.stale-epoch")) {
     GRAPHDB_COVER("shard.stale_epoch_refused");
     result_->stale_epoch = true;
     return absl::OkStatus();
   }
   CountInTestFormat();
+  GRAPHDB_RETURN_IF_ERROR(RunBody(command));
+  return LogChanges();
+}
+
+absl::Status Applier::RunBody(const v1::ShardCommand& command) {
+  using Body = v1::ShardCommand;
   switch (command.body_case()) {
     case Body::kCommit:
       return Commit(command.commit());
@@ -75,9 +80,9 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
     case Body::kCollect:
       return Collect(command.collect());
     case Body::kClusterVersion:
-      SetVersion(command.cluster_version().version());
-      return absl::OkStatus();
+      return SetVersion(command.cluster_version().version());
     case Body::kControl:
+      return Control(command.control());
     case Body::kAdopt:
     case Body::BODY_NOT_SET:
       break;
@@ -158,6 +163,7 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
 
 absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
                                        const Touched& touched) {
+  if (RefusesWrites()) return false;
   GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> newer,
                            NewerVersion(reader_, start_ts, touched));
   if (newer.has_value()) {
@@ -202,14 +208,18 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     return absl::DataLossError(
         absl::StrCat("commit at ", commit_ts.value(), " of a start at ", start_ts.value()));
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(start_ts, commit.part(), touched));
+  GRAPHDB_ASSIGN_OR_RETURN(bool valid, Validate(start_ts, commit.part(), touched));
+  if (valid && commit_ts.value() <= state_.closed() && !GRAPHDB_MUTANT("rule-C2.close")) {
+    Refuse(v1::VERDICT_CONFLICT, "the commit timestamp is closed");
+    valid = false;
+  }
   if (!valid) {
     // A copy of this request that comes later must not find the way free.
     PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
     return absl::OkStatus();
   }
   for (const v1::TxnWrite& write : commit.part().writes()) {
-    PutWrite(write.key(), commit_ts, write.tombstone(), write.value());
+    PutClientWrite(write.key(), commit_ts, write.tombstone(), write.value());
   }
   PutDedupe(txn, commit_ts, commit.result());
   result_->verdict = v1::VERDICT_DONE;
@@ -264,6 +274,7 @@ void Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched) {
   v1::PreparedRecord prepared;
   *prepared.mutable_txn() = prepare.txn();
   prepared.set_home(prepare.home());
+  prepared.set_closed(state_.closed());
   for (const v1::TxnWrite& write : prepare.part().writes()) {
     v1::WriteIntentRecord intent;
     intent.set_start_ts(start_ts.value());
@@ -307,7 +318,7 @@ absl::Status Applier::DropIntents(Timestamp start_ts, std::optional<Timestamp> c
       return absl::DataLossError(absl::StrCat("write intent of ", start_ts.value(), " is missing"));
     }
     if (commit_ts.has_value()) {
-      PutWrite(key, *commit_ts, intent->tombstone(), intent->value());
+      PutClientWrite(key, *commit_ts, intent->tombstone(), intent->value());
     }
     batch_->Delete(intent_key);
   }

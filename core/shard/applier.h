@@ -38,6 +38,7 @@ class Applier {
   absl::Status Run(const v1::ShardCommand& command);
 
  private:
+  absl::Status RunBody(const v1::ShardCommand& command);
   absl::Status Commit(const v1::OneShardCommit& commit);
   absl::Status Prepare(const v1::Prepare& prepare);
   absl::Status Decide(const v1::Decide& decide);
@@ -75,8 +76,20 @@ class Applier {
   absl::Status DropFence(const RequestAge& age);
   absl::StatusOr<Timestamp> OldestOpen() const;
   void PutState();
-  void SetVersion(uint32_t version);
+  absl::Status SetVersion(uint32_t version);
   void CountInTestFormat();
+
+  // applier_control.cc. The functions that return a bool return false if they refuse the entry.
+  absl::Status Control(const v1::ShardControl& control);
+  absl::StatusOr<bool> RunControl(const v1::ShardControl& control);
+  absl::StatusOr<bool> ChangeHolds(const v1::ShardControl& control);
+  bool SetWriteFence(const v1::WriteFence& wanted);
+  // Sets the verdict if a fence or an import stops client writes.
+  bool RefusesWrites();
+  // Writes a version for a transaction and adds it to the entry's change record.
+  void PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);
+  absl::Status LogChanges();
+  absl::Status NoteEarlierWrites();
 
   absl::StatusOr<std::optional<v1::TxnRecord>> Record(const v1::TxnId& txn) const;
   absl::StatusOr<std::optional<v1::DedupeRecord>> Dedupe(uint64_t session, uint64_t sequence) const;
@@ -91,6 +104,8 @@ class Applier {
   ApplyResult* const result_;
   v1::ShardStateRecord state_;
   storage::SlotSet slots_;
+  v1::ChangeRecord change_;  // an entry commits at most one transaction
+  uint64_t held_bytes_ = 0;  // what this entry adds to the budgets of holds
 };
 
 }  // namespace graphdb::shard

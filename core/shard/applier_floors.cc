@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
+#include "core/shard/import_target.h"
 #include "core/storage/collect.h"
 
 namespace graphdb::shard {
@@ -16,11 +17,13 @@ void Applier::PutState() {
   result_->state_changed = true;
 }
 
-void Applier::SetVersion(uint32_t version) {
-  if (version <= state_.cluster_version()) return;
+absl::Status Applier::SetVersion(uint32_t version) {
+  if (version <= state_.cluster_version()) return absl::OkStatus();
   GRAPHDB_COVER("shard.cluster_version_switched");
+  if (version == kMigrationClusterVersion) GRAPHDB_RETURN_IF_ERROR(NoteEarlierWrites());
   state_.set_cluster_version(version);
   PutState();
+  return absl::OkStatus();
 }
 
 // What the test-only format does otherwise than version 1. It goes by the version that this
@@ -83,7 +86,9 @@ absl::Status Applier::RaiseFloors(const v1::RaiseFloors& floors) {
   state_.set_dedupe_floor(std::max(state_.dedupe_floor(), dedupe));
   // Whoever may still commit here started at or above the read floor: what a collection
   // takes away can't hide a conflict from it (rule T1).
-  const uint64_t read = std::min(floors.read_floor(), state_.start_ts_floor());
+  uint64_t read = std::min(floors.read_floor(), state_.start_ts_floor());
+  const uint64_t held = state_.changes().versions_from();
+  if (held != 0 && !GRAPHDB_MUTANT("rule-C3.keeps-versions")) read = std::min(read, held);
   state_.set_read_floor(std::max(state_.read_floor(), read));
   PutState();
   GRAPHDB_RETURN_IF_ERROR(DropFinishedRecords());
@@ -104,13 +109,11 @@ absl::Status Applier::Collect(const v1::Collect& collect) {
     GRAPHDB_COVER("shard.collect_came_late");
     return absl::OkStatus();
   }
-  std::vector<storage::KeyRange> ranges;
-  for (const storage::Tag tag :
-       {storage::Tag::kEdge, storage::Tag::kNode, storage::Tag::kRelationship}) {
-    for (const storage::SlotRange& span : slots_.ranges()) {
-      ranges.push_back(storage::LogicalRange(tag, span));
-    }
+  // Imported versions arrive in any order, and reads still need the versions below them.
+  if (state_.import().copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
+    return absl::OkStatus();
   }
+  const std::vector<storage::KeyRange> ranges = VersionRanges(slots_);
   storage::CollectOptions options;
   options.floor = Timestamp(state_.read_floor());
   if (GRAPHDB_MUTANT("rule-L5.collect-above-floor")) options.floor = kMaxTimestamp;

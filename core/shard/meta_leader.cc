@@ -72,7 +72,15 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
       return;
     }
     case Body::kPutCopy:
-    case Body::kRaiseAllocators:
+    case Body::kRaiseAllocators: {
+      // The sender has seen a shard at cluster version 2, so every member knows these commands.
+      v1::MetaCommand command;
+      if (request.has_put_copy()) *command.mutable_put_copy() = request.put_copy();
+      if (request.has_raise_allocators()) {
+        *command.mutable_raise_allocators() = request.raise_allocators();
+      }
+      return Propose(std::move(command), event.id, effects);
+    }
     case Body::BODY_NOT_SET:
       break;
   }
@@ -99,8 +107,10 @@ void MetaLeader::Propose(v1::MetaCommand command, uint64_t request, Effects* eff
 void MetaLeader::On(const meta_event::Applied& event, Effects* effects) {
   applied_ = event.index;
   const MetaApplyResult& result = event.result;
-  if (leading_ && !result.refused && result.kind == v1::MetaCommand::kFound) {
-    // This leader began before there was a state to take its bound from.
+  const bool jumps =
+      result.kind == v1::MetaCommand::kFound || result.kind == v1::MetaCommand::kRaiseAllocators;
+  if (leading_ && !result.refused && jumps) {
+    // Restored or imported versions may have any timestamp up to the new bound.
     StepOracle(oracle_event::Founded{result.oracle_bound}, effects);
   }
   const auto found = proposals_.find(result.proposal);

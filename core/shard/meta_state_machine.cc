@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
@@ -38,6 +39,7 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   state->set_peers(found.peers());
   state->set_cluster_key(found.cluster_key());
   state->set_cluster_version(1);
+  if (found.has_copy()) *state->mutable_copy() = found.copy();
 }
 
 void ApplyMember(const v1::MetaMember& member, v1::MetaStateView* state) {
@@ -61,6 +63,15 @@ void ApplyAllocate(const v1::AllocateIds& allocate, v1::MetaStateView* state,
   result->first_id = first;
   result->count = allocate.count();
   state->set_id_bound(first + allocate.count() - 1);
+}
+
+void ApplyRaiseAllocators(const v1::RaiseAllocators& raise, v1::MetaStateView* state) {
+  if (!GRAPHDB_MUTANT("rule-M1.import-raises-oracle")) {
+    state->set_oracle_bound(std::max(state->oracle_bound(), raise.timestamp() + 1));
+  }
+  if (GRAPHDB_MUTANT("rule-M1.import-raises-ids")) return;
+  state->set_id_bound(std::max(state->id_bound(), raise.id()));
+  state->set_id_floor(state->id_bound());
 }
 
 absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
@@ -91,7 +102,14 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
           std::max(state->cluster_version(), command.cluster_version().version()));
       return absl::OkStatus();
     case Body::kPutCopy:
+      // The proposer is answered with the state, and sees there whether it has won.
+      if (command.put_copy().state().revision() == state->copy().revision() + 1) {
+        *state->mutable_copy() = command.put_copy().state();
+      }
+      return absl::OkStatus();
     case Body::kRaiseAllocators:
+      ApplyRaiseAllocators(command.raise_allocators(), state);
+      return absl::OkStatus();
     case Body::BODY_NOT_SET:
       break;
   }

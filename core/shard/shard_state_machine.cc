@@ -45,6 +45,12 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.collect_after = record->collect_after();
   view.collect_due = Timestamp(record->collect_due());
   view.cluster_version = VersionOf(record->cluster_version());
+  view.versions_held_from = Timestamp(record->changes().versions_from());
+  view.first_change = record->changes().first();
+  view.hold_clock_ms = record->changes().clock_ms();
+  view.next_hold_expiry_ms = record->changes().next_expiry_ms();
+  if (record->has_write_fence()) view.write_fence = record->write_fence();
+  if (record->has_import()) view.import = record->import();
   return view;
 }
 

@@ -54,6 +54,7 @@ class ShardLeader::Impl {
     std::vector<storage::KeyRange> ranges;
     std::vector<uint32_t> limits;  // of entries, for each range; 0: none
     Timestamp ts;
+    bool plain_scan = false;       // as in ReadRequest
     bool confirmed = false;        // its ReadIndex round is done
     LogIndex index;                // has to be applied
     uint64_t after_proposal = 0;   // the pipeline as it was has to be through
@@ -137,7 +138,14 @@ class ShardLeader::Impl {
   void ConfirmRead(uint64_t id);
   void TryRead(uint64_t id);
   void TryReads();
+  void ServeImportRead(uint64_t id, const Read& read, uint64_t token);
   absl::StatusOr<v1::ReadResponse> ServeRead(const Read& read);
+  absl::StatusOr<v1::ReadResponse> ReadStored(const Read& read, Timestamp ts);
+
+  // control.cc
+  void StartControl(uint64_t id, const v1::ShardControl& control);
+  void ReplyControl(uint64_t id, const shard::ApplyResult& result);
+  void ServeChanges(uint64_t id, const v1::ReadChanges& range);
 
   // watches.cc
   Watch* WatchOn(Timestamp start_ts);

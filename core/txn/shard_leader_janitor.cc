@@ -54,7 +54,8 @@ void ShardLeader::Impl::NoteApplied(const shard::ApplyResult& result) {
     open_home_.erase(result.start_ts);
   }
   const bool leaves_something = result.kind == Body::kCommit || result.kind == Body::kPrepare ||
-                                result.kind == Body::kQuestion || result.kind == Body::kFence;
+                                result.kind == Body::kQuestion || result.kind == Body::kFence ||
+                                result.kind == Body::kControl;
   if (leaves_something) {
     active_period_ = periods_;
     ArmJanitor();
@@ -180,7 +181,9 @@ void ShardLeader::Impl::ProposeFloors() {
   // Below the start_ts floor in any case.
   const Timestamp read =
       sample(std::max(options_.txn_life_periods, options_.version_retention_periods));
-  const bool collects = state_.collect_due != Timestamp() && read > state_.read_floor;
+  const bool held =
+      state_.versions_held_from != Timestamp() && state_.versions_held_from <= state_.read_floor;
+  const bool collects = state_.collect_due != Timestamp() && read > state_.read_floor && !held;
   const bool rises = start > state_.start_ts_floor || dedupe > state_.dedupe_floor || collects;
   if (!rises && more_to_drop_) return DropMore();
   if (!rises || proposals_.count(floors_proposal_) > 0) return;

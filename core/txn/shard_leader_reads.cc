@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/storage/mvcc.h"
+#include "core/storage/plain_scan.h"
 #include "core/txn/shard_leader_impl.h"
 
 namespace graphdb::txn {
@@ -25,7 +26,8 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
   Read read;
   read.ts = Timestamp(request.read_ts());
   if (request.read_ts() == 0) return Reply(id, v1::SHARD_INVALID, "read_ts: 0");
-  if (BelowReadFloor(read)) return RefuseTooOld(id);
+  if (request.import_token() == 0 && BelowReadFloor(read)) return RefuseTooOld(id);
+  read.plain_scan = request.plain_scan();
   bool owned = true;
   for (const std::string& key : request.keys()) {
     const absl::Status sound = shard::CheckKey(key);
@@ -41,6 +43,7 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
   }
   if (!owned) return Reply(id, v1::SHARD_STALE_EPOCH);
   read.keys.assign(request.keys().begin(), request.keys().end());
+  if (request.import_token() != 0) return ServeImportRead(id, read, request.import_token());
   const bool plausible =
       request.read_ts() <= seen_.value() + kReadAhead && !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
   reads_.insert_or_assign(id, std::move(read));
@@ -117,6 +120,12 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
     reads_.erase(found);
     return RefuseTooOld(id);
   }
+  if (state_.import.unreadable()) {
+    reads_.erase(found);
+    return Reply(id, v1::SHARD_IMPORTING,
+                 "the graph cannot be read until the running import ends; if it was interrupted, "
+                 "run it again");
+  }
   v1::ShardResponse response;
   absl::StatusOr<v1::ReadResponse> answer =
       blockers.ok() ? ServeRead(read) : absl::StatusOr<v1::ReadResponse>(blockers.status());
@@ -129,16 +138,36 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
   Emit(shard_effect::Reply{id, std::move(response)});
 }
 
+// A replica that has the import's token has applied everything that earlier imports wrote, and the
+// import does not read a range after it has written there.
+void ShardLeader::Impl::ServeImportRead(uint64_t id, const Read& read, uint64_t token) {
+  if (state_.import.token() > token) return Reply(id, v1::SHARD_IMPORTING);
+  if (state_.import.token() < token || state_.import.step() < v1::IMPORT_COPY) {
+    return Reply(id, v1::SHARD_BUSY, "the import has not begun here");
+  }
+  absl::StatusOr<v1::ReadResponse> answer = ReadStored(read, read.ts);
+  if (!answer.ok()) return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
+  v1::ShardResponse response;
+  *response.mutable_read() = *std::move(answer);
+  Emit(shard_effect::Reply{id, std::move(response)});
+}
+
 absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ServeRead(const Read& read) {
   GRAPHDB_CHECK_GE(read.ts, state_.read_floor) << "what it would see may have been collected";
   GRAPHDB_CHECK_LE(read.ts, covered_.ts) << "another leader may have committed below it";
+  const bool hides = state_.import.copying() && !GRAPHDB_MUTANT("rule-M1.import-is-hidden");
+  return ReadStored(
+      read, hides ? std::min(read.ts, Timestamp(state_.import.visible_through())) : read.ts);
+}
+
+absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ReadStored(const Read& read, Timestamp ts) {
   v1::ReadResponse out;
   size_t bytes = 0;
   // At least one key, or entry of a range, is always read: whoever asks gets on.
   const bool in_short = GRAPHDB_BUGGIFY("txn.short_read");
   for (const std::string& key : read.keys) {
     if (bytes >= options_.read_bytes_max || (in_short && out.keys_read() > 0)) break;
-    GRAPHDB_ASSIGN_OR_RETURN(auto version, storage::ReadAt(engine_, key, read.ts));
+    GRAPHDB_ASSIGN_OR_RETURN(auto version, storage::ReadAt(engine_, key, ts));
     out.set_keys_read(out.keys_read() + 1);
     if (!version.has_value() || version->tombstone) continue;
     bytes += key.size() + version->value.size();
@@ -155,13 +184,15 @@ absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ServeRead(const Read& read) 
     }
     const uint32_t limit = read.limits[i];
     storage::ScanOptions scan;
-    scan.ts = read.ts;
+    scan.ts = ts;
     scan.entries_max =
         limit == 0 ? options_.read_entries_max : std::min(limit, options_.read_entries_max);
     if (in_short) scan.entries_max = 1;
     scan.bytes_max = options_.read_bytes_max - bytes;
     GRAPHDB_ASSIGN_OR_RETURN(storage::ScanPage page,
-                             storage::ScanThrough(engine_, &cache_, read.ranges[i], scan));
+                             read.plain_scan
+                                 ? storage::ScanPlainly(engine_, read.ranges[i], scan)
+                                 : storage::ScanThrough(engine_, &cache_, read.ranges[i], scan));
     for (storage::ScanEntry& from : page.entries) {
       bytes += from.logical_key.size() + from.value.size();
       v1::ReadEntry* entry = result->add_entries();

@@ -136,7 +136,9 @@ void ShardLeader::Impl::On(const shard_event::Request& event) {
       *command.mutable_finish() = event.request.finish();
       break;
     case v1::ShardRequest::kControl:
+      return StartControl(event.id, event.request.control());
     case v1::ShardRequest::kChanges:
+      return ServeChanges(event.id, event.request.changes());
     case v1::ShardRequest::BODY_NOT_SET:
       return Reply(event.id, v1::SHARD_INVALID, "empty request");
   }
@@ -264,6 +266,9 @@ void ShardLeader::Impl::StartQuestion(uint64_t id, const v1::TxnStatusQuestion& 
 void ShardLeader::Impl::ReplyApplied(const Proposal& proposal, const shard::ApplyResult& result) {
   if (result.fence == v1::FENCE_PENDING) return SettleFence(proposal, result);
   if (proposal.request == 0) return;
+  if (result.kind == v1::ShardCommand::kControl && !result.stale_epoch) {
+    return ReplyControl(proposal.request, result);
+  }
   v1::ShardResponse response;
   if (result.stale_epoch) {
     response.set_status(v1::SHARD_STALE_EPOCH);

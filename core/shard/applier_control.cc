@@ -1,0 +1,126 @@
+// The part of Applier that cluster version 2 adds: ShardControl entries, and the effects of holds
+// and fences on client writes.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/applier.h"
+#include "core/shard/change_log.h"
+#include "core/shard/hold_table.h"
+#include "core/shard/import_target.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::shard {
+
+absl::Status Applier::Control(const v1::ShardControl& control) {
+  if (control.action_case() == v1::ShardControl::ACTION_NOT_SET) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
+  result_->control_refused = !accepted;
+  PutState();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
+  ImportTarget import(shard_, slots_, reader_, &state_, batch_);
+  switch (control.action_case()) {
+    case v1::ShardControl::kClose:
+      state_.set_closed(std::max(state_.closed(), control.close()));
+      return true;
+    case v1::ShardControl::kWriteFence:
+      return SetWriteFence(control.write_fence());
+    case v1::ShardControl::kImportStep:
+      return import.SetStep(control.import_step());
+    case v1::ShardControl::kImportVersions:
+      return import.AddVersions(control.import_versions());
+    case v1::ShardControl::kUndoImport:
+      return import.Undo(control.undo_import(), &result_->undo_after);
+    default:
+      return ChangeHolds(control);
+  }
+}
+
+absl::StatusOr<bool> Applier::ChangeHolds(const v1::ShardControl& control) {
+  GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
+  v1::ChangeLogState* const log = state_.mutable_changes();
+  bool accepted = true;
+  if (control.has_take_hold()) accepted = holds.Take(control.take_hold(), *log);
+  if (control.has_renew_hold()) accepted = holds.Renew(control.renew_hold(), *log);
+  if (control.has_release_hold()) accepted = holds.Release(control.release_hold(), log);
+  log->set_clock_ms(std::max(log->clock_ms(), control.advance_hold_clock()));
+  holds.Store(log, batch_);
+  return accepted;
+}
+
+bool Applier::SetWriteFence(const v1::WriteFence& wanted) {
+  v1::WriteFence* const fence = state_.mutable_write_fence();
+  if (wanted.epoch() < fence->epoch() && !GRAPHDB_MUTANT("rule-M2.epoch")) return false;
+  // The timestamp stays valid for as long as the shard has been fenced without interruption.
+  const uint64_t timestamp = wanted.timestamp() != 0 ? wanted.timestamp() : fence->timestamp();
+  fence->set_epoch(wanted.epoch());
+  fence->set_enabled(wanted.enabled());
+  fence->set_timestamp(wanted.enabled() ? timestamp : 0);
+  return true;
+}
+
+bool Applier::RefusesWrites() {
+  if (state_.write_fence().enabled() && !GRAPHDB_MUTANT("rule-M2.fence-refuses")) {
+    Refuse(v1::VERDICT_READ_ONLY,
+           "the database is read-only; `graphdb-cli readonly disable` allows writes again");
+    return true;
+  }
+  if (BlocksWrites(state_.import()) && !GRAPHDB_MUTANT("rule-M1.import-blocks-writes")) {
+    Refuse(v1::VERDICT_READ_ONLY,
+           "writes are disabled until the running import ends; if it was interrupted, run it "
+           "again or run `graphdb-cli import --abort`");
+    return true;
+  }
+  return false;
+}
+
+void Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
+                             absl::string_view value) {
+  PutWrite(key, ts, tombstone, value);
+  if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
+    state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));
+    PutState();
+  }
+  if (state_.changes().bytes_limit() == 0) return;  // there is no hold
+  held_bytes_ += key.size() + value.size();
+  if (!state_.changes().logging() || !storage::IsElementKey(key)) return;
+  if (tombstone && GRAPHDB_MUTANT("rule-C1.logs-deletes")) return;
+  change_.set_commit_ts(ts.value());
+  v1::TxnWrite* const write = change_.add_writes();
+  write->set_key(std::string(key));
+  write->set_value(std::string(value));
+  write->set_tombstone(tombstone);
+}
+
+absl::Status Applier::LogChanges() {
+  if (held_bytes_ == 0) return absl::OkStatus();
+  v1::ChangeLogState* const log = state_.mutable_changes();
+  log->set_bytes(log->bytes() + held_bytes_);
+  if (change_.writes_size() > 0) AppendChange(shard_, std::move(change_), log, batch_);
+  if (log->bytes() > log->bytes_limit()) {
+    GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
+    holds.Store(log, batch_);
+  }
+  PutState();
+  return absl::OkStatus();
+}
+
+// Version 1 does not record whether clients have written, but every commit leaves a dedupe record
+// at its home shard, and a dedupe record that is dropped leaves a mark for good.
+absl::Status Applier::NoteEarlierWrites() {
+  for (const absl::string_view prefix : {"dedupe/", "dropped/"}) {
+    const storage::KeyRange range =
+        storage::PrefixRange(storage::ShardKey(storage::Tag::kShardMeta, shard_, prefix));
+    const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
+    if (it->Valid()) state_.set_written(true);
+    GRAPHDB_RETURN_IF_ERROR(it->status());
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,134 @@
+#include "core/shard/hold_table.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/change_log.h"
+#include "core/shard/records.h"
+#include "core/storage/keys.h"
+
+namespace graphdb::shard {
+namespace {
+
+std::string HoldKey(ShardId shard, absl::string_view id) {
+  return storage::ShardKey(storage::Tag::kShardMeta, shard, absl::StrCat("hold/", id));
+}
+
+// The minimum, where 0 stands for "none".
+uint64_t Lowest(uint64_t so_far, uint64_t value) {
+  return so_far == 0 || (value != 0 && value < so_far) ? value : so_far;
+}
+
+uint64_t BytesLimit(const v1::ShardHold& hold) {
+  return hold.bytes_at_start() + std::max<uint64_t>(hold.budget_bytes(), 1);
+}
+
+}  // namespace
+
+absl::StatusOr<HoldTable> HoldTable::Load(ShardId shard, const env::KvReader& reader) {
+  HoldTable table(shard);
+  const storage::KeyRange range = storage::PrefixRange(HoldKey(shard, ""));
+  const std::unique_ptr<env::KvIterator> it = reader.Iterate(range.begin, range.end);
+  for (; it->Valid(); it->Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("hold", it->value(), &table.holds_.emplace_back()));
+  }
+  GRAPHDB_RETURN_IF_ERROR(it->status());
+  return table;
+}
+
+v1::ShardHold* HoldTable::Find(const std::string& id) {
+  const auto found = std::find_if(holds_.begin(), holds_.end(),
+                                  [&id](const v1::ShardHold& hold) { return hold.id() == id; });
+  return found == holds_.end() ? nullptr : &*found;
+}
+
+template <typename Predicate>
+bool HoldTable::RemoveIf(Predicate predicate, v1::ChangeLogState* log) {
+  return std::erase_if(holds_, [&](const v1::ShardHold& hold) {
+           if (!predicate(hold)) return false;
+           changed_.push_back(hold.id());
+           log->set_ended_through(std::max(log->ended_through(), hold.taken_at()));
+           return true;
+         }) > 0;
+}
+
+bool HoldTable::Take(const v1::TakeHold& take, const v1::ChangeLogState& log) {
+  if (const v1::ShardHold* known = Find(take.hold().id())) return !known->over_budget();
+  const bool late = take.hold().taken_at() <= log.ended_through();
+  if (late && !GRAPHDB_MUTANT("rule-C3.ended-stays-ended")) return false;
+  if (holds_.size() >= kHoldsMax) return false;
+  v1::ShardHold& hold = holds_.emplace_back(take.hold());
+  hold.set_first_change(log.next());
+  hold.set_bytes_at_start(log.bytes());
+  hold.set_expires_ms(log.clock_ms() + take.duration_ms());
+  hold.set_over_budget(false);
+  changed_.push_back(hold.id());
+  return true;
+}
+
+bool HoldTable::Renew(const v1::RenewHold& renew, const v1::ChangeLogState& log) {
+  v1::ShardHold* const hold = Find(renew.id());
+  if (hold == nullptr || hold->over_budget()) return false;
+  if (IsFinished(*hold)) return true;
+  hold->set_expires_ms(log.clock_ms() + renew.duration_ms());
+  if (hold->timestamp() == 0) {
+    hold->set_timestamp(renew.timestamp());
+    hold->set_id_bound(renew.id_bound());
+  }
+  if (renew.finish()) hold->clear_keeps_versions_from();
+  changed_.push_back(hold->id());
+  return true;
+}
+
+bool HoldTable::Release(const v1::ReleaseHold& release, v1::ChangeLogState* log) {
+  log->set_ended_through(std::max(log->ended_through(), release.taken_at()));
+  return RemoveIf([&](const v1::ShardHold& hold) { return hold.id() == release.id(); }, log);
+}
+
+void HoldTable::ReleaseAll(v1::ChangeLogState* log) {
+  RemoveIf([](const v1::ShardHold&) { return true; }, log);
+}
+
+void HoldTable::Store(v1::ChangeLogState* log, env::KvBatch* batch) {
+  RemoveIf([log](const v1::ShardHold& hold) { return hold.expires_ms() <= log->clock_ms(); }, log);
+  for (v1::ShardHold& hold : holds_) {
+    if (hold.over_budget() || log->bytes() <= BytesLimit(hold)) continue;
+    // The record stays until it expires, so that an operator can see what happened.
+    hold.set_over_budget(true);
+    changed_.push_back(hold.id());
+  }
+  for (const std::string& id : changed_) {
+    if (const v1::ShardHold* hold = Find(id)) {
+      batch->Put(HoldKey(shard_, id), EncodeRecord(*hold));
+    } else {
+      batch->Delete(HoldKey(shard_, id));
+    }
+  }
+  changed_.clear();
+  Summarize(log, batch);
+}
+
+void HoldTable::Summarize(v1::ChangeLogState* log, env::KvBatch* batch) const {
+  log->clear_logging();
+  log->clear_bytes_limit();
+  log->clear_versions_from();
+  log->clear_next_expiry_ms();
+  uint64_t first_needed = log->next();
+  for (const v1::ShardHold& hold : holds_) {
+    log->set_next_expiry_ms(Lowest(log->next_expiry_ms(), hold.expires_ms()));
+    if (hold.over_budget()) continue;
+    log->set_bytes_limit(Lowest(log->bytes_limit(), BytesLimit(hold)));
+    log->set_versions_from(Lowest(log->versions_from(), hold.keeps_versions_from()));
+    if (!hold.keeps_changes()) continue;
+    log->set_logging(true);
+    if (!GRAPHDB_MUTANT("rule-C3.keeps-changes")) {
+      first_needed = std::min(first_needed, hold.first_change());
+    }
+  }
+  TrimChanges(shard_, first_needed, log, batch);
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,65 @@
+// HoldTable: the holds of one shard, as one log entry changes them.
+//
+//   GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard, reader));
+//   const bool taken = holds.Take(take, log);
+//   holds.Store(&log, &batch);
+//
+// Invariants:
+//   1. While a hold keeps changes, the change log has every write that was applied after the hold
+//      was taken.
+//   2. A hold that has ended never comes back, even if a delayed request takes it again. Its
+//      reader fails instead of continuing after a gap.
+//   3. Time is the shard's hold clock, which only log entries advance, so all replicas agree.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/base/ids.h"
+#include "core/env/kv_engine.h"
+#include "proto/records.pb.h"
+
+namespace graphdb::shard {
+
+// Named limit "holds.count_max".
+inline constexpr size_t kHoldsMax = 1024;
+
+// Whether the hold belongs to a file that was written completely.
+inline bool IsFinished(const v1::ShardHold& hold) {
+  return hold.timestamp() != 0 && hold.keeps_versions_from() == 0;
+}
+
+class HoldTable {
+ public:
+  static absl::StatusOr<HoldTable> Load(ShardId shard, const env::KvReader& reader);
+
+  const std::vector<v1::ShardHold>& holds() const { return holds_; }
+
+  // Each returns false if the request is refused.
+  bool Take(const v1::TakeHold& take, const v1::ChangeLogState& log);
+  bool Renew(const v1::RenewHold& renew, const v1::ChangeLogState& log);
+  bool Release(const v1::ReleaseHold& release, v1::ChangeLogState* log);
+  void ReleaseAll(v1::ChangeLogState* log);
+
+  // Ends the holds whose time or budget is used up, writes the table, updates the summary in
+  // `log`, and removes the change records that no hold needs.
+  void Store(v1::ChangeLogState* log, env::KvBatch* batch);
+
+ private:
+  explicit HoldTable(ShardId shard) : shard_(shard) {}
+
+  v1::ShardHold* Find(const std::string& id);
+  template <typename Predicate>
+  bool RemoveIf(Predicate predicate, v1::ChangeLogState* log);
+  void Summarize(v1::ChangeLogState* log, env::KvBatch* batch) const;
+
+  ShardId shard_;
+  std::vector<v1::ShardHold> holds_;
+  std::vector<std::string> changed_;  // ids whose record has to be written or deleted
+};
+
+}  // namespace graphdb::shard

@@ -1,0 +1,50 @@
+// Requests of ShardLeader that cluster version 2 adds: control entries and reads of the change log.
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/shard/change_log.h"
+#include "core/shard/control_reply.h"
+#include "core/txn/shard_leader_impl.h"
+
+namespace graphdb::txn {
+
+void ShardLeader::Impl::StartControl(uint64_t id, const v1::ShardControl& control) {
+  // An older program among the replicas would stop at the entry.
+  if (state_.cluster_version < shard::kMigrationClusterVersion) {
+    return Reply(id, v1::SHARD_OLD_VERSION);
+  }
+  // Commits that are proposed later take a higher timestamp instead of being refused at apply.
+  if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
+    RaiseFloor(Timestamp(control.close()));
+  }
+  v1::ShardCommand command;
+  *command.mutable_control() = control;
+  Proposal proposal;
+  proposal.request = id;
+  Propose(std::move(command), std::move(proposal));
+}
+
+void ShardLeader::Impl::ReplyControl(uint64_t id, const shard::ApplyResult& result) {
+  absl::StatusOr<v1::ShardControlReply> reply = shard::ReadControlReply(options_.shard, engine_);
+  if (!reply.ok()) return Reply(id, v1::SHARD_INVALID, std::string(reply.status().message()));
+  reply->set_refused(result.control_refused);
+  reply->set_undo_after(result.undo_after);
+  reply->set_applied_index(applied_.value());
+  v1::ShardResponse response;
+  *response.mutable_control() = *std::move(reply);
+  Emit(shard_effect::Reply{id, std::move(response)});
+}
+
+// Records never change, so no ReadIndex round is needed. A deposed leader may lack some.
+void ShardLeader::Impl::ServeChanges(uint64_t id, const v1::ReadChanges& range) {
+  if (range.first() < state_.first_change) return Reply(id, v1::SHARD_TOO_OLD);
+  absl::StatusOr<v1::ChangePage> page = shard::ReadChanges(
+      options_.shard, engine_, range, {options_.read_entries_max, options_.read_bytes_max});
+  if (!page.ok()) return Reply(id, v1::SHARD_INVALID, std::string(page.status().message()));
+  if (page->records().empty()) return Reply(id, v1::SHARD_BUSY, "the records are not applied here");
+  v1::ShardResponse response;
+  *response.mutable_changes() = *std::move(page);
+  Emit(shard_effect::Reply{id, std::move(response)});
+}
+
+}  // namespace graphdb::txn
