@@ -68,6 +68,7 @@ class NoGroups final : public AdminHost {
   bool declines_leadership() const override { return false; }
   uint64_t LogBytes() const override { return 0; }
   uint64_t LogSegments() const override { return 0; }
+  void CompactLog(absl::AnyInvocable<void(absl::Status)>) override {}
 
  private:
   const v1::MetaStateView meta_;

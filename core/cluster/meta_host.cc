@@ -70,6 +70,10 @@ void MetaHost::ProposeFounding() {
   found->set_peers(identity_.peers);
   found->set_oracle_bound(founding.oracle_bound);
   found->set_id_bound(founding.id_bound);
+  if (founding.restored && options_.newest_version >= shard::kMigrationClusterVersion) {
+    found->mutable_copy()->set_source(founding.source_cluster);
+    found->mutable_copy()->set_through(founding.source_through.value());
+  }
   v1::MetaMember* member = found->add_members();
   member->set_node(options_.self.value());
   member->set_store_id(identity_.store.value());
@@ -126,6 +130,9 @@ void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
   GRAPHDB_CHECK(found != nullptr) << "a request is answered once, request " << effect.id;
   Reply reply = std::move(*found);
   replies_.Erase(effect.id);
+  if (effect.response.has_timestamps()) {
+    effect.response.mutable_timestamps()->set_id_floor(view_.id_floor());
+  }
   reply(std::move(effect.response));
 }
 

@@ -95,6 +95,7 @@ class Node::Impl final : public PeerHandler,
   void VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) const override;
   uint64_t LogBytes() const override { return log_.total_bytes(); }
   uint64_t LogSegments() const override { return log_.segment_count(); }
+  void CompactLog(absl::AnyInvocable<void(absl::Status)> done) override;
   // NodeLogHost
   void FlushAndCompact(raft::NodeLogHost::Done done) override;
   std::vector<raft::Entry> ReadEntries(ShardId shard, LogIndex first, LogIndex last) override;
@@ -114,7 +115,7 @@ class Node::Impl final : public PeerHandler,
   bool NeedsMore(const v1::AdminRequest& request, bool forming) const;
   void Tick();
   void SlowTick();
-  void FollowVersions();
+  void TickLeaders();
   void PollDrained();
   void Flush(env::KvEngine::Done done);
 
@@ -323,17 +324,18 @@ void Node::Impl::SlowTick() {
     const uint64_t unflushed = group.applied().index.value() - group.engine_durable().value();
     wants_flush |= unflushed > options_.log_entries_kept * 2;
   }
-  FollowVersions();
+  TickLeaders();
   if (wants_flush && !flushing_) Flush([](absl::Status) {});
 }
 
-void Node::Impl::FollowVersions() {
+void Node::Impl::TickLeaders() {
   if (meta_host_ == nullptr) return;
   if (LeadsMeta() && HasMajorityOfPeers()) {
     if (const auto next = upgrade_.Next(Meta())) meta_host_->ProposeVersion(*next);
+    admin_.TickAsMetaLeader();
   }
   for (auto& [group, replica] : replicas_) {
-    if (replica.shard != nullptr) replica.shard->OnClusterVersion(upgrade_.OfShards(Meta()));
+    if (replica.shard != nullptr) replica.shard->Tick(upgrade_.OfShards(Meta()));
   }
 }
 
@@ -348,6 +350,13 @@ void Node::Impl::Flush(env::KvEngine::Done done) {
 void Node::Impl::FlushAndCompact(raft::NodeLogHost::Done done) {
   Flush([this, done = std::move(done)](absl::Status status) mutable {
     for (auto& [id, replica] : replicas_) replica.group->MakeRoom();
+    done(std::move(status));
+  });
+}
+
+void Node::Impl::CompactLog(absl::AnyInvocable<void(absl::Status)> done) {
+  Flush([this, done = std::move(done)](absl::Status status) mutable {
+    for (auto& [id, replica] : replicas_) replica.group->Compact(1);
     done(std::move(status));
   });
 }
@@ -498,11 +507,11 @@ v1::ClientResponse Node::Impl::Forming() const {
 }
 
 bool Node::Impl::NeedsMore(const v1::AdminRequest& request, bool forming) const {
-  if (request.has_cluster_status() || request.has_raft_stats()) return false;
+  const Admin::Requires requirement = Admin::RequirementOf(request);
+  if (requirement == Admin::Requires::kNothing) return false;
   if (!member_) return true;
-  // The map is meta's, which a founder serves alone. A member that knows of no voter
-  // yet may have joined a cluster that others have formed, and asks meta's leader.
-  return forming && !request.has_shard_map() && Voters() > 0;
+  // A member that knows of no voter yet may have joined a cluster that others have formed.
+  return forming && requirement == Admin::Requires::kFormedCluster && Voters() > 0;
 }
 
 void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog) {

@@ -1,5 +1,6 @@
 #include "core/cluster/replica_scan.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -10,6 +11,7 @@
 #include "core/base/hash128.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/applied_record.h"
+#include "core/cypher/co_status.h"
 #include "core/graph/element_digest.h"
 #include "core/shard/shard_map.h"
 #include "core/shard/shard_state_machine.h"
@@ -55,7 +57,11 @@ absl::StatusOr<bool> ReplicaScan::HasIntents() const {
 Task<absl::Status> ReplicaScan::SettleOnLeader() {
   // A read of nothing still raises the floor and waits for the pipeline (T3).
   v1::ShardRequest barrier;
-  barrier.mutable_read()->set_read_ts(ts_.value());
+  if (ts_ == kMaxTimestamp) {
+    barrier.mutable_control();
+  } else {
+    barrier.mutable_read()->set_read_ts(ts_.value());
+  }
   const absl::StatusOr<v1::ShardResponse> answer =
       co_await router_.Send(group_.group(), std::move(barrier));
   if (!answer.ok()) co_return answer.status();
@@ -78,21 +84,59 @@ Task<absl::Status> ReplicaScan::WaitApplied(LogIndex index) {
   co_return absl::UnavailableError("the replica is behind");
 }
 
-Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awaited) {
+absl::StatusOr<Timestamp> ReplicaScan::VisibleAt(const env::KvReader& reader) const {
+  GRAPHDB_ASSIGN_OR_RETURN(const shard::ShardStateView state,
+                           shard::LoadShardState(group_.group(), reader));
+  if (ts_ == kMaxTimestamp) return ts_;
+  // What replicas have collected by now depends on how far each has applied its log.
+  if (ts_ < state.read_floor) {
+    return absl::AbortedError(
+        "too old: the versions that the count reads are no longer kept; run it again");
+  }
+  if (state.import.unreadable()) return absl::UnavailableError("an import is running");
+  return state.import.copying() ? std::min(ts_, Timestamp(state.import.visible_through())) : ts_;
+}
+
+// Both halves of a relationship lie in the shard of their own node.
+Task<absl::StatusOr<uint64_t>> ReplicaScan::CountDangling(const env::KvReader& reader, Timestamp ts,
+                                                          std::function<bool()> awaited) {
+  storage::ScanOptions options;
+  options.ts = ts;
+  options.entries_max = step_entries_;
+  uint64_t dangling = 0;
+  ElementId node;
+  bool exists = false;
+  for (const storage::SlotRange& slots : slots_.ranges()) {
+    storage::KeyRange range = storage::LogicalRange(storage::Tag::kEdge, slots);
+    while (range.begin < range.end) {
+      if (!awaited()) co_return absl::CancelledError("nobody waits for the count any more");
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const storage::ScanPage page, ScanAt(reader, range, options));
+      for (const storage::ScanEntry& entry : page.entries) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const auto key, storage::ParseLogicalKey(entry.logical_key));
+        if (key.node != node) {
+          node = key.node;
+          GRAPHDB_CO_ASSIGN_OR_RETURN(const auto found,
+                                      storage::ReadAt(reader, storage::NodeKey(node), ts));
+          exists = found.has_value() && !found->tombstone;
+        }
+        if (!exists) ++dangling;
+      }
+      range.begin = page.next.value_or(range.end);
+      (void)co_await router_.Sleep(Duration());
+    }
+  }
+  co_return dangling;
+}
+
+Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awaited,
+                                                      bool structure) {
   const std::unique_ptr<env::KvReader> reader = env_.kv.Snapshot();
   const absl::StatusOr<std::optional<AppliedRecord>> applied = ReadApplied(*reader, group_.group());
   if (!applied.ok()) co_return applied.status();
   // Half of the shard is cleared, or not there yet.
   if (!applied->has_value()) co_return absl::UnavailableError("the replica installs a snapshot");
-  const absl::StatusOr<shard::ShardStateView> state =
-      shard::LoadShardState(group_.group(), *reader);
-  if (!state.ok()) co_return state.status();
-  // What replicas have collected by now depends on how far each has applied its log.
-  if (ts_ < state->read_floor) {
-    co_return absl::AbortedError(
-        "too old: the count began more than txn.version_retention ago; begin it again");
-  }
-  storage::DigestScan scan(*reader, slots_, ts_, graph::kDefaultDigestKey);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp ts, VisibleAt(*reader));
+  storage::DigestScan scan(*reader, slots_, ts, graph::kDefaultDigestKey);
   for (;;) {  // ends with the shard's keys
     if (!awaited()) co_return absl::CancelledError("nobody waits for the count any more");
     const absl::StatusOr<bool> done = scan.Step(step_entries_);
@@ -106,6 +150,13 @@ Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awai
   stats.set_edges(scan.result().edges);
   stats.set_digest(scan.result().exact.ToHex());
   stats.set_applied_index((*applied)->index.value());
+  if (!structure) co_return stats;
+  stats.set_out_ends(scan.result().out_ends.ToHex());
+  stats.set_in_ends(scan.result().in_ends.ToHex());
+  stats.set_record_ends(scan.result().record_ends.ToHex());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t dangling,
+                              co_await CountDangling(*reader, ts, std::move(awaited)));
+  stats.set_dangling(dangling);
   co_return stats;
 }
 

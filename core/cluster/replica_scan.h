@@ -36,17 +36,22 @@ class ReplicaScan {
   // For a replica that is behind. Where two are, whoever asks still waits.
   static constexpr int kPollsBehindMax = 250;
 
+  // At kMaxTimestamp it scans the newest versions, including those of an unfinished import.
   ReplicaScan(const NodeOptions& options, env::Env& env, Router& router, const GroupHost& group,
               Timestamp ts);
 
   Task<absl::Status> SettleOnLeader();
   Task<absl::Status> WaitApplied(LogIndex index);
-  // kCancelled as soon as nobody waits for it.
-  Task<absl::StatusOr<v1::ShardStats>> Run(std::function<bool()> awaited);
+  // kCancelled as soon as nobody waits for it. `structure` is as in StatsRequest.
+  Task<absl::StatusOr<v1::ShardStats>> Run(std::function<bool()> awaited, bool structure = false);
 
  private:
   // Of transactions that may still commit at or below the timestamp.
   absl::StatusOr<bool> HasIntents() const;
+  // The timestamp to scan at, given the shard's state.
+  absl::StatusOr<Timestamp> VisibleAt(const env::KvReader& reader) const;
+  Task<absl::StatusOr<uint64_t>> CountDangling(const env::KvReader& reader, Timestamp ts,
+                                               std::function<bool()> awaited);
 
   env::Env& env_;
   Router& router_;

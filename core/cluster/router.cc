@@ -178,6 +178,7 @@ Task<bool> Router::FetchTimestamps() {
     request.mutable_get_timestamps()->set_count(total);
     const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
     uint64_t next = response.ok() ? response->timestamps().first() : 0;
+    if (response.ok()) id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
     for (Waiter& waiter : batch) {
       if (!response.ok()) {
         waiter.completion.Resolve(response.status());

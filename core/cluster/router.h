@@ -8,7 +8,7 @@
 //   1. A request is sent again only after NOT_LEADER, BUSY or silence; every
 //      request may safely be sent twice (core/txn/shard_client.h).
 //   2. Timestamps are asked for in batches of those already waiting; none is
-//      kept in stock (design.md, Oracle).
+//      kept in stock.
 //
 // Deterministic thread only.
 #pragma once
@@ -50,9 +50,8 @@ class Router final : public txn::ShardClient {
  public:
   static constexpr Duration kSendFor = Duration::Milliseconds(2000);
   static constexpr Duration kCallFor = Duration::Milliseconds(600);
-  // What a node is asked for itself may take as long as a read (txn.version_retention); who
-  // asked gives up sooner.
-  static constexpr Duration kAskNodeForMax = Duration::Seconds(660);
+  // The scan of a large replica may take hours. The caller gives up sooner if the node is silent.
+  static constexpr Duration kAskNodeForMax = Duration::Seconds(int64_t{48} * 3600);
   // Between two attempts: doubled each time, up to the longest.
   static constexpr Duration kPause = Duration::Milliseconds(20);
   static constexpr Duration kPauseMax = Duration::Milliseconds(100);
@@ -62,6 +61,7 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) override;
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
+  uint64_t IdFloor() const override { return id_floor_; }
   Task<bool> Sleep(Duration duration) override;
   Instant Now() const override { return env_.clock.Monotonic(); }
   const shard::ShardMap& map() const override { return host_.Map(); }
@@ -101,6 +101,7 @@ class Router final : public txn::ShardClient {
   Detours detours_;
   std::vector<Waiter> waiting_;
   bool fetching_ = false;
+  uint64_t id_floor_ = 0;
 };
 
 }  // namespace graphdb::cluster

@@ -35,6 +35,16 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, ShardId shard)
   return out;
 }
 
+// A duration counts from now, not from the last advance of the hold clock.
+void AddClockLag(uint64_t lag_ms, v1::ShardControl* control) {
+  if (control->has_take_hold()) {
+    control->mutable_take_hold()->set_duration_ms(control->take_hold().duration_ms() + lag_ms);
+  }
+  if (control->has_renew_hold()) {
+    control->mutable_renew_hold()->set_duration_ms(control->renew_hold().duration_ms() + lag_ms);
+  }
+}
+
 }  // namespace
 
 ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
@@ -58,9 +68,24 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
     reply(std::move(response));
     return;
   }
+  if (request.has_control()) {
+    AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
+  }
   const uint64_t id = ++last_request_;
   replies_.Insert(id, std::move(reply));
   Step(txn::shard_event::Request{id, std::move(request)});
+}
+
+void ShardHost::Tick(uint32_t cluster_version) {
+  if (leader_.leading()) Step(txn::shard_event::ClusterVersion{cluster_version});
+  const std::optional<uint64_t> reading =
+      hold_clock_.Tick(leader_.leading() ? &leader_.state() : nullptr, env_.clock.Monotonic());
+  if (!reading.has_value() || advancing_hold_clock_) return;
+  advancing_hold_clock_ = true;
+  v1::ShardRequest request;
+  request.set_epoch(leader_.state().epoch.value());
+  request.mutable_control()->set_advance_hold_clock(*reading);
+  Serve(std::move(request), [this](const v1::ShardResponse&) { advancing_hold_clock_ = false; });
 }
 
 void ShardHost::Step(txn::ShardEvent event) {

@@ -17,6 +17,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/base/lookup_map.h"
 #include "core/cluster/group_host.h"
+#include "core/cluster/hold_clock.h"
 #include "core/cluster/router.h"
 #include "core/cluster/state_machine.h"
 #include "core/env/inbox.h"
@@ -49,10 +50,9 @@ class ShardHost final : public StateMachine {
   std::vector<storage::KeyRange> OwnedRanges() const override;
   absl::Status Restored() override;
 
-  // Meta has this version: a leader's shard follows.
-  void OnClusterVersion(uint32_t version) {
-    if (leader_.leading()) Step(txn::shard_event::ClusterVersion{version});
-  }
+  // Called periodically. A leader follows the meta group's cluster version and advances the
+  // shard's hold clock.
+  void Tick(uint32_t cluster_version);
 
   const txn::ShardLeader& leader() const { return leader_; }
   // Requests that wait for their answer.
@@ -74,6 +74,8 @@ class ShardHost final : public StateMachine {
   storage::AdjacencyCache& cache_;
   shard::ShardStateMachine machine_;
   txn::ShardLeader leader_;
+  HoldClock hold_clock_;
+  bool advancing_hold_clock_ = false;
   shard::ApplyResult result_;  // of the entry that is being applied
 
   Inbox<txn::ShardEvent> inbox_;

@@ -1,0 +1,157 @@
+#include "core/cluster/admin/delta.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/cluster/admin/file_stream.h"
+#include "core/cluster/admin/hold.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+constexpr absl::string_view kTakeFullSnapshot =
+    "; create a full snapshot with `graphdb-cli snapshot create FILE` and start from that";
+
+bool KeepsChanges(const HoldView& hold) {
+  return hold.info.keeps_changes() && hold.info.timestamp() != 0 &&
+         (hold.info.lost().empty() || GRAPHDB_MUTANT("rule-C3.lost-hold-refused"));
+}
+
+// The timestamp after which the delta begins.
+absl::StatusOr<Timestamp> ChooseBase(const v1::SnapshotRequest& request,
+                                     const std::vector<HoldView>& holds, std::string* base_id) {
+  *base_id = request.base_id();
+  if (request.base_timestamp() != 0) return Timestamp(request.base_timestamp());
+  if (!request.base_id().empty()) {
+    const HoldView* const hold = FindHold(holds, request.base_id());
+    if (hold != nullptr && hold->info.timestamp() != 0) return Timestamp(hold->info.timestamp());
+    return absl::FailedPreconditionError(absl::StrCat(
+        "snapshot ", absl::CHexEscape(request.base_id().substr(0, 64)),
+        " has no hold on this database, so the changes since then are unknown", kTakeFullSnapshot));
+  }
+  for (const HoldView& hold : holds) {
+    if (hold.info.kind() != v1::HOLD_SNAPSHOT || !hold.finished || !KeepsChanges(hold)) continue;
+    *base_id = hold.info.id();
+    return Timestamp(hold.info.timestamp());
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "no full snapshot has a hold, so there is no base for a delta", kTakeFullSnapshot));
+}
+
+// Of the holds that have every change above `from`, the one with the fewest older records.
+absl::StatusOr<const HoldView*> ChooseHold(const std::vector<HoldView>& holds, Timestamp from) {
+  const HoldView* best = nullptr;
+  std::string lost = "its hold expired or was released";
+  for (const HoldView& hold : holds) {
+    if (hold.info.timestamp() == from.value() && !hold.info.lost().empty()) lost = hold.info.lost();
+    const bool covers = hold.info.timestamp() <= from.value();
+    if (KeepsChanges(hold) && (covers || GRAPHDB_MUTANT("rule-C3.hold-covers-base"))) best = &hold;
+  }
+  if (best != nullptr) return best;
+  return absl::FailedPreconditionError(absl::StrCat("the changes since timestamp ", from.value(),
+                                                    " are no longer kept, because ", lost,
+                                                    kTakeFullSnapshot));
+}
+
+absl::Status AddRecord(const v1::ChangeRecord& record, const SnapshotHeader& header,
+                       FileStream* file) {
+  const Timestamp ts(record.commit_ts());
+  if (ts <= header.from || ts > header.at) return absl::OkStatus();
+  for (const v1::TxnWrite& write : record.writes()) {
+    GRAPHDB_RETURN_IF_ERROR(file->Add({write.key(), ts, write.value(), write.tombstone()}));
+  }
+  return absl::OkStatus();
+}
+
+// The numbers of the records to read, by shard.
+struct Backlog {
+  std::vector<v1::ReadChanges> ranges;
+  uint64_t total = 0;
+  uint64_t done = 0;
+};
+
+Task<absl::Status> CopyShard(JobRef job, ShardId shard, SnapshotHeader header, Backlog* backlog,
+                             FileStream* file) {
+  v1::ReadChanges& range = backlog->ranges[shard.value()];
+  while (range.first() < range.end()) {
+    v1::ShardRequest request;
+    *request.mutable_changes() = range;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardResponse response,
+                                co_await job->context.router.Send(shard, std::move(request)));
+    if (response.status() == v1::SHARD_TOO_OLD) {
+      co_return absl::FailedPreconditionError(absl::StrCat(
+          "the hold of the base ended while the delta was written", kTakeFullSnapshot));
+    }
+    if (response.changes().records().empty()) {
+      co_return absl::UnavailableError(
+          absl::StrCat("shard ", shard.value(), ": ", response.message()));
+    }
+    for (const v1::ChangeRecord& record : response.changes().records()) {
+      if (record.number() != range.first()) {
+        co_return absl::DataLossError(absl::StrCat("record ", range.first(), " of the change log ",
+                                                   "of shard ", shard.value(), " is missing",
+                                                   kTakeFullSnapshot));
+      }
+      range.set_first(range.first() + 1);
+      ++backlog->done;
+      GRAPHDB_CO_RETURN_IF_ERROR(AddRecord(record, header, file));
+    }
+    const double done = static_cast<double>(backlog->done) / static_cast<double>(backlog->total);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await file->Flush("changes", done));
+  }
+  co_return absl::OkStatus();
+}
+
+// Fills the base of `header` and returns the records that may lie between the two timestamps.
+absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request, const ControlReplies& replies,
+                             SnapshotHeader* header) {
+  const std::vector<HoldView> holds = MergeHolds(replies);
+  GRAPHDB_ASSIGN_OR_RETURN(header->from, ChooseBase(request, holds, &header->base_id));
+  if (header->from >= header->at) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the base has timestamp ", header->from.value(),
+                     ", which this database has not reached; it is at ", header->at.value()));
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const HoldView* const hold, ChooseHold(holds, header->from));
+  Backlog backlog;
+  backlog.ranges.resize(replies.size());
+  for (size_t shard = 0; shard < hold->first_change.size(); ++shard) {
+    v1::ReadChanges& range = backlog.ranges[shard];
+    range.set_first(hold->first_change[shard]);
+    range.set_end(replies[shard].next_change());
+    backlog.total += range.end() - range.first();
+  }
+  return backlog;
+}
+
+}  // namespace
+
+JobResult WriteDelta(JobRef job, SnapshotHeader header) {
+  const v1::SnapshotRequest& request = job->request.snapshot();
+  const std::string cluster = absl::BytesToHexString(header.cluster_id);
+  if (!request.base_cluster().empty() && request.base_cluster() != cluster) {
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("the base is a snapshot of cluster ",
+                     absl::CHexEscape(request.base_cluster().substr(0, 64)),
+                     ", but this is cluster ", cluster, kTakeFullSnapshot));
+  }
+  v1::ShardControl close;
+  close.set_close(header.at.value());
+  const std::function<bool(const v1::ShardControlReply&)> resolved =
+      [at = header.at](const auto& reply) { return reply.resolved() >= at.value(); };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                              co_await ControlUntil(job, close, resolved));
+  header.delta = true;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Backlog backlog, Plan(request, replies, &header));
+  FileStream file(job);
+  GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
+  for (uint16_t shard = 0; shard < header.num_shards; ++shard) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyShard(job, ShardId(shard), header, &backlog, &file));
+  }
+  co_return file.Finish();
+}
+
+}  // namespace graphdb::cluster::admin

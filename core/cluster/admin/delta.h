@@ -1,0 +1,14 @@
+// Writes a delta: the records of the change logs between a base and a new timestamp (rule C2).
+//
+// Deterministic thread only.
+#pragma once
+
+#include "core/cluster/admin/context.h"
+#include "core/cluster/snapshot_service.h"
+
+namespace graphdb::cluster::admin {
+
+// `header` describes the new timestamp; the base comes from the job's request.
+JobResult WriteDelta(JobRef job, SnapshotHeader header);
+
+}  // namespace graphdb::cluster::admin

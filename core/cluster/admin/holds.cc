@@ -1,0 +1,76 @@
+// The job behind `hold list` and `hold release`, and the holds that a comparison takes.
+#include <utility>
+
+#include "core/cluster/admin/hold.h"
+#include "core/cluster/admin/jobs.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+constexpr size_t kHoldIdBytes = 32;
+
+Task<absl::StatusOr<v1::HoldList>> List(const Context& context) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context, nothing));
+  v1::HoldList list;
+  for (HoldView& hold : MergeHolds(replies)) *list.add_holds() = std::move(hold.info);
+  co_return list;
+}
+
+// Returns the holds that remain.
+Task<absl::StatusOr<v1::HoldList>> Release(const Context& context, std::string id) {
+  const std::shared_ptr<Hold> hold = Hold::Adopt(context, std::move(id));
+  hold->StopRenewing();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await hold->Release());
+  v1::HoldList list;
+  for (HoldView& left : MergeHolds(replies)) *list.add_holds() = std::move(left.info);
+  co_return list;
+}
+
+// The client renews the hold. Below cluster version 2 it gets a timestamp without a hold.
+Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timestamp) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
+  if (timestamp == Timestamp()) timestamp = now;
+  v1::HoldList list;
+  v1::HoldInfo* const info = list.add_holds();
+  info->set_kind(v1::HOLD_READER);
+  info->set_timestamp(timestamp.value());
+  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) co_return list;
+  const std::shared_ptr<Hold> hold = Hold::ForReader(context);
+  const absl::Status taken = co_await hold->Take(timestamp);
+  hold->StopRenewing();
+  if (!taken.ok()) co_return taken;
+  info->set_id(hold->id());
+  info->set_keeps_versions(true);
+  info->set_remaining_ms(static_cast<uint64_t>(context.options.holds.lease.milliseconds()));
+  co_return list;
+}
+
+Task<absl::StatusOr<v1::HoldList>> Renew(const Context& context, std::string id) {
+  const std::shared_ptr<Hold> hold = Hold::Adopt(context, std::move(id));
+  hold->StopRenewing();
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await hold->Renew());
+  co_return v1::HoldList();
+}
+
+Task<absl::StatusOr<v1::HoldList>> Run(const Context& context, const v1::HoldRequest& request) {
+  if (request.has_release()) return Release(context, request.release());
+  if (request.has_take()) return Take(context, Timestamp(request.take()));
+  if (request.has_renew()) return Renew(context, request.renew());
+  return List(context);
+}
+
+}  // namespace
+
+JobResult Holds(JobRef job) {
+  const v1::HoldRequest& request = job->request.hold();
+  if (request.release().size() > kHoldIdBytes || request.renew().size() > kHoldIdBytes) {
+    co_return absl::InvalidArgumentError("the id of a hold has 32 hex digits");
+  }
+  v1::ClientResponse response;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_admin()->mutable_holds(),
+                              co_await Run(job->context, request));
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,377 @@
+// The job behind `import`: moves the cluster through the phases of CopyState
+// (docs/internals/migration.md).
+//
+// The meta group holds the phase, and a compare-and-set changes it. The shards follow by entries
+// that are ordered by token and step. Each request reads the phase and continues from there, so
+// it may be repeated, on any node, after a failure at any point.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/cluster/admin/import_batch.h"
+#include "core/cluster/admin/import_rules.h"
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/range_read.h"
+#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/admin/stats.h"
+#include "core/storage/slots.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+using State = Task<absl::StatusOr<v1::CopyState>>;
+using Progress = Task<absl::StatusOr<v1::ImportProgress>>;
+
+// Phase changes of one request, including those that lost to another request.
+constexpr int kStepsMax = 32;
+// Leaves the oracle room above any imported timestamp.
+constexpr uint64_t kTimestampMax = uint64_t{1} << 62;
+
+absl::Status ContendedError() {
+  return absl::AbortedError("other requests keep changing the state of the import");
+}
+
+State Load(const Context& context) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+  co_return meta.copy();
+}
+
+// Replaces the state that `next` was derived from. Returns the stored state, which is another
+// request's if that one came first.
+State Store(const Context& context, v1::CopyState next) {
+  next.set_revision(next.revision() + 1);
+  v1::MetaRequest request;
+  *request.mutable_put_copy()->mutable_state() = std::move(next);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaResponse response,
+                              co_await context.router.AskMeta(std::move(request)));
+  co_return response.state().copy();
+}
+
+v1::ShardControl StepOf(const v1::CopyState& copy, v1::ImportStep step) {
+  v1::ShardControl control;
+  v1::SetImportStep* const set = control.mutable_import_step();
+  set->set_token(copy.token());
+  set->set_step(step);
+  set->set_visible_through(copy.through());
+  set->set_clear(copy.clear());
+  set->set_unreadable(copy.unreadable());
+  set->set_floor(copy.floor());
+  return control;
+}
+
+Task<absl::Status> SendStep(const Context& context, v1::CopyState copy, v1::ImportStep step) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                              co_await ControlAll(context, StepOf(copy, step)));
+  co_return AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
+}
+
+State End(const Context& context, v1::CopyState copy) {
+  const absl::Status sent = co_await SendStep(context, copy, v1::IMPORT_END);
+  // A shard has a later token only if another request has ended this import.
+  if (!sent.ok() && sent != ImportReplacedError()) co_return sent;
+  copy.set_phase(v1::COPY_IDLE);
+  co_return co_await Store(context, std::move(copy));
+}
+
+State TakeOver(const Context& context, v1::CopyState copy, uint64_t run) {
+  copy.set_token(copy.revision() + 1);
+  copy.set_run(run);
+  copy.set_phase(v1::COPY_BLOCKING);
+  copy.clear_aborted();
+  return Store(context, std::move(copy));
+}
+
+v1::ImportProgress ProgressOf(const v1::CopyState& copy, bool done) {
+  v1::ImportProgress progress;
+  progress.set_done(done);
+  progress.set_records_done(copy.records_done());
+  progress.set_through(copy.through());
+  progress.set_repairing(copy.unreadable());
+  return progress;
+}
+
+Task<absl::StatusOr<TargetFacts>> Inspect(JobRef job, v1::CopyState copy, ControlReplies replies) {
+  TargetFacts target;
+  target.written = std::any_of(replies.begin(), replies.end(),
+                               [](const v1::ShardControlReply& reply) { return reply.written(); });
+  if (IsCopyOf(copy, target.written, job->request.import().begin()) || IsPartial(copy)) {
+    co_return target;
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
+  v1::ReadRequest read;
+  read.set_read_ts(now.value());
+  storage::KeyRange nodes = WholeRange(storage::Tag::kNode);
+  while (nodes.begin < nodes.end) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
+                                co_await ReadPage(job->context, read, &nodes));
+    if (!page.entries().empty()) co_return target;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+  }
+  target.empty = true;
+  co_return target;
+}
+
+// Whether the replicas hold a graph with this digest, with every relationship stored completely.
+Task<absl::StatusOr<bool>> HasDigest(JobRef job, std::string digest, bool every_replica) {
+  ScanScope scope;
+  scope.all_replicas = every_replica;
+  scope.structure = true;
+  scope.newest = true;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Stats stats, co_await ScanReplicas(job, scope));
+  if (!stats.skipped().empty()) {
+    co_return absl::UnavailableError(absl::StrCat("cannot verify the replicas on ",
+                                                  stats.skipped(0).node(), ": ",
+                                                  stats.skipped(0).reason()));
+  }
+  const bool dangling = std::any_of(stats.shards().begin(), stats.shards().end(),
+                                    [](const v1::ShardStats& s) { return s.dangling() != 0; });
+  co_return stats.digest() == digest&& stats.halves_equal() && !dangling &&
+      stats.replicas_equal() == every_replica;
+}
+
+// Stops client writes, and decides on the file now that the graph can no longer change.
+// `refusal` is set if the file is refused.
+State Block(JobRef job, v1::CopyState copy, absl::Status* refusal) {
+  const v1::ImportBegin& file = job->request.import().begin();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const ControlReplies replies,
+      co_await ControlUntil(job, StepOf(copy, v1::IMPORT_BLOCK), NothingPrepared));
+  if (AnyRefused(replies)) co_return ImportReplacedError();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
+  absl::StatusOr<ImportPlan> plan = PlanImport(copy, target, file);
+  if (plan.ok() && *plan == ImportPlan::kCompare) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool equal,
+                                co_await HasDigest(job, file.repair_to_digest(), true));
+    plan = equal ? ImportPlan::kNothing : ImportPlan::kReplace;
+  }
+  if (!plan.ok() && IsPartial(copy)) co_return plan.status();
+  if (!plan.ok() || *plan == ImportPlan::kNothing) {
+    *refusal = plan.status();
+    copy.set_aborted(!plan.ok());
+    copy.set_phase(v1::COPY_ENDING);
+    co_return co_await Store(job->context, std::move(copy));
+  }
+  if (*plan == ImportPlan::kReplace) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
+    copy.set_floor(now.value());
+  }
+  co_return co_await Store(job->context, Accept(std::move(copy), *plan, target, file));
+}
+
+State Prepare(const Context& context, v1::CopyState copy) {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_COPY));
+  copy.clear_clear();
+  copy.set_phase(v1::COPY_RUNNING);
+  co_return co_await Store(context, std::move(copy));
+}
+
+// Refuses a file without disturbing clients. Block decides again.
+Task<absl::StatusOr<ImportPlan>> Preview(JobRef job, v1::CopyState copy) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                              co_await ControlAll(job->context, nothing));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
+  co_return PlanImport(copy, target, job->request.import().begin());
+}
+
+absl::Status CheckBegin(const v1::ImportBegin& file) {
+  const auto is_id = [](const std::string& id) {
+    return id.size() == 32 && std::all_of(id.begin(), id.end(), absl::ascii_isxdigit);
+  };
+  if (!is_id(file.source_cluster()) || !is_id(file.snapshot_id())) {
+    return absl::InvalidArgumentError("source_cluster and snapshot_id must be 32 hex digits");
+  }
+  if (file.to_timestamp() == 0 || file.to_timestamp() > kTimestampMax) {
+    return absl::InvalidArgumentError(absl::StrCat("the file has timestamp ", file.to_timestamp(),
+                                                   "; expected 1 to ", kTimestampMax));
+  }
+  if (file.delta() && !file.repair_to_digest().empty()) {
+    return absl::InvalidArgumentError("a repair needs a full snapshot or export, not a delta");
+  }
+  return absl::OkStatus();
+}
+
+Progress Begin(JobRef job) {
+  const Context& context = job->context;
+  const uint64_t run = job->request.import().run();
+  GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(job->request.import().begin()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
+  bool took_over = false;
+  absl::Status refusal;
+  for (int step = 0; step < kStepsMax; ++step) {
+    const bool idle = copy.phase() == v1::COPY_IDLE;
+    if (copy.phase() == v1::COPY_ENDING) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await End(context, copy));
+    } else if (!refusal.ok()) {
+      co_return refusal;
+    } else if (copy.run() != run || (idle && copy.aborted())) {
+      if (took_over) co_return ImportReplacedError();
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const ImportPlan plan, co_await Preview(job, copy));
+      if (plan == ImportPlan::kNothing && idle) co_return ProgressOf(copy, true);
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await TakeOver(context, copy, run));
+      took_over = copy.run() == run;
+    } else if (copy.phase() == v1::COPY_BLOCKING) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Block(job, copy, &refusal));
+      if (!copy.aborted()) refusal = absl::OkStatus();  // another request has decided
+    } else if (copy.phase() == v1::COPY_PREPARING) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Prepare(context, copy));
+    } else {
+      co_return ProgressOf(copy, idle);
+    }
+  }
+  co_return ContendedError();
+}
+
+Progress Batch(JobRef job) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(job->context));
+  if (copy.run() != job->request.import().run() || copy.phase() != v1::COPY_RUNNING) {
+    co_return ImportReplacedError();
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ImportProgress progress, co_await StoreBatch(job, copy));
+  const uint64_t done = job->request.import().batch().records_done();
+  if (done > copy.records_done()) {
+    copy.set_records_done(done);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Store(job->context, copy));
+  }
+  progress.set_records_done(copy.records_done());
+  progress.set_through(copy.through());
+  co_return progress;
+}
+
+// Closes the shards to reads, and decides that the copy is complete. Every read below the floor
+// has seen the earlier copy, and every read above it will see the new one.
+State Commit(JobRef job, v1::CopyState copy) {
+  const Context& context = job->context;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_SEAL));
+  v1::MetaRequest raise;
+  raise.mutable_raise_allocators()->set_timestamp(copy.to_timestamp());
+  raise.mutable_raise_allocators()->set_id(job->request.import().finish().id_bound());
+  const absl::StatusOr<v1::MetaResponse> raised = co_await context.router.AskMeta(raise);
+  if (!raised.ok()) co_return raised.status();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp floor, co_await context.router.GetTimestamp());
+  copy.set_floor(floor.value());
+  copy.set_through(copy.to_timestamp());
+  copy.clear_partial_through();
+  copy.clear_unreadable();
+  copy.set_phase(v1::COPY_ENDING);
+  co_return co_await Store(context, std::move(copy));
+}
+
+Progress Finish(JobRef job) {
+  const Context& context = job->context;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
+  bool verified = copy.delta();
+  for (int step = 0; step < kStepsMax; ++step) {
+    if (copy.run() != job->request.import().run() || copy.aborted()) {
+      co_return ImportReplacedError();
+    }
+    if (copy.phase() == v1::COPY_IDLE) co_return ProgressOf(copy, true);
+    if (copy.phase() == v1::COPY_ENDING) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await End(context, copy));
+      continue;
+    }
+    if (copy.phase() != v1::COPY_RUNNING) {
+      co_return absl::FailedPreconditionError("the import has not begun");
+    }
+    if (!verified) {
+      const std::string& digest = job->request.import().finish().digest();
+      GRAPHDB_CO_ASSIGN_OR_RETURN(verified, co_await HasDigest(job, digest, false));
+    }
+    if (!verified) {
+      co_return absl::DataLossError(
+          "the imported graph differs from the file, so it is not served; repair it by importing "
+          "the file with --force-consistency, or run `graphdb-cli import --abort`");
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Commit(job, copy));
+  }
+  co_return ContendedError();
+}
+
+// Removes what unfinished imports have written, and decides that the earlier copy stays.
+State Undo(JobRef job, v1::CopyState copy) {
+  const Context& context = job->context;
+  // If some shards have removed their graph, all have to.
+  const v1::ImportStep step = copy.clear() ? v1::IMPORT_COPY : v1::IMPORT_BLOCK;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, step));
+  for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
+    ShardControls undo(1);
+    undo[0].first = ShardId(shard);
+    v1::UndoImport* const page = undo[0].second.mutable_undo_import();
+    page->set_token(copy.token());
+    page->set_entries_max(context.options.tuning.collect_entries_max);
+    do {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await Control(context, undo));
+      if (AnyRefused(replies)) co_return ImportReplacedError();
+      page->set_after_key(replies[0].undo_after());
+    } while (!page->after_key().empty());
+  }
+  if (copy.through() == 0) copy.clear_source();
+  copy.clear_partial_through();
+  copy.clear_records_done();
+  copy.clear_clear();
+  copy.clear_unreadable();
+  copy.set_aborted(true);
+  copy.set_phase(v1::COPY_ENDING);
+  co_return co_await Store(context, std::move(copy));
+}
+
+Progress Abort(JobRef job) {
+  const Context& context = job->context;
+  const uint64_t run = job->request.import().run();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
+  bool took_over = false;
+  for (int step = 0; step < kStepsMax; ++step) {
+    if (copy.phase() == v1::COPY_IDLE) {
+      v1::ImportProgress progress = ProgressOf(copy, true);
+      progress.set_done(copy.run() == run);  // false: there was no unfinished import
+      co_return progress;
+    }
+    if (copy.phase() == v1::COPY_ENDING) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await End(context, copy));
+    } else if (copy.run() != run) {
+      if (took_over) co_return ImportReplacedError();
+      // Once pages are removed, a repeated import cannot skip any record.
+      copy.clear_records_done();
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await TakeOver(context, copy, run));
+      took_over = copy.run() == run;
+    } else {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Undo(job, copy));
+    }
+  }
+  co_return ContendedError();
+}
+
+Progress Run(const JobRef& job) {
+  const v1::ImportRequest& request = job->request.import();
+  if (request.has_begin()) return Begin(job);
+  if (request.has_batch()) return Batch(job);
+  if (request.has_finish()) return Finish(job);
+  return Abort(job);
+}
+
+}  // namespace
+
+Task<absl::Status> EndDecidedImport(const Context& context) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::CopyState copy, co_await Load(context));
+  if (copy.phase() != v1::COPY_ENDING) co_return absl::OkStatus();
+  const absl::StatusOr<v1::CopyState> ended = co_await End(context, copy);
+  co_return ended.status();
+}
+
+JobResult Import(JobRef job) {
+  const v1::ImportRequest& request = job->request.import();
+  if (request.run() == 0 || request.step_case() == v1::ImportRequest::STEP_NOT_SET) {
+    co_return absl::InvalidArgumentError("an import request needs a run and a step");
+  }
+  if (request.finish().id_bound() > storage::kCounterMax + 1) {
+    co_return absl::InvalidArgumentError("id_bound is beyond the range of ids");
+  }
+  v1::ClientResponse response;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_admin()->mutable_import(), co_await Run(job));
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin

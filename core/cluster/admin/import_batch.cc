@@ -1,0 +1,209 @@
+#include "core/cluster/admin/import_batch.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/cluster/admin/range_read.h"
+#include "core/cluster/admin/shard_control.h"
+#include "core/graph/codec.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/elements.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+// The versions of some elements by shard, in the two rounds in which they are sent.
+class Rounds {
+ public:
+  explicit Rounds(const Context& context) : context_(context) {}
+
+  // Requires an element that has passed CheckElement.
+  absl::Status Add(const v1::StoredElement& element) {
+    if (storage::TagOfKey(element.key()) == storage::Tag::kNode) {
+      Put(&first_, element.key(), element, element.record());
+      return absl::OkStatus();
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key,
+                             storage::ParseLogicalKey(element.key()));
+    const graph::Relationship ends{key.relationship, key.type, key.node, key.other, {}};
+    Put(element.deleted() ? &second_ : &first_, element.key(), element, element.record());
+    Round* const derived = element.deleted() ? &first_ : &second_;
+    if (!GRAPHDB_MUTANT("rule-M1.import-both-halves")) {
+      Put(derived, storage::InKey(ends), element, std::string());
+    }
+    Put(derived, storage::RelationshipKey(ends.id), element,
+        graph::EncodeEnds({ends.type, ends.start, ends.end}));
+    return absl::OkStatus();
+  }
+
+  Task<absl::Status> Send(uint64_t token) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await SendRound(&first_, token));
+    co_return co_await SendRound(&second_, token);
+  }
+
+ private:
+  using Round = std::map<ShardId, v1::ImportVersions>;
+
+  void Put(Round* round, std::string key, const v1::StoredElement& element,
+           const std::string& value) {
+    const ShardId shard = context_.router.map().ShardOf(storage::SlotOfKey(key));
+    v1::ImportedVersion* const version = (*round)[shard].add_versions();
+    version->set_key(std::move(key));
+    version->set_commit_ts(element.timestamp());
+    version->set_tombstone(element.deleted());
+    if (!element.deleted()) version->set_value(value);
+  }
+
+  Task<absl::Status> SendRound(Round* round, uint64_t token) {
+    // An entry of the log is limited in size, so a shard's versions may take several.
+    constexpr size_t kEntryBytes = 1u << 20;
+    ShardControls controls;
+    for (auto& [shard, versions] : *round) {
+      size_t bytes = kEntryBytes;
+      for (v1::ImportedVersion& version : *versions.mutable_versions()) {
+        const size_t size = version.key().size() + version.value().size();
+        if (bytes + size >= kEntryBytes) {
+          controls.emplace_back(shard, v1::ShardControl());
+          controls.back().second.mutable_import_versions()->set_token(token);
+          bytes = 0;
+        }
+        bytes += size;
+        *controls.back().second.mutable_import_versions()->add_versions() = std::move(version);
+      }
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                                co_await Control(context_, std::move(controls)));
+    co_return AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
+  }
+
+  const Context& context_;
+  Round first_;
+  Round second_;
+};
+
+absl::Status CheckRecord(const storage::LogicalKey& key, const v1::StoredElement& element) {
+  if (key.tag == storage::Tag::kNode) {
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(key.node, element.record()));
+    return graph::ValidateNode(node);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::Relationship relationship,
+                           storage::RelationshipFrom(element.key(), element.record()));
+  return graph::ValidateRelationship(relationship);
+}
+
+absl::Status CheckElement(const Context& context, const v1::CopyState& copy,
+                          const v1::StoredElement& element) {
+  GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(element.key()));
+  if (!storage::IsElementKey(element.key())) {
+    return absl::InvalidArgumentError("it is neither a node nor an out edge");
+  }
+  if (element.timestamp() == 0 || element.timestamp() > copy.to_timestamp()) {
+    return absl::InvalidArgumentError(absl::StrCat("its timestamp is ", element.timestamp(),
+                                                   "; expected 1 to ", copy.to_timestamp()));
+  }
+  if (element.record().size() > context.options.tuning.commit_bytes_max) {
+    return absl::InvalidArgumentError(absl::StrCat("it takes ", element.record().size(),
+                                                   " bytes, more than txn.commit_bytes_max"));
+  }
+  if (!element.deleted()) return CheckRecord(key, element);
+  return copy.delta() ? absl::OkStatus()
+                      : absl::InvalidArgumentError("a full snapshot has no deleted elements");
+}
+
+absl::Status CheckBatch(const Context& context, const v1::CopyState& copy,
+                        const v1::ImportBatch& batch) {
+  if (batch.elements_size() > kImportBatchElementsMax) {
+    return absl::InvalidArgumentError(absl::StrCat("the batch has ", batch.elements_size(),
+                                                   " elements; ", "import.batch_elements_max is ",
+                                                   kImportBatchElementsMax));
+  }
+  const auto bounded_by = [&batch](storage::Tag tag) {
+    return IsBound(tag, batch.range_begin()) && IsBound(tag, batch.range_end());
+  };
+  if (!copy.delta() && !bounded_by(storage::Tag::kNode) && !bounded_by(storage::Tag::kEdge)) {
+    return absl::InvalidArgumentError("a batch of a full snapshot needs a range of keys");
+  }
+  const std::string* previous = nullptr;
+  for (const v1::StoredElement& element : batch.elements()) {
+    absl::Status status = CheckElement(context, copy, element);
+    const bool ordered =
+        element.key() < batch.range_end() &&
+        (previous == nullptr ? batch.range_begin() <= element.key() : *previous < element.key());
+    if (!copy.delta() && !ordered) status.Update(absl::InvalidArgumentError("it is out of order"));
+    if (!status.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "cannot import ", storage::DescribeKey(element.key()), ": ", status.message()));
+    }
+    previous = &element.key();
+  }
+  return absl::OkStatus();
+}
+
+// Deletes, at the file's timestamp, what the cluster has in the batch's range and the file lacks.
+Task<absl::StatusOr<uint64_t>> RemoveAbsent(JobRef job, v1::CopyState copy) {
+  const v1::ImportBatch& batch = job->request.import().batch();
+  v1::ReadRequest read;
+  read.set_read_ts(copy.to_timestamp());
+  read.set_import_token(copy.token());
+  storage::KeyRange range{batch.range_begin(), batch.range_end()};
+  auto in_file = batch.elements().begin();
+  uint64_t removed = 0;
+  while (range.begin < range.end) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
+                                co_await ReadPage(job->context, read, &range));
+    Rounds rounds(job->context);
+    for (const v1::ReadEntry& entry : page.entries()) {
+      if (!storage::IsElementKey(entry.key())) continue;
+      while (in_file != batch.elements().end() && in_file->key() < entry.key()) ++in_file;
+      if (in_file != batch.elements().end() && in_file->key() == entry.key()) continue;
+      v1::StoredElement tombstone;
+      tombstone.set_key(entry.key());
+      tombstone.set_timestamp(copy.to_timestamp());
+      tombstone.set_deleted(true);
+      GRAPHDB_CO_RETURN_IF_ERROR(rounds.Add(tombstone));
+      ++removed;
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await rounds.Send(copy.token()));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+  }
+  co_return removed;
+}
+
+}  // namespace
+
+absl::Status ImportReplacedError() {
+  return absl::FailedPreconditionError(
+      "another `import` command has taken over from this one; only one can run at a time");
+}
+
+Task<absl::StatusOr<v1::ImportProgress>> StoreBatch(JobRef job, v1::CopyState copy) {
+  const Context& context = job->context;
+  const v1::ImportBatch& batch = job->request.import().batch();
+  if (context.router.map().empty()) {
+    co_return absl::UnavailableError("this node does not know the shard map yet");
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(CheckBatch(context, copy, batch));
+  v1::ImportProgress progress;
+  if (!copy.delta() && !GRAPHDB_MUTANT("rule-M1.import-removes-absent")) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t removed, co_await RemoveAbsent(job, copy));
+    progress.set_removed(removed);
+  }
+  Rounds rounds(context);
+  for (const v1::StoredElement& element : batch.elements()) {
+    if (element.timestamp() <= copy.through()) continue;
+    GRAPHDB_CO_RETURN_IF_ERROR(rounds.Add(element));
+    if (element.deleted()) {
+      progress.set_removed(progress.removed() + 1);
+    } else {
+      progress.set_written(progress.written() + 1);
+    }
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await rounds.Send(copy.token()));
+  co_return progress;
+}
+
+}  // namespace graphdb::cluster::admin

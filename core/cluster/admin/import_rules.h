@@ -1,0 +1,41 @@
+// Decides whether a file may be imported into a cluster (rule M1).
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::cluster::admin {
+
+// Whether an unfinished import has changed the shards.
+inline bool IsPartial(const v1::CopyState& copy) {
+  return copy.partial_through() > copy.through() || copy.clear() || copy.unreadable();
+}
+
+// Whether the graph consists of nothing but what was copied from this source.
+inline bool IsCopyOf(const v1::CopyState& copy, bool written, const v1::ImportBegin& file) {
+  return !written && copy.source() == file.source_cluster();
+}
+
+struct TargetFacts {
+  bool written = false;  // a client transaction has written to it
+  bool empty = false;    // matters only if the graph is not a copy of the file's source
+};
+
+enum class ImportPlan {
+  kNothing,  // the copy already contains the file
+  kExtend,   // add the file's versions to the copy
+  kReplace,  // remove everything first
+  kCompare,  // replace the graph unless it equals the file
+};
+
+// kFailedPrecondition, with the command that fits, if the file is refused.
+absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFacts& target,
+                                      const v1::ImportBegin& file);
+
+// The state in which the shards begin to copy. `plan` is kExtend or kReplace.
+v1::CopyState Accept(v1::CopyState copy, ImportPlan plan, const TargetFacts& target,
+                     const v1::ImportBegin& file);
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,45 @@
+// The admin jobs that Admin's table of commands refers to, and their halves on other nodes.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "core/cluster/admin/context.h"
+
+namespace graphdb::cluster::admin {
+
+// status.cc
+v1::NodeStatus OwnStatus(const Context& context);
+JobResult ClusterStatus(JobRef job);
+JobResult RaftStats(JobRef job);
+
+// shard_map.cc
+absl::StatusOr<v1::NodeShardMap> OwnShardMap(const Context& context);
+JobResult ShardMap(JobRef job);
+JobResult CheckShardMap(JobRef job);
+
+// every_node.cc
+Task<NodeAnswer> CompactOwnLog(const Context& context);
+JobResult CompactLog(JobRef job);
+JobResult AskNodes(JobRef job);
+
+// stats.cc
+JobResult Stats(JobRef job);
+
+// snapshot.cc
+JobResult Snapshot(JobRef job);
+
+// read_only.cc
+JobResult ReadOnly(JobRef job);
+
+// holds.cc
+JobResult Holds(JobRef job);
+
+// scan.cc
+JobResult Scan(JobRef job);
+
+// import.cc
+JobResult Import(JobRef job);
+// Lets the shards resume service after an import whose coordinator failed just before its end.
+Task<absl::Status> EndDecidedImport(const Context& context);
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,46 @@
+// The job behind `diff` and `validate-consistency`: one page of stored elements.
+#include <utility>
+
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/range_read.h"
+#include "core/storage/slots.h"
+
+namespace graphdb::cluster::admin {
+
+JobResult Scan(JobRef job) {
+  const v1::ScanRequest& request = job->request.scan();
+  const storage::Tag tag = request.relationships() ? storage::Tag::kEdge : storage::Tag::kNode;
+  storage::KeyRange range = WholeRange(tag);
+  if (!request.cursor().empty()) range.begin = request.cursor();
+  if (request.timestamp() == 0 || !IsBound(tag, range.begin) || range.begin == range.end) {
+    co_return absl::InvalidArgumentError(
+        "a scan needs a timestamp and the cursor of its last page");
+  }
+  v1::ReadRequest read;
+  read.set_read_ts(request.timestamp());
+  read.set_plain_scan(true);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ReadRangeResult found,
+                              co_await ReadPage(job->context, std::move(read), &range));
+  v1::ClientResponse response;
+  v1::ScanPage* const page = response.mutable_admin()->mutable_scan();
+  for (v1::ReadEntry& entry : *found.mutable_entries()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const storage::LogicalKey key,
+                                storage::ParseLogicalKey(entry.key()));
+    if (request.relationships() && !key.outgoing) continue;
+    const uint64_t id = request.relationships() ? key.relationship.value() : key.node.value();
+    const uint64_t draw = storage::MixId(storage::MixId(id) ^ request.sample_salt());
+    if (request.sample_max() != 0 && draw > request.sample_max()) continue;
+    v1::StoredElement* const element = page->add_elements();
+    element->set_key(std::move(*entry.mutable_key()));
+    element->set_timestamp(entry.version());
+    element->set_record(std::move(*entry.mutable_value()));
+  }
+  page->set_done(1);
+  if (range.begin != range.end) {
+    page->set_done(static_cast<double>(storage::SlotOfKey(range.begin).value()) / kSlotCount);
+    page->set_next(std::move(range.begin));
+  }
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin

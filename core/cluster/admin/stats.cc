@@ -1,0 +1,220 @@
+#include "core/cluster/admin/stats.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/cluster/admin/hold.h"
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/replica_scan.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+// After this long, a failed scan of a shard's leader is not started again.
+constexpr Duration kScansBegunFor = Duration::Seconds(30);
+constexpr int kLeaderAsksMax = 20;
+// The client is told that a leader is silent while it still waits.
+constexpr int kLeaderSilencesMax = 3;
+
+// Nodes that were waited for in vain and are not asked again, with the reason.
+using GivenUp = std::map<NodeId, absl::Status>;
+
+// Tells the node that its scan is still awaited. Fails if the node or the client has gone.
+Task<absl::Status> CheckScanAlive(JobRef job, NodeId node, Timestamp ts) {
+  const absl::Status wanted = co_await job->WaitForCaller();
+  if (!wanted.ok()) co_return absl::CancelledError(wanted.message());
+  v1::NodeRequest request;
+  request.mutable_status()->set_awaits_scans_at(ts.value());
+  const NodeAnswer alive = co_await job->context.AskNode(node, std::move(request), kSilentFor);
+  if (!alive.ok()) co_return absl::DeadlineExceededError("the node does not answer");
+  co_return absl::OkStatus();
+}
+
+Task<bool> WatchScan(JobRef job, NodeId node, Timestamp ts, Completion<NodeAnswer> answered) {
+  while (!answered.resolved()) {
+    const absl::Status status = co_await CheckScanAlive(job, node, ts);
+    if (answered.resolved()) break;
+    if (!status.ok()) {
+      answered.Resolve(status);
+      break;
+    }
+    (void)co_await job->context.router.Sleep(kSilentFor / 2);
+  }
+  co_return true;
+}
+
+// kDeadlineExceeded as soon as the node is silent, kCancelled as soon as the client has gone.
+Task<NodeAnswer> AskForScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan) {
+  const Timestamp ts(scan.timestamp());
+  v1::NodeRequest request;
+  *request.mutable_scan() = std::move(scan);
+  Completion<NodeAnswer> answered;
+  Spawn(job->context.AskNode(node, std::move(request), Router::kAskNodeForMax),
+        [answered](NodeAnswer answer) mutable {
+          if (!answered.resolved()) answered.Resolve(std::move(answer));
+        });
+  Spawn(WatchScan(job, node, ts, answered), [](bool) {});
+  co_return co_await answered;
+}
+
+// kNoNode if no node claims the shard. A leader whose heartbeats do not reach this node is still
+// known to itself.
+Task<NodeId> LeaderOf(const Context& context, ShardId shard) {
+  const GroupHost* group = context.host.Group(shard);
+  if (group != nullptr && group->leader_node() != kNoNode) co_return group->leader_node();
+  v1::NodeRequest request;
+  request.mutable_status();
+  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  for (uint32_t i = 0; i < answers.size(); ++i) {
+    const NodeAnswer answer = co_await answers[i];
+    if (!answer.ok()) continue;
+    const auto& led = answer->status().shards_led();
+    if (std::find(led.begin(), led.end(), shard.value()) != led.end()) co_return NodeId(i);
+  }
+  co_return kNoNode;
+}
+
+// Follows changes of the leader.
+Task<absl::StatusOr<v1::ShardStats>> ScanLeader(JobRef job, v1::ReplicaScanRequest scan) {
+  const Context& context = job->context;
+  const ShardId shard(static_cast<uint16_t>(scan.shard()));
+  absl::Status error = absl::UnavailableError("no leader");
+  const Instant end = context.env.clock.Monotonic() + kScansBegunFor;
+  int silences = 0;
+  for (int ask = 0; ask < kLeaderAsksMax && context.env.clock.Monotonic() < end; ++ask) {
+    const NodeId node = co_await LeaderOf(context, shard);
+    if (node != kNoNode) {
+      const NodeAnswer answer = co_await AskForScan(job, node, scan);
+      if (answer.ok()) co_return answer->scan();
+      error = answer.status();
+      if (absl::IsCancelled(error)) break;
+      if (absl::IsDeadlineExceeded(error) && ++silences == kLeaderSilencesMax) break;
+    }
+    (void)co_await context.router.Sleep(Duration::Milliseconds(100));
+  }
+  co_return absl::UnavailableError(absl::StrCat("shard ", shard.value(), ": ", error.message()));
+}
+
+Task<NodeAnswer> AskFollower(JobRef job, NodeId node, v1::ReplicaScanRequest scan,
+                             GivenUp* given_up) {
+  const Context& context = job->context;
+  const auto known = given_up->find(node);
+  if (known != given_up->end()) co_return known->second;
+  const Instant asked = context.env.clock.Monotonic();
+  NodeAnswer answer = co_await AskForScan(job, node, scan);
+  if (absl::IsDeadlineExceeded(answer.status())) {
+    // The router now tries to reach the silent node through another one.
+    v1::NodeRequest alive;
+    alive.mutable_status();
+    const NodeAnswer status = co_await context.AskNode(node, std::move(alive), kAskNodeFor);
+    if (status.ok()) answer = co_await AskForScan(job, node, std::move(scan));
+  }
+  const bool in_vain = !answer.ok() && context.env.clock.Monotonic() - asked >= kSilentFor;
+  if (absl::IsDeadlineExceeded(answer.status())) {
+    given_up->emplace(node, answer.status());
+  } else if (in_vain) {
+    given_up->emplace(node, absl::UnavailableError("not asked: another shard waited in vain"));
+  }
+  co_return answer;
+}
+
+bool SameContent(const v1::ShardStats& a, const v1::ShardStats& b) {
+  // A node of the last release reports the first digest only.
+  const bool comparable = !a.in_ends().empty() && !b.in_ends().empty();
+  return a.digest() == b.digest() &&
+         (!comparable || (a.in_ends() == b.in_ends() && a.record_ends() == b.record_ends()));
+}
+
+// Compares the other replicas of the shard with its leader's.
+Task<bool> ScanFollowers(JobRef job, v1::ReplicaScanRequest scan, v1::ShardStats leader,
+                         GivenUp* given_up, v1::Stats* stats) {
+  scan.set_applied(leader.applied_index());
+  for (uint32_t i = 0; i < job->context.options.peers.size(); ++i) {
+    const std::string name = job->context.NodeName(NodeId(i));
+    if (name == leader.node()) continue;
+    const NodeAnswer answer = co_await AskFollower(job, NodeId(i), scan, given_up);
+    if (!answer.ok() || !SameContent(answer->scan(), leader)) stats->set_replicas_equal(false);
+    if (answer.ok()) {
+      *stats->add_shards() = answer->scan();
+      continue;
+    }
+    v1::SkippedReplica* skipped = stats->add_skipped();
+    skipped->set_shard(leader.shard());
+    skipped->set_node(name);
+    skipped->set_reason(std::string(answer.status().message()));
+  }
+  co_return true;
+}
+
+// Sums one digest over the leaders.
+Hash128 Sum(const v1::Stats& stats, const std::string& (v1::ShardStats::*digest)() const) {
+  Hash128 total;
+  for (const v1::ShardStats& shard : stats.shards()) {
+    Hash128 part;
+    if (shard.leader() && ParseHash128((shard.*digest)(), &part)) total.Add(part);
+  }
+  return total;
+}
+
+Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestamp ts) {
+  v1::Stats stats;
+  stats.set_timestamp(ts.value());
+  stats.set_replicas_equal(scope.all_replicas);
+  stats.set_cache_hits(job->context.host.Adjacency().hits());
+  stats.set_cache_misses(job->context.host.Adjacency().misses());
+  GivenUp given_up;
+  for (uint16_t shard = 0; shard < job->context.options.num_shards; ++shard) {
+    v1::ReplicaScanRequest scan;
+    scan.set_shard(shard);
+    scan.set_timestamp(ts.value());
+    scan.set_structure(scope.structure);
+    scan.set_newest(scope.newest);
+    const absl::StatusOr<v1::ShardStats> leader = co_await ScanLeader(job, scan);
+    if (leader.ok()) {
+      stats.set_nodes(stats.nodes() + leader->nodes());
+      stats.set_edges(stats.edges() + leader->edges());
+      stats.add_shards()->CopyFrom(*leader);
+      stats.mutable_shards()->rbegin()->set_leader(true);
+      if (scope.all_replicas) (void)co_await ScanFollowers(job, scan, *leader, &given_up, &stats);
+    }
+    // A scan that was cancelled for the client's sake says nothing about its replica.
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+    if (!leader.ok()) co_return leader.status();
+    if (scope.structure && leader->in_ends().empty()) {
+      co_return absl::FailedPreconditionError(
+          absl::StrCat(leader->node(), " runs an older version that cannot check relationships; ",
+                       "upgrade every node first"));
+    }
+  }
+  stats.set_digest(Sum(stats, &v1::ShardStats::digest).ToHex());
+  const Hash128 out = Sum(stats, &v1::ShardStats::out_ends);
+  stats.set_halves_equal(scope.structure && out == Sum(stats, &v1::ShardStats::in_ends) &&
+                         out == Sum(stats, &v1::ShardStats::record_ends));
+  co_return stats;
+}
+
+}  // namespace
+
+Task<absl::StatusOr<v1::Stats>> ScanReplicas(JobRef job, ScanScope scope) {
+  const absl::StatusOr<Timestamp> ts = co_await job->context.router.GetTimestamp();
+  if (!ts.ok()) co_return absl::UnavailableError(ts.status().message());
+  const std::shared_ptr<Hold> hold = Hold::ForReader(job->context);
+  if (!scope.newest) hold->TakeIfSlow(*ts);
+  absl::StatusOr<v1::Stats> stats = co_await ScanShards(job, scope, *ts);
+  hold->ReleaseInBackground();
+  co_return stats;
+}
+
+JobResult Stats(JobRef job) {
+  ScanScope scope;
+  scope.all_replicas = job->request.stats().digest();
+  scope.structure = job->request.stats().structure();
+  v1::ClientResponse response;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_admin()->mutable_stats(),
+                              co_await ScanReplicas(job, scope));
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin

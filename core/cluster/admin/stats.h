@@ -1,0 +1,21 @@
+// Counts and digests of the graph, from a scan of each shard's leader or of all its replicas.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "core/cluster/admin/context.h"
+
+namespace graphdb::cluster::admin {
+
+// A node that does not answer for this long is not waited for.
+inline constexpr Duration kSilentFor = Duration::Milliseconds(2'000);
+
+struct ScanScope {
+  bool all_replicas = false;
+  bool structure = false;  // as in StatsRequest
+  bool newest = false;     // as in ReplicaScanRequest
+};
+
+Task<absl::StatusOr<v1::Stats>> ScanReplicas(JobRef job, ScanScope scope);
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,146 @@
+// The jobs behind `cluster status` and `raft stats`.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/member_names.h"
+#include "core/cluster/membership.h"
+#include "core/cluster/shard_host.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+void AddFences(const Context& context, v1::NodeStatus* status) {
+  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) return;
+  for (const uint32_t shard : status->shards_led()) {
+    const absl::StatusOr<shard::ShardStateView> state =
+        shard::LoadShardState(ShardId(static_cast<uint16_t>(shard)), context.env.kv);
+    if (!state.ok() || !state->write_fence.enabled()) continue;
+    status->add_shards_read_only(shard);
+    status->set_fence_timestamp(state->write_fence.timestamp());
+  }
+}
+
+void SummarizeFences(v1::ClusterStatus* status) {
+  std::map<uint32_t, uint64_t> fences;  // by shard
+  for (const v1::NodeStatus& node : status->nodes()) {
+    for (const uint32_t shard : node.shards_read_only()) fences[shard] = node.fence_timestamp();
+  }
+  if (fences.empty()) return;
+  v1::ReadOnlyState* const state = status->mutable_read_only();
+  state->set_num_shards(status->num_shards());
+  state->set_shards_read_only(static_cast<uint32_t>(fences.size()));
+  const uint64_t timestamp = fences.begin()->second;
+  const bool agreed = std::all_of(fences.begin(), fences.end(),
+                                  [&](const auto& fence) { return fence.second == timestamp; });
+  if (agreed && fences.size() == status->num_shards()) state->set_fence_timestamp(timestamp);
+}
+
+void DescribeOrigin(const v1::CopyState& copy, v1::ClusterStatus* status) {
+  const bool importing = copy.phase() != v1::COPY_IDLE;
+  if (copy.source().empty() && !importing) return;
+  v1::CopyOrigin* const origin = status->mutable_origin();
+  origin->set_cluster_id(copy.source());
+  origin->set_through(copy.through());
+  origin->set_importing(importing);
+  if (!importing) return;
+  origin->set_snapshot_id(copy.snapshot_id());
+  origin->set_records_done(copy.records_done());
+}
+
+}  // namespace
+
+v1::NodeStatus OwnStatus(const Context& context) {
+  const NodeOptions& options = context.options;
+  v1::NodeStatus status;
+  status.set_name(context.identity.node);
+  status.set_store_id(context.identity.store.value());
+  status.set_client_address(options.peers[options.self.value()].client_address);
+  uint32_t leaderless = 0;
+  context.host.VisitHosts([&](const GroupHost& host) {
+    if (host.is_leader() && host.group() == kMetaGroup) status.set_meta_leader(true);
+    if (host.is_leader() && host.group() != kMetaGroup) status.add_shards_led(host.group().value());
+    if (!host.running()) return;
+    if (host.leader_node() == kNoNode) ++leaderless;
+    if (host.raft()->config().IsVoter(ReplicaId(context.identity.store.value()))) {
+      status.set_groups_voting(status.groups_voting() + 1);
+    }
+  });
+  std::sort(status.mutable_shards_led()->begin(), status.mutable_shards_led()->end());
+  const bool complete = status.groups_voting() == options.num_shards + 1u && leaderless == 0 &&
+                        !context.host.declines_leadership();
+  status.set_health(complete ? v1::HEALTHY : v1::DEGRADED);
+  if (context.host.draining()) status.set_health(v1::NODE_DRAINING);
+  AddFences(context, &status);
+  return status;
+}
+
+JobResult ClusterStatus(JobRef job) {
+  const Context& context = job->context;
+  const NodeOptions& options = context.options;
+  v1::ClientResponse response;
+  v1::ClusterStatus* status = response.mutable_admin()->mutable_cluster_status();
+  status->set_cluster_id(absl::BytesToHexString(context.identity.cluster_id));
+  status->set_configured(static_cast<uint32_t>(options.peers.size()));
+  status->set_num_shards(options.num_shards);
+  const GroupHost* meta = context.host.Group(kMetaGroup);
+  const size_t voters =
+      meta != nullptr && meta->running() ? meta->raft()->config().voters.size() : 0;
+  status->set_voters(static_cast<uint32_t>(voters));
+  const bool forming = voters < MajorityOf(options.peers.size());
+  std::map<uint32_t, NodeId> leaders;
+  v1::NodeRequest request;
+  request.mutable_status();
+  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  for (uint32_t i = 0; i < options.peers.size(); ++i) {
+    v1::NodeStatus* node = status->add_nodes();
+    node->set_name(options.peers[i].name);
+    node->set_client_address(options.peers[i].client_address);
+    node->set_health(v1::UNREACHABLE);
+    const NodeAnswer answer = co_await answers[i];
+    if (!answer.ok() || !answer->has_status()) continue;
+    *node = answer->status();
+    if (forming) node->set_health(v1::NODE_FORMING);
+    for (const uint32_t shard : node->shards_led()) leaders[shard] = NodeId(i);
+    if (node->meta_leader()) leaders[kMetaGroup.value()] = NodeId(i);
+  }
+  bool preferred = leaders.size() == options.num_shards + 1u;
+  for (const auto& [group, node] : leaders) {
+    preferred &= node == PreferredLeader(ShardId(static_cast<uint16_t>(group)), context.host.Meta(),
+                                         options.peers.size());
+  }
+  status->set_preferred_leaders(preferred);
+  status->set_cluster_version(context.host.Meta().cluster_version());
+  SummarizeFences(status);
+  DescribeOrigin(context.host.Meta().copy(), status);
+  co_return response;
+}
+
+JobResult RaftStats(JobRef job) {
+  const Context& context = job->context;
+  v1::ClientResponse response;
+  v1::RaftStats* stats = response.mutable_admin()->mutable_raft_stats();
+  stats->set_node(context.identity.node);
+  stats->set_log_bytes(context.host.LogBytes());
+  stats->set_log_segments(context.host.LogSegments());
+  context.host.VisitHosts([&](const GroupHost& host) {
+    if (!host.running()) return;
+    const raft::Status status = host.raft()->GetStatus();
+    v1::RaftGroupStats* group = stats->add_groups();
+    group->set_group(host.group().value());
+    group->set_role(raft::RoleName(status.role));
+    group->set_term(status.term.value());
+    group->set_commit(status.commit.value());
+    group->set_applied(status.applied.value());
+    group->set_first_index(status.first.value());
+    group->set_last_index(status.last.value());
+    group->set_leader(context.NodeName(host.leader_node()));
+    AddMemberNames(context, status.config.voters, group->mutable_voters());
+    AddMemberNames(context, status.config.learners, group->mutable_learners());
+  });
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin
