@@ -1,0 +1,18 @@
+// AdminCall: how the client side of a migration reaches a cluster. graphdb-cli implements it with
+// its client library, and the simulator by running its world until the answer arrives.
+//
+// Contract:
+//   1. The call returns when the request has been answered or given up.
+//   2. It may send the request several times. Every request of this package is idempotent.
+#pragma once
+
+#include <functional>
+
+#include "absl/status/statusor.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::migrate {
+
+using AdminCall = std::function<absl::StatusOr<v1::AdminResponse>(v1::AdminRequest)>;
+
+}  // namespace graphdb::migrate

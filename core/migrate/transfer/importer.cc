@@ -1,0 +1,118 @@
+#include "core/migrate/transfer/importer.h"
+
+#include "core/base/status_macros.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::migrate {
+namespace {
+
+storage::KeyRange WholeRange(storage::Tag tag) {
+  return storage::LogicalRange(tag, {Slot(0), Slot(kSlotCount - 1)});
+}
+
+absl::StatusOr<v1::ImportProgress> CallImport(const AdminCall& call, v1::ImportRequest request) {
+  v1::AdminRequest admin;
+  *admin.mutable_import() = std::move(request);
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, call(std::move(admin)));
+  return response.import();
+}
+
+}  // namespace
+
+absl::StatusOr<v1::ImportProgress> Importer::Send(v1::ImportRequest request) {
+  request.set_run(options_.run);
+  absl::StatusOr<v1::ImportProgress> progress = CallImport(call_, std::move(request));
+  cluster_error_ = progress.status();
+  if (progress.ok()) report_.through = progress->through();
+  return progress;
+}
+
+absl::Status Importer::OnHeader(const SnapshotHeader& header) {
+  delta_ = header.delta;
+  range_begin_ = WholeRange(section_).begin;
+  v1::ImportRequest request;
+  v1::ImportBegin* const begin = request.mutable_begin();
+  begin->set_source_cluster(header.cluster);
+  begin->set_snapshot_id(header.snapshot_id);
+  begin->set_delta(header.delta);
+  begin->set_from_timestamp(header.from_seq.value());
+  begin->set_to_timestamp(header.to_seq.value());
+  begin->set_repair_to_digest(options_.repair_to_digest);
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::ImportProgress progress, Send(std::move(request)));
+  report_.unneeded = progress.done();
+  report_.begun = !progress.done();
+  report_.repaired = progress.repairing();
+  stored_before_ = progress.records_done();
+  return absl::OkStatus();
+}
+
+// A full batch is sent when the next record arrives, because that record's key ends its range.
+absl::Status Importer::OnRecord(const SnapshotRecord& record) {
+  if (report_.unneeded) {
+    ++report_.records;
+    return absl::OkStatus();
+  }
+  if (!delta_ && storage::TagOfKey(record.key) != section_) GRAPHDB_RETURN_IF_ERROR(EndSection());
+  if (batch_.elements_size() >= options_.batch_elements || batch_bytes_ >= options_.batch_bytes) {
+    GRAPHDB_RETURN_IF_ERROR(SendBatch(std::string(record.key)));
+  }
+  v1::StoredElement* const element = batch_.add_elements();
+  element->set_key(record.key.data(), record.key.size());
+  element->set_timestamp(record.timestamp.value());
+  element->set_record(record.record.data(), record.record.size());
+  element->set_deleted(record.deleted);
+  batch_bytes_ += record.key.size() + record.record.size();
+  ++report_.records;
+  return absl::OkStatus();
+}
+
+absl::Status Importer::SendBatch(std::string range_end) {
+  v1::ImportRequest request;
+  v1::ImportBatch& batch = *request.mutable_batch();
+  batch = std::exchange(batch_, {});
+  batch_bytes_ = 0;
+  batch.set_records_done(report_.records);
+  if (!delta_) {
+    batch.set_range_begin(std::exchange(range_begin_, range_end));
+    batch.set_range_end(std::move(range_end));
+  }
+  // An empty batch of a full snapshot still deletes what the cluster has in its range.
+  if (delta_ && batch.elements().empty()) return absl::OkStatus();
+  if (!batch.elements().empty() && report_.records <= stored_before_) {
+    report_.skipped += static_cast<uint64_t>(batch.elements_size());
+    return absl::OkStatus();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::ImportProgress progress, Send(std::move(request)));
+  report_.written += progress.written();
+  report_.removed += progress.removed();
+  return absl::OkStatus();
+}
+
+absl::Status Importer::EndSection() {
+  GRAPHDB_RETURN_IF_ERROR(SendBatch(WholeRange(section_).end));
+  section_ = storage::Tag::kEdge;
+  range_begin_ = WholeRange(section_).begin;
+  return absl::OkStatus();
+}
+
+absl::Status Importer::OnEnd(const SnapshotSummary& summary) {
+  if (!report_.unneeded) {
+    if (!delta_ && section_ == storage::Tag::kNode) GRAPHDB_RETURN_IF_ERROR(EndSection());
+    GRAPHDB_RETURN_IF_ERROR(EndSection());
+    v1::ImportRequest request;
+    request.mutable_finish()->set_id_bound(summary.IdBound());
+    if (!delta_) request.mutable_finish()->set_digest(summary.digest.exact.ToHex());
+    GRAPHDB_RETURN_IF_ERROR(Send(std::move(request)).status());
+  }
+  report_.finished = true;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<v1::ImportProgress> AbortImport(const AdminCall& call, uint64_t run) {
+  v1::ImportRequest request;
+  request.set_run(run);
+  request.set_abort(true);
+  return CallImport(call, std::move(request));
+}
+
+}  // namespace graphdb::migrate
