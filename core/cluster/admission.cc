@@ -36,6 +36,10 @@ void Admission::Greet() {
 
 void Admission::OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t newest) {
   if (!host_.LeadsMeta() || from.value() >= options_.peers.size()) return;
+  if (theirs.restored()) {
+    OnRestoredPeer(from, theirs);
+    return;
+  }
   const std::string objection = Objection(from, theirs);
   if (!objection.empty()) {
     Refuse(from, theirs, objection);
@@ -61,9 +65,12 @@ void Admission::OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t n
   if (theirs.cluster_id() != identity_.cluster_id) {
     const std::string why = absl::StrCat(
         theirs.node(), " belongs to cluster ", absl::BytesToHexString(theirs.cluster_id()), ", ",
-        identity_.node, " to cluster ", absl::BytesToHexString(identity_.cluster_id));
+        identity_.node, " to cluster ", absl::BytesToHexString(identity_.cluster_id),
+        "; keep the cluster that holds your data. A node that was never a member of it can join "
+        "after you ",
+        EmptyFoldersAdvice("that node"), " and start it again");
     Refuse(from, theirs, why);
-    if (!host_.HasMajorityOfPeers() && !GRAPHDB_MUTANT("rule-I1.stop-on-other-cluster")) {
+    if (IsEmptyAndForming() && !GRAPHDB_MUTANT("rule-I1.stop-on-other-cluster")) {
       env_.process.Halt(absl::FailedPreconditionError(why));
     }
     return;
@@ -74,6 +81,32 @@ void Admission::OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t n
     with_bootstrap_.erase(from);
   }
   if (!host_.MemberStore(from).has_value()) host_.ProposeMember(from, StoreId(theirs.store_id()));
+}
+
+bool Admission::IsEmptyAndForming() const {
+  return !host_.HasMajorityOfPeers() && !HoldsRestoredData(options_, env_.kv);
+}
+
+void Admission::OnRestoredPeer(NodeId from, const v1::Identity& theirs) {
+  const std::string& node = theirs.node();
+  if (IsEmptyAndForming()) {
+    env_.process.Halt(absl::FailedPreconditionError(
+        absl::StrCat(node, " holds a restored snapshot, but ", identity_.node,
+                     " is in an empty cluster that was founded while ", node,
+                     " was unreachable. That cluster has never accepted a write. To join ", node,
+                     ", ", EmptyFoldersAdvice(identity_.node), " and start it again")));
+    return;
+  }
+  const std::string keep =
+      host_.MemberStore(from).has_value()
+          ? absl::StrCat("start ", node, " with the folders it had as a member")
+          : absl::StrCat(EmptyFoldersAdvice(node), " and start it again");
+  Refuse(from, theirs,
+         absl::StrCat(node, " holds a restored snapshot, but ", identity_.node,
+                      " is already in a cluster that may hold other data. To keep that cluster, ",
+                      keep, ". To discard that cluster and its data instead, stop all nodes, ",
+                      EmptyFoldersAdvice(absl::StrCat("every node except ", node)),
+                      " and start all nodes again"));
 }
 
 bool Admission::HasOtherStore(NodeId from, const v1::Identity& theirs) const {
@@ -87,15 +120,17 @@ std::string Admission::Objection(NodeId from, const v1::Identity& theirs) const 
   const std::optional<StoreId> known = host_.MemberStore(from);
   if (HasOtherStore(from, theirs) && !GRAPHDB_MUTANT("rule-I1.wiped-member")) {
     return absl::StrCat(
-        theirs.node(), " has store ", theirs.store_id(), ", the cluster knows ", known->value(),
-        " under that name: its disk is not the one that was ",
-        "admitted; start it with that disk (replacing a node is not in this version yet)");
+        theirs.node(), " has store ", theirs.store_id(), ", but it joined the cluster with store ",
+        known->value(),
+        ": its data folders were emptied or replaced. Start it with its original folders; ",
+        "this version cannot replace a member");
   }
   const bool founds = theirs.bootstrap() && theirs.cluster_id().empty() && !known.has_value();
   if (founds && !GRAPHDB_MUTANT("rule-I1.second-bootstrap")) {
     return absl::StrCat("raft.bootstrap is true on ", theirs.node(), OthersWithBootstrap(),
                         ", and ", identity_.node,
-                        " is in a cluster already; set raft.bootstrap to false on ", theirs.node());
+                        " is already in a cluster; set raft.bootstrap to false on ", theirs.node(),
+                        " and start it again");
   }
   return "";
 }

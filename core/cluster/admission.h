@@ -14,6 +14,8 @@
 //      or not.
 //   5. A second node with `bootstrap: true` is told to stop. On a node that
 //      belongs to this cluster the key means nothing.
+//   6. An empty cluster that has not reached a majority gives way to a node that holds a restored
+//      snapshot. A cluster founded from a snapshot gives way only to one that has a majority.
 //
 // Deterministic thread only.
 #pragma once
@@ -57,6 +59,9 @@ class Admission {
   void Greet();
   // Empty: nothing speaks against taking it in.
   std::string Objection(NodeId from, const v1::Identity& theirs) const;
+  void OnRestoredPeer(NodeId from, const v1::Identity& theirs);
+  // Whether this cluster has neither restored data nor, so far, the majority to accept a write.
+  bool IsEmptyAndForming() const;
   bool HasOtherStore(NodeId from, const v1::Identity& theirs) const;
   // `version`: the cluster's, where that is why.
   void Refuse(NodeId from, const v1::Identity& theirs, absl::string_view why, uint32_t version = 0);

@@ -41,23 +41,35 @@ v1::Identity ToProto(const Identity& identity, bool bootstrap) {
   return out;
 }
 
+bool HoldsRestoredData(const NodeOptions& options, const env::KvReader& engine) {
+  if (options.founding_state == nullptr) return false;
+  // The start checks have already reported a marker that cannot be read.
+  const absl::StatusOr<FoundingState> state = options.founding_state(engine);
+  return state.ok() && state->restored;
+}
+
 absl::Status CheckAgreement(const Identity& ours, const v1::Identity& theirs) {
   if (ours.num_shards != theirs.num_shards() && !GRAPHDB_MUTANT("rule-I1.shards-differ")) {
-    return absl::FailedPreconditionError(absl::StrCat("sharding.num_shards differs: ", ours.node,
-                                                      " has ", ours.num_shards, ", ", theirs.node(),
-                                                      " has ", theirs.num_shards()));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "sharding.num_shards differs: ", ours.node, " has ", ours.num_shards, ", ", theirs.node(),
+        " has ", theirs.num_shards(), "; use the same value on every node"));
   }
   if (ours.peers != theirs.peers() && !GRAPHDB_MUTANT("rule-I1.peers-differ")) {
-    return absl::FailedPreconditionError(absl::StrCat("raft.peers differs: ", ours.node, " has ",
-                                                      ours.peers, "; ", theirs.node(), " has ",
-                                                      theirs.peers()));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "raft.peers differs: ", ours.node, " has ", ours.peers, "; ", theirs.node(), " has ",
+        theirs.peers(), "; use the same list, in the same order, on every node"));
   }
   return absl::OkStatus();
 }
 
 Bootstrap::Bootstrap(const NodeOptions& options, env::Env& env, PeerLink& link, Identity& identity,
                      BootstrapHost& host)
-    : options_(options), env_(env), link_(link), identity_(identity), host_(host) {}
+    : options_(options),
+      env_(env),
+      link_(link),
+      identity_(identity),
+      host_(host),
+      survey_(options, env.clock) {}
 
 void Bootstrap::Start() {
   started_ = true;
@@ -74,14 +86,35 @@ void Bootstrap::Start() {
       } else if (options_.bootstrap) {
         AskPeers();
       } else {
-        env_.log.Log(env::LogLevel::kInfo, "bootstrap", "waiting to be admitted to a cluster");
+        env_.log.Log(env::LogLevel::kInfo, "bootstrap",
+                     "raft.bootstrap is false; waiting to be admitted to a cluster");
+        env_.scheduler.After(kSurveyAfter, "bootstrap.survey", [this] { Survey(); });
       }
       return;
   }
 }
 
+v1::Identity Bootstrap::Introduction() {
+  v1::Identity ours = ToProto(identity_, options_.bootstrap);
+  if (identity_.state == Identity::State::kMember) return ours;
+  if (!restored_.has_value()) restored_ = HoldsRestoredData(options_, env_.kv);
+  ours.set_restored(*restored_);
+  return ours;
+}
+
+void Bootstrap::SendHellos() {
+  for (uint32_t i = 0; i < options_.peers.size(); ++i) {
+    if (NodeId(i) == options_.self) continue;
+    v1::PeerMessage message;
+    *message.mutable_hello()->mutable_identity() = Introduction();
+    link_.Send(NodeId(i), std::move(message));
+  }
+}
+
 void Bootstrap::AskPeers() {
   if (identity_.state != Identity::State::kAlone || saving_) return;
+  // An empty cluster stops when it meets a restored node, which then founds the real one.
+  if (Introduction().restored() && survey_.FindMember() == nullptr) cluster_exists_ = false;
   const bool all_answered = answered_.size() + 1 == options_.peers.size();
   const bool asked_long_enough = kAskEvery * rounds_ >= kAskPeersFor;
   if (!cluster_exists_ && (all_answered || asked_long_enough)) {
@@ -89,19 +122,53 @@ void Bootstrap::AskPeers() {
     return;
   }
   ++rounds_;
-  for (uint32_t i = 0; i < options_.peers.size(); ++i) {
-    if (NodeId(i) == options_.self) continue;
-    v1::PeerMessage message;
-    *message.mutable_hello()->mutable_identity() = ToProto(identity_, options_.bootstrap);
-    link_.Send(NodeId(i), std::move(message));
-  }
+  SendHellos();
   env_.scheduler.After(kAskEvery, "bootstrap.ask", [this] { AskPeers(); });
+}
+
+void Bootstrap::Survey() {
+  if (identity_.state != Identity::State::kAlone) return;
+  SendHellos();
+  env_.scheduler.After(kSurveyEvery, "bootstrap.survey", [this] {
+    if (identity_.state == Identity::State::kAlone) LogWait();
+    Survey();
+  });
+}
+
+void Bootstrap::LogWait() {
+  std::string why = survey_.WhyWaiting(Introduction());
+  if (why == logged_wait_) return;
+  env_.log.Log(env::LogLevel::kWarning, "bootstrap", why);
+  logged_wait_ = std::move(why);
+}
+
+Node::Reply Bootstrap::AddReasonForWaiting(Node::Reply reply) {
+  return [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
+    if (response.admin().has_cluster_status()) {
+      ExplainWait(response.mutable_admin()->mutable_cluster_status());
+    }
+    reply(std::move(response));
+  };
+}
+
+void Bootstrap::ExplainWait(v1::ClusterStatus* status) {
+  if (identity_.state != Identity::State::kAlone) return;
+  for (int i = 0; i < status->nodes_size(); ++i) {
+    const NodeId id(static_cast<uint32_t>(i));
+    v1::NodeStatus* const node = status->mutable_nodes(i);
+    if (id == options_.self) {
+      node->set_note(survey_.WhyWaiting(Introduction()));
+    } else if (const v1::Identity* peer = survey_.Find(id)) {
+      node->set_health(v1::NODE_FORMING);
+      node->set_store_id(peer->store_id());
+    }
+  }
 }
 
 void Bootstrap::OnHello(NodeId from, const v1::PeerMessage& message) {
   if (message.has_hello()) {
     v1::PeerMessage reply;
-    *reply.mutable_hello_reply()->mutable_identity() = ToProto(identity_, options_.bootstrap);
+    *reply.mutable_hello_reply()->mutable_identity() = Introduction();
     link_.Send(from, std::move(reply));
     OnReply(from, message.hello().identity());
   } else if (message.has_hello_reply()) {
@@ -115,6 +182,9 @@ void Bootstrap::OnHello(NodeId from, const v1::PeerMessage& message) {
 
 void Bootstrap::OnReply(NodeId from, const v1::Identity& theirs) {
   if (identity_.state != Identity::State::kAlone) return;
+  survey_.Record(from, theirs);
+  // Two nodes that are both waiting cannot tell whose config is wrong. The founder's decides.
+  if (!options_.bootstrap && !theirs.bootstrap() && theirs.cluster_id().empty()) return;
   const absl::Status agreement = CheckAgreement(identity_, theirs);
   if (!agreement.ok()) {
     Stop(agreement);
@@ -122,26 +192,39 @@ void Bootstrap::OnReply(NodeId from, const v1::Identity& theirs) {
   }
   if (!options_.bootstrap) return;
   if (!theirs.cluster_id().empty() && !GRAPHDB_MUTANT("rule-I1.ask-first")) {
-    if (!cluster_exists_) {
-      env_.log.Log(env::LogLevel::kInfo, "bootstrap",
-                   absl::StrCat(theirs.node(), " belongs to cluster ",
-                                absl::BytesToHexString(theirs.cluster_id()),
-                                ": not founding, waiting to be admitted"));
-    }
+    if (!cluster_exists_) LogWait();
     cluster_exists_ = true;
   } else if (theirs.bootstrap()) {
-    Stop(absl::FailedPreconditionError(
-        absl::StrCat("raft.bootstrap is true on two nodes: ", identity_.node, " and ",
-                     theirs.node(), "; only one node founds the cluster")));
+    // A restored node goes on, but gives the other founder time to hear of it and stop.
+    const bool prevails = Introduction().restored() && !theirs.restored();
+    if (!prevails) StopAsSecondFounder(theirs);
     return;
   }
   answered_.insert(from);
+}
+
+void Bootstrap::StopAsSecondFounder(const v1::Identity& theirs) {
+  std::string advice =
+      "only one node founds the cluster. Keep it on the node where a snapshot was restored, or "
+      "else on any one node; set it to false on the others and start the stopped nodes again";
+  if (theirs.restored() && Introduction().restored()) {
+    advice = absl::StrCat("both hold a restored snapshot, but a cluster is founded from only one. ",
+                          "To use the one on ", theirs.node(), ", ",
+                          EmptyFoldersAdvice(identity_.node), " and start the stopped nodes again");
+  } else if (theirs.restored()) {
+    advice = absl::StrCat(theirs.node(), " holds a restored snapshot and founds the cluster. ",
+                          "Set raft.bootstrap to false on ", identity_.node, " and start it again");
+  }
+  Stop(absl::FailedPreconditionError(absl::StrCat("raft.bootstrap is true on both ", identity_.node,
+                                                  " and ", theirs.node(), "; ", advice)));
 }
 
 void Bootstrap::OnAdmit(NodeId from, const v1::Admit& admit) {
   // Before the start the log is not open yet, and a member's groups write to it.
   if (!started_ || identity_.state != Identity::State::kAlone || saving_) return;
   if (admit.cluster_id().size() != kClusterIdBytes) return;
+  // Joining would replace the restored data. A leader of an older version does not know that.
+  if (Introduction().restored()) return;
   // It may have been sent to the store that was lost: this one is no member.
   const bool meant = admit.store_id() == identity_.store.value();
   if (!meant && !GRAPHDB_MUTANT("rule-I1.admits-any-store")) return;

@@ -16,16 +16,20 @@
 //      another store under its name.
 //   5. It belongs to a cluster as the store that was admitted: what was meant for a
 //      disk that is lost admits no other one.
+//   6. A node that holds a restored snapshot is never admitted, and it does not stop for a
+//      second founder that has no data: that one stops.
 //
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
 #include "core/cluster/identity.h"
 #include "core/cluster/node.h"
 #include "core/cluster/peer_link.h"
+#include "core/cluster/peer_survey.h"
 #include "core/env/env.h"
 
 namespace graphdb::cluster {
@@ -48,10 +52,16 @@ absl::Status CheckAgreement(const Identity& ours, const v1::Identity& theirs);
 
 v1::Identity ToProto(const Identity& identity, bool bootstrap);
 
+// Whether a snapshot was restored into the engine.
+bool HoldsRestoredData(const NodeOptions& options, const env::KvReader& engine);
+
 class Bootstrap {
  public:
   static constexpr Duration kAskPeersFor = Duration::Milliseconds(1000);
   static constexpr Duration kAskEvery = Duration::Milliseconds(200);
+  // A node that waits to be admitted asks its peers only to explain the wait.
+  static constexpr Duration kSurveyAfter = Duration::Seconds(2);
+  static constexpr Duration kSurveyEvery = Duration::Seconds(1);
 
   // `identity` is the node's; this object is the only one that changes it.
   Bootstrap(const NodeOptions& options, env::Env& env, PeerLink& link, Identity& identity,
@@ -60,9 +70,18 @@ class Bootstrap {
   void Start();
   void OnHello(NodeId from, const v1::PeerMessage& message);
   void Founded();  // the first state is durable
+  // Wraps `reply` so that a cluster status says why this node belongs to no cluster, and shows
+  // the peers that answer Hello as forming.
+  Node::Reply AddReasonForWaiting(Node::Reply reply);
 
  private:
+  v1::Identity Introduction();
+  void SendHellos();
   void AskPeers();
+  void Survey();
+  void LogWait();
+  void ExplainWait(v1::ClusterStatus* status);
+  void StopAsSecondFounder(const v1::Identity& theirs);
   void OnReply(NodeId from, const v1::Identity& theirs);
   void OnAdmit(NodeId from, const v1::Admit& admit);
   void OnRefuse(const v1::Refuse& refuse);
@@ -75,6 +94,9 @@ class Bootstrap {
   PeerLink& link_;
   Identity& identity_;
   BootstrapHost& host_;
+  PeerSurvey survey_;
+  std::optional<bool> restored_;  // Read at first use, because a Hello can arrive before Start.
+  std::string logged_wait_;
   std::set<NodeId> answered_;
   int rounds_ = 0;
   bool cluster_exists_ = false;  // some peer belongs to one: wait to be admitted

@@ -517,10 +517,8 @@ bool Node::Impl::NeedsMore(const v1::AdminRequest& request, bool forming) const 
 void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog) {
   const bool forming = !HasMajorityOfPeers() && !GRAPHDB_MUTANT("rule-I1.forming");
   if (request.has_admin()) {
-    if (NeedsMore(request.admin(), forming)) {
-      reply(Forming());
-      return;
-    }
+    if (NeedsMore(request.admin(), forming)) return reply(Forming());
+    if (!member_) reply = bootstrap_.AddReasonForWaiting(std::move(reply));
     admin_.Run(std::move(request), std::move(reply), std::move(backlog));
     return;
   }

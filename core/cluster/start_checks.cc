@@ -20,19 +20,23 @@ absl::Status CheckIdentity(const NodeOptions& options, const Identity& identity)
   const std::string& name = options.peers[options.self.value()].name;
   if (identity.node != name) {
     return absl::FailedPreconditionError(
-        absl::StrCat("node_id is ", name, ", the data folder belongs to ", identity.node));
+        absl::StrCat("node_id is ", name, ", but the data folder belongs to ", identity.node,
+                     "; correct node_id or the folders in the config"));
   }
   // Nobody has admitted it yet, so there is nothing that a config could contradict.
   if (identity.state == Identity::State::kAlone) return absl::OkStatus();
   if (identity.num_shards != options.num_shards) {
-    return absl::FailedPreconditionError(absl::StrCat("sharding.num_shards is ", options.num_shards,
-                                                      ", the data folder was made with ",
-                                                      identity.num_shards));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "sharding.num_shards is ", options.num_shards, ", but the data folder was created with ",
+        identity.num_shards, "; the number cannot be changed, so set it back"));
   }
   const std::string peers = PeersText(options);
-  if (identity.peers != peers) {
+  // A node without peers has nobody to agree with, so its address may change.
+  const bool single = options.peers.size() == 1 && identity.peers.find(',') == std::string::npos;
+  if (identity.peers != peers && !single) {
     return absl::FailedPreconditionError(
-        absl::StrCat("raft.peers is ", peers, ", the data folder was made with ", identity.peers));
+        absl::StrCat("raft.peers is ", peers, ", but the data folder was created with ",
+                     identity.peers, "; the list cannot be changed, so set it back"));
   }
   return absl::OkStatus();
 }
@@ -41,10 +45,10 @@ absl::Status CheckRestored(const NodeOptions& options, const env::KvReader& engi
   if (options.founding_state == nullptr) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const FoundingState state, options.founding_state(engine));
   if (!state.restored || options.bootstrap) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("raft.bootstrap is false on ", options.peers[options.self.value()].name,
-                   ", whose data folder holds a restored snapshot: a cluster that it joins would "
-                   "replace that data; restore on the node with raft.bootstrap: true"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "raft.bootstrap is false on ", options.peers[options.self.value()].name,
+      ", whose data folder holds a restored snapshot. Joining a cluster would replace that data; "
+      "set raft.bootstrap to true on this node and to false on all others"));
 }
 
 absl::Status CheckShardVersion(const NodeOptions& options, ShardId shard,
@@ -69,8 +73,9 @@ absl::Status CheckNoLog(const NodeOptions& options, env::Disk& disk, const env::
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.List());
   for (const std::string& name : names) {
     if (raft::SegmentOfName(name) == 0) continue;
-    return absl::DataLossError(absl::StrCat("raft.data_dir: the file identity is missing, and ",
-                                            name, " is there: put it back, or replace the node"));
+    return absl::DataLossError(
+        absl::StrCat("raft.data_dir: the file 'identity' is missing, although the log file ", name,
+                     " exists; put the missing file back"));
   }
   return CheckLogAgainstEngine(options, raft::RecoveredLog(), engine);
 }
@@ -83,10 +88,10 @@ absl::Status CheckLogAgainstEngine(const NodeOptions& options, const raft::Recov
     GRAPHDB_ASSIGN_OR_RETURN(const std::optional<AppliedRecord> applied,
                              ReadApplied(engine, group));
     if (!applied.has_value()) continue;
-    return absl::DataLossError(absl::StrCat(
-        "raft.data_dir: the log holds nothing of ", GroupText(group),
-        ", and the engine holds it through index ", applied->index.value(),
-        ": files of the log are missing or empty; put them back, or replace the node"));
+    return absl::DataLossError(
+        absl::StrCat("raft.data_dir: the log has no entries for ", GroupText(group),
+                     ", but storage.data_dir has applied them up to index ", applied->index.value(),
+                     "; log files are missing or empty, so put them back"));
   }
   return absl::OkStatus();
 }

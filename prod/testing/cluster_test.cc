@@ -118,7 +118,7 @@ TEST(ClusterTest, ASecondNodeThatFoundsIsRefused) {
   FoundByNode1(cluster);
   cluster.Start(1);
   ExpectRefused(cluster, 1,
-                "raft.bootstrap is true on node2 and on node1, and node1 is in a cluster already; "
+                "raft.bootstrap is true on node2 and on node1, and node1 is already in a cluster; "
                 "set raft.bootstrap to false on node2");
 }
 
@@ -149,7 +149,7 @@ TEST(ClusterTest, AMemberThatLostItsDiskIsRefused) {
   }
   cluster.Start(2);
   ExpectRefused(cluster, 2, "refused by the cluster: node3 has store ");
-  EXPECT_THAT(cluster.log(2), HasSubstr("start it with that disk"));
+  EXPECT_THAT(cluster.log(2), HasSubstr("Start it with its original folders"));
 }
 
 TEST(ClusterTest, OperatorsAreToldWhatIsMissing) {

@@ -68,7 +68,7 @@ TEST_F(RefusalTest, ASecondNodeWithBootstrapStops) {
   const auto edit = [](cluster::NodeOptions* node) { node->bootstrap = true; };
   ExpectStopped(Form(edit),
                 "refused by the cluster: raft.bootstrap is true on node3 and on node1, and "
-                "node1 is in a cluster already; set raft.bootstrap to false on node3");
+                "node1 is already in a cluster; set raft.bootstrap to false on node3");
   SetActiveMutant("rule-I1.second-bootstrap");
   (void)Form(edit);
   EXPECT_EQ(halts_, 0u);
@@ -175,8 +175,8 @@ TEST_F(RefusalTest, AMemberThatLostItsDiskStops) {
   const std::string trace = Form(edit, /*wipe=*/true);
   ExpectStopped(trace, "refused by the cluster: node3 has store ");
   EXPECT_TRUE(absl::StrContains(trace,
-                                "its disk is not the one that was admitted; start it with "
-                                "that disk (replacing a node is not in this version yet)"))
+                                "its data folders were emptied or replaced. Start it with its "
+                                "original folders; this version cannot replace a member"))
       << trace;
   SetActiveMutant("rule-I1.wiped-member");
   (void)Form(edit, /*wipe=*/true);
