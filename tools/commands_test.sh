@@ -156,10 +156,19 @@ stand_in bazel "[ \"\$1\" != cquery ] || echo tools/dev"
 unit=$tmp/usr/lib/systemd/system/graphdb.service
 expect 0 "$unit" with_stand_ins "$root/tools/dev" install "$tmp/usr/bin"
 expect 0 "ExecStart=$tmp/usr/bin/graphdb --config" cat "$unit"
+expect 0 "ExecStart=$tmp/usr/bin/graphdb --milestone2" cat "${unit%.service}-milestone2.service"
+expect 2 "expected one folder" "$root/tools/dev" package
+expect 2 "'none' is not an executable file" "$root/tools/dev" package "$tmp/package" --sim none
 # A node that ends at once every time isn't started for ever.
 setting() { sed -n "s/^$1=//p" "$unit"; }
 (($(setting RestartSec) * $(setting StartLimitBurst) < $(setting StartLimitIntervalSec))) || {
   echo "WRONG: the service never meets its limit of starts"
+  failures=$((failures + 1))
+}
+# A node that waits for its address or for disk space is started again and again.
+waits=$(setting ExecStart | sed 's/.*--start-timeout //')
+((waits * $(setting StartLimitBurst) > $(setting StartLimitIntervalSec))) || {
+  echo "WRONG: a node that waits at its start meets the limit of starts"
   failures=$((failures + 1))
 }
 echo "$failures wrong"

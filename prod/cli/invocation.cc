@@ -33,7 +33,7 @@ absl::StatusOr<Target> TargetOfAddress(const std::string& address, const GlobalF
   inputs.ca_flag = flags.ca_file;
   inputs.ca_env = Environment("GRAPHDB_CA_FILE");
   inputs.no_tls = flags.no_tls;
-  const std::string path = flags.config.value_or(config::kDefaultConfigPath);
+  const std::string path = flags.config.value_or(config::DefaultConfigPath());
   absl::StatusOr<config::Config> local = config::LoadConfig(path);
   if (local.ok()) {
     inputs.local = *std::move(local);

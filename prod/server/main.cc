@@ -1,24 +1,31 @@
-// graphdb: the server program.
-//
-//   graphdb [--config FILE]                  runs a node
-//   graphdb --check-config [--config FILE]   checks the file, and what it names
-//   graphdb --version [--config FILE]
-//   graphdb restore --snapshot FILE --data-dir DIR
-//
-// Exit status: docs/exit-status.md.
+// graphdb: the server program. `graphdb --help` lists its commands, and docs/exit-status.md
+// its exit statuses.
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <chrono>
+#include <csignal>
 #include <cstdio>
+#include <filesystem>
+#include <iostream>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/program_version.h"
 #include "prod/config/config.h"
+#include "prod/config/nearest.h"
 #include "prod/env/stderr_event_log.h"
 #include "prod/exit/exit_code.h"
+#include "prod/install/account.h"
+#include "prod/install/install.h"
 #include "prod/rpc/library_logs.h"
+#include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
 #include "prod/server/restore_flags.h"
 #include "prod/server/server.h"
@@ -30,33 +37,81 @@ constexpr char kExamples[] = R"(
 Examples:
   graphdb --check-config --config /etc/graphdb/config.yaml
   graphdb --config /etc/graphdb/config.yaml
-  graphdb restore --snapshot /backup/graph.json --data-dir /var/lib/graphdb/data
+  graphdb restore --help
 
-Every key of the config file: docs/config.md)";
+Without --config, the file is /etc/graphdb/config.yaml or, if only that one
+exists, /etc/graphdb/milestone2.yaml. docs/config.md describes every key.
+Use graphdb-cli to query and manage a running node.)";
+
+constexpr char kRestoreExamples[] = R"(
+Examples:
+  graphdb restore --snapshot /backup/graph.json --data-dir /var/lib/graphdb/data
+  graphdb restore --snapshot /backup/delta.json --data-dir /var/lib/graphdb/data --incremental
+
+Restore on the node that has raft.bootstrap: true, before its first start.)";
+
+constexpr char kInstallExamples[] = R"(
+Examples:
+  sudo graphdb install
+  sudo ./graphdb-linux-amd64 install --prefix /opt/graphdb
+  sudo graphdb install --root /mnt/image
+
+The command can be repeated. It never changes a config file and starts no service.)";
+
+constexpr char kLicensesExamples[] = R"(
+Example:
+  graphdb licenses | less)";
+
+struct Flags {
+  std::optional<std::string> config;
+  bool milestone2 = false;
+  bool check_config = false;
+  bool version = false;
+  int start_timeout_s = 0;
+
+  std::string ConfigPath() const {
+    if (config.has_value()) return *config;
+    return milestone2 ? config::Milestone2ConfigPath() : config::DefaultConfigPath();
+  }
+};
 
 int Report(const absl::Status& status) {
-  std::fprintf(stderr, "graphdb: %s\n", std::string(status.message()).c_str());
+  if (!status.ok()) std::fprintf(stderr, "graphdb: %s\n", std::string(status.message()).c_str());
   return ExitCodeOf(status);
 }
 
-// `given`: somebody named the file. A machine without a config has no mode yet; a file
-// with other mistakes has one, and the migration's first step relies on the answer.
-int PrintVersion(const std::string& path, bool given) {
-  absl::StatusOr<bool> milestone2 = config::IsMilestone2File(path);
-  if (absl::IsNotFound(milestone2.status()) && !given) milestone2 = false;
+// A machine without a config has no mode yet; a file with other mistakes has one, and the
+// migration's first step relies on the answer.
+int PrintVersion(const Flags& flags) {
+  absl::StatusOr<bool> milestone2 = config::IsMilestone2File(flags.ConfigPath());
+  if (absl::IsNotFound(milestone2.status()) && !flags.config.has_value()) milestone2 = false;
   if (!milestone2.ok()) return Report(milestone2.status());
   std::printf("graphdb v%s (milestone %d)\n", *milestone2 ? kMilestone2Version : kProgramVersion,
               *milestone2 ? 2 : 3);
-  return 0;
+  return kOk;
 }
 
-int CheckConfig(const std::string& path) {
-  const absl::StatusOr<config::Config> config = config::LoadConfig(path);
+absl::StatusOr<config::Config> LoadConfig(const Flags& flags) {
+  absl::StatusOr<config::Config> config = config::LoadConfig(flags.ConfigPath());
+  if (!config.ok() || !flags.milestone2 || config->milestone2()) return config;
+  return absl::FailedPreconditionError(absl::StrCat(
+      config->At("raft"), ": this file describes a cluster node, but --milestone2 runs a single ",
+      "node; put the config of the single node in ", config::kMilestone2ConfigPath));
+}
+
+int CheckConfig(const Flags& flags) {
+  const absl::StatusOr<config::Config> config = LoadConfig(flags);
   if (!config.ok()) return Report(config.status());
-  const absl::StatusOr<TlsMaterial> checked = CheckMachine(*config);
-  if (!checked.ok()) return Report(checked.status());
+  for (const std::string& warning : config->warnings) {
+    std::fprintf(stderr, "graphdb: warning: %s\n", warning.c_str());
+  }
+  if (const absl::Status checked = CheckMachine(*config).status(); !checked.ok()) {
+    const int code = Report(checked);
+    // An address that is not up does not fit this machine now, which is what was asked.
+    return absl::IsUnavailable(checked) ? kUsage : code;
+  }
   std::fputs(config::Describe(*config).c_str(), stdout);
-  return 0;
+  return kOk;
 }
 
 // As many files as the machine grants: 1024, the usual limit, are soon gone for connections,
@@ -68,56 +123,159 @@ void RaiseFileLimit() {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
-int RunServer(const std::string& path) {
+// Sleeps for a second. Returns false if SIGTERM or SIGINT, which are blocked, arrived first.
+bool PauseUnlessStopped() {
+  sigset_t stop;
+  sigemptyset(&stop);
+  sigaddset(&stop, SIGTERM);
+  sigaddset(&stop, SIGINT);
+  const timespec pause{.tv_sec = 1, .tv_nsec = 0};
+  return sigtimedwait(&stop, nullptr, &pause) < 0;
+}
+
+// Repeats the start checks while they fail for a transient reason. Returns the exit status if
+// the node is not to start.
+std::optional<int> WaitForMachine(const config::Config& config, int timeout_s, env::EventLog& log) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+  bool logged = false;
+  do {
+    const absl::Status status = CheckStart(config);
+    if (status.ok()) return std::nullopt;
+    if (!absl::IsUnavailable(status) || std::chrono::steady_clock::now() >= deadline) {
+      return Report(status);
+    }
+    if (!logged) {
+      log.Log(env::LogLevel::kWarning, "server",
+              absl::StrCat("cannot start yet, retrying for ", timeout_s, " s: ", status.message()));
+    }
+    logged = true;
+  } while (PauseUnlessStopped());
+  return kOk;
+}
+
+int RunServer(const Flags& flags) {
   BlockStopSignals();
   RaiseFileLimit();
-  const absl::StatusOr<config::Config> config = config::LoadConfig(path);
+  const absl::StatusOr<config::Config> config = LoadConfig(flags);
   if (!config.ok()) return Report(config.status());
   // For as long as the process: the libraries' threads outlive the server.
   static StderrEventLog libraries(config->node_id, env::LogLevel::kWarning);
   SendLibraryLogs(&libraries);
+  if (const auto code = WaitForMachine(*config, flags.start_timeout_s, libraries)) return *code;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(*config);
   if (!server.ok()) return Report(server.status());
   (*server)->Run();
-  return 0;
+  return kOk;
+}
+
+// When root restores into the service user's folder, the new files go to that user.
+int Restore(const RestoreOptions& options) {
+  const std::optional<install::Owner> owner =
+      geteuid() == 0 ? install::UnprivilegedOwnerOf(options.data_dir) : std::nullopt;
+  const int code = RunRestoreCommand(options);
+  // After a usage error the folder may be the wrong one, so it stays as it is.
+  if (!owner.has_value() || code == kUsage) return code;
+  std::error_code error;
+  if (!std::filesystem::exists(options.data_dir + "/" + kMarkerName, error)) return code;
+  const int handed_over = Report(install::HandOver(options.data_dir, *owner));
+  return code != kOk ? code : handed_over;
+}
+
+int PrintLicenses() {
+  const absl::StatusOr<std::string> text = install::BundledLicenses();
+  if (!text.ok()) return Report(text.status());
+  if (std::cout << *text << std::flush) return kOk;
+  return Report(absl::InternalError("cannot write to standard output; the output is incomplete"));
+}
+
+// Names the command or flag that is closest to the first argument that was not recognised.
+std::string Suggestion(const CLI::App& app, const CLI::App& command) {
+  const std::vector<std::string> unknown = app.remaining(true);
+  if (unknown.empty()) return "";
+  const std::string word = unknown.front().substr(0, unknown.front().find('='));
+  std::vector<std::string> known;
+  for (const CLI::App* subcommand : command.get_subcommands({})) {
+    known.push_back(subcommand->get_name());
+  }
+  for (const CLI::Option* option : command.get_options()) known.push_back(option->get_name());
+  const bool is_flag = absl::StartsWith(word, "-");
+  std::optional<std::string> nearest = config::Nearest(word, known);
+  if (!nearest.has_value() && !is_flag) nearest = config::Nearest("--" + word, known);
+  if (nearest.has_value()) return absl::StrCat("Did you mean '", *nearest, "'?\n");
+  if (is_flag || &command != &app) return "";
+  if (absl::EndsWith(word, ".yaml") || absl::EndsWith(word, ".yml")) {
+    return "To name a config file, use --config FILE.\n";
+  }
+  return "Commands for a running node belong to graphdb-cli.\n";
+}
+
+std::string UsageError(const CLI::App* app, const CLI::Error& error) {
+  const std::vector<CLI::App*> chosen = app->get_subcommands();
+  const CLI::App& command = chosen.empty() ? *app : *chosen.front();
+  return absl::StrCat("graphdb: ", absl::Utf8SafeCHexEscape(error.what()), "\n",
+                      Suggestion(*app, command), "Run 'graphdb ",
+                      chosen.empty() ? "" : command.get_name() + " ", "--help' for usage.\n");
+}
+
+void AddServerFlags(CLI::App& app, Flags* flags) {
+  app.add_option("--config", flags->config, "Config file to read")->type_name("FILE");
+  app.add_flag("--milestone2", flags->milestone2,
+               "Prefer /etc/graphdb/milestone2.yaml, and refuse a cluster config");
+  app.add_option("--start-timeout", flags->start_timeout_s,
+                 "Seconds to wait for an address, a host name or disk space (default: 0)")
+      ->check(CLI::Range(0, 86400).description(""))
+      ->type_name("N");
+  app.add_flag("--check-config", flags->check_config,
+               "Check the config file, certificates and folders, then exit");
+  app.add_flag("--version", flags->version, "Print the version and the configured mode, then exit");
+}
+
+CLI::App* AddInstallCommand(CLI::App& app, install::InstallOptions* options) {
+  CLI::App* const command = app.add_subcommand(
+      "install", "Install the programs, the service user, the folders and the systemd units.");
+  command->footer(kInstallExamples);
+  command->add_option("--root", options->root, "Install into the system whose root folder is DIR")
+      ->type_name("DIR");
+  command
+      ->add_option("--prefix", options->prefix, "Put the programs in DIR/bin (default: /usr/local)")
+      ->type_name("DIR");
+  return command;
 }
 
 int Main(int argc, char** argv) {
-  std::string config_path = config::kDefaultConfigPath;
-  bool check_config = false;
-  bool version = false;
-  CLI::App app("GraphDB server.");
-  app.footer(kExamples);
-  app.failure_message([](const CLI::App*, const CLI::Error& e) {
-    const std::string what = e.what();
-    const bool later = what.find("--incremental") != std::string::npos;
-    return absl::StrCat("graphdb: ", what, "\nFor examples: graphdb --help\n",
-                        later ? "`--incremental` is in the migration guide, but not in this "
-                                "version yet.\n"
-                              : "");
-  });
-  const CLI::Option* const config_given =
-      app.add_option("--config", config_path, "config file")->capture_default_str();
-  app.add_flag("--check-config", check_config,
-               "check the config file and what it names, then exit");
-  app.add_flag("--version", version, "print the version this config would run as, then exit");
+  CLI::App app("GraphDB server. Without a subcommand, it runs a node until SIGTERM or SIGINT.",
+               "graphdb");
+  app.failure_message(UsageError);
+  app.require_subcommand(0, 1);
+  Flags flags;
+  AddServerFlags(app, &flags);
   RestoreOptions restore;
-  const CLI::App* const restoring = AddRestoreCommand(app, &restore);
+  const CLI::App* const restoring = AddRestoreCommand(app, &restore)->footer(kRestoreExamples);
+  install::InstallOptions install;
+  const CLI::App* const installing = AddInstallCommand(app, &install);
+  const CLI::App* const licenses =
+      app.add_subcommand("licenses", "Print the licences of GraphDB and its bundled libraries.")
+          ->footer(kLicensesExamples);
+  app.footer(kExamples);  // Set last, because a subcommand inherits the footer when it is added.
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& e) {
     return app.exit(e) == 0 ? kOk : kUsage;
   }
-  if (restoring->parsed()) return RunRestoreCommand(restore);
-  if (version) return PrintVersion(config_path, config_given->count() > 0);
-  if (check_config) return CheckConfig(config_path);
-  return RunServer(config_path);
+  if (restoring->parsed()) return Restore(restore);
+  if (installing->parsed()) return Report(install::Install(install, std::cout));
+  if (licenses->parsed()) return PrintLicenses();
+  if (flags.version) return PrintVersion(flags);
+  if (flags.check_config) return CheckConfig(flags);
+  return RunServer(flags);
 }
 
 }  // namespace
 }  // namespace graphdb::prod
 
 int main(int argc, char** argv) {
+  // Started from the single file, the process would be named after a memory file.
+  prctl(PR_SET_NAME, "graphdb");
   const int code = graphdb::prod::Main(argc, argv);
   std::fflush(nullptr);
   // Without static destructors: gRPC's threads and the signal thread still run.

@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -16,6 +17,10 @@
 
 namespace graphdb::prod {
 namespace {
+
+// With less than this, the storage engine cannot even write its metadata files.
+constexpr uint64_t kStartFreeBytesMin = uint64_t{1} << 20;
+constexpr uint64_t kStartFreeFilesMin = 32;
 
 absl::StatusOr<ServerTls> LoadServerTls(const config::Config& config, const config::TlsConfig& tls,
                                         const std::string& key) {
@@ -42,7 +47,9 @@ absl::Status TryBind(const std::string& host, const std::string& port, bool list
   hints.ai_flags = AI_PASSIVE;
   addrinfo* found = nullptr;
   const int error = getaddrinfo(host.c_str(), port.c_str(), &hints, &found);
-  if (error != 0) return absl::FailedPreconditionError(gai_strerror(error));
+  if (error != 0) {
+    return absl::UnavailableError(absl::StrCat("the name does not resolve: ", gai_strerror(error)));
+  }
   const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int on = 1;
   if (fd >= 0) setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -51,16 +58,19 @@ absl::Status TryBind(const std::string& host, const std::string& port, bool list
   const int reason = errno;
   freeaddrinfo(found);
   if (fd >= 0) close(fd);
-  return good ? absl::OkStatus() : absl::FailedPreconditionError(std::strerror(reason));
+  if (good) return absl::OkStatus();
+  return reason == EADDRNOTAVAIL ? absl::UnavailableError(std::strerror(reason))
+                                 : absl::FailedPreconditionError(std::strerror(reason));
 }
 
 absl::Status CheckFree(const config::Config& config, const char* key,
                        const config::HostPort& address) {
   const absl::Status tried = TryBind(address.host, absl::StrCat(address.port), true);
   if (tried.ok()) return tried;
-  return absl::FailedPreconditionError(
-      absl::StrCat(config.At(key), ": can't listen on ", address.ToString(), ": ", tried.message(),
-                   ", expected an address of this machine and a free port"));
+  return absl::Status(
+      tried.code(),
+      absl::StrCat(config.At(key), ": cannot listen on ", address.ToString(), ": ", tried.message(),
+                   "; it must be an address of this machine with a free port"));
 }
 
 // Comparable: absolute, without dots, without a slash at the end.
@@ -79,16 +89,36 @@ absl::Status CheckFolder(const config::Config& config, const char* key, const st
   const std::filesystem::file_status there = std::filesystem::status(folder, error);
   const bool exists = std::filesystem::exists(there);
   if (exists && !std::filesystem::is_directory(there)) {
-    return mistake("not a folder, expected one or none");
+    return mistake("not a folder");
   }
   const std::filesystem::path parent = Whole(folder).parent_path();
   if (!exists && !made_before.empty() && parent == Whole(made_before)) return absl::OkStatus();
   const std::string writable = exists ? folder : parent.string();
   if (access(writable.c_str(), W_OK | X_OK) == 0) return absl::OkStatus();
   const std::string reason = std::strerror(errno);
-  if (exists) return mistake(absl::StrCat("can't write there: ", reason));
-  return mistake(absl::StrCat("can't make the folder in ", writable, ": ", reason,
-                              ", expected a folder that is there and can be written"));
+  if (exists)
+    return mistake(absl::StrCat("cannot write to the folder: ", reason,
+                                "; it must belong to the user who runs graphdb"));
+  return mistake(absl::StrCat("cannot create the folder in ", writable, ": ", reason,
+                              "; the parent folder must exist and be writable"));
+}
+
+absl::Status CheckRoom(const config::Config& config, const char* key, const std::string& folder) {
+  struct statvfs disk {};
+  // A folder that does not exist yet will be on the file system of the nearest one above it.
+  for (std::filesystem::path path = Whole(folder); statvfs(path.c_str(), &disk) != 0;
+       path = path.parent_path()) {
+    if (!path.has_relative_path()) return absl::OkStatus();
+  }
+  const uint64_t free_bytes = (geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+  // Some file systems do not count blocks or files, and report a total of 0.
+  const bool no_bytes = disk.f_blocks > 0 && free_bytes < kStartFreeBytesMin;
+  const bool no_files = disk.f_files > 0 && disk.f_favail < kStartFreeFilesMin;
+  if (!no_bytes && !no_files) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      config.At(key), ": ", folder, ": No space left on device (",
+      no_bytes ? absl::StrCat(free_bytes, " bytes") : absl::StrCat(disk.f_favail, " inodes"),
+      " free); free some space on that file system"));
 }
 
 }  // namespace
@@ -123,9 +153,9 @@ absl::Status CheckBindAddress(const config::Config& config) {
   if (config.bind_addr.empty()) return absl::OkStatus();
   const absl::Status tried = TryBind(config.bind_addr, "0", false);
   if (tried.ok()) return tried;
-  return absl::FailedPreconditionError(
-      absl::StrCat(config.At("bind_addr"), ": got ", config.bind_addr,
-                   ", expected an address of this machine (", tried.message(), ")"));
+  return absl::Status(
+      tried.code(), absl::StrCat(config.At("bind_addr"), ": got ", config.bind_addr,
+                                 ", expected an address of this machine (", tried.message(), ")"));
 }
 
 absl::Status CheckFolders(const config::Config& config) {
@@ -156,6 +186,18 @@ absl::Status CheckPorts(const config::Config& config) {
     GRAPHDB_RETURN_IF_ERROR(CheckFree(config, "metrics.listen_addr", *config.metrics.listen_addr));
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckDiskSpace(const config::Config& config) {
+  GRAPHDB_RETURN_IF_ERROR(CheckRoom(config, "storage.data_dir", config.storage.data_dir));
+  if (!config.raft.has_value()) return absl::OkStatus();
+  return CheckRoom(config, "raft.data_dir", config.raft->data_dir);
+}
+
+absl::Status CheckStart(const config::Config& config) {
+  GRAPHDB_RETURN_IF_ERROR(CheckMachine(config).status());
+  GRAPHDB_RETURN_IF_ERROR(CheckPorts(config));
+  return CheckDiskSpace(config);
 }
 
 }  // namespace graphdb::prod

@@ -1,8 +1,10 @@
 // Preflight: what can be checked of a config on this machine before anything is
 // started: certificates, bind_addr, folders, ports. `graphdb --check-config` calls
-// CheckMachine; the start calls it and then CheckPorts.
+// CheckMachine; a start calls CheckStart.
 //
-// Errors are kInvalidArgument or kFailedPrecondition and name file, line, key and value.
+// Errors name file, line, key and value. They are kUnavailable if the cause can go away without
+// a change to the config (an address that is not up, a name that does not resolve, a full disk),
+// and otherwise kInvalidArgument or kFailedPrecondition.
 //
 // Thread-safe (no state).
 #pragma once
@@ -33,5 +35,9 @@ absl::Status CheckFolders(const config::Config& config);
 absl::StatusOr<TlsMaterial> CheckMachine(const config::Config& config);
 // Each listen address is free. Not for --check-config: the node may be running.
 absl::Status CheckPorts(const config::Config& config);
+// The file systems of the data folders have room for the files that a start writes.
+absl::Status CheckDiskSpace(const config::Config& config);
+// CheckMachine, CheckPorts and CheckDiskSpace.
+absl::Status CheckStart(const config::Config& config);
 
 }  // namespace graphdb::prod

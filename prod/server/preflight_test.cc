@@ -38,10 +38,12 @@ TEST(PreflightTest, APortInUseIsNamedWithItsKey) {
   ASSERT_EQ(getsockname(fd, reinterpret_cast<sockaddr*>(&address), &bytes), 0);
   const std::string taken = absl::StrCat("127.0.0.1:", ntohs(address.sin_port));
   const absl::Status status = CheckPorts(ConfigOf("grpc: {listen_addr: \"" + taken + "\"}\n"));
-  EXPECT_THAT(status.ToString(),
-              HasSubstr("c.yaml:4:8: grpc.listen_addr: can't listen on " + taken +
-                        ": Address already in use, expected an "
-                        "address of this machine and a free port"));
+  EXPECT_THAT(
+      status.ToString(),
+      HasSubstr(
+          "c.yaml:4:8: grpc.listen_addr: cannot listen on " + taken +
+          ": Address already in use; it must be an address of this machine with a free port"));
+  EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
   close(fd);
 }
 
@@ -67,7 +69,7 @@ TEST(PreflightTest, FoldersAreThereOrCanBeMade) {
   EXPECT_FALSE(std::filesystem::exists(root + "/not_yet"));
   EXPECT_THAT(check(root + "/none/data").ToString(),
               HasSubstr(absl::StrCat("c.yaml:2:11: storage.data_dir: ", root,
-                                     "/none/data: can't make the folder in ")));
+                                     "/none/data: cannot create the folder in ")));
   EXPECT_THAT(check(root + "/none/data").ToString(), HasSubstr("/none: No such file"));
   std::ofstream(root + "/file") << "x";
   EXPECT_THAT(check(root + "/file").ToString(), HasSubstr("/file: not a folder"));

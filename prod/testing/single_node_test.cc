@@ -118,7 +118,7 @@ TEST_F(SingleNodeTest, WhatIsDamagedIsNamedWithItsFolderAndEndsWithOne) {
     WriteWholeFile(file, kept);
     return run.err;
   };
-  EXPECT_THAT(refused(identity, ""), HasSubstr("the file identity is missing"));
+  EXPECT_THAT(refused(identity, ""), HasSubstr("the file 'identity' is missing"));
   EXPECT_THAT(refused(identity, "short"), HasSubstr("file identity: not a whole identity record"));
   EXPECT_THAT(refused(marker, "short"), HasSubstr("GRAPHDB-ENGINE: expected 16 bytes"));
   EXPECT_THAT(refused(cluster->folder(0) + "/data/engine/CURRENT", "x"), HasSubstr("engine: "));
@@ -361,7 +361,7 @@ TEST_F(SingleNodeTest, OneFolderHasOneServer) {
   const Finished taken = RunRefused(cluster->ConfigText(0));
   EXPECT_EQ(taken.code, 2);
   EXPECT_THAT(taken.err,
-              HasSubstr(absl::StrCat("grpc.listen_addr: can't listen on ",
+              HasSubstr(absl::StrCat("grpc.listen_addr: cannot listen on ",
                                      cluster->client_address(0), ": Address already in use")));
 }
 
@@ -413,19 +413,20 @@ TEST_F(SingleNodeTest, VersionAndCheckConfigReadTheConfig) {
 
 // What is wrong on this machine is said by --check-config as by the start.
 TEST_F(SingleNodeTest, CheckConfigSaysWhatTheStartWould) {
-  const auto refusal = [this](const std::string& text) {
+  const auto refusal = [this](const std::string& text, int start_code = 2) {
     WriteWholeFile(folder_ + "/c.yaml", text);
     const Finished check =
         RunProgram({server(), "--check-config", "--config", folder_ + "/c.yaml"}, folder_);
     const Finished start = RunProgram({server(), "--config", folder_ + "/c.yaml"}, folder_);
     EXPECT_EQ(check.code, 2);
-    EXPECT_EQ(start.code, 2);
+    EXPECT_EQ(start.code, start_code);
     EXPECT_EQ(check.err, start.err);
     EXPECT_EQ(check.out, "");
     return check.err;
   };
   const std::string storage = absl::StrCat("storage: {data_dir: ", folder_, "/d}\n");
-  EXPECT_THAT(refusal(absl::StrCat("node_id: a\nbind_addr: 203.0.113.7\n", storage)),
+  // The address may come up later, so the start ends with a status that systemd restarts.
+  EXPECT_THAT(refusal(absl::StrCat("node_id: a\nbind_addr: 203.0.113.7\n", storage), 1),
               HasSubstr("c.yaml:2:1: bind_addr: got 203.0.113.7, expected an address of this"));
   EXPECT_THAT(refusal(absl::StrCat("node_id: a\nstorage: {data_dir: ", folder_, "/none/d}\n")),
               HasSubstr("c.yaml:2:11: storage.data_dir: "));
@@ -510,7 +511,7 @@ TEST_F(SingleNodeTest, ALogThatLostItsEndOrItsFilesIsDamaged) {
   }
   cluster->Start(0);
   EXPECT_EQ(cluster->process(0)->Wait(Duration::Seconds(20)), 1) << cluster->log(0);
-  EXPECT_THAT(cluster->log(0), HasSubstr("the log holds nothing of "));
+  EXPECT_THAT(cluster->log(0), HasSubstr("the log has no entries for "));
 }
 
 // What was acknowledged since the last start lies in the newest file alone.
@@ -542,7 +543,7 @@ TEST_F(SingleNodeTest, AnIdentityThatIsMissingIsDamage) {
   for (int start = 0; start < 2; ++start) {
     cluster->Start(0);
     EXPECT_EQ(cluster->process(0)->Wait(Duration::Seconds(20)), 1) << cluster->log(0);
-    EXPECT_THAT(cluster->log(0), HasSubstr("raft.data_dir: the file identity is missing"));
+    EXPECT_THAT(cluster->log(0), HasSubstr("raft.data_dir: the file 'identity' is missing"));
   }
   EXPECT_FALSE(std::filesystem::exists(folder + "/identity")) << "none is made in its place";
 }

@@ -1,0 +1,109 @@
+"""Writes the single-file distribution, whose layout is described in prod/install/bundle.h."""
+
+import dataclasses
+import pathlib
+import re
+import subprocess
+import tempfile
+
+# Every Debian 12 system has these packages. All other libraries are carried in the file.
+BASE_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6")
+# These are compiled into the programs, so the dynamic linker does not report them.
+HEADER_ONLY_PACKAGES = ("libcli11-dev", "nlohmann-json3-dev")
+
+
+class PackageError(Exception):
+    """A failure whose message is meant for the person who builds the package."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Library:
+    soname: str
+    path: pathlib.Path
+    package: str
+
+
+def run(*command: str | pathlib.Path) -> str:
+    """Returns the standard output of a command that must succeed."""
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        reason = (result.stderr or result.stdout).strip()
+        raise PackageError(f"{' '.join(map(str, command))}: {reason}")
+    return result.stdout
+
+
+def _packages_of(paths: list[pathlib.Path]) -> list[str]:
+    """The Debian package of each file. dpkg may know a file of /usr/lib by its /lib name."""
+    names = [str(path).removeprefix("/usr") for path in paths]
+    # The exit status is always 1, because dpkg knows only one of each pair of names.
+    listing = subprocess.run(["dpkg-query", "--search", *names, *map(str, paths)],
+                             capture_output=True, text=True, check=False).stdout
+    owners = {}
+    for line in listing.splitlines():
+        package, _, file = line.partition(": ")
+        owners[file.removeprefix("/usr")] = package.split(":")[0]
+    if unknown := [path for path, name in zip(paths, names) if name not in owners]:
+        raise PackageError(f"{unknown[0]} is not from a Debian package, so its licence is unknown")
+    return [owners[name] for name in names]
+
+
+def carried_libraries(program: pathlib.Path) -> list[Library]:
+    """The libraries that the program needs beyond the base packages, in the order of loading."""
+    listing = run("ldd", program)
+    if missing := re.findall(r"(\S+) => not found", listing):
+        raise PackageError(f"{program} needs {', '.join(missing)}, which is not installed")
+    found = re.findall(r"(\S+) => (\S+)", listing)
+    paths = [pathlib.Path(path).resolve() for _, path in found]
+    return [Library(soname, path, package)
+            for (soname, _), path, package in zip(found, paths, _packages_of(paths))
+            if package not in BASE_PACKAGES]
+
+
+def notices(own_license: pathlib.Path, libraries: list[Library]) -> bytes:
+    """GraphDB's licence, each package's copyright file, and the licences that those refer to."""
+    sections = [("GraphDB", own_license.read_text(encoding="utf-8"))]
+    for package in sorted({library.package for library in libraries} | {*HEADER_ONLY_PACKAGES}):
+        source = run("dpkg-query", "--show", "--showformat=${source:Package}/${source:Version}/\n",
+                     package).splitlines()[0]
+        text = pathlib.Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8")
+        sections.append((f"{package}, unmodified from Debian\n"
+                         f"Source code: https://snapshot.debian.org/package/{source}", text))
+    for path in sorted(pathlib.Path("/usr/share/common-licenses").iterdir()):
+        reference = re.compile(re.escape(str(path)) + r"(?![-\w]|\.\d)")
+        if any(reference.search(text) for _, text in sections):
+            sections.append((str(path), path.read_text(encoding="utf-8")))
+    rule = "=" * 79
+    return "".join(f"{rule}\n{title}\n{rule}\n\n{text}\n" for title, text in sections).encode()
+
+
+def _without_debug_info(program: pathlib.Path) -> bytes:
+    """Symbols stay, so that a crash report still names functions."""
+    with tempfile.TemporaryDirectory() as folder:
+        copy = pathlib.Path(folder, "program")
+        run("strip", "--strip-debug", "-o", copy, program)
+        return copy.read_bytes()
+
+
+def write_bundle(output: pathlib.Path, launcher: pathlib.Path,
+                 programs: dict[str, pathlib.Path], own_license: pathlib.Path) -> list[Library]:
+    """Writes one executable file for `programs`, of which the first is the default.
+
+    Returns the libraries that the file carries.
+    """
+    if extra := carried_libraries(launcher):
+        raise PackageError(f"the launcher must need only base libraries, not {extra[0].soname}")
+    needs = {name: carried_libraries(path) for name, path in programs.items()}
+    libraries = list(dict.fromkeys(library for needed in needs.values() for library in needed))
+    members = {name: _without_debug_info(path) for name, path in programs.items()}
+    members |= {library.soname: library.path.read_bytes() for library in libraries}
+    members["licenses"] = notices(own_license, libraries)
+    index = ""
+    with output.open("wb") as file:
+        file.write(_without_debug_info(launcher))
+        for name, content in members.items():
+            sonames = "".join(" " + library.soname for library in needs.get(name, []))
+            index += f"{name} {file.tell()} {len(content)}{sonames}\n"
+            file.write(content)
+        file.write(f"{index}graphdb-bundle {file.tell():016x}\n".encode())
+    output.chmod(0o755)
+    return libraries

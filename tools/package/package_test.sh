@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# Goal: the single file and the Debian package work on a system without GraphDB's libraries.
+# Method: packages the programs given as arguments (see make_package.py) and checks the result.
+set -eu
+here=$(dirname "$0")
+folder=$(mktemp -d "${TEST_TMPDIR:-/tmp}/dist.XXXXXX")
+trap 'rm -rf "$folder"' EXIT
+python3 -B "$here/make_package.py" "$@" "$folder"
+"$here/check_package.sh" "$folder"
