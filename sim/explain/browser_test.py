@@ -279,7 +279,7 @@ def main(sim):
     out = os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR")
     with tempfile.TemporaryDirectory(prefix="page") as folder:
         pages = [make_page(sim, folder, OPERATIONS, "write-skew", "is prepared here"),
-                 make_page(sim, folder, PROTOCOL, "oracle leadership")]
+                 make_page(sim, folder, PROTOCOL, "FAILED leadership")]
         browser = Browser(folder)
         try:
             for page in pages:

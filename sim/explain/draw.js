@@ -258,7 +258,7 @@ function drawOp(c, op) {
   c.globalAlpha = 1;
   c.fillRect(left, row.top + 2, 2, row.height - 4);
   hits.push({ item: op, box });
-  if (op.witness || op === view.selected) {
+  if (op.witness || op.keyWrite || op === view.selected) {
     c.strokeStyle = op.witness ? ink.bad : ink.accent;
     c.lineWidth = 2;
     c.strokeRect(left, row.top + 2, wide, row.height - 4);

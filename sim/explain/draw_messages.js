@@ -70,6 +70,10 @@ function drawMessages(c) {
 }
 
 const SIGNS = {
+  install: (c, x, y) => {
+    c.fillStyle = MESSAGE_COLOURS.snapshot;
+    c.fillRect(x - 5, y - 5, 10, 10);
+  },
   crash: (c, x, y) => {
     c.strokeStyle = ink.bad;
     c.lineWidth = 3;
@@ -124,6 +128,11 @@ function drawNodes(c) {
   }
 }
 
+// The halt that the verdict leads with, if any.
+const halted = marks.find(
+  (mark) =>
+    mark.kind === "halt" && mark.at === raw.focus[1] && raw.clue.nodes.includes(mark.actor),
+);
 const verdict = { type: "verdict", at: raw.focus[1], until: raw.focus[1] };
 
 // Where no operation is the witness: the nodes and shards that the oracle names, at its moment.
@@ -140,7 +149,7 @@ function drawVerdict(c) {
     hits.push({ item: verdict, box: [x - 9, y - 9, 18, 18] });
   }
   c.font = `bold 12px ${FONT}`;
-  const text = `${run.oracle} fails`;
+  const text = halted ? `${actorName(halted.actor)} halts` : `${run.oracle} fails`;
   const wide = c.measureText(text).width;
   c.fillStyle = ink.back;
   c.fillRect(x - wide - 12, 1, wide + 12, AXIS - 2);

@@ -5,9 +5,11 @@
 #include "gtest/gtest.h"
 #include "sim/explain/brief.h"
 #include "sim/explain/failure.h"
+#include "sim/explain/node_events.h"
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
+#include "sim/workload/batches.h"
 
 namespace graphdb::sim {
 namespace {
@@ -172,7 +174,7 @@ TEST(ExplainTest, AProtocolOracleIsToldByItsEntryNodesAndGroup) {
   result.clue = {
       .nodes = {NodeId(1)}, .groups = {ShardId(1)}, .index = LogIndex(9), .term = Term(7)};
   const std::string text = Explain(recording, result, &Verbatim, 10);
-  EXPECT_THAT(text, HasSubstr("It names node2, shard=1, term 7, entry 9"));
+  EXPECT_THAT(text, HasSubstr("Involved: node2, shard=1, term 7, entry 9"));
   EXPECT_THAT(text, HasSubstr("fault: cut node2 -> node1, node2 -> node3\n"));
   EXPECT_THAT(text, Not(HasSubstr("node5")));
   EXPECT_THAT(text, HasSubstr(">  29.900000s  node1 to node2: shard=1: Append t7"));
@@ -190,10 +192,172 @@ TEST(ExplainTest, TellsFaultsStatesAndWitnessUpToTheFailure) {
   const std::string text = Explain(recording, Failed("sum 3: client3@1.100000s"), &Verbatim, 10);
   EXPECT_THAT(text, HasSubstr("0.500000s  fault: crash leader shard=1"));
   EXPECT_THAT(text, HasSubstr("node2 crashes: power"));
-  EXPECT_THAT(text, HasSubstr("client3 asks node3: write 5"));
-  EXPECT_THAT(text, HasSubstr("client3 is answered: ok"));
+  EXPECT_THAT(text, HasSubstr("client3 sends to node3: write 5"));
+  EXPECT_THAT(text, HasSubstr("client3 receives: ok"));
   EXPECT_THAT(text, HasSubstr("node2 is down since 0.500000s: power"));
   EXPECT_THAT(text, Not(HasSubstr("heal")));
+}
+
+// node3 halts at 5 s and again after each of 19 restarts.
+void HaltRepeatedly(Recording* recording) {
+  const ActorId node = NodeActor(NodeId(2));
+  recording->On(Event(Kind::kLog, 4990, node, "ERROR raft.log: segment 7 is short"));
+  for (int64_t ms = 5000; ms < 25'000; ms += 1000) {
+    recording->On(Event(Kind::kHalt, ms, node, "DATA_LOSS: entry 9 is missing"));
+    recording->On(Event(Kind::kCrash, ms, node, "process"));
+    recording->On(Event(Kind::kStart, ms + 900, node));
+  }
+}
+
+TEST(ExplainTest, AHaltComesFirstAndItsRepeatsAreFolded) {
+  Recording recording;
+  HaltRepeatedly(&recording);
+  RunResult result =
+      Failed("node3 halted: DATA_LOSS: entry 9\n    late\n    cluster state: all up");
+  result.clue = {.nodes = {NodeId(2)}, .halted_at = Duration::Seconds(5)};
+  const std::string text = Explain(recording, result, &Verbatim, 10);
+  EXPECT_THAT(text,
+              testing::StartsWith("FAILED bank: node3 halted: DATA_LOSS: entry 9\n    late\nInv"));
+  EXPECT_THAT(text,
+              HasSubstr("node3 logs: ERROR raft.log: segment 7 is short\n"
+                        ">   5.000000s  node3 halts: DATA_LOSS: entry 9 is missing (20 times, "
+                        "restarted in between, until 24.000000s)\n"));
+  EXPECT_THAT(text, Not(HasSubstr("crashes")));
+  EXPECT_THAT(text, HasSubstr("node3 is down since 5.000000s: DATA_LOSS"));
+  EXPECT_THAT(text, testing::EndsWith("State at the end of the run:\n  all up\n"));
+}
+
+TEST(NodeEventsTest, OnlyHaltsOfOneKindInQuickSuccessionAreFolded) {
+  Recording recording;
+  const ActorId node = NodeActor(NodeId(0));
+  const auto halt = [&](int64_t ms, absl::string_view reason) {
+    recording.On(Event(Kind::kHalt, ms, node, reason));
+    recording.On(Event(Kind::kCrash, ms, node, "process"));
+    recording.On(Event(Kind::kStart, ms + 100, node));
+  };
+  halt(1000, "UNAVAILABLE: sync");
+  halt(2000, "DATA_LOSS: block 1");
+  halt(3000, "DATA_LOSS: block 2");
+  halt(20'000, "DATA_LOSS: block 3");
+  recording.On(Event(Kind::kCrash, 21'000, node, "power"));
+  std::vector<std::string> seen;
+  for (const NodeEvent& event : FoldNodeEvents(recording)) {
+    if (event.mark->kind == Kind::kStart) continue;
+    seen.push_back(event.mark->text + " x" + std::to_string(event.count));
+  }
+  EXPECT_THAT(seen, testing::ElementsAre("UNAVAILABLE: sync x1", "DATA_LOSS: block 1 x2",
+                                         "DATA_LOSS: block 3 x1", "power x1"));
+}
+
+// The operation takes 10 ms. It is a write unless its text is a get_node.
+void Ask(Recording* recording, uint32_t client, int64_t ms, absl::string_view text) {
+  TraceEvent op = Event(Kind::kInvoked, ms, ClientActor(client), text);
+  op.id = static_cast<uint64_t>(ms);
+  if (!absl::StrContains(text, "get_node")) op.request = {client + 1, op.id};
+  recording->On(op);
+  op.kind = Kind::kAttempt;
+  op.peer = NodeActor(NodeId(0));
+  recording->On(op);
+  op.kind = Kind::kCompleted;
+  op.at = Duration::Milliseconds(ms + 10);
+  op.text = "ok";
+  recording->On(op);
+}
+
+void ShardEvent(Recording* recording, Kind kind, int64_t ms, uint32_t shard) {
+  TraceEvent event = Event(kind, ms, NodeActor(NodeId(1)));
+  event.group = ShardId(static_cast<uint16_t>(shard));
+  event.term = Term(4);
+  event.id = 77;
+  recording->On(event);
+}
+
+// Node 5 is written at 10 s and read at 15.6 s, and the run goes on with many faults.
+Recording RunWithElement5() {
+  Recording recording(2);
+  const uint32_t shard = ShardOf(5, 2);
+  Ask(&recording, 1, 10'000, "ops { update_node { id: 5 } }");
+  Ask(&recording, 1, 11'000, "ops { update_node { id: 55 } }");
+  ShardEvent(&recording, Kind::kLeads, 12'000, shard);
+  ShardEvent(&recording, Kind::kInstall, 13'000, shard);
+  ShardEvent(&recording, Kind::kInstall, 13'500, 1 - shard);
+  for (int64_t ms = 14'000; ms < 14'100; ++ms) {
+    recording.On(Event(Kind::kFault, ms, kWorldActor, "heal " + std::to_string(ms)));
+  }
+  Ask(&recording, 2, 15'600, "ops { get_node { id: 5 } }");
+  recording.On(Event(Kind::kFault, 29'000, kWorldActor, "swizzle"));
+  return recording;
+}
+
+TEST(ExplainTest, ABadReadIsToldWithTheWritesAndShardEventsOfItsElement) {
+  const std::string text =
+      Explain(RunWithElement5(), Failed("client2@15.600000s read 0"), &Verbatim, 3);
+  EXPECT_THAT(text, HasSubstr("Involved: element 5 (shard="));
+  EXPECT_THAT(text, HasSubstr("10.000000s  client1 writes: update_node id 5 -> ok at 10.010000s"));
+  EXPECT_THAT(text, HasSubstr("12.000000s  node2 becomes leader of shard="));
+  EXPECT_THAT(text, HasSubstr("13.000000s  node2 installs a snapshot of shard="));
+  EXPECT_THAT(text, HasSubstr("State at 15.610000s"));
+  for (const char* unrelated : {"id 55", "13.500000s", "swizzle"}) {
+    EXPECT_THAT(text, Not(HasSubstr(unrelated)));
+  }
+}
+
+TEST(ExplainTest, ALostWriteOpensAtTheWriteAndGoesOnToTheEnd) {
+  const Recording recording = RunWithElement5();
+  RunResult result = Failed("write 5 is missing");
+  result.clue.elements = {5};
+  const Failure failure = FindFailure(recording, result);
+  EXPECT_EQ(failure.from, Duration::Seconds(10));
+  EXPECT_EQ(failure.until, Duration::Seconds(30));
+  EXPECT_THAT(Explain(recording, result, &Verbatim, 3), HasSubstr("13.000000s  node2 installs"));
+}
+
+TEST(FailureTest, AWriteThatIsHalfAppliedDuringABadReadIsAKeyWrite) {
+  Recording recording;
+  Ask(&recording, 1, 900, "ops { add_integer { id: 5 } }");
+  Ask(&recording, 2, 980, "ops { add_integer { id: 5 } }");
+  Ask(&recording, 3, 1000, "ops { get_node { id: 5 } }");
+  Commit(&recording, 0, 8, 985, "decide", {3, 980});
+  Commit(&recording, 1, 9, 1005, "resolve");
+  const RunResult result = Failed("client3@1.000000s read 0");
+  EXPECT_THAT(FindFailure(recording, result).key_writes, testing::ElementsAre(1));
+  EXPECT_THAT(Explain(recording, result, &Verbatim, 3),
+              HasSubstr("entry 9 of term 7: transaction 4711 of client2 takes effect here"));
+}
+
+TEST(FailureTest, TheDeleteOfAnElementIsAmongItsWritesHoweverFarAway) {
+  Recording recording;
+  Ask(&recording, 1, 100, "ops { delete_node { id: 5 } }");
+  for (int64_t ms = 200; ms < 1000; ms += 100)
+    Ask(&recording, 1, ms, "ops { update_node { id: 5 } }");
+  Ask(&recording, 3, 1000, "ops { get_node { id: 5 } }");
+  EXPECT_THAT(FindFailure(recording, Failed("client3@1.000000s")).writes,
+              testing::ElementsAre(0, 7, 8));
+}
+
+TEST(FailureTest, AnInterruptedSeriesOfHaltsOpensAtItsFirst) {
+  Recording recording;
+  const ActorId node = NodeActor(NodeId(2));
+  recording.On(Event(Kind::kHalt, 1000, node, "UNAVAILABLE: sync"));
+  recording.On(Event(Kind::kHalt, 2000, node, "DATA_LOSS: entry 9"));
+  recording.On(Event(Kind::kHalt, 3000, node, "UNAVAILABLE: sync"));
+  recording.On(Event(Kind::kHalt, 4000, node, "DATA_LOSS: entry 9"));
+  RunResult result = Failed("node3 halted");
+  result.clue = {.nodes = {NodeId(2)}, .halted_at = Duration::Seconds(4)};
+  EXPECT_EQ(FindFailure(recording, result).to, Duration::Seconds(2));
+}
+
+TEST(FailureTest, ATagIdentifiesOneWriteAmongThoseToANode) {
+  Recording recording;
+  for (const int tag : {11, 1, 21}) {
+    Ask(&recording, 1, 1000 + static_cast<int64_t>(recording.ops().size()) * 100,
+        "ops { create_edge { start { id: 5 } properties { entries { key: \"tag\" value { "
+        "int_value: " +
+            std::to_string(tag) + " } } } } }");
+  }
+  RunResult result = Failed("write 1 is missing");
+  result.clue = {.elements = {5}, .tag = 1};
+  EXPECT_THAT(FindFailure(recording, result).witness, testing::ElementsAre(1));
 }
 
 TEST(PageTest, NothingInTheDataEndsItsElement) {

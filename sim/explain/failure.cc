@@ -1,10 +1,13 @@
 #include "sim/explain/failure.h"
 
 #include <algorithm>
+#include <map>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "sim/explain/element_writes.h"
+#include "sim/workload/batches.h"
 
 namespace graphdb::sim {
 namespace {
@@ -13,6 +16,10 @@ namespace {
 constexpr Duration kMoment = Duration::Milliseconds(400);
 // Of operations that were never answered, where liveness names none.
 constexpr size_t kUnansweredMax = 6;
+constexpr size_t kElementsMax = 4;
+constexpr size_t kNearWritesMax = 2;
+constexpr size_t kOverlappingWritesMax = 6;
+constexpr size_t kKeyWritesMax = 2;
 
 struct Named {
   uint32_t client = 0;
@@ -61,9 +68,9 @@ std::vector<int64_t> NumbersAfter(absl::string_view name, absl::string_view text
   return numbers;
 }
 
-// Beyond the first ";" a message tells how everything else was.
+// Only the first line of a message is about the failure itself.
 Clue ClueIn(absl::string_view message) {
-  message = message.substr(0, message.find(';'));
+  message = message.substr(0, message.find_first_of(";\n"));
   Clue clue;
   for (const int64_t node : NumbersAfter("node", message)) {
     if (node >= 1 && node <= kNodeCountMax) {
@@ -99,8 +106,119 @@ void AddWitness(const Recording& recording, const RunResult& result, Failure* fa
   }
 }
 
+std::vector<size_t> LastOf(std::vector<size_t> list, size_t count) {
+  if (list.size() > count) list.erase(list.begin(), list.end() - static_cast<ptrdiff_t>(count));
+  return list;
+}
+
+Duration EndOf(const RecordedOp& op) { return op.done ? op.completed : op.invoked; }
+
+void AddElements(const Recording& recording, Failure* failure) {
+  std::vector<uint64_t>& elements = failure->elements;
+  const auto add = [&elements](const std::vector<uint64_t>& ids) {
+    for (const uint64_t id : ids) {
+      const bool known = std::find(elements.begin(), elements.end(), id) != elements.end();
+      if (id != 0 && !known && elements.size() < kElementsMax) elements.push_back(id);
+    }
+  };
+  add(failure->clue.elements);
+  if (elements.empty()) {
+    for (const size_t i : failure->witness) add(ElementsAskedBy(recording.ops()[i]));
+  }
+  if (recording.shards() == 0) return;
+  for (const uint64_t id : elements) {
+    failure->groups.insert(ShardId(static_cast<uint16_t>(ShardOf(id, recording.shards()))));
+  }
+}
+
+bool IsWitness(const Failure& failure, size_t op) {
+  return std::find(failure.witness.begin(), failure.witness.end(), op) != failure.witness.end();
+}
+
+// The writes that the clue identifies, of those that began no later than `until`.
+std::vector<size_t> NamedWrites(const Recording& recording, const Clue& clue, Duration until) {
+  if (clue.tag) return WritesWithTag(recording, *clue.tag, until);
+  if (clue.elements.empty()) return {};
+  return LastOf(WritesTo(recording, clue.elements.front(), until), kKeyWritesMax);
+}
+
+// For each element: the writes that overlap the failure's time, the nearest ones on either side
+// of it, and those that delete it.
+void AddWrites(const Recording& recording, Failure* failure) {
+  const std::vector<RecordedOp>& ops = recording.ops();
+  for (const uint64_t element : failure->elements) {
+    std::vector<size_t> before, during, after;
+    for (const size_t i : WritesTo(recording, element, failure->until)) {
+      if (IsWitness(*failure, i) || absl::StartsWith(ops[i].result, "failed")) continue;
+      if (Deletes(ops[i], element)) failure->writes.insert(i);
+      (ops[i].invoked > failure->to                      ? after
+       : ops[i].done && ops[i].completed < failure->from ? before
+                                                         : during)
+          .push_back(i);
+    }
+    std::stable_sort(before.begin(), before.end(),
+                     [&ops](size_t a, size_t b) { return ops[a].completed < ops[b].completed; });
+    after.resize(std::min(after.size(), kNearWritesMax));
+    for (const std::vector<size_t>& writes :
+         {LastOf(before, kNearWritesMax), LastOf(during, kOverlappingWritesMax), after}) {
+      failure->writes.insert(writes.begin(), writes.end());
+    }
+  }
+}
+
+// The writes whose transactions had committed but were not finished on all shards at the failure's
+// time. A read that sees only a part of a transaction sees a part of one of these.
+std::vector<size_t> HalfAppliedWrites(const Recording& recording, const Failure& failure) {
+  std::map<Timestamp, TraceEvent::Request> decided;
+  std::set<TraceEvent::Request> unfinished;
+  for (const RecordedEntry& entry : recording.entries()) {
+    if (entry.what == "decide" && entry.commit != Timestamp() && entry.at <= failure.to) {
+      decided.emplace(entry.txn, entry.request);
+    }
+    const auto txn = decided.find(entry.txn);
+    if (txn != decided.end() && entry.at >= failure.from) unfinished.insert(txn->second);
+  }
+  std::vector<size_t> writes;
+  for (const size_t i : failure.writes) {
+    if (unfinished.count(recording.ops()[i].request) > 0) writes.push_back(i);
+  }
+  return LastOf(std::move(writes), kKeyWritesMax);
+}
+
+void AddKeyWrites(const Recording& recording, Duration end, Failure* failure) {
+  // A tagged write may be acknowledged only after the read that saw it.
+  std::vector<size_t> key =
+      NamedWrites(recording, failure->clue, failure->clue.tag ? end : failure->until);
+  if (key.empty()) key = HalfAppliedWrites(recording, *failure);
+  std::set<TraceEvent::Request> requests;
+  for (const size_t i : key) {
+    if (IsWitness(*failure, i)) continue;
+    failure->key_writes.insert(i);
+    failure->writes.insert(i);
+    if (recording.ops()[i].request.sequence != 0) requests.insert(recording.ops()[i].request);
+  }
+  for (const RecordedEntry& entry : recording.entries()) {
+    if (entry.commit != Timestamp() && requests.count(entry.request) > 0)
+      failure->txns.insert(entry.txn);
+  }
+}
+
+// A halt for another reason may have interrupted the series that the verdict reports.
+Duration FirstHalt(const Recording& recording, NodeId node, Duration reported) {
+  std::vector<const RecordedMark*> halts;
+  for (const RecordedMark& mark : recording.marks()) {
+    const bool halts_here = mark.kind == TraceEvent::Kind::kHalt && mark.actor == NodeActor(node);
+    if (halts_here && mark.at <= reported) halts.push_back(&mark);
+  }
+  for (const RecordedMark* halt : halts) {
+    if (halt->text == halts.back()->text) return halt->at;
+  }
+  return reported;
+}
+
 void AddTouched(const Recording& recording, Failure* failure) {
   std::set<TraceEvent::Request> requests;
+
   for (const size_t i : failure->witness) {
     const RecordedOp& op = recording.ops()[i];
     if (op.request.sequence != 0) requests.insert(op.request);
@@ -118,16 +236,26 @@ void AddTouched(const Recording& recording, Failure* failure) {
 }
 
 void SetMoment(const Recording& recording, const RunResult& result, Failure* failure) {
-  failure->to = result.virtual_time;
-  failure->from = result.virtual_time - std::min(kMoment, result.virtual_time);
+  const Clue& clue = failure->clue;
+  failure->to = clue.halted_at && !clue.nodes.empty()
+                    ? FirstHalt(recording, clue.nodes.front(), *clue.halted_at)
+                    : result.virtual_time;
+  failure->from = failure->to - std::min(kMoment, failure->to);
   if (!failure->witness.empty()) {
     failure->from = recording.ops()[failure->witness.front()].invoked;
     failure->to = failure->from;
+    for (const size_t i : failure->witness) {
+      failure->to = std::max(failure->to, EndOf(recording.ops()[i]));
+    }
+    return;
   }
-  for (const size_t i : failure->witness) {
-    const RecordedOp& op = recording.ops()[i];
-    failure->to = std::max(failure->to, op.done ? op.completed : op.invoked);
+  std::vector<Duration> steps;
+  for (const RecordedEntry& entry : recording.entries()) {
+    if (entry.txn != Timestamp() && entry.txn == failure->clue.txn) steps.push_back(entry.at);
   }
+  if (steps.empty() || steps.back() >= failure->from) return;
+  failure->from = steps.front();
+  failure->to = steps.back();
 }
 
 }  // namespace
@@ -151,14 +279,30 @@ Failure FindFailure(const Recording& recording, const RunResult& result) {
   failure.failed = result.verdict != RunResult::Verdict::kOk;
   failure.from = result.virtual_time;
   failure.to = result.virtual_time;
+  failure.until = result.virtual_time;
   if (!failure.failed) return failure;
-  AddWitness(recording, result, &failure);
   failure.clue = result.clue;
-  const bool silent =
-      failure.clue.nodes.empty() && failure.clue.groups.empty() && failure.clue.txn == Timestamp();
-  if (silent && failure.witness.empty()) failure.clue = ClueIn(result.message);
-  AddTouched(recording, &failure);
+  if (failure.clue.halted_at) {
+    failure.clue.groups = ClueIn(result.message).groups;
+  } else {
+    AddWitness(recording, result, &failure);
+  }
+  const bool names_operation = !failure.witness.empty();
+  const bool silent = failure.clue.nodes.empty() && failure.clue.groups.empty() &&
+                      failure.clue.txn == Timestamp() && failure.clue.elements.empty() &&
+                      !failure.clue.tag;
+  if (silent && !names_operation) failure.clue = ClueIn(result.message);
+  AddElements(recording, &failure);
+  // An oracle that names a group checks after every event, so its failure is at the end of the run.
+  if (!names_operation && failure.clue.groups.empty()) {
+    failure.witness = NamedWrites(recording, failure.clue, result.virtual_time);
+  }
   SetMoment(recording, result, &failure);
+  failure.until =
+      names_operation ? failure.to : failure.clue.halted_at.value_or(result.virtual_time);
+  AddWrites(recording, &failure);
+  AddKeyWrites(recording, result.virtual_time, &failure);
+  AddTouched(recording, &failure);
   return failure;
 }
 

@@ -23,8 +23,18 @@ struct Failure {
   std::set<ShardId> groups;
   std::set<NodeId> nodes;
   std::set<Timestamp> txns;  // of the witness, by start
-  Duration from;             // of the moment to look at: the witness, else the end of the run
+  // The graph elements that the oracle names, or else those that the witness asked for.
+  std::vector<uint64_t> elements;
+  // The nearest writes to those elements that are not in the witness, as indexes of
+  // Recording::ops(). The key writes are those most likely to be involved, and their transactions
+  // are in `txns`.
+  std::set<size_t> writes;
+  std::set<size_t> key_writes;
+  // The time to look at: the halt, the witness, the named transaction, or else the end of the run.
+  Duration from;
   Duration to;
+  // Where the story ends. This is later than `to` if only the end of the run showed the failure.
+  Duration until;
 
   bool Names(NodeId node) const;
   bool Names(ShardId group) const;
@@ -32,6 +42,7 @@ struct Failure {
   bool Names(const RecordedEntry& entry) const;
 };
 
+// If the oracle names an element but no operation, the last writes to it are the witness.
 // Operations are named as "client3@12.345678s" (OpName); the rest comes from the
 // verdict's clue or, where an oracle gives none, from the names in its message.
 Failure FindFailure(const Recording& recording, const RunResult& result);

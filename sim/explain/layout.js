@@ -12,7 +12,11 @@ const NODE_MAX = 120;
 
 const clientCount = ops.reduce((most, op) => Math.max(most, op.client + 1), 0);
 const witnessClients = [...new Set(ops.filter((op) => op.witness).map((op) => op.client))];
-const otherClients = [...Array(clientCount).keys()].filter((c) => !witnessClients.includes(c));
+// Below them come the clients that last wrote to the element.
+const firstClients = [
+  ...new Set([...witnessClients, ...ops.filter((op) => op.keyWrite).map((op) => op.client)]),
+];
+const otherClients = [...Array(clientCount).keys()].filter((c) => !firstClients.includes(c));
 const anyTouched = groups.some((group) => group.touched);
 const firstGroups = groups.filter((group) => group.touched || !anyTouched);
 const otherGroups = groups.filter((group) => group.touched === false && anyTouched);
@@ -25,7 +29,7 @@ function layoutFor(room) {
     rows.push({ kind, id, top, height });
     top += height;
   };
-  for (const client of witnessClients) add("client", client, WITNESS);
+  for (const client of firstClients) add("client", client, WITNESS);
   for (const group of firstGroups) add("group", group.id, GROUP);
   add("faults", 0, FAULTS);
   const node = Math.floor((room - top - 4) / raw.nodes);

@@ -43,7 +43,7 @@ function opDetail(item) {
     facts([
       ["invoked", seconds(item.at)],
       ["answered", item.answered ? seconds(item.until) : "never"],
-      ["asked", asked.join(", ")],
+      ["sent to", asked.join(", ")],
     ]),
     element("pre", item.text),
     element("pre", item.answered ? item.result : "no answer"),
@@ -72,7 +72,7 @@ function stateDetail(item) {
     ? [
         ["from", seconds(item.at)],
         ["to", seconds(item.until)],
-        ["slots", groups[item.group].slots || "none: it is no shard"],
+        ["slots", groups[item.group].slots || "none"],
       ]
     : [["at", seconds(item.at)]];
   return [element("h3", `${actorName(item.actor)} ${what}`), facts(times)];
@@ -82,7 +82,7 @@ const DETAILS = {
   message: messageDetail,
   op: opDetail,
   txn: txnDetail,
-  verdict: () => [element("h3", `The oracle ${run.oracle} fails`), element("pre", run.message)],
+  verdict: () => [element("h3", `Oracle ${run.oracle} failed`), element("pre", run.message)],
 };
 
 function showDetail(item) {
@@ -138,6 +138,7 @@ function itemOf(step) {
   const during = (op) => actorOf(op) === step.actor && step.at >= op.at && step.at <= op.until;
   return (
     ops.find((op) => op.witness && during(op)) ||
+    ops.find(near) ||
     (step.named && txns.find((txn) => txn.named && txn.steps.some((s) => s.at === step.at))) ||
     marks.find(near) ||
     messages.find(near) ||
@@ -178,7 +179,7 @@ function listStory() {
   byId("story").replaceChildren(
     ...(run.failed ? [] : [element("p", "No oracle failed.")]),
     steps,
-    element("h2", `How things stood at ${seconds(raw.focus[1])}`),
+    element("h2", `State at ${seconds(raw.focus[1])}`),
     ...standing,
   );
 }

@@ -3,11 +3,22 @@ const raw = JSON.parse(document.getElementById("data").textContent);
 const run = raw.run;
 
 // The numbers of TraceEvent::Kind and RecordedMessage::Fate.
-const MARK_KINDS = ["phase", "fault", "start", "crash", "leads", "follows", "log", "probe"];
+const MARK_KINDS = [
+  "phase",
+  "fault",
+  "start",
+  "crash",
+  "leads",
+  "follows",
+  "log",
+  "probe",
+  "halt",
+  "install",
+];
 const FATES = [
-  "under way at the end",
+  "in flight at the end",
   "arrived",
-  "lost on the way",
+  "dropped",
   "lost: the link was cut",
   "lost: the queue was full",
   "lost: the receiver was down",
@@ -74,8 +85,17 @@ const marks = raw.marks.map(([kind, at, actor, group, term, text], id) => ({
   text,
 }));
 
+// The crash that follows a halt has the halt's reason.
+marks.forEach((mark, i) => {
+  if (mark.kind !== "halt") return;
+  const crash = marks.find(
+    (other, j) => j > i && other.kind === "crash" && other.actor === mark.actor,
+  );
+  if (crash) crash.halt = mark;
+});
+
 const ops = raw.ops.map(
-  ([client, at, until, text, result, attempts, witness, brief, session, sequence], id) => ({
+  ([client, at, until, text, result, attempts, witness, brief, session, sequence, keyWrite], id) => ({
     type: "op",
     id,
     client,
@@ -89,6 +109,7 @@ const ops = raw.ops.map(
     session,
     sequence,
     witness: witness === 1,
+    keyWrite: keyWrite === 1,
     outcome: until < 0 ? "none" : result.split(" ")[0],
   }),
 );
@@ -159,13 +180,17 @@ function describeMark(mark) {
   const group = mark.group < 0 ? "" : groups[mark.group].name;
   switch (mark.kind) {
     case "leads":
-      return `leads ${group}, term ${mark.term}`;
+      return `becomes leader of ${group} in term ${mark.term}`;
     case "follows":
-      return `leads ${group} no more`;
+      return `steps down as leader of ${group}`;
     case "start":
       return "starts";
     case "crash":
-      return `crashes: ${mark.text}`;
+      return mark.halt ? `exits after halting: ${mark.halt.text}` : `crashes: ${mark.text}`;
+    case "halt":
+      return `halts: ${mark.text}`;
+    case "install":
+      return `installs a snapshot of ${group} at index ${mark.text}`;
     case "phase":
       return `phase: ${mark.text}`;
     case "probe":
@@ -179,7 +204,7 @@ function describe(item) {
   if (item.type === "message") return `to ${actorName(item.to)}: ${item.text}`;
   if (item.type === "op") {
     const answer = item.answered ? item.result : "no answer";
-    return `${item.witness ? "WITNESS " : ""}${item.brief} -> ${answer}`;
+    return `${item.witness ? "◆ " : ""}${item.brief} -> ${answer}`;
   }
   if (item.type === "txn") {
     const shards = new Set(item.steps.map((step) => groups[step.group].name));

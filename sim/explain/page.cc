@@ -191,7 +191,8 @@ class PageData {
     Json marks = Json::array();
     const auto add = [&](const RecordedMark& mark) {
       int group = -1;
-      if (mark.kind == TraceEvent::Kind::kLeads || mark.kind == TraceEvent::Kind::kFollows) {
+      if (mark.kind == TraceEvent::Kind::kLeads || mark.kind == TraceEvent::Kind::kFollows ||
+          mark.kind == TraceEvent::Kind::kInstall) {
         group = PlaceOf(mark.group);
       }
       marks.push_back({static_cast<int>(mark.kind), Us(mark.at), ActorNumber(mark.actor), group,
@@ -221,7 +222,7 @@ class PageData {
       const RecordedOp& op = recording_.ops()[i];
       const std::vector<size_t>& witness = failure_.witness;
       const bool named = std::find(witness.begin(), witness.end(), i) != witness.end();
-      if (!named && !window.Has(i)) continue;
+      if (!named && failure_.writes.count(i) == 0 && !window.Has(i)) continue;
       if (op.request.sequence != 0) ops_.emplace(op.request, ops.size());
       Json attempts = Json::array();
       for (const RecordedOp::Attempt& attempt : op.attempts) {
@@ -230,7 +231,8 @@ class PageData {
       ops.push_back({ActorNumber(op.client) - 1000, Us(op.invoked),
                      op.done ? Us(op.completed) : int64_t{-1}, Shortened(op.text, kTextMax),
                      Shortened(op.result, kTextMax), std::move(attempts), named ? 1 : 0,
-                     Brief(op.text).substr(0, kBriefMax), op.request.session, op.request.sequence});
+                     Brief(op.text).substr(0, kBriefMax), op.request.session, op.request.sequence,
+                     failure_.key_writes.count(i)});
     }
     data_["ops"] = std::move(ops);
   }

@@ -38,6 +38,10 @@ void Recording::On(const TraceEvent& event) {
       lines_.push_back(std::move(mark));
       if (lines_.size() > kLinesMax) lines_.pop_front();
       return;
+    case TraceEvent::Kind::kInstall:
+      mark.text = std::to_string(event.id);
+      marks_.push_back(std::move(mark));
+      return;
     case TraceEvent::Kind::kProbe:
       if (++probe_hits_[std::string(event.text)] > kProbeHitsMax) return;
       break;

@@ -86,7 +86,12 @@ class Recording final : public Recorder {
   static constexpr size_t kLinesMax = 20'000;    // of logs
   static constexpr uint32_t kProbeHitsMax = 20;  // of one name
 
+  // With the number of shards, a report can find the shard of an element.
+  explicit Recording(uint32_t shards = 0) : shards_(shards) {}
+
   void On(const TraceEvent& event) override;
+
+  uint32_t shards() const { return shards_; }
 
   // In order of their numbers, the first of which is first_message().
   const std::deque<RecordedMessage>& messages() const { return messages_; }
@@ -101,6 +106,7 @@ class Recording final : public Recorder {
   void OnMessage(const TraceEvent& event);
   void OnOp(const TraceEvent& event);
 
+  uint32_t shards_;
   std::deque<RecordedMessage> messages_;
   uint64_t first_message_ = 1;
   std::vector<RecordedMark> marks_;

@@ -8,9 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "sim/env/trace_log.h"
 #include "sim/explain/brief.h"
+#include "sim/explain/node_events.h"
+#include "sim/workload/batches.h"
 #include "sim/world/fault_plan.h"
 
 namespace graphdb::sim {
@@ -24,6 +27,13 @@ constexpr size_t kAttemptsMax = 4;  // told one by one
 constexpr Duration kMessagesBefore = Duration::Seconds(2);
 constexpr Duration kSilence = Duration::Milliseconds(1'000);
 constexpr size_t kMessagesMax = 30;
+constexpr size_t kShardEventsMax = 10;  // on either side of the failure's time
+constexpr size_t kHaltsMax = 5;
+constexpr size_t kLogLinesMax = 5;  // of a node before it halts
+constexpr Duration kLogLinesBefore = Duration::Seconds(5);
+constexpr size_t kResultMax = 60;  // of a write that is not in the witness
+// Observer::Describe begins with this.
+constexpr absl::string_view kClusterState = "\n    cluster state: ";
 
 std::string Short(std::string text, size_t size_max) {
   return text.size() <= size_max ? text : absl::StrCat(text.substr(0, size_max), " ...");
@@ -39,7 +49,7 @@ absl::string_view WithoutMoment(absl::string_view fault) {
 std::string FateText(RecordedMessage::Fate fate) {
   switch (fate) {
     case RecordedMessage::Fate::kUnderWay:
-      return "under way";
+      return "in flight";
     case RecordedMessage::Fate::kArrived:
       return "arrives";
     case RecordedMessage::Fate::kDropped:
@@ -56,18 +66,33 @@ std::string FateText(RecordedMessage::Fate fate) {
   return "?";
 }
 
-std::string EntryText(const RecordedEntry& entry) {
-  const std::string txn = absl::StrCat("transaction ", entry.txn.value());
+std::string EntryText(const RecordedEntry& entry, absl::string_view client) {
+  const std::string txn =
+      absl::StrCat("transaction ", entry.txn.value(), client.empty() ? "" : " of ", client);
   const std::string at = absl::StrCat(" at timestamp ", entry.commit.value());
   std::string text = absl::StrCat(GroupName(entry.group), " commits entry ", entry.index.value(),
                                   " of term ", entry.term.value());
   if (entry.what == "commit") return absl::StrCat(text, ": ", txn, " takes effect", at);
   if (entry.what == "prepare") return absl::StrCat(text, ": ", txn, " is prepared here");
-  if (entry.what == "decide") return absl::StrCat(text, ": ", txn, " is decided, to commit", at);
+  if (entry.what == "decide") return absl::StrCat(text, ": ", txn, " is decided: commit", at);
   if (entry.what != "resolve") return text;
   const bool aborted = entry.commit == Timestamp();
-  return absl::StrCat(text, ": ", txn, aborted ? " ends here without effect" : " takes effect here",
+  return absl::StrCat(text, ": ", txn, aborted ? " is aborted here" : " takes effect here",
                       aborted ? "" : at);
+}
+
+// Replaces consecutive steps with the same text by the first of them.
+std::vector<Step> FoldRepeats(std::vector<Step> steps) {
+  std::vector<Step> folded;
+  for (size_t begin = 0, end = 0; begin < steps.size(); begin = end) {
+    while (end < steps.size() && steps[end].text == steps[begin].text) ++end;
+    const Duration last = steps[end - 1].at;
+    folded.push_back(std::move(steps[begin]));
+    if (end - begin == 1) continue;
+    absl::StrAppend(&folded.back().text, " (", end - begin, " times, until ", FormatTime(last),
+                    ")");
+  }
+  return folded;
 }
 
 class Teller {
@@ -82,39 +107,113 @@ class Teller {
       const RecordedOp::Attempt& attempt = op.attempts[i];
       const std::string node = ActorName(attempt.gateway);
       if (i == 0) {
-        Add(attempt.at, op.client, true, absl::StrCat(client, " asks ", node, ": ", what));
+        Add(attempt.at, op.client, true, absl::StrCat(client, " sends to ", node, ": ", what));
       } else if (i < kAttemptsMax || i + 1 == op.attempts.size()) {
         const size_t left_out = i < kAttemptsMax ? 0 : op.attempts.size() - 1 - kAttemptsMax;
         Add(attempt.at, op.client, true,
-            absl::StrCat(client, " asks again: ", node,
-                         left_out == 0 ? "" : absl::StrCat(", after ", left_out, " others")));
+            absl::StrCat(client, " retries on ", node,
+                         left_out == 0 ? "" : absl::StrCat(", after ", left_out, " more retries")));
       }
     }
     if (op.done) {
       Add(op.completed, op.client, true,
-          absl::StrCat(client, " is answered: ", Short(Brief(op.result), kBriefMax)));
+          absl::StrCat(client, " receives: ", Short(Brief(op.result), kBriefMax)));
     }
   }
 
   void TellEntries() {
+    std::map<TraceEvent::Request, ActorId> senders;
+    for (const RecordedOp& op : recording_.ops()) {
+      if (op.request.sequence != 0) senders.emplace(op.request, op.client);
+    }
+    std::map<Timestamp, std::string>
+        clients;  // Only some entries of a transaction name its request.
     for (const RecordedEntry& entry : recording_.entries()) {
-      if (entry.at <= failure_.to && failure_.Names(entry)) {
-        Add(entry.at, entry.node, true, EntryText(entry));
-      }
+      if (!failure_.Names(entry)) continue;
+      const auto sender = senders.find(entry.request);
+      if (sender != senders.end()) clients[entry.txn] = ActorName(sender->second);
+      Add(entry.at, entry.node, true, EntryText(entry, clients[entry.txn]));
     }
   }
 
-  void TellMarks() {
-    for (const RecordedMark& mark : recording_.marks()) {
-      if (mark.at > failure_.to || !Concerns(mark)) continue;
-      if (mark.kind == Kind::kFault) {
-        AddFault(mark);
-        continue;
-      }
-      const bool leads = mark.kind == Kind::kLeads;
-      const bool named = leads && failure_.Names(mark.group) && mark.term == failure_.clue.term;
-      Add(mark.at, mark.actor, named, DescribeMark(mark));
+  void TellWrites() {
+    for (const size_t i : failure_.writes) {
+      const RecordedOp& op = recording_.ops()[i];
+      const std::string outcome = op.done ? absl::StrCat(Short(Brief(op.result), kResultMax),
+                                                         " at ", FormatTime(op.completed))
+                                          : "no answer";
+      Add(op.invoked, op.client, failure_.key_writes.count(i) > 0,
+          absl::StrCat(ActorName(op.client), " writes: ", Short(Brief(op.text), kBriefMax), " -> ",
+                       outcome));
     }
+  }
+
+  void TellFaults() {
+    for (const RecordedMark& mark : recording_.marks()) {
+      if (mark.at > failure_.until) break;
+      if (mark.kind == Kind::kFault && ConcernsFault(mark.text)) AddFault(mark);
+    }
+  }
+
+  void TellNodes() {
+    std::vector<Step> halts;
+    std::vector<Step> first_halts;
+    for (const NodeEvent& event : FoldNodeEvents(recording_)) {
+      const RecordedMark& mark = *event.mark;
+      const bool boot = mark.kind == Kind::kStart && mark.at == Duration();
+      if (mark.at > failure_.until || boot) continue;
+      Step step{mark.at, mark.actor, false, DescribeMark(mark)};
+      if (event.count > 1) {
+        absl::StrAppend(&step.text, " (", event.count, " times, restarted in between, until ",
+                        FormatTime(event.last), ")");
+      }
+      const bool named = mark.kind == Kind::kHalt && failure_.Names(NodeOf(mark.actor));
+      step.named =
+          named && failure_.clue.halted_at && (mark.at == failure_.to || mark.at == failure_.until);
+      (step.named ? first_halts : named ? halts : others_).push_back(std::move(step));
+    }
+    AddLast(std::move(halts), kHaltsMax);
+    AddLast(std::move(first_halts), kHaltsMax);
+  }
+
+  // Leader changes and snapshot installs: the last ones before the failure's time, and the first
+  // ones after it if the story goes on.
+  void TellShards() {
+    std::vector<Step> before;
+    size_t after = 0;
+    for (const RecordedMark& mark : recording_.marks()) {
+      if (mark.at > failure_.until) break;
+      if (!ConcernsShard(mark)) continue;
+      const bool named = mark.kind == Kind::kLeads && failure_.Names(mark.group) &&
+                         mark.term == failure_.clue.term;
+      Step step{mark.at, mark.actor, named, DescribeMark(mark)};
+      if (!named && mark.at <= failure_.to) {
+        before.push_back(std::move(step));
+      } else if (named || after++ < kShardEventsMax) {
+        steps_.push_back(std::move(step));
+      }
+    }
+    AddLast(std::move(before), kShardEventsMax);
+  }
+
+  // The warnings and errors that a node logged before it halted.
+  void TellLastLogLines() {
+    const Clue& clue = failure_.clue;
+    if (!clue.halted_at || clue.nodes.empty()) return;
+    std::vector<Step> lines;
+    for (const RecordedMark& line : recording_.lines()) {
+      if (line.at > failure_.to) break;
+      if (line.at + kLogLinesBefore < failure_.to) continue;
+      const bool severe =
+          absl::StartsWith(line.text, "ERROR ") || absl::StartsWith(line.text, "warning ");
+      const bool own =
+          line.actor == NodeActor(clue.nodes.front()) && !absl::StrContains(line.text, " world: ");
+      if (!severe || !own) continue;
+      lines.push_back(
+          {line.at, line.actor, false,
+           absl::StrCat(ActorName(line.actor), " logs: ", Short(line.text, kBriefMax))});
+    }
+    AddLast(std::move(lines), kLogLinesMax);
   }
 
   // Those that carry the entry that is named, or the votes for the term.
@@ -139,16 +238,14 @@ class Teller {
   }
 
   std::vector<Step> Take(size_t others_max) {
-    std::stable_sort(steps_.begin(), steps_.end(),
-                     [](const Step& a, const Step& b) { return a.at < b.at; });
-    auto others = static_cast<size_t>(
-        std::count_if(steps_.begin(), steps_.end(), [](const Step& step) { return !step.named; }));
-    std::vector<Step> kept;
-    for (Step& step : steps_) {
-      if (!step.named && others-- > others_max) continue;
-      kept.push_back(std::move(step));
-    }
-    return kept;
+    const auto earlier = [](const Step& a, const Step& b) { return a.at < b.at; };
+    std::stable_sort(others_.begin(), others_.end(), earlier);
+    // Among events of one instant, a fault comes before what it causes.
+    std::vector<Step> effects = std::exchange(steps_, {});
+    AddLast(std::move(others_), others_max);
+    steps_.insert(steps_.end(), effects.begin(), effects.end());
+    std::stable_sort(steps_.begin(), steps_.end(), earlier);
+    return FoldRepeats(std::move(steps_));
   }
 
  private:
@@ -156,33 +253,31 @@ class Teller {
     steps_.push_back({at, actor, named, std::move(text)});
   }
 
+  void AddLast(std::vector<Step> steps, size_t count) {
+    for (size_t i = steps.size() - std::min(count, steps.size()); i < steps.size(); ++i) {
+      steps_.push_back(std::move(steps[i]));
+    }
+  }
+
   // Many links are often cut or healed in one moment.
   void AddFault(const RecordedMark& mark) {
     const absl::string_view text = WithoutMoment(mark.text);
     const absl::string_view verb = text.substr(0, text.find(' '));
     const std::string begin = absl::StrCat("fault: ", verb, " ");
-    const bool same = !steps_.empty() && steps_.back().at == mark.at &&
-                      absl::StartsWith(steps_.back().text, begin) && text.size() > verb.size();
+    const bool same = !others_.empty() && others_.back().at == mark.at &&
+                      absl::StartsWith(others_.back().text, begin) && text.size() > verb.size();
     if (same) {
-      absl::StrAppend(&steps_.back().text, ", ", text.substr(verb.size() + 1));
+      absl::StrAppend(&others_.back().text, ", ", text.substr(verb.size() + 1));
     } else {
-      Add(mark.at, kWorldActor, false, absl::StrCat("fault: ", text));
+      others_.push_back({mark.at, kWorldActor, false, absl::StrCat("fault: ", text)});
     }
   }
 
-  bool Concerns(const RecordedMark& mark) const {
-    switch (mark.kind) {
-      case Kind::kStart:
-      case Kind::kCrash:
-        return true;
-      case Kind::kLeads:
-      case Kind::kFollows:
-        return failure_.groups.count(mark.group) > 0;
-      case Kind::kFault:
-        return ConcernsFault(mark.text);
-      default:
-        return false;
-    }
+  bool ConcernsShard(const RecordedMark& mark) const {
+    const bool install = mark.kind == Kind::kInstall;
+    if (!install && mark.kind != Kind::kLeads && mark.kind != Kind::kFollows) return false;
+    if (failure_.groups.count(mark.group) > 0) return true;
+    return install && failure_.groups.empty() && failure_.Names(NodeOf(mark.actor));
   }
 
   // One that names nodes, and none of those that matter, is somebody else's.
@@ -213,6 +308,7 @@ class Teller {
   const Recording& recording_;
   const Failure& failure_;
   std::vector<Step> steps_;
+  std::vector<Step> others_;  // Only the last of these are kept.
 };
 
 void AddSilentLinks(const Recording& recording, Duration at, std::vector<std::string>* lines) {
@@ -234,17 +330,19 @@ void AddSilentLinks(const Recording& recording, Duration at, std::vector<std::st
     if (traffic.arrived > 0 || traffic.lost == 0) continue;
     if (traffic.fate == RecordedMessage::Fate::kReceiverDown) continue;
     lines->push_back(absl::StrCat(ActorName(ends.first), " -> ", ActorName(ends.second),
-                                  ": nothing arrives (", FateText(traffic.fate), ")"));
+                                  ": no message arrives (", FateText(traffic.fate), ")"));
   }
 }
 
-std::string Headline(const RunResult& result) {
+std::string Headline(const RunResult& result, absl::string_view message) {
   if (result.verdict == RunResult::Verdict::kOk) return "No oracle failed.\n";
-  return absl::StrCat("The oracle ", result.oracle, " failed:\n  ", result.message, "\n");
+  const bool failed = result.verdict == RunResult::Verdict::kViolation;
+  return absl::StrCat(failed ? "FAILED " : "undecided ", result.oracle, ": ", message, "\n");
 }
 
 // What the oracle names beside operations.
-std::string NamedText(const Clue& clue) {
+std::string NamedText(const Failure& failure, uint32_t shards) {
+  const Clue& clue = failure.clue;
   std::vector<std::string> names;
   for (const NodeId node : clue.nodes) names.push_back(NodeName(node));
   for (const ShardId group : clue.groups) names.push_back(GroupName(group));
@@ -253,6 +351,10 @@ std::string NamedText(const Clue& clue) {
   if (clue.term != Term()) names.push_back(absl::StrCat("term ", clue.term.value()));
   if (clue.index != LogIndex()) names.push_back(absl::StrCat("entry ", clue.index.value()));
   if (clue.txn != Timestamp()) names.push_back(absl::StrCat("transaction ", clue.txn.value()));
+  for (const uint64_t id : failure.elements) {
+    names.push_back(absl::StrCat("element ", id));
+    if (shards != 0) absl::StrAppend(&names.back(), " (shard=", ShardOf(id, shards), ")");
+  }
   return absl::StrJoin(names, ", ");
 }
 
@@ -274,13 +376,19 @@ std::string DescribeMark(const RecordedMark& mark) {
   const std::string actor = ActorName(mark.actor);
   switch (mark.kind) {
     case Kind::kLeads:
-      return absl::StrCat(actor, " leads ", GroupName(mark.group), " in term ", mark.term.value());
+      return absl::StrCat(actor, " becomes leader of ", GroupName(mark.group), " in term ",
+                          mark.term.value());
     case Kind::kFollows:
-      return absl::StrCat(actor, " leads ", GroupName(mark.group), " no more");
+      return absl::StrCat(actor, " steps down as leader of ", GroupName(mark.group));
     case Kind::kStart:
       return absl::StrCat(actor, " starts");
     case Kind::kCrash:
       return absl::StrCat(actor, " crashes: ", mark.text);
+    case Kind::kHalt:
+      return absl::StrCat(actor, " halts: ", mark.text);
+    case Kind::kInstall:
+      return absl::StrCat(actor, " installs a snapshot of ", GroupName(mark.group), " at index ",
+                          mark.text);
     case Kind::kProbe:
       return absl::StrCat(actor, " reaches ", mark.text);
     default:
@@ -291,7 +399,11 @@ std::string DescribeMark(const RecordedMark& mark) {
 std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
                             const MessageDescriber& describe, size_t others_max) {
   Teller teller(recording, failure);
-  teller.TellMarks();
+  teller.TellFaults();
+  teller.TellLastLogLines();
+  teller.TellShards();
+  teller.TellNodes();
+  teller.TellWrites();
   for (const size_t i : failure.witness) teller.TellOperation(recording.ops()[i]);
   teller.TellEntries();
   teller.TellMessages(describe);
@@ -309,8 +421,10 @@ std::vector<std::string> StandingAt(const Recording& recording, Duration at) {
     if (mark.at > at) break;
     const std::string since = absl::StrCat(" since ", FormatTime(mark.at));
     if (mark.kind == Kind::kStart) down.erase(mark.actor);
-    if (mark.kind == Kind::kCrash) {
-      down[mark.actor] = absl::StrCat(ActorName(mark.actor), " is down", since, ": ", mark.text);
+    if (mark.kind == Kind::kCrash || mark.kind == Kind::kHalt) {
+      // The crash that follows a halt does not replace its reason.
+      down.emplace(mark.actor,
+                   absl::StrCat(ActorName(mark.actor), " is down", since, ": ", mark.text));
     }
     if (mark.kind == Kind::kLeads) {
       leaders[mark.group] = {
@@ -335,21 +449,31 @@ std::vector<std::string> StandingAt(const Recording& recording, Duration at) {
 std::string Explain(const Recording& recording, const RunResult& result,
                     const MessageDescriber& describe, size_t lines_max) {
   const Failure failure = FindFailure(recording, result);
-  std::string text = Headline(result);
-  const std::string named = NamedText(failure.clue);
-  if (!named.empty()) absl::StrAppend(&text, "It names ", named, ".\n");
-  absl::StrAppend(&text, failure.failed ? "\nWhat led to it (> is what the oracle names):\n"
-                                        : "\nWhat happened:\n");
+  const absl::string_view message = result.message;
+  const size_t state_at = std::min(message.find(kClusterState), message.size());
+  std::string text = Headline(result, message.substr(0, state_at));
+  const std::string named = NamedText(failure, recording.shards());
+  if (!named.empty()) absl::StrAppend(&text, "Involved: ", named, ".\n");
+  absl::StrAppend(&text,
+                  failure.failed
+                      ? "\nEvents that led to the failure (> marks those directly involved):\n"
+                      : "\nEvents:\n");
   for (const Step& step : TellStory(recording, failure, describe, lines_max)) {
     absl::StrAppend(&text, absl::StrFormat("%s%12s  %s\n", step.named ? ">" : " ",
                                            FormatTime(step.at), step.text));
   }
-  absl::StrAppend(&text, "\nHow things stood at ", FormatTime(failure.to), ":\n");
+  absl::StrAppend(&text, "\nState at ", FormatTime(failure.to), ":\n");
   for (const std::string& line : StandingAt(recording, failure.to)) {
     absl::StrAppend(&text, "  ", line, "\n");
   }
   const std::string paths = RarePaths(recording, failure.to);
-  if (!paths.empty()) absl::StrAppend(&text, "Rare paths in the second before: ", paths, "\n");
+  if (!paths.empty()) absl::StrAppend(&text, "  probes hit in the last second: ", paths, "\n");
+  if (state_at < message.size()) {
+    absl::StrAppend(
+        &text, "\nState at the end of the run:\n  ",
+        absl::StrReplaceAll(message.substr(state_at + kClusterState.size()), {{"\n    ", "\n"}}),
+        "\n");
+  }
   return text;
 }
 

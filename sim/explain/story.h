@@ -20,9 +20,9 @@ struct Step {
   std::string text;
 };
 
-// Up to the failure: what the witness did, the entries and messages that bear on it,
-// and of faults and changes of state, where they concern its nodes and groups, the last
-// `others_max`. In time.
+// The events that led to the failure, in time: the witness, the entries and messages that concern
+// it, the writes to its elements, the leader changes and snapshot installs of its shards, and the
+// last `others_max` faults, crashes and starts. Repeated events are folded into the first.
 std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
                             const MessageDescriber& describe, size_t others_max);
 

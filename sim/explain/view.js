@@ -1,5 +1,7 @@
 // View: the reader's hand: filters, zoom, selection.
 const SPAN_MIN = 200; // microseconds
+const DETAILS_OPEN_MAX = 3; // lines of the verdict; more are folded away
+const WRITE_BEFORE = 2e5; // a write that began this shortly before the witness is shown with it
 const BEFORE = 2e6; // shown before a failure that names no operation
 
 function show(from, to) {
@@ -25,8 +27,10 @@ function showFailure() {
   let [from, to] = raw.focus;
   if (run.failed && witnessClients.length === 0) {
     const named = story.filter((step) => step.named && step.at >= to - BEFORE);
-    from = named.length > 0 ? named[0].at : to - BEFORE;
+    from = named.length > 0 && named[0].at < to ? named[0].at : to - BEFORE;
   }
+  const writes = ops.filter((op) => op.keyWrite && op.at >= from - WRITE_BEFORE && op.at <= to);
+  from = Math.min(from, ...writes.map((op) => op.at));
   if (!run.failed) from = 0;
   const margin = Math.max(5000, (to - from) * 0.08);
   byId("scroller").scrollTop = 0;
@@ -56,11 +60,11 @@ function redraw() {
     const left = drawLanes();
     drawOverview();
     listEvents();
-    const covered = `messages from ${seconds(raw.covered[0])} to ${seconds(raw.covered[1])}; `;
+    const covered = `Messages cover ${seconds(raw.covered[0])} to ${seconds(raw.covered[1])}. `;
     byId("hint").textContent =
-      (left > 0 ? `${left} messages in view, some not drawn: zoom in; ` : "") +
-      (raw.left_out > 0 ? `up to ${raw.left_out} items far from the failure are left out; ` : "") +
-      `${raw.omitted > 0 ? covered : ""}wheel or + - zoom, drag or arrows move, n p go through the story, Esc lets go`;
+      (left > 0 ? `${left} messages in view; zoom in to see all. ` : "") +
+      (raw.left_out > 0 ? `Up to ${raw.left_out} distant items are omitted. ` : "") +
+      `${raw.omitted > 0 ? covered : ""}Zoom: wheel, + or -. Move: drag or arrows. Story: n, p. Deselect: Esc.`;
   });
 }
 
@@ -74,7 +78,12 @@ function setUpHead() {
     `${clientCount} clients, ${(run.end / 1e6).toFixed(1)} s`;
   byId("facts").title = `${run.events} events, trace ${run.trace}\n${run.options}`;
   byId("oracle").hidden = !run.failed;
-  byId("oracle").textContent = run.message;
+  const [reason, ...details] = run.message.split("\n");
+  byId("reason").textContent = reason;
+  byId("details").textContent = details.map((line) => line.replace(/^ {4}/, "")).join("\n");
+  byId("more").hidden = details.length === 0;
+  byId("more").open = details.length <= DETAILS_OPEN_MAX;
+  byId("more").addEventListener("toggle", redraw);
   byId("replay").textContent = byId("replay").title = run.replay;
   byId("copy").addEventListener("click", () =>
     navigator.clipboard.writeText(run.replay).then(() => {
@@ -86,11 +95,16 @@ function setUpHead() {
 function setUpLegend() {
   const signs = [
     ["◆", "--bad", "named by the oracle"],
-    ["✕", "--bad", "crash"],
+    ["✕", "--bad", "crash or halt"],
+    ["■", MESSAGE_COLOURS.snapshot, "snapshot install"],
     ["▶", "--good", "start"],
     ["- - ✕", "--bad", "message lost"],
-    ["◆", "--accent", "rare path"],
-    ...Object.entries(OUTCOME_COLOURS).map(([name, c]) => ["▬", c, `transaction ${name}`]),
+    ["◆", "--accent", "probe"],
+    ...Object.entries(OUTCOME_COLOURS).map(([name, c], i) => [
+      "▬",
+      c,
+      i === 0 ? `transaction ${name}` : name,
+    ]),
   ];
   for (const [sign, colour, text] of signs) {
     const entry = element("span");
@@ -102,12 +116,12 @@ function setUpLegend() {
 }
 
 const KIND_TITLES = {
-  entries: "Raft's messages that carry entries",
-  call: "requests between gateways and shards, and what they are answered",
-  answer: "Raft's answers",
-  beat: "Raft's messages that carry nothing",
-  lost: "answers and beats that never arrived",
-  probe: "rare paths of the program",
+  entries: "Raft messages that carry log entries",
+  call: "Requests from gateways to shards, and their responses",
+  answer: "Raft replies",
+  beat: "Raft heartbeats",
+  lost: "Replies and heartbeats that were lost",
+  probe: "Rarely taken code paths that the run reached",
 };
 
 function setUpKinds() {

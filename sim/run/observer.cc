@@ -37,9 +37,11 @@ std::string DescribeReplicas(const World& world, ShardId group) {
   for (uint32_t n = 0; n < world.options().nodes; ++n) {
     world.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
       if (view.group != group) return;
-      std::string state = absl::StrCat("term ", view.term.value(), ", log ", view.first.value(),
-                                       "..", view.last.value(), ", commit ", view.commit.value(),
-                                       ", applied ", view.applied.value());
+      std::string state = absl::StrCat(
+          "term ", view.term.value(), ", log ",
+          view.first > view.last ? "empty"
+                                 : absl::StrCat(view.first.value(), "..", view.last.value()),
+          ", commit ", view.commit.value(), ", applied ", view.applied.value());
       if (view.unanswered > 0) absl::StrAppend(&state, ", ", view.unanswered, " unanswered");
       nodes_by_state[state].push_back(NodeName(NodeId(n)) + (view.is_leader ? " (leader)" : ""));
     });

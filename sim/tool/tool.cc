@@ -222,7 +222,7 @@ class Tool {
   // Apart, for the text of a failed check belongs into the story and onto the page.
   int ExplainOne() const {
     const RunOptions options = OptionsFor(arguments_.seed);
-    Recording recording;
+    Recording recording(options.shards);
     RunTrace trace;
     trace.recorder = &recording;
     const Apart apart = RunApart(options, factory_, std::move(trace), [&](const RunResult& result) {

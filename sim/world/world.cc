@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "sim/env/mixing.h"
+#include "sim/world/halt_reason.h"
 
 namespace graphdb::sim {
 namespace {
@@ -317,7 +318,8 @@ void World::OnRarePath() {
 
 void World::NoteHalt(NodeId node, const absl::Status& reason) {
   Halt& halt = slots_[node.value()].halt;
-  const bool repeats = halt.count > 0 && halt.reason.code() == reason.code() &&
+  const bool repeats = halt.count > 0 &&
+                       IsSameHaltReason(halt.reason.ToString(), reason.ToString()) &&
                        now() - halt.last <= options_.supervisor_delay + Halt::kRecoveredAfter;
   if (!repeats) {
     halt = Halt();
