@@ -1,23 +1,13 @@
-// Nearest: which known word a person probably meant.
-//
-//   Nearest("raft_adr", {"raft_addr", "data_dir"})  ->  "raft_addr"
+// The suggestions of core/base/nearest.h under the names that the config reader uses.
 //
 // Thread-safe (no state).
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "absl/strings/string_view.h"
+#include "core/base/nearest.h"
 
 namespace graphdb::config {
 
-// Number of insertions, deletions, replacements and swaps of neighbours that
-// turn `a` into `b`.
-int EditDistance(absl::string_view a, absl::string_view b);
-
-// The closest of `known`, unless even that is too far off to be a slip. Case is ignored.
-std::optional<std::string> Nearest(absl::string_view word, const std::vector<std::string>& known);
+using ::graphdb::EditDistance;
+using ::graphdb::Nearest;
 
 }  // namespace graphdb::config

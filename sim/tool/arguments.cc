@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/known_mutants.h"
 #include "sim/tool/option_reader.h"
@@ -134,19 +135,15 @@ absl::Status SetValue(absl::string_view option, absl::string_view value, Argumen
     arguments->html = std::string(value);
   } else if (option == "--lines") {
     return SetSmallNumber(option, value, 100'000, &arguments->lines);
-  } else if (option == "--log") {
-    return SetLog(value, arguments);
   } else {
-    return absl::InvalidArgumentError(
-        absl::StrCat("unknown option '", option, "'; see graphdb-sim --help"));
+    GRAPHDB_CHECK(option == "--log") << option;
+    return SetLog(value, arguments);
   }
   return absl::OkStatus();
 }
 
 bool SetSwitch(absl::string_view option, Arguments* arguments, bool* swarm) {
-  if (option == "--help" || option == "-h") {
-    arguments->help = true;
-  } else if (option == "--reverse") {
+  if (option == "--reverse") {
     arguments->reverse = true;
   } else if (option == "--fail-fast") {
     arguments->fail_fast = true;
@@ -164,130 +161,55 @@ bool SetSwitch(absl::string_view option, Arguments* arguments, bool* swarm) {
 
 absl::Status CheckTogether(const Arguments& arguments, bool swarm) {
   if (swarm != arguments.scenario.empty()) {
-    return absl::InvalidArgumentError("expected one of --swarm and --scenario FILE");
+    return absl::InvalidArgumentError("give either --swarm or --scenario FILE");
   }
   if (arguments.many && arguments.seed_given) {
-    return absl::InvalidArgumentError("--seed and --seeds: expected one of them");
+    return absl::InvalidArgumentError("--seed and --seeds cannot be used together");
   }
   if (arguments.profile_given && (arguments.many || !arguments.scenario.empty())) {
-    return absl::InvalidArgumentError("--profile: expected with --swarm --seed N");
+    return absl::InvalidArgumentError("--profile requires --swarm and a single --seed");
   }
   if (arguments.many && !arguments.history.empty()) {
-    return absl::InvalidArgumentError("--history: expected one run, with --seed N");
+    return absl::InvalidArgumentError("--history cannot be used with --seeds");
   }
   const bool stops =
       arguments.until > Duration() || arguments.until_event != 0 || !arguments.break_on.empty();
   if (stops && (arguments.many || arguments.explain)) {
-    return absl::InvalidArgumentError("--until and --break-on: expected with one run");
+    return absl::InvalidArgumentError(
+        "--until and --break-on require the run command and a single seed");
   }
   if (arguments.explain && arguments.many) {
-    return absl::InvalidArgumentError("explain --seeds: expected one run, with --seed N");
+    return absl::InvalidArgumentError(
+        "explain takes a single run; use --seed N instead of --seeds");
   }
   if (!arguments.explain && !arguments.html.empty()) {
-    return absl::InvalidArgumentError("--html: expected with the command explain");
+    return absl::InvalidArgumentError("--html requires the explain command");
   }
   const bool campaign_only = arguments.reverse || arguments.fail_fast ||
                              !arguments.hashes.empty() || !arguments.check_hashes.empty();
   if (campaign_only && !arguments.many) {
     return absl::InvalidArgumentError(
-        "--reverse, --fail-fast, --hashes and --check-hashes: expected together with --seeds");
+        "--reverse, --fail-fast, --hashes and --check-hashes require --seeds");
   }
   if (arguments.tape && arguments.write_scenario.empty()) {
-    return absl::InvalidArgumentError("--tape: expected together with --write-scenario");
+    return absl::InvalidArgumentError("--tape requires --write-scenario");
   }
   if (arguments.many && !arguments.write_scenario.empty()) {
-    return absl::InvalidArgumentError("--write-scenario: expected without --seeds");
+    return absl::InvalidArgumentError("--write-scenario cannot be used with --seeds");
   }
   return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::string_view Usage() {
-  return R"(graphdb-sim: runs GraphDB in a simulated world, driven by one seed.
-
-  graphdb-sim run --scenario FILE [--seed N]   one run of a scenario file
-  graphdb-sim run --swarm --seed N             one run whose faults the seed draws
-  graphdb-sim run --swarm --seeds A..B         many, on all cores
-  graphdb-sim explore --seeds A..B | --seconds S [--seed-base B] [--guided yes|no]
-                      [--out DIR] [--json FILE] [--shrink S]
-                                               looks for unknown bugs: every failure with
-                                               its replay line; with DIR a stopped one goes
-                                               on, and in the end the first failure of each
-                                               oracle and check is made small for S seconds
-                                               (20). With --json alone, DIR is FILE.d, and is
-                                               begun anew unless the same one was stopped.
-                                               By the clock, every second run tries a
-                                               profile again that showed something new
-  graphdb-sim explain ... [--html FILE] [--lines N]
-                                               one run as above, told in words, and
-                                               as a page for a browser
-  graphdb-sim bisect ... [--moments N] [--futures N]
-                                               when a failure became likely: forks the run
-                                               at N moments, N futures each
-  graphdb-sim diverge ... [-- ...]             the first event in which two runs differ; of
-                                               one, whether it is deterministic
-  graphdb-sim shrink --swarm --seed N [--seconds S] [--out FILE] [--name NAME]
-                                               makes a failing run small, as a scenario file
-  graphdb-sim mutants [--seeds N] [--only PREFIX] [--shrink S] [--table FILE] [--forget]
-                                               how soon the swarm finds each planted bug,
-                                               into docs/mutants.md; goes on where it was
-  graphdb-sim exhaust [--nodes 3] [--elections 2] [--entries 3] [--reads 0] [--crashes 1]
-                      [--drops 1] [--overtakings 0] [--stalls 0] [--beats 0] [--path ACTIONS]
-                                               every run of a Raft group within that scope;
-                                               a path that fails is made short, and played
-                                               again with --path
-  graphdb-sim check FILE --model register|kv|append [--budget STEPS]
-                                               judges a recorded history
-
-  --log none|short|full   what one run prints of its trace (default short)
-  --profile P             the faults that seed P draws, everything else of --seed
-  --mutate ID             plants a bug (docs/mutants.md)
-  --write-scenario FILE   writes the run as a scenario file, which replays it
-  --tape                  with what happened in it beside the plan, line by line
-  --until T               stops the run at this virtual time: 12s, 12500ms; event:N: behind
-                          its Nth event, as bisect, diverge and explore's JSON count them
-  --break-on TEXT         stops where a line of its trace has the text (with --log full:
-                          also of the lines that full adds), or the name of a rare path
-                          that is reached (raft.split_vote); says how things are there
-  --history DIR           writes what the clients of registers and lists saw, as EDN
-  --jobs N                worker processes (default: all cores)
-  --hashes FILE           writes one line SEED,HASH per seed
-  --check-hashes FILE     compares with such a file; exit 4 where one differs
-  --reverse               the last seed first
-  --fail-fast             stops at the first seed that fails
-  --seed-timeout S        a seed that takes longer (wall time) is undecided
-  --commit HASH           of this program (default: $GRAPHDB_COMMIT)
-  --at HASH [--force]     the run is of this commit: another one's program refuses it
-
-Exit status: 0 clean, 1 an oracle failed, 2 usage, 3 undecided, 4 not deterministic.
-
-Example: graphdb-sim run --scenario scenarios/cluster/leader_crash.txt --seed 7
-)";
-}
-
-absl::StatusOr<Arguments> ParseArguments(const std::vector<std::string>& args) {
+absl::StatusOr<Arguments> ParseArguments(absl::string_view command, const GivenOptions& args) {
   Arguments arguments;
+  arguments.explain = command == "explain";
   bool swarm = false;
-  if (args.empty())
-    return absl::InvalidArgumentError(
-        "no command: expected run, explore, explain, bisect, diverge, shrink, mutants, exhaust or "
-        "check");
-  if (args[0] == "--help" || args[0] == "-h" || args[0] == "help") {
-    arguments.help = true;
-    return arguments;
+  for (const auto& [option, value] : args) {
+    if (SetSwitch(option, &arguments, &swarm)) continue;
+    GRAPHDB_RETURN_IF_ERROR(SetValue(option, value, &arguments));
   }
-  arguments.explain = args[0] == "explain";
-  if (args[0] != "run" && !arguments.explain) {
-    return Expected("command", args[0],
-                    "run, explore, explain, bisect, diverge, shrink, mutants, exhaust or check");
-  }
-  GRAPHDB_RETURN_IF_ERROR(ReadOptions(
-      {args.begin() + 1, args.end()},
-      [&](const std::string& word) { return SetSwitch(word, &arguments, &swarm); },
-      [&](const std::string& option, const std::string& value) {
-        return SetValue(option, value, &arguments);
-      }));
   GRAPHDB_RETURN_IF_ERROR(CheckTogether(arguments, swarm));
   return arguments;
 }
@@ -306,14 +228,15 @@ absl::Status CheckCommit(const Arguments& arguments) {
   };
   if (arguments.force || !known(theirs)) return absl::OkStatus();
   if (!known(ours)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("--at '", arguments.at, "': this program was not told its commit; run it by ",
-                     "tools/dev sim, say the commit with --commit, or add --force"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "--at '", arguments.at, "': this program does not know its commit; run it with ",
+        "tools/dev sim, pass --commit, or add --force"));
   }
   if (absl::StartsWith(ours, theirs) || absl::StartsWith(theirs, ours)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("--at '", arguments.at, "': this program is of commit ", arguments.commit,
-                   ", where the same seed is another run; check that commit out, or add --force"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "--at '", arguments.at, "': this program was built from commit ", arguments.commit,
+      ", where the same seed may give a different run; check out the other commit, or add "
+      "--force"));
 }
 
 std::string ReplayLine(const Arguments& arguments, uint64_t seed) {

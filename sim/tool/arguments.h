@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/env/time.h"
+#include "sim/tool/command_line.h"
 
 namespace graphdb::sim {
 
@@ -19,7 +20,6 @@ inline constexpr char kUnknownCommit[] = "unknown";
 inline constexpr char kDirtySuffix[] = "-dirty";  // as git describe has it
 
 struct Arguments {
-  bool help = false;
   bool explain = false;  // the command: one run, told in words
   std::string scenario;  // a file; empty: the swarm draws
   bool seed_given = false;
@@ -50,11 +50,8 @@ struct Arguments {
   uint32_t seed_timeout_s = 600;
 };
 
-// The text of --help.
-absl::string_view Usage();
-
 // InvalidArgument: names the argument, its value and what was expected.
-absl::StatusOr<Arguments> ParseArguments(const std::vector<std::string>& args);
+absl::StatusOr<Arguments> ParseArguments(absl::string_view command, const GivenOptions& args);
 
 // What --commit says this program is of, else $GRAPHDB_COMMIT, else kUnknownCommit.
 std::string CommitOr(const std::string& given);

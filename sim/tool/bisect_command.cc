@@ -38,10 +38,10 @@ struct BisectArguments {
   uint32_t futures = 16;
 };
 
-absl::StatusOr<BisectArguments> Parse(const std::vector<std::string>& args, bool statements) {
+absl::StatusOr<BisectArguments> Parse(const GivenOptions& args, bool statements) {
   BisectArguments bisect;
   GRAPHDB_ASSIGN_OR_RETURN(
-      std::vector<std::string> rest,
+      const GivenOptions rest,
       TakeOptions(args, {"--moments", "--futures"},
                   [&](const std::string& option, const std::string& value) {
                     uint32_t* const number =
@@ -50,9 +50,9 @@ absl::StatusOr<BisectArguments> Parse(const std::vector<std::string>& args, bool
                                ? absl::OkStatus()
                                : Expected(option, value, "a number from 2 to 1000");
                   }));
-  GRAPHDB_ASSIGN_OR_RETURN(bisect.spec, LoadWholeRun("bisect", std::move(rest), statements));
+  GRAPHDB_ASSIGN_OR_RETURN(bisect.spec, LoadWholeRun("bisect", rest, statements));
   if (bisect.spec.OptionsFor(bisect.spec.arguments.seed).migration) {
-    return absl::InvalidArgumentError("bisect: expected a run of one world; a migration has two");
+    return absl::InvalidArgumentError("bisect does not support migration runs; use shrink");
   }
   return bisect;
 }
@@ -152,11 +152,11 @@ class Bisection {
     base_ = RunApart(options_, factory_, {}, nullptr).result;
     std::printf("%s", VerdictLine(base_).c_str());
     if (base_.verdict != RunResult::Verdict::kViolation) {
-      std::printf("bisect: expected a run that fails\n");
+      std::printf("the run does not fail, so there is nothing to bisect\n");
       return kNoFailure;
     }
     if (base_.events < 2) {
-      std::printf("no moment is known: it died at its start, or without telling where it was\n");
+      std::printf("cannot bisect: the run died at its start or before it reported its events\n");
       return kNoMoment;
     }
     uint64_t from = 0;
@@ -164,7 +164,8 @@ class Bisection {
     uint32_t passes = 0;
     while (passes < kPasses && to - from > 1 && Narrow(&from, &to)) ++passes;
     if (passes == 0) {
-      std::printf("no moment stands out: it fails whatever is drawn; shrink says what it needs\n");
+      std::printf(
+          "no moment stands out: the failure does not depend on timing; use shrink instead\n");
       return kNoMoment;
     }
     Tell(from, to);
@@ -206,7 +207,8 @@ class Bisection {
         RunApart(options_, factory_, std::move(trace), [&](const RunResult& result) {
           return futures.Conclude(result);
         }).notes;
-    GRAPHDB_CHECK_EQ(counts.size(), moments.size()) << "the run died otherwise than before";
+    GRAPHDB_CHECK_EQ(counts.size(), moments.size())
+        << "the run ended differently when it was repeated";
     for (size_t i = 0; i < moments.size(); ++i) {
       GRAPHDB_CHECK(absl::SimpleAtoi(counts[i], &moments[i].failed));
     }
@@ -261,8 +263,7 @@ std::optional<size_t> LikelySplit(const std::vector<Moment>& moments) {
   return best;
 }
 
-int BisectMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-               bool statements) {
+int BisectMain(const GivenOptions& args, const ProgramFactory& factory, bool statements) {
   const absl::StatusOr<BisectArguments> arguments = Parse(args, statements);
   if (!arguments.ok()) {
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());

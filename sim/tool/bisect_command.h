@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/tool/command_line.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {
@@ -32,9 +33,8 @@ struct Moment {
 // in time, at least two. None where the share rises nowhere.
 std::optional<size_t> LikelySplit(const std::vector<Moment>& moments);
 
-// Everything after the word `bisect`. The exit status: 0 where it found a moment, 1
+// Takes the options of `bisect`. The exit status: 0 where it found a moment, 1
 // where the run doesn't fail, 3 where no moment stands out.
-int BisectMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-               bool statements);
+int BisectMain(const GivenOptions& args, const ProgramFactory& factory, bool statements);
 
 }  // namespace graphdb::sim

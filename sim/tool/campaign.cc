@@ -19,6 +19,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
@@ -85,13 +86,15 @@ std::string LastWords(int words_fd) {
   const ssize_t got = pread(words_fd, words.data(), words.size(), begin);
   words.resize(static_cast<size_t>(std::max<ssize_t>(got, 0)));
   while (!words.empty() && words.back() == '\n') words.pop_back();
-  return words.empty() ? "without a word" : words;
+  return words.empty() ? "no message on standard error" : words;
 }
 
 void CallDeath(absl::string_view words, RunResult* result) {
   result->verdict = RunResult::Verdict::kViolation;
   result->oracle = "check";
-  result->message = absl::StrCat("the run ended its process: ", words);
+  result->message = absl::StartsWith(words, "CHECK failed: ")
+                        ? std::string(words)
+                        : absl::StrCat("the simulator process died: ", words);
 }
 
 // The context of a failed check: what is known of the run goes to the parent.
@@ -204,7 +207,7 @@ class Worker {
     result.seed = seed_;
     result.verdict = RunResult::Verdict::kUndecided;
     result.oracle = "budget";
-    result.message = absl::StrCat("more than ", limit_s, " s of wall time");
+    result.message = absl::StrCat("the run took more than ", limit_s, " s of wall time");
     return result;  // its destructor kills it
   }
 

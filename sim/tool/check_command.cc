@@ -24,7 +24,7 @@ constexpr int kTrue = 0, kFalse = 1, kUsage = 2, kUnknown = 3;
 constexpr uint32_t kMemoryMbMax = 4'096;
 
 [[noreturn]] void EndOfMemory() {
-  std::printf("linearizable=unknown\nthe search takes more than %u MB of memory\n", kMemoryMbMax);
+  std::printf("linearizable=unknown\nthe search needs more than %u MB of memory\n", kMemoryMbMax);
   std::fflush(stdout);
   _exit(kUnknown);
 }
@@ -38,7 +38,7 @@ CheckAnswer Answer(LinearizeVerdict verdict, absl::string_view proof) {
     case LinearizeVerdict::kUndecided:
       break;
   }
-  return {kUnknown, "linearizable=unknown\nthe search ran out of its budget; see --budget\n"};
+  return {kUnknown, "linearizable=unknown\nthe search exceeded its step limit; raise --budget\n"};
 }
 
 absl::Status TakeOption(const std::string& option, const std::string& value,
@@ -54,29 +54,23 @@ absl::Status TakeOption(const std::string& option, const std::string& value,
     }
     return Expected(option, value, "a number of steps above 0");
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("unknown option '", option, "' of check: expected FILE, --model and --budget"));
+  arguments->file = value;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<CheckArguments> ParseCheckArguments(const std::vector<std::string>& args) {
+absl::StatusOr<CheckArguments> ParseCheckArguments(const GivenOptions& args) {
   CheckArguments arguments;
-  std::vector<std::string> files;
-  GRAPHDB_RETURN_IF_ERROR(ReadOptions(
-      args,
-      [&files](const std::string& word) {
-        const bool option = word.substr(0, 2) == "--";
-        if (!option) files.push_back(word);
-        return !option;
-      },
-      [&arguments](const std::string& option, const std::string& value) {
-        return TakeOption(option, value, &arguments);
-      }));
-  if (files.empty()) return Expected("check", "", "the file of a history, or -");
-  if (files.size() > 1) return Expected("check", files[1], "one file");
-  arguments.file = files[0];
-  if (arguments.model.empty()) return Expected("--model", "", "register, kv or append");
+  for (const auto& [option, value] : args) {
+    GRAPHDB_RETURN_IF_ERROR(TakeOption(option, value, &arguments));
+  }
+  if (arguments.file.empty()) {
+    return absl::InvalidArgumentError("check requires a history file, or - for standard input");
+  }
+  if (arguments.model.empty()) {
+    return absl::InvalidArgumentError("check requires --model register, kv or append");
+  }
   return arguments;
 }
 
@@ -85,8 +79,9 @@ absl::StatusOr<CheckAnswer> CheckHistory(const CheckArguments& arguments, absl::
   if (arguments.model == "kv") {
     GRAPHDB_ASSIGN_OR_RETURN(const std::vector<KeyValueCall> calls, ToKeyValue(recorded));
     const KeyValueVerdict verdict = CheckKeyValue(calls, arguments.budget);
-    return Answer(verdict.verdict,
-                  absl::StrCat("no order explains the answers of key ", verdict.key));
+    return Answer(
+        verdict.verdict,
+        absl::StrCat("no order of the operations explains the results for key ", verdict.key));
   }
   HistoryNames names;
   if (arguments.model == "append") {
@@ -101,7 +96,7 @@ absl::StatusOr<CheckAnswer> CheckHistory(const CheckArguments& arguments, absl::
   return Answer(verdict.verdict, verdict.violation ? verdict.violation->message : "");
 }
 
-int CheckMain(const std::vector<std::string>& args) {
+int CheckMain(const GivenOptions& args) {
   const absl::StatusOr<CheckArguments> arguments = ParseCheckArguments(args);
   if (!arguments.ok()) {
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());

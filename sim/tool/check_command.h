@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sim/tool/command_line.h"
 
 namespace graphdb::sim {
 
@@ -24,7 +25,7 @@ struct CheckArguments {
 };
 
 // InvalidArgument: names the argument, its value and what was expected.
-absl::StatusOr<CheckArguments> ParseCheckArguments(const std::vector<std::string>& args);
+absl::StatusOr<CheckArguments> ParseCheckArguments(const GivenOptions& args);
 
 // The answer to the whole command, exit status first: 0 true, 1 false, 3 unknown.
 struct CheckAnswer {
@@ -34,7 +35,7 @@ struct CheckAnswer {
 // InvalidArgument: `text` is no such history; FILE:LINE:COLUMN leads.
 absl::StatusOr<CheckAnswer> CheckHistory(const CheckArguments& arguments, absl::string_view text);
 
-// Everything after the word `check`; returns the exit status.
-int CheckMain(const std::vector<std::string>& args);
+// Takes the options of `check`; returns the exit status.
+int CheckMain(const GivenOptions& args);
 
 }  // namespace graphdb::sim

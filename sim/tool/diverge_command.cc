@@ -72,8 +72,8 @@ void Tell(const RunOptions& a, const RunOptions& b, const ProgramFactory& factor
       part.empty() ? "  its kind, actor or time, or the bytes that it writes\n" : part.c_str());
 }
 
-absl::StatusOr<RunOptions> OptionsOf(std::vector<std::string> args, bool statements) {
-  const absl::StatusOr<RunSpec> spec = LoadWholeRun("diverge", std::move(args), statements);
+absl::StatusOr<RunOptions> OptionsOf(const GivenOptions& args, bool statements) {
+  const absl::StatusOr<RunSpec> spec = LoadWholeRun("diverge", args, statements);
   if (!spec.ok()) return spec.status();
   return spec->OptionsFor(spec->arguments.seed);
 }
@@ -85,12 +85,10 @@ bool EndAlike(const RunResult& a, const RunResult& b) {
 
 }  // namespace
 
-int DivergeMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-                bool statements, const MessageDescriber& describe) {
-  const auto between = std::find(args.begin(), args.end(), "--");
-  const absl::StatusOr<RunOptions> a = OptionsOf({args.begin(), between}, statements);
-  const absl::StatusOr<RunOptions> b =
-      between == args.end() ? a : OptionsOf({between + 1, args.end()}, statements);
+int DivergeMain(const CommandLine& line, const ProgramFactory& factory, bool statements,
+                const MessageDescriber& describe) {
+  const absl::StatusOr<RunOptions> a = OptionsOf(line.options, statements);
+  const absl::StatusOr<RunOptions> b = OptionsOf(line.second_run, statements);
   for (const auto* options : {&a, &b}) {
     if (options->ok()) continue;
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(options->status().message()).c_str());
@@ -100,7 +98,7 @@ int DivergeMain(const std::vector<std::string>& args, const ProgramFactory& fact
   const Apart whole_b = Hashes(*b, factory);
   for (const Apart* whole : {&whole_a, &whole_b}) {
     if (!whole->notes.empty()) continue;
-    std::printf("cannot tell: a run died without telling its events\n%s",
+    std::printf("cannot compare: a run died before it reported its events\n%s",
                 VerdictLine(whole->result).c_str());
     return kCannotTell;
   }

@@ -11,14 +11,15 @@
 #include <vector>
 
 #include "sim/explain/failure.h"
+#include "sim/tool/command_line.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {
 
-// Everything after the word `diverge`. The exit status: 0 where they are equal, 1
+// Compares the two runs of `line`. The exit status: 0 where they are equal, 1
 // where they differ, 3 where one died of something else than a check.
 // `describe` says what a message between nodes means.
-int DivergeMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-                bool statements, const MessageDescriber& describe);
+int DivergeMain(const CommandLine& line, const ProgramFactory& factory, bool statements,
+                const MessageDescriber& describe);
 
 }  // namespace graphdb::sim

@@ -45,18 +45,18 @@ std::string EventStory::Describe(const Heard& heard, const Message& message,
     case Kind::kSent:
       return absl::StrCat(actor, " sends to ", peer, ": ", says);
     case Kind::kArrived:
-      return absl::StrCat(peer, " gets from ", actor, ", sent at ", FormatTime(message.sent), ": ",
-                          says);
+      return absl::StrCat(peer, " receives from ", actor, ", sent at ", FormatTime(message.sent),
+                          ": ", says);
     case Kind::kLost:
       return absl::StrCat("lost (", heard.mark.text, ") from ", actor, " to ", peer, ": ", says);
     case Kind::kInvoked:
       return absl::StrCat(actor, " begins: ", heard.mark.text);
     case Kind::kAttempt:
-      return absl::StrCat(actor, " asks ", peer);
+      return absl::StrCat(actor, " sends its request to ", peer);
     case Kind::kCompleted:
-      return absl::StrCat(actor, " has its answer: ", heard.mark.text);
+      return absl::StrCat(actor, " receives: ", heard.mark.text);
     case Kind::kLog:
-      return absl::StrCat(actor, " says ", heard.mark.text);
+      return absl::StrCat(actor, " logs ", heard.mark.text);
     default:
       return DescribeMark(heard.mark);
   }
@@ -84,8 +84,8 @@ std::string WhereStoriesPart(const std::vector<std::string>& a, const std::vecto
   std::string text;
   size_t shown = 0;
   for (size_t i = 0; i < std::max(a.size(), b.size()) && shown < kLinesShown; ++i) {
-    const absl::string_view in_a = i < a.size() ? a[i] : absl::string_view("nothing more");
-    const absl::string_view in_b = i < b.size() ? b[i] : absl::string_view("nothing more");
+    const absl::string_view in_a = i < a.size() ? a[i] : absl::string_view("(no further line)");
+    const absl::string_view in_b = i < b.size() ? b[i] : absl::string_view("(no further line)");
     if (in_a == in_b) continue;
     ++shown;
     const auto part = std::mismatch(in_a.begin(), in_a.end(), in_b.begin(), in_b.end()).first;

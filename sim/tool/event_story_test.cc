@@ -33,7 +33,7 @@ TEST(EventStoryTest, TellsOneEventInTheWordsOfItsMessages) {
     ++described;
     return "<" + std::string(bytes) + ">";
   });
-  EXPECT_THAT(lines, ElementsAre("node2 gets from node1, sent at 1.000000s: <one>",
+  EXPECT_THAT(lines, ElementsAre("node2 receives from node1, sent at 1.000000s: <one>",
                                  "node1 sends to node2: <two>"));
   EXPECT_EQ(described, 2);
 }
@@ -43,7 +43,7 @@ TEST(EventStoryTest, ShowsTheLinesThatDifferFromShortlyBeforeThePlace) {
   EXPECT_EQ(WhereStoriesPart({"a", "b"}, {"a", "b"}), "");
   EXPECT_EQ(WhereStoriesPart({"a", "term 3"}, {"a", "term 4"}),
             "  first run:  term 3\n  second run: term 4\n");
-  EXPECT_THAT(WhereStoriesPart({"a"}, {"a", "b"}), HasSubstr("first run:  nothing more\n"));
+  EXPECT_THAT(WhereStoriesPart({"a"}, {"a", "b"}), HasSubstr("first run:  (no further line)\n"));
   const std::string far = WhereStoriesPart({same + "1"}, {same + "2"});
   EXPECT_THAT(far, HasSubstr("x1\n"));
   EXPECT_LT(far.size(), 300u);

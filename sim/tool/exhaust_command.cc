@@ -58,15 +58,10 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Exhau
     GRAPHDB_ASSIGN_OR_RETURN(out->mutant, MutantId(value));
     return absl::OkStatus();
   }
-  if (option == "--path") {
-    GRAPHDB_ASSIGN_OR_RETURN(out->path, ParsePath(value));
-    out->play = true;
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "unknown option '", option,
-      "' of exhaust: expected --nodes, --elections, --entries, --reads, --crashes, --drops, "
-      "--overtakings, --stalls, --beats, --states, --seconds, --mutate or --path"));
+  GRAPHDB_CHECK(option == "--path") << option;
+  GRAPHDB_ASSIGN_OR_RETURN(out->path, ParsePath(value));
+  out->play = true;
+  return absl::OkStatus();
 }
 
 std::string ReplayLine(const ExhaustArguments& arguments, absl::string_view path) {
@@ -96,7 +91,7 @@ class Exhaust {
       return kHolds;
     }
     if (result.verdict == RunResult::Verdict::kUndecided || result.oracle == "memory") {
-      std::printf("cut off: %s\nsee --states and --seconds, or try a smaller scope\n",
+      std::printf("search incomplete: %s\nraise --states or --seconds, or use a smaller scope\n",
                   result.message.c_str());
       return kCutOff;
     }
@@ -128,7 +123,7 @@ class Exhaust {
   RunResult Play() const {
     PlayPath(arguments_.scope, arguments_.path, &PrintStep);
     RunResult result;
-    result.message = "the path holds";
+    result.message = "no violation on this path";
     return result;
   }
 
@@ -138,8 +133,8 @@ class Exhaust {
     RunResult result;
     if (!found.complete) result.verdict = RunResult::Verdict::kUndecided;
     result.message = absl::StrCat(
-        found.complete ? "everything was seen and holds: " : "", found.states, " states, ",
-        found.steps, " steps, ", found.ends, " ends, longest path ", found.deepest, ", ",
+        found.complete ? "no violation in any state: " : "", found.states, " states, ", found.steps,
+        " steps, ", found.ends, " final states, longest path ", found.deepest, ", ",
         static_cast<int64_t>(WallSeconds() - started), " s, ", PeakMemoryKb() / 1024, " MB");
     return result;
   }
@@ -182,16 +177,15 @@ class Exhaust {
 
 }  // namespace
 
-absl::StatusOr<ExhaustArguments> ParseExhaustArguments(const std::vector<std::string>& args) {
+absl::StatusOr<ExhaustArguments> ParseExhaustArguments(const GivenOptions& args) {
   ExhaustArguments arguments;
-  GRAPHDB_RETURN_IF_ERROR(
-      ReadOptions(args, {}, [&arguments](const std::string& option, const std::string& value) {
-        return ParseOne(option, value, &arguments);
-      }));
+  for (const auto& [option, value] : args) {
+    GRAPHDB_RETURN_IF_ERROR(ParseOne(option, value, &arguments));
+  }
   return arguments;
 }
 
-int ExhaustMain(const std::vector<std::string>& args) {
+int ExhaustMain(const GivenOptions& args) {
   absl::StatusOr<ExhaustArguments> arguments = ParseExhaustArguments(args);
   if (!arguments.ok()) {
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "sim/exhaustive/action.h"
 #include "sim/exhaustive/model.h"
+#include "sim/tool/command_line.h"
 
 namespace graphdb::sim {
 
@@ -21,10 +22,10 @@ struct ExhaustArguments {
 };
 
 // InvalidArgument: names the argument, its value and what was expected.
-absl::StatusOr<ExhaustArguments> ParseExhaustArguments(const std::vector<std::string>& args);
+absl::StatusOr<ExhaustArguments> ParseExhaustArguments(const GivenOptions& args);
 
 // Exit status: 0 everything within the scope was seen and holds, 1 something
 // fails (with the shortest path to it that was found), 2 usage, 3 cut off.
-int ExhaustMain(const std::vector<std::string>& args);
+int ExhaustMain(const GivenOptions& args);
 
 }  // namespace graphdb::sim

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/known_mutants.h"
 #include "sim/tool/option_reader.h"
@@ -51,29 +52,25 @@ absl::Status SetOption(absl::string_view option, absl::string_view value, Explor
                       : option == "--out"    ? &to->out
                       : option == "--commit" ? &to->commit
                                              : nullptr;
-  if (text == nullptr) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("unknown option '", option, "' of explore; see graphdb-sim --help"));
-  }
+  GRAPHDB_CHECK(text != nullptr) << option;
   *text = std::string(value);
   return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<ExploreArguments> ParseExploreArguments(const std::vector<std::string>& args) {
+absl::StatusOr<ExploreArguments> ParseExploreArguments(const GivenOptions& args) {
   ExploreArguments arguments;
   std::set<std::string> given;
-  GRAPHDB_RETURN_IF_ERROR(
-      ReadOptions(args, {}, [&](const std::string& option, const std::string& value) {
-        given.insert(option);
-        return SetOption(option, value, &arguments);
-      }));
+  for (const auto& [option, value] : args) {
+    given.insert(option);
+    GRAPHDB_RETURN_IF_ERROR(SetOption(option, value, &arguments));
+  }
   if (given.count("--seeds") + given.count("--seconds") == 0) {
-    return absl::InvalidArgumentError("explore: expected --seeds A..B or --seconds S");
+    return absl::InvalidArgumentError("explore requires --seeds A..B or --seconds S");
   }
   if (given.count("--seeds") + given.count("--seed-base") == 2) {
-    return absl::InvalidArgumentError("--seeds and --seed-base: expected one of them");
+    return absl::InvalidArgumentError("--seeds and --seed-base cannot be used together");
   }
   // The JSON names files: they need a place. Not beside /dev/stdout.
   if (given.count("--out") == 0 && !arguments.json.empty() &&

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "sim/explore/exploration.h"
+#include "sim/tool/command_line.h"
 
 namespace graphdb::sim {
 
@@ -26,6 +27,6 @@ struct ExploreArguments {
 };
 
 // InvalidArgument: names the argument, its value and what was expected.
-absl::StatusOr<ExploreArguments> ParseExploreArguments(const std::vector<std::string>& args);
+absl::StatusOr<ExploreArguments> ParseExploreArguments(const GivenOptions& args);
 
 }  // namespace graphdb::sim

@@ -212,12 +212,12 @@ class Explorer {
     progress_at_ = now;
     out_.NoteSeconds(Seconds());
     const double rate = static_cast<double>(totals_.runs()) / (now - started_);
-    std::string left = "no end";
+    std::string left = "no time limit";
     if (arguments_.seconds != 0) {
-      left = absl::StrFormat("%.0f s", arguments_.seconds - Seconds());
+      left = absl::StrFormat("%.0f s left", arguments_.seconds - Seconds());
     } else if (arguments_.options.last_seed != ~uint64_t{0}) {
       const uint64_t all = arguments_.options.last_seed - arguments_.options.first_seed + 1;
-      left = absl::StrFormat("%d to go, %.0f s", all - trials_,
+      left = absl::StrFormat("%d trials and about %.0f s left", all - trials_,
                              static_cast<double>(all - trials_) / rate);
     }
     std::fprintf(stderr, "explore: %llu trials, %.1f/s, %llu failed, corpus %zu, %s\n",
@@ -257,7 +257,7 @@ class Explorer {
                 absl::StrJoin(never, " ").c_str());
     const std::vector<std::string> after_all = HitAfterAll(KnownProbes(), out_.probes());
     if (after_all.empty()) return;
-    std::printf("probes hit, though sim/explore/probes.txt says that explore can't: %s\n",
+    std::printf("probes hit that sim/explore/probes.txt lists as unreachable: %s\n",
                 absl::StrJoin(after_all, " ").c_str());
   }
 
@@ -272,7 +272,7 @@ class Explorer {
     TellProbes();
     if (StopAsked()) {
       std::printf("stopped after %llu trials%s\n", static_cast<unsigned long long>(trials_),
-                  arguments_.out.empty() ? "" : "; the same command goes on");
+                  arguments_.out.empty() ? "" : "; run the same command to resume");
     }
     if (failed_ > 0) return kFailed;
     if (!written) return kUsage;
@@ -307,8 +307,7 @@ std::string TrialReplayLine(const Trial& trial, const std::string& mutant,
                       commit.empty() ? kUnknownCommit : commit);
 }
 
-int ExploreMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-                bool statements) {
+int ExploreMain(const GivenOptions& args, const ProgramFactory& factory, bool statements) {
   absl::StatusOr<ExploreArguments> arguments = ParseExploreArguments(args);
   if (!arguments.ok()) {
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/explore/exploration.h"
+#include "sim/tool/command_line.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {
@@ -22,8 +23,7 @@ namespace graphdb::sim {
 std::string TrialReplayLine(const Trial& trial, const std::string& mutant,
                             const std::string& commit);
 
-// Everything after the word `explore`; returns the exit status.
-int ExploreMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-                bool statements);
+// Takes the options of `explore`; returns the exit status.
+int ExploreMain(const GivenOptions& args, const ProgramFactory& factory, bool statements);
 
 }  // namespace graphdb::sim

@@ -39,7 +39,7 @@ void LimitMemory(uint32_t mb_max, void (*end)()) {
 }
 
 std::string MemoryMessage() {
-  return absl::StrCat("the run takes more than ", kRunMemoryMbMax, " MB of memory");
+  return absl::StrCat("the run needs more than ", kRunMemoryMbMax, " MB of memory");
 }
 
 }  // namespace graphdb::sim

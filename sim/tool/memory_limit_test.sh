@@ -16,11 +16,11 @@ expect() {
   tail -n 5 <<<"$output"
   exit 1
 }
-expect 1 '^verdict: FAILED memory: the run takes more than' run --swarm --seed 1 --mutate=toy.hoard
+expect 1 '^verdict: FAILED memory: the run needs more than' run --swarm --seed 1 --mutate=toy.hoard
 expect 1 '^replay: .*--seed 1 --mutate=toy.hoard' run --swarm --seed 1 --mutate=toy.hoard
 expect 1 '^seed 2: verdict: FAILED memory: ' run --swarm --seeds 1..2 --mutate=toy.hoard
 ulimit -d 8000  # KB, instead of the usual limit
-expect 3 '^cut off: the run takes more than' exhaust
+expect 3 '^search incomplete: the run needs more than' exhaust
 # Every step from one of ten values to another may have happened, or not; to 11 only one led.
 {
   process=0
@@ -32,4 +32,4 @@ expect 3 '^cut off: the run takes more than' exhaust
     echo "{:process 0, :type :ok, :f $call}"
   done
 } >"$TEST_TMPDIR/hard.edn"
-expect 3 '^the search takes more than' check "$TEST_TMPDIR/hard.edn" --model register
+expect 3 '^the search needs more than' check "$TEST_TMPDIR/hard.edn" --model register

@@ -98,7 +98,7 @@ class Hunt {
       }
     }
     std::printf("%s: %s%llu seeds, %.0f s\n", mutant.id.c_str(),
-                result.found_everywhere() ? "" : "not found everywhere, ",
+                result.found_everywhere() ? "" : "not found from every seed base, ",
                 static_cast<unsigned long long>(result.seeds()), result.seconds());
     std::fflush(stdout);
     return true;
@@ -158,6 +158,10 @@ class Hunt {
 };
 
 absl::Status ParseOne(const std::string& option, const std::string& value, MutantsArguments* out) {
+  if (option == "--forget") {
+    out->forget = true;
+    return absl::OkStatus();
+  }
   if (option == "--seeds") {
     if (absl::SimpleAtoi(value, &out->seeds) && out->seeds > 0 && out->seeds < FirstSeed(1)) {
       return absl::OkStatus();
@@ -173,14 +177,10 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Mutan
     return Expected(option, value, "a number above 0");
   }
   std::string* text = option == "--only" ? &out->only : option == "--table" ? &out->table : nullptr;
-  if (text == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "unknown option '", option,
-        "' of mutants: expected --seeds, --only, --shrink, --jobs, --table or --forget"));
-  }
-  if (value.empty()) return Expected(option, value, "a text");
+  GRAPHDB_CHECK(text != nullptr) << option;
+  if (value.empty()) return Expected(option, value, "a non-empty value");
   if (option == "--only" && MutantsThatBegin(value).empty()) {
-    return Expected(option, value, "the beginning of an ID of docs/mutants.md");
+    return Expected(option, value, "a prefix of an ID in docs/mutants.md");
   }
   *text = value;
   return absl::OkStatus();
@@ -188,22 +188,15 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Mutan
 
 }  // namespace
 
-absl::StatusOr<MutantsArguments> ParseMutantsArguments(const std::vector<std::string>& args) {
+absl::StatusOr<MutantsArguments> ParseMutantsArguments(const GivenOptions& args) {
   MutantsArguments arguments;
-  GRAPHDB_RETURN_IF_ERROR(ReadOptions(
-      args,
-      [&arguments](const std::string& word) {
-        arguments.forget = arguments.forget || word == "--forget";
-        return word == "--forget";
-      },
-      [&arguments](const std::string& option, const std::string& value) {
-        return ParseOne(option, value, &arguments);
-      }));
+  for (const auto& [option, value] : args) {
+    GRAPHDB_RETURN_IF_ERROR(ParseOne(option, value, &arguments));
+  }
   return arguments;
 }
 
-int MutantsMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-                bool statements) {
+int MutantsMain(const GivenOptions& args, const ProgramFactory& factory, bool statements) {
   absl::StatusOr<MutantsArguments> arguments = ParseMutantsArguments(args);
   if (!arguments.ok()) {
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sim/tool/command_line.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {
@@ -21,10 +22,9 @@ struct MutantsArguments {
 };
 
 // InvalidArgument: names the argument, its value and what was expected.
-absl::StatusOr<MutantsArguments> ParseMutantsArguments(const std::vector<std::string>& args);
+absl::StatusOr<MutantsArguments> ParseMutantsArguments(const GivenOptions& args);
 
 // Exit status: 0 all were found in time, 1 some were not, 2 usage.
-int MutantsMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-                bool statements);
+int MutantsMain(const GivenOptions& args, const ProgramFactory& factory, bool statements);
 
 }  // namespace graphdb::sim

@@ -42,7 +42,7 @@ absl::Status OutFolder::Open(const std::string& folder, const std::string& head)
   folder_ = folder;
   for (const std::string& made : {folder, folder + "/failures"}) {
     if (mkdir(made.c_str(), 0777) != 0 && errno != EEXIST) {
-      return Unusable(made, "a folder that can be made");
+      return Unusable(made, "a folder that can be created");
     }
   }
   GRAPHDB_RETURN_IF_ERROR(ReadJournal(head));
@@ -72,14 +72,14 @@ absl::Status OutFolder::ReadJournal(const std::string& head) {
   const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipEmpty());
   if (lines[0] + "\n" != head) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--out '", folder_, "' holds another exploration (", lines[0],
-                     "): expected a fresh folder, or the same arguments and sources"));
+        absl::StrCat("--out '", folder_, "' holds a different exploration (", lines[0],
+                     "); use a new folder, or the same arguments and build"));
   }
   for (size_t i = 1; i < lines.size(); ++i) {
     const std::optional<JournalLine> line = ParseJournalLine(lines[i]);
     if (!line) {
       return absl::InvalidArgumentError(
-          absl::StrCat(path, ":", i + 1, ":1: '", lines[i], "': expected a line of a journal"));
+          absl::StrCat(path, ":", i + 1, ":1: '", lines[i], "': expected a journal line"));
     }
     done_.emplace(std::pair(line->trial.profile, line->trial.seed), *line);
   }

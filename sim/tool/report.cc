@@ -43,8 +43,8 @@ std::string StatsLines(const RunResult& result) {
                       "faults: ", result.fault_count(), " ", JoinCounts(result.faults),
                       " self_halts=", result.self_halts, " leader_changes=", result.leader_changes,
                       "\n", "liveness: slowest_ack=", FormatTime(result.slowest_ack),
-                      " left_out: ", result.left_out.empty() ? "nobody" : result.left_out,
-                      " explained_away: ", JoinCounts(result.excused), "\n",
+                      " left_out: ", result.left_out.empty() ? "none" : result.left_out,
+                      " excused: ", JoinCounts(result.excused), "\n",
                       "probes: ", JoinCounts(result.cover), "\n", "events=", result.events,
                       " commits=", result.commits_observed,
                       " virtual=", FormatTime(result.virtual_time),
@@ -102,8 +102,8 @@ std::string Totals::Summary(double wall_seconds, double cpu_seconds, int64_t mem
       static_cast<double>(events_) / cpu, virtual_s / cpu, memory_kb / 1024);
   absl::StrAppendFormat(
       &text,
-      "liveness: slowest write after the faults %s; nodes left out for good in %d runs (%.1f%%); "
-      "explained away in %d runs (%.1f%%), of which %d could not go on: %s\n",
+      "liveness: slowest write after the faults %s; permanently faulty nodes in %d runs (%.1f%%); "
+      "timeouts excused in %d runs (%.1f%%), of which %d were unrecoverable: %s\n",
       FormatTime(slowest_ack_), left_out_runs_, 100.0 * per_run(left_out_runs_), excused_runs_,
       100.0 * per_run(excused_runs_), unrecoverable_runs_, JoinCounts(excused_));
   absl::StrAppend(&text, "faults: ", JoinCounts(faults_), "\n");

@@ -67,27 +67,24 @@ absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements) {
   }
   if (spec.arguments.tape && spec.OptionsFor(spec.arguments.seed).migration) {
     return absl::InvalidArgumentError(
-        "--tape: a migration has none; --write-scenario alone writes it whole");
+        "--tape is not available for a migration run; --write-scenario alone saves all of it");
   }
   return spec;
 }
 
-absl::StatusOr<RunSpec> LoadWholeRun(absl::string_view command, std::vector<std::string> args,
+absl::StatusOr<RunSpec> LoadWholeRun(absl::string_view command, const GivenOptions& args,
                                      bool statements) {
-  for (const absl::string_view arg : args) {
-    const absl::string_view option = arg.substr(0, arg.find('='));
+  for (const auto& [option, value] : args) {
     if (option == "--seeds") {
       return absl::InvalidArgumentError(
-          absl::StrCat(command, " --seeds: expected one run, with --seed N"));
+          absl::StrCat(command, " takes a single run; use --seed N instead of --seeds"));
     }
     for (const char* of_run : {"--until", "--break-on", "--write-scenario", "--history"}) {
       if (option != of_run) continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat(command, " ", option, ": expected with the command run"));
+      return absl::InvalidArgumentError(absl::StrCat(option, " requires the run command"));
     }
   }
-  args.insert(args.begin(), "run");
-  GRAPHDB_ASSIGN_OR_RETURN(Arguments arguments, ParseArguments(args));
+  GRAPHDB_ASSIGN_OR_RETURN(Arguments arguments, ParseArguments(command, args));
   if (arguments.jobs == 0) arguments.jobs = Cores();
   return LoadRunSpec(std::move(arguments), statements);
 }

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "sim/tool/arguments.h"
+#include "sim/tool/command_line.h"
 #include "sim/world/scenario.h"
 
 namespace graphdb::sim {
@@ -33,7 +34,7 @@ struct RunSpec {
 // InvalidArgument, with file, line and column.
 absl::StatusOr<RunSpec> LoadRunSpec(Arguments arguments, bool statements);
 // The same for a `command` that takes one whole run, said as after `graphdb-sim run`.
-absl::StatusOr<RunSpec> LoadWholeRun(absl::string_view command, std::vector<std::string> args,
+absl::StatusOr<RunSpec> LoadWholeRun(absl::string_view command, const GivenOptions& args,
                                      bool statements);
 
 }  // namespace graphdb::sim

@@ -26,9 +26,9 @@ struct ShrinkArguments {
   std::string name;  // empty: from mutant, oracle and seed
 };
 
-absl::StatusOr<ShrinkArguments> Parse(const std::vector<std::string>& args, bool statements) {
+absl::StatusOr<ShrinkArguments> Parse(const GivenOptions& args, bool statements) {
   ShrinkArguments shrink;
-  GRAPHDB_ASSIGN_OR_RETURN(std::vector<std::string> rest,
+  GRAPHDB_ASSIGN_OR_RETURN(const GivenOptions rest,
                            TakeOptions(args, {"--seconds", "--out", "--name"},
                                        [&](const std::string& option, const std::string& value) {
                                          if (option == "--seconds") {
@@ -42,34 +42,33 @@ absl::StatusOr<ShrinkArguments> Parse(const std::vector<std::string>& args, bool
                                          (option == "--out" ? shrink.out : shrink.name) = value;
                                          return absl::OkStatus();
                                        }));
-  GRAPHDB_ASSIGN_OR_RETURN(shrink.spec, LoadWholeRun("shrink", std::move(rest), statements));
+  GRAPHDB_ASSIGN_OR_RETURN(shrink.spec, LoadWholeRun("shrink", rest, statements));
   shrink.limits.jobs = shrink.spec.arguments.jobs;
   return shrink;
 }
 
-// "faults 38 to 1 (97% gone)"
+// "faults 38 to 1 (97% removed)"
 std::string FromTo(absl::string_view what, uint64_t before, uint64_t after) {
   const uint64_t gone = before - std::min(before, after);
-  return absl::StrCat(what, " ", before, " to ", after, " (",
-                      before == 0 ? "none before" : absl::StrCat(gone * 100 / before, "% gone"),
-                      ")");
+  return absl::StrCat(
+      what, " ", before, " to ", after, " (",
+      before == 0 ? "none at the start" : absl::StrCat(gone * 100 / before, "% removed"), ")");
 }
 
 void Conclude(const Shrunk& shrunk) {
   const ShrinkState& a = shrunk.first;
   const ShrinkState& b = shrunk.smallest;
-  std::fprintf(stderr, "shrunk in %.0f s and %llu runs: %s, %s, %s, %s to %s\n", shrunk.seconds,
-               static_cast<unsigned long long>(shrunk.runs),
+  std::fprintf(stderr, "shrunk in %.0f s and %llu runs: %s, %s, %s, duration %s to %s\n",
+               shrunk.seconds, static_cast<unsigned long long>(shrunk.runs),
                FromTo("faults", a.planned_count(), b.planned_count()).c_str(),
-               FromTo("lines of the tape", a.exception_count(), b.exception_count()).c_str(),
+               FromTo("recorded choices", a.exception_count(), b.exception_count()).c_str(),
                FromTo("operations", a.operation_count(), b.operation_count()).c_str(),
                DurationText(a.options.duration).c_str(), DurationText(b.options.duration).c_str());
 }
 
 }  // namespace
 
-int ShrinkMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-               bool statements) {
+int ShrinkMain(const GivenOptions& args, const ProgramFactory& factory, bool statements) {
   const absl::StatusOr<ShrinkArguments> arguments = Parse(args, statements);
   if (!arguments.ok()) {
     std::fprintf(stderr, "graphdb-sim: %s\n", std::string(arguments.status().message()).c_str());
@@ -80,7 +79,7 @@ int ShrinkMain(const std::vector<std::string>& args, const ProgramFactory& facto
   const std::optional<Shrunk> shrunk =
       ShrinkRun(arguments->spec.OptionsFor(seed), arguments->limits, factory, /*tell=*/true);
   if (!shrunk) {
-    std::printf("the run doesn't fail within %u s of wall time\n", kShrinkRunSecondsMax);
+    std::printf("the run does not fail within %u s of wall time\n", kShrinkRunSecondsMax);
     return kNoFailure;
   }
   const std::string text =

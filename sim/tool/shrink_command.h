@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "sim/tool/command_line.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {
 
-// Everything after the word `shrink`. The exit status: 0 where a file was written,
+// Takes the options of `shrink`. The exit status: 0 where a file was written,
 // 1 where the run doesn't fail.
-int ShrinkMain(const std::vector<std::string>& args, const ProgramFactory& factory,
-               bool statements);
+int ShrinkMain(const GivenOptions& args, const ProgramFactory& factory, bool statements);
 
 }  // namespace graphdb::sim

@@ -129,7 +129,7 @@ std::string FirstLine(absl::string_view text) {
 
 void TellStep(const ProcessJudge& judge, const ShrinkState& state, const char* pass) {
   std::fprintf(stderr,
-               "shrink: %4.0f s, %5llu runs: %s; %llu faults, %llu lines of the tape, "
+               "shrink: %4.0f s, %5llu runs: %s; %llu faults, %llu recorded choices, "
                "%llu operations, %s\n",
                judge.seconds(), static_cast<unsigned long long>(judge.runs()), pass,
                static_cast<unsigned long long>(state.planned_count()),

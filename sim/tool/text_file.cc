@@ -33,7 +33,7 @@ absl::StatusOr<std::string> ReadTextFile(absl::string_view what, const std::stri
                                          size_t bytes_max) {
   std::error_code unknown;
   if (std::filesystem::is_directory(path, unknown)) {
-    return Wrong(what, path, "a file, it is a folder");
+    return Wrong(what, path, "a file, not a folder");
   }
   std::ifstream in(path);
   if (!in) return Wrong(what, path, "a file that can be read");

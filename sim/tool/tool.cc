@@ -16,7 +16,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/base/program_version.h"
 #include "sim/check/history_edn.h"
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
@@ -27,6 +26,7 @@
 #include "sim/tool/bisect_command.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/check_command.h"
+#include "sim/tool/command_line.h"
 #include "sim/tool/diverge_command.h"
 #include "sim/tool/exhaust_command.h"
 #include "sim/tool/explore_command.h"
@@ -57,7 +57,8 @@ std::function<int(const RunResult&)> g_conclude;  // LINT-OK(mutable-global): as
   RunResult result = PresentResult();
   result.verdict = RunResult::Verdict::kViolation;
   result.oracle = "check";
-  result.message = absl::StrCat("as standard error says, in ", DescribePresentRun());
+  result.message =
+      absl::StrCat("an internal check failed (see standard error) in ", DescribePresentRun());
   const int status = g_conclude(result);
   std::fflush(stdout);
   _exit(status);
@@ -202,7 +203,8 @@ class Tool {
                 static_cast<long long>(PeakMemoryKb() / 1024), StatsLines(result).c_str());
     if (result.oracle == "stopped") return kClean;
     if (!arguments_.break_on.empty() && !reached) {
-      std::fprintf(stderr, "graphdb-sim: --break-on '%s': no line and no probe has this text\n",
+      std::fprintf(stderr,
+                   "graphdb-sim: --break-on '%s': no trace line or probe contained this text\n",
                    arguments_.break_on.c_str());
     }
     const int status = StatusOf(result);
@@ -250,7 +252,7 @@ class Tool {
     if (result.verdict == RunResult::Verdict::kUndecided) return kUndecided;
     const bool violated = result.verdict == RunResult::Verdict::kViolation;
     if (violated == spec_.ExpectsViolation()) return kClean;
-    if (!violated) std::printf("expected a violation, found none\n");
+    if (!violated) std::printf("the scenario expected a violation, but no oracle failed\n");
     return kFailed;
   }
 
@@ -301,7 +303,8 @@ class Tool {
     std::printf("%s",
                 totals.Summary(WallSeconds() - started, CpuSeconds(), PeakMemoryKb(), campaign.jobs)
                     .c_str());
-    if (hashes.is_open() && !hashes.flush()) return Complain("--hashes: the file is incomplete");
+    if (hashes.is_open() && !hashes.flush())
+      return Complain("cannot write to the --hashes file; it is incomplete");
     if (differing > 0) return kNotDeterministic;
     if (!clean && totals.undecided() > 0 && totals.failed() == 0) return kUndecided;
     return clean ? kClean : kFailed;
@@ -328,7 +331,7 @@ class Tool {
       if (comma == std::string::npos || line.size() != comma + 17 ||
           !absl::SimpleAtoi(line.substr(0, comma), &seed)) {
         Complain(absl::StrCat(arguments_.check_hashes, ":", number, ": '", line,
-                              "': expected SEED,HASH as --hashes writes it"));
+                              "': expected a SEED,HASH line, as written by --hashes"));
         return false;
       }
       expected->emplace(seed, line.substr(comma + 1));
@@ -349,39 +352,23 @@ class Tool {
 
 int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statements,
              const MessageDescriber& describe) {
-  const std::vector<std::string> args(argv + 1, argv + argc);
+  const absl::StatusOr<CommandLine> line = ParseCommandLine({argv + 1, argv + argc});
+  if (!line.ok()) return Complain(line.status().message());
+  if (!line->text.empty()) {
+    std::printf("%s", line->text.c_str());
+    return kClean;
+  }
   const MessageDescriber describer = describe ? describe : MessageDescriber(&EscapedBytes);
-  if (args.size() == 2 && (args[1] == "--help" || args[1] == "-h")) {
-    std::printf("%s", std::string(Usage()).c_str());
-    return kClean;
-  }
-  if (!args.empty() && args[0] == "explore") {
-    return ExploreMain({args.begin() + 1, args.end()}, factory, statements);
-  }
-  if (!args.empty() && args[0] == "diverge") {
-    return DivergeMain({args.begin() + 1, args.end()}, factory, statements, describer);
-  }
-  if (!args.empty() && args[0] == "bisect") {
-    return BisectMain({args.begin() + 1, args.end()}, factory, statements);
-  }
-  if (!args.empty() && args[0] == "shrink") {
-    return ShrinkMain({args.begin() + 1, args.end()}, factory, statements);
-  }
-  if (!args.empty() && args[0] == "mutants") {
-    return MutantsMain({args.begin() + 1, args.end()}, factory, statements);
-  }
-  if (!args.empty() && args[0] == "exhaust") return ExhaustMain({args.begin() + 1, args.end()});
-  if (!args.empty() && args[0] == "check") return CheckMain({args.begin() + 1, args.end()});
-  if (!args.empty() && args[0] == "--version") {
-    std::printf("graphdb-sim %s\n", kProgramVersion);
-    return kClean;
-  }
-  absl::StatusOr<Arguments> arguments = ParseArguments(args);
+  const std::string& command = line->command;
+  if (command == "explore") return ExploreMain(line->options, factory, statements);
+  if (command == "diverge") return DivergeMain(*line, factory, statements, describer);
+  if (command == "bisect") return BisectMain(line->options, factory, statements);
+  if (command == "shrink") return ShrinkMain(line->options, factory, statements);
+  if (command == "mutants") return MutantsMain(line->options, factory, statements);
+  if (command == "exhaust") return ExhaustMain(line->options);
+  if (command == "check") return CheckMain(line->options);
+  absl::StatusOr<Arguments> arguments = ParseArguments(command, line->options);
   if (!arguments.ok()) return Complain(arguments.status().message());
-  if (arguments->help) {
-    std::printf("%s", std::string(Usage()).c_str());
-    return kClean;
-  }
   absl::StatusOr<RunSpec> spec = LoadRunSpec(*std::move(arguments), statements);
   if (!spec.ok()) return Complain(spec.status().message());
   return Tool(*std::move(spec), factory, describer).Main();

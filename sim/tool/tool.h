@@ -8,7 +8,7 @@
 
 namespace graphdb::sim {
 
-// The exit status of the program (see Usage()). `statements`: the program of the
+// The exit status of the program (see --help). `statements`: the program of the
 // factory answers them; else the swarm does without. `describe` says what a message
 // between its nodes means; without it bytes are shown.
 int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statements = true,

@@ -46,10 +46,11 @@ expect 2 "no_bug.txt:10:8: 'raft.figure9': expected the ID" -- run --scenario no
 cp wants_violation.txt "it's two.txt"
 expect 1 "^replay: .* --scenario 'it'.''s two.txt' " -- run --scenario "it's two.txt"
 expect 2 "--scenario 'nowhere.txt'" -- run --scenario nowhere.txt
-expect 2 "--scenario '/': expected a file, it is a folder" -- run --scenario /
+expect 2 "--scenario '/': expected a file, not a folder" -- run --scenario /
 expect 2 "--scenario '/dev/zero': expected at most 8388608 bytes" -- run --scenario /dev/zero
 expect 2 "check '/dev/zero': expected at most" -- check /dev/zero --model kv
 expect 2 'unknown option' -- run --speed 9
+expect 2 "did you mean 'shrink'" -- shrnik
 expect 0 '^Exit status' -- --help
 expect 0 '^graphdb-sim [0-9]' -- --version
 
@@ -58,8 +59,8 @@ expect 0 '^verdict: undecided stopped: as asked' -- run --swarm --seed 1 --until
 expect 0 'virtual=5[.]' -- run --swarm --seed 1 --until 5s --log none
 expect 0 '^verdict: undecided stopped' -- run --swarm --seed 1 --break-on 'load starts' --log none
 expect 0 '^verdict: ok' -- run --swarm --seed 1 --break-on 'nobody says this' --log none
-expect 0 'no line and no probe has this text' -- run --swarm --break-on 'nobody says' --log none
-expect 2 'was not told its commit' -- run --swarm --at ffff --commit unknown --log none
+expect 0 'no trace line or probe contained' -- run --swarm --break-on 'nobody says' --log none
+expect 2 'does not know its commit' -- run --swarm --at ffff --commit unknown --log none
 expect 0 '^events=300 ' -- run --swarm --seed 1 --until event:300 --log none
 expect 2 "--until 'soon'" -- run --swarm --until soon
 # A rare path is in no line of the trace.
@@ -69,7 +70,7 @@ grep -q '^verdict: undecided stopped' <<<"$output" ||
   fail "no stop at $probe"
 # Another commit is refused by whoever runs something.
 for command in run explain shrink bisect diverge; do
-  expect 2 "--at 'ffff': this program is of commit abcd" \
+  expect 2 "--at 'ffff': this program was built from commit abcd" \
     -- "$command" --swarm --seed 1 --at ffff --commit abcd
 done
 expect 0 '^verdict: ok' -- run --swarm --seed 1 --at ffff --commit abcd --force --log none
@@ -85,7 +86,7 @@ for seed in 1 2 3 4 5 6 7 8; do
   grep -q '^choices listed$' "taped$seed.txt" ||
     fail "no tape"
 done
-expect 2 '--tape: expected together with --write-scenario' -- run --swarm --tape
+expect 2 '--tape requires --write-scenario' -- run --swarm --tape
 expect 2 "--write-scenario 'no/such/folder'" -- run --swarm --write-scenario no/such/folder
 
 expect 1 '^verdict: FAILED graph-symmetry' -- run --swarm --seed 2 --mutate=toy.edges
@@ -95,7 +96,7 @@ grep -qE '^replay: tools/dev sim run --swarm --seed 2 --mutate=toy.edges --at un
   <<<"$output" || fail "no replay line"
 
 # A failing run gets small, fails by the same oracle, and is clean without its bug.
-expect 0 'faults [0-9]+ to 0 .*lines of the tape [0-9]+ to 0 .*operations [0-9]+ to [1-9] ' \
+expect 0 'faults [0-9]+ to 0 .*recorded choices [0-9]+ to 0 .*operations [0-9]+ to [1-9] ' \
   -- shrink --swarm --seed 2 --mutate=toy.edges --seconds 60 --out shrunk.txt --commit abcd
 grep -q '^# found: seed 2 at abcd$' shrunk.txt ||
   { echo "FAILED: not said where it comes from"; head shrunk.txt; failures=$((failures + 1)); }
@@ -111,10 +112,10 @@ expect 0 '^# oracle: check$' \
 until grep -qs begin half.log; do sleep 0.1; done
 kill -TERM $!
 wait $! && grep -q '^# oracle: storm$' half.txt || fail "a stopped shrink leaves nothing"
-expect 1 "^the run doesn't fail" -- shrink --swarm --seed 1 --seconds=60
+expect 1 "^the run does not fail" -- shrink --swarm --seed 1 --seconds=60
 expect 2 "--seconds 'x': expected a number of seconds" -- shrink --swarm --seed 1 --seconds=x
-expect 2 'expected one of --swarm and --scenario FILE' -- run
-expect 2 'shrink --seeds: expected one run' -- shrink --swarm --seeds 1..3
+expect 2 'give either --swarm or --scenario FILE' -- run
+expect 2 'shrink takes a single run' -- shrink --swarm --seeds 1..3
 
 # A failed check: one run ends as by any other oracle; in a campaign the
 # parent reports the seed and goes on.
@@ -162,8 +163,8 @@ expect 1 '^the first event that differs: [0-9]+$' \
 grep -A1 '^what differs in event' <<<"$output" | tail -n 1 | grep -q '^  [a-z]' ||
   { echo "FAILED: not said what differs"; tail -n 5 <<<"$output"; failures=$((failures + 1)); }
 expect 0 '^equal: 0 events' -- diverge --swarm --seed 1 --mutate=toy.check
-expect 2 'diverge --until: expected with the command run' -- diverge --swarm --until=3s
-expect 2 "diverge --seeds" -- diverge --swarm --seeds 1..3
+expect 2 '--until requires the run command' -- diverge --swarm --until=3s
+expect 2 "diverge takes a single run" -- diverge --swarm --seeds 1..3
 expect 3 '^no moment stands out' \
   -- bisect --scenario edges.txt --mutate=toy.edges --moments 3 --futures 2
 # A failed check ends its process, and neither of the two.
@@ -172,11 +173,11 @@ expect 0 '^the failure became likely between events' \
 grep -q '^from [0-9.]*s to ' <<<"$output" || fail "not told what happened then"
 expect 0 '^equal: [1-9][0-9]* events' -- diverge --scenario ok.txt --mutate=toy.late
 expect 1 'verdict: FAILED check' -- diverge --scenario ok.txt -- --scenario ok.txt --mutate=toy.late
-expect 1 'expected a run that fails' -- bisect --scenario ok.txt
+expect 1 'the run does not fail' -- bisect --scenario ok.txt
 expect 2 "--moments '1': expected a number from 2 to 1000" -- bisect --swarm --moments 1
 
 # explore: failures with their replay lines, a journal that goes on, JSON.
-expect 2 'expected --seeds A..B or --seconds S' -- explore
+expect 2 'requires --seeds A..B or --seconds S' -- explore
 expect 2 "--guided 'perhaps': expected yes or no" -- explore --seconds 1 --guided perhaps
 expect 1 '^runs 6, ok 0, failed 6' \
   -- explore --seeds 1..6 --mutate toy.check --json check.json --out found
@@ -192,7 +193,7 @@ grep -q '"event": [1-9]' late.json || fail "what the stopped one had found is lo
 # Nor does another program go on with it, where no commit tells them apart.
 { cat "$sim" && echo other; } >other-sim && chmod +x other-sim
 expect 0 '^runs 1, ok 1' -- explore --seeds 1..1 --out mine
-sim=./other-sim expect 2 'holds another exploration' -- explore --seeds 1..1 --out mine
+sim=./other-sim expect 2 'holds a different exploration' -- explore --seeds 1..1 --out mine
 expect 1 '^runs 1, ok 0, failed 1' \
   -- explore --seeds 2..2 --mutate toy.edges --json alone.json --shrink 5
 for key in scenario shrunk; do
@@ -208,9 +209,9 @@ truncate -s -3 found/journal
 expect 1 '^runs 1, ok 0, failed 1' -- explore --seeds 1..6 --mutate toy.check --out found
 cmp -s found/journal whole || fail "the journal that went on differs"
 expect 1 '^runs 0,' -- explore --seeds 1..6 --mutate toy.check --out found
-expect 2 'holds another exploration' -- explore --seeds 1..7 --mutate toy.check --out found
+expect 2 'holds a different exploration' -- explore --seeds 1..7 --mutate toy.check --out found
 sed -i '3s/ .*//' found/journal
-expect 2 "found/journal:3:1: '2': expected a line of a journal" \
+expect 2 "found/journal:3:1: '2': expected a journal line" \
   -- explore --seeds 1..6 --mutate toy.check --out found
 expect 2 "--json 'no/x.json': expected a file" -- explore --seeds 1..1 --out fine --json no/x.json
 expect 0 'graphdb-sim explore' -- explore --help
@@ -227,7 +228,7 @@ expect 1 '^verdict: FAILED' -- "${words[@]:0:6}" "${words[6]}"
 sleep 1
 kill -TERM $!
 wait $! || fail "an exploration that was stopped ended with $?"
-grep -q '^stopped after [0-9]* trials; the same command goes on' stopped.txt ||
+grep -q '^stopped after [0-9]* trials; run the same command to resume' stopped.txt ||
   fail "no word of the stop"
 # Killed, it has kept what it reached.
 "$sim" explore --seconds 600 --seed-base 300 --out killed >/dev/null 2>&1 &
@@ -242,7 +243,7 @@ path=$(sed -n 's/^path: //p' <<<"$output" | tail -n 1)
 expect 1 '^FAILED' -- exhaust --entries 1 --mutate raft.vote-twice --path "$path"
 
 # mutants: of which the toy has none. Who forgets some keeps the rows of the others.
-expect 2 "--only 'nosuch': expected the beginning of an ID" -- mutants --only nosuch --table t.md
+expect 2 "--only 'nosuch': expected a prefix of an ID" -- mutants --only nosuch --table t.md
 expect 1 ', 1 not found in time' -- mutants --only raft.aba --seeds 2 --table t.md
 expect 1 '^mutants: up to 1 ' -- mutants --only raft.figure8 --seeds 1 --table t.md --forget
 grep -q 'raft.aba.* >2 ' t.md || fail "--forget took the row of another mutant"

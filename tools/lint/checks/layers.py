@@ -40,6 +40,8 @@ _EXCEPTIONS = [
 _OURS = re.compile(r"(core|sim|prod|proto|bench|fuzz|scenarios)/")
 _PROD_ONLY = re.compile(r'#\s*include\s*["<](rocksdb/|grpc|yaml-cpp/|spdlog/|CLI/|httplib'
                         r'|prometheus/|openssl/|asio)')
+# The paths outside prod that may include one of those libraries.
+_PROD_ONLY_EXCEPTIONS = {"rocksdb/": ("sim/rocks_lane/",), "CLI/": ("sim/tool/command_line.cc",)}
 
 
 def layer(package):
@@ -91,7 +93,7 @@ def _check_includes(tree):
                     yield Finding(path, number, "layer", f"{layer(package)} may not use {used}")
             third = _PROD_ONLY.match(line)
             if third and path.startswith(("core/", "sim/")):
-                if not (path.startswith("sim/rocks_lane/") and third.group(1) == "rocksdb/"):
+                if not path.startswith(_PROD_ONLY_EXCEPTIONS.get(third.group(1), ())):
                     yield Finding(path, number, "layer",
                                   f"{line.strip()}: only prod knows this library")
 

@@ -1,2 +1,3 @@
 #include "prod/env/clock.h"
 #include <grpcpp/grpcpp.h>
+#include <CLI/CLI.hpp>

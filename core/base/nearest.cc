@@ -1,10 +1,10 @@
-#include "prod/config/nearest.h"
+#include "core/base/nearest.h"
 
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
 
-namespace graphdb::config {
+namespace graphdb {
 
 int EditDistance(absl::string_view a, absl::string_view b) {
   // Words beyond this are nobody's slip of a key, and the table is quadratic.
@@ -40,4 +40,4 @@ std::optional<std::string> Nearest(absl::string_view word, const std::vector<std
   return best;
 }
 
-}  // namespace graphdb::config
+}  // namespace graphdb

@@ -1,0 +1,229 @@
+#include "sim/tool/command_table.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace graphdb::sim {
+namespace {
+
+constexpr char kMutateHelp[] = "Plant the bug with this ID (see docs/mutants.md)";
+constexpr char kJobsHelp[] = "Number of worker processes (default: all cores)";
+constexpr char kCommitHelp[] = "Commit that this program was built from (default: $GRAPHDB_COMMIT)";
+constexpr char kTimeoutHelp[] = "Wall time after which a seed is undecided (default: 600)";
+
+// The options that say which run is meant.
+std::vector<OptionSpec> SelectionOptions() {
+  return {
+      {"--scenario", "FILE", "Run this scenario file"},
+      {"--swarm", "", "Derive the cluster, workloads and faults from the seed"},
+      {"--seed", "N", "Seed of the run (default: the scenario's seed, or 1)"},
+      {"--profile", "P", "With --swarm: take cluster, workloads and faults from seed P"},
+      {"--mutate", "ID", kMutateHelp},
+      {"--at", "HASH", "Refuse to run unless built from this commit"},
+      {"--force", "", "Run even if --at names another commit"},
+      {"--commit", "HASH", kCommitHelp},
+  };
+}
+
+std::vector<OptionSpec> RunOptionSpecs() {
+  return {
+      {"--log", "LEVEL", "Trace to print: none, short or full (default: short)"},
+      {"--until", "T", "Stop at a virtual time (12s, 12500ms) or event (event:N)"},
+      {"--break-on", "TEXT", "Stop at the first trace line or probe containing TEXT"},
+      {"--write-scenario", "FILE", "Save the run as a scenario file that replays it"},
+      {"--tape", "", "With --write-scenario: also save each random fault"},
+      {"--history", "DIR", "Save the register and append histories as EDN files"},
+      {"--seeds", "A..B", "Run every seed from A to B in parallel"},
+      {"--jobs", "N", kJobsHelp},
+      {"--fail-fast", "", "With --seeds: stop at the first failure"},
+      {"--reverse", "", "With --seeds: run the last seed first"},
+      {"--hashes", "FILE", "With --seeds: write a SEED,HASH line for each seed"},
+      {"--check-hashes", "FILE", "With --seeds: compare with a file written by --hashes"},
+      {"--seed-timeout", "S", kTimeoutHelp},
+  };
+}
+
+// A command that takes a run accepts every option of `run` and `explain`, so that a command line
+// can be reused with another command. Its help lists the selection and `own`.
+std::vector<OptionSpec> OptionsOfARun(const std::vector<OptionSpec>& own) {
+  std::vector<OptionSpec> options = SelectionOptions();
+  options.insert(options.end(), own.begin(), own.end());
+  std::vector<OptionSpec> unlisted = RunOptionSpecs();
+  unlisted.insert(unlisted.end(), {{"--html", "FILE", ""}, {"--lines", "N", ""}});
+  for (OptionSpec& option : unlisted) {
+    const auto same = [&option](const OptionSpec& other) { return other.name == option.name; };
+    if (std::any_of(own.begin(), own.end(), same)) continue;
+    option.help.clear();
+    options.push_back(std::move(option));
+  }
+  return options;
+}
+
+CommandSpec Run() {
+  return {"run", "Run a scenario file or randomly generated runs", OptionsOfARun(RunOptionSpecs()),
+          R"(Examples:
+  graphdb-sim run --scenario scenarios/cluster/leader_crash.txt --seed 7
+  graphdb-sim run --swarm --seeds 1..20 --fail-fast
+  graphdb-sim run --swarm --seed 3 --log full --until 2s
+
+Exit status: 0 passed, 1 an oracle failed, 2 usage error, 3 undecided, 4 not deterministic.)"};
+}
+
+CommandSpec Explore() {
+  return {"explore",
+          "Search many random runs for new failures",
+          {
+              {"--seeds", "A..B", "Run every seed from A to B"},
+              {"--seconds", "S", "Search for S seconds of wall time"},
+              {"--seed-base", "B", "With --seconds: the first seed (default: 1)"},
+              {"--guided", "yes|no",
+               "Rerun profiles that reached new code (default: no with --seeds, otherwise yes)"},
+              {"--out", "DIR",
+               "Keep failures and a journal in DIR; the same command resumes a stopped search"},
+              {"--json", "FILE", "Write a JSON report; without --out, DIR is FILE.d"},
+              {"--shrink", "S",
+               "Seconds for shrinking the first failure of each kind into DIR (default: 20)"},
+              {"--mutate", "ID", kMutateHelp},
+              {"--jobs", "N", kJobsHelp},
+              {"--seed-timeout", "S", kTimeoutHelp},
+              {"--commit", "HASH", kCommitHelp},
+          },
+          R"(Examples:
+  graphdb-sim explore --seeds 1..500 --json report.json
+  graphdb-sim explore --seconds 600 --seed-base 1000000 --out findings
+
+Exit status: 0 no failure, 1 a run failed, 2 usage error, 3 a run was undecided.)"};
+}
+
+CommandSpec Explain() {
+  return {"explain", "Print the events that led to the failure of a run",
+          OptionsOfARun({
+              {"--html", "FILE", "Also write an interactive timeline as one HTML file"},
+              {"--lines", "N", "Most faults, crashes and restarts to list (default: 20)"},
+          }),
+          R"(Examples:
+  graphdb-sim explain --scenario failure.txt
+  graphdb-sim explain --swarm --seed 2 --mutate rule-T2.reader-waits --html failure.html
+
+Exit status: 0 passed, 1 an oracle failed, 2 usage error, 3 undecided.)"};
+}
+
+CommandSpec Shrink() {
+  return {"shrink", "Reduce a failing run to a small scenario file",
+          OptionsOfARun({
+              {"--seconds", "S", "Wall time limit; 0 means none (default: 60)"},
+              {"--out", "FILE", "Write the scenario to FILE (default: standard output)"},
+              {"--name", "NAME", "Name of the scenario (default: from the mutant and oracle)"},
+              {"--jobs", "N", kJobsHelp},
+          }),
+          R"(Ctrl-C stops the search and writes the smallest scenario found so far.
+
+Examples:
+  graphdb-sim shrink --swarm --seed 42 --seconds 60 --out failure.txt
+  graphdb-sim shrink --scenario failure.txt --name lost_update
+
+Exit status: 0 a scenario was written, 1 the run does not fail, 2 usage error.)"};
+}
+
+CommandSpec Bisect() {
+  return {"bisect", "Find the point in a run after which its failure became likely",
+          OptionsOfARun({
+              {"--moments", "N", "Number of points at which to fork the run (default: 12)"},
+              {"--futures", "N", "Random continuations from each point (default: 16)"},
+              {"--jobs", "N", kJobsHelp},
+          }),
+          R"(Examples:
+  graphdb-sim bisect --scenario failure.txt
+  graphdb-sim bisect --swarm --seed 42 --moments 20 --futures 8
+
+Exit status: 0 a point was found, 1 the run does not fail, 2 usage error, 3 no point stands out.)"};
+}
+
+CommandSpec Diverge() {
+  return {
+      "diverge", "Find the first event in which two runs differ", OptionsOfARun({}),
+      R"(The options of the second run follow --. Without them, the same run is executed twice, which
+tests whether it is deterministic.
+
+Examples:
+  graphdb-sim diverge --swarm --seed 3
+  graphdb-sim diverge --scenario failure.txt -- --scenario failure.txt --mutate rule-L3.sync
+
+Exit status: 0 equal, 1 different, 2 usage error, 3 a run died before it could be compared.)"};
+}
+
+CommandSpec Mutants() {
+  return {"mutants",
+          "Measure how quickly random runs find each planted bug",
+          {
+              {"--only", "PREFIX", "Only the bugs whose ID starts with PREFIX"},
+              {"--seeds", "N", "Most seeds to try from each seed base (default: 100000)"},
+              {"--shrink", "S", "Seconds for shrinking each failure (default: 60)"},
+              {"--table", "FILE", "Result table to resume and update (default: docs/mutants.md)"},
+              {"--forget", "", "Discard the earlier results of the selected bugs"},
+              {"--jobs", "N", kJobsHelp},
+          },
+          R"(Examples:
+  graphdb-sim mutants --only rule-T1 --table results.md
+  graphdb-sim mutants --only raft. --seeds 200 --shrink 0 --forget
+
+Exit status: 0 all were found in time, 1 some were not, 2 usage error.)"};
+}
+
+CommandSpec Exhaust() {
+  return {"exhaust",
+          "Check every possible run of a small Raft group",
+          {
+              {"--nodes", "N", "Replicas (default: 3)"},
+              {"--elections", "N", "Elections (default: 2)"},
+              {"--entries", "N", "Proposed log entries (default: 3)"},
+              {"--reads", "N", "Reads (default: 0)"},
+              {"--crashes", "N", "Crashes (default: 1)"},
+              {"--drops", "N", "Lost messages (default: 1)"},
+              {"--overtakings", "N", "Reordered messages (default: 0)"},
+              {"--stalls", "N", "Disk stalls (default: 0)"},
+              {"--beats", "N", "Heartbeat rounds (default: 0)"},
+              {"--states", "N", "Give up after N states (default: 100000000)"},
+              {"--seconds", "S", "Give up after S seconds (default: 5400)"},
+              {"--mutate", "ID", kMutateHelp},
+              {"--path", "ACTIONS", "Replay one path, as printed for a failure"},
+          },
+          R"(Examples:
+  graphdb-sim exhaust --elections 1 --entries 1 --crashes 0
+  graphdb-sim exhaust --entries 1 --mutate raft.vote-twice
+
+Exit status: 0 no violation, 1 a violation, 2 usage error, 3 the search is incomplete.)"};
+}
+
+CommandSpec Check() {
+  return {"check",
+          "Check a recorded history for linearizability",
+          {
+              {"FILE", "", "History in EDN or Jepsen log format; - reads standard input"},
+              {"--model", "MODEL", "register, kv or append (required)"},
+              {"--budget", "STEPS", "Most search steps for each key (default: 100000000)"},
+          },
+          R"(Examples:
+  graphdb-sim check histories/register.edn --model register
+  graphdb-sim check - --model append <histories/append.edn
+
+Exit status: 0 linearizable, 1 not linearizable, 2 usage error, 3 unknown.)"};
+}
+
+}  // namespace
+
+std::vector<CommandSpec> Commands() {
+  return {Run(),     Explore(), Explain(), Shrink(), Bisect(),
+          Diverge(), Mutants(), Exhaust(), Check()};
+}
+
+std::string ProgramFooter() {
+  return R"(Run 'graphdb-sim COMMAND --help' for the options and examples of a command.
+
+Example:
+  graphdb-sim run --scenario scenarios/cluster/leader_crash.txt --seed 7
+
+Exit status: 0 passed, 1 an oracle failed, 2 usage error, 3 undecided, 4 not deterministic.)";
+}
+
+}  // namespace graphdb::sim
