@@ -1,290 +1,330 @@
 #include "core/migrate/restore.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/graph/element_digest.h"
-#include "core/storage/elements.h"
 
 namespace graphdb::migrate {
 namespace {
 
+using storage::RestoreMarker;
+using State = RestoreMarker::State;
+
 constexpr LogIndex kRestoreIndex{1};
-constexpr storage::SlotRange kAllSlots{Slot(0), Slot(kSlotCount - 1)};
-constexpr storage::Tag kElementTags[] = {storage::Tag::kEdge, storage::Tag::kNode,
-                                         storage::Tag::kRelationship};
 
-using State = storage::RestoreMarker::State;
-
-// A key in the engine that no restore writes; empty: none.
-absl::StatusOr<std::string> ForeignKey(const env::KvReader& reader) {
-  // Between the ranges of a restore: [graph, E), (E, N), ... up to the next graph.
-  std::string begin(2, '\0');
-  std::vector<storage::KeyRange> gaps;
-  for (const storage::Tag tag : kElementTags) {
-    const storage::KeyRange own = storage::LogicalRange(tag, kAllSlots);
-    gaps.push_back({begin, own.begin});
-    begin = own.end;
-  }
-  gaps.push_back({begin, storage::NodeLocalKey("")});
-  gaps.push_back({storage::PrefixRange(storage::NodeLocalKey("")).end, std::string(1, '\xff')});
-  for (const storage::KeyRange& gap : gaps) {
-    const auto it = reader.Iterate(gap.begin, gap.end);
-    GRAPHDB_RETURN_IF_ERROR(it->status());
-    if (it->Valid()) return std::string(it->key());
-  }
-  return std::string();
+std::string Describe(uint64_t nodes, uint64_t edges, absl::string_view digest) {
+  return absl::StrCat(nodes, " nodes and ", edges, " relationships with digest ", digest);
 }
 
-absl::StatusOr<bool> HasElements(const env::KvReader& reader) {
-  for (const storage::Tag tag : kElementTags) {
-    const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);
-    const auto it = reader.Iterate(range.begin, range.end);
-    GRAPHDB_RETURN_IF_ERROR(it->status());
-    if (it->Valid()) return true;
-  }
-  return false;
+// No version in an engine with this marker is newer.
+Timestamp NewestAllowed(const RestoreMarker& marker) {
+  return std::max(marker.to_seq, marker.pending_through);
 }
 
 }  // namespace
 
-Restore::Restore(env::ImportSource& source, env::KvEngine& engine, env::Scheduler& scheduler,
-                 Done done, const Limits& limits)
-    : source_(source),
-      engine_(engine),
-      scheduler_(scheduler),
+Restore::Restore(const Ports& ports, Options options, Done done)
+    : ports_(ports),
+      options_(std::move(options)),
       done_(std::move(done)),
-      limits_(limits) {}
+      reader_(this),
+      stager_(ports.load) {}
 
-void Restore::Start() { Soon(); }
+void Restore::Start() { EndIfError(Then(&Restore::Inspect)); }
 
-void Restore::Soon() {
-  scheduler_.Post("migrate.restore", [self = shared_from_this()] { self->Step(); });
-}
+// ---- Reading the file ----
 
-void Restore::Step() {
-  if (absl::Status status = RunStep(); !status.ok()) End(std::move(status));
-}
-
-absl::Status Restore::RunStep() {
-  switch (phase_) {
-    case Phase::kLook:
-      return Look();
-    case Phase::kVerify:
-    case Phase::kWrite:
-      return ReadPiece();
-    case Phase::kMark:
-      return Mark();
-    case Phase::kMakeDurable:
-      FlushThen(Phase::kCompare);
-      return absl::OkStatus();
-    case Phase::kCompare:
-      return Compare();
-    case Phase::kComplete:
-      return Complete();
-    case Phase::kDone:
-      End(marker_);
-      return absl::OkStatus();
+absl::Status Restore::Inspect() {
+  GRAPHDB_ASSIGN_OR_RETURN(folder_, InspectFolder(ports_.engine, options_.force_consistency));
+  if (folder_.marker.has_value()) {
+    if (folder_.marker->state != State::kComplete) GRAPHDB_COVER("migrate.restore_again");
+  } else if (options_.force_consistency && !options_.incremental) {
+    folder_.marker = options_.lost_marker;
+    marker_lost_ = folder_.marker.has_value() || folder_.has_elements;
   }
-  return absl::InternalError("unknown phase");
-}
-
-absl::Status Restore::Look() {
-  GRAPHDB_ASSIGN_OR_RETURN(found_, storage::ReadRestoreMarker(engine_));
-  if (!found_.has_value()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool has_elements, HasElements(engine_));
-    GRAPHDB_ASSIGN_OR_RETURN(const std::string foreign, ForeignKey(engine_));
-    if (has_elements || !foreign.empty()) {
-      return absl::FailedPreconditionError(
-          "the data folder already holds data that no restore put there; expected an empty one");
-    }
-  } else if (found_->state == State::kInProgress) {
-    GRAPHDB_COVER("migrate.restore_again");
-    GRAPHDB_ASSIGN_OR_RETURN(const std::string foreign, ForeignKey(engine_));
-    if (!foreign.empty()) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("the data folder holds an unfinished restore and other data (",
-                       storage::DescribeKey(foreign), "); nothing was changed"));
-    }
-  }
-  phase_ = Phase::kVerify;
-  // The first pass only verifies: the reader's sink is told what to do by phase_.
-  reader_ = std::make_unique<SnapshotReader>(this);
-  offset_ = 0;
-  Soon();
-  return absl::OkStatus();
+  return Then(&Restore::ReadPiece);
 }
 
 absl::Status Restore::ReadPiece() {
-  const absl::StatusOr<std::string> piece = source_.Read(offset_, limits_.piece_bytes);
+  const absl::StatusOr<std::string> piece =
+      ports_.source.Read(offset_, options_.limits.piece_bytes);
   if (!piece.ok()) {
-    const bool again = TryAgain(piece.status(), [](Restore& self) { self.Step(); });
-    return again ? absl::OkStatus() : piece.status();
+    const bool again = Retry(piece.status(), [](Restore& self) { return self.ReadPiece(); });
+    return again ? absl::OkStatus() : BlameFile(piece.status());
   }
   failed_in_a_row_ = 0;
   if (!piece->empty()) {
     offset_ += piece->size();
-    GRAPHDB_RETURN_IF_ERROR(reader_->Feed(*piece));
-    Soon();
-    return absl::OkStatus();
+    const absl::Status fed = reader_.Feed(*piece);
+    GRAPHDB_RETURN_IF_ERROR(sink_error_);
+    return fed.ok() ? Then(&Restore::ReadPiece) : BlameFile(fed);
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const SnapshotSummary summary, reader_->Finish());
-  return phase_ == Phase::kVerify ? Verified(summary) : Written(summary);
+  absl::StatusOr<SnapshotSummary> summary = reader_.Finish();
+  GRAPHDB_RETURN_IF_ERROR(sink_error_);
+  if (!summary.ok()) return BlameFile(summary.status());
+  file_ = *std::move(summary);
+  return options_.incremental ? PlanDelta() : PlanSnapshot();
 }
 
-absl::Status Restore::Verified(const SnapshotSummary& summary) {
-  expected_ = summary.digest;
-  marker_.state = State::kInProgress;
-  marker_.snapshot_id = summary.header.snapshot_id;
-  marker_.source_cluster = summary.header.cluster;
-  marker_.to_seq = GRAPHDB_MUTANT("rule-M1.oracle-above-s") ? Timestamp(0) : summary.header.to_seq;
-  marker_.id_bound = GRAPHDB_MUTANT("rule-M1.ids-above-largest") ? 1 : summary.IdBound();
-  marker_.nodes = expected_.nodes;
-  marker_.edges = expected_.edges;
-  marker_.digest = expected_.exact.ToHex();
-  if (found_.has_value() && found_->state == State::kComplete) {
-    if (found_->snapshot_id == marker_.snapshot_id && found_->digest == marker_.digest) {
-      End(*found_);
-      return absl::OkStatus();
-    }
+absl::Status Restore::OnHeader(const SnapshotHeader& header) {
+  file_.header = header;
+  sink_error_ = BlameFile(CheckFileKind(header, options_.incremental));
+  // A full snapshot may take hours to read, so it is refused now. A delta is judged once it is
+  // verified, so that a damaged header is not reported as a gap.
+  if (sink_error_.ok() && !options_.incremental) {
+    sink_error_ = AdmitSnapshot(folder_, header, options_.force_consistency);
+  }
+  if (!folder_.has_base()) return sink_error_;
+  const Timestamp through = folder_.marker->to_seq;
+  if (!options_.incremental) {
+    if (!options_.force_consistency) stage_above_ = kMaxTimestamp;
+  } else if (!options_.force_consistency || header.to_seq < through) {
+    // Writing the older versions again repairs them. That is safe only if the delta also holds
+    // every later deletion through the folder's timestamp.
+    stage_above_ = through;
+  }
+  return sink_error_;
+}
+
+absl::Status Restore::OnRecord(const SnapshotRecord& record) {
+  if (record.timestamp <= stage_above_) return absl::OkStatus();
+  if (record.deleted && GRAPHDB_MUTANT("rule-M1.restore-tombstones")) return absl::OkStatus();
+  const bool own_timestamp = !GRAPHDB_MUTANT("rule-M1.own-timestamp");
+  const Timestamp ts = own_timestamp ? record.timestamp : file_.header.to_seq;
+  sink_error_ = stager_.Add({record.key, ts, record.deleted, record.record});
+  return sink_error_;
+}
+
+// ---- A full snapshot ----
+
+absl::Status Restore::PlanSnapshot() {
+  result_ = MarkerAfterSnapshot(folder_, file_);
+  if (folder_.has_base() && !options_.force_consistency) {
+    if (folder_.marker->digest == result_.digest) return SucceedUnchanged();
     return absl::FailedPreconditionError(
-        absl::StrCat("the data folder holds the restored snapshot ", found_->snapshot_id,
-                     ", the file is ", marker_.snapshot_id, "; expected an empty folder"));
+        absl::StrCat("the data folder holds snapshot ", result_.snapshot_id,
+                     " with another digest than the file; repair it with --force-consistency"));
   }
-  phase_ = Phase::kMark;
-  Soon();
-  return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const env::KvReader* const staged, ports_.load.Seal());
+  return Compare(*staged, result_, &Restore::StagedSnapshotChecked);
 }
 
-absl::Status Restore::Mark() {
+absl::Status Restore::StagedSnapshotChecked(const std::string& difference) {
+  if (!difference.empty()) return BlameFile(absl::DataLossError(difference));
+  if (marker_lost_) return Repair("the record of its restore was lost");
+  if (!folder_.has_base()) return MarkUnfinished();
+  const RestoreMarker& base = *folder_.marker;
+  if (base.to_seq > result_.to_seq)
+    return Compare(ports_.engine, base, &Restore::NewerFolderChecked);
+  const bool same = base.to_seq == result_.to_seq && base.digest == result_.digest &&
+                    base.id_bound >= result_.id_bound;
+  if (same) return Compare(ports_.engine, base, &Restore::FolderChecked);
+  return Repair(absl::StrCat("it held ", Describe(base.nodes, base.edges, base.digest),
+                             " at timestamp ", base.to_seq.value()));
+}
+
+// The folder has had deltas applied, or comes from a later snapshot than the file.
+absl::Status Restore::NewerFolderChecked(const std::string& difference) {
+  if (!difference.empty()) return Repair(difference);
+  return Compare(ports_.engine, result_, &Restore::FolderChecked);
+}
+
+absl::Status Restore::FolderChecked(const std::string& difference) {
+  if (difference.empty()) return SucceedUnchanged();
+  if (folder_.marker->to_seq == result_.to_seq) return Repair(difference);
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the data folder is intact and complete through timestamp ", folder_.marker->to_seq.value(),
+      ", and the file is an older snapshot, of timestamp ", result_.to_seq.value(),
+      "; to go back to the file, restore it into an empty folder"));
+}
+
+absl::Status Restore::Repair(const std::string& difference) {
+  outcome_ = Outcome::kRepaired;
+  difference_ = difference;
+  return MarkUnfinished();
+}
+
+// ---- A delta ----
+
+absl::Status Restore::PlanDelta() {
+  GRAPHDB_RETURN_IF_ERROR(AdmitDelta(folder_, file_.header));
+  result_ = *folder_.marker;
+  if (file_.header.to_seq <= result_.to_seq) {
+    outcome_ = Outcome::kUnchanged;
+    if (!options_.force_consistency) return Succeed();
+    if (stager_.entries() == 0) return VerifyAfterDelta();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const env::KvReader* const staged, ports_.load.Seal());
+  if (outcome_ == Outcome::kUnchanged) return Ingest();
+  delta_check_.emplace(ports_.engine, result_.to_seq, *staged);
+  return Then(&Restore::CheckDelta);
+}
+
+absl::Status Restore::CheckDelta() {
+  absl::Status status = delta_check_->Step(options_.limits.compare_entries);
+  if (status.ok() && !delta_check_->done()) return Then(&Restore::CheckDelta);
+  if (status.ok() && !delta_check_->change().symmetric()) {
+    status = absl::DataLossError(
+        "a relationship id would be used twice, or a relationship is incomplete");
+  }
+  if (absl::IsDataLoss(status)) {
+    return absl::DataLossError(
+        absl::StrCat("the delta does not fit the graph in the data folder: ", status.message(),
+                     "; check the folder by restoring the full snapshot with --force-consistency"));
+  }
+  GRAPHDB_RETURN_IF_ERROR(status);
+  GRAPHDB_ASSIGN_OR_RETURN(result_, MarkerAfterDelta(result_, file_, delta_check_->change()));
+  delta_check_.reset();
+  return MarkUnfinished();
+}
+
+absl::Status Restore::VerifyAfterDelta() {
+  return Compare(ports_.engine, result_, &Restore::DeltaVerified);
+}
+
+absl::Status Restore::DeltaVerified(const std::string& difference) {
+  if (difference.empty()) return outcome_ == Outcome::kUnchanged ? Succeed() : MarkFinished();
+  return absl::DataLossError(absl::StrCat(
+      "the data folder is inconsistent, and a delta cannot repair it: ", difference,
+      "; restore the full snapshot with --force-consistency, then apply the deltas again"));
+}
+
+// ---- Changing the engine ----
+
+absl::Status Restore::MarkUnfinished() {
   env::KvBatch batch;
-  storage::RestoreMarker marker = marker_;
-  if (GRAPHDB_MUTANT("rule-M1.before-any-serves")) marker.state = State::kComplete;
-  storage::PutRestoreMarker(&batch, marker);
-  for (const storage::Tag tag : kElementTags) {
-    const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);
-    batch.DeleteRange(range.begin, range.end);
-  }
-  GRAPHDB_RETURN_IF_ERROR(engine_.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
-  reader_ = std::make_unique<SnapshotReader>(this);
-  offset_ = 0;
-  FlushThen(Phase::kWrite);
-  return absl::OkStatus();
-}
-
-absl::Status Restore::OnNode(const graph::Node& node, Timestamp ts) {
-  if (phase_ != Phase::kWrite) return absl::OkStatus();
-  storage::PutNode(&batch_, node, GRAPHDB_MUTANT("rule-M1.own-timestamp") ? marker_.to_seq : ts);
-  return ++batch_elements_ >= limits_.batch_elements ? WriteBatch() : absl::OkStatus();
-}
-
-absl::Status Restore::OnRelationship(const graph::Relationship& relationship, Timestamp ts) {
-  if (phase_ != Phase::kWrite) return absl::OkStatus();
-  // Nodes come first in the file; those still in the batch must be seen, too.
-  if (batch_elements_ > 0 && !writing_edges_) {
-    GRAPHDB_RETURN_IF_ERROR(WriteBatch());
-  }
-  writing_edges_ = true;
-  GRAPHDB_RETURN_IF_ERROR(CheckEnd(relationship, relationship.start));
-  GRAPHDB_RETURN_IF_ERROR(CheckEnd(relationship, relationship.end));
-  storage::PutOut(&batch_, relationship, ts);
-  storage::PutRelationshipRecord(&batch_, relationship, ts);
-  if (!GRAPHDB_MUTANT("prop-P24.both-halves")) storage::PutIn(&batch_, relationship, ts);
-  return ++batch_elements_ >= limits_.batch_elements ? WriteBatch() : absl::OkStatus();
-}
-
-absl::Status Restore::CheckEnd(const graph::Relationship& relationship, ElementId end) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto node,
-                           storage::ReadAt(engine_, storage::NodeKey(end), marker_.to_seq));
-  if (node.has_value()) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat("relationship ", relationship.id.value(),
-                                          " is attached to node ", end.value(),
-                                          ", which the snapshot doesn't hold"));
-}
-
-absl::Status Restore::WriteBatch() {
-  batch_elements_ = 0;
-  return engine_.Write(storage::kRestoreGroup, kRestoreIndex, std::exchange(batch_, {}));
-}
-
-absl::Status Restore::Written(const SnapshotSummary& summary) {
-  GRAPHDB_RETURN_IF_ERROR(WriteBatch());
-  if (summary.digest.exact != expected_.exact) {
-    return absl::DataLossError("the file changed between its verification and its restore");
-  }
-  reader_.reset();
-  phase_ = GRAPHDB_MUTANT("prop-P24.durable-first") ? Phase::kCompare : Phase::kMakeDurable;
-  Soon();
-  return absl::OkStatus();
-}
-
-absl::Status Restore::Compare() {
-  if (scan_ == nullptr) {
-    scan_ = std::make_unique<storage::DigestScan>(engine_, storage::SlotSet({kAllSlots}),
-                                                  marker_.to_seq, graph::kDefaultDigestKey);
-  }
-  GRAPHDB_ASSIGN_OR_RETURN(const bool done, scan_->Step(limits_.compare_entries));
-  if (done) {
-    const storage::GraphDigest& found = scan_->result();
-    const bool same = found.exact == expected_.exact && found.nodes == expected_.nodes &&
-                      found.edges == expected_.edges && found.symmetric();
-    if (!same) {
-      GRAPHDB_COVER("migrate.restore_digest_differs");
-      return absl::DataLossError(absl::StrCat(
-          "after the restore the engine holds ", found.nodes, " nodes and ", found.edges,
-          " relationships with digest ", found.exact.ToHex(), "; the file has ", expected_.nodes,
-          ", ", expected_.edges, " and ", expected_.exact.ToHex()));
-    }
-    phase_ = Phase::kComplete;
-  }
-  Soon();
-  return absl::OkStatus();
-}
-
-absl::Status Restore::Complete() {
-  marker_.state = State::kComplete;
-  env::KvBatch batch;
-  storage::PutRestoreMarker(&batch, marker_);
-  GRAPHDB_RETURN_IF_ERROR(engine_.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
-  if (GRAPHDB_MUTANT("prop-P24.durable-first")) {
-    phase_ = Phase::kDone;
-    Soon();
+  if (options_.incremental) {
+    RestoreMarker marker = *folder_.marker;
+    marker.state = State::kDeltaPending;
+    marker.pending_through = std::max(marker.pending_through, file_.header.to_seq);
+    if (!GRAPHDB_MUTANT("rule-M1.restore-delta-unfinished"))
+      storage::PutRestoreMarker(&batch, marker);
   } else {
-    FlushThen(Phase::kDone);
+    RestoreMarker marker = result_;
+    if (!GRAPHDB_MUTANT("rule-M1.before-any-serves")) marker.state = State::kInProgress;
+    storage::PutRestoreMarker(&batch, marker);
+    // Only if needed: a range deletion makes the engine compact what is ingested above it.
+    for (const storage::Tag tag : kElementTags) {
+      const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);
+      if (folder_.has_elements) batch.DeleteRange(range.begin, range.end);
+    }
   }
+  GRAPHDB_RETURN_IF_ERROR(
+      ports_.engine.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
+  return FlushThen(&Restore::Ingest);
+}
+
+absl::Status Restore::Ingest() {
+  const bool verify = options_.incremental && options_.force_consistency;
+  const Step next = verify ? &Restore::VerifyAfterDelta : &Restore::MarkFinished;
+  ports_.load.Ingest([self = shared_from_this(), next](absl::Status status) {
+    self->EndIfError(status.ok() ? self->MakeDurableThen(next) : std::move(status));
+  });
   return absl::OkStatus();
 }
 
-void Restore::FlushThen(Phase next) {
-  engine_.RequestFlush([self = shared_from_this(), next](absl::Status status) {
+absl::Status Restore::MarkFinished() {
+  env::KvBatch batch;
+  storage::PutRestoreMarker(&batch, result_);
+  GRAPHDB_RETURN_IF_ERROR(
+      ports_.engine.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
+  return MakeDurableThen(&Restore::Succeed);
+}
+
+absl::Status Restore::MakeDurableThen(Step step) {
+  return GRAPHDB_MUTANT("prop-P24.durable-first") ? Then(step) : FlushThen(step);
+}
+
+absl::Status Restore::Succeed() {
+  std::exchange(done_, nullptr)(result_);
+  return absl::OkStatus();
+}
+
+absl::Status Restore::SucceedUnchanged() {
+  outcome_ = Outcome::kUnchanged;
+  result_ = *folder_.marker;
+  return Succeed();
+}
+
+// ---- Comparing a whole graph with a marker ----
+
+absl::Status Restore::Compare(const env::KvReader& reader, const RestoreMarker& expected,
+                              Checked then) {
+  comparison_.emplace(
+      Comparison{reader, expected, then, GraphCheck(reader, expected.to_seq, ports_.load)});
+  return Then(&Restore::CompareStep);
+}
+
+absl::Status Restore::CompareStep() {
+  GraphCheck& check = comparison_->check;
+  const RestoreMarker& expected = comparison_->expected;
+  const Checked then = comparison_->then;
+  const absl::Status status = check.Step(options_.limits.compare_entries);
+  if (absl::IsDataLoss(status)) return (this->*then)(std::string(status.message()));
+  GRAPHDB_RETURN_IF_ERROR(status);
+  const GraphSums sums = check.sums();
+  if (options_.on_check) {
+    options_.on_check(sums.nodes + sums.out.count + sums.in.count + sums.by_id.count,
+                      expected.nodes + 3 * expected.edges);
+  }
+  if (!check.done()) return Then(&Restore::CompareStep);
+
+  std::string difference;
+  const std::string found = Describe(sums.nodes, sums.out.count, sums.digest.ToHex());
+  const std::string wanted = Describe(expected.nodes, expected.edges, expected.digest);
+  if (found != wanted) {
+    difference = absl::StrCat("found ", found, ", expected ", wanted);
+  } else if (!sums.symmetric()) {
+    GRAPHDB_ASSIGN_OR_RETURN(difference,
+                             DescribeAsymmetry(comparison_->reader, expected.to_seq, sums));
+  } else if (check.newest() > NewestAllowed(expected)) {
+    difference = absl::StrCat("found a version of timestamp ", check.newest().value(),
+                              ", expected none after ", NewestAllowed(expected).value());
+  }
+  return (this->*then)(difference);
+}
+
+// ---- Steps, retries and the end ----
+
+absl::Status Restore::Then(Step step) {
+  ports_.scheduler.Post("migrate.restore",
+                        [self = shared_from_this(), step] { self->EndIfError(((*self).*step)()); });
+  return absl::OkStatus();
+}
+
+absl::Status Restore::FlushThen(Step step) {
+  ports_.engine.RequestFlush([self = shared_from_this(), step](absl::Status status) {
     if (status.ok()) {
       self->failed_in_a_row_ = 0;
-      self->phase_ = next;
-      self->Soon();
-      return;
+      self->EndIfError(self->Then(step));
+    } else if (!self->Retry(status, [step](Restore& me) { return me.FlushThen(step); })) {
+      self->EndIfError(std::move(status));
     }
-    const bool again = self->TryAgain(status, [next](Restore& me) { me.FlushThen(next); });
-    if (!again) self->End(std::move(status));
   });
+  return absl::OkStatus();
 }
 
-bool Restore::TryAgain(const absl::Status& status, absl::AnyInvocable<void(Restore&)> again) {
+bool Restore::Retry(const absl::Status& status, absl::AnyInvocable<absl::Status(Restore&)> again) {
   if (!absl::IsUnavailable(status) || ++failed_in_a_row_ >= kTriesMax) return false;
   GRAPHDB_COVER("migrate.restore_tries_again");
-  scheduler_.After(
-      kTryPause, "migrate.restore_again",
-      [self = shared_from_this(), again = std::move(again)]() mutable { again(*self); });
+  ports_.scheduler.After(kTryPause, "migrate.restore_again",
+                         [self = shared_from_this(), again = std::move(again)]() mutable {
+                           self->EndIfError(again(*self));
+                         });
   return true;
 }
 
-void Restore::End(absl::StatusOr<storage::RestoreMarker> result) {
-  if (done_ == nullptr) return;
-  Done done = std::exchange(done_, nullptr);
-  done(std::move(result));
+absl::Status Restore::BlameFile(absl::Status status) {
+  if (!status.ok()) file_at_fault_ = true;
+  return status;
+}
+
+void Restore::EndIfError(absl::Status status) {
+  if (!status.ok() && done_ != nullptr) std::exchange(done_, nullptr)(std::move(status));
 }
 
 }  // namespace graphdb::migrate

@@ -1,113 +1,168 @@
-// Restore: puts a snapshot file into the engine of a node that belongs to no
-// cluster yet. The cluster founded on it starts with the graph as it was, every
-// element at its own commit timestamp (rule M1).
+// Restore: loads a full snapshot or a delta into the engine of a node that belongs to no cluster
+// yet. Every version keeps the commit timestamp that it had at the source (rule M1).
 //
-//   auto restore = std::make_shared<Restore>(source, engine, scheduler, done);
+//   auto restore = std::make_shared<Restore>(Restore::Ports{source, engine, load, scheduler},
+//                                            Restore::Options{.incremental = true}, done);
 //   restore->Start();
 //
-// Steps, each bounded, one event each: look at the engine; verify the whole
-// file; mark "in progress" and make that durable; write the versions; make them
-// durable; compare the engine's digest with the file's; mark "complete" and
-// make that durable.
+// The steps are: inspect the engine; read and verify the file once, staging its entries in the
+// bulk load; check the staged entries; mark the restore as unfinished; ingest the entries; mark the
+// restore as finished. Each of the last three is durable before the next begins.
 //
 // Invariants:
-//   1. A file that isn't whole and right changes nothing: it is verified to its
-//      footer before the first write.
-//   2. A crash leaves nothing, an unfinished restore (which no node starts on,
-//      and which is run again from its beginning with the same result) or a
-//      finished one.
-//   3. Finished means: durable, and equal to the file by digest; every
-//      relationship has both its ends, both its halves and its record.
-//   4. An engine that holds anything but a restore's data is never touched.
+//   1. A file that is damaged or refused changes nothing in the engine.
+//   2. A crash leaves the engine as it was, or finished, or unfinished. No node starts on an
+//      unfinished one, and running the same restore again finishes it.
+//   3. A delta only adds versions, so an unfinished one loses nothing of its base.
+//   4. When `done` reports success, the graph is durable and has the marker's digest, and every
+//      relationship has both its nodes and all three of its keys.
+//   5. An engine that holds anything other than a restore's data is never changed.
 //
-// Errors: the reader's for the file; kFailedPrecondition (the engine holds
-// data, or another snapshot; nothing changed); kDataLoss (a relationship
-// without its end; the engine disagrees with the file); the engine's own.
-// Restoring the snapshot that is there already succeeds and does nothing.
-// A read of the file or a flush that answers kUnavailable is tried again, up to
-// kTriesMax times, with a pause.
+// Errors: the reader's for the file; kFailedPrecondition for a file that does not fit the engine
+// (core/migrate/restore_rules.h); kDataLoss for an inconsistent graph; the ports' own. A file that
+// is already restored succeeds and changes nothing. A read of the file or a flush that answers
+// kUnavailable is retried after a pause, up to kTriesMax times.
 //
 // Deterministic thread only.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "core/env/bulk_load.h"
 #include "core/env/import_source.h"
 #include "core/env/kv_engine.h"
 #include "core/env/scheduler.h"
+#include "core/migrate/restore_check.h"
+#include "core/migrate/restore_rules.h"
 #include "core/migrate/snapshot_reader.h"
-#include "core/storage/digest.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
 
-// Held by shared_ptr: its own events keep it until `done` was called.
-class Restore : public std::enable_shared_from_this<Restore>, public SnapshotSink {
+// Held by shared_ptr: its own events keep it alive until `done` has been called.
+class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSink {
  public:
-  // The marker that stands in the engine now, complete.
+  // Receives the marker that the engine now holds. It is kComplete unless the engine had been
+  // ahead of the file (an unfinished later delta, or a repair from an older snapshot).
   using Done = absl::AnyInvocable<void(absl::StatusOr<storage::RestoreMarker>)>;
 
-  // What one step may take. Small ones make many steps of a small graph.
-  struct Limits {
-    uint64_t piece_bytes = 256 << 10;  // of the file, read at once
-    size_t batch_elements = 512;
-    size_t compare_entries = 4096;
+  // All outlive the restore. `load` is unused so far and belongs to `engine`.
+  struct Ports {
+    env::ImportSource& source;
+    env::KvEngine& engine;
+    env::BulkLoad& load;
+    env::Scheduler& scheduler;
   };
+
+  // The work of one step. Small limits turn a small graph into many steps.
+  struct Limits {
+    uint64_t piece_bytes = 256 << 10;  // read from the file
+    size_t compare_entries = 1 << 18;  // checked
+  };
+
+  struct Options {
+    bool incremental = false;
+    // Verifies the whole engine. A full snapshot replaces a graph that differs from it.
+    bool force_consistency = false;
+    // With force_consistency: stands in for a marker that the engine has lost to damage.
+    std::optional<storage::RestoreMarker> lost_marker = {};
+    // Optional. Called during checks of a whole graph.
+    std::function<void(uint64_t entries_done, uint64_t entries)> on_check = {};
+    Limits limits = {};
+  };
+
+  enum class Outcome : uint8_t {
+    kWritten,    // the snapshot was restored or the delta applied
+    kUnchanged,  // the engine already held everything in the file
+    kRepaired,   // the snapshot replaced a graph that differed; see difference()
+  };
+
   static constexpr int kTriesMax = 10;
   static constexpr Duration kTryPause = Duration::Milliseconds(50);
 
-  // All outlive it.
-  Restore(env::ImportSource& source, env::KvEngine& engine, env::Scheduler& scheduler, Done done)
-      : Restore(source, engine, scheduler, std::move(done), Limits()) {}
-  Restore(env::ImportSource& source, env::KvEngine& engine, env::Scheduler& scheduler, Done done,
-          const Limits& limits);
+  Restore(const Ports& ports, Options options, Done done);
 
   void Start();
 
+  // From the first write to the engine on.
+  const SnapshotHeader& header() const { return file_.header; }
+  // After success.
+  Outcome outcome() const { return outcome_; }
+  const std::string& difference() const { return difference_; }
+  // After failure: whether the cause lies in the file and not in the engine or the load.
+  bool file_at_fault() const { return file_at_fault_; }
+
  private:
-  enum class Phase { kLook, kVerify, kMark, kWrite, kMakeDurable, kCompare, kComplete, kDone };
+  using Step = absl::Status (Restore::*)();
+  // Receives what is wrong with the graph, or an empty string.
+  using Checked = absl::Status (Restore::*)(const std::string& difference);
+  struct Comparison {
+    const env::KvReader& reader;
+    storage::RestoreMarker expected;
+    Checked then;
+    GraphCheck check;
+  };
 
-  void Soon();
-  void Step();
-  absl::Status RunStep();
-  absl::Status Look();
+  absl::Status Inspect();
   absl::Status ReadPiece();
-  absl::Status Verified(const SnapshotSummary& summary);
-  absl::Status Mark();
-  absl::Status Written(const SnapshotSummary& summary);
-  absl::Status Compare();
-  absl::Status Complete();
-  void FlushThen(Phase next);
-  // False where `status` is for good. Else `again` runs after a pause.
-  bool TryAgain(const absl::Status& status, absl::AnyInvocable<void(Restore&)> again);
-  void End(absl::StatusOr<storage::RestoreMarker> result);
+  absl::Status OnHeader(const SnapshotHeader& header) override;
+  absl::Status OnRecord(const SnapshotRecord& record) override;
 
-  absl::Status OnNode(const graph::Node& node, Timestamp ts) override;
-  absl::Status OnRelationship(const graph::Relationship& relationship, Timestamp ts) override;
-  absl::Status CheckEnd(const graph::Relationship& relationship, ElementId end);
-  absl::Status WriteBatch();
+  absl::Status PlanSnapshot();
+  absl::Status StagedSnapshotChecked(const std::string& difference);
+  absl::Status NewerFolderChecked(const std::string& difference);
+  absl::Status FolderChecked(const std::string& difference);
+  absl::Status Repair(const std::string& difference);
 
-  env::ImportSource& source_;
-  env::KvEngine& engine_;
-  env::Scheduler& scheduler_;
+  absl::Status PlanDelta();
+  absl::Status CheckDelta();
+  absl::Status VerifyAfterDelta();
+  absl::Status DeltaVerified(const std::string& difference);
+
+  absl::Status MarkUnfinished();
+  absl::Status Ingest();
+  absl::Status MarkFinished();
+  absl::Status MakeDurableThen(Step step);
+  absl::Status Succeed();
+  absl::Status SucceedUnchanged();
+
+  absl::Status Compare(const env::KvReader& reader, const storage::RestoreMarker& expected,
+                       Checked then);
+  absl::Status CompareStep();
+  absl::Status BlameFile(absl::Status status);
+  absl::Status Then(Step step);
+  absl::Status FlushThen(Step step);
+  // False if `status` is final. Otherwise `again` runs after a pause.
+  bool Retry(const absl::Status& status, absl::AnyInvocable<absl::Status(Restore&)> again);
+  void EndIfError(absl::Status status);
+
+  const Ports ports_;
+  const Options options_;
   Done done_;
-  const Limits limits_;
-  Phase phase_ = Phase::kLook;
-  std::optional<storage::RestoreMarker> found_;  // what an earlier restore left
-  storage::RestoreMarker marker_;
-  std::unique_ptr<SnapshotReader> reader_;
+  FolderState folder_;
+  bool marker_lost_ = false;
+
+  SnapshotReader reader_;
   uint64_t offset_ = 0;
-  env::KvBatch batch_;
-  size_t batch_elements_ = 0;
-  bool writing_edges_ = false;
-  std::unique_ptr<storage::DigestScan> scan_;
-  storage::GraphDigest expected_;
+  ElementStager stager_;
+  // Versions at or below this timestamp are not staged.
+  Timestamp stage_above_;
+  // An error of ours that passed through the reader, which would add a line number to it.
+  absl::Status sink_error_;
+  SnapshotSummary file_;
+
+  std::optional<Comparison> comparison_;
+  std::optional<DeltaCheck> delta_check_;
+  storage::RestoreMarker result_;
+  Outcome outcome_ = Outcome::kWritten;
+  std::string difference_;
+  bool file_at_fault_ = false;
   int failed_in_a_row_ = 0;
 };
 

@@ -10,7 +10,10 @@
 namespace graphdb::storage {
 namespace {
 
-constexpr uint8_t kVersion = 1;
+// Version 2 adds pending_through. A marker without it is written as version 1, so that older
+// programs can open a finished restore.
+constexpr uint8_t kFirstVersion = 1;
+constexpr uint8_t kVersion = 2;
 constexpr absl::string_view kSuffix = "restore";
 
 std::string Text(absl::string_view bytes) { return std::string(bytes.data(), bytes.size()); }
@@ -18,7 +21,8 @@ std::string Text(absl::string_view bytes) { return std::string(bytes.data(), byt
 }  // namespace
 
 std::string EncodeRestoreMarker(const RestoreMarker& marker) {
-  std::string out(1, static_cast<char>(kVersion));
+  const bool pending = marker.pending_through != Timestamp(0);
+  std::string out(1, static_cast<char>(pending ? kVersion : kFirstVersion));
   out.push_back(static_cast<char>(marker.state));
   PutBytes(&out, marker.snapshot_id);
   PutBytes(&out, marker.source_cluster);
@@ -27,6 +31,7 @@ std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   PutFixed64(&out, marker.nodes);
   PutFixed64(&out, marker.edges);
   PutBytes(&out, marker.digest);
+  if (pending) PutFixed64(&out, marker.pending_through.value());
   return out;
 }
 
@@ -34,22 +39,24 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
   ByteReader in(bytes);
   uint8_t version = 0;
   if (!in.Fixed8(&version)) return absl::DataLossError("restore marker is empty");
-  if (version != kVersion) {
-    return absl::UnimplementedError(
-        absl::StrCat("restore marker has version ", version, ", this program knows ", kVersion));
+  if (version < kFirstVersion || version > kVersion) {
+    return absl::UnimplementedError(absl::StrCat("the restore marker has version ", version,
+                                                 ", but this program reads versions up to ",
+                                                 kVersion));
   }
   RestoreMarker marker;
   uint8_t state = 0;
   uint64_t to_seq = 0;
+  uint64_t pending_through = 0;
   absl::string_view id;
   absl::string_view cluster;
   absl::string_view digest;
   if (!in.Fixed8(&state) || !in.Bytes(&id) || !in.Bytes(&cluster) || !in.Fixed64(&to_seq) ||
       !in.Fixed64(&marker.id_bound) || !in.Fixed64(&marker.nodes) || !in.Fixed64(&marker.edges) ||
-      !in.Bytes(&digest) || !in.empty()) {
-    return absl::DataLossError("restore marker is not whole");
+      !in.Bytes(&digest) || (version == kVersion && !in.Fixed64(&pending_through)) || !in.empty()) {
+    return absl::DataLossError("the restore marker is truncated or damaged");
   }
-  if (state != 1 && state != 2) {
+  if (state < 1 || state > (version == kVersion ? 3 : 2)) {
     return absl::DataLossError(absl::StrCat("restore marker has the unknown state ", state));
   }
   marker.state = static_cast<RestoreMarker::State>(state);
@@ -57,6 +64,7 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
   marker.source_cluster = Text(cluster);
   marker.to_seq = Timestamp(to_seq);
   marker.digest = Text(digest);
+  marker.pending_through = Timestamp(pending_through);
   return marker;
 }
 
@@ -74,6 +82,15 @@ absl::StatusOr<std::optional<RestoreMarker>> ReadRestoreMarker(const env::KvRead
 absl::Status CheckRestoreFinished(const std::optional<RestoreMarker>& marker) {
   if (!marker.has_value() || marker->state == RestoreMarker::State::kComplete) {
     return absl::OkStatus();
+  }
+  if (marker->state == RestoreMarker::State::kDeltaPending) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "an incremental restore into this data folder has not finished: the graph is complete "
+        "through timestamp ",
+        marker->to_seq.value(), " (snapshot ", marker->snapshot_id,
+        ") and needs the changes through timestamp ", marker->pending_through.value(),
+        "; apply the delta again: graphdb restore --snapshot DELTA --data-dir FOLDER "
+        "--incremental"));
   }
   return absl::FailedPreconditionError(
       absl::StrCat("the restore of snapshot ", marker->snapshot_id,

@@ -1,6 +1,6 @@
-// RestoreMarker: what a restore leaves in the engine of a node that belongs to
-// no cluster yet. Founding reads it; a node refuses to start on an unfinished
-// one (rule M1, docs/formats/restore-marker.md).
+// RestoreMarker: the record that `graphdb restore` leaves in the engine of a node that belongs to
+// no cluster yet. The node reads it when it founds the cluster, and refuses to start while it
+// says that a restore is unfinished (rule M1, docs/formats/restore-marker.md).
 //
 //   GRAPHDB_ASSIGN_OR_RETURN(auto marker, ReadRestoreMarker(engine));
 //   GRAPHDB_RETURN_IF_ERROR(CheckRestoreFinished(marker));
@@ -8,7 +8,9 @@
 //
 // Invariants:
 //   1. kComplete is durable only after every restored version is.
-//   2. Under kComplete the engine's graph is the snapshot's, at its timestamps.
+//   2. Under kComplete the engine's graph is the source's at to_seq, and no version is newer.
+//   3. Under kDeltaPending the engine's graph at to_seq is the source's. Some of the source's
+//      versions in (to_seq, pending_through] may be stored as well.
 //
 // Plain value; functions as their reader.
 #pragma once
@@ -28,16 +30,18 @@ namespace graphdb::storage {
 inline constexpr ShardId kRestoreGroup{0xfffeu};
 
 struct RestoreMarker {
-  enum class State : uint8_t { kInProgress = 1, kComplete = 2 };
+  enum class State : uint8_t { kInProgress = 1, kComplete = 2, kDeltaPending = 3 };
 
   State state = State::kInProgress;
-  std::string snapshot_id;     // 32 hex digits
+  std::string snapshot_id;     // of the file applied last, 32 hex digits
   std::string source_cluster;  // 32 hex digits, or empty
   Timestamp to_seq;            // S: every restored version is at or below it
   uint64_t id_bound = 0;       // above every id in use, and every counter of a placed one
   uint64_t nodes = 0;
   uint64_t edges = 0;
   std::string digest;  // exact, 32 hex digits
+  // If not 0, the restore is unfinished until deltas have raised to_seq to this timestamp.
+  Timestamp pending_through;
 
   friend bool operator==(const RestoreMarker&, const RestoreMarker&) = default;
 };

@@ -1,49 +1,47 @@
 #include "prod/env/file_import_source.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstring>
+#include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/status_macros.h"
 
 namespace graphdb::prod {
 
-absl::StatusOr<std::unique_ptr<FileImportSource>> FileImportSource::Open(const std::string& file) {
-  const int descriptor = open(file.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) {
-    return absl::DataLossError(absl::StrCat(file, ": can't be opened: ", std::strerror(errno),
-                                            "; expected a snapshot file"));
-  }
-  struct stat info {};
-  if (fstat(descriptor, &info) != 0 || !S_ISREG(info.st_mode)) {
-    close(descriptor);
-    return absl::DataLossError(absl::StrCat(file, ": is not a file; expected a snapshot file"));
-  }
-  return std::unique_ptr<FileImportSource>(new FileImportSource(file, descriptor));
+absl::StatusOr<std::unique_ptr<FileImportSource>> FileImportSource::Open(const std::string& file,
+                                                                         OnRead on_read) {
+  GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<InputFile> input, InputFile::Open(file));
+  return std::unique_ptr<FileImportSource>(
+      new FileImportSource(std::move(input), std::move(on_read)));
 }
 
-FileImportSource::~FileImportSource() { close(descriptor_); }
+FileImportSource::FileImportSource(std::unique_ptr<InputFile> file, OnRead on_read)
+    : file_(std::move(file)), on_read_(std::move(on_read)) {}
 
 absl::StatusOr<std::string> FileImportSource::Read(uint64_t offset, uint64_t bytes) {
-  std::string out(bytes, '\0');
-  size_t filled = 0;
-  while (filled < out.size()) {
-    const ssize_t n = pread(descriptor_, out.data() + filled, out.size() - filled,
-                            static_cast<off_t>(offset + filled));
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) {
-      return absl::UnavailableError(absl::StrCat("can't read ", file_, " at byte ", offset + filled,
-                                                 ": ", std::strerror(errno)));
-    }
-    if (n == 0) break;
-    filled += static_cast<size_t>(n);
+  if (offset != offset_) {
+    GRAPHDB_CHECK_EQ(offset, 0u);
+    GRAPHDB_RETURN_IF_ERROR(file_->Rewind());
+    offset_ = 0;
+    piece_.clear();
+    pending_ = {};
   }
-  out.resize(filled);
-  return out;
+  while (piece_.size() < bytes) {
+    if (pending_.empty()) {
+      GRAPHDB_ASSIGN_OR_RETURN(pending_, file_->Next());
+      if (pending_.empty()) break;
+    }
+    const size_t size = std::min<uint64_t>(pending_.size(), bytes - piece_.size());
+    piece_.append(pending_.data(), size);
+    pending_.remove_prefix(size);
+  }
+  if (on_read_) {
+    const auto size = static_cast<double>(file_->size().value_or(0));
+    const auto done = static_cast<double>(file_->position());
+    on_read_(file_->position(), size > 0 ? std::optional(done / size) : std::nullopt);
+  }
+  offset_ += piece_.size();
+  return std::exchange(piece_, {});
 }
 
 }  // namespace graphdb::prod

@@ -20,6 +20,8 @@
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
+#include "prod/rocks/info_log.h"
+#include "prod/rocks/rocks_common.h"
 
 namespace graphdb::prod {
 namespace {
@@ -28,24 +30,6 @@ constexpr absl::string_view kMarkerMagic = "GDBENGIN";
 constexpr size_t kMarkerBytes = 16;
 constexpr int kBloomBitsPerKey = 10;
 constexpr int kWriteBuffersMax = 4;
-constexpr uint64_t kInfoLogBytesMax = 10 << 20;
-constexpr size_t kInfoLogFilesMax = 5;
-
-rocksdb::Slice ToSlice(absl::string_view s) { return rocksdb::Slice(s.data(), s.size()); }
-absl::string_view ToView(const rocksdb::Slice& s) { return absl::string_view(s.data(), s.size()); }
-
-absl::Status ToStatus(const rocksdb::Status& status) {
-  if (status.ok()) return absl::OkStatus();
-  const std::string text = absl::StrCat("engine: ", status.ToString());
-  if (status.IsCorruption()) return absl::DataLossError(text);
-  if (status.IsNotFound()) return absl::NotFoundError(text);
-  if (status.IsInvalidArgument()) return absl::InvalidArgumentError(text);
-  if (status.IsNoSpace()) return absl::ResourceExhaustedError(text);
-  if (status.IsIOError() || status.IsBusy() || status.IsTryAgain() || status.IsTimedOut()) {
-    return absl::UnavailableError(text);
-  }
-  return absl::InternalError(text);
-}
 
 absl::StatusOr<std::optional<std::string>> GetFrom(rocksdb::DB& db,
                                                    const rocksdb::Snapshot* snapshot,
@@ -190,35 +174,6 @@ class FlushListener : public rocksdb::EventListener {
   const std::shared_ptr<Tokens> tokens_;
 };
 
-rocksdb::Options EngineOptions(const RocksKv::Options& options) {
-  rocksdb::Options out;
-  if (options.env != nullptr) out.env = options.env;
-  out.create_if_missing = true;
-  out.write_buffer_size = options.write_buffer_bytes;
-  out.max_write_buffer_number = kWriteBuffersMax;
-  out.level_compaction_dynamic_level_bytes = true;
-  out.compression = rocksdb::kLZ4Compression;
-  out.bottommost_compression = rocksdb::kZSTD;
-  // One writer, the event loop.
-  out.allow_concurrent_memtable_write = false;
-  out.max_background_jobs = 2;
-  // An error sticks, and the node stops and recovers: RocksDB does not try again
-  // behind our back, and a flush that was asked for always ends.
-  out.max_bgerror_resume_count = 0;
-  out.stats_dump_period_sec = 0;
-  out.stats_persist_period_sec = 0;
-  out.max_log_file_size = kInfoLogBytesMax;
-  out.keep_log_file_num = kInfoLogFilesMax;
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes);
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
-  table.cache_index_and_filter_blocks = true;
-  table.pin_l0_filter_and_index_blocks_in_cache = true;
-  table.format_version = 5;
-  out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  return out;
-}
-
 // Whole and durable, or not there.
 rocksdb::Status WriteMarker(rocksdb::Env* env, const std::string& folder) {
   const std::string path = folder + "/" + kEngineMarkerName;
@@ -259,6 +214,46 @@ absl::Status CheckFormat(rocksdb::Env* env, const std::string& folder) {
 
 }  // namespace
 
+absl::Status ToStatus(const rocksdb::Status& status) {
+  if (status.ok()) return absl::OkStatus();
+  const std::string text = absl::StrCat("engine: ", status.ToString());
+  if (status.IsCorruption()) return absl::DataLossError(text);
+  if (status.IsNotFound()) return absl::NotFoundError(text);
+  if (status.IsInvalidArgument()) return absl::InvalidArgumentError(text);
+  if (status.IsNoSpace()) return absl::ResourceExhaustedError(text);
+  if (status.IsIOError() || status.IsBusy() || status.IsTryAgain() || status.IsTimedOut()) {
+    return absl::UnavailableError(text);
+  }
+  return absl::InternalError(text);
+}
+
+rocksdb::Options EngineOptions(const RocksKv::Options& options) {
+  rocksdb::Options out;
+  if (options.env != nullptr) out.env = options.env;
+  out.create_if_missing = true;
+  out.write_buffer_size = options.write_buffer_bytes;
+  out.max_write_buffer_number = kWriteBuffersMax;
+  out.level_compaction_dynamic_level_bytes = true;
+  out.compression = rocksdb::kLZ4Compression;
+  out.bottommost_compression = rocksdb::kZSTD;
+  // One writer, the event loop.
+  out.allow_concurrent_memtable_write = false;
+  out.max_background_jobs = 2;
+  // An error sticks, and the node stops and recovers: RocksDB does not try again
+  // behind our back, and a flush that was asked for always ends.
+  out.max_bgerror_resume_count = 0;
+  out.stats_dump_period_sec = 0;
+  out.stats_persist_period_sec = 0;
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes);
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
+  table.cache_index_and_filter_blocks = true;
+  table.pin_l0_filter_and_index_blocks_in_cache = true;
+  table.format_version = 5;
+  out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return out;
+}
+
 std::string EncodeEngineMarker(uint32_t version) {
   std::string out(kMarkerMagic);
   PutFixed32(&out, version);
@@ -297,6 +292,7 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   auto impl = std::make_unique<Impl>();
   impl->post = options.post;
   rocksdb::Options rocks = EngineOptions(options);
+  rocks.info_log = OpenInfoLog(options.folder);
   rocks.listeners.push_back(std::make_shared<FlushListener>(options.post, impl->tokens));
   rocksdb::DB* db = nullptr;
   const absl::Status opened = ToStatus(rocksdb::DB::Open(rocks, options.folder, &db));
@@ -335,6 +331,15 @@ absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   impl_->tokens->durable.Add(impl_->db->GetLatestSequenceNumber(), shard, index);
   return absl::OkStatus();
 }
+
+absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
+  rocksdb::IngestExternalFileOptions options;
+  options.move_files = true;
+  options.write_global_seqno = false;
+  return ToStatus(impl_->db->IngestExternalFile(files, options));
+}
+
+absl::Status RocksKv::VerifyFiles() const { return ToStatus(impl_->db->VerifyChecksum()); }
 
 std::unique_ptr<env::KvReader> RocksKv::Snapshot() {
   return std::make_unique<RocksSnapshot>(*impl_->db);

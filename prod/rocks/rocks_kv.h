@@ -18,6 +18,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "core/env/durable_tokens.h"
@@ -59,6 +60,11 @@ class RocksKv : public env::KvEngine {
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
+
+  // Adopts table files with disjoint key ranges, atomically and durably, and removes their names.
+  absl::Status Ingest(const std::vector<std::string>& files);
+  // Reads every table file and checks the checksum of each block.
+  absl::Status VerifyFiles() const;
 
  private:
   struct Impl;

@@ -6,21 +6,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <iterator>
 #include <map>
 #include <optional>
-#include <set>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "prod/env/os_random.h"
 
@@ -36,9 +31,17 @@ absl::Status Mistake(absl::string_view key, absl::string_view folder, absl::stri
   return absl::FailedPreconditionError(absl::StrCat(key, ": ", folder, ": ", what));
 }
 
+// A full disk may pass, whereas the other errors need a change by the operator.
+absl::Status SystemError(int error, absl::string_view what) {
+  const std::string text = absl::StrCat(what, ": ", std::strerror(error));
+  const bool full = error == ENOSPC || error == EDQUOT;
+  return full ? absl::ResourceExhaustedError(text) : absl::FailedPreconditionError(text);
+}
+
 absl::Status MakeFolder(absl::string_view key, const std::string& folder) {
   if (mkdir(folder.c_str(), 0700) == 0 || errno == EEXIST) return absl::OkStatus();
-  return Mistake(key, folder, absl::StrCat("can't make the folder: ", Reason()));
+  const int error = errno;
+  return SystemError(error, absl::StrCat(key, ": ", folder, ": cannot create the folder"));
 }
 
 bool IsEmptyOrMissing(const std::string& folder) {
@@ -51,66 +54,6 @@ bool IsEmptyOrMissing(const std::string& folder) {
   }
   closedir(dir);
   return empty;
-}
-
-// The first of what no data folder holds, for a message; empty where there is none.
-std::string ForeignFiles(const std::string& folder) {
-  constexpr absl::string_view kKnown[] = {".",      "..",   kMarkerName, kLockName,
-                                          "engine", "raft", "lost+found"};
-  constexpr size_t kShownMax = 3;
-  std::set<std::string> foreign;
-  DIR* const dir = opendir(folder.c_str());
-  if (dir == nullptr) return "";
-  while (const dirent* entry = readdir(dir)) {
-    const absl::string_view name = entry->d_name;
-    const absl::string_view known = absl::StripSuffix(name, ".new");  // a marker half made
-    if (std::find(std::begin(kKnown), std::end(kKnown), known) == std::end(kKnown)) {
-      foreign.insert(std::string(name));
-    }
-  }
-  closedir(dir);
-  std::string text;
-  size_t shown = 0;
-  for (const std::string& name : foreign) {
-    if (shown == kShownMax) {
-      return absl::StrCat(text, " and ", foreign.size() - kShownMax, " more");
-    }
-    absl::StrAppend(&text, shown++ == 0 ? "" : ", ", "'", absl::CHexEscape(name), "'");
-  }
-  return text;
-}
-
-// Unset where there is no marker.
-absl::StatusOr<std::optional<FolderMarker>> ReadMarker(const std::string& folder) {
-  const std::string file = absl::StrCat(folder, "/", kMarkerName);
-  std::FILE* const in = std::fopen(file.c_str(), "rb");
-  if (in == nullptr) {
-    if (errno == ENOENT) return std::optional<FolderMarker>();
-    return absl::FailedPreconditionError(absl::StrCat("can't read ", file, ": ", Reason()));
-  }
-  std::string text(kMarkerBytesMax, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), in));
-  std::fclose(in);
-  GRAPHDB_ASSIGN_OR_RETURN(FolderMarker marker, DecodeMarker(text, file));
-  return std::optional<FolderMarker>(std::move(marker));
-}
-
-// Whole or not at all, and durable before anything is written beside it.
-absl::Status WriteMarker(const std::string& folder, const FolderMarker& marker) {
-  const std::string file = absl::StrCat(folder, "/", kMarkerName);
-  const std::string fresh = file + ".new";
-  const std::string text = EncodeMarker(marker);
-  const int fd = open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  bool good = fd >= 0 && write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-              fsync(fd) == 0;
-  if (fd >= 0) close(fd);
-  good = good && rename(fresh.c_str(), file.c_str()) == 0;
-  const int dir = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  good = good && dir >= 0 && fsync(dir) == 0;
-  const std::string reason = Reason();
-  if (dir >= 0) close(dir);
-  if (good) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("can't write ", file, ": ", reason));
 }
 
 absl::Status CheckOwner(absl::string_view key, const std::string& folder,
@@ -150,15 +93,30 @@ struct Markers {
   bool data_owned() const { return data && !data->pair.empty(); }
 };
 
-// Reads only: the refusal where a node can't run on the folders as they are.
-absl::StatusOr<Markers> Inspect(const Folders& in) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> data, ReadMarker(in.data));
+absl::Status CheckNoRestoreUnfinished(const Folders& in, const std::optional<FolderMarker>& data) {
+  if (data && !data->restore.empty() && data->incremental) {
+    return Mistake(in.data_key, in.data,
+                   absl::StrCat("the incremental restore was not finished (last file: snapshot ",
+                                data->restore,
+                                "): apply the missing deltas with graphdb restore --incremental"));
+  }
   if (data && !data->restore.empty()) {
     return Mistake(
         in.data_key, in.data,
         absl::StrCat("the restore of snapshot ", data->restore,
                      " was not finished: run graphdb restore again, or remove ", in.data));
   }
+  const std::string staging = absl::StrCat(in.data, "/", kStagingName);
+  if (access(staging.c_str(), F_OK) != 0) return absl::OkStatus();
+  return Mistake(in.data_key, in.data,
+                 absl::StrCat("a restore was not finished: run graphdb restore again, or remove ",
+                              staging, " to start without it"));
+}
+
+// Reads only: the refusal where a node can't run on the folders as they are.
+absl::StatusOr<Markers> Inspect(const Folders& in) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> data, ReadMarker(in.data));
+  GRAPHDB_RETURN_IF_ERROR(CheckNoRestoreUnfinished(in, data));
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> log, ReadMarker(in.log));
   if (data) GRAPHDB_RETURN_IF_ERROR(CheckOwner(in.data_key, in.data, *data, "data", in.node));
   if (log) GRAPHDB_RETURN_IF_ERROR(CheckOwner(in.log_key, in.log, *log, "log", in.node));
@@ -204,9 +162,14 @@ absl::Status Settle(const Folders& in) {
 }  // namespace
 
 std::string EncodeMarker(const FolderMarker& marker) {
-  return absl::StrCat(kHeader, "\nformat ", marker.format, "\nkind ", marker.kind, "\nnode ",
-                      marker.node, "\npair ", marker.pair, "\n",
-                      marker.restore.empty() ? "" : absl::StrCat("restore ", marker.restore, "\n"));
+  std::string text = absl::StrCat(kHeader, "\nformat ", marker.format, "\nkind ", marker.kind,
+                                  "\nnode ", marker.node, "\npair ", marker.pair, "\n");
+  if (!marker.restore.empty()) absl::StrAppend(&text, "restore ", marker.restore, "\n");
+  if (marker.incremental) absl::StrAppend(&text, "incremental yes\n");
+  if (!marker.source.empty()) {
+    absl::StrAppend(&text, "source ", marker.source, "\nthrough ", marker.through, "\n");
+  }
+  return text;
 }
 
 absl::StatusOr<FolderMarker> DecodeMarker(absl::string_view text, const std::string& file) {
@@ -233,10 +196,46 @@ absl::StatusOr<FolderMarker> DecodeMarker(absl::string_view text, const std::str
   marker.node = fields["node"];
   marker.pair = fields["pair"];
   marker.restore = fields["restore"];
-  if (text.empty() || text.back() != '\n' || (marker.kind != "data" && marker.kind != "log")) {
+  marker.incremental = fields["incremental"] == "yes";
+  marker.source = fields["source"];
+  const bool numbers =
+      marker.source.empty() || absl::SimpleAtoi(fields["through"], &marker.through);
+  if (!numbers || text.back() != '\n' || (marker.kind != "data" && marker.kind != "log")) {
     return absl::DataLossError(absl::StrCat(file, ": damaged"));
   }
   return marker;
+}
+
+absl::StatusOr<std::optional<FolderMarker>> ReadMarker(const std::string& folder) {
+  const std::string file = absl::StrCat(folder, "/", kMarkerName);
+  std::FILE* const in = std::fopen(file.c_str(), "rb");
+  if (in == nullptr) {
+    if (errno == ENOENT) return std::optional<FolderMarker>();
+    return absl::FailedPreconditionError(absl::StrCat("cannot read ", file, ": ", Reason()));
+  }
+  std::string text(kMarkerBytesMax, '\0');
+  text.resize(std::fread(text.data(), 1, text.size(), in));
+  std::fclose(in);
+  GRAPHDB_ASSIGN_OR_RETURN(FolderMarker marker, DecodeMarker(text, file));
+  return std::optional<FolderMarker>(std::move(marker));
+}
+
+absl::Status WriteMarker(const std::string& folder, const FolderMarker& marker) {
+  const std::string file = absl::StrCat(folder, "/", kMarkerName);
+  const std::string fresh = file + ".new";
+  const std::string text = EncodeMarker(marker);
+  const int fd = open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  errno = fd < 0 ? errno : ENOSPC;  // a short write sets no error code
+  bool good = fd >= 0 && write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+              fsync(fd) == 0 && rename(fresh.c_str(), file.c_str()) == 0;
+  const int dir = good ? open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+  good = dir >= 0 && fsync(dir) == 0;
+  const int error = errno;
+  if (fd >= 0) close(fd);
+  if (dir >= 0) close(dir);
+  if (good) return absl::OkStatus();
+  unlink(fresh.c_str());
+  return SystemError(error, absl::StrCat("cannot write ", file));
 }
 
 DataFolder::~DataFolder() {
@@ -247,7 +246,10 @@ absl::Status DataFolder::Take(const std::string& key, const std::string& folder)
   GRAPHDB_RETURN_IF_ERROR(MakeFolder(key, folder));
   const std::string file = absl::StrCat(folder, "/", kLockName);
   const int fd = open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return Mistake(key, folder, absl::StrCat("can't open ", file, ": ", Reason()));
+  if (fd < 0) {
+    const int error = errno;
+    return SystemError(error, absl::StrCat(key, ": ", folder, ": cannot open ", file));
+  }
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     close(fd);
     return Mistake(key, folder, "is in use by another graphdb process");
@@ -273,40 +275,32 @@ absl::StatusOr<DataFolder> DataFolder::Open(const config::Config& config) {
   return folder;
 }
 
-absl::StatusOr<DataFolder> DataFolder::OpenForRestore(const std::string& data_dir,
-                                                      const std::string& snapshot_id) {
+absl::StatusOr<DataFolder> DataFolder::OpenForRestore(const std::string& data_dir) {
   constexpr char kKey[] = "--data-dir";
   if (data_dir.empty()) {
     return absl::InvalidArgumentError("--data-dir: got '', expected storage.data_dir of the node");
   }
   DataFolder folder;
   folder.data_ = data_dir;
-  const std::string foreign = ForeignFiles(data_dir);
-  if (!foreign.empty()) {
-    return Mistake(kKey, data_dir,
-                   absl::StrCat("holds files that are not GraphDB's: ", foreign,
-                                "; expected an empty folder"));
-  }
   GRAPHDB_RETURN_IF_ERROR(folder.Take(kKey, data_dir));
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> marker, ReadMarker(data_dir));
-  if (marker && !marker->pair.empty()) {
-    return Mistake(kKey, data_dir,
-                   absl::StrCat("holds the data of ", marker->node, "; expected an empty folder"));
+  if (marker && marker->kind != "data") {
+    return Mistake(kKey, data_dir, "is a log folder; expected storage.data_dir of the node");
   }
-  const bool no_engine = IsEmptyOrMissing(folder.engine_folder());
-  if (!marker && !no_engine) {
+  if (marker && !marker->pair.empty()) {
+    return Mistake(
+        kKey, data_dir,
+        absl::StrCat("node ", marker->node,
+                     " has already run on this folder, so it may hold writes of its own; "
+                     "load the file into the running cluster with graphdb-cli import, or "
+                     "restore into an empty folder"));
+  }
+  if (!marker && folder.HasEngine()) {
     return Mistake(kKey, data_dir, absl::StrCat("holds data but no ", kMarkerName));
   }
-  const bool whole = marker && marker->restore.empty() && !no_engine;
-  if (!whole) {
-    GRAPHDB_RETURN_IF_ERROR(WriteMarker(data_dir, {kFolderFormat, "data", "", "", snapshot_id}));
-  }
-  GRAPHDB_RETURN_IF_ERROR(MakeFolder(kKey, folder.engine_folder()));
   return folder;
 }
 
-absl::Status DataFolder::FinishRestore() const {
-  return WriteMarker(data_, {kFolderFormat, "data", "", ""});
-}
+bool DataFolder::HasEngine() const { return !IsEmptyOrMissing(engine_folder()); }
 
 }  // namespace graphdb::prod

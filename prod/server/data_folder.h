@@ -6,11 +6,14 @@
 // docs/formats/data-folder.md.
 //
 // Errors are the operator's: kFailedPrecondition and kInvalidArgument name the
-// key, the folder and what was expected; kDataLoss for a damaged marker.
+// key, the folder and what was expected; kDataLoss for a damaged marker;
+// kResourceExhausted for a full disk.
 //
 // The locks go with the object. Not synchronised.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +27,8 @@ namespace graphdb::prod {
 
 inline constexpr char kMarkerName[] = "GRAPHDB-FOLDER";
 inline constexpr char kLockName[] = "LOCK";
+// In the data folder while a restore runs, and after one was killed.
+inline constexpr char kStagingName[] = "graphdb-restore.tmp";
 inline constexpr int kFolderFormat = 1;
 
 struct FolderMarker {
@@ -32,6 +37,11 @@ struct FolderMarker {
   std::string node;          // node_id; empty after a restore, until the first start
   std::string pair;          // the same in both folders; empty as node is
   std::string restore = {};  // the snapshot whose restore has begun and not ended; else empty
+  bool incremental = false;  // with `restore`: the base is complete, and a delta is missing
+  // From a restore until the first start: the source database and the timestamp that the restores
+  // have reached. A repair needs them if the engine's own record is damaged.
+  std::string source = {};
+  uint64_t through = 0;
 
   friend bool operator==(const FolderMarker&, const FolderMarker&) = default;
 };
@@ -39,6 +49,10 @@ struct FolderMarker {
 std::string EncodeMarker(const FolderMarker& marker);
 // kDataLoss; kFailedPrecondition where the format is newer.
 absl::StatusOr<FolderMarker> DecodeMarker(absl::string_view text, const std::string& file);
+// Unset if the folder has no marker.
+absl::StatusOr<std::optional<FolderMarker>> ReadMarker(const std::string& folder);
+// Atomic and durable.
+absl::Status WriteMarker(const std::string& folder, const FolderMarker& marker);
 
 class DataFolder {
  public:
@@ -46,12 +60,11 @@ class DataFolder {
   // What Open says of the markers; makes nothing and takes no lock, so that it may be
   // asked while the node runs.
   static absl::Status Check(const config::Config& config);
-  // For `graphdb restore` of this snapshot: the data folder alone, which no node
-  // was started on. From here on it is half restored, and no node starts on it,
-  // until FinishRestore; one that holds a whole restore stays as it is.
-  static absl::StatusOr<DataFolder> OpenForRestore(const std::string& data_dir,
-                                                   const std::string& snapshot_id);
-  absl::Status FinishRestore() const;
+  // For `graphdb restore`: creates and locks the data folder alone, and refuses it if a node has
+  // run on it. Apart from the lock file, nothing in it is changed.
+  static absl::StatusOr<DataFolder> OpenForRestore(const std::string& data_dir);
+  // Whether the engine's folder holds any file.
+  bool HasEngine() const;
   ~DataFolder();
   DataFolder(DataFolder&& other) noexcept
       : data_(std::move(other.data_)),
@@ -60,7 +73,7 @@ class DataFolder {
     other.locks_.clear();
   }
 
-  // Sub-folders for engine and log; they exist.
+  // Sub-folders for the engine and the log. Open creates them.
   std::string engine_folder() const { return data_ + "/engine"; }
   std::string log_folder() const { return log_ + "/log"; }
 

@@ -36,11 +36,6 @@ class DataFolderTest : public ::testing::Test {
     std::ofstream(root_ + name) << text;
   }
 
-  std::string ReadText(const std::string& name) {
-    std::ifstream in(root_ + name);
-    return std::string(std::istreambuf_iterator<char>(in), {});
-  }
-
   const std::string root_ = FreshFolder();
 };
 
@@ -107,21 +102,19 @@ TEST_F(DataFolderTest, AStartThatWasCutOffGoesOn) {
 }
 
 TEST_F(DataFolderTest, ARestoredFolderIsAdoptedOnce) {
-  {
-    const absl::StatusOr<DataFolder> restore = DataFolder::OpenForRestore(root_ + "/data", "5a");
-    ASSERT_TRUE(restore.ok()) << restore.status();
-    Write("/data/engine/x", "1");
-    ASSERT_TRUE(restore->FinishRestore().ok());
-  }
-  ASSERT_TRUE(DataFolder::OpenForRestore(root_ + "/data", "5b").ok()) << "it may be run again";
+  const std::string text =
+      "graphdb folder\nformat 1\nkind data\nnode \npair \nsource cc\nthrough 9\n";
+  EXPECT_EQ(EncodeMarker({kFolderFormat, "data", "", "", "", false, "cc", 9}), text);
+  Write("/data/GRAPHDB-FOLDER", text);
+  Write("/data/engine/x", "1");
+  ASSERT_TRUE(DataFolder::OpenForRestore(root_ + "/data").ok()) << "it may be run again";
   ASSERT_EQ(Refusal(), "") << "and changes nothing by itself";
-  EXPECT_THAT(DataFolder::OpenForRestore(root_ + "/data", "5a").status().ToString(),
-              HasSubstr("/data: holds the data of a; expected an empty folder"));
+  EXPECT_THAT(DataFolder::OpenForRestore(root_ + "/data").status().ToString(),
+              HasSubstr("/data: node a has already run on this folder"));
 }
 
 TEST_F(DataFolderTest, HalfARestoreIsRefusedByName) {
-  // As a kill leaves it before anything is in the engine.
-  ASSERT_TRUE(DataFolder::OpenForRestore(root_ + "/data", "5a").ok());
+  Write("/data/GRAPHDB-FOLDER", "graphdb folder\nformat 1\nkind data\nnode \npair \nrestore 5a\n");
   const std::string refusal =
       absl::StrCat("FAILED_PRECONDITION: c.yaml:3:11: storage.data_dir: ", root_,
                    "/data: the restore of snapshot 5a was "
@@ -129,25 +122,13 @@ TEST_F(DataFolderTest, HalfARestoreIsRefusedByName) {
                    root_, "/data");
   EXPECT_EQ(Refusal(), refusal);
   EXPECT_EQ(Refusal(), refusal) << "nothing was changed by it";
-  {
-    const absl::StatusOr<DataFolder> again = DataFolder::OpenForRestore(root_ + "/data", "5b");
-    ASSERT_TRUE(again.ok()) << again.status();
-    EXPECT_THAT(ReadText("/data/GRAPHDB-FOLDER"), HasSubstr("restore 5b\n"));
-    ASSERT_TRUE(again->FinishRestore().ok());
-  }
-  // What was whole isn't any more where its engine was taken away.
-  ASSERT_TRUE(DataFolder::OpenForRestore(root_ + "/data", "5c").ok());
-  EXPECT_THAT(Refusal(), HasSubstr("the restore of snapshot 5c was not finished"));
 }
 
-TEST_F(DataFolderTest, ARestoreTakesNoFolderOfOthers) {
-  for (const char* name : {"d", "c", "b", "a"}) Write(absl::StrCat("/data/", name), "1");
-  const absl::Status refused = DataFolder::OpenForRestore(root_ + "/data", "5a").status();
-  EXPECT_THAT(refused.ToString(),
-              HasSubstr("/data: holds files that are not GraphDB's: 'a', 'b', 'c' and 1 more; "
-                        "expected an empty folder"));
-  EXPECT_FALSE(std::filesystem::exists(root_ + "/data/LOCK")) << "nothing is left there";
-  EXPECT_THAT(DataFolder::OpenForRestore("", "5a").status().ToString(),
+TEST_F(DataFolderTest, ARestoreTakesNoEngineOfOthers) {
+  Write("/data/engine/x", "1");
+  EXPECT_THAT(DataFolder::OpenForRestore(root_ + "/data").status().ToString(),
+              HasSubstr("/data: holds data but no GRAPHDB-FOLDER"));
+  EXPECT_THAT(DataFolder::OpenForRestore("").status().ToString(),
               HasSubstr("--data-dir: got '', expected storage.data_dir"));
 }
 

@@ -1,5 +1,6 @@
 #include "prod/server/restore_command.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -7,63 +8,140 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/restore.h"
-#include "core/migrate/verify.h"
 #include "prod/env/event_loop.h"
 #include "prod/env/file_import_source.h"
 #include "prod/env/system_clock.h"
-#include "prod/rocks/rocks_kv.h"
-#include "prod/server/data_folder.h"
+#include "prod/rocks/sst_bulk_load.h"
+#include "prod/server/restore_target.h"
+#include "prod/terminal/progress.h"
 
 namespace graphdb::prod {
 namespace {
 
-absl::Status InFile(const std::string& file, const absl::Status& status) {
-  if (status.ok()) return status;
-  return absl::Status(status.code(), absl::StrCat(file, ": ", status.message()));
+using migrate::Restore;
+using storage::RestoreMarker;
+
+// The progress line on a terminal. Each phase has its own rate and remaining time.
+class Phases {
+ public:
+  void Read(uint64_t bytes, std::optional<double> fraction) {
+    Enter("Reading", "bytes", bytes).Update(bytes, fraction);
+  }
+  void Count(const char* phase, uint64_t done, uint64_t total) {
+    const double fraction =
+        static_cast<double>(done) / static_cast<double>(std::max<uint64_t>(total, 1));
+    Enter(phase, "entries", done).Update(done, std::min(fraction, 1.0));
+  }
+
+ private:
+  terminal::Progress& Enter(absl::string_view phase, const char* unit, uint64_t done) {
+    if (phase != phase_ || done < done_) line_.emplace(std::string(phase), unit);
+    phase_ = phase;
+    done_ = done;
+    return *line_;
+  }
+
+  absl::string_view phase_;
+  uint64_t done_ = 0;
+  std::optional<terminal::Progress> line_;
+};
+
+// Returns the text of the snapshot or delta, which the restore reads once from start to end.
+absl::StatusOr<std::unique_ptr<env::ImportSource>> OpenInput(const RestoreOptions& options,
+                                                             Phases& phases) {
+  return FileImportSource::Open(
+      options.snapshot_file,
+      [&phases](uint64_t bytes, std::optional<double> fraction) { phases.Read(bytes, fraction); });
+}
+
+absl::Status About(absl::string_view subject, const absl::Status& status) {
+  return absl::Status(status.code(), absl::StrCat(subject, ": ", status.message()));
+}
+
+std::string Report(const RestoreOptions& options, const Restore& restore,
+                   const RestoreMarker& marker, const std::string& damage) {
+  const std::string graph = absl::StrCat(marker.nodes, " nodes and ", marker.edges,
+                                         " edges at timestamp ", marker.to_seq.value());
+  const std::string& folder = options.data_dir;
+  const std::string& file = restore.header().snapshot_id;
+  std::string text;
+  if (restore.outcome() == Restore::Outcome::kRepaired || !damage.empty()) {
+    text = absl::StrCat("repaired ", folder, ": ", damage.empty() ? restore.difference() : damage,
+                        "\n");
+  } else if (restore.outcome() == Restore::Outcome::kUnchanged) {
+    text = absl::StrCat(folder, " already holds everything in ",
+                        options.incremental ? "delta " : "snapshot ", file, "\n");
+  } else if (options.incremental) {
+    text = absl::StrCat("applied delta ", file, "\n");
+  }
+  if (options.force_consistency) absl::StrAppend(&text, "verified every node and relationship\n");
+  if (options.incremental) {
+    absl::StrAppend(&text, "last snapshot ", marker.snapshot_id, ", id bound ", marker.id_bound,
+                    "\n");
+  }
+  absl::StrAppend(&text, "restored ", graph, " into ", folder, ", digest ", marker.digest, "\n");
+  if (marker.state != RestoreMarker::State::kComplete) {
+    absl::StrAppend(&text, "warning: the folder lacks the changes from timestamp ",
+                    marker.to_seq.value(), " to ", marker.pending_through.value(),
+                    ", and no node starts on it until you apply them with --incremental\n");
+  }
+  return text;
 }
 
 }  // namespace
 
 absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<FileImportSource> source,
-                           FileImportSource::Open(options.snapshot_file));
-  // Before the folder is touched: a file that is not whole leaves no trace.
-  const auto read = [&source](uint64_t offset, uint64_t bytes) {
-    return source->Read(offset, bytes);
-  };
-  const absl::StatusOr<migrate::SnapshotSummary> verified = migrate::VerifySnapshot(read);
-  if (!verified.ok()) return InFile(options.snapshot_file, verified.status());
-  GRAPHDB_ASSIGN_OR_RETURN(
-      const DataFolder folder,
-      DataFolder::OpenForRestore(options.data_dir, verified->header.snapshot_id));
+  Phases phases;
+  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<env::ImportSource> source,
+                           OpenInput(options, phases));
   SystemClock clock;
   EventLoop loop(&clock);
-  RocksKv::Options kv_options;
-  kv_options.folder = folder.engine_folder();
-  kv_options.post = [&loop](absl::AnyInvocable<void()> callback) {
-    loop.Post("io.done", std::move(callback));
+  const Restore* running = nullptr;
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RestoreTarget> target,
+      RestoreTarget::Open({
+          .data_dir = options.data_dir,
+          .incremental = options.incremental,
+          .force_consistency = options.force_consistency,
+          .post =
+              [&loop](RocksKv::Callback callback) { loop.Post("io.done", std::move(callback)); },
+          .snapshot_id = [&running] { return running->header().snapshot_id; },
+      }));
+
+  SstBulkLoad::Options load_options;
+  load_options.folder = target->staging_folder();
+  load_options.ingest = [&target](const auto& files) { return target->Ingest(files); };
+  load_options.on_progress = [&phases](uint64_t done, uint64_t total) {
+    phases.Count("Writing", done, total);
   };
-  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<RocksKv> kv, RocksKv::Open(std::move(kv_options)));
-  std::optional<absl::StatusOr<storage::RestoreMarker>> result;
-  auto restore = std::make_shared<migrate::Restore>(
-      *source, *kv, loop, [&](absl::StatusOr<storage::RestoreMarker> marker) {
-        result.emplace(std::move(marker));
-        loop.Stop();
-      });
-  loop.Post("restore.start", [&restore] { restore->Start(); });
+  SstBulkLoad load(loop, std::move(load_options));
+
+  Restore::Options restore_options;
+  restore_options.incremental = options.incremental;
+  restore_options.force_consistency = options.force_consistency;
+  restore_options.lost_marker = target->RecordedOrigin();
+  restore_options.on_check = [&phases](uint64_t done, uint64_t total) {
+    phases.Count("Checking", done, total);
+  };
+  absl::StatusOr<RestoreMarker> marker;
+  const auto restore = std::make_shared<Restore>(Restore::Ports{*source, *target, load, loop},
+                                                 std::move(restore_options),
+                                                 [&](absl::StatusOr<RestoreMarker> result) {
+                                                   marker = std::move(result);
+                                                   loop.Stop();
+                                                 });
+  running = restore.get();
+  restore->Start();
   loop.Run();
   loop.DropAll();
-  restore.reset();
-  if (absl::IsFailedPrecondition(result->status())) {
-    // The file is fine: it is the folder that holds something else.
-    return InFile(absl::StrCat("--data-dir: ", options.data_dir), result->status());
+
+  if (!marker.ok()) {
+    return About(
+        restore->file_at_fault() ? options.snapshot_file : "--data-dir: " + options.data_dir,
+        marker.status());
   }
-  if (!result->ok()) return InFile(options.snapshot_file, result->status());
-  GRAPHDB_RETURN_IF_ERROR(folder.FinishRestore());
-  const storage::RestoreMarker& marker = **result;
-  return absl::StrCat("restored ", marker.nodes, " nodes and ", marker.edges,
-                      " edges at timestamp ", marker.to_seq.value(), " into ", options.data_dir,
-                      ", digest ", marker.digest, "\n");
+  GRAPHDB_RETURN_IF_ERROR(target->Finish(*marker));
+  return Report(options, *restore, *marker, target->damage());
 }
 
 }  // namespace graphdb::prod

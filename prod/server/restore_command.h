@@ -1,8 +1,8 @@
-// RestoreCommand: `graphdb restore`: a snapshot file into the data folder of a
-// node that belongs to no cluster and is not running. core/migrate does the
-// work; here are the folder, the engine and the loop around it.
+// `graphdb restore`: loads a snapshot or a delta into the data folder of a node that has never
+// been started. core/migrate/restore.h does the work; this file connects it to the input file, the
+// folder and the terminal.
 //
-// The calling thread runs the loop until the restore ends.
+// The calling thread runs an event loop until the restore ends.
 #pragma once
 
 #include <string>
@@ -14,11 +14,13 @@ namespace graphdb::prod {
 struct RestoreOptions {
   std::string snapshot_file;
   std::string data_dir;
+  bool incremental = false;
+  bool force_consistency = false;
 };
 
-// What was restored, for people. Errors: the operator's (kInvalidArgument,
-// kFailedPrecondition), kDataLoss for a damaged file; nothing is changed by
-// either.
+// Returns the report for the user. kInvalidArgument and kFailedPrecondition (a mistake of the
+// operator) and a damaged file (kDataLoss) change nothing. After other errors, such as a full disk,
+// the same command can be run again.
 absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options);
 
 }  // namespace graphdb::prod

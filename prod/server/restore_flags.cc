@@ -11,8 +11,15 @@ namespace graphdb::prod {
 CLI::App* AddRestoreCommand(CLI::App& app, RestoreOptions* options) {
   CLI::App* const restore = app.add_subcommand(
       "restore", "Load a snapshot into the data folder of a node that has never been started.");
-  restore->add_option("--snapshot", options->snapshot_file, "snapshot file")->required();
+  restore
+      ->add_option("--snapshot", options->snapshot_file,
+                   "snapshot or delta file, plain, gzip or zstd; - for standard input")
+      ->required();
   restore->add_option("--data-dir", options->data_dir, "storage.data_dir of the node")->required();
+  restore->add_flag("--incremental", options->incremental,
+                    "the file is a delta; apply it to the snapshot restored earlier");
+  restore->add_flag("--force-consistency", options->force_consistency,
+                    "verify the whole folder, and repair it if the file is a full snapshot");
   return restore;
 }
 

@@ -148,22 +148,20 @@ TEST_F(SnapshotFilesTest, NoNodeStartsOnARestoreThatWasKilled) {
   TestCluster cluster(OneNode());
   const std::string data = cluster.folder(0) + "/data";
   ChildProcess restore({RestoreArguments(Path("big.json"), data), "", Path("err")});
-  ASSERT_TRUE(WaitForFile(data + "/GRAPHDB-FOLDER")) << ReadWholeFile(Path("err"));
+  ASSERT_TRUE(WaitForFile(data + "/graphdb-restore.tmp")) << ReadWholeFile(Path("err"));
   restore.Signal(SIGKILL);
   ASSERT_EQ(restore.Wait(Duration::Seconds(20)), 128 + SIGKILL);
 
   // Nobody waits for the end of one that was a mistake.
   ChildProcess other({RestoreArguments(Path("big.json"), Path("other")), "", Path("err")});
-  ASSERT_TRUE(WaitForFile(Path("other/GRAPHDB-FOLDER"))) << ReadWholeFile(Path("err"));
+  ASSERT_TRUE(WaitForFile(Path("other/graphdb-restore.tmp"))) << ReadWholeFile(Path("err"));
   other.Signal(SIGINT);
   EXPECT_EQ(other.Wait(Duration::Seconds(20)), 128 + SIGINT);
 
   cluster.Start(0);
   EXPECT_EQ(cluster.process(0)->Wait(Duration::Seconds(20)), 2) << cluster.log(0);
-  EXPECT_THAT(
-      cluster.log(0),
-      HasSubstr(absl::StrCat("the restore of snapshot ", std::string(32, 'a'),
-                             " was not finished: run graphdb restore again, or remove ", data)));
+  EXPECT_THAT(cluster.log(0),
+              HasSubstr(" was not finished: run graphdb restore again, or remove " + data));
   const Finished again = RunProgram(RestoreArguments(Path("big.json"), data), folder_);
   EXPECT_EQ(again.code, 0) << again.err;
   EXPECT_THAT(again.out, HasSubstr("restored 100000 nodes and 0 edges"));

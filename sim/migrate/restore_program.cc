@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "sim/env/sim_bulk_load.h"
+
 namespace graphdb::sim {
 namespace {
 
@@ -38,13 +40,17 @@ class JobSource : public env::ImportSource {
 
 class RestoreProgram final : public IdleProgram {
  public:
-  RestoreProgram(RestoreJob* job, env::Env& env) : job_(*job), env_(env), source_(job) {}
+  RestoreProgram(RestoreJob* job, env::Env& env)
+      : job_(*job), env_(env), source_(job), load_(env.kv, env.scheduler, job->batch) {}
 
   absl::Status Start() override {
+    migrate::Restore::Options options;
+    options.incremental = job_.incremental;
+    options.force_consistency = job_.force_consistency;
+    options.limits = LimitsOf(job_);
     auto restore = std::make_shared<migrate::Restore>(
-        source_, env_.kv, env_.scheduler,
-        [this](absl::StatusOr<storage::RestoreMarker> marker) { job_.result = std::move(marker); },
-        LimitsOf(job_));
+        migrate::Restore::Ports{source_, env_.kv, load_, env_.scheduler}, std::move(options),
+        [this](absl::StatusOr<storage::RestoreMarker> marker) { job_.result = std::move(marker); });
     restore->Start();
     return absl::OkStatus();
   }
@@ -53,13 +59,13 @@ class RestoreProgram final : public IdleProgram {
   RestoreJob& job_;
   env::Env& env_;
   JobSource source_;
+  SimBulkLoad load_;
 };
 
 }  // namespace
 
 migrate::Restore::Limits LimitsOf(const RestoreJob& job) {
   migrate::Restore::Limits limits;
-  limits.batch_elements = job.batch;
   limits.compare_entries = job.batch;
   limits.piece_bytes = uint64_t{job.batch} * 200;
   return limits;

@@ -19,6 +19,8 @@ namespace graphdb::sim {
 // What the command was given, and what it said. Outlives the programs.
 struct RestoreJob {
   std::string file;
+  bool incremental = false;
+  bool force_consistency = false;
   uint32_t read_error_percent = 0;
   uint32_t batch = 512;
   Random rng{0};

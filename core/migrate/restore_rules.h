@@ -1,0 +1,47 @@
+// The rules of a restore: which file may go into which folder, and what the marker says
+// afterwards (rule M1, docs/formats/restore-marker.md).
+//
+// Refusals are kFailedPrecondition and say what to do instead.
+// Functions without state; deterministic thread only.
+#pragma once
+
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/env/kv_engine.h"
+#include "core/migrate/restore_entries.h"
+#include "core/migrate/snapshot_reader.h"
+#include "core/storage/restore_marker.h"
+
+namespace graphdb::migrate {
+
+// What an engine holds before a restore.
+struct FolderState {
+  std::optional<storage::RestoreMarker> marker;
+  bool has_elements = false;
+
+  // Whether the engine holds a whole graph at marker->to_seq.
+  bool has_base() const {
+    return marker.has_value() && marker->state != storage::RestoreMarker::State::kInProgress;
+  }
+};
+
+// Refuses an engine that holds anything that no restore wrote. With `repair`, a marker that is
+// damaged or missing is no reason to refuse.
+absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repair);
+
+// Refuses a delta unless `incremental` is set, and a full snapshot if it is.
+absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental);
+absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& header, bool repair);
+absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header);
+
+// The marker once the snapshot has replaced the folder's graph. If the folder was further ahead,
+// the marker is kDeltaPending, so that no node starts without the changes in between.
+storage::RestoreMarker MarkerAfterSnapshot(const FolderState& folder, const SnapshotSummary& file);
+// The marker once the delta is applied. `change` is DeltaCheck's result.
+absl::StatusOr<storage::RestoreMarker> MarkerAfterDelta(const storage::RestoreMarker& base,
+                                                        const SnapshotSummary& file,
+                                                        const GraphSums& change);
+
+}  // namespace graphdb::migrate

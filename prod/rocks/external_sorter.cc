@@ -1,0 +1,270 @@
+#include "prod/rocks/external_sorter.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
+#include "core/base/status_macros.h"
+
+namespace graphdb::prod {
+namespace {
+
+// An entry is the sizes of its key and value, four bytes each, then the key, then the value.
+constexpr size_t kHeadBytes = 8;
+constexpr size_t kWriteBytes = size_t{256} << 10;
+constexpr size_t kRunsPerDoubling = 8;
+
+size_t EntryBytes(const char* entry) {
+  return kHeadBytes + LoadFixed32(entry) + LoadFixed32(entry + 4);
+}
+absl::string_view KeyOf(const char* entry) { return {entry + kHeadBytes, LoadFixed32(entry)}; }
+absl::string_view ValueOf(const char* entry) {
+  return {entry + kHeadBytes + LoadFixed32(entry), LoadFixed32(entry + 4)};
+}
+
+// An entry with the first 16 bytes of its key as numbers, which decide most comparisons.
+struct EntryRef {
+  uint64_t high = 0;
+  uint64_t low = 0;
+  const char* entry = nullptr;
+
+  static EntryRef Of(const char* entry) {
+    const absl::string_view key = KeyOf(entry);
+    char padded[16] = {};
+    const char* prefix = key.data();
+    if (key.size() < sizeof(padded)) {
+      std::memcpy(padded, key.data(), key.size());
+      prefix = padded;
+    }
+    return {LoadBig64(prefix), LoadBig64(prefix + 8), entry};
+  }
+
+  // Keys ascend; the values of one key descend.
+  friend bool operator<(const EntryRef& a, const EntryRef& b) {
+    if (a.high != b.high) return a.high < b.high;
+    if (a.low != b.low) return a.low < b.low;
+    const int order = KeyOf(a.entry).compare(KeyOf(b.entry));
+    return order != 0 ? order < 0 : ValueOf(a.entry) > ValueOf(b.entry);
+  }
+};
+
+absl::Status IoError(absl::string_view action, const std::string& file, int error) {
+  const std::string text =
+      absl::StrCat("cannot ", action, " ", file, ": ", std::generic_category().message(error));
+  const bool full = error == ENOSPC || error == EDQUOT;
+  return full ? absl::ResourceExhaustedError(text) : absl::UnavailableError(text);
+}
+
+}  // namespace
+
+struct ExternalSorter::Buffer {
+  std::string entries;
+  std::vector<EntryRef> order;
+};
+
+// Reads the entries of one run from an offset on.
+class ExternalSorter::RunReader {
+ public:
+  RunReader(const ExternalSorter& sorter, uint64_t begin, uint64_t end)
+      : sorter_(sorter), offset_(begin), end_(end) {}
+
+  // Moves to the first or next entry. False at the end of the run or after an error.
+  bool Next() {
+    if (current_.entry != nullptr) at_ += EntryBytes(current_.entry);
+    if (at_ == buffer_.size() && offset_ == end_) return false;
+    if (!Need(kHeadBytes) || !Need(EntryBytes(buffer_.data() + at_))) return false;
+    current_ = EntryRef::Of(buffer_.data() + at_);
+    return true;
+  }
+  const EntryRef& current() const { return current_; }
+  const absl::Status& status() const { return status_; }
+
+ private:
+  bool Need(size_t bytes) { return buffer_.size() - at_ >= bytes || Fill(bytes); }
+
+  bool Fill(size_t bytes) {
+    buffer_.erase(0, std::exchange(at_, 0));
+    size_t filled = buffer_.size();
+    const uint64_t available = filled + (end_ - offset_);
+    if (available < bytes) return Fail(EIO);
+    buffer_.resize(std::min(available, std::max(bytes, sorter_.limits_.read_buffer_bytes)));
+    while (filled < buffer_.size()) {
+      const ssize_t n = pread(sorter_.descriptor_, buffer_.data() + filled, buffer_.size() - filled,
+                              static_cast<off_t>(offset_));
+      if (n < 0 && errno == EINTR) continue;
+      if (n <= 0) return Fail(n < 0 ? errno : EIO);
+      filled += static_cast<size_t>(n);
+      offset_ += static_cast<size_t>(n);
+    }
+    return true;
+  }
+
+  bool Fail(int error) {
+    status_ = IoError("read", sorter_.file_, error);
+    return false;
+  }
+
+  const ExternalSorter& sorter_;
+  uint64_t offset_;
+  const uint64_t end_;
+  std::string buffer_;
+  size_t at_ = 0;
+  EntryRef current_;
+  absl::Status status_;
+};
+
+absl::StatusOr<std::unique_ptr<ExternalSorter>> ExternalSorter::Create(const std::string& file,
+                                                                       const Limits& limits) {
+  const int descriptor = open(file.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (descriptor < 0) return IoError("create", file, errno);
+  std::unique_ptr<ExternalSorter> sorter(new ExternalSorter(file, descriptor, limits));
+  if (unlink(file.c_str()) != 0) return IoError("unlink", file, errno);
+  return sorter;
+}
+
+ExternalSorter::ExternalSorter(std::string file, int descriptor, const Limits& limits)
+    : file_(std::move(file)),
+      descriptor_(descriptor),
+      limits_(limits),
+      run_bytes_(limits.first_run_bytes),
+      filling_(std::make_unique<Buffer>()),
+      writing_(std::make_unique<Buffer>()) {
+  filling_->entries.reserve(run_bytes_);
+}
+
+ExternalSorter::~ExternalSorter() {
+  AwaitRun().IgnoreError();
+  close(descriptor_);
+}
+
+absl::Status ExternalSorter::Add(absl::string_view key, absl::string_view value) {
+  const size_t bytes = kHeadBytes + key.size() + value.size();
+  if (filling_->entries.size() + bytes > run_bytes_) GRAPHDB_RETURN_IF_ERROR(StartRun());
+  std::string& entries = filling_->entries;
+  PutFixed64(&entries, uint64_t{value.size()} << 32 | key.size());
+  entries.append(key.data(), key.size());
+  entries.append(value.data(), value.size());
+  return absl::OkStatus();
+}
+
+absl::Status ExternalSorter::StartRun() {
+  GRAPHDB_RETURN_IF_ERROR(AwaitRun());
+  if (filling_->entries.empty()) return absl::OkStatus();
+  if ((runs_.size() + 1) % kRunsPerDoubling == 0) {
+    run_bytes_ = std::min(2 * run_bytes_, limits_.run_bytes_max);
+  }
+  std::swap(filling_, writing_);
+  filling_->entries.clear();
+  filling_->entries.reserve(run_bytes_);
+  writer_ = std::async(std::launch::async, [this] { return WriteRun(writing_.get()); });
+  return absl::OkStatus();
+}
+
+absl::Status ExternalSorter::AwaitRun() {
+  return writer_.valid() ? writer_.get() : absl::OkStatus();
+}
+
+absl::Status ExternalSorter::Finish() {
+  GRAPHDB_RETURN_IF_ERROR(StartRun());
+  GRAPHDB_RETURN_IF_ERROR(AwaitRun());
+  filling_.reset();
+  writing_.reset();
+  return absl::OkStatus();
+}
+
+absl::Status ExternalSorter::WriteRun(Buffer* buffer) {
+  buffer->order.clear();
+  const char* const end = buffer->entries.data() + buffer->entries.size();
+  for (const char* entry = buffer->entries.data(); entry < end; entry += EntryBytes(entry)) {
+    buffer->order.push_back(EntryRef::Of(entry));
+  }
+  std::sort(buffer->order.begin(), buffer->order.end());
+  Run run;
+  std::string out;
+  for (const EntryRef& ref : buffer->order) {
+    const uint64_t offset = file_bytes_ + out.size();
+    if (run.index.empty() || offset - run.index.back().offset >= limits_.index_step_bytes) {
+      run.index.push_back({std::string(KeyOf(ref.entry)), offset});
+    }
+    out.append(ref.entry, EntryBytes(ref.entry));
+    if (out.size() < kWriteBytes) continue;
+    GRAPHDB_RETURN_IF_ERROR(Append(out));
+    out.clear();
+  }
+  GRAPHDB_RETURN_IF_ERROR(Append(out));
+  run.end = file_bytes_;
+  runs_.push_back(std::move(run));
+  return absl::OkStatus();
+}
+
+absl::Status ExternalSorter::Append(absl::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t n = write(descriptor_, bytes.data(), bytes.size());
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) return IoError("write", file_, errno);
+    bytes.remove_prefix(static_cast<size_t>(n));
+    file_bytes_ += static_cast<size_t>(n);
+  }
+  return absl::OkStatus();
+}
+
+std::vector<std::string> ExternalSorter::SplitKeys(size_t parts) const {
+  std::vector<absl::string_view> sample;
+  for (const Run& run : runs_) {
+    for (const IndexEntry& entry : run.index) sample.emplace_back(entry.key);
+  }
+  std::sort(sample.begin(), sample.end());
+  std::vector<std::string> keys;
+  for (size_t part = 1; part < parts && !sample.empty(); ++part) {
+    const absl::string_view key = sample[part * sample.size() / parts];
+    if (key != (keys.empty() ? sample.front() : keys.back())) keys.emplace_back(key);
+  }
+  return keys;
+}
+
+absl::Status ExternalSorter::Merge(absl::string_view lower, const std::optional<std::string>& upper,
+                                   Visit visit) const {
+  std::vector<RunReader> readers;
+  readers.reserve(runs_.size());
+  std::vector<RunReader*> heap;
+  for (const Run& run : runs_) {
+    auto from = std::partition_point(run.index.begin(), run.index.end(),
+                                     [lower](const IndexEntry& e) { return e.key < lower; });
+    if (from != run.index.begin()) --from;
+    RunReader& reader = readers.emplace_back(*this, from->offset, run.end);
+    bool more = reader.Next();
+    while (more && KeyOf(reader.current().entry) < lower) more = reader.Next();
+    GRAPHDB_RETURN_IF_ERROR(reader.status());
+    if (more) heap.push_back(&reader);
+  }
+  const auto later = [](RunReader* a, RunReader* b) { return b->current() < a->current(); };
+  std::make_heap(heap.begin(), heap.end(), later);
+  std::optional<std::string> last_key;
+  while (!heap.empty()) {
+    RunReader& reader = *heap.front();
+    const absl::string_view key = KeyOf(reader.current().entry);
+    if (upper.has_value() && key >= *upper) break;
+    if (!last_key.has_value() || key != *last_key) {
+      GRAPHDB_RETURN_IF_ERROR(visit(key, ValueOf(reader.current().entry)));
+      if (!last_key.has_value()) last_key.emplace();
+      last_key->assign(key.data(), key.size());
+    }
+    std::pop_heap(heap.begin(), heap.end(), later);
+    if (reader.Next()) {
+      std::push_heap(heap.begin(), heap.end(), later);
+    } else {
+      GRAPHDB_RETURN_IF_ERROR(reader.status());
+      heap.pop_back();
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace graphdb::prod

@@ -1,0 +1,110 @@
+// Goal: env::BulkLoad's contract on the external sort and RocksDB. Method: random entries and very
+// small limits, so that there are many runs and table files, compared with a std::map.
+#include "prod/rocks/sst_bulk_load.h"
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "core/env/random.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "prod/env/event_loop.h"
+#include "prod/env/system_clock.h"
+#include "prod/rocks/rocks_kv.h"
+#include "prod/testing/fresh_folder.h"
+
+namespace graphdb::prod {
+namespace {
+
+using Entries = std::map<std::string, std::string>;
+
+constexpr ExternalSorter::Limits kSmall = {.first_run_bytes = 2000,
+                                           .run_bytes_max = 8000,
+                                           .index_step_bytes = 300,
+                                           .read_buffer_bytes = 64};
+
+// Keys often repeat, end in zero bytes, or differ only after their first 16 bytes.
+template <typename Sink>
+Entries AddRandomEntries(Sink& sink) {
+  Random random(7);
+  Entries expected;
+  for (int i = 0; i < 5000; ++i) {
+    std::string key(random.Chance(1, 2) ? 1 : 15, 'k');
+    for (uint64_t n = random.Below(7); n > 0; --n) key.push_back("\0a\xfe"[random.Below(3)]);
+    const std::string value(i % 1000 == 0 ? 20'000 : random.Below(40),
+                            static_cast<char>('a' + random.Below(26)));
+    EXPECT_TRUE(sink.Add(key, value).ok());
+    expected[key] = std::max(expected[key], value);
+  }
+  return expected;
+}
+
+Entries ReadAll(const env::KvReader& reader, const std::string& lower = "",
+                const std::string& upper = "\xff") {
+  Entries entries;
+  const auto it = reader.Iterate(lower, upper);
+  for (; it->Valid(); it->Next()) entries.emplace(it->key(), it->value());
+  EXPECT_TRUE(it->status().ok());
+  return entries;
+}
+
+TEST(ExternalSorterTest, TheRangesBetweenSplitKeysHoldEveryKeyOnceAndInOrder) {
+  const auto sorter = *ExternalSorter::Create(FreshFolder() + "/runs", kSmall);
+  const Entries expected = AddRandomEntries(*sorter);
+  ASSERT_TRUE(sorter->Finish().ok());
+  const std::vector<std::string> splits = sorter->SplitKeys(9);
+  ASSERT_GT(splits.size(), 4u);
+  std::vector<Entries::value_type> found;
+  for (size_t i = 0; i <= splits.size(); ++i) {
+    const auto upper = i < splits.size() ? std::optional(splits[i]) : std::nullopt;
+    const auto visit = [&](absl::string_view key, absl::string_view value) {
+      found.emplace_back(key, value);
+      return absl::OkStatus();
+    };
+    ASSERT_TRUE(sorter->Merge(i == 0 ? "" : splits[i - 1], upper, visit).ok());
+  }
+  EXPECT_TRUE(std::equal(found.begin(), found.end(), expected.begin(), expected.end()));
+}
+
+TEST(SstBulkLoadTest, SealedEntriesAreReadableAndReachTheEngineOnlyByIngest) {
+  const std::string root = FreshFolder();
+  std::filesystem::create_directory(root + "/staging");
+  SystemClock clock;
+  EventLoop loop(&clock);
+  const auto open = [&] {
+    return *RocksKv::Open({.folder = root + "/engine", .post = [](auto) {}});
+  };
+  std::unique_ptr<RocksKv> kv = open();
+  size_t tables = 0;
+  SstBulkLoad load(loop, {.folder = root + "/staging",
+                          .ingest =
+                              [&](const auto& files) {
+                                tables = files.size();
+                                return kv->Ingest(files);
+                              },
+                          .on_progress = nullptr,
+                          .sort = kSmall,
+                          .file_bytes = 1});
+  const Entries expected = AddRandomEntries(load);
+  const env::KvReader& staged = **load.Seal();
+  EXPECT_TRUE(ReadAll(staged) == expected);
+  EXPECT_TRUE(ReadAll(staged, "ka", "kkkkkkkkkkkkkkkaa") ==
+              Entries(expected.lower_bound("ka"), expected.lower_bound("kkkkkkkkkkkkkkkaa")));
+  for (const auto& [key, value] : expected) ASSERT_TRUE(*staged.Get(key) == value);
+  EXPECT_EQ(*staged.Get("kb"), std::nullopt);
+  EXPECT_TRUE(ReadAll(*kv).empty());
+
+  load.Ingest([&](const absl::Status& status) {
+    EXPECT_TRUE(status.ok()) << status;
+    loop.Stop();
+  });
+  loop.Run();
+  EXPECT_GT(tables, 3u);
+  EXPECT_TRUE(std::filesystem::is_empty(root + "/staging"));
+  kv.reset();
+  EXPECT_TRUE(ReadAll(*open()) == expected);
+}
+
+}  // namespace
+}  // namespace graphdb::prod
