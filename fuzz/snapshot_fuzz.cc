@@ -18,11 +18,10 @@ class Rewriter : public SnapshotSink {
     writer_.emplace(header);
     return absl::OkStatus();
   }
-  absl::Status OnNode(const graph::Node& node, Timestamp ts) override {
-    return writer_->Add(node, ts);
-  }
-  absl::Status OnRelationship(const graph::Relationship& r, Timestamp ts) override {
-    return writer_->Add(r, ts);
+  absl::Status OnRecord(const SnapshotRecord& record) override {
+    // The general decoder must accept whatever the fast parser delivers.
+    GRAPHDB_CHECK(SnapshotSink::OnRecord(record).ok());
+    return writer_->Add(record);
   }
   storage::GraphDigest Finish() {
     writer_->Finish();

@@ -144,6 +144,35 @@ TEST_F(VerifyTest, ANodeThatIsThereTwiceIsDamage) {
   EXPECT_NE(status.message().find("expected ascending keys, each once"), std::string::npos);
 }
 
+class FullDisk : public env::ScratchFile {
+ public:
+  absl::StatusOr<uint64_t> Append(absl::string_view) override {
+    return absl::ResourceExhaustedError("full");
+  }
+  absl::StatusOr<std::string> Read(uint64_t, uint64_t) override { return ""; }
+};
+
+// Enough relationships to one node that its part is written to the scratch file.
+TEST_F(VerifyTest, IdsThatDoNotFitGoThroughTheScratchFile) {
+  constexpr uint64_t kEach = 2'000;
+  std::vector<graph::Relationship> all;
+  for (uint64_t i = 0; i < 3 * kEach; ++i) {
+    all.push_back(Rel(Spread(i + 1), Spread(i % kNodes + 1), Spread(i / kEach + 1)));
+  }
+  const auto verify = [&all](env::ScratchFile* scratch) {
+    const std::string file = File(all);
+    const auto read = [&](uint64_t offset, uint64_t bytes) { return file.substr(offset, bytes); };
+    return VerifySnapshot(read, 2, scratch).status();
+  };
+  env::MemoryScratchFile scratch;
+  EXPECT_EQ(verify(&scratch), absl::OkStatus());
+  EXPECT_GT(scratch.size(), 0u);
+  FullDisk full;
+  EXPECT_TRUE(absl::IsResourceExhausted(verify(&full)));
+  for (uint64_t i = 0; i < kEach; ++i) all[i].end = ElementId(Spread(kNodes + 1));
+  EXPECT_NE(verify(&scratch).message().find("is attached to node 21000"), std::string::npos);
+}
+
 TEST_F(VerifyTest, DamageIsSeenInEveryPart) {
   std::string file = File(Ring());
   file.resize(file.size() - 2);

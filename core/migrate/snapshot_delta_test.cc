@@ -1,0 +1,159 @@
+// Delta files: the golden bytes, the round trip of versions and tombstones, and what is refused.
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/str_replace.h"
+#include "core/graph/codec.h"
+#include "core/migrate/snapshot_writer.h"
+#include "core/migrate/verify.h"
+#include "core/storage/keys.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace graphdb::migrate {
+namespace {
+
+using ::testing::HasSubstr;
+using Version = std::tuple<std::string, uint64_t, std::string, bool>;
+
+SnapshotHeader DeltaHeader() {
+  SnapshotHeader header;
+  header.cluster = "00112233445566778899aabbccddeeff";
+  header.snapshot_id = "fedcba9876543210fedcba9876543210";
+  header.delta = true;
+  header.base = "0123456789abcdef0123456789abcdef";
+  header.from_seq = Timestamp(100);
+  header.to_seq = Timestamp(200);
+  header.epoch = Epoch(1);
+  header.id_bound = 12;
+  header.created_by = "graphdb 0.3.0";
+  return header;
+}
+
+// Unsorted, with two versions of node 3, and with relationships whose ends are in the base.
+std::vector<Version> Versions() {
+  const graph::Node thun{ElementId(3), {"City"}, {{"name", graph::Value::String("Thun")}}};
+  const graph::Relationship road{RelationshipId(11), "NEAR", ElementId(1), ElementId(3), {}};
+  const graph::Relationship gone{
+      RelationshipId((uint64_t{1} << 62) + 1), "NEAR", ElementId(1), ElementId(2), {}};
+  return {{storage::OutKey(road), 150, graph::EncodeRelationshipProperties({}), false},
+          {storage::NodeKey(thun.id), 101, graph::EncodeNode({thun.id, {}, {}}), false},
+          {storage::NodeKey(thun.id), 150, graph::EncodeNode(thun), false},
+          {storage::OutKey(gone), 200, "", true},
+          {storage::NodeKey(ElementId(2)), 200, "", true}};
+}
+
+std::string Write(const SnapshotHeader& header, const std::vector<Version>& versions) {
+  SnapshotWriter writer(header);
+  for (const auto& [key, ts, record, deleted] : versions) {
+    EXPECT_EQ(writer.Add({key, Timestamp(ts), record, deleted}), absl::OkStatus());
+  }
+  writer.Finish();
+  return writer.TakeOutput();
+}
+
+class Collector : public SnapshotSink {
+ public:
+  absl::Status OnRecord(const SnapshotRecord& r) override {
+    versions.emplace_back(r.key, r.timestamp.value(), r.record, r.deleted);
+    return absl::OkStatus();
+  }
+  std::vector<Version> versions;
+};
+
+absl::StatusOr<SnapshotSummary> Read(absl::string_view file, SnapshotSink* sink = nullptr) {
+  env::MemoryScratchFile scratch;
+  ReferenceCheck check(&scratch, sink);
+  SnapshotReader reader(&check);
+  if (absl::Status status = reader.Feed(file); !status.ok()) return status;
+  return reader.Finish();
+}
+
+std::string ErrorWith(absl::string_view from, absl::string_view to) {
+  const std::string file = absl::StrReplaceAll(Write(DeltaHeader(), Versions()), {{from, to}});
+  return std::string(Read(file).status().message());
+}
+
+// The golden file is the format: a change of it needs a new required feature.
+TEST(SnapshotDeltaTest, GoldenFile) {
+  std::ifstream in("core/migrate/testdata/golden.delta.jsonl", std::ios::binary);
+  const std::string golden(std::istreambuf_iterator<char>(in), {});
+  EXPECT_EQ(Write(DeltaHeader(), Versions()), golden);
+  EXPECT_THAT(golden, HasSubstr(R"("required_features":["delta"])"));
+  Collector sink;
+  const auto summary = Read(golden, &sink);
+  ASSERT_TRUE(summary.ok()) << summary.status();
+  EXPECT_EQ(summary->header, DeltaHeader());
+  EXPECT_EQ(sink.versions, Versions());
+  EXPECT_EQ(summary->digest.nodes, 2u);
+  EXPECT_EQ(summary->digest.edges, 1u);
+  EXPECT_EQ(summary->tombstones, 2u);
+}
+
+TEST(SnapshotDeltaTest, MayBeEmptyAndMayHaveNoBaseId) {
+  SnapshotHeader header = DeltaHeader();
+  header.base.clear();
+  const auto summary = Read(Write(header, {}));
+  ASSERT_TRUE(summary.ok()) << summary.status();
+  EXPECT_EQ(summary->header, header);
+  EXPECT_EQ(summary->digest, storage::GraphDigest());
+}
+
+TEST(SnapshotDeltaTest, TombstonesCountInTheDigest) {
+  std::vector<Version> later = Versions();
+  std::get<1>(later.back()) = 199;
+  EXPECT_NE(Read(Write(DeltaHeader(), later))->digest.exact,
+            Read(Write(DeltaHeader(), Versions()))->digest.exact);
+}
+
+TEST(SnapshotDeltaTest, EveryFlippedBitAndTruncationIsRefused) {
+  const std::string file = Write(DeltaHeader(), Versions());
+  for (size_t i = 0; i < file.size(); ++i) {
+    ASSERT_EQ(Read(file.substr(0, i)).ok(), i + 1 == file.size()) << "cut at " << i;
+    for (int bit = 0; bit < 8; ++bit) {
+      std::string flipped = file;
+      flipped[i] = static_cast<char>(file[i] ^ (1 << bit));
+      ASSERT_FALSE(Read(flipped).ok()) << "byte " << i << " bit " << bit;
+    }
+  }
+}
+
+TEST(SnapshotDeltaTest, TheReaderNamesWhatADeltaMustNotHave) {
+  EXPECT_EQ(ErrorWith("[1,101,0]", "[1,100,0]"),
+            "line 4: field 'v' has timestamp 100; expected more than from_seq 100");
+  EXPECT_EQ(ErrorWith(R"("from_seq":100)", R"("from_seq":201)"),
+            "line 1: field 'from_seq' is 201; expected at most to_seq");
+  EXPECT_EQ(ErrorWith(R"(["delta"])", "[]"), R"(line 1: field 'kind' is "delta"; expected "full")");
+  EXPECT_EQ(ErrorWith(R"("id":3,"name":"changes")", R"("id":1,"name":"nodes")"),
+            "line 2: this section is out of place; expected section 3");
+}
+
+TEST(SnapshotDeltaTest, TheWriterRefusesVersionsOutsideTheRangeAndDerivedKeys) {
+  SnapshotWriter writer(DeltaHeader());
+  const std::string key = storage::NodeKey(ElementId(2));
+  EXPECT_TRUE(absl::IsOutOfRange(writer.Add({key, Timestamp(100), "", true})));
+  EXPECT_TRUE(absl::IsOutOfRange(writer.Add({key, Timestamp(201), "", true})));
+  const graph::Relationship r{RelationshipId(1), "T", ElementId(1), ElementId(2), {}};
+  for (const std::string& other : {storage::InKey(r), storage::RelationshipKey(r.id), key + "x"}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(writer.Add({other, Timestamp(150), "", true})));
+  }
+}
+
+TEST(SnapshotDeltaTest, AFullSnapshotHasNoTombstones) {
+  SnapshotHeader header = DeltaHeader();
+  header.delta = false;
+  header.base.clear();
+  header.from_seq = Timestamp();
+  SnapshotWriter writer(header);
+  EXPECT_TRUE(
+      absl::IsInternal(writer.Add({storage::NodeKey(ElementId(2)), Timestamp(1), "", true})));
+  const std::string file = writer.TakeOutput() + R"({"r":"dn","id":2,"v":[1,1,0]})"
+                                                 "\n";
+  EXPECT_THAT(Read(file).status().ToString(), HasSubstr("line 3: this record is out of place"));
+}
+
+}  // namespace
+}  // namespace graphdb::migrate
