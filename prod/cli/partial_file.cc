@@ -62,10 +62,10 @@ absl::Status PartialFile::Open() {
   if (fd_ < 0 && errno == EEXIST) {
     return absl::InvalidArgumentError(absl::StrCat(
         partial_,
-        " exists already: another snapshot is being written there, or one was cut off; "
-        "expected no such file, remove it if nobody writes it"));
+        " already exists: another command is writing it, or an earlier one was killed; "
+        "remove it if no command is running"));
   }
-  if (fd_ < 0) return Failed("can't write");
+  if (fd_ < 0) return Failed("cannot write");
   ours_ = true;
   WatchSignals(partial_);
   return absl::OkStatus();
@@ -83,7 +83,7 @@ absl::Status PartialFile::CheckName() const {
         absl::StrCat(path_, " is a folder; expected the name of a new file"));
   }
   if (stat(Folder().c_str(), &info) == 0) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("can't write ", path_, ": ", Folder(), ": ",
+  return absl::InvalidArgumentError(absl::StrCat("cannot write ", path_, ": ", Folder(), ": ",
                                                  std::strerror(errno),
                                                  "; expected a folder that exists"));
 }
@@ -92,16 +92,18 @@ absl::Status PartialFile::Append(absl::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t n = write(fd_, bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return Failed("can't write");
+    if (n <= 0) return Failed("cannot write");
     bytes.remove_prefix(static_cast<size_t>(n));
   }
+  // Starts writing to the disk now, so that Commit has little to wait for. Commit reports errors.
+  (void)sync_file_range(fd_, 0, 0, SYNC_FILE_RANGE_WRITE);
   return absl::OkStatus();
 }
 
 absl::Status PartialFile::Commit() {
-  if (fsync(fd_) != 0) return Failed("can't sync");
+  if (fsync(fd_) != 0) return Failed("cannot sync");
   const int closed = close(std::exchange(fd_, -1));
-  if (closed != 0) return Failed("can't close");
+  if (closed != 0) return Failed("cannot close");
   GRAPHDB_RETURN_IF_ERROR(TakeName());
   ours_ = false;
   LeaveSignals();
@@ -117,16 +119,16 @@ absl::Status PartialFile::TakeName() const {
   const bool linked = (errno == EINVAL || errno == ENOSYS) &&
                       link(partial_.c_str(), path_.c_str()) == 0 && unlink(partial_.c_str()) == 0;
   if (linked) return absl::OkStatus();
-  return errno == EEXIST ? Exists() : Failed("can't rename");
+  return errno == EEXIST ? Exists() : Failed("cannot rename");
 }
 
 // The name has to outlive a power cut as well.
 absl::Status PartialFile::SyncFolder() const {
   const int fd = open(Folder().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return Failed("can't open the folder of");
+  if (fd < 0) return Failed("cannot open the folder of");
   const bool synced = fsync(fd) == 0;
   close(fd);
-  return synced ? absl::OkStatus() : Failed("can't sync the folder of");
+  return synced ? absl::OkStatus() : Failed("cannot sync the folder of");
 }
 
 std::string PartialFile::Folder() const {
@@ -136,7 +138,7 @@ std::string PartialFile::Folder() const {
 
 absl::Status PartialFile::Exists() const {
   return absl::InvalidArgumentError(
-      absl::StrCat(path_, " exists already; a snapshot overwrites nothing"));
+      absl::StrCat(path_, " already exists; choose another name or remove the file"));
 }
 
 absl::Status PartialFile::Failed(absl::string_view what) const {

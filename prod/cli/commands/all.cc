@@ -2,6 +2,7 @@
 
 #include "prod/cli/commands/cluster.h"
 #include "prod/cli/commands/context.h"
+#include "prod/cli/commands/export.h"
 #include "prod/cli/commands/query.h"
 #include "prod/cli/commands/raft.h"
 #include "prod/cli/commands/shard.h"
@@ -18,6 +19,7 @@ CommandSet AllCommands() {
   AddShardCommands(&set);
   AddRaftCommands(&set);
   AddSnapshotCommands(&set);
+  AddExportCommand(&set);
   AddContextCommands(&set);
   return set;
 }

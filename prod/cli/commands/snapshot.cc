@@ -1,7 +1,10 @@
 #include "prod/cli/commands/snapshot.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,119 +12,164 @@
 #include "core/base/status_macros.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/snapshot_download.h"
 #include "prod/cli/invocation.h"
-#include "prod/cli/partial_file.h"
-#include "prod/env/file_import_source.h"
+#include "prod/files/input_file.h"
+#include "prod/files/temp_scratch_file.h"
+#include "prod/terminal/escape.h"
+#include "prod/terminal/progress.h"
 
 namespace graphdb::cli {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-absl::StatusOr<migrate::SnapshotSummary> Summarize(const std::string& file) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto source, prod::FileImportSource::Open(file));
-  const absl::StatusOr<migrate::SnapshotSummary> summary = migrate::VerifySnapshot(
-      [&source](uint64_t offset, uint64_t bytes) { return source->Read(offset, bytes); });
-  if (summary.ok()) return summary;
-  return absl::Status(summary.status().code(),
-                      absl::StrCat(file, ": ", summary.status().message()));
+// No file has this name, so it tells an absent --base from an empty one.
+constexpr absl::string_view kNoBase("\0", 1);
+
+struct CreateFlags {
+  std::string file;
+  bool incremental = false;
+  std::string base{kNoBase};
+  std::string compress;
+};
+
+// Opens `path` and calls `read` with it. Every error names the file.
+template <typename Read>
+auto WithFile(const std::string& path, const Read& read) -> decltype(read(nullptr)) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto file, prod::InputFile::Open(path));
+  auto result = read(file.get());
+  if (result.ok()) return result;
+  return absl::Status(result.status().code(),
+                      absl::StrCat(file->name(), ": ", result.status().message()));
 }
 
-std::string Text(const migrate::SnapshotSummary& summary) {
-  return absl::StrCat("snapshot ", summary.header.snapshot_id, ", ", summary.digest.nodes,
-                      " nodes, ", summary.digest.edges, " edges at timestamp ",
-                      summary.header.to_seq.value(), ", digest ", summary.digest.exact.ToHex());
+absl::StatusOr<migrate::SnapshotSummary> Verify(prod::InputFile* file) {
+  prod::TempScratchFile scratch;
+  migrate::ReferenceCheck check(&scratch);
+  migrate::SnapshotReader reader(&check);
+  terminal::Progress progress("Verifying", "bytes");
+  for (;;) {
+    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, file->Next());
+    if (bytes.empty()) return reader.Finish();
+    GRAPHDB_RETURN_IF_ERROR(reader.Feed(bytes));
+    std::optional<double> fraction;
+    if (const uint64_t size = file->size().value_or(0); size > 0) {
+      fraction = static_cast<double>(file->position()) / static_cast<double>(size);
+    }
+    progress.Update(file->position(), fraction);
+  }
 }
 
-Json ToJson(const std::string& file, const migrate::SnapshotSummary& summary) {
-  return {{"file", file},
-          {"snapshot_id", summary.header.snapshot_id},
-          {"nodes", summary.digest.nodes},
-          {"edges", summary.digest.edges},
-          {"timestamp", summary.header.to_seq.value()},
-          {"digest", summary.digest.exact.ToHex()}};
+// Reads no further than the header, so that a delta costs the same for any size of its base.
+absl::StatusOr<migrate::SnapshotHeader> ReadHeader(prod::InputFile* file) {
+  struct Sink : migrate::SnapshotSink {
+    absl::Status OnHeader(const migrate::SnapshotHeader& found) override {
+      header = found;
+      return absl::CancelledError("the rest is not needed");
+    }
+    std::optional<migrate::SnapshotHeader> header;
+  } sink;
+  migrate::SnapshotReader reader(&sink);
+  for (;;) {
+    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, file->Next());
+    const absl::Status status = bytes.empty() ? reader.Finish().status() : reader.Feed(bytes);
+    if (sink.header.has_value()) return *sink.header;
+    GRAPHDB_RETURN_IF_ERROR(status);
+  }
+}
+
+absl::Status SetBase(const std::string& base, v1::SnapshotRequest* request) {
+  if (!request->incremental()) return absl::InvalidArgumentError("requires --incremental");
+  if (access(base.c_str(), F_OK) != 0) {
+    if (!IsSnapshotId(base)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("got '", base,
+                       "', expected an existing snapshot file or a snapshot id of 32 hex digits"));
+    }
+    request->set_base_id(base);
+    return absl::OkStatus();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const migrate::SnapshotHeader header, WithFile(base, ReadHeader));
+  request->set_base_id(header.snapshot_id);
+  request->set_base_timestamp(header.to_seq.value());
+  request->set_base_cluster(header.cluster);
+  return absl::OkStatus();
+}
+
+ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
+  const Console& console = call.console();
+  DownloadOptions options{{}, flags.file, flags.compress};
+  options.request.set_incremental(flags.incremental);
+  if (flags.base != kNoBase) {
+    const absl::Status status = SetBase(flags.base, &options.request);
+    if (!status.ok()) return Fail(kUsage, absl::StrCat("--base: ", status.message()), console);
+  }
+  const Download download = DownloadSnapshot(call, options);
+  if (download.code != kOk) return download.code;
+  if (call.json()) {
+    Json json = SummaryJson(flags.file, download.summary);
+    if (!download.warning.empty()) json["warning"] = download.warning;
+    PrintJson(json, console);
+  } else {
+    console.out << "wrote " << terminal::EscapeControl(flags.file) << ": "
+                << SummaryText(download.summary) << "\n";
+  }
+  return kOk;
 }
 
 ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& files) {
   ExitCode code = kOk;
   Json lines = Json::array();
   for (const std::string& file : files) {
-    const absl::StatusOr<migrate::SnapshotSummary> summary = Summarize(file);
+    const absl::StatusOr<migrate::SnapshotSummary> summary = WithFile(file, Verify);
     if (!summary.ok()) {
       const std::string message(summary.status().message());
-      console.err << "graphdb-cli: " << message << "\n";
       lines.push_back({{"file", file}, {"error", message}});
-      code = std::max(code, prod::ExitCodeOf(summary.status()));
+      code = std::max(code, Fail(prod::ExitCodeOf(summary.status()), message, console));
       continue;
     }
-    lines.push_back(ToJson(file, *summary));
-    if (console.format == Format::kTable) console.out << file << ": ok, " << Text(*summary) << "\n";
+    lines.push_back(SummaryJson(file, *summary));
+    if (console.format == Format::kTable) {
+      console.out << terminal::EscapeControl(file) << ": ok, " << SummaryText(*summary)
+                  << std::endl;
+    }
   }
   if (console.format == Format::kJson) PrintJson(lines, console);
   return code;
-}
-
-ExitCode SnapshotWritten(const Console& console, const std::string& file) {
-  const absl::StatusOr<migrate::SnapshotSummary> summary = Summarize(file);
-  if (!summary.ok()) {
-    console.err << "graphdb-cli: what was written is no whole snapshot: "
-                << std::string(summary.status().message()) << "\n";
-    return kRefused;
-  }
-  if (console.format == Format::kJson) {
-    PrintJson(ToJson(file, *summary), console);
-  } else {
-    console.out << "wrote " << file << ": " << Text(*summary) << "\n";
-  }
-  return kOk;
-}
-
-ExitCode SnapshotCreate(client::Client& client, const Console& console, const std::string& file) {
-  PartialFile partial(file);
-  const absl::Status opened = partial.Open();
-  if (!opened.ok()) return Fail(kUsage, opened.message(), console);
-  v1::AdminRequest request;
-  request.mutable_snapshot();
-  absl::Status written;
-  const absl::Status status =
-      client.AdminStream(std::move(request), [&](const v1::AdminResponse& chunk) {
-        written = partial.Append(chunk.snapshot().data());
-        return written.ok();
-      });
-  if (!status.ok()) return Report(status, console);
-  if (written.ok()) written = partial.Commit();
-  if (!written.ok()) {
-    console.err << "graphdb-cli: " << std::string(written.message()) << "\n";
-    return kRefused;
-  }
-  return kOk;
 }
 
 }  // namespace
 
 void AddSnapshotCommands(CommandSet* set) {
   set->AddGroup("snapshot", "Create and verify snapshot files.");
-  const auto file = std::make_shared<std::string>();
+  const auto flags = std::make_shared<CreateFlags>();
   set->Add(
       {.name = "snapshot create",
-       .summary = "Write the graph to a new file.",
-       .examples = {"snapshot create /backup/graph.json"},
-       .options =
-           {{.name = "file", .help = "The file to create", .value = file.get(), .required = true}},
-       .run = [file](Invocation& call) {
-         client::Client* const client = call.Connect({.long_running = true});
-         if (client == nullptr) return kUsage;
-         const ExitCode code = SnapshotCreate(*client, call.console(), *file);
-         return code == kOk ? SnapshotWritten(call.console(), *file) : code;
-       }});
+       .summary = "Write the graph, or its changes since an earlier snapshot, to a new file.",
+       .details =
+           "The file is verified while it is written. Without --base, a delta begins at the\n"
+           "oldest full snapshot that still has a hold (see `hold list`).",
+       .examples = {"snapshot create /backup/graph.json", "snapshot create /backup/graph.json.zst",
+                    "snapshot create --incremental /backup/delta.json --base /backup/graph.json"},
+       .options = {{"file", "The file to create", &flags->file, "", /*required=*/true},
+                   {"--incremental", "Write a delta: only the changes since the base",
+                    &flags->incremental},
+                   {"--base", "The snapshot or delta that the new delta continues", &flags->base,
+                    "FILE|ID"},
+                   {"--compress", "zstd or none (default: zstd if the name ends in .zst)",
+                    &flags->compress, "METHOD"}},
+       .run = [flags](Invocation& call) { return SnapshotCreate(call, *flags); }});
   const auto files = std::make_shared<std::vector<std::string>>();
   set->Add({.name = "snapshot verify",
-            .summary = "Check snapshot files against their checksums and digests.",
-            .examples = {"snapshot verify /backup/*.json"},
-            .options = {{.name = "files",
-                         .help = "The files to check",
-                         .value = files.get(),
-                         .required = true}},
+            .summary = "Check snapshot and delta files against their checksums and digests.",
+            .details =
+                "Files may be compressed with gzip or zstd. A large file needs temporary space\n"
+                "in $TMPDIR (default: /var/tmp).",
+            .examples = {"snapshot verify /backup/*.json",
+                         "ssh backup cat graph.json.zst | graphdb-cli snapshot verify -"},
+            .options = {{"files", "The files to check; - is standard input", files.get(), "",
+                         /*required=*/true}},
             .run = [files](Invocation& call) { return SnapshotVerify(call.console(), *files); }});
 }
 
