@@ -1,8 +1,10 @@
+#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -353,6 +355,28 @@ absl::StatusOr<SnapshotLine> ReadKind(const std::string& kind, Fields* fields) {
   return Expected("r", Json(kind), "hdr, sec, n, e, dn, de, blk, end or ftr");
 }
 
+// The start of a line, with only what a terminal cannot show escaped.
+std::string Excerpt(absl::string_view text) {
+  std::string out;
+  for (const char c : text.substr(0, kShownMax)) {
+    if (absl::ascii_isprint(c)) {
+      out.push_back(c);
+    } else {
+      absl::StrAppendFormat(&out, "\\x%02x", static_cast<uint8_t>(c));
+    }
+  }
+  return text.size() > kShownMax ? out + "..." : out;
+}
+
+absl::Status NotCanonical(absl::string_view line, absl::string_view canonical) {
+  const auto differs = std::mismatch(line.begin(), line.end(), canonical.begin(), canonical.end());
+  const auto at = static_cast<size_t>(differs.first - line.begin());
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the line was edited or reformatted, for example by a JSON tool; use the file as it was "
+      "written; at byte ",
+      at + 1, " expected '", Excerpt(canonical.substr(at)), "'"));
+}
+
 std::string CanonicalText(const SnapshotLine& line) {
   std::string out;
   std::visit(
@@ -371,8 +395,8 @@ std::string CanonicalText(const SnapshotLine& line) {
 absl::StatusOr<SnapshotLine> ParseLine(absl::string_view line) {
   const Json json = Json::parse(line.begin(), line.end(), nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded() || !json.is_object()) {
-    return absl::InvalidArgumentError(absl::StrCat("'", absl::CHexEscape(line.substr(0, kShownMax)),
-                                                   "' is not a JSON object; expected one"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", Excerpt(line), "' is not a JSON object; expected one"));
   }
   Fields fields(json);
   std::string kind;
@@ -381,10 +405,9 @@ absl::StatusOr<SnapshotLine> ParseLine(absl::string_view line) {
   if (!kind.empty() && kind[0] == '_') return SnapshotLine(IgnoredLine{});
   GRAPHDB_ASSIGN_OR_RETURN(SnapshotLine out, ReadKind(kind, &fields));
   GRAPHDB_RETURN_IF_ERROR(fields.status());
-  if (!fields.has_unknown() && CanonicalText(out) != line) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the record is not in canonical form; expected ",
-                     absl::Utf8SafeCHexEscape(CanonicalText(out).substr(0, kShownMax)), "..."));
+  if (fields.has_unknown()) return out;
+  if (const std::string canonical = CanonicalText(out); canonical != line) {
+    return NotCanonical(line, canonical);
   }
   return out;
 }

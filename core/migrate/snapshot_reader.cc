@@ -53,8 +53,9 @@ SnapshotSection SnapshotReader::NextSection() const {
 absl::Status SnapshotReader::Damaged(absl::string_view field, absl::string_view found,
                                      absl::string_view expected) const {
   if (GRAPHDB_MUTANT("prop-P31.flipped-byte")) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat("field '", field, "' is ", found, "; expected ", expected,
-                                          " by the file's bytes (damaged)"));
+  return absl::DataLossError(
+      absl::StrCat("field '", field, "' is ", found, "; expected ", expected,
+                   " for the lines before it; the file was damaged or edited"));
 }
 
 std::string SnapshotReader::Expected() const {

@@ -126,6 +126,9 @@ TEST(SnapshotReaderTest, ErrorsNameLineFieldValueAndExpectation) {
             "line 3: field 'v' has timestamp 101; expected at most to_seq 100");
   EXPECT_EQ(StatusOf(With(file, "\"id\":1,\"v\":[1,7", "\"id\":-1,\"v\":[1,7")).message(),
             "line 3: field 'id' is -1; expected a number >= 0");
+  EXPECT_EQ(StatusOf(With(file, "\"km\":2.5", "\"km\": 2.5")).message(),
+            "line 8: the line was edited or reformatted, for example by a JSON tool; use the file "
+            "as it was written; at byte 89 expected '2.5}}'");
   EXPECT_EQ(StatusOf("hello\n").message(), "line 1: 'hello' is not a JSON object; expected one");
   EXPECT_EQ(StatusOf("{\"r\":\"n\"}\n").message(), "line 1: field 'id' is missing");
   EXPECT_EQ(StatusOf("{\"r\":\"what\"}\n").message(),

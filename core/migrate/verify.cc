@@ -1,5 +1,6 @@
 #include "core/migrate/verify.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -16,7 +17,10 @@ namespace {
 constexpr uint64_t kPieceBytes = 1u << 20;
 constexpr uint64_t kIdsPerWord = 64;
 constexpr size_t kParts = 512;
-constexpr size_t kChunkBytes = 32u << 10;
+constexpr size_t kChunkBytes = 48u << 10;
+// Relationship ids are usually scattered, and in a large table each would miss the processor's
+// cache. Dividing them first is faster, because the table of a part is small.
+constexpr size_t kFirstRelationshipWordsMax = 4096;
 
 // A set of ids that stops taking new words when it has `words_max` of them.
 class IdSet {
@@ -80,7 +84,7 @@ class ReferenceCheck::Ids {
         words_max_(words_max),
         level_(level),
         nodes_(words_max),
-        relationships_(words_max) {}
+        relationships_(level == 0 ? std::min(words_max, kFirstRelationshipWordsMax) : words_max) {}
 
   absl::Status Add(const IdUse& use) {
     if (use.kind == IdUse::Kind::kNode) {

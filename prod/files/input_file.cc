@@ -25,7 +25,8 @@ absl::StatusOr<std::unique_ptr<InputFile>> InputFile::Open(const std::string& pa
   const int descriptor =
       standard ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) {
-    return absl::DataLossError(absl::StrCat(name, ": cannot be opened: ", std::strerror(errno)));
+    return absl::DataLossError(absl::StrCat(name, ": cannot be opened: ", std::strerror(errno),
+                                            "; expected a readable file"));
   }
   std::unique_ptr<InputFile> file(new InputFile(name, descriptor));
   struct stat info {};
