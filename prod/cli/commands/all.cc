@@ -1,10 +1,14 @@
 #include "prod/cli/commands/all.h"
 
 #include "prod/cli/commands/cluster.h"
+#include "prod/cli/commands/compare.h"
 #include "prod/cli/commands/context.h"
 #include "prod/cli/commands/export.h"
+#include "prod/cli/commands/hold.h"
+#include "prod/cli/commands/import.h"
 #include "prod/cli/commands/query.h"
 #include "prod/cli/commands/raft.h"
+#include "prod/cli/commands/readonly.h"
 #include "prod/cli/commands/shard.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
@@ -20,6 +24,10 @@ CommandSet AllCommands() {
   AddRaftCommands(&set);
   AddSnapshotCommands(&set);
   AddExportCommand(&set);
+  AddImportCommand(&set);
+  AddHoldCommands(&set);
+  AddReadOnlyCommands(&set);
+  AddCompareCommands(&set);
   AddContextCommands(&set);
   return set;
 }

@@ -1,0 +1,238 @@
+#include "prod/cli/commands/import.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/migrate/transfer/importer.h"
+#include "core/migrate/verify.h"
+#include "nlohmann/json.hpp"
+#include "prod/cli/invocation.h"
+#include "prod/env/os_random.h"
+#include "prod/files/input_file.h"
+#include "prod/files/temp_scratch_file.h"
+#include "prod/rpc/errors.h"
+#include "prod/terminal/progress.h"
+
+namespace graphdb::cli {
+namespace {
+
+struct ImportFlags {
+  std::string file = "-";
+  bool force = false;
+  bool abort = false;
+};
+
+// The input, which can be read twice if it is a regular file or is kept in a temporary file.
+class Input {
+ public:
+  Input(std::unique_ptr<prod::InputFile> file, bool keep)
+      : file_(std::move(file)), keeps_(keep && !file_->rewindable()) {}
+
+  bool repeatable() const { return keeps_ || file_->rewindable(); }
+  const std::string& name() const { return file_->name(); }
+
+  // Checks the whole input and passes its records to `sink`, which may be null.
+  absl::StatusOr<migrate::SnapshotSummary> Read(const char* label, migrate::SnapshotSink* sink) {
+    if (read_before_ && !keeps_) GRAPHDB_RETURN_IF_ERROR(file_->Rewind());
+    prod::TempScratchFile ids;
+    migrate::ReferenceCheck check(&ids, sink);
+    // The references of a repeatable input were checked in the first pass.
+    migrate::SnapshotReader reader(read_before_ ? sink : &check);
+    terminal::Progress progress(label, "bytes");
+    for (uint64_t position = 0;;) {
+      GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, Next(position));
+      if (bytes.empty()) break;
+      position += bytes.size();
+      GRAPHDB_RETURN_IF_ERROR(reader.Feed(bytes));
+      progress.Update(position, Fraction(position));
+    }
+    read_before_ = true;
+    return reader.Finish();
+  }
+
+ private:
+  absl::StatusOr<std::string> Next(uint64_t position) {
+    constexpr uint64_t kPieceBytes = 1u << 20;
+    if (read_before_ && keeps_) {
+      const uint64_t bytes = std::min(kPieceBytes, kept_bytes_ - position);
+      return bytes == 0 ? std::string() : kept_.Read(position, bytes);
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, file_->Next());
+    if (keeps_ && !bytes.empty()) GRAPHDB_RETURN_IF_ERROR(kept_.Append(bytes).status());
+    kept_bytes_ += bytes.size();
+    return std::string(bytes);
+  }
+
+  std::optional<double> Fraction(uint64_t position) const {
+    const bool from_kept = read_before_ && keeps_;
+    const uint64_t size = from_kept ? kept_bytes_ : file_->size().value_or(0);
+    if (size == 0) return std::nullopt;
+    return static_cast<double>(from_kept ? position : file_->position()) /
+           static_cast<double>(size);
+  }
+
+  const std::unique_ptr<prod::InputFile> file_;
+  const bool keeps_;
+  prod::TempScratchFile kept_;
+  uint64_t kept_bytes_ = 0;
+  bool read_before_ = false;
+};
+
+ExitCode FailInFile(const Input& input, const absl::Status& status, const Console& console) {
+  return Fail(prod::ExitCodeOf(status), absl::StrCat(input.name(), ": ", status.message()),
+              console);
+}
+
+void PrintReport(const migrate::ImportReport& report, const migrate::SnapshotHeader& header,
+                 Invocation& call) {
+  if (call.flags().format == "json") {
+    PrintJson({{"source_cluster", header.cluster},
+               {"through", report.through},
+               {"records", report.records},
+               {"skipped", report.skipped},
+               {"written", report.written},
+               {"deleted", report.removed},
+               {"repaired", report.repaired}},
+              call.console());
+    return;
+  }
+  std::ostream& out = call.console().out;
+  if (report.unneeded) {
+    out << "nothing to import: the cluster already has this file's data\n";
+  } else {
+    if (report.repaired) out << "the graph differed from the file and was replaced\n";
+    if (report.skipped > 0) out << "resumed after " << report.skipped << " records\n";
+    out << "imported " << report.records << " records: " << report.written << " written, "
+        << report.removed << " deleted\n";
+  }
+  out << "the cluster is a copy of cluster " << header.cluster << " through timestamp "
+      << report.through << "\n";
+}
+
+ExitCode ReportFailure(const migrate::Importer& importer, const Input& input,
+                       const absl::Status& status, const Console& console) {
+  const absl::Status& cluster = importer.cluster_error();
+  const ExitCode code = cluster.ok() ? kRefused : prod::ExitCodeOfAnswer(cluster);
+  if (cluster.ok()) {
+    FailInFile(input, status, console);
+  } else if (!importer.report().begun && code != kUnavailable) {
+    return Report(cluster, console);
+  } else {
+    PrintError(prod::ToErrorInfo(cluster).message(), console);
+  }
+  if (importer.report().begun) {
+    console.err << "The import is unfinished, and the cluster refuses writes until it ends. Run "
+                   "it again to continue, or run `graphdb-cli import --abort`.\n";
+  } else if (code == kUnavailable) {
+    console.err << "Run the command again when the cluster is available.\n";
+  }
+  return code;
+}
+
+// A delta has no digest of the whole graph, so only the replicas and relationships are checked.
+ExitCode CheckAfterDelta(client::Client* client, const Console& console) {
+  v1::AdminRequest request;
+  request.mutable_stats()->set_digest(true);
+  request.mutable_stats()->set_structure(true);
+  const absl::StatusOr<v1::AdminResponse> response = client->Admin(std::move(request));
+  if (!response.ok()) return Report(response.status(), console);
+  const v1::Stats& stats = response->stats();
+  if (!stats.skipped().empty()) {
+    return Fail(kUnavailable,
+                absl::StrCat("cannot verify the replicas on ", stats.skipped(0).node(), ": ",
+                             stats.skipped(0).reason()),
+                console);
+  }
+  const bool dangling = std::any_of(stats.shards().begin(), stats.shards().end(),
+                                    [](const v1::ShardStats& s) { return s.dangling() != 0; });
+  if (stats.replicas_equal() && stats.halves_equal() && !dangling) return kOk;
+  return Fail(kRefused,
+              "the graph is inconsistent, and a delta cannot repair it; import a full snapshot "
+              "with --force-consistency",
+              console);
+}
+
+ExitCode Abort(Invocation& call, const migrate::AdminCall& admin) {
+  const absl::StatusOr<v1::ImportProgress> result =
+      migrate::AbortImport(admin, prod::Entropy64() | 1);
+  if (!result.ok()) {
+    PrintError(prod::ToErrorInfo(result.status()).message(), call.console());
+    return prod::ExitCodeOfAnswer(result.status());
+  }
+  if (call.flags().format == "json") {
+    PrintJson({{"aborted", result->done()}, {"through", result->through()}}, call.console());
+  } else if (result->done()) {
+    call.console().out << "the unfinished import was removed\n";
+  } else {
+    call.console().out << "there is no unfinished import\n";
+  }
+  return kOk;
+}
+
+ExitCode Import(Invocation& call, const ImportFlags& flags) {
+  const Console& console = call.console();
+  if (flags.abort && (flags.force || flags.file != "-")) {
+    return Fail(kUsage, "--abort takes neither a file nor --force-consistency", console);
+  }
+  if (!flags.abort && flags.file == "-" && isatty(STDIN_FILENO) != 0) {
+    return Fail(kUsage, "import needs a file, or the output of `export` on standard input",
+                console);
+  }
+  client::Client* const client = call.Connect({.long_running = true});
+  if (client == nullptr) return kUsage;
+  const migrate::AdminCall admin = [client](v1::AdminRequest request) {
+    return client->Admin(std::move(request));
+  };
+  if (flags.abort) return Abort(call, admin);
+  absl::StatusOr<std::unique_ptr<prod::InputFile>> file = prod::InputFile::Open(flags.file);
+  if (!file.ok()) return Fail(prod::ExitCodeOf(file.status()), file.status().message(), console);
+  // A repair removes the graph, so it must know beforehand that the file is complete.
+  Input input(*std::move(file), /*keep=*/flags.force);
+  migrate::ImportOptions options{.run = prod::Entropy64() | 1};
+  if (input.repeatable()) {
+    const absl::StatusOr<migrate::SnapshotSummary> verified = input.Read("Verifying", nullptr);
+    if (!verified.ok()) return FailInFile(input, verified.status(), console);
+    if (flags.force && !verified->header.delta) {
+      options.repair_to_digest = verified->digest.exact.ToHex();
+    }
+  }
+  migrate::Importer importer(admin, std::move(options));
+  const absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &importer);
+  if (!summary.ok()) return ReportFailure(importer, input, summary.status(), console);
+  PrintReport(importer.report(), summary->header, call);
+  return flags.force && summary->header.delta ? CheckAfterDelta(client, console) : kOk;
+}
+
+}  // namespace
+
+void AddImportCommand(CommandSet* set) {
+  const auto flags = std::make_shared<ImportFlags>();
+  set->Add(
+      {.name = "import",
+       .summary = "Load an export, a snapshot or a delta into a running cluster.",
+       .details = "The cluster must be empty, or hold an earlier copy of the same source and have\n"
+                  "no writes of its own. While the import runs, writes are refused and reads see\n"
+                  "the earlier copy. To continue an interrupted import, run it again.\n"
+                  "--format=json prints the result as JSON; the input is always JSON Lines.",
+       .examples = {"import --format=jsonl /backup/delta.json",
+                    "graphdb-cli export --format=jsonl | graphdb-cli --cluster new import "
+                    "--format=jsonl",
+                    "import --force-consistency /backup/graph.json", "import --abort"},
+       .options = {{"file", "The file to import (default: standard input)", &flags->file},
+                   {"--force-consistency",
+                    "Compare every replica with the file, and replace the graph if one differs",
+                    &flags->force},
+                   {"--abort", "Remove what an unfinished import has written", &flags->abort}},
+       .formats = {"jsonl", "json"},
+       .run = [flags](Invocation& call) { return Import(call, *flags); }});
+}
+
+}  // namespace graphdb::cli
