@@ -31,7 +31,7 @@ write_milestone2_config() {
 node_id: m2
 bind_addr: 127.0.0.1
 grpc:
-  listen_addr: 127.0.0.1:${PORTS[0]}
+  listen_addr: 127.0.0.1:${PORTS[10]}
 storage:
   data_dir: $DEMO_TMP/m2/data
   disk_backed_edges: true
@@ -213,9 +213,10 @@ leader_of_shard() { cli "${2:-node1}" --format json shard map | field "shards.$1
 # that were acknowledged.
 start_writer() {
   : >"$DEMO_TMP/acknowledged"
+  rm -f "$DEMO_TMP/stop-writer"
   (
     i=0
-    while :; do
+    until [ -e "$DEMO_TMP/stop-writer" ]; do
       i=$((i + 1))
       node=node$((i % 3 + 1))
       if cli "$node" --timeout 3 exec "CREATE (:Written {name: 'w$i'})" >/dev/null 2>&1; then
@@ -227,9 +228,49 @@ start_writer() {
 }
 
 stop_writer() {
-  kill "$writer" 2>/dev/null || true
+  : >"$DEMO_TMP/stop-writer"
   wait "$writer" 2>/dev/null || true
   writer=''
+}
+
+# start_visitor NODE: a client that works until its first write is refused. Each round is one
+# transaction that creates a node and a relationship, updates a time zone and the last round's
+# relationship, and deletes an older round's node.
+start_visitor() {
+  : >"$DEMO_TMP/visits"
+  (
+    i=1
+    while cli "$1" exec "MATCH (z:Zone) WITH z ORDER BY z.name SKIP $((i * 7 % 300)) LIMIT 1
+        CREATE (:Visit {number: $i})-[:TO]->(z) SET z.visits = coalesce(z.visits, 0) + 1
+        WITH z OPTIONAL MATCH (:Visit {number: $((i - 1))})-[r]->() SET r.left = true
+        WITH z OPTIONAL MATCH (old:Visit {number: $((i - 3))}) DETACH DELETE old" \
+      >/dev/null 2>"$DEMO_TMP/refusal"; do
+      echo "$i" >>"$DEMO_TMP/visits"
+      i=$((i + 1))
+    done
+  ) &
+  writer=$!
+}
+
+await_visitor() {
+  wait "$writer"
+  writer=''
+}
+
+visits() { wc -l <"$DEMO_TMP/visits"; }
+visits_at_least() { [ "$(visits)" -ge "$1" ]; }
+
+# Names the old node and the cluster, in a contexts file below DEMO_TMP.
+define_contexts() {
+  export XDG_CONFIG_HOME=$DEMO_TMP/config
+  local name
+  for name in milestone2 old; do
+    "$CLI" context set $name --address "127.0.0.1:${PORTS[10]}" >/dev/null
+  done
+  for name in milestone3 new; do
+    "$CLI" context set $name --address "127.0.0.1:${PORTS[0]}" --ca-file "$DEMO_TMP/server.crt" \
+      >/dev/null
+  done
 }
 
 expect_acknowledged() {
