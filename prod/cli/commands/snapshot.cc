@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/verify.h"
@@ -82,10 +83,15 @@ absl::StatusOr<migrate::SnapshotHeader> ReadHeader(prod::InputFile* file) {
 absl::Status SetBase(const std::string& base, v1::SnapshotRequest* request) {
   if (!request->incremental()) return absl::InvalidArgumentError("requires --incremental");
   if (access(base.c_str(), F_OK) != 0) {
+    uint64_t timestamp = 0;
+    if (!IsSnapshotId(base) && absl::SimpleAtoi(base, &timestamp) && timestamp != 0) {
+      request->set_base_timestamp(timestamp);
+      return absl::OkStatus();
+    }
     if (!IsSnapshotId(base)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("got '", base,
-                       "', expected an existing snapshot file or a snapshot id of 32 hex digits"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "got '", base,
+          "', expected an existing snapshot file, a snapshot id of 32 hex digits or a timestamp"));
     }
     request->set_base_id(base);
     return absl::OkStatus();
@@ -156,7 +162,7 @@ void AddSnapshotCommands(CommandSet* set) {
                    {"--incremental", "Write a delta: only the changes since the base",
                     &flags->incremental},
                    {"--base", "The snapshot or delta that the new delta continues", &flags->base,
-                    "FILE|ID"},
+                    "FILE|ID|TIMESTAMP"},
                    {"--compress", "zstd or none (default: zstd if the name ends in .zst)",
                     &flags->compress, "METHOD"}},
        .run = [flags](Invocation& call) { return SnapshotCreate(call, *flags); }});
