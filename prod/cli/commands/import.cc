@@ -137,8 +137,8 @@ ExitCode ReportFailure(const migrate::Importer& importer, const Input& input,
   return code;
 }
 
-// A delta has no digest of the whole graph, so only the replicas and relationships are checked.
-ExitCode CheckAfterDelta(client::Client* client, const Console& console) {
+// The import itself compares only the leaders with the file, and only if the file is a full one.
+ExitCode CheckReplicas(client::Client* client, const Console& console) {
   v1::AdminRequest request;
   request.mutable_stats()->set_digest(true);
   request.mutable_stats()->set_structure(true);
@@ -155,8 +155,8 @@ ExitCode CheckAfterDelta(client::Client* client, const Console& console) {
                                     [](const v1::ShardStats& s) { return s.dangling() != 0; });
   if (stats.replicas_equal() && stats.halves_equal() && !dangling) return kOk;
   return Fail(kRefused,
-              "the graph is inconsistent, and a delta cannot repair it; import a full snapshot "
-              "with --force-consistency",
+              "the graph is inconsistent; `graphdb-cli shard validate` shows where, and importing "
+              "a full snapshot with --force-consistency repairs it",
               console);
 }
 
@@ -208,7 +208,8 @@ ExitCode Import(Invocation& call, const ImportFlags& flags) {
   const absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &importer);
   if (!summary.ok()) return ReportFailure(importer, input, summary.status(), console);
   PrintReport(importer.report(), summary->header, call);
-  return flags.force && summary->header.delta ? CheckAfterDelta(client, console) : kOk;
+  const bool compared = importer.report().unneeded && !summary->header.delta;
+  return flags.force && !compared ? CheckReplicas(client, console) : kOk;
 }
 
 }  // namespace
