@@ -1,5 +1,7 @@
 #include "core/cluster/query_runner.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -41,6 +43,15 @@ v1::QueryRows ToRows(const std::vector<std::string>& columns, const Run& run) {
   }
   cypher::ToProto(run.counters, out.mutable_counters());
   return out;
+}
+
+// Protobuf's default limit of 100 levels is too low for the values that a statement may return:
+// each map takes three, and a node adds the nesting of its properties.
+bool ParseStoredRows(const std::string& bytes, v1::QueryRows* rows) {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const uint8_t*>(bytes.data()),
+                                            static_cast<int>(bytes.size()));
+  in.SetRecursionLimit(static_cast<int>(3 * cypher::Limits().nesting_depth_max + 200));
+  return rows->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
 }
 
 // How many rows from `first` on go into one message.
@@ -134,7 +145,7 @@ Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, PlanOr plan,
   v1::QueryRows rows;
   if (!outcome->duplicate) {
     rows = ToRows(prepared->columns(), *run);
-  } else if (!rows.ParseFromString(outcome->result)) {
+  } else if (!ParseStoredRows(outcome->result, &rows)) {
     co_return QueryError(
         absl::DataLossError("what is stored of the first attempt is no answer to a statement"),
         text);

@@ -1,5 +1,7 @@
 #include "core/txn/batch_executor.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -382,6 +384,15 @@ AsyncOr<std::string> GiveUp() {
   co_return absl::DeadlineExceededError("nobody waits for the answer any more");
 }
 
+// A node with a property of 32 nested maps exceeds protobuf's default limit of 100 levels.
+bool ParseStoredResult(const std::string& bytes, v1::BatchResult* result) {
+  constexpr int kLevelsMax = 200;
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const uint8_t*>(bytes.data()),
+                                            static_cast<int>(bytes.size()));
+  in.SetRecursionLimit(kLevelsMax);
+  return result->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
+}
+
 }  // namespace
 
 v1::ErrorInfo ToErrorInfo(const absl::Status& status) {
@@ -452,7 +463,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   // Unless another attempt has committed, whose results are in the dedupe record.
   if (outcome->result == attempted.bytes) {
     *response.mutable_batch() = std::move(attempted.result);
-  } else if (!response.mutable_batch()->ParseFromString(outcome->result)) {
+  } else if (!ParseStoredResult(outcome->result, response.mutable_batch())) {
     *response.mutable_error() = ToErrorInfo(absl::DataLossError("stored results are malformed"));
   }
   co_return response;

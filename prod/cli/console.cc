@@ -18,13 +18,13 @@ namespace {
 
 // A failed TLS handshake looks the same as a node that is down.
 void HintAtTls(const std::string& message, const Console& console) {
-  if (!absl::StrContains(message, "can't connect")) return;
-  if (absl::StrContains(message, "in plain text")) {
-    console.err << "Check that the node is running. If it uses TLS, pass --ca-file, or --config "
-                   "with the node's config file.\n";
+  if (!absl::StrContains(message, "cannot connect")) return;
+  if (absl::StrContains(message, "without TLS")) {
+    console.err << "Check that the node is running and that this is its client port. If it uses "
+                   "TLS, pass --ca-file, or --config with the node's config file.\n";
   } else {
-    console.err << "Check that the node is running and that its certificate is trusted here "
-                   "(--ca-file, GRAPHDB_CA_FILE or the local config).\n";
+    console.err << "Check that the node is running, that this is its client port, and that its "
+                   "certificate is trusted (--ca-file, GRAPHDB_CA_FILE or the local config).\n";
   }
 }
 
@@ -69,7 +69,7 @@ ExitCode Report(const absl::Status& status, const Console& console) {
   PrintAnswerError(error.message(), console);
   const ExitCode code = prod::ExitCodeOfAnswer(status);
   if (code == kUnavailable) HintAtTls(error.message(), console);
-  if (absl::IsDeadlineExceeded(status)) console.err << "For more time: --timeout SECONDS.\n";
+  if (absl::IsDeadlineExceeded(status)) console.err << "Raise --timeout to allow more time.\n";
   if (absl::IsDeadlineExceeded(status) || absl::StrContains(error.message(), "no leader")) {
     console.err << "A shard is available only while a majority of its replicas is up; check "
                    "`graphdb-cli cluster status`.\n";

@@ -15,8 +15,8 @@
 
 namespace graphdb::cli {
 
-// A value nested deeper is shown as "...": it comes from the wire.
-inline constexpr int kNestingMax = 64;
+// Bounds the recursion; a deeper value is shown as "...". A server never sends one.
+inline constexpr int kNestingMax = 1024;
 
 std::string ValueText(const v1::Value& value);
 nlohmann::ordered_json ValueJson(const v1::Value& value);

@@ -52,12 +52,11 @@ TEST(FormatValueTest, JsonHasNoNumberForInfinity) {
 }
 
 TEST(FormatValueTest, DeepNestingIsCut) {
-  v1::Value value = Int(1);
-  for (int i = 0; i < 80; ++i) {
-    v1::Value outer;
-    *outer.mutable_list_value()->add_items() = value;
-    value = outer;
-  }
+  v1::Value value;
+  v1::Value* inner = &value;
+  for (int i = 0; i < kNestingMax; ++i) inner = inner->mutable_list_value()->add_items();
+  EXPECT_EQ(ValueText(value).find("..."), std::string::npos);
+  inner->mutable_list_value()->add_items();
   EXPECT_NE(ValueText(value).find("..."), std::string::npos);
 }
 

@@ -113,11 +113,16 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
     client_options.retry_for = client_options.timeout;
     client_options.timeout = Duration::Seconds(kTimeoutSecondsMax);
   }
-  client_options.on_long_wait = [this](const v1::ErrorInfo& last) {
-    PrintError(absl::StrCat("still trying, for up to ", timeout().milliseconds() / 1000,
-                            " s (--timeout): ", last.message()),
-               console_);
-  };
+  if (!options.only_node.empty()) {
+    client_options.addresses = {options.only_node};
+    client_options.retry_for = Duration::Nanoseconds(1);
+  }
+  client_options.on_long_wait =
+      [this, limit = options.timeout.value_or(timeout())](const v1::ErrorInfo& last) {
+        PrintError(absl::StrCat("still trying, for up to ", limit.milliseconds() / 1000,
+                                " s (--timeout): ", last.message()),
+                   console_);
+      };
   transports_.push_back(make_transport_(*std::move(tls)));
   clients_.push_back(std::make_unique<client::Client>(client_options, transports_.back().get()));
   return clients_.back().get();

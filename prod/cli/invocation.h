@@ -36,6 +36,8 @@ struct ConnectOptions {
   bool long_running = false;
   // If set, the time limit of each call, regardless of --timeout.
   std::optional<Duration> timeout = {};
+  // If set, connects to this address with the target's TLS settings, and does not retry.
+  std::string only_node = {};
 };
 
 class Invocation {

@@ -6,10 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/utf8.h"
 #include "nlohmann/json.hpp"
-#include "prod/cli/format_value.h"
 
 namespace graphdb::cli {
 namespace {
+
+// A server parses 100 levels of messages. The request takes 4, each list 2 and each map 3.
+constexpr int kValueLevelsMax = 96;
+constexpr int kListLevels = 2;
+constexpr int kMapLevels = 3;
 
 // Looks for the numbers that a JSON parser reads as others than they are.
 class NumberCheck : public nlohmann::json::json_sax_t {
@@ -28,7 +32,7 @@ class NumberCheck : public nlohmann::json::json_sax_t {
     constexpr int kNumberOverflow = 406;
     text_ = error.id != kNumberOverflow;
     if (!text_) {
-      problem_ = absl::StrCat("got ", token, ", expected a float of 64 bits: at most ",
+      problem_ = absl::StrCat("got ", token, ", expected a 64-bit float: at most ",
                               "1.7976931348623157e308");
     }
     return false;
@@ -47,8 +51,8 @@ class NumberCheck : public nlohmann::json::json_sax_t {
 
  private:
   bool TooLarge(absl::string_view text) {
-    problem_ = absl::StrCat("got ", text, ", expected an integer of 64 bits: ", INT64_MIN, " to ",
-                            INT64_MAX);
+    problem_ =
+        absl::StrCat("got ", text, ", expected a 64-bit integer: ", INT64_MIN, " to ", INT64_MAX);
     return true;  // whether it is JSON shows at the end
   }
 
@@ -56,9 +60,13 @@ class NumberCheck : public nlohmann::json::json_sax_t {
   bool text_ = false;
 };
 
-absl::StatusOr<v1::Value> FromJson(const nlohmann::json& json, int depth) {
+absl::StatusOr<v1::Value> FromJson(const nlohmann::json& json, int levels) {
   v1::Value value;
-  if (depth > kNestingMax) return absl::InvalidArgumentError("nested too deeply");
+  if (levels + (json.is_structured() ? 1 : 0) > kValueLevelsMax) {
+    return absl::InvalidArgumentError(absl::StrCat("the value is nested too deeply; the limit is ",
+                                                   kValueLevelsMax / kListLevels, " lists or ",
+                                                   kValueLevelsMax / kMapLevels, " maps"));
+  }
   if (json.is_boolean()) value.set_bool_value(json.get<bool>());
   if (json.is_number_float()) value.set_float_value(json.get<double>());
   if (json.is_string()) value.set_string_value(json.get<std::string>());
@@ -66,7 +74,7 @@ absl::StatusOr<v1::Value> FromJson(const nlohmann::json& json, int depth) {
   if (json.is_array()) {
     value.mutable_list_value();
     for (const nlohmann::json& item : json) {
-      absl::StatusOr<v1::Value> element = FromJson(item, depth + 1);
+      absl::StatusOr<v1::Value> element = FromJson(item, levels + kListLevels);
       if (!element.ok()) return element.status();
       *value.mutable_list_value()->add_items() = *std::move(element);
     }
@@ -74,7 +82,7 @@ absl::StatusOr<v1::Value> FromJson(const nlohmann::json& json, int depth) {
   if (json.is_object()) {
     value.mutable_map_value();
     for (const auto& [key, item] : json.items()) {  // sorted, as MapValue wants it
-      absl::StatusOr<v1::Value> element = FromJson(item, depth + 1);
+      absl::StatusOr<v1::Value> element = FromJson(item, levels + kMapLevels);
       if (!element.ok()) return element.status();
       v1::MapEntry* const entry = value.mutable_map_value()->add_entries();
       entry->set_key(key);
@@ -100,7 +108,7 @@ absl::StatusOr<v1::MapValue> ParseParameters(const std::vector<std::string>& par
       return absl::InvalidArgumentError(absl::StrCat("--param ", name, ": ", what));
     };
     if (const auto bad = FirstInvalidUtf8(text)) {
-      return mistake(absl::StrCat("byte ", *bad + 1, " is not UTF-8; expected UTF-8"));
+      return mistake(absl::StrCat("byte ", *bad + 1, " is not valid UTF-8"));
     }
     NumberCheck numbers;
     nlohmann::json::sax_parse(raw, &numbers);

@@ -15,6 +15,8 @@ std::string HealthText(v1::NodeHealth health);
 std::string OrDash(const std::string& text);
 // For example "512 B" or "1.5 MiB".
 std::string BytesText(uint64_t bytes);
+// For example "2026-01-02T15:04:05Z".
+std::string TimeText(int64_t unix_seconds);
 // For example "1 node" or "2 nodes".
 std::string CountText(int64_t count, const std::string& noun);
 

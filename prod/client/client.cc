@@ -40,10 +40,9 @@ struct Tried {
   std::vector<std::string> addresses;
 
   std::string ToString() const {
-    return absl::StrFormat("%d %s in %.1f s at %s; the last one ended with: ", attempts,
-                           attempts == 1 ? "attempt" : "attempts",
-                           static_cast<double>(waited.milliseconds()) / 1000,
-                           absl::StrJoin(addresses, ", "));
+    return absl::StrFormat(
+        "%d %s in %.1f s at %s; last error: ", attempts, attempts == 1 ? "attempt" : "attempts",
+        static_cast<double>(waited.milliseconds()) / 1000, absl::StrJoin(addresses, ", "));
   }
 };
 
@@ -52,7 +51,7 @@ absl::Status GaveUp(v1::ErrorInfo last, bool unknown, const Tried& tried) {
   if (unknown) {
     return ToStatus(
         MakeError(absl::StatusCode::kUnknown, v1::OUTCOME_UNKNOWN,
-                  absl::StrCat("the write may or may not have happened; ", last.message())));
+                  absl::StrCat("the write may or may not have been applied; ", last.message())));
   }
   // What is left of those is said of a read, which changed nothing.
   if (last.reason() == v1::OUTCOME_UNKNOWN) {
@@ -114,15 +113,19 @@ void Client::Follow(const v1::ErrorInfo& error, Next next) {
       helps ? static_cast<size_t>(found - addresses_.begin()) : (current_ + 1) % addresses_.size();
 }
 
+uint32_t Client::Identify(v1::ClientRequest* request) {
+  const std::optional<Resume> resume = std::exchange(resume_, std::nullopt);
+  request->set_session(resume.has_value() ? resume->session : session_);
+  request->set_sequence(resume.has_value() ? resume->sequence : ++sequence_);
+  return resume.has_value() ? resume->attempt : 0;
+}
+
 absl::Status Client::Call(v1::ClientRequest request, bool write,
                           Transport::OnResponse on_response) {
   const Instant begun = Now();
   const Instant deadline = begun + options_.timeout;
-  if (write) {
-    request.set_session(session_);
-    request.set_sequence(++sequence_);
-  }
-  bool unknown = false;
+  bool unknown = write && resume_.has_value();
+  const uint32_t first_attempt = write ? Identify(&request) : 0;
   bool delivered = false;
   bool silent = options_.on_long_wait != nullptr;
   Tried tried;
@@ -134,7 +137,7 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     request.set_timeout_ms(
         static_cast<uint32_t>(std::max<int64_t>(NodesShare(timeout).milliseconds(), 1)));
     request.set_retry(unknown);
-    request.set_attempt(tried.attempts++);
+    request.set_attempt(first_attempt + tried.attempts++);
     ++stats_.attempts;
     const std::string& address = addresses_[current_];
     if (absl::c_find(tried.addresses, address) == tried.addresses.end()) {
@@ -175,9 +178,9 @@ absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue p
                                           bool read_only) {
   if (const auto bad = FirstInvalidUtf8(text)) {
     // gRPC would refuse it without a word of why.
-    return ToStatus(MakeError(
-        absl::StatusCode::kInvalidArgument, v1::SYNTAX,
-        absl::StrCat("the statement's byte ", *bad + 1, " is not UTF-8; expected UTF-8")));
+    return ToStatus(
+        MakeError(absl::StatusCode::kInvalidArgument, v1::SYNTAX,
+                  absl::StrCat("byte ", *bad + 1, " of the statement is not valid UTF-8")));
   }
   v1::ClientRequest request;
   request.mutable_query()->set_text(std::string(text));

@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -77,10 +78,26 @@ class Client {
   absl::Status AdminStream(v1::AdminRequest request,
                            absl::FunctionRef<bool(const v1::AdminResponse&)> on_chunk);
 
+  // Makes the next write a retry of an earlier one whose outcome is unknown, possibly of another
+  // process. The next write must be the same request. If the earlier one committed, its result is
+  // returned; otherwise it is cancelled and the request runs once. `attempt` must exceed the number
+  // of attempts made so far. The writes of a session are numbered from 1.
+  void ResumeWrite(uint64_t session, uint64_t sequence, uint32_t attempt) {
+    resume_ = Resume{session, sequence, attempt};
+  }
+
   const CallStats& stats() const { return stats_; }
   uint64_t session() const { return session_; }
 
  private:
+  struct Resume {
+    uint64_t session = 0;
+    uint64_t sequence = 0;
+    uint32_t attempt = 0;
+  };
+
+  // Gives a write its session and sequence. Returns the number of its first attempt.
+  uint32_t Identify(v1::ClientRequest* request);
   absl::Status Call(v1::ClientRequest request, bool write, Transport::OnResponse on_response);
   void Follow(const v1::ErrorInfo& error, Next next);
   void Wait(Instant deadline);
@@ -93,6 +110,7 @@ class Client {
   Random random_;
   const uint64_t session_;
   uint64_t sequence_ = 0;
+  std::optional<Resume> resume_;
   std::vector<std::string> addresses_;
   size_t current_ = 0;
   Duration backoff_;

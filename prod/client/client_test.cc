@@ -82,6 +82,21 @@ TEST(ClientTest, WritesCountUpWithinTheSession) {
   EXPECT_FALSE(f.transport.seen[1].retry);
 }
 
+TEST(ClientTest, OnlyTheNextWriteResumesAnEarlierOne) {
+  Fixture f;
+  f.client.ResumeWrite(77, 5, 9);
+  EXPECT_TRUE(f.client.Admin({}).ok());
+  EXPECT_TRUE(f.client.Batch({}).ok());
+  EXPECT_TRUE(f.client.Batch({}).ok());
+  ASSERT_EQ(f.transport.seen.size(), 3u);
+  EXPECT_FALSE(f.transport.seen[0].retry);
+  EXPECT_TRUE(f.transport.seen[1].retry);
+  EXPECT_EQ(f.transport.seen[1].session, 77u);
+  EXPECT_EQ(f.transport.seen[1].sequence, 5u);
+  EXPECT_FALSE(f.transport.seen[2].retry);
+  EXPECT_EQ(f.transport.seen[2].session, f.client.session());
+}
+
 TEST(ClientTest, ABrokenWriteIsSettledWithTheSameSequence) {
   Fixture f;
   f.transport.Break(true);
@@ -156,7 +171,7 @@ TEST(ClientTest, AfterTheDeadlineTheOutcomeIsSaidHonestly) {
   const absl::Status gave_up = read.client.Query("x", {}, true).status();
   EXPECT_EQ(gave_up.code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(gave_up.message(), absl::StrCat(read.transport.seen.size(),
-                                            " attempts in 5.0 s at a, b; the last one ended with: "
+                                            " attempts in 5.0 s at a, b; last error: "
                                             "broken"));
   EXPECT_GT(read.transport.seen.size(), 3u);
 }
@@ -180,7 +195,7 @@ TEST(ClientTest, AFormingClusterIsGivenUpSoonAndOthersAreNot) {
   forming.transport.Refuse(v1::FORMING);
   forming.transport.forever = true;
   EXPECT_THAT(std::string(forming.client.Query("x", {}, true).status().message()),
-              ::testing::HasSubstr(" attempts in 1.5 s at a, b; the last one ended with: refused"));
+              ::testing::HasSubstr(" attempts in 1.5 s at a, b; last error: refused"));
 
   // A node that is not up yet isn't all there is to a cluster that forms.
   Fixture mixed;

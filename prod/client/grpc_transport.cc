@@ -1,7 +1,11 @@
 #include "prod/client/grpc_transport.h"
 
+#include <google/protobuf/io/coded_stream.h>
 #include <grpcpp/create_channel.h>
+#include <grpcpp/impl/codegen/client_unary_call.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
 #include <grpcpp/security/credentials.h>
+#include <grpcpp/support/sync_stream.h>
 
 #include <algorithm>
 #include <chrono>
@@ -11,13 +15,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/errors.h"
-#include "proto/service.grpc.pb.h"
 
 namespace graphdb::client {
 namespace {
 
 // A node that can't be connected to within this is given up for another one.
 constexpr Duration kConnectTimeout = Duration::Seconds(2);
+// Older servers put error messages of any length into the trailers.
+constexpr int kMetadataBytesMax = 16 << 20;
 constexpr int kKeepaliveMs = 2'000;
 // While the caller is busy with a piece of an answer, gRPC looks at the connection every 5 s
 // only: the node's sign of life may lie there for so long.
@@ -32,8 +37,6 @@ class GrpcTransport : public Transport {
 
  private:
   std::shared_ptr<grpc::Channel> ChannelTo(const std::string& address);
-  Attempt Streamed(v1::GraphService::Stub* stub, grpc::ClientContext* context,
-                   const v1::ClientRequest& request, OnResponse on_response);
 
   const std::optional<prod::ChannelTls> tls_;
   std::mutex mutex_;
@@ -56,7 +59,7 @@ Attempt Ended(const grpc::Status& status) {
       info.has_value()
           ? *info
           : prod::MakeError(static_cast<absl::StatusCode>(status.error_code()), v1::REASON_NONE,
-                            silent ? "no answer in the time given" : status.error_message());
+                            silent ? "timed out waiting for a response" : status.error_message());
   return attempt;
 }
 
@@ -66,6 +69,7 @@ std::shared_ptr<grpc::Channel> GrpcTransport::ChannelTo(const std::string& addre
   if (channel == nullptr) {
     grpc::ChannelArguments arguments;
     arguments.SetMaxReceiveMessageSize(-1);
+    arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, kMetadataBytesMax);
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
@@ -77,20 +81,82 @@ std::shared_ptr<grpc::Channel> GrpcTransport::ChannelTo(const std::string& addre
   return channel;
 }
 
-Attempt GrpcTransport::Streamed(v1::GraphService::Stub* stub, grpc::ClientContext* context,
-                                const v1::ClientRequest& request, OnResponse on_response) {
-  const std::unique_ptr<grpc::ClientReader<v1::ClientResponse>> reader =
-      request.has_admin() ? stub->Admin(context, request) : stub->Query(context, request);
+Attempt Broken(absl::string_view message) {
+  return {.error = prod::MakeError(absl::StatusCode::kInternal, v1::REASON_NONE, message),
+          .maybe_ran = true};
+}
+
+// A statement may return 500 nested maps around a node with nested properties. Each map takes three
+// levels of messages, and protobuf's default limit is 100.
+constexpr int kMessageDepthMax = 1700;
+constexpr char kUndecodable[] = "cannot decode a response from the server";
+
+// Responses are received as bytes, because the generated stub ends a stream silently at a message
+// that it cannot parse, and it cannot parse deeply nested values.
+bool Decode(grpc::ByteBuffer* buffer, v1::ClientResponse* response) {
+  grpc::ProtoBufferReader bytes(buffer);
+  google::protobuf::io::CodedInputStream in(&bytes);
+  in.SetRecursionLimit(kMessageDepthMax);
+  return bytes.status().ok() && response->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
+}
+
+Attempt Streamed(grpc::Channel* channel, grpc::ClientContext* context,
+                 const v1::ClientRequest& request, Transport::OnResponse on_response) {
+  const grpc::internal::RpcMethod method(
+      request.has_admin() ? "/graphdb.v1.GraphService/Admin" : "/graphdb.v1.GraphService/Query",
+      grpc::internal::RpcMethod::SERVER_STREAMING);
+  const std::unique_ptr<grpc::ClientReader<grpc::ByteBuffer>> reader(
+      grpc::internal::ClientReaderFactory<grpc::ByteBuffer>::Create(channel, method, context,
+                                                                    request));
+  grpc::ByteBuffer buffer;
   v1::ClientResponse response;
-  bool stopped = false;
-  while (reader->Read(&response)) {
-    if (!stopped && !on_response(response)) {
-      stopped = true;
-      context->TryCancel();
+  std::optional<Attempt> stopped;
+  while (reader->Read(&buffer)) {
+    if (stopped.has_value()) continue;
+    if (!Decode(&buffer, &response)) {
+      stopped = Broken(kUndecodable);
+    } else if (!on_response(response)) {
+      stopped = Attempt{};
     }
+    if (stopped.has_value()) context->TryCancel();
   }
   const grpc::Status status = reader->Finish();
-  return stopped ? Attempt{} : Ended(status);
+  if (stopped.has_value()) return *stopped;
+  if (status.ok() && !response.last()) return Broken("the response ended before its last message");
+  return Ended(status);
+}
+
+Attempt Unary(grpc::Channel* channel, grpc::ClientContext* context,
+              const v1::ClientRequest& request, Transport::OnResponse on_response) {
+  const grpc::internal::RpcMethod method("/graphdb.v1.GraphService/Batch",
+                                         grpc::internal::RpcMethod::NORMAL_RPC);
+  grpc::ByteBuffer buffer;
+  const grpc::Status status =
+      grpc::internal::BlockingUnaryCall(channel, method, context, request, &buffer);
+  if (!status.ok()) return Ended(status);
+  v1::ClientResponse response;
+  if (!Decode(&buffer, &response)) return Broken(kUndecodable);
+  on_response(response);
+  return {};
+}
+
+// gRPC gives no message when the server lacks the service or cannot parse the request.
+void ExplainRejection(const std::string& address, const v1::ClientRequest& request,
+                      Attempt* attempt) {
+  const auto code = static_cast<absl::StatusCode>(attempt->error.code());
+  if (code != absl::StatusCode::kUnimplemented && code != absl::StatusCode::kInternal) return;
+  if (!v1::ClientRequest().ParseFromString(request.SerializeAsString())) {
+    attempt->maybe_ran = false;
+    attempt->error = prod::MakeError(
+        absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
+        "the server cannot decode the request: a value is nested too deeply (over about 30 maps or "
+        "45 lists), or a string is not UTF-8");
+  } else if (code == absl::StatusCode::kUnimplemented) {
+    attempt->error.set_message(
+        absl::StrCat(address,
+                     " is not a GraphDB client port; it may be the Raft port. Use the port of "
+                     "grpc.listen_addr (9000 by default)"));
+  }
 }
 
 Attempt GrpcTransport::Call(const std::string& address, const v1::ClientRequest& request,
@@ -99,19 +165,16 @@ Attempt GrpcTransport::Call(const std::string& address, const v1::ClientRequest&
   // What was never connected never ran: worth knowing before a write is sent.
   if (!channel->WaitForConnected(DeadlineIn(std::min(timeout, kConnectTimeout)))) {
     Attempt attempt;
-    attempt.error =
-        prod::MakeError(absl::StatusCode::kUnavailable, v1::REASON_NONE,
-                        absl::StrCat("can't connect to ", address,
-                                     tls_.has_value() ? " with TLS" : " in plain text"));
+    attempt.error = prod::MakeError(absl::StatusCode::kUnavailable, v1::REASON_NONE,
+                                    absl::StrCat("cannot connect to ", address,
+                                                 tls_.has_value() ? " with TLS" : " without TLS"));
     return attempt;
   }
-  const std::unique_ptr<v1::GraphService::Stub> stub = v1::GraphService::NewStub(channel);
   grpc::ClientContext context;
   context.set_deadline(DeadlineIn(timeout));
-  if (!request.has_batch()) return Streamed(stub.get(), &context, request, on_response);
-  v1::ClientResponse response;
-  const Attempt attempt = Ended(stub->Batch(&context, request, &response));
-  if (attempt.error.code() == 0) on_response(response);
+  Attempt attempt = request.has_batch() ? Unary(channel.get(), &context, request, on_response)
+                                        : Streamed(channel.get(), &context, request, on_response);
+  if (!attempt.said_by_node) ExplainRejection(address, request, &attempt);
   return attempt;
 }
 

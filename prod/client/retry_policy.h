@@ -1,5 +1,5 @@
-// RetryPolicy: what to do after an attempt. The rules of safe retry (design.md,
-// T7) as a pure function.
+// RetryPolicy: what to do after an attempt. The rules of safe retry (T7 in
+// docs/rules.md) as a pure function.
 //
 // Thread-safe (no state).
 #pragma once

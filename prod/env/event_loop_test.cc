@@ -84,6 +84,7 @@ TEST(OsRandomTest, StreamsDiffer) {
 TEST(StderrEventLogTest, ALineStaysOneLine) {
   EXPECT_EQ(LogLine("node1", "raft", "became {leader}"), "node1 raft: became {leader}");
   EXPECT_EQ(LogLine("node1", "rpc", "a\nb"), "node1 rpc: a\\nb");
+  EXPECT_EQ(LogLine("node1", "rpc", "\x1b\xc2\x9b"), "node1 rpc: \\u001b\\u009b");
   testing::internal::CaptureStderr();
   StderrEventLog log("node1", env::LogLevel::kInfo);
   log.Log(env::LogLevel::kDebug, "raft", "hidden");

@@ -1,9 +1,11 @@
 #include "prod/env/stderr_event_log.h"
 
+#include <chrono>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "prod/env/log_ring.h"
+#include "prod/terminal/escape.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
@@ -36,18 +38,10 @@ spdlog::logger& Sink() {
   return *logger;
 }
 
-bool IsPlain(absl::string_view text) {
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return false;
-  }
-  return true;
-}
-
 }  // namespace
 
 std::string LogLine(absl::string_view node, absl::string_view component, absl::string_view text) {
-  const std::string safe = IsPlain(text) ? std::string(text) : absl::Utf8SafeCEscape(text);
-  return absl::StrCat(node, " ", component, ": ", safe);
+  return absl::StrCat(node, " ", component, ": ", terminal::EscapeControl(text));
 }
 
 StderrEventLog::StderrEventLog(std::string node, env::LogLevel least)
@@ -55,6 +49,8 @@ StderrEventLog::StderrEventLog(std::string node, env::LogLevel least)
 
 void StderrEventLog::Log(env::LogLevel level, absl::string_view component, absl::string_view text) {
   if (level < least_) return;
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  LogRing::OfProcess().Add(now / std::chrono::microseconds(1), level, component, text);
   // The line is an argument, never the format: it may hold braces.
   Sink().log(Level(level), "{}", LogLine(node_, component, text));
 }

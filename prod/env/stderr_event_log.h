@@ -3,7 +3,8 @@
 //   2026-01-02T03:04:05.678Z info node1 raft: shard 3: became leader in term 7
 //
 // One line per call: control characters in the text are escaped. Written at
-// once, so that a line is not lost with the process.
+// once, so that a line is not lost with the process. Each line is also added to
+// LogRing::OfProcess().
 //
 // Thread-safe: the transports log from their own threads.
 #pragma once

@@ -66,7 +66,7 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
   });
   if (!server.bind_to_port(host, port)) {
     return absl::UnavailableError(
-        absl::StrCat("metrics.listen_addr: can't listen on ", host, ":", port));
+        absl::StrCat("metrics.listen_addr: cannot listen on ", host, ":", port));
   }
   impl->thread = std::thread([&server] { server.listen_after_bind(); });
   // stop() before the thread is that far would be lost.

@@ -8,6 +8,8 @@
 #include <memory>
 #include <string>
 
+#include "proto/operator.pb.h"
+
 namespace graphdb::prod {
 
 class RequestMetrics {
@@ -17,6 +19,9 @@ class RequestMetrics {
 
   // `code` is a google.rpc.Code.
   void Count(const char* method, int code, int64_t microseconds);
+  // Counts a statement or batch, in addition to Count.
+  void CountOperation(bool write, int code, int64_t microseconds);
+  v1::OperationCounts Operations(bool write) const;
   // Exposition text.
   std::string Text() const;
 

@@ -54,7 +54,7 @@ void AddRaft(const v1::RaftStats& raft, Families* out) {
     }
   };
   using Group = v1::RaftGroupStats;
-  per_group("graphdb_raft_leader", "1 where this node leads the group",
+  per_group("graphdb_raft_leader", "1 if this node leads the group",
             [](const Group& g) { return g.role() == "leader" ? 1 : 0; });
   per_group("graphdb_raft_term", "Current term", [](const Group& g) { return g.term(); });
   per_group("graphdb_raft_commit_index", "Commit index", [](const Group& g) { return g.commit(); });
@@ -74,20 +74,23 @@ std::string SampleText(const Sample& sample) {
   Families out;
   out.Add("graphdb_build_info", "Version and node id, always 1", MetricType::Gauge,
           {{"version", sample.version}, {"node", sample.node}}, 1);
-  out.Gauge("graphdb_ready", "1 where the node is in a formed cluster and serves",
-            sample.ready ? 1 : 0);
+  out.Gauge("graphdb_ready", "1 if the node is serving in a formed cluster", sample.ready ? 1 : 0);
   AddRaft(sample.raft, &out);
+  out.Counter("graphdb_raft_elections_total", "New terms in all groups since the process started",
+              static_cast<double>(sample.elections));
   out.Counter("graphdb_peer_messages_sent_total", "Messages sent to peers",
               static_cast<double>(sample.peer_messages_sent));
   out.Counter("graphdb_peer_messages_received_total", "Messages received from peers",
               static_cast<double>(sample.peer_messages_received));
-  out.Counter("graphdb_peer_messages_dropped_total", "Messages dropped: a full queue, a lost link",
+  out.Counter("graphdb_peer_messages_dropped_total",
+              "Messages dropped because a queue was full or a connection was lost",
               static_cast<double>(sample.peer_messages_dropped));
-  out.Gauge("graphdb_peers_connected", "Peers this node has a stream to",
+  out.Gauge("graphdb_peers_connected", "Peers to which this node is connected",
             static_cast<double>(sample.peers_connected));
-  out.Counter("graphdb_loop_events_total", "Events the node's loop has run",
+  out.Counter("graphdb_loop_events_total", "Events run by the event loop",
               static_cast<double>(sample.loop_events));
-  out.Gauge("graphdb_loop_longest_event_seconds", "The longest event since the start",
+  out.Gauge("graphdb_loop_longest_event_seconds",
+            "Duration of the longest event since the process started",
             static_cast<double>(sample.loop_longest_event_us) / 1e6);
   out.Gauge("process_resident_memory_bytes", "Resident memory",
             static_cast<double>(sample.resident_bytes));

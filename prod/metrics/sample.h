@@ -16,6 +16,7 @@ struct Sample {
   std::string version;
   bool ready = false;
   v1::RaftStats raft;
+  uint64_t elections = 0;  // new terms in all groups since the process started
   uint64_t peer_messages_sent = 0;
   uint64_t peer_messages_received = 0;
   uint64_t peer_messages_dropped = 0;

@@ -25,8 +25,20 @@ using SystemTime = std::chrono::system_clock::time_point;
 // Above the limit that we name ourselves, so that the refusal can name it.
 constexpr int kReceiveBytesMax = 64 << 20;
 
-grpc::Status ToGrpc(const v1::ErrorInfo& error) {
+enum class Access { kOther, kRead, kWrite };
+
+Access AccessOf(const v1::ClientRequest& request) {
+  if (request.has_query()) return request.query().read_only() ? Access::kRead : Access::kWrite;
+  if (!request.has_batch()) return Access::kOther;
+  for (const v1::ElementOp& op : request.batch().ops()) {
+    if (!op.has_get_node() && !op.has_get_edge() && !op.has_expand()) return Access::kWrite;
+  }
+  return Access::kRead;
+}
+
+grpc::Status ToGrpc(v1::ErrorInfo error) {
   if (error.code() == 0) return grpc::Status::OK;
+  error.set_message(FitErrorMessage(error.message()));
   return grpc::Status(static_cast<grpc::StatusCode>(error.code()), error.message(),
                       EncodeErrorDetails(error));
 }
@@ -59,20 +71,19 @@ class Gate {
   // OK, or why the call can't even be passed on.
   v1::ErrorInfo Admit(const v1::ClientRequest& request) {
     if (request.ByteSizeLong() > ClientService::kRequestBytesMax) {
-      return MakeError(
-          absl::StatusCode::kResourceExhausted, v1::LIMIT,
-          absl::StrCat("request_bytes_max: the request has ", request.ByteSizeLong(),
-                       " bytes, at most ", ClientService::kRequestBytesMax, " are taken"));
+      return MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
+                       absl::StrCat("request_bytes_max: the request has ", request.ByteSizeLong(),
+                                    " bytes; the limit is ", ClientService::kRequestBytesMax));
     }
     if (!IsComplete(request)) {
       return MakeError(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
-                       "the request names no operation");
+                       "the request contains no operation");
     }
     if (in_flight_.load() > ClientService::kRequestsInFlightMax) {  // this one counts
       // Not a limit of the request's own: a retry has to go on until a node settles it.
       return MakeError(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
                        absl::StrCat("requests_in_flight_max: ", ClientService::kRequestsInFlightMax,
-                                    " requests are being worked on; try again"));
+                                    " requests are in progress; try again"));
     }
     return {};
   }
@@ -87,12 +98,13 @@ class Gate {
   }
 
   void Begun() { in_flight_.fetch_add(1); }
-  void Ended(const char* method, int code, SteadyClock::time_point begin) {
+  void Ended(const char* method, Access access, int code, SteadyClock::time_point begin) {
     in_flight_.fetch_sub(1);
-    if (!options_.observer) return;
-    const auto took =
-        std::chrono::duration_cast<std::chrono::microseconds>(SteadyClock::now() - begin);
-    options_.observer(method, code, took.count());
+    const int64_t took_us = (SteadyClock::now() - begin) / std::chrono::microseconds(1);
+    if (options_.observer) options_.observer(method, code, took_us);
+    if (options_.operation_observer && access != Access::kOther) {
+      options_.operation_observer(access == Access::kWrite, code, took_us);
+    }
   }
   const ClientService::Options& options() const { return options_; }
 
@@ -104,13 +116,14 @@ class Gate {
 v1::ClientResponse Unanswered() {
   v1::ClientResponse response;
   *response.mutable_error() = MakeError(absl::StatusCode::kUnavailable, v1::OUTCOME_UNKNOWN,
-                                        "the node ended before it answered");
+                                        "the node shut down before it responded");
   response.set_last(true);
   return response;
 }
 
 v1::ErrorInfo ClientWentAway() {
-  return MakeError(absl::StatusCode::kCancelled, v1::REASON_NONE, "the client went away");
+  return MakeError(absl::StatusCode::kCancelled, v1::REASON_NONE,
+                   "the client cancelled the call or disconnected");
 }
 
 // Calls `sink` for each response, and with Unanswered() where it is destroyed
@@ -162,6 +175,7 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
   }
 
   void Begin(const grpc::CallbackServerContext& context, v1::ClientRequest request) {
+    access_ = AccessOf(request);
     const v1::ErrorInfo refused = gate_->Admit(request);
     if (refused.code() != 0) {
       v1::ClientResponse response;
@@ -190,7 +204,7 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
   }
 
   void OnDone() override {
-    gate_->Ended(method_, code_, begin_);
+    gate_->Ended(method_, access_, code_, begin_);
     {
       const std::lock_guard<std::mutex> lock(shared_->mutex);
       shared_->stream = nullptr;
@@ -205,6 +219,9 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
     complete_ = response.last();
     if (complete_) error_ = response.error();
     const bool failed = response.last() && response.error().code() != 0;
+    if (complete_ && response.has_rows() && response.rows().counters().ByteSizeLong() == 0) {
+      access_ = Access::kRead;
+    }
     if (!failed) {
       queued_bytes_ += response.ByteSizeLong();
       queue_.push_back(std::move(response));
@@ -213,9 +230,8 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
       complete_ = true;
       queue_.clear();
       error_ = MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
-                         absl::StrCat("stream_buffer_bytes_max: the client reads slower than the "
-                                      "node answers, ",
-                                      queued_bytes_, " bytes wait"));
+                         absl::StrCat("stream_buffer_bytes_max: the client is reading too slowly; ",
+                                      queued_bytes_, " bytes are waiting"));
     }
     Pump();
   }
@@ -247,6 +263,7 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
   const char* const method_;
   const SteadyClock::time_point begin_;
   const std::shared_ptr<Shared> shared_;
+  Access access_ = Access::kOther;
   std::deque<v1::ClientResponse> queue_;
   size_t queued_bytes_ = 0;
   v1::ClientResponse out_;
@@ -276,6 +293,7 @@ class UnaryCall : public grpc::ServerUnaryReactor {
   }
 
   void Begin(const grpc::CallbackServerContext& context, v1::ClientRequest request) {
+    access_ = AccessOf(request);
     const v1::ErrorInfo refused = gate_->Admit(request);
     if (refused.code() != 0) {
       End(refused);
@@ -306,7 +324,7 @@ class UnaryCall : public grpc::ServerUnaryReactor {
 
   void End(const v1::ErrorInfo& error) {
     shared_->call = nullptr;
-    gate_->Ended(method_, error.code(), begin_);
+    gate_->Ended(method_, access_, error.code(), begin_);
     Finish(ToGrpc(error));
   }
 
@@ -315,6 +333,7 @@ class UnaryCall : public grpc::ServerUnaryReactor {
   const Fill fill_;
   const SteadyClock::time_point begin_;
   const std::shared_ptr<Shared> shared_;
+  Access access_ = Access::kOther;
 };
 
 class Service : public v1::GraphService::CallbackService {
@@ -421,7 +440,7 @@ absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options opti
   impl->server = builder.BuildAndStart();
   if (impl->server == nullptr) {
     return absl::UnavailableError(
-        absl::StrCat("grpc.listen_addr: can't listen on ", in.listen_address));
+        absl::StrCat("grpc.listen_addr: cannot listen on ", in.listen_address));
   }
   auto made = std::unique_ptr<ClientService>(new ClientService(std::move(impl)));
   made->SetServing(false);

@@ -45,13 +45,16 @@ class ClientService {
   using Handler = std::function<void(v1::ClientRequest, Reply, Backlog)>;
   // Called on any thread when a call has ended.
   using Observer = std::function<void(const char* method, int code, int64_t microseconds)>;
+  // Also called for a statement or batch. A statement that succeeds without a change is a read.
+  using OperationObserver = std::function<void(bool write, int code, int64_t microseconds)>;
 
   struct Options {
     std::string listen_address;
     std::optional<ServerTls> tls;
     EventLoop* loop = nullptr;
     Handler handler;
-    Observer observer;  // may be empty
+    Observer observer;                     // may be empty
+    OperationObserver operation_observer;  // may be empty
   };
 
   // kUnavailable where the address can't be listened on.

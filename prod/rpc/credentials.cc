@@ -49,7 +49,7 @@ absl::Status CheckEveryCertificate(const std::string& path, const std::string& p
     if (at_end) return absl::OkStatus();
     return absl::InvalidArgumentError(
         absl::StrCat(path, ": certificate number ", number,
-                     " of the file can't be read, expected a readable 'CERTIFICATE'"));
+                     " in the file cannot be parsed; expected a readable 'CERTIFICATE'"));
   }
 }
 
@@ -91,13 +91,13 @@ absl::StatusOr<std::string> ReadPemFile(const std::string& path) {
   std::FILE* in = std::fopen(path.c_str(), "rb");
   if (in == nullptr) {
     return absl::InvalidArgumentError(
-        absl::StrCat("can't read ", path, ": ", std::strerror(errno)));
+        absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
   }
   std::string bytes(kPemBytesMax + 1, '\0');
   bytes.resize(std::fread(bytes.data(), 1, bytes.size(), in));
   const bool failed = std::ferror(in) != 0;
   std::fclose(in);
-  if (failed) return absl::InvalidArgumentError(absl::StrCat("can't read ", path));
+  if (failed) return absl::InvalidArgumentError(absl::StrCat("cannot read ", path));
   if (bytes.size() > kPemBytesMax) {
     return absl::InvalidArgumentError(absl::StrCat(path, " is too long for a PEM file"));
   }
@@ -116,7 +116,7 @@ absl::StatusOr<std::string> ReadCertificateFile(const std::string& path) {
   const std::string kBegin = "-----BEGIN ";
   const size_t name = pem.find(kBegin) + kBegin.size();
   const std::string found = pem.substr(name, std::min(pem.find("-----", name) - name, size_t{40}));
-  return absl::InvalidArgumentError(absl::StrCat(path, " holds no certificate: found a block '",
+  return absl::InvalidArgumentError(absl::StrCat(path, " contains no certificate: found a block '",
                                                  found, "', expected a readable 'CERTIFICATE'"));
 }
 
@@ -124,12 +124,12 @@ absl::Status CheckKeyPair(const ServerTls& tls, const std::string& cert_file,
                           const std::string& key_file) {
   const X509Ptr certificate = FirstCertificate(tls.cert_pem);
   if (certificate == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat(cert_file, " holds no certificate"));
+    return absl::InvalidArgumentError(absl::StrCat(cert_file, " contains no certificate"));
   }
   const BioPtr bio = Memory(tls.key_pem);
   const KeyPtr key(PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, nullptr), &EVP_PKEY_free);
   if (key == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat(key_file, " holds no private key"));
+    return absl::InvalidArgumentError(absl::StrCat(key_file, " contains no private key"));
   }
   if (X509_check_private_key(certificate.get(), key.get()) != 1) {
     return absl::InvalidArgumentError(absl::StrCat(

@@ -22,7 +22,7 @@ const v1::ElementResult* OneResult(const v1::ClientResponse& response) {
 
 v1::ErrorInfo Missing(absl::string_view what) {
   return MakeError(absl::StatusCode::kInternal, v1::REASON_NONE,
-                   absl::StrCat("the node answered without ", what));
+                   absl::StrCat("the server's response lacks ", what));
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ v1::ClientRequest ToBatch(const v1::DeleteRequest& call) {
 
 v1::ErrorInfo FromBatch(const v1::ClientResponse& response, v1::CreateNodeResponse* out) {
   const v1::ElementResult* result = OneResult(response);
-  if (result == nullptr || !result->has_node()) return Missing("the node it created");
+  if (result == nullptr || !result->has_node()) return Missing("the created node");
   *out->mutable_node() = result->node();
   out->set_commit_timestamp(response.commit_timestamp());
   return {};
@@ -81,7 +81,7 @@ v1::ErrorInfo FromBatch(const v1::ClientResponse& response, v1::GetNodeResponse*
 
 v1::ErrorInfo FromBatch(const v1::ClientResponse& response, v1::CreateEdgeResponse* out) {
   const v1::ElementResult* result = OneResult(response);
-  if (result == nullptr || !result->has_edge()) return Missing("the relationship it created");
+  if (result == nullptr || !result->has_edge()) return Missing("the created relationship");
   *out->mutable_edge() = result->edge();
   out->set_commit_timestamp(response.commit_timestamp());
   return {};

@@ -83,7 +83,7 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   impl->server = builder.BuildAndStart();
   if (impl->server == nullptr) {
     return absl::UnavailableError(
-        absl::StrCat("raft.raft_addr: can't listen on ", in.listen_address));
+        absl::StrCat("raft.raft_addr: cannot listen on ", in.listen_address));
   }
   const std::shared_ptr<grpc::ChannelCredentials> credentials = ChannelCredentials(in.channel_tls);
   for (size_t i = 0; i < in.peers.size(); ++i) {

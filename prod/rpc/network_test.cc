@@ -136,7 +136,7 @@ TEST(GrpcNetworkTest, MessagesArriveWholeAndInOrderAndReconnect) {
   TestNode again(NodeId(1), peers);
   ASSERT_TRUE(again.status().ok()) << again.status();
   EXPECT_TRUE(a.SendUntilReceived(NodeId(1), again, "after"));
-  EXPECT_TRUE(absl::StrContains(a.log().text(), "lost b"));
+  EXPECT_TRUE(absl::StrContains(a.log().text(), "lost the connection to b"));
 }
 
 TEST(GrpcNetworkTest, SelfTakesTheSameRoad) {

@@ -156,8 +156,8 @@ void PeerLink::Ended(Attempt* attempt, const grpc::Status& status, bool was_welc
     ClearQueue();
     if (!stopped_ && status.error_message() != last_error_) {
       last_error_ = status.error_message();
-      news = absl::StrCat(was_welcomed ? "lost " : "can't reach ", options_.peer_name, " at ",
-                          options_.peer_address, ": ", last_error_);
+      news = absl::StrCat(was_welcomed ? "lost the connection to " : "cannot reach ",
+                          options_.peer_name, " at ", options_.peer_address, ": ", last_error_);
     }
     wait = backoff_;
     backoff_ = std::min(backoff_ * 2, GrpcNetwork::kReconnectMax);

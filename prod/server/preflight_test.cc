@@ -93,19 +93,19 @@ TEST(PreflightTest, CertificatesAreReadAndNamed) {
         .ToString();
   };
   EXPECT_THAT(tls("/nonexistent.crt", "/k"),
-              HasSubstr("grpc.tls.cert_file: can't read /nonexistent.crt"));
+              HasSubstr("grpc.tls.cert_file: cannot read /nonexistent.crt"));
   const std::string text = ::testing::TempDir() + "/text.crt";
   std::ofstream(text) << "hello";
   EXPECT_THAT(tls(text, "/k"), HasSubstr("is not a PEM file"));
   const std::string hollow = ::testing::TempDir() + "/hollow.crt";
   std::ofstream(hollow) << "-----BEGIN CERTIFICATE-----\nxx\n-----END CERTIFICATE-----\n";
-  EXPECT_THAT(tls(hollow, hollow), HasSubstr("holds no certificate"));
+  EXPECT_THAT(tls(hollow, hollow), HasSubstr("contains no certificate"));
   const std::string key = ::testing::TempDir() + "/a.key";
   std::ofstream(key) << "-----BEGIN PRIVATE KEY-----\nxx\n-----END PRIVATE KEY-----\n";
   const std::string ca = "grpc: {tls: {ca_file: " + key + "}}\n";
   EXPECT_THAT(LoadTls(ConfigOf(ca)).status().ToString(),
               HasSubstr("grpc.tls.ca_file: " + key +
-                        " holds no certificate: found a block 'PRIVATE KEY', expected a "
+                        " contains no certificate: found a block 'PRIVATE KEY', expected a "
                         "readable 'CERTIFICATE'"));
 }
 

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <future>
 #include <optional>
@@ -25,6 +26,7 @@
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
 #include "prod/metrics/sample.h"
+#include "prod/operator/operator_service.h"
 #include "prod/rocks/rocks_kv.h"
 #include "prod/rpc/client_service.h"
 #include "prod/rpc/grpc_network.h"
@@ -59,6 +61,9 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
   options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
   options.holds.budget_bytes = config.holds.budget_bytes;
+  options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
+  options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
+  options.holds.budget_bytes = config.holds.budget_bytes;
   migrate::FillNodeSeams(
       absl::StrCat("graphdb ", config.milestone2() ? kMilestone2Version : kProgramVersion),
       &options);
@@ -75,6 +80,34 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.bootstrap = config.raft->bootstrap;
   options.max_append_entries = config.raft->max_append_entries;
   return options;
+}
+
+ConnectivityOptions ConnectivityOptionsOf(const config::Config& config, const TlsMaterial& tls) {
+  ConnectivityOptions options;
+  options.self = config.node_id;
+  options.source_host = config.bind_addr;
+  options.raft_tls = tls.raft_channel;
+  for (size_t i = 0; !config.milestone2() && i < config.raft->peers.size(); ++i) {
+    if (i == config.node_index) continue;
+    const config::Peer& peer = config.raft->peers[i];
+    options.peers.push_back({peer.name, peer.address.ToString(), config.client_addresses[i]});
+  }
+  // A single node has only its own client port to check.
+  if (options.peers.empty())
+    options.peers = {{config.node_id, "", config.AdvertisedClientAddress()}};
+  if (tls.grpc.has_value())
+    options.certificates.push_back({"grpc.tls.cert_file", tls.grpc->cert_pem});
+  if (tls.raft_server.has_value()) {
+    options.certificates.push_back({"raft.tls.cert_file", tls.raft_server->cert_pem});
+    options.certificates.push_back({"raft.tls.ca_file", tls.raft_server->client_ca_pem});
+  }
+  return options;
+}
+
+uint64_t SumOfTerms(const v1::RaftStats& raft) {
+  uint64_t sum = 0;
+  for (const v1::RaftGroupStats& group : raft.groups()) sum += group.term();
+  return sum;
 }
 
 }  // namespace
@@ -100,6 +133,10 @@ struct Server::Impl {
   void WatchReadiness();
   void WaitForSignals();
   void Drain();
+  absl::Status StartNode(const TlsMaterial& tls);
+  // On the loop.
+  void Collect(absl::AnyInvocable<void(Sample)> done);
+  v1::MetricsAnswer MetricsOf(const Sample& sample);
   // From any thread; unset where the loop doesn't answer in time.
   std::optional<Sample> TakeSample();
 
@@ -115,11 +152,14 @@ struct Server::Impl {
   std::unique_ptr<LoopbackNetwork> loopback;
   std::unique_ptr<GrpcNetwork> grpc_network;
   std::optional<env::Env> env;
+  std::unique_ptr<OperatorService> operator_service;
   std::unique_ptr<cluster::Node> node;
   RequestMetrics request_metrics;
   std::unique_ptr<ClientService> service;
   std::unique_ptr<HttpServer> http;
   std::thread signals;
+  const Instant started = clock.Monotonic();
+  uint64_t terms_at_start = 0;
   bool serving = false;
   bool draining = false;
 };
@@ -191,10 +231,13 @@ absl::Status Server::Impl::OpenServices(const TlsMaterial& tls) {
   options.observer = [this](const char* method, int code, int64_t microseconds) {
     request_metrics.Count(method, code, microseconds);
   };
+  options.operation_observer = [this](bool write, int code, int64_t microseconds) {
+    request_metrics.CountOperation(write, code, microseconds);
+  };
   GRAPHDB_ASSIGN_OR_RETURN(service, ClientService::Start(std::move(options)));
   if (!config.metrics.listen_addr.has_value()) return absl::OkStatus();
   HttpServer::Pages pages;
-  const absl::Status stuck = absl::UnavailableError("the event loop does not answer");
+  const absl::Status stuck = absl::UnavailableError("the event loop is not responding");
   pages.metrics = [this, stuck]() -> absl::StatusOr<std::string> {
     const std::optional<Sample> sample = TakeSample();
     if (!sample.has_value()) return stuck;
@@ -206,14 +249,80 @@ absl::Status Server::Impl::OpenServices(const TlsMaterial& tls) {
     if (!sample.has_value()) return stuck;
     if (PortGivenUp()) {
       return absl::UnavailableError(
-          "a port accepts no connections any more, see 'Failed accept4' in the log; restart the "
+          "a port has stopped accepting connections; see 'Failed accept4' in the log and restart "
+          "the "
           "node");
     }
-    return sample->ready ? absl::OkStatus()
-                         : absl::UnavailableError("forming, without a leader, or draining");
+    return sample->ready
+               ? absl::OkStatus()
+               : absl::UnavailableError("the node is forming, has no leader, or is draining");
   };
   const config::HostPort& address = *config.metrics.listen_addr;
   GRAPHDB_ASSIGN_OR_RETURN(http, HttpServer::Start(address.host, address.port, std::move(pages)));
+  return absl::OkStatus();
+}
+
+void Server::Impl::Collect(absl::AnyInvocable<void(Sample)> done) {
+  Sample sample;
+  sample.node = config.node_id;
+  sample.version = config.milestone2() ? kMilestone2Version : kProgramVersion;
+  sample.ready = node->ready() && !draining;
+  sample.loop_events = loop.events();
+  sample.loop_longest_event_us = loop.longest_event_us();
+  sample.resident_bytes = ResidentBytes();
+  const cluster::AdjacencyStats adjacency = node->adjacency();
+  sample.adjacency_hits = adjacency.hits;
+  sample.adjacency_misses = adjacency.misses;
+  sample.adjacency_lists = adjacency.lists;
+  sample.adjacency_bytes = adjacency.bytes;
+  if (grpc_network != nullptr) {
+    const GrpcNetwork::Counters counters = grpc_network->counters();
+    sample.peer_messages_sent = counters.sent;
+    sample.peer_messages_received = counters.received;
+    sample.peer_messages_dropped = counters.dropped;
+    sample.peers_connected = counters.connected_peers;
+  }
+  v1::ClientRequest request;
+  request.mutable_admin()->mutable_raft_stats();
+  node->HandleClient(std::move(request), [this, sample = std::move(sample), done = std::move(done)](
+                                             const v1::ClientResponse& response) mutable {
+    if (!response.last()) return;
+    sample.raft = response.admin().raft_stats();
+    sample.elections = std::max(SumOfTerms(sample.raft), terms_at_start) - terms_at_start;
+    done(std::move(sample));
+  });
+}
+
+v1::MetricsAnswer Server::Impl::MetricsOf(const Sample& sample) {
+  v1::MetricsAnswer metrics;
+  metrics.set_uptime_ms(static_cast<uint64_t>((clock.Monotonic() - started).milliseconds()));
+  *metrics.mutable_reads() = request_metrics.Operations(false);
+  *metrics.mutable_writes() = request_metrics.Operations(true);
+  metrics.set_cache_hits(sample.adjacency_hits);
+  metrics.set_cache_misses(sample.adjacency_misses);
+  metrics.set_elections(sample.elections);
+  metrics.set_resident_bytes(sample.resident_bytes);
+  return metrics;
+}
+
+absl::Status Server::Impl::StartNode(const TlsMaterial& tls) {
+  const auto metrics = [this](absl::AnyInvocable<void(v1::MetricsAnswer)> done) {
+    // Posted, because the node is the caller and Collect calls the node.
+    loop.Post("operator.metrics", [this, done = std::move(done)]() mutable {
+      Collect([this, done = std::move(done)](const Sample& sample) mutable {
+        done(MetricsOf(sample));
+      });
+    });
+  };
+  operator_service =
+      std::make_unique<OperatorService>(&loop, metrics, ConnectivityOptionsOf(config, tls));
+  cluster::NodeOptions options = NodeOptionsOf(config);
+  options.answer_question = [this](const std::string& question, OperatorService::Done done) {
+    operator_service->Answer(question, std::move(done));
+  };
+  node = std::make_unique<cluster::Node>(std::move(options), *env);
+  GRAPHDB_RETURN_IF_ERROR(process.WithFolders(node->Start()));
+  Collect([this](const Sample& sample) { terms_at_start = SumOfTerms(sample.raft); });
   return absl::OkStatus();
 }
 
@@ -221,31 +330,7 @@ std::optional<Sample> Server::Impl::TakeSample() {
   auto promise = std::make_shared<std::promise<Sample>>();
   std::future<Sample> future = promise->get_future();
   loop.Post("metrics.sample", [this, promise] {
-    auto sample = std::make_shared<Sample>();
-    sample->node = config.node_id;
-    sample->version = config.milestone2() ? kMilestone2Version : kProgramVersion;
-    sample->ready = node->ready() && !draining;
-    sample->loop_events = loop.events();
-    sample->loop_longest_event_us = loop.longest_event_us();
-    sample->resident_bytes = ResidentBytes();
-    const cluster::AdjacencyStats adjacency = node->adjacency();
-    sample->adjacency_hits = adjacency.hits;
-    sample->adjacency_misses = adjacency.misses;
-    sample->adjacency_lists = adjacency.lists;
-    sample->adjacency_bytes = adjacency.bytes;
-    if (grpc_network != nullptr) {
-      const GrpcNetwork::Counters counters = grpc_network->counters();
-      sample->peer_messages_sent = counters.sent;
-      sample->peer_messages_received = counters.received;
-      sample->peer_messages_dropped = counters.dropped;
-      sample->peers_connected = counters.connected_peers;
-    }
-    v1::ClientRequest request;
-    request.mutable_admin()->mutable_raft_stats();
-    node->HandleClient(std::move(request), [promise, sample](v1::ClientResponse response) {
-      sample->raft = response.admin().raft_stats();
-      if (response.last()) promise->set_value(std::move(*sample));
-    });
+    Collect([promise](Sample sample) { promise->set_value(std::move(sample)); });
   });
   if (future.wait_for(kLoopAnswers) != std::future_status::ready) return std::nullopt;
   try {
@@ -272,7 +357,7 @@ void Server::Impl::WaitForSignals() {
   loop.Post("server.signal", [this] { Drain(); });
   // Whoever asks a second time doesn't want to wait.
   if (sigwait(&set, &received) != 0) return;
-  log.Log(env::LogLevel::kWarning, "server", "second signal: ends without draining");
+  log.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
   _exit(1);
 }
 
@@ -301,7 +386,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   GRAPHDB_RETURN_IF_ERROR(CheckPorts(config));
   impl.log.Log(env::LogLevel::kInfo, "server",
                absl::StrCat("graphdb ", config.milestone2() ? kMilestone2Version : kProgramVersion,
-                            " starts with ", config.file));
+                            " starting with ", config.file));
   for (const std::string& warning : config.warnings) {
     impl.log.Log(env::LogLevel::kWarning, "config", warning);
   }
@@ -311,12 +396,11 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
       impl.loopback != nullptr ? static_cast<env::Network&>(*impl.loopback) : *impl.grpc_network;
   impl.env.emplace(env::Env{impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random,
                             impl.log, impl.process});
-  impl.node = std::make_unique<cluster::Node>(NodeOptionsOf(config), *impl.env);
-  GRAPHDB_RETURN_IF_ERROR(impl.process.WithFolders(impl.node->Start()));
+  GRAPHDB_RETURN_IF_ERROR(impl.StartNode(tls));
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices(tls));
   impl.WatchReadiness();
   impl.log.Log(env::LogLevel::kInfo, "server",
-               absl::StrCat("listens for clients on ", config.grpc.listen_addr.ToString()));
+               absl::StrCat("listening for clients on ", config.grpc.listen_addr.ToString()));
   return server;
 }
 

@@ -191,10 +191,7 @@ TEST_F(SingleNodeTest, WhatTheCliCantDoIsSaid) {
   const std::unique_ptr<TestCluster> cluster = StartOne();
   const Finished unknown = Cli(*cluster, {"fly"});
   EXPECT_EQ(unknown.code, 2);
-  EXPECT_THAT(unknown.err, HasSubstr("not expected: fly"));
-  const Finished later = Cli(*cluster, {"readonly", "enable"});
-  EXPECT_EQ(later.code, 2);
-  EXPECT_THAT(later.err, HasSubstr("`readonly` is in the migration guide, but not in this"));
+  EXPECT_THAT(unknown.err, HasSubstr("unknown command 'fly'"));
   const Finished half = Cli(*cluster, {"cluster"});
   EXPECT_EQ(half.code, 2);
   EXPECT_THAT(half.err, HasSubstr("status"));
@@ -207,8 +204,8 @@ TEST_F(SingleNodeTest, WhatTheCliCantDoIsSaid) {
   EXPECT_EQ(cluster->Terminate(0, Duration::Seconds(20)), 0);
   const Finished nobody = Cli(*cluster, {"--timeout", "1", "cluster", "status"});
   EXPECT_EQ(nobody.code, 3);
-  EXPECT_THAT(nobody.err, HasSubstr("can't connect to " + cluster->client_address(0)));
-  EXPECT_THAT(nobody.err, HasSubstr("If it speaks TLS"));
+  EXPECT_THAT(nobody.err, HasSubstr("cannot connect to " + cluster->client_address(0)));
+  EXPECT_THAT(nobody.err, HasSubstr("If it uses TLS"));
 }
 
 TEST_F(SingleNodeTest, SnapshotsAreWholeOrSaidToBeDamaged) {
@@ -324,7 +321,8 @@ TEST_F(SingleNodeTest, APortThatAcceptsNobodyAnyMoreIsNotReady) {
   ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, &before, nullptr), 0);
   const auto answer = http.Get("/readyz");
   EXPECT_EQ(answer->status, 503);
-  EXPECT_THAT(answer->body, HasSubstr("a port accepts no connections any more")) << cluster->log(0);
+  EXPECT_THAT(answer->body, HasSubstr("a port has stopped accepting connections"))
+      << cluster->log(0);
 }
 
 TEST_F(SingleNodeTest, AnOversizedRequestIsRefusedByName) {

@@ -2,14 +2,18 @@
 
 #include "prod/cli/commands/cluster.h"
 #include "prod/cli/commands/compare.h"
+#include "prod/cli/commands/connectivity.h"
 #include "prod/cli/commands/context.h"
 #include "prod/cli/commands/export.h"
 #include "prod/cli/commands/hold.h"
 #include "prod/cli/commands/import.h"
+#include "prod/cli/commands/logs.h"
+#include "prod/cli/commands/metrics.h"
 #include "prod/cli/commands/query.h"
 #include "prod/cli/commands/raft.h"
 #include "prod/cli/commands/readonly.h"
 #include "prod/cli/commands/shard.h"
+#include "prod/cli/commands/shard_validate.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
 
@@ -20,8 +24,12 @@ CommandSet AllCommands() {
   AddQueryCommands(&set);
   AddStatsCommand(&set);
   AddClusterCommands(&set);
+  AddConnectivityCommand(&set);
   AddShardCommands(&set);
+  AddShardValidateCommands(&set);
   AddRaftCommands(&set);
+  AddLogsCommand(&set);
+  AddMetricsCommand(&set);
   AddSnapshotCommands(&set);
   AddExportCommand(&set);
   AddImportCommand(&set);

@@ -28,6 +28,58 @@ v1::AdminRequest StatusRequest() {
   return request;
 }
 
+// The lines below the table. There are none for a healthy cluster that accepts writes.
+std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
+  std::vector<std::string> lines;
+  for (const v1::NodeStatus& node : status.nodes()) {
+    if (!node.note().empty()) lines.push_back(absl::StrCat(node.name(), ": ", node.note()));
+  }
+  const v1::ReadOnlyState& fence = status.read_only();
+  if (fence.shards_read_only() > 0 && fence.shards_read_only() < fence.num_shards()) {
+    lines.push_back(absl::StrCat("Read-only: ", fence.shards_read_only(), " of ",
+                                 fence.num_shards(),
+                                 " shards; if this persists, run `readonly enable` or `readonly "
+                                 "disable` again"));
+  } else if (fence.shards_read_only() > 0) {
+    lines.push_back(
+        fence.fence_timestamp() == 0
+            ? "Read-only: yes, waiting for running writes to finish"
+            : absl::StrCat("Read-only: yes, fence timestamp ", fence.fence_timestamp()));
+  }
+  const v1::CopyOrigin& origin = status.origin();
+  if (origin.importing()) {
+    lines.push_back(absl::StrCat("Import: in progress, ", origin.records_done(),
+                                 " records of snapshot ", origin.snapshot_id(),
+                                 " done; writes are refused until it finishes"));
+  }
+  // After a migration the origin is history, and scripts expect the plain table.
+  if (!origin.cluster_id().empty() && (origin.importing() || fence.shards_read_only() > 0)) {
+    lines.push_back(absl::StrCat("Origin: cluster ", origin.cluster_id(), ", through timestamp ",
+                                 origin.through()));
+  }
+  return lines;
+}
+
+void AddMigrationState(const v1::ClusterStatus& status, Json* out) {
+  (*out)["cluster_version"] = status.cluster_version();
+  (*out)["read_only"] = nullptr;
+  if (const v1::ReadOnlyState& fence = status.read_only(); fence.shards_read_only() > 0) {
+    (*out)["read_only"] = {{"shards_read_only", fence.shards_read_only()},
+                           {"num_shards", fence.num_shards()},
+                           {"fence_timestamp", fence.fence_timestamp()}};
+  }
+  const v1::CopyOrigin& origin = status.origin();
+  (*out)["origin"] = nullptr;
+  if (!origin.cluster_id().empty()) {
+    (*out)["origin"] = {{"cluster_id", origin.cluster_id()}, {"through", origin.through()}};
+  }
+  (*out)["import"] = nullptr;
+  if (origin.importing()) {
+    (*out)["import"] = {{"snapshot_id", origin.snapshot_id()},
+                        {"records_done", origin.records_done()}};
+  }
+}
+
 ExitCode PrintStatus(const Invocation& call, const v1::ClusterStatus& status) {
   if (call.json()) {
     PrintJson(StatusJson(status), call.console());
@@ -86,6 +138,7 @@ std::string StatusText(const v1::ClusterStatus& status) {
     absl::StrAppend(&out, "forming: ", status.voters(), " of ", status.configured(),
                     " configured nodes are voters\n");
   }
+  for (const std::string& line : Remarks(status)) out += terminal::EscapeControl(line) + "\n";
   return out;
 }
 
@@ -106,6 +159,7 @@ Json StatusJson(const v1::ClusterStatus& status) {
   out["configured"] = status.configured();
   out["num_shards"] = status.num_shards();
   out["preferred_leaders"] = status.preferred_leaders();
+  AddMigrationState(status, &out);
   out["nodes"] = Json::array();
   for (const v1::NodeStatus& node : status.nodes()) {
     Json line;
@@ -116,6 +170,7 @@ Json StatusJson(const v1::ClusterStatus& status) {
     line["client_address"] = node.client_address();
     line["store_id"] = absl::StrFormat("%016x", node.store_id());
     line["groups_voting"] = node.groups_voting();
+    line["note"] = node.note();
     out["nodes"].push_back(std::move(line));
   }
   return out;

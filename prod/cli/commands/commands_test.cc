@@ -41,11 +41,11 @@ TEST(ParametersTest, NumbersThatNoValueHoldsAreRefused) {
     return std::string(ParseParameters({parameter}).status().message());
   };
   EXPECT_EQ(error("a=99999999999999999999"),
-            "--param a: got 99999999999999999999, expected an integer of 64 bits: "
+            "--param a: got 99999999999999999999, expected a 64-bit integer: "
             "-9223372036854775808 to 9223372036854775807");
-  EXPECT_THAT(error("a=18446744073709551615"), HasSubstr("expected an integer of 64 bits"));
+  EXPECT_THAT(error("a=18446744073709551615"), HasSubstr("expected a 64-bit integer"));
   EXPECT_THAT(error("a=[1, -9223372036854775809]"), HasSubstr("got -9223372036854775809"));
-  EXPECT_THAT(error("a={\"b\": 1e400}"), HasSubstr("got 1e400, expected a float of 64 bits"));
+  EXPECT_THAT(error("a={\"b\": 1e400}"), HasSubstr("got 1e400, expected a 64-bit float"));
   EXPECT_EQ(ParseParameters({"a=99999999999999999999 b"})->entries(0).value().string_value(),
             "99999999999999999999 b");
   EXPECT_EQ(ParseParameters({"a=1e20"})->entries(0).value().float_value(), 1e20);
@@ -55,13 +55,13 @@ TEST(ParametersTest, NumbersThatNoValueHoldsAreRefused) {
 
 TEST(ParametersTest, TextHasToBeUtf8) {
   EXPECT_EQ(ParseParameters({"a=x\xff"}).status().message(),
-            "--param a: byte 4 is not UTF-8; expected UTF-8");
+            "--param a: byte 4 is not valid UTF-8");
 }
 
 TEST(CommandsTest, AStatementHasToBeUtf8) {
   CommandRunner f(AddCommands);
   EXPECT_EQ(f.Run({"query", "RETURN '\xff'"}), kRefused);
-  EXPECT_THAT(f.err, HasSubstr("the statement's byte 9 is not UTF-8; expected UTF-8"));
+  EXPECT_THAT(f.err, HasSubstr("byte 9 of the statement is not valid UTF-8"));
 }
 
 TEST(CommandsTest, BadParametersAreUsage) {
@@ -124,7 +124,7 @@ TEST(CommandsTest, AReadsOutcomeIsNeverUnknown) {
     f.node.error = prod::MakeError(absl::StatusCode::kDeadlineExceeded, reason, "late");
     EXPECT_EQ(f.Run({"query", "RETURN 1", "--timeout=1"}), kUnavailable);
     if (reason == v1::TIMED_OUT) {
-      EXPECT_THAT(f.err, HasSubstr("For more time: --timeout SECONDS.\n"));
+      EXPECT_THAT(f.err, HasSubstr("Raise --timeout to allow more time.\n"));
     }
   }
   EXPECT_EQ(f.Run({"exec", "CREATE ()", "--timeout=1"}), kUnknown);

@@ -6,6 +6,7 @@
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
+#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -31,6 +32,46 @@ ExitCode RaftStats(Invocation& call) {
   return kOk;
 }
 
+ExitCode CompactLog(Invocation& call) {
+  v1::AdminRequest request;
+  request.mutable_compact_log();
+  v1::AdminResponse response;
+  const ExitCode code = call.Admin(request, &response, {.long_running = true});
+  if (code != kOk) return code;
+  Table table({{"Node", 12},
+               {"Entries before", 0},
+               {"Entries after", 0},
+               {"Size before", 0},
+               {"Size after", 0}});
+  Json nodes = Json::array();
+  for (const v1::CompactedLog& log : response.compact_log().nodes()) {
+    if (!log.error().empty()) {
+      table.AddRow({log.node(), "-", "-", "-", "-"});
+      nodes.push_back({{"node", log.node()}, {"error", log.error()}});
+      continue;
+    }
+    table.AddRow({log.node(), absl::StrCat(log.entries_before()), absl::StrCat(log.entries_after()),
+                  BytesText(log.bytes_before()), BytesText(log.bytes_after())});
+    nodes.push_back({{"node", log.node()},
+                     {"entries_before", log.entries_before()},
+                     {"entries_after", log.entries_after()},
+                     {"bytes_before", log.bytes_before()},
+                     {"bytes_after", log.bytes_after()}});
+  }
+  if (call.json()) {
+    PrintJson({{"nodes", nodes}}, call.console());
+  } else {
+    call.console().out << table.ToString();
+  }
+  ExitCode result = kOk;
+  for (const v1::CompactedLog& log : response.compact_log().nodes()) {
+    if (log.error().empty()) continue;
+    result = Fail(kUnavailable, "the log of " + log.node() + " was not compacted: " + log.error(),
+                  call.console());
+  }
+  return result;
+}
+
 }  // namespace
 
 std::string RaftText(const v1::RaftStats& stats) {
@@ -50,7 +91,7 @@ std::string RaftText(const v1::RaftStats& stats) {
                   OrDash(group.leader()), OrDash(absl::StrJoin(group.voters(), ",")),
                   OrDash(absl::StrJoin(group.learners(), ","))});
   }
-  return absl::StrCat("Node: ", stats.node(), "\n", table.ToString(),
+  return absl::StrCat("Node: ", terminal::EscapeControl(stats.node()), "\n", table.ToString(),
                       "Log: ", BytesText(stats.log_bytes()), "\n");
 }
 
@@ -82,6 +123,12 @@ void AddRaftCommands(CommandSet* set) {
             .summary = "Show the role, term and log indexes of each Raft group on one node.",
             .examples = {"raft stats", "raft stats --address 10.0.1.11:9000"},
             .run = RaftStats});
+  set->Add({.name = "raft snapshot",
+            .summary = "Compact the Raft log on every node.",
+            .details = "Each node flushes its storage engine and drops the log entries that it no\n"
+                       "longer needs. This is not a backup; for that, use `snapshot create`.",
+            .examples = {"raft snapshot"},
+            .run = CompactLog});
 }
 
 }  // namespace graphdb::cli

@@ -12,6 +12,7 @@
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
+#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -138,7 +139,7 @@ std::string StatsText(const v1::Stats& stats, const v1::ClusterStatus& status, b
                   "\nReplicas: ", EqualityText(stats), "\n");
   for (const v1::SkippedReplica& skipped : stats.skipped()) {
     absl::StrAppend(&out, "Not compared: shard ", skipped.shard(), " on ", skipped.node(), ": ",
-                    skipped.reason(), "\n");
+                    terminal::EscapeControl(skipped.reason()), "\n");
   }
   return out;
 }

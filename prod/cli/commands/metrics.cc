@@ -1,0 +1,256 @@
+#include "prod/cli/commands/metrics.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <ctime>
+#include <map>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "nlohmann/json.hpp"
+#include "prod/cli/node_poller.h"
+#include "prod/cli/table.h"
+#include "prod/cli/text.h"
+#include "prod/terminal/escape.h"
+
+namespace graphdb::cli {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr Duration kNodeTimeout = Duration::Seconds(2);
+constexpr Duration kWatchCallTimeout = Duration::Seconds(5);
+constexpr double kReadTargetMs = 20;
+constexpr double kWriteTargetMs = 50;
+
+struct Flags {
+  bool watch = false;
+  double interval_s = 2;
+  int64_t count = 0;
+};
+
+// The reads or the writes of some period.
+struct Operations {
+  double per_second = 0;
+  uint64_t count = 0;
+  std::map<double, uint64_t> by_bound_ms;  // the last bound is infinite
+
+  void Add(const v1::OperationCounts& now, const v1::OperationCounts& before, double seconds) {
+    for (int i = 0; i < now.counts_size(); ++i) {
+      const uint64_t added = now.counts(i) - (i < before.counts_size() ? before.counts(i) : 0);
+      const bool bounded = i < now.bounds_us_size();
+      by_bound_ms[bounded ? static_cast<double>(now.bounds_us(i)) / 1000 : HUGE_VAL] += added;
+      count += added;
+      per_second += static_cast<double>(added) / seconds;
+    }
+  }
+
+  // The upper bound of the bucket that holds the 99th percentile; unset without operations.
+  std::optional<double> P99Ms() const {
+    uint64_t seen = 0;
+    for (const auto& [bound, added] : by_bound_ms) {
+      seen += added;
+      if (count > 0 && seen * 100 >= count * 99) return bound;
+    }
+    return std::nullopt;
+  }
+
+  std::string P99Text() const {
+    const std::optional<double> p99 = P99Ms();
+    if (!p99.has_value()) return "-";
+    if (std::isfinite(*p99) || by_bound_ms.size() < 2) return absl::StrCat(*p99, " ms");
+    return absl::StrCat(">", std::next(by_bound_ms.rbegin())->first, " ms");
+  }
+};
+
+// What one node, or all of them, did in some period.
+struct Activity {
+  std::string name;
+  std::string error;
+  Operations reads;
+  Operations writes;
+  double errors_per_second = 0;
+  uint64_t cache_hits = 0;
+  uint64_t cache_lookups = 0;
+  uint64_t elections = 0;
+  uint64_t memory_bytes = 0;
+
+  void Add(const v1::MetricsAnswer& now, const v1::MetricsAnswer& before) {
+    const double seconds =
+        static_cast<double>(std::max<uint64_t>(now.uptime_ms() - before.uptime_ms(), 1)) / 1000;
+    reads.Add(now.reads(), before.reads(), seconds);
+    writes.Add(now.writes(), before.writes(), seconds);
+    errors_per_second += static_cast<double>(now.reads().errors() - before.reads().errors() +
+                                             now.writes().errors() - before.writes().errors()) /
+                         seconds;
+    const uint64_t hits = now.cache_hits() - before.cache_hits();
+    cache_hits += hits;
+    cache_lookups += hits + now.cache_misses() - before.cache_misses();
+    // Every node sees the same elections, so they are not summed.
+    elections = std::max(elections, now.elections() - before.elections());
+    memory_bytes += now.resident_bytes();
+  }
+
+  double HitRate() const {
+    return static_cast<double>(cache_hits) / static_cast<double>(cache_lookups);
+  }
+};
+
+// One entry per node and then the total. For a process that is not in `before`, the period begins
+// when it started.
+std::vector<Activity> Compare(const std::vector<NodeReply>& now,
+                              const std::map<std::string, v1::OperatorAnswer>& before) {
+  std::vector<Activity> all;
+  Activity total;
+  total.name = "Total";
+  for (const NodeReply& reply : now) {
+    Activity& node = all.emplace_back();
+    node.name = reply.node;
+    node.error = reply.error;
+    if (!reply.error.empty()) continue;
+    const auto earlier = before.find(reply.node);
+    const bool same =
+        earlier != before.end() && earlier->second.process() == reply.answer.process();
+    const v1::MetricsAnswer base = same ? earlier->second.metrics() : v1::MetricsAnswer();
+    node.Add(reply.answer.metrics(), base);
+    total.Add(reply.answer.metrics(), base);
+  }
+  all.push_back(std::move(total));
+  return all;
+}
+
+std::string Verdict(const char* kind, const Operations& operations, double target_ms) {
+  const std::optional<double> p99 = operations.P99Ms();
+  if (!p99.has_value())
+    return absl::StrCat(kind, " p99: no requests (target ", target_ms, " ms)\n");
+  return absl::StrCat(kind, " p99: ", operations.P99Text(),
+                      *p99 <= target_ms ? ", within" : ", ABOVE", " the target of ", target_ms,
+                      " ms\n");
+}
+
+std::string ToText(const std::vector<Activity>& all) {
+  Table table({{"Node", 12},
+               {"Reads/s", 0},
+               {"Writes/s", 0},
+               {"Errors/s", 0},
+               {"Read p99", 0},
+               {"Write p99", 0},
+               {"Cache hits", 0},
+               {"Elections", 0},
+               {"Memory", 0}});
+  std::string notes;
+  const auto rate = [](double value) { return absl::StrFormat("%.1f", value); };
+  for (const Activity& node : all) {
+    if (!node.error.empty()) {
+      table.AddRow({node.name, "-", "-", "-", "-", "-", "-", "-", "-"});
+      notes += terminal::EscapeControl("No metrics from " + node.name + ": " + node.error) + "\n";
+      continue;
+    }
+    table.AddRow({node.name, rate(node.reads.per_second), rate(node.writes.per_second),
+                  rate(node.errors_per_second), node.reads.P99Text(), node.writes.P99Text(),
+                  node.cache_lookups == 0 ? "-" : rate(node.HitRate() * 100) + "%",
+                  absl::StrCat(node.elections), BytesText(node.memory_bytes)});
+  }
+  return absl::StrCat(table.ToString(), Verdict("Read", all.back().reads, kReadTargetMs),
+                      Verdict("Write", all.back().writes, kWriteTargetMs), notes);
+}
+
+Json ToJson(const Operations& operations, double target_ms) {
+  const std::optional<double> p99 = operations.P99Ms();
+  return {{"count", operations.count},
+          {"per_second", operations.per_second},
+          {"p99_ms", p99.has_value() ? Json(*p99) : Json(nullptr)},
+          {"target_ms", target_ms},
+          {"within_target", p99.has_value() ? Json(*p99 <= target_ms) : Json(nullptr)}};
+}
+
+Json ToJson(const Activity& node) {
+  if (!node.error.empty()) return {{"node", node.name}, {"error", node.error}};
+  return {{"node", node.name},
+          {"reads", ToJson(node.reads, kReadTargetMs)},
+          {"writes", ToJson(node.writes, kWriteTargetMs)},
+          {"errors_per_second", node.errors_per_second},
+          {"cache_hit_rate", node.cache_lookups == 0 ? Json(nullptr) : Json(node.HitRate())},
+          {"elections", node.elections},
+          {"memory_bytes", node.memory_bytes}};
+}
+
+Json ToJson(const std::vector<Activity>& all) {
+  Json out = {{"nodes", Json::array()}, {"total", ToJson(all.back())}};
+  out["total"].erase("node");
+  for (size_t i = 0; i + 1 < all.size(); ++i) out["nodes"].push_back(ToJson(all[i]));
+  return out;
+}
+
+void Print(const std::vector<NodeReply>& now,
+           const std::map<std::string, v1::OperatorAnswer>& before, const Flags& flags,
+           const Console& console) {
+  const std::string time = TimeText(std::time(nullptr));
+  if (console.format != Format::kTable) {
+    PrintJson({{"time", time},
+               {"interval_seconds", flags.interval_s},
+               {"interval", ToJson(Compare(now, before))},
+               {"since_start", ToJson(Compare(now, {}))}},
+              {console.out, console.err, flags.watch ? Format::kJsonLines : console.format});
+    return;
+  }
+  console.out << "Last " << flags.interval_s << " s, at " << time << "\n"
+              << ToText(Compare(now, before)) << "\n";
+  if (!flags.watch) console.out << "Since each node started\n" << ToText(Compare(now, {}));
+}
+
+ExitCode Metrics(Invocation& call, const Flags& flags) {
+  const Console& console = call.console();
+  if (flags.count > 0 && !flags.watch) return Fail(kUsage, "--count needs --watch", console);
+  ConnectOptions options;
+  if (flags.watch && !call.flags().timeout_s.has_value()) options.timeout = kWatchCallTimeout;
+  client::Client* const client = call.Connect(options);
+  if (client == nullptr) return kUsage;
+  NodePoller poller(&call, client, kNodeTimeout);
+  v1::OperatorQuestion question;
+  question.mutable_metrics();
+  std::map<std::string, v1::OperatorAnswer> before;
+  const int64_t reports = flags.watch ? flags.count : 1;  // 0: until interrupted
+  for (int64_t sample = 0;; ++sample) {
+    const absl::StatusOr<std::vector<NodeReply>> now = poller.Ask(question);
+    if (!now.ok() && (sample == 0 || !flags.watch)) return Report(now.status(), console);
+    bool complete = now.ok();
+    if (now.ok()) {
+      if (sample > 0) Print(*now, before, flags, console);
+      for (const NodeReply& reply : *now) {
+        if (reply.error.empty()) before[reply.node] = reply.answer;
+        complete = complete && reply.error.empty();
+      }
+    } else {
+      PrintError(now.status().message(), console);
+    }
+    if (!console.out.flush().good()) return kRefused;
+    if (sample > 0 && sample == reports) return complete ? kOk : kUnavailable;
+    std::this_thread::sleep_for(std::chrono::duration<double>(flags.interval_s));
+  }
+}
+
+}  // namespace
+
+void AddMetricsCommand(CommandSet* set) {
+  const auto flags = std::make_shared<Flags>();
+  set->Add({.name = "metrics",
+            .summary = "Show request rates, latency, cache hit rate and elections of all nodes.",
+            .details = "The 99th percentile of latency is rounded up to a histogram bucket and\n"
+                       "compared with the targets of 20 ms for reads and 50 ms for writes.",
+            .examples = {"metrics", "metrics --watch", "metrics --watch --interval 10 --count 6"},
+            .options = {{"-w,--watch", "Print a report after every interval until interrupted",
+                         &flags->watch},
+                        {"--interval", "Period over which rates are measured (default: 2)",
+                         &flags->interval_s, "SECONDS", false, Option::Range{0.1, 3600}},
+                        {"--count", "With --watch, stop after this many reports", &flags->count,
+                         "N", false, Option::Range{1, 1e9}}},
+            .formats = {"table", "json", "jsonl"},
+            .run = [flags](Invocation& call) { return Metrics(call, *flags); }});
+}
+
+}  // namespace graphdb::cli

@@ -1,0 +1,50 @@
+#include "prod/cli/request_id.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "core/base/crc32c.h"
+
+namespace graphdb::cli {
+
+RequestId RequestId::Make(uint64_t session, uint32_t issued_unix_s, const std::string& statement,
+                          const v1::MapValue& parameters) {
+  return {session, issued_unix_s,
+          Crc32c(absl::StrCat(session, " ", issued_unix_s, " ", statement.size(), " ", statement,
+                              parameters.SerializeAsString()))};
+}
+
+absl::StatusOr<RequestId> RequestId::Parse(const std::string& text, const std::string& statement,
+                                           const v1::MapValue& parameters) {
+  RequestId id;
+  if (text.size() != 32 || !absl::c_all_of(text, absl::ascii_isxdigit) ||
+      !absl::SimpleHexAtoi(text.substr(0, 16), &id.session) ||
+      !absl::SimpleHexAtoi(text.substr(16, 8), &id.issued_unix_s) ||
+      !absl::SimpleHexAtoi(text.substr(24), &id.checksum)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--request-id: got '", text, "', expected the 32 hexadecimal digits that `exec` printed"));
+  }
+  if (Make(id.session, id.issued_unix_s, statement, parameters).checksum != id.checksum) {
+    return absl::InvalidArgumentError(
+        "--request-id: the id is mistyped, or it was issued for a different statement or different "
+        "parameters; repeat the original command unchanged");
+  }
+  return id;
+}
+
+std::string RequestId::ToString() const {
+  return absl::StrFormat("%016x%08x%08x", session, issued_unix_s, checksum);
+}
+
+uint32_t RequestId::AttemptAt(int64_t now_unix_ms) const {
+  constexpr int64_t kMillisecondsPerAttempt = 5;  // the client's shortest backoff
+  const int64_t elapsed_ms = now_unix_ms - int64_t{issued_unix_s} * 1000;
+  return static_cast<uint32_t>(
+      std::clamp<int64_t>(elapsed_ms / kMillisecondsPerAttempt, 1, INT32_MAX));
+}
+
+}  // namespace graphdb::cli

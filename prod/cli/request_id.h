@@ -1,0 +1,34 @@
+// RequestId: identifies one `exec`, so that a later process can repeat it without the risk of
+// applying it twice. Its text is 32 hexadecimal digits.
+//
+// Thread-safe (no state).
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::cli {
+
+struct RequestId {
+  uint64_t session = 0;  // the write is the first of its session
+  uint32_t issued_unix_s = 0;
+  // Covers the other fields, the statement and its parameters. A mistyped session would look like a
+  // write that never ran, and a different statement would receive the first one's result.
+  uint32_t checksum = 0;
+
+  static RequestId Make(uint64_t session, uint32_t issued_unix_s, const std::string& statement,
+                        const v1::MapValue& parameters);
+  // Fails unless `text` was issued for this statement and these parameters.
+  static absl::StatusOr<RequestId> Parse(const std::string& text, const std::string& statement,
+                                         const v1::MapValue& parameters);
+  std::string ToString() const;
+
+  // The attempt number with which a repetition starts. The cluster lets an attempt take over only
+  // from lower numbers, so the number grows with time, faster than a client retries.
+  uint32_t AttemptAt(int64_t now_unix_ms) const;
+};
+
+}  // namespace graphdb::cli
