@@ -19,6 +19,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "prod/cli/target.h"
 #include "prod/config/nearest.h"
@@ -29,6 +30,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr size_t kNameBytesMax = 64;
+constexpr size_t kFileBytesMax = size_t{1} << 20;
 
 using File = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
@@ -53,7 +55,8 @@ absl::StatusOr<Context> ParseContext(const std::string& path, const YAML::Node& 
     }
     std::string& value = key == "address" ? context.address : context.ca_file;
     if (!value.empty()) return Invalid(path, mark, "'" + key + "' appears twice");
-    if (!field.second.IsScalar()) return Invalid(path, mark, "expected one value for " + key);
+    if (!field.second.IsScalar())
+      return Invalid(path, mark, "the value of " + key + " is missing or is a list");
     value = field.second.Scalar();
   }
   const absl::Status address = SplitAddresses(context.address, "address").status();
@@ -125,16 +128,24 @@ absl::StatusOr<Contexts> LoadContexts(const std::string& path) {
     if (errno == ENOENT) return contexts;
     return SystemError("read", path);
   }
+  std::string text(kFileBytesMax + 1, '\0');
+  text.resize(static_cast<size_t>(in.read(text.data(), kFileBytesMax + 1).gcount()));
+  if (in.bad()) return SystemError("read", path);
+  if (text.size() > kFileBytesMax)
+    return absl::InvalidArgumentError(path + " is larger than 1 MiB");
+  // The parser reads UTF-16, but not CR line ends or the no-break spaces of pasted text.
+  if (!absl::StrContains(text, '\0')) {
+    absl::StrReplaceAll({{"\r\n", "\n"}, {"\r", "\n"}, {":\u00a0", ": "}}, &text);
+  }
   try {
-    for (const YAML::Node& document : YAML::LoadAll(in)) {
+    for (const YAML::Node& document : YAML::LoadAll(text)) {
       GRAPHDB_RETURN_IF_ERROR(ParseContexts(path, document, &contexts));
     }
   } catch (const YAML::Exception& error) {
-    return Invalid(path, error.mark, "invalid YAML (indent with spaces, not tabs): " + error.msg);
-  } catch (const std::ios_base::failure&) {
-    return SystemError("read", path);
+    const char* const hint =
+        absl::StrContains(text, "\n\t") ? "; indent with spaces, not tabs" : "";
+    return Invalid(path, error.mark, "invalid YAML: " + error.msg + hint);
   }
-  if (in.bad()) return SystemError("read", path);
   return contexts;
 }
 

@@ -67,9 +67,11 @@ TEST_F(ContextTest, InvalidArgumentsStoreNothing) {
   EXPECT_FALSE(std::filesystem::exists(file_));
 }
 
-TEST_F(ContextTest, AFileSavedOnWindowsIsRead) {
+TEST_F(ContextTest, ByteOrderMarksLineEndsAndPastedSpacesAreAccepted) {
   std::ofstream(file_) << "\xef\xbb\xbf# notes\r\ncontexts:\r\n  old:\r\n    address: a:1\r\n\r\n";
   EXPECT_EQ(AddressOf("old"), "a:1");
+  std::ofstream(file_) << "contexts:\r  old:\r    address:\u00a0b:1\r";
+  EXPECT_EQ(AddressOf("old"), "b:1");
 }
 
 TEST_F(ContextTest, AnInvalidFileIsReportedAndNotOverwritten) {
