@@ -77,7 +77,7 @@ class FoundingTest : public ::testing::Test {
 TEST_F(FoundingTest, TheRestoredNodeFoundsWhenAllStartTogether) {
   RestoreOnNode1AndBootstrapAll();
   cluster_.Start(0);
-  WaitForLog(0, "listens for clients");
+  WaitForLog(0, "listening for clients");
   for (const int node : {1, 2}) cluster_.Start(node);
   for (const int node : {1, 2}) {
     ExpectStops(node, "raft.bootstrap");
