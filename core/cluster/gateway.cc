@@ -50,11 +50,11 @@ namespace {
 v1::ClientResponse TimeIsOver(uint32_t timeout_ms, bool may_write) {
   if (!may_write) {
     return ErrorResponse(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT,
-                         absl::StrCat("no answer within ", timeout_ms, " ms to what only reads"));
+                         absl::StrCat("the read timed out after ", timeout_ms, " ms"));
   }
   return ErrorResponse(
       absl::StatusCode::kDeadlineExceeded, v1::OUTCOME_UNKNOWN,
-      absl::StrCat("no outcome within ", timeout_ms, " ms; a write may still commit"));
+      absl::StrCat("the write timed out after ", timeout_ms, " ms and may still commit"));
 }
 
 }  // namespace
