@@ -23,7 +23,7 @@ _VARIABLE = [
     (re.compile(r"\b[0-9a-f]{16,}\b"), "HEX"),
     (re.compile(r"\b\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?(?:\.\d+)?Z?)?"), "DATE"),
     (re.compile(r"\b\d\d:\d\d:\d\d(?:\.\d+)?"), "TIME"),
-    (re.compile(r"(timestamp\W{1,3})\d+", re.I), r"\1N"),
+    (re.compile(r"(timestamp\W{1,3})\d+(?: to \d+)?", re.I), r"\1N"),
     (re.compile(rf"(?<![\w.]){_NUMBER} ?{_UNIT}(?: {_NUMBER} ?{_UNIT})*"), "AMOUNT"),
     (re.compile(r"(?<![\w.])\d+\.\d+(?!\.?\d)"), "DECIMAL"),
 ]

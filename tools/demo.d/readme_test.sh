@@ -24,7 +24,7 @@
 #     text within a line.
 #   - These values match any other value of their kind: 16 or more hexadecimal digits; dates and
 #     times of day; numbers with a decimal point or a unit of time or size (ms, s, MB, MiB, ...);
-#     the number after the word "timestamp". All other numbers, such as counts, must be equal.
+#     the number or range after the word "timestamp". All other numbers must be equal.
 #   - "<!-- numbers vary -->" on a line before a block makes every number in it match any number.
 #
 # Names that the test replaces, in commands and in expected output
