@@ -64,7 +64,7 @@ bool IsMilestone2Data(const std::string& path, const Options& options) {
   const absl::StatusOr<Form> form = FormOf(path);
   if (!form.ok() || *form == Form::kGraphDb) return false;
   // Content that is encrypted without a header can be recognized only from the circumstances.
-  return *form != Form::kUnknown || !options.key_file.empty() ||
+  return *form != Form::kUnknown || options != Options() ||
          std::filesystem::path(path).filename() == kSnapshotName;
 }
 

@@ -45,6 +45,9 @@ absl::StatusOr<std::unique_ptr<ScratchStore>> ScratchStore::Create(const std::st
   table.block_cache = rocksdb::NewLRUCache(kBlockCacheBytes, /*num_shard_bits=*/0);
   table.cache_index_and_filter_blocks = true;
   if (use == Use::kLookups) {
+    // In partitions, so that a cache miss reads one block and not the whole index of a file.
+    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+    table.partition_filters = true;
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   } else {
     options.memtable_factory = std::make_shared<rocksdb::VectorRepFactory>();

@@ -35,8 +35,7 @@ class Loader {
       DefinePropertyIndex(value, &report_);
       return absl::OkStatus();
     }
-    const absl::Status status =
-        OnElement(member == "Nodes" ? Kind::kNode : Kind::kEdge, key, value);
+    absl::Status status = OnElement(member == "Nodes" ? Kind::kNode : Kind::kEdge, key, value);
     if (status.ok() || absl::IsResourceExhausted(status)) return status;
     return At(absl::StrCat(member == "Nodes" ? "node " : "edge ", Quote(key)), status);
   }

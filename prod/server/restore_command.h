@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "prod/milestone2/options.h"
 
 namespace graphdb::prod {
 
@@ -16,6 +17,7 @@ struct RestoreOptions {
   std::string data_dir;
   bool incremental = false;
   bool force_consistency = false;
+  milestone2::Options milestone2 = {};  // read only by RestoreFromSource
 };
 
 // Returns the report for the user. kInvalidArgument and kFailedPrecondition (a mistake of the
