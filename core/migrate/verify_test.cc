@@ -154,7 +154,7 @@ class FullDisk : public env::ScratchFile {
 
 // Enough relationships to one node that its part is written to the scratch file.
 TEST_F(VerifyTest, IdsThatDoNotFitGoThroughTheScratchFile) {
-  constexpr uint64_t kEach = 2'000;
+  constexpr uint64_t kEach = 4'000;
   std::vector<graph::Relationship> all;
   for (uint64_t i = 0; i < 3 * kEach; ++i) {
     all.push_back(Rel(Spread(i + 1), Spread(i % kNodes + 1), Spread(i / kEach + 1)));
