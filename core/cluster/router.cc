@@ -125,21 +125,41 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
   co_return last;
 }
 
+namespace {
+
+// Clearing the whole message would free the entries of a read, because they are in a oneof.
+bool ParseReusing(const std::string& bytes, v1::ShardResponse* response) {
+  if (!response->has_read()) return response->ParseFromString(bytes);
+  v1::ReadResponse* const read = response->release_read();
+  read->Clear();
+  response->Clear();
+  response->set_allocated_read(read);
+  return response->MergeFromString(bytes);
+}
+
+}  // namespace
+
 Task<absl::StatusOr<v1::ShardResponse>> Router::Send(ShardId shard, v1::ShardRequest request) {
+  v1::ShardResponse response;
+  const absl::Status status = co_await SendInto(shard, std::move(request), &response);
+  if (!status.ok()) co_return status;
+  co_return response;
+}
+
+Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
+                                    v1::ShardResponse* response) {
   const shard::ShardMap& map = host_.Map();
   if (map.empty() || shard.value() >= map.shards().size()) {
     co_return absl::UnavailableError("this node does not know the shard map yet");
   }
   request.set_shard(shard.value());
   request.set_epoch(map.Entry(shard).epoch.value());
-  v1::ShardResponse response;
-  absl::StatusOr<std::string> body = co_await CallLeader(
-      shard, request.SerializeAsString(), [&response](const std::string& bytes) {
-        return !response.ParseFromString(bytes) || response.status() == v1::SHARD_NOT_LEADER ||
-               response.status() == v1::SHARD_BUSY;
+  absl::StatusOr<std::string> body =
+      co_await CallLeader(shard, request.SerializeAsString(), [response](const std::string& bytes) {
+        return !ParseReusing(bytes, response) || response->status() == v1::SHARD_NOT_LEADER ||
+               response->status() == v1::SHARD_BUSY;
       });
-  if (!body.ok()) co_return body.status();
-  co_return response;
+  co_return body.status();
 }
 
 Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) {

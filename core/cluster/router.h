@@ -66,6 +66,9 @@ class Router final : public txn::ShardClient {
   Instant Now() const override { return env_.clock.Monotonic(); }
   const shard::ShardMap& map() const override { return host_.Map(); }
 
+  // As Send, but reuses the memory of `*response`, which must outlive the task. A long scan
+  // would otherwise spend much of its time allocating entries.
+  Task<absl::Status> SendInto(ShardId shard, v1::ShardRequest request, v1::ShardResponse* response);
   // The first of `count` timestamps in a row, all issued after the call.
   Task<absl::StatusOr<Timestamp>> GetTimestamps(uint32_t count);
   Task<absl::StatusOr<v1::MetaResponse>> AskMeta(v1::MetaRequest request);

@@ -54,9 +54,9 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
   range->set_limit(page_entries_);
   range->mutable_range()->set_begin(resume_.empty() ? BeginOfRange() : resume_);
   range->mutable_range()->set_end(EndOfRange());
-  const absl::StatusOr<v1::ShardResponse> response =
-      co_await router_.Send(shard, std::move(request));
-  if (!response.ok()) co_return response.status();
+  v1::ShardResponse* const response = &response_;
+  const absl::Status sent = co_await router_.SendInto(shard, std::move(request), response);
+  if (!sent.ok()) co_return sent;
   if (response->status() == v1::SHARD_TOO_OLD) {
     co_return absl::AbortedError(
         "the versions that the snapshot reads are no longer kept, because its hold has ended; "

@@ -45,7 +45,8 @@ class SnapshotSource {
   Phase phase_ = Phase::kNodes;
   size_t shard_ = 0;
   size_t span_ = 0;
-  std::string resume_;  // empty: at the begin of the range
+  v1::ShardResponse response_;  // kept for its memory
+  std::string resume_;          // empty: at the begin of the range
 };
 
 }  // namespace graphdb::cluster
