@@ -20,7 +20,16 @@ void Applier::PutState() {
 absl::Status Applier::SetVersion(uint32_t version) {
   if (version <= state_.cluster_version()) return absl::OkStatus();
   GRAPHDB_COVER("shard.cluster_version_switched");
-  if (version == kMigrationClusterVersion) GRAPHDB_RETURN_IF_ERROR(NoteEarlierWrites());
+  if (version == kMigrationClusterVersion) {
+    GRAPHDB_RETURN_IF_ERROR(NoteEarlierWrites());
+    // Restored deltas leave old versions and tombstones that no entry of this log has written.
+    // One pass of the collector finds out when they can be removed.
+    for (const storage::KeyRange& range : VersionRanges(slots_)) {
+      const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
+      if (it->Valid()) NoteCollectDue(Timestamp(1));
+      GRAPHDB_RETURN_IF_ERROR(it->status());
+    }
+  }
   state_.set_cluster_version(version);
   PutState();
   return absl::OkStatus();
