@@ -113,7 +113,7 @@ Task<admin::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
     NoteAwaited(Timestamp(request.status().awaits_scans_at()));
   } else if (request.has_scan()) {
     NoteAwaited(Timestamp(request.scan().timestamp()));
-    co_return co_await Scan(request.scan());
+    co_return co_await ScanOrJoin(request.scan());
   } else if (request.has_compact_log()) {
     co_return co_await admin::CompactOwnLog(context_);
   } else if (request.has_shard_map()) {
@@ -137,6 +137,20 @@ bool Admin::IsAwaited(Timestamp ts) const {
   const auto noted = awaited_.find(ts);
   return noted != awaited_.end() &&
          context_.env.clock.Monotonic() - noted->second < kScanAwaitedFor;
+}
+
+Task<admin::NodeAnswer> Admin::ScanOrJoin(v1::ReplicaScanRequest request) {
+  const std::string key = request.SerializeAsString();
+  if (!scans_.try_emplace(key).second) {
+    Completion<admin::NodeAnswer> joined;
+    scans_[key].push_back(joined);
+    co_return co_await joined;
+  }
+  const admin::NodeAnswer answer = co_await Scan(std::move(request));
+  std::vector<Completion<admin::NodeAnswer>> waiting = std::move(scans_[key]);
+  scans_.erase(key);
+  for (Completion<admin::NodeAnswer>& joined : waiting) joined.Resolve(answer);
+  co_return answer;
 }
 
 Task<admin::NodeAnswer> Admin::Scan(v1::ReplicaScanRequest request) {

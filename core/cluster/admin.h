@@ -5,6 +5,8 @@
 #pragma once
 
 #include <map>
+#include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "core/cluster/admin/context.h"
@@ -29,6 +31,8 @@ class Admin {
 
  private:
   Task<admin::NodeAnswer> Answer(v1::NodeRequest request);
+  // A request that repeats a running one receives the same answer, without a second scan.
+  Task<admin::NodeAnswer> ScanOrJoin(v1::ReplicaScanRequest request);
   Task<admin::NodeAnswer> Scan(v1::ReplicaScanRequest request);
   // Some job waits for this node's scans at `ts`.
   void NoteAwaited(Timestamp ts);
@@ -36,6 +40,8 @@ class Admin {
 
   const admin::Context context_;
   std::map<Timestamp, Instant> awaited_;  // when that was said last
+  // The running scans, by their encoded request, with the repeated requests that wait for them.
+  std::map<std::string, std::vector<Completion<admin::NodeAnswer>>> scans_;
   bool ending_import_ = false;
 };
 

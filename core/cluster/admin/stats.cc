@@ -1,6 +1,7 @@
 #include "core/cluster/admin/stats.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <utility>
 
@@ -32,14 +33,29 @@ Task<absl::Status> CheckScanAlive(JobRef job, NodeId node, Timestamp ts) {
   co_return absl::OkStatus();
 }
 
-Task<bool> WatchScan(JobRef job, NodeId node, Timestamp ts, Completion<NodeAnswer> answered) {
-  while (!answered.resolved()) {
+void SendScan(const JobRef& job, NodeId node, const v1::ReplicaScanRequest& scan,
+              Completion<NodeAnswer> answered) {
+  v1::NodeRequest request;
+  *request.mutable_scan() = scan;
+  Spawn(job->context.AskNode(node, std::move(request), Router::kAskNodeForMax),
+        [answered](NodeAnswer answer) mutable {
+          if (!answered.resolved()) answered.Resolve(std::move(answer));
+        });
+}
+
+// The request or its answer may be lost although the node stays alive, so the request is repeated
+// at doubling intervals.
+Task<bool> WatchScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan,
+                     Completion<NodeAnswer> answered) {
+  const Timestamp ts(scan.timestamp());
+  for (uint64_t check = 0; !answered.resolved(); ++check) {
     const absl::Status status = co_await CheckScanAlive(job, node, ts);
     if (answered.resolved()) break;
     if (!status.ok()) {
       answered.Resolve(status);
       break;
     }
+    if (check > 1 && std::has_single_bit(check)) SendScan(job, node, scan, answered);
     (void)co_await job->context.router.Sleep(kSilentFor / 2);
   }
   co_return true;
@@ -47,15 +63,9 @@ Task<bool> WatchScan(JobRef job, NodeId node, Timestamp ts, Completion<NodeAnswe
 
 // kDeadlineExceeded as soon as the node is silent, kCancelled as soon as the client has gone.
 Task<NodeAnswer> AskForScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan) {
-  const Timestamp ts(scan.timestamp());
-  v1::NodeRequest request;
-  *request.mutable_scan() = std::move(scan);
   Completion<NodeAnswer> answered;
-  Spawn(job->context.AskNode(node, std::move(request), Router::kAskNodeForMax),
-        [answered](NodeAnswer answer) mutable {
-          if (!answered.resolved()) answered.Resolve(std::move(answer));
-        });
-  Spawn(WatchScan(job, node, ts, answered), [](bool) {});
+  SendScan(job, node, scan, answered);
+  Spawn(WatchScan(job, node, std::move(scan), answered), [](bool) {});
   co_return co_await answered;
 }
 
