@@ -1,32 +1,18 @@
-// Property test of the way from a Milestone 2 node to a cluster: rapidcheck
-// draws plans, the simulator plays each on whole machines and asks its oracles
-// (//sim/migrate: what is played and judged).
+// The property test of migrations: rapidcheck draws plans, and the simulator runs each on whole
+// machines and checks it (docs/simulator/migration-tests.md).
 //
-//   tools/test --only migrate --plans 1000
-//   tools/dev property --plans 1000 --seed 3
-//   tools/dev property --plan "seed=7 restore_crashes=700"   one plan again; --trace shows it
-//   tools/dev property --plan_file FILE                      the same from a failed plan's file
-//   tools/dev property --mutant rule-M1.oracle-above-s       a planted bug
+//   tools/dev property --plans 1000 --seed 3                 1000 plans of Type 2, 250 of Type 1
+//   tools/dev property --plan "seed=7 restore_crashes=700"   one plan; --trace prints its events
+//   tools/dev property --plan_file FILE                      the plan in a file
+//   tools/dev property --mutant rule-M1.oracle-above-s       with a planted bug
 //
-// A plan that fails is shrunk. The result is written to a file (which
-// `tools/test --out DIR` collects in DIR/plans) and printed as one line that
-// replays it.
-//
-// What is drawn: crashes are the rule. Two thirds of the plans crash the machine
-// in the restore, at any of its steps, a third break the snapshot off, and nearly
-// all disturb the cluster while it forms. A restore that a crash cut off is not a
-// refusal: the same command is typed again, and goes through or doesn't. What
-// makes a restore refuse is as rare as an operator would have it: in 1 of 20
-// plans the copy is damaged, in 1 of 40 the engine fails for good. A file or a
-// flush that fails now and then (1 plan of 4 each) is no reason to refuse.
+// A plan that fails is shrunk, printed as a command that replays it, and written to a file that
+// `tools/test --out DIR` collects in DIR/plans.
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <map>
-#include <sstream>
 #include <string>
-#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -37,19 +23,13 @@
 #include "rapidcheck.h"
 #include "sim/env/mutants_on.h"
 #include "sim/migrate/migration_run.h"
+#include "sim/world/migration_draw.h"
 
 namespace graphdb::sim {
-
-void showValue(const PlannedFault& fault, std::ostream& out) {
-  out << PlannedFaultName(fault.kind) << "@" << fault.at_ms;
-}
-
-void showValue(const MigrationPlan& plan, std::ostream& out) { out << PlanText(plan); }
-
 namespace {
 
 constexpr uint64_t kGateSeed = 24;
-constexpr uint64_t kGatePlans = 200;
+constexpr uint64_t kGatePlans = 120;
 constexpr uint64_t kPlansForShare = 100;
 
 struct Arguments {
@@ -58,67 +38,20 @@ struct Arguments {
   std::string plan;
   std::string mutant;
   bool trace = false;
+  bool shrink = true;
 };
 Arguments arguments;  // LINT-OK(mutable-global): of the command line
 
-template <typename T>
-rc::Gen<std::vector<T>> UpTo(int count, const rc::Gen<T>& items) {
-  return rc::gen::resize(
-      count, rc::gen::container<std::vector<T>>(rc::gen::resize(rc::kNominalSize, items)));
-}
-
-rc::Gen<PlannedFault> Faults(uint32_t nodes, uint32_t within_ms,
-                             const std::vector<PlannedFault::Kind>& kinds) {
-  using rc::gen::inRange;
-  return rc::gen::build<PlannedFault>(
-      rc::gen::set(&PlannedFault::kind, rc::gen::elementOf(kinds)),
-      rc::gen::set(&PlannedFault::node, inRange<uint32_t>(0, nodes)),
-      rc::gen::set(&PlannedFault::at_ms, inRange<uint32_t>(0, within_ms)),
-      rc::gen::set(&PlannedFault::for_ms, inRange<uint32_t>(20, 1500)));
-}
-
-rc::Gen<MigrationPlan> Plans() {
-  using Damage = MigrationPlan::Damage;
-  using Kind = PlannedFault::Kind;
-  using rc::gen::inRange;
-  using rc::gen::set;
-  using rc::gen::weightedElement;
-  const std::vector<Kind> on_one = {Kind::kPowerCut, Kind::kKill,     Kind::kSlowDisk,
-                                    Kind::kPause,    Kind::kFailSync, Kind::kFailWrite};
-  const std::vector<Kind> on_three = {Kind::kPowerCut, Kind::kKill,  Kind::kPartition,
-                                      Kind::kDeaf,     Kind::kPause, Kind::kFailSync,
-                                      Kind::kSlowDisk, Kind::kLossy, Kind::kFailWrite};
-  // Every plan of a run is as large as any other.
-  return rc::gen::resize(
-      rc::kNominalSize,
-      rc::gen::build<MigrationPlan>(
-          set(&MigrationPlan::seed, inRange<uint64_t>(1, 1'000'000)),
-          set(&MigrationPlan::clients, inRange<uint32_t>(1, 4)),
-          set(&MigrationPlan::ids, inRange<uint32_t>(1, 40)),
-          set(&MigrationPlan::load_ms, inRange<uint32_t>(0, 1000)),
-          set(&MigrationPlan::think_ms, weightedElement<uint32_t>({{2, 1}, {2, 5}, {1, 60}})),
-          set(&MigrationPlan::page,
-              weightedElement<uint32_t>({{3, 1}, {4, 3}, {3, 10}, {2, 2000}})),
-          set(&MigrationPlan::source, UpTo(2, Faults(1, 1500, on_one))),
-          set(&MigrationPlan::snapshot_crashes, UpTo(2, inRange<uint32_t>(1, 120))),
-          set(&MigrationPlan::damage, weightedElement<Damage>({{95, Damage::kNone},
-                                                               {1, Damage::kFlip},
-                                                               {1, Damage::kTruncate},
-                                                               {1, Damage::kDropLine},
-                                                               {1, Damage::kRepeatLine},
-                                                               {1, Damage::kSwapLines}})),
-          set(&MigrationPlan::damage_at, inRange<uint32_t>(0, 100'000)),
-          set(&MigrationPlan::batch, weightedElement<uint32_t>({{1, 512}, {2, 20}, {1, 3}})),
-          set(&MigrationPlan::restore_crashes, UpTo(2, inRange<uint32_t>(0, 1000))),
-          set(&MigrationPlan::start_unfinished, rc::gen::arbitrary<bool>()),
-          set(&MigrationPlan::read_error_percent, weightedElement<uint32_t>({{3, 0}, {1, 10}})),
-          set(&MigrationPlan::flush_error_percent, weightedElement<uint32_t>({{3, 0}, {1, 10}})),
-          set(&MigrationPlan::write_error_percent, weightedElement<uint32_t>({{39, 0}, {1, 2}})),
-          set(&MigrationPlan::shards, inRange<uint32_t>(1, 5)),
-          set(&MigrationPlan::target_clients, inRange<uint32_t>(1, 3)),
-          set(&MigrationPlan::node2_ms, inRange<uint32_t>(0, 4000)),
-          set(&MigrationPlan::node3_ms, inRange<uint32_t>(0, 4000)),
-          set(&MigrationPlan::forming, UpTo(5, Faults(3, 5500, on_three)))));
+// Inside a property: every draw is one of rapidcheck's, so it can shrink each of them.
+MigrationPlan DrawPlan(bool type2) {
+  const auto dice = [](uint32_t bound) {
+    return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange<uint32_t>(0, bound));
+  };
+  const uint32_t seed = *rc::gen::noShrink(
+      rc::gen::resize(rc::kNominalSize, rc::gen::inRange<uint32_t>(1, 1'000'000)));
+  MigrationPlan plan = DrawMigrationPlan({.type2 = type2}, dice);
+  plan.seed = seed;
+  return plan;
 }
 
 // What the plans of a run came to.
@@ -128,9 +61,15 @@ class Tally {
     ++plans;
     ++ways[result.way];
     if (!result.refused_for.empty()) ++refused_for[result.refused_for];
-    snapshots_broken += result.snapshots_broken > 0 ? 1 : 0;
-    restores_crashed += result.restores_crashed > 0 ? 1 : 0;
-    starts_refused += result.starts_refused;
+    totals["snapshots broken off"] += result.snapshots_broken;
+    totals["restores crashed"] += result.restores_crashed;
+    totals["starts refused on half a restore"] += result.starts_refused;
+    totals["deltas refused after their hold had ended"] += result.deltas_refused;
+    totals["imports interrupted"] += result.imports_interrupted;
+    totals["reads during imports"] += result.reads_during_imports;
+    totals["wrong files refused"] += result.wrong_files_refused;
+    totals["differences found after the cutover"] += result.differences_found;
+    totals["files transferred"] += result.files;
     transactions += result.source_transactions;
     elements += result.nodes + result.relationships;
     events += result.run.events;
@@ -147,13 +86,12 @@ class Tally {
               << Of(MigrationResult::Way::kReentered)
               << "\nrefused, then equal after a rerun: " << Of(MigrationResult::Way::kRerun);
     for (const auto& [reason, count] : refused_for) std::cout << ", " << reason << " " << count;
-    std::cout << "\ncrashed in the restore " << restores_crashed << ", snapshot broken off "
-              << snapshots_broken << ", starts refused on half a restore " << starts_refused
-              << "\nfaults:";
+    for (const auto& [what, count] : totals) std::cout << "\n" << what << ": " << count;
+    std::cout << "\nfaults:";
     for (const auto& [kind, count] : faults) std::cout << " " << kind << " " << count;
-    std::cout << "\nper plan: " << transactions / plans
-              << " transactions before the snapshot's end, " << elements / plans
-              << " elements restored, " << events / plans << " events" << std::endl;
+    std::cout << "\nper plan: " << transactions / plans << " transactions on the old database, "
+              << elements / plans << " elements migrated, " << events / plans << " events"
+              << std::endl;
   }
 
   uint64_t plans = 0;
@@ -167,9 +105,7 @@ class Tally {
   std::map<MigrationResult::Way, uint64_t> ways;
   std::map<std::string, uint64_t> refused_for;
   std::map<std::string, uint64_t> faults;
-  uint64_t snapshots_broken = 0;
-  uint64_t restores_crashed = 0;
-  uint64_t starts_refused = 0;
+  std::map<std::string, uint64_t> totals;
   uint64_t transactions = 0;
   uint64_t elements = 0;
   uint64_t events = 0;
@@ -227,53 +163,51 @@ void RunGivenPlan(const std::string& text) {
   EXPECT_EQ(result.failure(), "");
 }
 
-TEST(SnapshotProperty, EqualOnAllReplicasAndToTheLedger) {
-  if (!arguments.plan.empty()) {
-    RunGivenPlan(arguments.plan);
-    return;
-  }
-  std::cout << "seed " << arguments.seed << ", plans " << arguments.plans << std::endl;
+void CheckPlans(bool type2, uint64_t plans) {
+  std::cout << "seed " << arguments.seed << ", plans " << plans << std::endl;
   Tally tally;
   MigrationPlan last_failed;
   std::string failure;
-  SetActiveMutant(arguments.mutant);
-  const bool clean = rc::check("equal on all replicas and to the ledger", [&] {
-    const MigrationPlan plan = *Plans();
-    const MigrationResult result = Play(plan);
-    if (result.failure().empty()) {
-      if (failure.empty()) tally.Add(result);
-      return;
+  std::map<std::string, std::string> shrunk;  // many draws of a shrink give the same plan
+  const auto property = [&] {
+    const MigrationPlan plan = DrawPlan(type2);
+    if (failure.empty()) {
+      const MigrationResult result = Play(plan);
+      tally.Add(result);
+      shrunk.clear();
+      shrunk[PlanText(plan)] = result.failure();
     }
+    const auto [known, added] = shrunk.try_emplace(PlanText(plan));
+    if (added) known->second = Play(plan).failure();
+    if (known->second.empty()) return;
     last_failed = plan;  // the last one is the smallest
-    failure = result.failure();
+    failure = known->second;
     RC_FAIL(failure);
-  });
+  };
+  rc::detail::TestParams params;
+  params.seed = arguments.seed;
+  params.maxSuccess = static_cast<int>(plans);
+  params.disableShrinking = !arguments.shrink;
+  SetActiveMutant(arguments.mutant);
+  const rc::detail::TestResult outcome =
+      rc::detail::checkTestable(property, rc::detail::TestMetadata(), params);
   SetActiveMutant("");
   tally.Print();
   if (!failure.empty()) Report(last_failed, failure);
-  ASSERT_TRUE(clean);
-  // Of fewer the share says little: one damaged copy in ten plans is chance.
+  ASSERT_TRUE(outcome.is<rc::detail::SuccessResult>());
+  // With fewer plans the share says little: one damaged copy in ten plans is chance.
   if (tally.plans >= kPlansForShare) {
     EXPECT_GE(tally.WithoutRerun() * 100, tally.plans * 90);
   }
 }
 
-TEST(MigrationPlanTest, TextIsTheInverseOfParse) {
-  MigrationPlan plan;
-  plan.seed = 77;
-  plan.restore_crashes = {5, 9};
-  plan.snapshot_crashes = {1};
-  plan.damage = MigrationPlan::Damage::kSwapLines;
-  plan.start_unfinished = true;
-  plan.source = {{PlannedFault::Kind::kFailSync, 0, 12, 30}};
-  plan.forming = {{PlannedFault::Kind::kDeaf, 2, 12, 30}, {PlannedFault::Kind::kKill, 1, 1, 2}};
-  EXPECT_EQ(*ParsePlan(PlanText(plan)), plan);
-  EXPECT_EQ(PlanText(*ParsePlan("seed=3")), "seed=3");
-  for (const char* bad :
-       {"ids=x", "ids=0", "shards=0", "damage=fire", "forming=crash:1@2+3", "forming=kill:0@2+3",
-        "forming=kill:1@2", "restore_crashes=1,,2", "read_error_percent=101", "what=1"}) {
-    EXPECT_FALSE(ParsePlan(bad).ok()) << bad;
-  }
+TEST(MigrationProperty, Type2AndItsRollbackKeepEveryAcknowledgedWrite) {
+  if (!arguments.plan.empty()) return RunGivenPlan(arguments.plan);
+  CheckPlans(/*type2=*/true, arguments.plans);
+}
+
+TEST(MigrationProperty, Type1RestoresTheSnapshotOnAllReplicas) {
+  if (arguments.plan.empty()) CheckPlans(/*type2=*/false, (arguments.plans + 3) / 4);
 }
 
 bool ReadPlanFile(const std::string& name, std::string* plan) {
@@ -283,70 +217,6 @@ bool ReadPlanFile(const std::string& name, std::string* plan) {
     if (!line.empty() && line[0] != '#') *plan = line;
   }
   return !plan->empty();
-}
-
-// Plans that once failed; each file says why.
-TEST(MigrationRunTest, RegressionsStayClean) {
-  const std::filesystem::path folder = "scenarios/regressions";
-  uint64_t plans = 0;
-  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-    if (entry.path().extension() != ".plan") continue;
-    std::string text;
-    ASSERT_TRUE(ReadPlanFile(entry.path().string(), &text)) << entry.path();
-    const auto plan = ParsePlan(text);
-    ASSERT_TRUE(plan.ok()) << entry.path() << ": " << plan.status();
-    EXPECT_EQ(Play(*plan).failure(), "") << entry.path();
-    ++plans;
-  }
-  EXPECT_GT(plans, 0u);
-}
-
-TEST(MigrationRunTest, TheSamePlanGivesTheSameTrace) {
-  const MigrationPlan plan = *ParsePlan(
-      "seed=5 restore_crashes=400 batch=3 forming=power:1@900+700 source=kill:1@100+50 "
-      "load_ms=300");
-  const MigrationResult once = Play(plan);
-  EXPECT_EQ(once.failure(), "");
-  EXPECT_EQ(once.run.trace_hash, Play(plan).run.trace_hash);
-  MigrationPlan other = plan;
-  other.seed = 6;
-  EXPECT_NE(once.run.trace_hash, Play(other).run.trace_hash);
-}
-
-struct Planted {
-  const char* mutant;
-  const char* plan;  // what it needs beside a seed
-};
-
-// Each planted bug is found within few plans of its kind.
-TEST(MigrationRunTest, EveryPlantedBugIsFound) {
-  for (const Planted& planted : std::vector<Planted>{
-           {"prop-P7.at-one-timestamp", "page=1"},
-           {"prop-P7.page-boundary", "page=2"},
-           {"prop-P31.flipped-byte", "damage=flip"},
-           {"prop-P41.no-footer", "damage=truncate"},
-           {"prop-P24.durable-first", ""},
-           {"prop-P24.both-halves", ""},
-           {"rule-M1.own-timestamp", ""},
-           {"rule-M1.oracle-above-s", ""},
-           {"rule-M1.oracle-above-restore", ""},
-           {"rule-M1.ids-above-largest", ""},
-           {"rule-M1.before-any-serves", "batch=3 restore_crashes=700"},
-           {"rule-M1.unfinished-refused", "batch=3 restore_crashes=700 start_unfinished=1"}}) {
-    SetActiveMutant(planted.mutant);
-    std::string failure;
-    uint64_t seed = 0;
-    while (failure.empty() && seed < 40) {
-      MigrationPlan plan = *ParsePlan(absl::StrCat("ids=9 ", planted.plan));
-      plan.seed = ++seed;
-      for (uint32_t& crash : plan.restore_crashes) crash = static_cast<uint32_t>(seed * 97 % 1000);
-      plan.damage_at = static_cast<uint32_t>(seed * 7919);
-      failure = Play(plan).failure();
-    }
-    SetActiveMutant("");
-    EXPECT_NE(failure, "") << planted.mutant;
-    std::cout << planted.mutant << ": seed " << seed << ": " << failure.substr(0, 120) << std::endl;
-  }
 }
 
 bool SetArgument(absl::string_view flag, const std::string& value) {
@@ -369,16 +239,13 @@ bool ReadArguments(int argc, char** argv) {
     const absl::string_view flag = argv[i];
     if (flag == "--trace") {
       arguments.trace = true;
+    } else if (flag == "--no-shrink") {
+      arguments.shrink = false;
     } else if (i + 1 == argc || !SetArgument(flag, argv[++i])) {
       return false;
     }
   }
-  // Who asks for plans wants nothing else.
-  if (argc > 1) testing::GTEST_FLAG(filter) = "SnapshotProperty.*";
   SetCheckContext(&CheckContext);
-  setenv("RC_PARAMS",
-         absl::StrCat("seed=", arguments.seed, " max_success=", arguments.plans).c_str(),
-         /*overwrite=*/1);
   return true;
 }
 
@@ -388,7 +255,7 @@ int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
   if (!graphdb::sim::ReadArguments(argc, argv)) {
     std::cerr << "usage: [--plans N] [--seed N] [--plan TEXT | --plan_file FILE] [--trace]"
-                 " [--mutant ID]\n";
+                 " [--no-shrink] [--mutant ID]\n";
     return 2;
   }
   return RUN_ALL_TESTS();

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+
+#include "absl/strings/numbers.h"
 #include "sim/migrate/migration_run.h"
 #include "sim/world/cluster_program.h"
 #include "sim/world/swarm.h"
@@ -50,6 +53,22 @@ TEST(AnyRunTest, AMigrationOfTheSwarmIsAFunctionOfItsSeed) {
   EXPECT_GT(recorder.last() + Duration::Seconds(1), once.virtual_time) << "of both worlds";
   ++options.seed;  // as with `--scenario FILE --seed N`
   EXPECT_NE(Play(options).trace_hash, once.trace_hash);
+}
+
+// The swarm adds extreme sizes and limits, which the plans of the property test do not have.
+TEST(AnyRunTest, TheFirstMigrationsOfTheSwarmPass) {
+  int left = 20;
+  if (const char* plans = std::getenv("GRAPHDB_PLANS")) {
+    ASSERT_TRUE(absl::SimpleAtoi(plans, &left));
+  }
+  for (uint64_t seed = 1; left > 0; ++seed) {
+    const RunOptions options = DrawSwarmOptions(seed);
+    if (!options.migration) continue;
+    --left;
+    const RunResult result = Play(options);
+    EXPECT_EQ(result.verdict, RunResult::Verdict::kOk)
+        << "seed " << seed << ": " << result.oracle << ": " << result.message;
+  }
 }
 
 TEST(AnyRunTest, TimeGoesOnInTheSecondWorld) {

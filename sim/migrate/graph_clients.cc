@@ -36,6 +36,8 @@ GraphClients::GraphClients(World& world, const GraphClientsOptions& options,
   }
   reader_ = std::make_unique<Session>(
       world, options.clients, Random(StreamSeed(options.seed, "graph.reader", 0)), counters_);
+  writer_ = std::make_unique<Session>(
+      world, options.clients + 1, Random(StreamSeed(options.seed, "graph.writer", 0)), counters_);
   for (const auto& [id, node] : base.nodes) drawn_ids_.push_back(id);
   for (const auto& [id, r] : base.relationships) edges_.push_back(id);
 }
@@ -61,20 +63,41 @@ void GraphClients::Act(uint32_t client) {
   if (!running_ || clients_[client].session->busy()) return;
   Random rng(StreamSeed(options_.seed, "graph.plan",
                         (uint64_t{client} << 32) | clients_[client].number++));
-  const v1::BatchRequest batch = Plan(rng);
+  Send(*clients_[client].session, Plan(rng), std::nullopt,
+       [this, client](const OpOutcome&) { Think(client); });
+}
+
+void GraphClients::Write(const v1::BatchRequest& batch, std::optional<NodeId> gateway,
+                         Session::Done done) {
+  Send(*writer_, batch, gateway, std::move(done));
+}
+
+void GraphClients::Send(Session& session, const v1::BatchRequest& batch,
+                        std::optional<NodeId> gateway, Session::Done done) {
   SessionPolicy policy;
   policy.attempts_max = kAttemptsMax;
+  policy.gateway = gateway;
   PlannedOp op;
   op.batch = batch;
   op.write = true;
-  clients_[client].session->Run(op, policy, [this, client, batch](const OpOutcome& outcome) {
-    Done(client, batch, outcome);
-  });
+  session.Run(op, policy,
+              [this, &session, batch, done = std::move(done)](OpOutcome outcome) mutable {
+                Note(session, batch, outcome);
+                done(std::move(outcome));
+              });
 }
 
-void GraphClients::Done(uint32_t client, const v1::BatchRequest& batch, const OpOutcome& outcome) {
+void GraphClients::Note(const Session& session, const v1::BatchRequest& batch,
+                        const OpOutcome& outcome) {
   if (outcome.outcome == Outcome::kInfo) ++unknown_;
+  writes_.push_back({.client = session.client(),
+                     .invoked = outcome.invoked,
+                     .session = session.session(),
+                     .sequence = outcome.sequence,
+                     .outcome = outcome.outcome,
+                     .commit = outcome.commit});
   if (outcome.outcome == Outcome::kOk) {
+    answers_.push_back({session.client(), outcome.invoked, outcome.completed, outcome.commit});
     ledger_.Commit(outcome.commit, batch, outcome.result);
     last_ = std::max(last_, outcome.commit);
     if (first_ == Timestamp() || outcome.commit < first_) first_ = outcome.commit;
@@ -89,7 +112,6 @@ void GraphClients::Done(uint32_t client, const v1::BatchRequest& batch, const Op
       if (result.has_edge()) edges_.push_back(result.edge().id());
     }
   }
-  Think(client);
 }
 
 // Some ids are placed ones, far above the plain.

@@ -18,10 +18,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/env/random.h"
+#include "sim/workload/driver.h"
 #include "sim/workload/graph_ledger.h"
 #include "sim/workload/session.h"
 #include "sim/world/world.h"
@@ -60,6 +62,12 @@ class GraphClients {
 
   // A request of this object's own client for reading, repeated until it is answered.
   void Read(const v1::BatchRequest& batch, Session::Done done);
+  // A write of an extra client, repeated until its outcome is known and recorded in the ledger.
+  // With `gateway` it is sent to that node only.
+  void Write(const v1::BatchRequest& batch, std::optional<NodeId> gateway, Session::Done done);
+
+  const std::vector<WriteOutcome>& writes() const { return writes_; }
+  const std::vector<TimedAnswer>& answers() const { return answers_; }
 
  private:
   struct Client {
@@ -69,7 +77,9 @@ class GraphClients {
 
   void Think(uint32_t client);
   void Act(uint32_t client);
-  void Done(uint32_t client, const v1::BatchRequest& batch, const OpOutcome& outcome);
+  void Send(Session& session, const v1::BatchRequest& batch, std::optional<NodeId> gateway,
+            Session::Done done);
+  void Note(const Session& session, const v1::BatchRequest& batch, const OpOutcome& outcome);
   v1::BatchRequest Plan(Random& rng) const;
   void AddOp(Random& rng, v1::BatchRequest* batch) const;
   void AddEdgeOp(Random& rng, v1::BatchRequest* batch) const;
@@ -81,6 +91,9 @@ class GraphClients {
   SessionCounters counters_;
   std::vector<Client> clients_;
   std::unique_ptr<Session> reader_;
+  std::unique_ptr<Session> writer_;
+  std::vector<WriteOutcome> writes_;
+  std::vector<TimedAnswer> answers_;  // to acknowledged writes
   GraphLedger ledger_;
   std::vector<uint64_t> drawn_ids_;  // by the cluster
   std::vector<uint64_t> edges_;

@@ -1,11 +1,12 @@
-// JoinedRecorder: gives the events of several worlds, one after another, to one recorder,
-// as if they were one run: times, messages and operations count on.
+// JoinedRecorder: passes the events of two worlds, which take turns, to one recorder as if they
+// were one run. Times, message ids and operation ids continue across each change of world.
 //
 // Deterministic thread only.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
+#include <map>
+#include <utility>
 
 #include "sim/env/recorder.h"
 
@@ -16,28 +17,27 @@ class JoinedRecorder final : public Recorder {
   // `to` outlives it.
   explicit JoinedRecorder(Recorder& to) : to_(to) {}
 
-  // From now on events are of another world; those before it took `time` together.
-  void BeginNext(Duration time) {
-    begin_ = time;
-    messages_.BeginNext();
-    operations_.BeginNext();
+  // The next events belong to `world`. The run has spent `elsewhere` in the other one.
+  void SwitchTo(int world, Duration elsewhere) {
+    world_ = world;
+    elsewhere_ = elsewhere;
   }
 
   void On(const TraceEvent& event) override {
     using Kind = TraceEvent::Kind;
     TraceEvent joined = event;
-    joined.at = event.at + begin_;
-    joined.until = event.until + begin_;
+    joined.at = event.at + elsewhere_;
+    joined.until = event.until + elsewhere_;
     switch (event.kind) {
       case Kind::kSent:
       case Kind::kArrived:
       case Kind::kLost:
-        joined.id = messages_.Joined(event.id);
+        joined.id = Joined(event.id, &messages_);
         break;
       case Kind::kInvoked:
       case Kind::kAttempt:
       case Kind::kCompleted:
-        joined.id = operations_.Joined(event.id);
+        joined.id = Joined(event.id, &operations_);
         break;
       default:
         break;
@@ -46,22 +46,16 @@ class JoinedRecorder final : public Recorder {
   }
 
  private:
-  // Ids of one world from 1, after those of the worlds before it.
-  class Ids {
-   public:
-    void BeginNext() { before_ = last_; }
-    uint64_t Joined(uint64_t id) {
-      last_ = std::max(last_, before_ + id);
-      return before_ + id;
-    }
+  // By world and the id within that world.
+  using Ids = std::map<std::pair<int, uint64_t>, uint64_t>;
 
-   private:
-    uint64_t before_ = 0;
-    uint64_t last_ = 0;
-  };
+  uint64_t Joined(uint64_t id, Ids* ids) const {
+    return ids->try_emplace({world_, id}, ids->size() + 1).first->second;
+  }
 
   Recorder& to_;
-  Duration begin_;
+  int world_ = 0;
+  Duration elsewhere_;
   Ids messages_;
   Ids operations_;
 };

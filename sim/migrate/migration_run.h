@@ -1,22 +1,13 @@
-// MigrationRun: plays RunOptions::migration on whole simulated machines and judges
-// it. The nodes are the database's own (core/cluster), the file is what a node
-// answered, the restore is core/migrate's: what an operator does with the
-// programs, step by step:
+// RunMigration: runs RunOptions::migration on simulated machines and checks the outcome. The nodes,
+// the restore, the importer and the comparison are the shipped code, and the run does with them
+// what an operator does (docs/simulator/migration-tests.md):
 //
-//   1. A Milestone 2 node takes transactions. Meanwhile an operator asks it for
-//      a snapshot, again where the answer breaks off.
-//   2. The file is copied, perhaps badly, and restored into node1's stopped
-//      folder. Who finds the machine rebooted types the command again.
-//   3. A restore that is refused is run again, with a good copy, when the faults
-//      have stopped. They don't come back in this plan.
-//   4. node1 starts with `bootstrap: true`, then the other two, while clients
-//      write. Faults stop; the cluster gets healthy, takes writes and is read.
-//
-// What is judged: the file is the ledger at S (P7); the cluster is that ledger
-// and its own clients' later transactions, element by element through the API,
-// by digest over every replica of every shard, and byte by byte between engines
-// (P24); no timestamp or id comes twice (M1); a damaged copy is refused (P41);
-// a node refuses to start on half a restore and is none the worse for it.
+//   1. Source (source.h): takes a snapshot under load. In Type 2 it also takes deltas, makes the
+//      old database read-only and takes the last file.
+//   2. Target (target.h): restores or imports the files into a cluster of three nodes.
+//   3. In Type 2 both sides are compared.
+//   4. Clients write to the cluster. After that the plan may roll back to the old database.
+//   5. The faults end, and both sides are checked against their clients' ledgers.
 //
 // Invariants:
 //   1. The result is a function of the options and the mutant switched on.
@@ -46,7 +37,13 @@ struct MigrationResult {
   uint32_t snapshots_broken = 0;
   uint32_t restores_crashed = 0;
   uint32_t starts_refused = 0;  // of node1, on an unfinished restore
-  uint64_t nodes = 0;           // in the snapshot
+  uint32_t deltas_refused = 0;  // because their hold had ended
+  uint32_t imports_interrupted = 0;
+  uint32_t wrong_files_refused = 0;
+  uint64_t reads_during_imports = 0;
+  uint64_t differences_found = 0;  // by the comparison after the cutover
+  uint64_t files = 0;              // that the cluster received
+  uint64_t nodes = 0;              // in the migrated graph
   uint64_t relationships = 0;
   uint64_t source_transactions = 0;
   uint64_t target_transactions = 0;

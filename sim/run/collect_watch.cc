@@ -29,6 +29,14 @@ bool TakesAVersion(const KvOp& op) {
                      [tag](storage::Tag one) { return tag == static_cast<char>(one); });
 }
 
+// No read sees the versions of an unfinished import, so an abort may remove them.
+bool IsHiddenByImport(const shard::ShardStateView& state, const std::string& key) {
+  absl::string_view logical;
+  Timestamp ts;
+  return state.import.copying() && storage::SplitVersionedKey(key, &logical, &ts) &&
+         ts.value() > state.import.visible_through();
+}
+
 // Whether the batch leaves a version older than that of `key`.
 bool LeavesOlder(const env::KvReader& before, const env::KvBatch& batch, const std::string& key,
                  const std::string& logical) {
@@ -80,24 +88,22 @@ std::string GoesBefore(const env::KvReader& engine, const storage::KeyRange& ran
 
 void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& before,
                            const env::KvBatch& batch) {
-  std::optional<Timestamp> floor;
+  std::optional<shard::ShardStateView> state;
   for (const KvOp& op : batch.ops()) {
     if (!TakesAVersion(op)) continue;
+    if (!state) state = shard::LoadShardState(group, before).value_or(shard::ShardStateView());
+    if (IsHiddenByImport(*state, op.key)) continue;
     const absl::StatusOr<std::optional<std::string>> value = before.Get(op.key);
     const bool there = value.ok() && value->has_value();
     // The replicas are held against each other elsewhere: the first one is judged.
     if (!versions_.emplace(op.key, there ? **value : "").second || violation_) continue;
-    if (!floor) {
-      const auto state = shard::LoadShardState(group, before);
-      floor = state.ok() ? state->read_floor : Timestamp();
-    }
-    const std::string loss = Loss(before, batch, op.key, *floor);
+    const std::string loss = Loss(before, batch, op.key, state->read_floor);
     if (loss.empty()) continue;
-    violation_ =
-        Violation{"collection",
-                  absl::StrCat(NodeName(node), " removed ", storage::DescribeKey(op.key), " from ",
-                               GroupName(group), " at read floor ", floor->value(), ", but ", loss),
-                  {.nodes = {node}, .groups = {group}, .elements = ElementsOfKey(op.key)}};
+    violation_ = Violation{"collection",
+                           absl::StrCat(NodeName(node), " removed ", storage::DescribeKey(op.key),
+                                        " from ", GroupName(group), " at read floor ",
+                                        state->read_floor.value(), ", but ", loss),
+                           {.nodes = {node}, .groups = {group}, .elements = ElementsOfKey(op.key)}};
   }
 }
 

@@ -58,6 +58,22 @@ TEST_F(CollectWatchTest, WhatAReaderSeesMayNot) {
               testing::HasSubstr("that uncovers an older version of a deleted element"));
 }
 
+TEST_F(CollectWatchTest, AnAbortMayRemoveOnlyWhatItsImportHides) {
+  v1::ShardStateRecord state;
+  state.mutable_import()->set_copying(true);
+  state.mutable_import()->set_visible_through(20);
+  env::KvBatch before;
+  before.Put(shard::StateKey(ShardId(0)), shard::EncodeRecord(state));
+  ASSERT_TRUE(kv_.Write(ShardId(0), LogIndex(2), std::move(before)).ok());
+  for (const uint64_t ts : {20, 30, 40}) {
+    env::KvBatch batch;
+    batch.Delete(storage::VersionedKey(kKey, Timestamp(ts)));
+    CollectWatch watch;
+    watch.OnWrite(NodeId(0), ShardId(0), kv_, batch);
+    EXPECT_EQ(watch.violation().has_value(), ts == 20) << ts;
+  }
+}
+
 TEST_F(CollectWatchTest, AShardKnowsWhenItsNextVersionGoes) {
   const auto wrong = [this](uint64_t due, absl::string_view after = "") {
     v1::ShardStateRecord state;

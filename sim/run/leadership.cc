@@ -199,6 +199,8 @@ MaybeViolation Leadership::JudgeDeposed(ShardId id, Group* group) const {
   group->calm.reset();
   if (!was_calm) return std::nullopt;
   if (group->handed_over && MayStillObey(*group->handed_over)) return std::nullopt;
+  // A single node is its own quorum, but only while it is running.
+  if (!Held(nodes_[*before].able, kCalmBefore)) return std::nullopt;
   uint32_t heard = 1;
   for (uint32_t n = 0; n < count_; ++n) {
     if (n != *before && GoodBothWays(n, *before, kCalmBefore)) ++heard;

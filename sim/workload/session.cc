@@ -27,6 +27,7 @@ bool SettlesEarlierAttempts(v1::ErrorReason reason) {
     case v1::LIMIT:
     case v1::SEMANTIC:
     case v1::READ_ONLY:
+    case v1::WRITES_DISABLED:
       return true;
     default:
       return false;

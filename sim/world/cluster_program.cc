@@ -113,6 +113,9 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
     if (!meta.ParseFromString(entry.data)) return decision;
     decision.oracle_bound = Timestamp(meta.raise_bounds().oracle_bound());
     decision.founded_bound = Timestamp(meta.found().oracle_bound());
+    if (meta.has_raise_allocators()) {
+      decision.founded_bound = Timestamp(meta.raise_allocators().timestamp() + 1);
+    }
     decision.version = meta.cluster_version().version();
     for (const v1::MetaMember& member : meta.found().members()) {
       decision.member = NodeId(member.node());

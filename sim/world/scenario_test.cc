@@ -225,7 +225,7 @@ TEST(ScenarioTest, RefusesWhatWouldBeHalfRead) {
                            "at 5s pause node1 2s forever\n",
                            "at 5s upgrade\n",
                            "at 5s downgrade node1 soon\n",
-                           "version 3\n",
+                           "version 4\n",
                            "disk\n",
                            "disk stall=5\n",
                            "disk speed=5\n",
@@ -339,6 +339,21 @@ TEST(SwarmTest, OneRunIn18IsAMigration) {
   }
   EXPECT_GT(migrations, 160);
   EXPECT_LT(migrations, 240);
+}
+
+TEST(SwarmTest, RunsTheNewestVersionOrUpgradesToIt) {
+  int to_newest = 0, from_newest = 0;
+  for (uint64_t seed = 1; seed <= 1'000; ++seed) {
+    const RunOptions options = DrawSwarmOptions(seed);
+    const bool upgrades =
+        std::any_of(options.plan.begin(), options.plan.end(),
+                    [](const FaultAction& action) { return action.kind == FaultKind::kUpgrade; });
+    const bool newest = options.version == shard::kNewestClusterVersion;
+    EXPECT_TRUE(newest || upgrades) << seed;
+    if (upgrades) ++(newest ? from_newest : to_newest);
+  }
+  EXPECT_GT(to_newest, 15);
+  EXPECT_GT(from_newest, 15);
 }
 
 TEST(SwarmTest, SeedsDifferAndSomeAreFaultFree) {

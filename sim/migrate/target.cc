@@ -1,0 +1,190 @@
+#include "sim/migrate/target.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/storage/slots.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Transfer = MigrationPlan::Transfer;
+
+// The faults of the forming cluster have this long to happen.
+constexpr Duration kForming = Duration::Seconds(6);
+constexpr uint64_t kWritesAfterCutover = 15;
+
+FaultAction StartAt(uint32_t ms, NodeId node) {
+  FaultAction start;
+  start.at = Duration::Milliseconds(ms);
+  start.kind = FaultKind::kRestart;
+  start.target.node = node;
+  return start;
+}
+
+}  // namespace
+
+Target::Target(Stages& stages, const RunOptions& options, const Source& source,
+               MigrationResult& result)
+    : plan_(*options.migration),
+      source_(source),
+      result_(result),
+      restorer_(plan_, result),
+      database_(
+          stages, options,
+          [this](const ProgramOptions& node, env::Env& env) { return restorer_.Make(node, env); },
+          {.clients = std::max(plan_.target_clients, 1u),
+           .ids = plan_.ids,
+           .plain_ids = false,
+           .seed = StreamSeed(plan_.seed, "migration.target", 0)},
+          source.files().back().graph, "restored-cluster"),
+      stage_(database_.stage()),
+      imports_(plan_, database_, result) {}
+
+bool Target::Receive() {
+  const size_t files = source_.files().size();
+  const size_t restored = plan_.transfer == Transfer::kImport          ? 0
+                          : plan_.transfer == Transfer::kRestoreImport ? 1
+                                                                       : files;
+  if (!RestoreFiles(restored) || !Form()) return false;
+  if (plan_.transfer == Transfer::kSnapshot) return true;
+  if (!database_.WaitForNewestVersion()) return false;
+  if (plan_.read_only_first) {
+    stage_.Begin("readonly enable on the cluster");
+    if (!database_.SetReadOnly(true)) return false;
+    if (!database_.CheckRefusesWrites("while the cluster was read-only")) return false;
+  }
+  if (!ImportFiles(restored)) return false;
+  return !plan_.read_only_first ||
+         database_.CheckRefusesWrites("after an import into a read-only cluster");
+}
+
+bool Target::RestoreFiles(size_t count) {
+  for (size_t i = 0; i < count; ++i) {
+    if (!restorer_.Restore(stage_, source_.files()[i])) return false;
+    if (plan_.transfer == Transfer::kRestore && !OfferWrongFiles(i, /*running=*/false))
+      return false;
+  }
+  return true;
+}
+
+bool Target::Form() {
+  restorer_.Finish();
+  stage_.Begin("the cluster forms", plan_.forming);
+  stage_.Start(NodeId(0));
+  stage_.world().Play({StartAt(plan_.node2_ms, NodeId(1)), StartAt(plan_.node3_ms, NodeId(2))});
+  // In Type 1 the clients do not wait for the operator.
+  if (plan_.transfer == Transfer::kSnapshot) database_.clients().Start();
+  uint32_t last_ms = std::max(plan_.node2_ms, plan_.node3_ms);
+  for (const PlannedFault& fault : plan_.forming) {
+    last_ms = std::max(last_ms, fault.at_ms + fault.for_ms);
+  }
+  if (!stage_.For(std::min(kForming, Duration::Milliseconds(last_ms)))) return false;
+  // No cluster stays up on engines that fail at the plan's rates.
+  stage_.world().LetDevicesFail(false);
+  stage_.world().StartWhoIsDown();
+  return database_.WaitUntilHealthy();
+}
+
+bool Target::ImportFiles(size_t first) {
+  const std::vector<MigrationFile>& files = source_.files();
+  const LedgerGraph empty;
+  if (first > 0 && !OfferWrongFiles(first - 1, /*running=*/true)) return false;
+  // Without the last file the copy is stale, so that a repair has something to do.
+  const size_t end = files.size() - (plan_.repair && files.size() > 1 ? 1 : 0);
+  for (size_t i = first; i < end; ++i) {
+    if (!imports_.Import(files[i], i == 0 ? empty : files[i - 1].graph)) return false;
+    if (!OfferWrongFiles(i, /*running=*/true)) return false;
+  }
+  return true;
+}
+
+bool Target::OfferWrongFiles(size_t applied, bool running) {
+  if (!plan_.wrong_files) return true;
+  const std::vector<MigrationFile>& files = source_.files();
+  const MigrationFile& copy = files[applied];
+  const auto offer = [&](const std::string& bytes) {
+    return running ? imports_.Offer(bytes) : restorer_.Offer(stage_, bytes);
+  };
+  stage_.Begin("wrong files");
+  const std::optional<MigrationFile>& gap = source_.delta_with_gap();
+  if (gap && gap->from > copy.to &&
+      !ExpectRefusal(offer(gap->bytes), "a delta with a gap", "--base", running)) {
+    return false;
+  }
+  const MigrationFile& next = files[std::min(applied + 1, files.size() - 1)];
+  // A cluster without nodes counts as empty, and takes a snapshot of any source.
+  if ((next.delta || (running && !copy.graph.nodes.empty())) &&
+      !ExpectRefusal(offer(FromAnotherSource(next)), "a file of another source", "", running)) {
+    return false;
+  }
+  // A delta that the copy already contains is harmless.
+  const MigrationFile& old = files[std::min<size_t>(applied, 1)];
+  if (old.delta) {
+    const std::optional<absl::Status> answer = offer(old.bytes);
+    if (!answer) return false;
+    if (!answer->ok()) {
+      return stage_.Fail("delta", absl::StrCat("a delta that was already applied is refused: ",
+                                               answer->message()));
+    }
+  }
+  return !running || database_.CheckDigests(copy.graph, "after wrong files were offered");
+}
+
+bool Target::ExpectRefusal(const std::optional<absl::Status>& answer, absl::string_view file,
+                           absl::string_view advice, bool running) {
+  if (!answer) return false;
+  const char* const oracle = running ? "import" : "restore";
+  if (answer->ok()) return stage_.Fail(oracle, absl::StrCat(file, " was accepted"));
+  ++result_.wrong_files_refused;
+  if (absl::IsFailedPrecondition(*answer) && absl::StrContains(answer->message(), advice)) {
+    return true;
+  }
+  return stage_.Fail(oracle,
+                     absl::StrCat(file, " was refused for the wrong reason: ", answer->ToString()));
+}
+
+bool Target::Repair(const MigrationFile& file) {
+  stage_.Begin("import --force-consistency", plan_.import_faults);
+  const std::optional<absl::Status> answer = imports_.Repair(file);
+  if (!answer) return false;
+  if (answer->ok()) return database_.CheckDigests(file.graph, "after --force-consistency");
+  return stage_.Fail("import", absl::StrCat("--force-consistency failed: ", answer->ToString()));
+}
+
+bool Target::CutOver() {
+  stage_.Begin("cutover", plan_.cutover_faults);
+  const bool read_only = plan_.read_only_first && plan_.transfer != Transfer::kSnapshot;
+  if (read_only && !database_.SetReadOnly(false)) return false;
+  if (!database_.TakeWrites(kWritesAfterCutover)) return false;
+  const GraphClients& clients = database_.clients();
+  const MigrationFile& last = source_.files().back();
+  if (clients.first() <= last.to) {
+    return stage_.Fail("restored-cluster",
+                       absl::StrCat("the cluster committed at ", clients.first().value(),
+                                    ", but its copy of the source reaches ", last.to.value()));
+  }
+  uint64_t largest = last.id_bound;
+  for (const auto& [id, node] : last.graph.nodes) {
+    if (storage::IsPlainId(id)) largest = std::max(largest, id);
+  }
+  if (clients.lowest_choice() == 0 || clients.lowest_choice() > largest) return true;
+  return stage_.Fail("restored-cluster",
+                     absl::StrCat("the cluster chose node id ", clients.lowest_choice(),
+                                  ", but the source has used ids up to ", largest));
+}
+
+bool Target::CheckRefusesImport(const MigrationFile& file) {
+  const std::optional<LedgerGraph> graph = database_.GraphAt(kMaxTimestamp);
+  if (!graph || graph->nodes.empty()) return graph.has_value();
+  stage_.Begin("import after the cutover");
+  const absl::string_view what = "a file for a cluster with writes of its own";
+  return ExpectRefusal(plan_.repair ? imports_.Repair(file) : imports_.Offer(file.bytes), what, "",
+                       /*running=*/true) &&
+         database_.TakeWrites(1);
+}
+
+}  // namespace graphdb::sim

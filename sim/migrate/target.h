@@ -1,0 +1,56 @@
+// Target: the new cluster of a migration run, and the operator's steps on it: restores, the start
+// of the cluster, imports and the cutover.
+//
+// A method that returns false has ended the run.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "sim/migrate/database.h"
+#include "sim/migrate/import_steps.h"
+#include "sim/migrate/migration_run.h"
+#include "sim/migrate/restorer.h"
+#include "sim/migrate/source.h"
+
+namespace graphdb::sim {
+
+class Target {
+ public:
+  // All arguments outlive it. `source` has taken its files.
+  Target(Stages& stages, const RunOptions& options, const Source& source, MigrationResult& result);
+
+  // Starts the cluster and gives it the source's files in the way that the plan names.
+  bool Receive();
+  // Imports a full copy of the source with --force-consistency.
+  bool Repair(const MigrationFile& file);
+  // Lets clients write, and checks that their timestamps and ids continue above the source's.
+  bool CutOver();
+  // After the cutover the cluster has writes of its own, so it must refuse this newer file.
+  bool CheckRefusesImport(const MigrationFile& file);
+
+  Database& database() { return database_; }
+
+ private:
+  bool RestoreFiles(size_t count);
+  bool Form();
+  bool ImportFiles(size_t first);
+  // Offers files that must not change the copy, which is complete through files()[applied].
+  bool OfferWrongFiles(size_t applied, bool running);
+  bool ExpectRefusal(const std::optional<absl::Status>& answer, absl::string_view file,
+                     absl::string_view advice, bool running);
+
+  const MigrationPlan& plan_;
+  const Source& source_;
+  MigrationResult& result_;
+  Restorer restorer_;
+  Database database_;
+  Stage& stage_;
+  ImportSteps imports_;
+};
+
+}  // namespace graphdb::sim
