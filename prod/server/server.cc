@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <csignal>
 #include <future>
+#include <map>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -104,9 +105,13 @@ ConnectivityOptions ConnectivityOptionsOf(const config::Config& config, const Tl
   return options;
 }
 
-uint64_t SumOfTerms(const v1::RaftStats& raft) {
+// Counts each group's terms from the one in which this process first saw the group running.
+uint64_t CountElections(const v1::RaftStats& raft, std::map<uint32_t, uint64_t>* first_terms) {
   uint64_t sum = 0;
-  for (const v1::RaftGroupStats& group : raft.groups()) sum += group.term();
+  for (const v1::RaftGroupStats& group : raft.groups()) {
+    const uint64_t first = first_terms->emplace(group.group(), group.term()).first->second;
+    sum += std::max(group.term(), first) - first;
+  }
   return sum;
 }
 
@@ -159,7 +164,7 @@ struct Server::Impl {
   std::unique_ptr<HttpServer> http;
   std::thread signals;
   const Instant started = clock.Monotonic();
-  uint64_t terms_at_start = 0;
+  std::map<uint32_t, uint64_t> first_terms;  // by group
   bool serving = false;
   bool draining = false;
 };
@@ -288,7 +293,7 @@ void Server::Impl::Collect(absl::AnyInvocable<void(Sample)> done) {
                                              const v1::ClientResponse& response) mutable {
     if (!response.last()) return;
     sample.raft = response.admin().raft_stats();
-    sample.elections = std::max(SumOfTerms(sample.raft), terms_at_start) - terms_at_start;
+    sample.elections = CountElections(sample.raft, &first_terms);
     done(std::move(sample));
   });
 }
@@ -321,9 +326,7 @@ absl::Status Server::Impl::StartNode(const TlsMaterial& tls) {
     operator_service->Answer(question, std::move(done));
   };
   node = std::make_unique<cluster::Node>(std::move(options), *env);
-  GRAPHDB_RETURN_IF_ERROR(process.WithFolders(node->Start()));
-  Collect([this](const Sample& sample) { terms_at_start = SumOfTerms(sample.raft); });
-  return absl::OkStatus();
+  return process.WithFolders(node->Start());
 }
 
 std::optional<Sample> Server::Impl::TakeSample() {
@@ -347,6 +350,8 @@ void Server::Impl::WatchReadiness() {
     service->SetServing(now);
     log.Log(env::LogLevel::kInfo, "server", now ? "ready" : "not ready");
   }
+  // The shards and the meta group start after Node::Start returns. Sample until each has been seen.
+  if (first_terms.size() <= config.num_shards) Collect([](const Sample&) {});
   loop.After(kReadinessEvery, "server.ready", [this] { WatchReadiness(); });
 }
 
