@@ -3,6 +3,7 @@
 // knows under another store stops. The bug planted has to be seen.
 #include "core/cluster/bootstrap.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "core/base/buggify.h"
@@ -103,6 +104,63 @@ TEST_F(BootstrapTest, AMemberStopsWhereTheClusterKnowsAnotherStore) {
   Refuse(kStore, /*other_store=*/true);
   ASSERT_EQ(process_.halts.size(), 1u);
   EXPECT_EQ(process_.halts[0].code(), absl::StatusCode::kFailedPrecondition);
+}
+
+// node2 with `bootstrap: true`, while it is still asking its peers.
+class TwoFoundersTest : public BootstrapTest {
+ protected:
+  void Meet(bool we_are_restored, bool they_are_restored) {
+    options_.bootstrap = true;
+    options_.founding_state = [we_are_restored](const env::KvReader&) {
+      FoundingState state;
+      state.restored = we_are_restored;
+      return state;
+    };
+    v1::PeerMessage message;
+    v1::Identity* const theirs = message.mutable_hello()->mutable_identity();
+    *theirs = ToProto(identity_, /*bootstrap=*/true);
+    theirs->set_node("node1");
+    theirs->set_restored(they_are_restored);
+    bootstrap_.OnHello(NodeId(0), message);
+  }
+  std::string Halt() const {
+    return process_.halts.empty() ? "" : std::string(process_.halts[0].message());
+  }
+};
+
+TEST_F(TwoFoundersTest, TheRestoredOneSaysSoGoesOnAndIsNeverAdmitted) {
+  Meet(/*we_are_restored=*/true, /*they_are_restored=*/false);
+  EXPECT_EQ(Halt(), "");
+  v1::PeerMessage reply;
+  ASSERT_TRUE(reply.ParseFromString(network_.sent.at(0)));
+  EXPECT_TRUE(reply.hello_reply().identity().restored());
+  Admit(kStore);
+  EXPECT_FALSE(member_);
+}
+
+TEST_F(TwoFoundersTest, TheEmptyOneStops) {
+  Meet(/*we_are_restored=*/false, /*they_are_restored=*/true);
+  EXPECT_THAT(Halt(), testing::HasSubstr("Set raft.bootstrap to false on node2"));
+}
+
+TEST_F(TwoFoundersTest, TwoRestoredOnesStop) {
+  Meet(/*we_are_restored=*/true, /*they_are_restored=*/true);
+  EXPECT_THAT(Halt(), testing::HasSubstr("both hold a restored snapshot"));
+}
+
+TEST_F(TwoFoundersTest, TwoEmptyOnesStop) {
+  Meet(/*we_are_restored=*/false, /*they_are_restored=*/false);
+  EXPECT_THAT(Halt(), testing::HasSubstr("only one node founds the cluster"));
+}
+
+TEST_F(BootstrapTest, AWaitingNodeDoesNotStopForAnotherWaitingNodesConfig) {
+  v1::PeerMessage message;
+  message.mutable_hello()->mutable_identity()->set_num_shards(5);
+  bootstrap_.OnHello(NodeId(2), message);
+  EXPECT_TRUE(process_.halts.empty());
+  message.mutable_hello()->mutable_identity()->set_bootstrap(true);
+  bootstrap_.OnHello(NodeId(0), message);
+  EXPECT_EQ(process_.halts.size(), 1u) << "the founder's config decides";
 }
 
 }  // namespace

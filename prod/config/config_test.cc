@@ -274,6 +274,12 @@ TEST(ConfigTest, TypingMistakesAreReportedAtTheirOwnLine) {
   EXPECT_EQ(Refusal(Guide("num_shards: 9", "num_shards:\t9\t# num_shards:9")), "");
 }
 
+TEST(ConfigTest, AnyLineEndingIsAcceptedAndACodeFenceIsNamed) {
+  for (const char* ending : {"\r\n", "\r"}) EXPECT_EQ(Refusal(Guide("\n", ending)), "");
+  EXPECT_THAT(Refusal(absl::StrCat("```yaml\n", kGuide, "```\n")),
+              StartsWith("c.yaml:1:1: the line is a Markdown code fence"));
+}
+
 TEST(ConfigTest, AKeyInAnotherSpellingGetsASuggestion) {
   for (const char* key : {"Node_ID:", "NODE_ID:", "nodeId:", "node-id:"}) {
     EXPECT_THAT(Refusal(Guide("node_id:", key)), HasSubstr("did you mean 'node_id'?")) << key;

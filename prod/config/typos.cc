@@ -52,6 +52,8 @@ void CheckLine(absl::string_view line, int number, Mistakes* mistakes) {
              space == indent || (space != absl::string_view::npos && line[space - 1] == ':')) {
     mistakes->Add(MarkAt(number, space), "",
                   "the line contains a no-break space (U+00A0); replace it with a normal space");
+  } else if (absl::StartsWith(line.substr(indent), "```")) {
+    mistakes->Add(MarkAt(number, indent), "", "the line is a Markdown code fence; delete it");
   } else {
     CheckSeparator(line, number, indent, mistakes);
   }

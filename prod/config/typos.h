@@ -1,5 +1,6 @@
 // Finds typing mistakes for which a YAML parser blames another line or gives no useful reason:
-// indentation with tabs or no-break spaces, `key:value` and `key = value`. Private to prod/config.
+// indentation with tabs or no-break spaces, `key:value`, `key = value` and pasted code fences.
+// Private to prod/config.
 //
 // It looks at single lines, so it is consulted only for a file that has been rejected.
 //

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "prod/config/known_keys.h"
 #include "prod/config/units.h"
 
@@ -271,8 +272,10 @@ absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& f
     return absl::InvalidArgumentError(absl::StrCat(file, ": the file is not UTF-8 text (byte ",
                                                    zero, " is 0, as in UTF-16); save it as UTF-8"));
   }
+  // YAML allows a carriage return alone as a line break, but yaml-cpp does not recognise it.
+  const std::string lines = absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}});
   try {
-    std::vector<YAML::Node> documents = YAML::LoadAll(std::string(text));
+    std::vector<YAML::Node> documents = YAML::LoadAll(lines);
     if (documents.empty() || !documents[0].IsDefined() || documents[0].IsNull()) {
       return absl::InvalidArgumentError(
           absl::StrCat(file,
