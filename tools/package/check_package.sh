@@ -215,7 +215,7 @@ check_deb() {
   expect 0 "graphdb-cli" "$target/usr/bin/graphdb-cli" --version
   # The simulator is run in the bare root folder too.
   cp "$target/usr/bin/graphdb-sim" "$root/usr/local/bin/"
-  expect 0 "trace=" run "" graphdb-sim run --seed 1
+  expect 0 "trace=" run "" graphdb-sim run --swarm --seed 1
   echo kept | tee "$target/var/lib/graphdb/data/file" >"$target/etc/graphdb/config.yaml"
   expect 0 "" "${dpkg[@]}" --purge graphdb
   [ ! -e "$target/usr/bin/graphdb" ] || fail "the package was not removed"
