@@ -19,6 +19,8 @@ SIZES = [(1366, 768), (1920, 1080), (2560, 1300)]
 # An oracle that names operations, and one that names a node and its shard.
 OPERATIONS = "rule-T1.validate-reads"
 PROTOCOL = "raft.no-check-quorum"
+# A bug that makes a node halt again after each restart.
+HALT = "rule-L5.keep-until-durable"
 BYTES_MAX = 2_000_000
 
 
@@ -221,6 +223,17 @@ def check_first_sight(browser, size):
     browser.press("f")
 
 
+def check_halt(browser):
+    """The reason of a halt is the headline, and the view opens at the halt."""
+    reason = browser.run("return byId('reason').innerText")
+    expect(" halted: DATA_LOSS: " in reason and "\n" not in reason, f"the headline is {reason!r}")
+    expect(not browser.run("return byId('more').open"), "the cluster state is not folded away")
+    expect(browser.run("return halted !== undefined && inView(halted) && view.to < run.end / 1.1"),
+           "the view does not open at the halt")
+    first = browser.run("return document.querySelector('#story button.witness').innerText")
+    expect(" halts: DATA_LOSS: " in first, f"the story opens with {first!r}")
+
+
 def find(browser, text):
     browser.run("byId('find').value = arguments[0];"
                 "byId('find').dispatchEvent(new Event('input'))", text)
@@ -280,8 +293,12 @@ def main(sim):
     with tempfile.TemporaryDirectory(prefix="page") as folder:
         pages = [make_page(sim, folder, OPERATIONS, "write-skew", "is prepared here"),
                  make_page(sim, folder, PROTOCOL, "FAILED leadership")]
+        halt = make_page(sim, folder, HALT, " halted: DATA_LOSS: ", "times, restarted")
         browser = Browser(folder)
         try:
+            browser.open(halt, *SIZES[0])
+            check_fits(browser, SIZES[0])
+            check_halt(browser)
             for page in pages:
                 for size in SIZES:
                     browser.open(page, *size)

@@ -189,7 +189,10 @@ void AddKeyWrites(const Recording& recording, Duration end, Failure* failure) {
   // A tagged write may be acknowledged only after the read that saw it.
   std::vector<size_t> key =
       NamedWrites(recording, failure->clue, failure->clue.tag ? end : failure->until);
-  if (key.empty()) key = HalfAppliedWrites(recording, *failure);
+  const bool only_reads =
+      std::none_of(failure->witness.begin(), failure->witness.end(),
+                   [&](size_t i) { return recording.ops()[i].request.sequence != 0; });
+  if (key.empty() && only_reads) key = HalfAppliedWrites(recording, *failure);
   std::set<TraceEvent::Request> requests;
   for (const size_t i : key) {
     if (IsWitness(*failure, i)) continue;

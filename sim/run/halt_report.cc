@@ -10,18 +10,18 @@
 namespace graphdb::sim {
 namespace {
 
-bool HasNotRecovered(const World& world, NodeId node) {
+// A node that is up may be about to halt again, which matters only if the cluster made no progress.
+bool HasNotRecovered(const World& world, NodeId node, bool stalled) {
   const Halt& halt = world.last_halt(node);
   if (halt.count == 0) return false;
   if (!world.Up(node) && halt.incarnation == world.incarnation(node)) return true;
-  return world.now() - halt.last <= world.options().supervisor_delay + Halt::kRecoveredAfter;
+  return stalled &&
+         world.now() - halt.last <= world.options().supervisor_delay + Halt::kRecoveredAfter;
 }
 
 // A node is expected to halt on an injected device error, and to stay down after permanent damage.
-bool IsUnexpected(const World& world, NodeId node, absl::string_view oracle) {
-  const Halt& halt = world.last_halt(node);
-  if (world.Faulty(node)) return false;
-  return !halt.during_faults || oracle == "liveness" || absl::IsDataLoss(halt.reason);
+bool IsUnexpected(const World& world, NodeId node, bool stalled) {
+  return !world.Faulty(node) && (stalled || !world.last_halt(node).during_faults);
 }
 
 std::string Describe(NodeId node, const Halt& halt) {
@@ -35,9 +35,10 @@ std::string Describe(NodeId node, const Halt& halt) {
 }  // namespace
 
 Violation WithHalts(const World& world, Violation violation) {
+  const bool stalled = violation.oracle == "liveness";
   std::vector<NodeId> halted;
   for (uint32_t n = 0; n < world.options().nodes; ++n) {
-    if (HasNotRecovered(world, NodeId(n))) halted.emplace_back(n);
+    if (HasNotRecovered(world, NodeId(n), stalled)) halted.emplace_back(n);
   }
   std::stable_sort(halted.begin(), halted.end(), [&world](NodeId a, NodeId b) {
     return world.last_halt(a).first < world.last_halt(b).first;
@@ -46,7 +47,7 @@ Violation WithHalts(const World& world, Violation violation) {
   std::string others;
   for (const NodeId node : halted) {
     const Halt& halt = world.last_halt(node);
-    if (cause.empty() && IsUnexpected(world, node, violation.oracle)) {
+    if (cause.empty() && IsUnexpected(world, node, stalled)) {
       cause = absl::StrCat(Describe(node, halt), "\n    ");
       violation.clue = {.nodes = {node}, .halted_at = halt.first};
     } else {

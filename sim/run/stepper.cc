@@ -121,6 +121,8 @@ bool Stepper::Fail(const Violation& violation) {
   result_.oracle = reported.oracle;
   result_.message = reported.message;
   result_.clue = reported.clue;
+  // A recording counts the time in all worlds of a run.
+  if (reported.clue.halted_at) result_.clue.halted_at = *reported.clue.halted_at + elsewhere_;
   return false;
 }
 
