@@ -73,6 +73,7 @@ absl::Status Restore::ReadPiece() {
 absl::Status Restore::OnHeader(const SnapshotHeader& header) {
   file_.header = header;
   sink_error_ = BlameFile(CheckFileKind(header, options_.incremental));
+  if (sink_error_.ok()) sink_error_ = AdmitFolder(folder_, header, options_.force_consistency);
   // A full snapshot may take hours to read, so it is refused now. A delta is judged once it is
   // verified, so that a damaged header is not reported as a gap.
   if (sink_error_.ok() && !options_.incremental) {

@@ -68,8 +68,14 @@ absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repa
   for (const storage::Tag tag : kElementTags)
     elements.push_back(storage::LogicalRange(tag, kAllSlots));
   GRAPHDB_ASSIGN_OR_RETURN(folder.has_elements, HasKeys(engine, elements));
-  GRAPHDB_ASSIGN_OR_RETURN(const bool foreign, HasKeys(engine, ForeignRanges(elements)));
-  if (foreign) {
+  GRAPHDB_ASSIGN_OR_RETURN(folder.node_has_run, HasKeys(engine, ForeignRanges(elements)));
+  return folder;
+}
+
+absl::Status AdmitFolder(const FolderState& folder, const SnapshotHeader& header, bool repair) {
+  const bool applied_last = folder.has_base() && folder.marker->snapshot_id == header.snapshot_id &&
+                            folder.marker->to_seq == header.to_seq;
+  if (folder.node_has_run && (repair || !applied_last)) {
     return absl::FailedPreconditionError(
         "a node has already run on the data folder, so it may hold writes of its own; load the "
         "file into the running cluster with graphdb-cli import, or restore into an empty folder");
@@ -78,7 +84,7 @@ absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repa
     return absl::FailedPreconditionError(
         "the data folder holds a graph but no record of a restore; restore into an empty folder");
   }
-  return folder;
+  return absl::OkStatus();
 }
 
 absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental) {

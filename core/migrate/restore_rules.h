@@ -20,6 +20,7 @@ namespace graphdb::migrate {
 struct FolderState {
   std::optional<storage::RestoreMarker> marker;
   bool has_elements = false;
+  bool node_has_run = false;  // the engine holds keys that no restore writes
 
   // Whether the engine holds a whole graph at marker->to_seq.
   bool has_base() const {
@@ -27,12 +28,14 @@ struct FolderState {
   }
 };
 
-// Refuses an engine that holds anything that no restore wrote. With `repair`, a marker that is
-// damaged or missing is no reason to refuse.
+// With `repair`, a damaged marker counts as missing.
 absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repair);
 
 // Refuses a delta unless `incremental` is set, and a full snapshot if it is.
 absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental);
+// Refuses an engine that holds anything that no restore wrote, unless the file is the one that
+// was applied last and therefore changes nothing. `repair` also admits a graph without a marker.
+absl::Status AdmitFolder(const FolderState& folder, const SnapshotHeader& header, bool repair);
 absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& header, bool repair);
 absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header);
 

@@ -241,6 +241,8 @@ TEST(RestoreTest, ForeignDataIsNeverTouched) {
     Folder folder;
     ASSERT_TRUE(folder.Run(SmallSource().Snapshot(10)).ok());
     folder.Tamper(key, "x");
+    folder.Refusal(SmallSource().Snapshot(10), kFull, absl::StatusCode::kOk);
+    EXPECT_THAT(folder.Refusal(SmallSource().Snapshot(11), kFull), HasSubstr("graphdb-cli import"));
     EXPECT_THAT(folder.Refusal(SmallSource().Snapshot(10), kForce),
                 HasSubstr("graphdb-cli import"));
     EXPECT_THAT(folder.Refusal(SmallSource().Delta(10, 12), kDelta),
