@@ -20,6 +20,10 @@ namespace {
 constexpr size_t kHeadBytes = 8;
 constexpr size_t kWriteBytes = size_t{256} << 10;
 constexpr size_t kRunsPerDoubling = 8;
+// A buffer is far larger than the processor's cache, so the loops over it fetch ahead.
+constexpr ptrdiff_t kPrefetchBytes = 2048;
+constexpr size_t kPrefetchEntries = 16;
+constexpr ptrdiff_t kUsualEntryBytes = 56;
 
 size_t EntryBytes(const char* entry) {
   return kHeadBytes + LoadFixed32(entry) + LoadFixed32(entry + 4);
@@ -54,6 +58,17 @@ struct EntryRef {
     return order != 0 ? order < 0 : ValueOf(a.entry) > ValueOf(b.entry);
   }
 };
+
+// Restores a heap whose first element has changed. Unlike std::pop_heap with std::push_heap, it
+// stops at once if that element is still the first, as it is while one run supplies many keys.
+template <typename T, typename Less>
+void SiftDown(std::vector<T>& heap, const Less& less) {
+  for (size_t at = 0, child = 1; child < heap.size(); at = child, child = 2 * at + 1) {
+    if (child + 1 < heap.size() && less(heap[child], heap[child + 1])) ++child;
+    if (!less(heap[at], heap[child])) return;
+    std::swap(heap[at], heap[child]);
+  }
+}
 
 absl::Status IoError(absl::string_view action, const std::string& file, int error) {
   const std::string text =
@@ -183,12 +198,18 @@ absl::Status ExternalSorter::WriteRun(Buffer* buffer) {
   buffer->order.clear();
   const char* const end = buffer->entries.data() + buffer->entries.size();
   for (const char* entry = buffer->entries.data(); entry < end; entry += EntryBytes(entry)) {
+    __builtin_prefetch(entry + std::min(kPrefetchBytes, end - entry));
     buffer->order.push_back(EntryRef::Of(entry));
   }
   std::sort(buffer->order.begin(), buffer->order.end());
   Run run;
   std::string out;
-  for (const EntryRef& ref : buffer->order) {
+  const std::vector<EntryRef>& order = buffer->order;
+  for (size_t i = 0; i < order.size(); ++i) {
+    const char* const ahead = order[std::min(i + kPrefetchEntries, order.size() - 1)].entry;
+    __builtin_prefetch(ahead);
+    __builtin_prefetch(ahead + std::min(kUsualEntryBytes, end - ahead));
+    const EntryRef& ref = order[i];
     const uint64_t offset = file_bytes_ + out.size();
     if (run.index.empty() || offset - run.index.back().offset >= limits_.index_step_bytes) {
       run.index.push_back({std::string(KeyOf(ref.entry)), offset});
@@ -256,13 +277,12 @@ absl::Status ExternalSorter::Merge(absl::string_view lower, const std::optional<
       if (!last_key.has_value()) last_key.emplace();
       last_key->assign(key.data(), key.size());
     }
-    std::pop_heap(heap.begin(), heap.end(), later);
-    if (reader.Next()) {
-      std::push_heap(heap.begin(), heap.end(), later);
-    } else {
+    if (!reader.Next()) {
       GRAPHDB_RETURN_IF_ERROR(reader.status());
+      heap.front() = heap.back();
       heap.pop_back();
     }
+    SiftDown(heap, later);
   }
   return absl::OkStatus();
 }

@@ -30,6 +30,9 @@ constexpr absl::string_view kMarkerMagic = "GDBENGIN";
 constexpr size_t kMarkerBytes = 16;
 constexpr int kBloomBitsPerKey = 10;
 constexpr int kWriteBuffersMax = 4;
+// Each shard of the block cache needs room for the index block of a table file.
+constexpr uint64_t kCacheShardBytesMin = uint64_t{4} << 20;
+constexpr int kCacheShardBitsMax = 6;
 
 absl::StatusOr<std::optional<std::string>> GetFrom(rocksdb::DB& db,
                                                    const rocksdb::Snapshot* snapshot,
@@ -245,7 +248,10 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   out.stats_dump_period_sec = 0;
   out.stats_persist_period_sec = 0;
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes);
+  int shard_bits = kCacheShardBitsMax;
+  while (shard_bits > 0 && options.block_cache_bytes >> shard_bits < kCacheShardBytesMin)
+    --shard_bits;
+  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes, shard_bits);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;

@@ -170,6 +170,7 @@ int RunServer(const Flags& flags) {
 
 // When root restores into the service user's folder, the new files go to that user.
 int Restore(const RestoreOptions& options) {
+  RaiseFileLimit();
   const std::optional<install::Owner> owner =
       geteuid() == 0 ? install::UnprivilegedOwnerOf(options.data_dir) : std::nullopt;
   const int code = RunRestoreCommand(options);

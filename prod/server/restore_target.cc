@@ -114,7 +114,8 @@ absl::Status RestoreTarget::OpenExistingEngine() {
 }
 
 absl::Status RestoreTarget::OpenEngine() {
-  constexpr uint64_t kBlockCacheBytes = uint64_t{64} << 20;
+  // A restore reads in key order, so only index blocks are read twice.
+  constexpr uint64_t kBlockCacheBytes = uint64_t{16} << 20;
   RocksKv::Options options;
   options.folder = folder_->engine_folder();
   options.post = options_.post;
