@@ -109,9 +109,9 @@ answer node2 'MATCH (v:Visit) RETURN max(v.number)' "$(visits)"
 answer node3 "MATCH (n:Person {name: 'Bob'}) RETURN count(n)" 0
 prints Alice graphdb-cli query "MATCH (n:Person {name: 'Alice'}) RETURN n"
 prints 'nodes created: 1' graphdb-cli exec "CREATE (n:TestNode {migrated: true})"
-prints . graphdb-cli shard validate
-prints . graphdb-cli shard map validate
-prints node3 graphdb-cli cluster connectivity
+prints 'All shards are valid' graphdb-cli shard validate
+prints 'consistent on all nodes' graphdb-cli shard map validate
+prints 'All connections work' graphdb-cli cluster connectivity
 prints leader graphdb-cli raft stats
 first_index() { graphdb-cli --format json raft stats | field groups.0.first_index; }
 before=$(first_index)
@@ -155,7 +155,7 @@ sides_are_equal
 graphdb-cli exec 'MATCH (a:Alias) DETACH DELETE a' >/dev/null
 graphdb-cli exec "UNWIND range(1, 6000) AS i CREATE (:Grain {i: i})" >/dev/null
 ends 1 'only in target: .*Alias|only in source: .*Grain' graphdb-cli validate-consistency \
-  --source=milestone2:9000 --target=milestone3:9000
+  --source="milestone2:${PORTS[10]}" --target="milestone3:${PORTS[0]}"
 prints 'both sides are equal' graphdb-cli diff --old=old --new=new --at-copy
 
 step "An interrupted import is hidden, can be removed, and can be resumed"
@@ -184,10 +184,10 @@ graphdb-cli snapshot create --incremental "$tmp/last-delta.json" --base "${base#
 prints imported cli node1 import --format=jsonl "$tmp/last-delta.json"
 sides_are_equal
 expect "the digest" "$(digest node2)" "$(digest m2)"
-prints . cli node3 shard validate
+prints 'All shards are valid' cli node3 shard validate
 prints 'chance of missing' graphdb-cli diff --old=milestone2 --new=milestone3 --sample=1000
-prints '99\.00% if 1 element' graphdb-cli validate-consistency --source=milestone2:9000 \
-  --target=milestone3:9000 --sample-rate=0.01
+prints '99\.00% if 1 element' graphdb-cli validate-consistency \
+  --source="milestone2:${PORTS[10]}" --target="milestone3:${PORTS[0]}" --sample-rate=0.01
 ends 1 read-only cli node1 exec 'CREATE (:Early)'
 cli node1 readonly disable
 prints 'nodes created: 100' cli node1 exec 'UNWIND range(1, 100) AS i CREATE (:Fresh)'
