@@ -313,7 +313,7 @@ TEST_F(ConvertTest, ABackupMustMatchItsManifest) {
 TEST_F(ConvertTest, RefusesOtherFormatsByName) {
   ExpectError(Put("a", "GMNP...."), kUnsupported, {"snapshot.mmap"});
   ExpectError(Put("a", std::string("GSNP\0\0\0\2\0", 9)), kUnsupported, {"GSNP version 2"});
-  ExpectError(data_, kUnsupported, {"neither snapshot.json nor wal/wal.log"});
+  ExpectError(data_, absl::StatusCode::kDataLoss, {"neither snapshot.json nor wal/wal.log"});
   Put("snapshot.mmap", "GMNP");
   ExpectError(Put("snapshot.json", SmallGraph()), kUnsupported, {"snapshot.mmap"});
 }

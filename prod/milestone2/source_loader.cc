@@ -76,7 +76,7 @@ absl::Status LoadFolder(const fs::path& folder, const Key& key, SourceGraph* gra
   } else if (logs.any) {
     report->warnings.emplace_back("there is no snapshot.json; the graph comes from the log alone");
   } else {
-    return absl::InvalidArgumentError(
+    return absl::DataLossError(
         "found neither snapshot.json nor wal/wal.log; expected a snapshot file, or a data folder "
         "of the original Milestone 2");
   }
