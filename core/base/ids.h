@@ -1,5 +1,5 @@
-// The ids that cross an API. One concept, one type; see docs/ARCHITECTURE.md
-// (glossary) for the words.
+// The ids that cross an API. One concept, one type; see docs/glossary.md
+// for the terms.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace graphdb {
 
-// A node's place in `raft.peers`, 0-based: node1 of the guide is NodeId(0).
+// A node's place in `raft.peers`, 0-based: the first peer is NodeId(0).
 using NodeId = StrongId<struct NodeIdTag, uint32_t>;
 inline constexpr NodeId kNoNode{0xffffffffu};
 
@@ -27,7 +27,7 @@ using Term = StrongId<struct TermTag, uint64_t>;
 using LogIndex = StrongId<struct LogIndexTag, uint64_t>;
 using Epoch = StrongId<struct EpochTag, uint64_t>;
 
-// A logical time of the one axis (design.md, Time and transactions): unique,
+// A logical time of the one axis: unique,
 // issued by the oracle, no clock in it. 0 means "none".
 using Timestamp = StrongId<struct TimestampTag, uint64_t>;
 inline constexpr Timestamp kMaxTimestamp{~uint64_t{0}};

@@ -5,7 +5,7 @@
 //
 // Invariants:
 //   1. The store id is drawn once and never changes: a wiped disk is another
-//      store (design.md, Identity).
+//      store.
 //   2. cluster_id goes from empty to a value once, and never changes again.
 //   3. The count of starts never falls: no two incarnations share a number.
 //   4. A file that can't be read whole is an error, never "a fresh disk".
