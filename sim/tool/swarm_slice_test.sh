@@ -15,7 +15,7 @@ cat "$TEST_TMPDIR/first"
 [ "$status" -eq 0 ] || { keep_replay "$TEST_TMPDIR/first"; exit 1; }
 # What liveness explains away must not eat what it is there to find: 2 % of the runs at most.
 runs=$(sed -n 's/^runs \([0-9]*\),.*/\1/p' "$TEST_TMPDIR/first")
-excused=$(sed -n 's/^liveness:.*explained away in \([0-9]*\) runs.*/\1/p' "$TEST_TMPDIR/first")
+excused=$(sed -n 's/^liveness:.*timeouts excused in \([0-9]*\) runs.*/\1/p' "$TEST_TMPDIR/first")
 [ -n "$excused" ] && [ $((excused * 50)) -le "$runs" ] ||
   { echo "of $runs runs '$excused' were explained away"; exit 1; }
 "$sim" run --swarm --seeds "$seeds" --reverse --check-hashes "$hashes" >"$TEST_TMPDIR/second" ||
