@@ -77,7 +77,8 @@ absl::Status LoadFolder(const fs::path& folder, const Key& key, SourceGraph* gra
     report->warnings.emplace_back("there is no snapshot.json; the graph comes from the log alone");
   } else {
     return absl::DataLossError(
-        "found neither snapshot.json nor wal/wal.log; expected a snapshot file, or a data folder "
+        "is a directory with neither snapshot.json nor wal/wal.log; expected a snapshot file, or a "
+        "data folder "
         "of the original Milestone 2");
   }
   if (!logs.with_records.has_value()) return absl::OkStatus();

@@ -105,8 +105,7 @@ TEST_F(SnapshotFilesTest, EveryDamageEndsWithTheSameStatus) {
   for (const auto& [name, damaged] : cases) Write(name, damaged.first);
   std::filesystem::create_directories(Path("folder"));
   std::vector<std::pair<std::string, std::string>> all = {
-      {"missing", "cannot be opened: No such file or directory"},
-      {"folder", "found neither snapshot.json"}};
+      {"missing", "cannot be opened: No such file or directory"}, {"folder", "is a directory"}};
   for (const auto& [name, damaged] : cases) all.emplace_back(name, damaged.second);
   for (const auto& [name, place] : all) {
     const std::string file = Path(name);

@@ -386,7 +386,8 @@ TEST(SwarmTest, EachSiteIsOnInAQuarterOfTheRunsWithFaults) {
   int with_faults = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunOptions options = DrawSwarmOptions(seed);
-    if (options.plan.empty()) {
+    // A migration has its faults in a plan of its own.
+    if (options.plan.empty() && !options.migration.has_value()) {
       EXPECT_TRUE(options.buggify.empty()) << "seed " << seed;
       continue;
     }
