@@ -20,7 +20,7 @@ namespace {
 MigrationResult Play(const MigrationPlan& plan) { return RunMigration(SmallMigration(plan)); }
 
 MigrationResult PlayClean(absl::string_view text) {
-  const MigrationResult result = Play(ParsePlan(text).value());
+  MigrationResult result = Play(ParsePlan(text).value());
   EXPECT_EQ(result.failure(), "") << text;
   return result;
 }
