@@ -299,7 +299,8 @@ TEST(DigestTest, HalvesThatDifferInAnyFieldAreNotSymmetric) {
     return ComputeDigest(kv, SlotSet::All(), Timestamp(9), graph::kDefaultDigestKey)->symmetric();
   };
   EXPECT_TRUE(symmetric(r, r, 5));
-  EXPECT_FALSE(symmetric(r, r, 4));
+  // An update of properties writes only the out edge, so the in edge may be older.
+  EXPECT_TRUE(symmetric(r, r, 4));
   for (const graph::Relationship& other : others) {
     EXPECT_FALSE(symmetric(other, r, 5)) << other.id << other.type << other.start << other.end;
     EXPECT_FALSE(symmetric(r, other, 5)) << other.id << other.type << other.start << other.end;
