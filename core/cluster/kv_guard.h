@@ -53,8 +53,8 @@ class KvGuard final : public env::KvEngine {
 class GuardedEnv {
  public:
   explicit GuardedEnv(const env::Env& env)
-      : kv_(env.kv, env.process), env_{env.clock, env.scheduler, env.network, env.disk,
-                                       kv_,       env.random,    env.log,     env.process} {}
+      : kv_(env.kv, env.process), env_{env.clock,  env.scheduler, env.network, env.disk,  kv_,
+                                       env.random, env.log,       env.process, env.remote} {}
   GuardedEnv(const GuardedEnv&) = delete;
 
   env::Env& get() { return env_; }

@@ -140,6 +140,7 @@ Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, PlanOr plan,
   how.retry = request.retry();
   how.attempt = request.attempt();
   how.read_only = !prepared->is_write();
+  how.read_at = Timestamp(request.routing().read_at());
   const absl::StatusOr<txn::RunOutcome> outcome = co_await manager.Run(how, std::move(body));
   if (!outcome.ok()) co_return QueryError(outcome.status(), text);
   v1::QueryRows rows;

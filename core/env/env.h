@@ -12,6 +12,7 @@
 #include "core/env/kv_engine.h"
 #include "core/env/network.h"
 #include "core/env/random.h"
+#include "core/env/remote.h"
 #include "core/env/scheduler.h"
 
 namespace graphdb::env {
@@ -35,6 +36,7 @@ struct Env {
   RandomSource& random;
   EventLog& log;
   Process& process;
+  Remote* remote = nullptr;  // null if the process cannot call another database
 };
 
 }  // namespace graphdb::env

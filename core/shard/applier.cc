@@ -6,6 +6,8 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/live_side.h"
+#include "core/shard/retry_records.h"
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
@@ -163,7 +165,7 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
 
 absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
                                        const Touched& touched) {
-  if (RefusesWrites()) return false;
+  if (RefusesWrites(start_ts)) return false;
   GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> newer,
                            NewerVersion(reader_, start_ts, touched));
   if (newer.has_value()) {
@@ -219,7 +221,8 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     return absl::OkStatus();
   }
   for (const v1::TxnWrite& write : commit.part().writes()) {
-    PutClientWrite(write.key(), commit_ts, write.tombstone(), write.value());
+    GRAPHDB_RETURN_IF_ERROR(
+        PutClientWrite(write.key(), commit_ts, write.tombstone(), write.value()));
   }
   PutDedupe(txn, commit_ts, commit.result());
   result_->verdict = v1::VERDICT_DONE;
@@ -318,7 +321,8 @@ absl::Status Applier::DropIntents(Timestamp start_ts, std::optional<Timestamp> c
       return absl::DataLossError(absl::StrCat("write intent of ", start_ts.value(), " is missing"));
     }
     if (commit_ts.has_value()) {
-      PutClientWrite(key, *commit_ts, intent->tombstone(), intent->value());
+      GRAPHDB_RETURN_IF_ERROR(
+          PutClientWrite(key, *commit_ts, intent->tombstone(), intent->value()));
     }
     batch_->Delete(intent_key);
   }
@@ -357,6 +361,7 @@ void Applier::PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::st
   batch_->Put(DedupeKey(shard_, txn.session(), txn.sequence()), EncodeRecord(record));
   batch_->Put(DedupeAgeKey(shard_, commit_ts, txn.session(), txn.sequence()),
               std::string(1, kRecordFormat));
+  if (HasStream(state_)) LogRetry(CommittedRetry(txn.session(), txn.sequence(), record));
 }
 
 absl::Status Applier::Decide(const v1::Decide& decide) {
@@ -460,6 +465,11 @@ absl::Status Applier::Fence(const v1::Fence& fence) {
     result_->result = dedupe->result();
     return absl::OkStatus();
   }
+  // An earlier attempt may have reached the other side, which would not learn of this fence.
+  if (!ServesClients(state_) && !GRAPHDB_MUTANT("rule-M4.only-primary-settles")) {
+    result_->fence = v1::FENCE_MOVED;
+    return absl::OkStatus();
+  }
   GRAPHDB_ASSIGN_OR_RETURN(const bool forgotten, Forgotten(fence.session(), fence.sequence()));
   if (forgotten && !GRAPHDB_MUTANT("rule-T7.retention")) {
     GRAPHDB_COVER("shard.fence_beyond_retention");
@@ -478,6 +488,7 @@ absl::Status Applier::Fence(const v1::Fence& fence) {
   batch_->Put(key, EncodeRecord(record));
   batch_->Put(FenceAgeKey(shard_, Timestamp(fence.fence_ts()), fence.session(), fence.sequence()),
               std::string(1, kRecordFormat));
+  if (HasStream(state_)) LogRetry(FencedRetry(fence.session(), fence.sequence(), record));
 
   const storage::KeyRange range = PendingRange(shard_, fence.session(), fence.sequence());
   std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);

@@ -84,10 +84,13 @@ class Applier {
   absl::StatusOr<bool> RunControl(const v1::ShardControl& control);
   absl::StatusOr<bool> ChangeHolds(const v1::ShardControl& control);
   bool SetWriteFence(const v1::WriteFence& wanted);
-  // Sets the verdict if a fence or an import stops client writes.
-  bool RefusesWrites();
+  // Sets the verdict if a fence, an import or a live migration stops client writes.
+  bool RefusesWrites(Timestamp start_ts);
+  // Adds what was decided about a client's request to the entry's change record.
+  void LogRetry(v1::RetryRecord retry);
   // Writes a version for a transaction and adds it to the entry's change record.
-  void PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);
+  absl::Status PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
+                              absl::string_view value);
   absl::Status LogChanges();
   absl::Status NoteEarlierWrites();
 

@@ -10,6 +10,8 @@
 #include "core/shard/change_log.h"
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
+#include "core/shard/live_digest.h"
+#include "core/shard/live_side.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::shard {
@@ -24,6 +26,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
 
 absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
   ImportTarget import(shard_, slots_, reader_, &state_, batch_);
+  LiveSide live(shard_, slots_, reader_, &state_, batch_);
   switch (control.action_case()) {
     case v1::ShardControl::kClose:
       state_.set_closed(std::max(state_.closed(), control.close()));
@@ -36,6 +39,19 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return import.AddVersions(control.import_versions());
     case v1::ShardControl::kUndoImport:
       return import.Undo(control.undo_import(), &result_->undo_after);
+    case v1::ShardControl::kLiveRole:
+      return live.SetRole(control.live_role());
+    case v1::ShardControl::kApplyCopy:
+      return live.Apply(control.apply_copy());
+    case v1::ShardControl::kCloseStream:
+      return live.Close(control.close_stream());
+    case v1::ShardControl::kDigestStep:
+      return live.ExtendDigest(control.digest_step());
+    case v1::ShardControl::kUndoCopy:
+      return live.Undo(control.undo_copy(), &result_->undo_after);
+    case v1::ShardControl::kListRetries:
+      result_->list_retries = control.list_retries();
+      return true;
     default:
       return ChangeHolds(control);
   }
@@ -45,7 +61,11 @@ absl::StatusOr<bool> Applier::ChangeHolds(const v1::ShardControl& control) {
   GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
   v1::ChangeLogState* const log = state_.mutable_changes();
   bool accepted = true;
-  if (control.has_take_hold()) accepted = holds.Take(control.take_hold(), *log);
+  if (control.has_take_hold()) {
+    // The change log of a follower lacks the versions that it copies.
+    const bool possible = ServesClients(state_) || !control.take_hold().hold().keeps_changes();
+    accepted = possible && holds.Take(control.take_hold(), *log);
+  }
   if (control.has_renew_hold()) accepted = holds.Renew(control.renew_hold(), *log);
   if (control.has_release_hold()) accepted = holds.Release(control.release_hold(), log);
   log->set_clock_ms(std::max(log->clock_ms(), control.advance_hold_clock()));
@@ -64,7 +84,17 @@ bool Applier::SetWriteFence(const v1::WriteFence& wanted) {
   return true;
 }
 
-bool Applier::RefusesWrites() {
+bool Applier::RefusesWrites(Timestamp start_ts) {
+  const bool fenced = state_.live().role().mode() == v1::LIVE_FENCED;
+  if (!ServesClients(state_) && !(fenced ? GRAPHDB_MUTANT("rule-M3.fence-refuses")
+                                         : GRAPHDB_MUTANT("rule-M3.follower-refuses"))) {
+    Refuse(v1::VERDICT_MOVED, "this database is not the primary of its migration");
+    return true;
+  }
+  if (start_ts.value() < state_.live().serves_from() && !GRAPHDB_MUTANT("rule-M3.serves-from")) {
+    Refuse(v1::VERDICT_CONFLICT, "the transaction began before this database became the primary");
+    return true;
+  }
   if (state_.write_fence().enabled() && !GRAPHDB_MUTANT("rule-M2.fence-refuses")) {
     Refuse(v1::VERDICT_READ_ONLY,
            "the database is read-only; `graphdb-cli readonly disable` allows writes again");
@@ -79,30 +109,44 @@ bool Applier::RefusesWrites() {
   return false;
 }
 
-void Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
-                             absl::string_view value) {
+absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
+                                     absl::string_view value) {
   PutWrite(key, ts, tombstone, value);
   if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
     state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));
     PutState();
   }
-  if (state_.changes().bytes_limit() == 0) return;  // there is no hold
+  if (HasStream(state_)) {
+    LiveDigest digest(reader_, state_.mutable_live()->mutable_digest());
+    GRAPHDB_RETURN_IF_ERROR(digest.NoteWrite({key, ts, tombstone, value}));
+    held_bytes_ += 1;  // so that the state is stored even if the hold has ended
+  }
+  if (state_.changes().bytes_limit() == 0) return absl::OkStatus();  // there is no hold
   held_bytes_ += key.size() + value.size();
-  if (!state_.changes().logging() || !storage::IsElementKey(key)) return;
-  if (tombstone && GRAPHDB_MUTANT("rule-C1.logs-deletes")) return;
+  if (!state_.changes().logging() || !storage::IsElementKey(key)) return absl::OkStatus();
+  if (tombstone && GRAPHDB_MUTANT("rule-C1.logs-deletes")) return absl::OkStatus();
   change_.set_commit_ts(ts.value());
   v1::TxnWrite* const write = change_.add_writes();
   write->set_key(std::string(key));
   write->set_value(std::string(value));
   write->set_tombstone(tombstone);
+  return absl::OkStatus();
+}
+
+void Applier::LogRetry(v1::RetryRecord retry) {
+  if (!state_.changes().logging()) return;
+  held_bytes_ += retry.ByteSizeLong();
+  *change_.mutable_retry() = std::move(retry);
 }
 
 absl::Status Applier::LogChanges() {
   if (held_bytes_ == 0) return absl::OkStatus();
   v1::ChangeLogState* const log = state_.mutable_changes();
   log->set_bytes(log->bytes() + held_bytes_);
-  if (change_.writes_size() > 0) AppendChange(shard_, std::move(change_), log, batch_);
-  if (log->bytes() > log->bytes_limit()) {
+  if (change_.writes_size() > 0 || change_.has_retry()) {
+    AppendChange(shard_, std::move(change_), log, batch_);
+  }
+  if (log->bytes_limit() != 0 && log->bytes() > log->bytes_limit()) {
     GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
     holds.Store(log, batch_);
   }

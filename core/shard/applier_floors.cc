@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
 #include "core/shard/import_target.h"
+#include "core/shard/live_side.h"
 #include "core/storage/collect.h"
 
 namespace graphdb::shard {
@@ -98,6 +99,7 @@ absl::Status Applier::RaiseFloors(const v1::RaiseFloors& floors) {
   uint64_t read = std::min(floors.read_floor(), state_.start_ts_floor());
   const uint64_t held = state_.changes().versions_from();
   if (held != 0 && !GRAPHDB_MUTANT("rule-C3.keeps-versions")) read = std::min(read, held);
+  read = std::min(read, ReadFloorLimit(state_));
   state_.set_read_floor(std::max(state_.read_floor(), read));
   PutState();
   GRAPHDB_RETURN_IF_ERROR(DropFinishedRecords());

@@ -23,6 +23,7 @@ absl::StatusOr<v1::ShardControlReply> ReadControlReply(ShardId shard, const env:
   *reply.mutable_write_fence() = state->write_fence();
   *reply.mutable_import() = state->import();
   reply.set_written(state->written());
+  if (state->has_live()) *reply.mutable_live() = state->live();
 
   // A prepared transaction takes its commit timestamp after the prepare was applied, so that
   // timestamp is above the closed timestamp of that moment, but perhaps not above the present one.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
@@ -90,6 +91,50 @@ bool HoldTable::Release(const v1::ReleaseHold& release, v1::ChangeLogState* log)
 
 void HoldTable::ReleaseAll(v1::ChangeLogState* log) {
   RemoveIf([](const v1::ShardHold&) { return true; }, log);
+}
+
+void HoldTable::TakeForStream(v1::ShardHold hold, const std::string& inherit,
+                              const v1::ChangeLogState& log) {
+  constexpr uint64_t kNeverMs = uint64_t{1} << 52;
+  hold.set_kind(v1::HOLD_MIGRATION);
+  hold.set_keeps_changes(true);
+  hold.set_first_change(log.next());
+  hold.set_bytes_at_start(log.bytes());
+  hold.set_expires_ms(kNeverMs);
+  if (!inherit.empty()) {
+    const v1::ShardHold* const base = Find(inherit);
+    if (base == nullptr || base->over_budget() || !base->keeps_changes()) return;
+    hold.set_first_change(base->first_change());
+    hold.set_bytes_at_start(base->bytes_at_start());
+  }
+  changed_.push_back(hold.id());
+  holds_.push_back(std::move(hold));
+}
+
+void HoldTable::AdvanceStream(const v1::CloseStream& applied, const v1::ChangeLogState& log) {
+  for (v1::ShardHold& hold : holds_) {
+    if (hold.kind() != v1::HOLD_MIGRATION) continue;
+    const uint64_t first = std::min(applied.first_needed(), log.next());
+    const uint64_t bytes = std::min(applied.bytes_applied(), log.bytes());
+    const bool frees_versions = applied.copied() && hold.keeps_versions_from() != 0;
+    if (first <= hold.first_change() && bytes <= hold.bytes_at_start() && !frees_versions) continue;
+    hold.set_first_change(std::max(hold.first_change(), first));
+    hold.set_bytes_at_start(std::max(hold.bytes_at_start(), bytes));
+    if (frees_versions) hold.clear_keeps_versions_from();
+    changed_.push_back(hold.id());
+  }
+}
+
+void HoldTable::ReleaseStream(v1::ChangeLogState* log) {
+  RemoveIf([](const v1::ShardHold& hold) { return hold.kind() == v1::HOLD_MIGRATION; }, log);
+}
+
+void HoldTable::StopKeepingChanges() {
+  for (v1::ShardHold& hold : holds_) {
+    if (!hold.keeps_changes()) continue;
+    hold.clear_keeps_changes();
+    changed_.push_back(hold.id());
+  }
 }
 
 void HoldTable::Store(v1::ChangeLogState* log, env::KvBatch* batch) {

@@ -45,6 +45,14 @@ class HoldTable {
   bool Release(const v1::ReleaseHold& release, v1::ChangeLogState* log);
   void ReleaseAll(v1::ChangeLogState* log);
 
+  // For a live migration, whose entries are ordered by their epoch. Its hold does not expire.
+  // With `inherit`, the hold begins where that one does, and is not taken if that one has ended.
+  void TakeForStream(v1::ShardHold hold, const std::string& inherit, const v1::ChangeLogState& log);
+  void AdvanceStream(const v1::CloseStream& applied, const v1::ChangeLogState& log);
+  void ReleaseStream(v1::ChangeLogState* log);
+  // The shard is about to receive versions that are not in its change log.
+  void StopKeepingChanges();
+
   // Ends the holds whose time or budget is used up, writes the table, updates the summary in
   // `log`, and removes the change records that no hold needs.
   void Store(v1::ChangeLogState* log, env::KvBatch* batch);

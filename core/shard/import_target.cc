@@ -96,27 +96,34 @@ absl::StatusOr<bool> ImportTarget::Undo(const v1::UndoImport& undo, std::string*
   const v1::ShardImport& import = state_->import();
   if (undo.token() != import.token()) return false;
   if (!import.copying() || GRAPHDB_MUTANT("rule-M1.abort-undoes")) return true;
-  const std::string begin = undo.after_key().empty() ? std::string() : undo.after_key() + '\0';
+  GRAPHDB_ASSIGN_OR_RETURN(*after,
+                           RemoveVersionsAbove(reader_, slots_, Timestamp(import.visible_through()),
+                                               undo.after_key(), undo.entries_max(), batch_));
+  return true;
+}
+
+absl::StatusOr<std::string> RemoveVersionsAbove(const env::KvReader& reader,
+                                                const storage::SlotSet& slots, Timestamp above,
+                                                const std::string& after, uint32_t entries_max,
+                                                env::KvBatch* batch) {
+  const std::string begin = after.empty() ? std::string() : after + '\0';
   uint32_t visited = 0;
-  for (const storage::KeyRange& range : VersionRanges(slots_)) {
+  for (const storage::KeyRange& range : VersionRanges(slots)) {
     if (range.end <= begin) continue;
     const std::unique_ptr<env::KvIterator> it =
-        reader_.Iterate(std::max(range.begin, begin), range.end);
+        reader.Iterate(std::max(range.begin, begin), range.end);
     for (; it->Valid(); it->Next()) {
       absl::string_view logical;
       Timestamp ts;
       if (!storage::SplitVersionedKey(it->key(), &logical, &ts)) {
         return absl::DataLossError("a key among the versions has no timestamp");
       }
-      if (ts.value() > import.visible_through()) batch_->Delete(std::string(it->key()));
-      if (++visited >= undo.entries_max()) {
-        *after = std::string(it->key());
-        return true;
-      }
+      if (ts > above) batch->Delete(std::string(it->key()));
+      if (++visited >= entries_max) return std::string(it->key());
     }
     GRAPHDB_RETURN_IF_ERROR(it->status());
   }
-  return true;
+  return std::string();
 }
 
 }  // namespace graphdb::shard

@@ -27,6 +27,13 @@ inline bool BlocksWrites(const v1::ShardImport& import) {
 // The ranges of all versions in these slots, in key order.
 std::vector<storage::KeyRange> VersionRanges(const storage::SlotSet& slots);
 
+// Looks at the next `entries_max` versions behind the engine key `after`. Returns where to
+// continue, or an empty string at the end.
+absl::StatusOr<std::string> RemoveVersionsAbove(const env::KvReader& reader,
+                                                const storage::SlotSet& slots, Timestamp above,
+                                                const std::string& after, uint32_t entries_max,
+                                                env::KvBatch* batch);
+
 class ImportTarget {
  public:
   // The caller stores `state` afterwards.

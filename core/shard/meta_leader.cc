@@ -72,10 +72,12 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
       return;
     }
     case Body::kPutCopy:
+    case Body::kPutLive:
     case Body::kRaiseAllocators: {
       // The sender has seen a shard at cluster version 2, so every member knows these commands.
       v1::MetaCommand command;
       if (request.has_put_copy()) *command.mutable_put_copy() = request.put_copy();
+      if (request.has_put_live()) *command.mutable_put_live() = request.put_live();
       if (request.has_raise_allocators()) {
         *command.mutable_raise_allocators() = request.raise_allocators();
       }

@@ -74,6 +74,16 @@ void ApplyRaiseAllocators(const v1::RaiseAllocators& raise, v1::MetaStateView* s
   state->set_id_floor(state->id_bound());
 }
 
+// The proposer is answered with the state, and sees there whether it has won.
+void ApplyPutLive(const v1::PutLiveCell& put, v1::MetaStateView* state) {
+  if (put.cell().revision() != state->live().revision() + 1) return;
+  *state->mutable_live() = put.cell();
+  if (!put.forget_copy()) return;
+  const uint64_t revision = state->copy().revision();
+  state->clear_copy();
+  state->mutable_copy()->set_revision(revision + 1);
+}
+
 absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
                        MetaApplyResult* result) {
   const Body::BodyCase kind = command.body_case();
@@ -109,6 +119,9 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
       return absl::OkStatus();
     case Body::kRaiseAllocators:
       ApplyRaiseAllocators(command.raise_allocators(), state);
+      return absl::OkStatus();
+    case Body::kPutLive:
+      ApplyPutLive(command.put_live(), state);
       return absl::OkStatus();
     case Body::BODY_NOT_SET:
       break;

@@ -51,6 +51,10 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.next_hold_expiry_ms = record->changes().next_expiry_ms();
   if (record->has_write_fence()) view.write_fence = record->write_fence();
   if (record->has_import()) view.import = record->import();
+  view.live_mode = record->live().role().mode();
+  view.serves_from = Timestamp(record->live().serves_from());
+  view.serves_to = Timestamp(record->live().serves_to());
+  view.highest_copied = Timestamp(record->live().highest());
   return view;
 }
 

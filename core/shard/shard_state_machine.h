@@ -27,6 +27,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,8 @@ struct ApplyResult {
   bool state_changed = false;               // what LoadShardState reads is another now
   bool control_refused = false;             // control: the action had no effect
   std::string undo_after;                   // control: as in ShardControlReply
+  // Control: the leader adds this page to its reply.
+  std::optional<v1::ListRetries> list_retries;
 };
 
 class ShardStateMachine {
@@ -101,6 +104,10 @@ struct ShardStateView {
   uint64_t next_hold_expiry_ms = 0;  // 0: there is no hold
   v1::WriteFence write_fence;
   v1::ShardImport import;
+  v1::LiveMode live_mode = v1::LIVE_NONE;
+  Timestamp serves_from;  // as in LiveShard
+  Timestamp serves_to;
+  Timestamp highest_copied;
 };
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine);
 

@@ -13,6 +13,7 @@
 #include "core/graph/codec.h"
 #include "core/graph/proto_convert.h"
 #include "core/txn/delete_in_parts.h"
+#include "core/txn/moved.h"
 #include "core/txn/writes_disabled.h"
 
 namespace graphdb::txn {
@@ -399,6 +400,7 @@ v1::ErrorInfo ToErrorInfo(const absl::Status& status) {
   v1::ErrorInfo info;
   info.set_code(static_cast<int32_t>(status.code()));
   info.set_message(std::string(status.message()));
+  if (IsMoved(status)) info.mutable_redirect();  // the node fills it in
   switch (status.code()) {
     case absl::StatusCode::kOk:
       break;
@@ -450,6 +452,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   run.retry = request.retry();
   run.attempt = request.attempt();
   run.read_only = OnlyReads(batch);
+  run.read_at = Timestamp(request.routing().read_at());
   Attempted attempted;
   const TransactionManager::Body body = [&](GraphTransaction& txn) {
     return awaited() ? RunBatch(batch, txn, manager.limits(), &attempted) : GiveUp();

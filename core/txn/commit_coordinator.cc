@@ -16,6 +16,8 @@ CommitState StateOf(v1::Verdict verdict) {
       return CommitState::kConflict;
     case v1::VERDICT_READ_ONLY:
       return CommitState::kReadOnly;
+    case v1::VERDICT_MOVED:
+      return CommitState::kMoved;
     case v1::VERDICT_CONSTRAINT:
       return CommitState::kConstraint;
     case v1::VERDICT_REFUSED:

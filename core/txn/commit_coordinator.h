@@ -43,6 +43,7 @@ enum class CommitState : uint8_t {
   kCommitted,
   kConflict,     // no effect; run the transaction again
   kReadOnly,     // no effect; the shard is fenced, or an import is running
+  kMoved,        // no effect; this side of a live migration does not serve clients
   kConstraint,   // no effect; rule T8
   kRefused,      // no effect; aborted by another
   kTooOld,       // no effect; it has lived longer than its shards allow

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/txn/moved.h"
 
 namespace graphdb::txn {
 namespace {
@@ -33,6 +34,8 @@ absl::Status ReadStatus(const absl::StatusOr<v1::ShardResponse>& response) {
       return absl::AbortedError("the shard map has changed");
     case v1::SHARD_TOO_OLD:
       return absl::AbortedError(response->message());
+    case v1::SHARD_MOVED:
+      return MovedError();
     case v1::SHARD_IMPORTING:
       return absl::UnavailableError(response->message());
     case v1::SHARD_INVALID:
@@ -151,6 +154,7 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
   for (const auto& [shard, wanted] : by_shard) {
     v1::ShardRequest request;
     request.mutable_read()->set_read_ts(identity_.start_ts());
+    request.mutable_read()->set_copied(copied_);
     for (size_t i = 0; i < std::min(wanted.size(), manager_.limits().keys_per_read); ++i) {
       request.mutable_read()->add_keys(wanted[i]);
     }
@@ -224,6 +228,7 @@ AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size
   for (const auto& [shard, of_shard] : by_shard) {
     v1::ShardRequest request;
     request.mutable_read()->set_read_ts(identity_.start_ts());
+    request.mutable_read()->set_copied(copied_);
     for (const EdgeJob* job : of_shard) AskFor({job->rest, job->range.end, limit}, &request);
     requests.emplace_back(shard, std::move(request));
   }
@@ -270,6 +275,7 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   }
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(identity_.start_ts());
+  request.mutable_read()->set_copied(copied_);
   AskFor(asked, &request);
   absl::StatusOr<v1::ShardResponse> answer = co_await client.Send(shard, std::move(request));
   const absl::Status status = ReadStatus(answer);

@@ -41,6 +41,8 @@ class DistributedTransaction final : public GraphTransaction {
   // `identity` is whole but for home_slot. One that is read_only commits nothing,
   // and so keeps no account of what it has read.
   DistributedTransaction(TransactionManager& manager, v1::TxnId identity, bool read_only = false);
+  // The start timestamp is one that both sides of a live migration have applied completely.
+  void ReadFromCopy() { copied_ = true; }
 
   AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override;
   AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
@@ -130,6 +132,7 @@ class DistributedTransaction final : public GraphTransaction {
   std::string result_;
   CommitDecision decision_;
   bool committed_ = false;
+  bool copied_ = false;
 };
 
 // Carries one coordinator's effects out over a client; lives until the last

@@ -9,6 +9,7 @@
 #include "core/graph/codec.h"
 #include "core/storage/slots.h"
 #include "core/txn/distributed_transaction.h"
+#include "core/txn/moved.h"
 #include "core/txn/writes_disabled.h"
 
 namespace graphdb::txn {
@@ -245,6 +246,8 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
     }
     case CommitState::kReadOnly:
       co_return WritesDisabledError(decision_.message);
+    case CommitState::kMoved:
+      co_return MovedError();
     case CommitState::kUnavailable:
       co_return absl::UnavailableError(decision_.message);
     case CommitState::kFenced:

@@ -165,7 +165,9 @@ void ShardLeader::Impl::On(const shard_event::ReadIndexDone& event) {
   }
   read->second.confirmed = true;
   read->second.index = event.index;
-  if (read->second.ts > covered_.ts) covered_ = {read->second.ts, event.index};
+  if (read->second.ts > covered_.ts && !read->second.copied) {
+    covered_ = {read->second.ts, event.index};
+  }
   if (GRAPHDB_MUTANT("rule-T3.floor-first")) RaiseFloor(read->second.ts);
   TryRead(id);
 }
@@ -235,6 +237,8 @@ absl::Status ShardLeader::Impl::LoadState() {
   absl::StatusOr<shard::ShardStateView> state = shard::LoadShardState(options_.shard, engine_);
   if (!state.ok()) return state.status();
   state_ = *std::move(state);
+  // The floors of a follower rise with the timestamps that it applies.
+  seen_ = std::max(seen_, state_.highest_copied);
   return absl::OkStatus();
 }
 

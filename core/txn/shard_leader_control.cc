@@ -4,6 +4,7 @@
 #include "core/base/mutant.h"
 #include "core/shard/change_log.h"
 #include "core/shard/control_reply.h"
+#include "core/shard/retry_records.h"
 #include "core/txn/shard_leader_impl.h"
 
 namespace graphdb::txn {
@@ -17,8 +18,12 @@ void ShardLeader::Impl::StartControl(uint64_t id, const v1::ShardControl& contro
   if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
     RaiseFloor(Timestamp(control.close()));
   }
+  if (control.close_stream().close() != 0) RaiseFloor(Timestamp(control.close_stream().close()));
+  const bool ages = control.apply_copy().retries_size() > 0;
+  if (ages && !floor_ready_) return Reply(id, v1::SHARD_BUSY, "the leader has no timestamp yet");
   v1::ShardCommand command;
   *command.mutable_control() = control;
+  if (ages) command.mutable_control()->mutable_apply_copy()->set_age(seen_.value());
   Proposal proposal;
   proposal.request = id;
   Propose(std::move(command), std::move(proposal));
@@ -27,6 +32,11 @@ void ShardLeader::Impl::StartControl(uint64_t id, const v1::ShardControl& contro
 void ShardLeader::Impl::ReplyControl(uint64_t id, const shard::ApplyResult& result) {
   absl::StatusOr<v1::ShardControlReply> reply = shard::ReadControlReply(options_.shard, engine_);
   if (!reply.ok()) return Reply(id, v1::SHARD_INVALID, std::string(reply.status().message()));
+  if (result.list_retries.has_value()) {
+    const absl::Status listed =
+        shard::ListRetryRecords(options_.shard, engine_, *result.list_retries, &*reply);
+    if (!listed.ok()) return Reply(id, v1::SHARD_INVALID, std::string(listed.message()));
+  }
   reply->set_refused(result.control_refused);
   reply->set_undo_after(result.undo_after);
   reply->set_applied_index(applied_.value());

@@ -55,6 +55,7 @@ class ShardLeader::Impl {
     std::vector<uint32_t> limits;  // of entries, for each range; 0: none
     Timestamp ts;
     bool plain_scan = false;       // as in ReadRequest
+    bool copied = false;           // likewise
     bool confirmed = false;        // its ReadIndex round is done
     LogIndex index;                // has to be applied
     uint64_t after_proposal = 0;   // the pipeline as it was has to be through
@@ -138,6 +139,9 @@ class ShardLeader::Impl {
   void ConfirmRead(uint64_t id);
   void TryRead(uint64_t id);
   void TryReads();
+  // Answers the read if this side of a live migration may not serve it.
+  bool RefusedByRole(uint64_t id, const Read& read);
+  void ServeCopiedRead(uint64_t id);
   void ServeImportRead(uint64_t id, const Read& read, uint64_t token);
   absl::StatusOr<v1::ReadResponse> ServeRead(const Read& read);
   absl::StatusOr<v1::ReadResponse> ReadStored(const Read& read, Timestamp ts);

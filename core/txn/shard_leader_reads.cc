@@ -26,7 +26,10 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
   Read read;
   read.ts = Timestamp(request.read_ts());
   if (request.read_ts() == 0) return Reply(id, v1::SHARD_INVALID, "read_ts: 0");
-  if (request.import_token() == 0 && BelowReadFloor(read)) return RefuseTooOld(id);
+  read.copied = request.copied();
+  // The floor of a follower is not comparable with the timestamps of its own oracle.
+  const bool own_floor = request.import_token() == 0 && state_.live_mode != v1::LIVE_FOLLOWER;
+  if (own_floor && BelowReadFloor(read)) return RefuseTooOld(id);
   read.plain_scan = request.plain_scan();
   bool owned = true;
   for (const std::string& key : request.keys()) {
@@ -44,6 +47,13 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
   if (!owned) return Reply(id, v1::SHARD_STALE_EPOCH);
   read.keys.assign(request.keys().begin(), request.keys().end());
   if (request.import_token() != 0) return ServeImportRead(id, read, request.import_token());
+  if (read.copied) {
+    reads_.insert_or_assign(id, std::move(read));
+    const uint64_t round = NextId();
+    read_rounds_[round] = id;
+    Emit(shard_effect::ReadIndex{round});
+    return;
+  }
   const bool plausible =
       request.read_ts() <= seen_.value() + kReadAhead && !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
   reads_.insert_or_assign(id, std::move(read));
@@ -103,6 +113,11 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
   if (found == reads_.end()) return;
   const Read& read = found->second;
   if (!read.confirmed || read.index > applied_ || !read.blockers.empty()) return;
+  if (read.copied) return ServeCopiedRead(id);
+  if (RefusedByRole(id, read)) {
+    reads_.erase(found);
+    return;
+  }
   if (!pipeline_.empty() && pipeline_.begin()->first <= read.after_proposal) {
     GRAPHDB_COVER("txn.read_waits_for_pipeline");
     return;
@@ -134,6 +149,34 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
   if (!answer.ok()) {
     return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
   }
+  *response.mutable_read() = *std::move(answer);
+  Emit(shard_effect::Reply{id, std::move(response)});
+}
+
+// Rule M3: a transaction may read here only if it began while this side was the primary.
+bool ShardLeader::Impl::RefusedByRole(uint64_t id, const Read& read) {
+  const bool serves = state_.live_mode == v1::LIVE_NONE || state_.live_mode == v1::LIVE_PRIMARY;
+  if (!serves && (read.ts > state_.serves_to || read.ts < state_.serves_from) &&
+      !GRAPHDB_MUTANT("rule-M3.old-side-refuses-reads")) {
+    Reply(id, v1::SHARD_MOVED, "this database is not the primary of its migration");
+    return true;
+  }
+  if (read.ts < state_.serves_from && !GRAPHDB_MUTANT("rule-M3.serves-from")) {
+    Reply(id, v1::SHARD_TOO_OLD, "the read began before this database became the primary");
+    return true;
+  }
+  return false;
+}
+
+// Everything at or below the timestamp is applied, so the read waits for no commit or intent.
+void ShardLeader::Impl::ServeCopiedRead(uint64_t id) {
+  const auto found = reads_.find(id);
+  const Read read = std::move(found->second);
+  reads_.erase(found);
+  if (BelowReadFloor(read)) return RefuseTooOld(id);
+  absl::StatusOr<v1::ReadResponse> answer = ReadStored(read, read.ts);
+  if (!answer.ok()) return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
+  v1::ShardResponse response;
   *response.mutable_read() = *std::move(answer);
   Emit(shard_effect::Reply{id, std::move(response)});
 }

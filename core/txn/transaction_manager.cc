@@ -8,6 +8,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/txn/distributed_transaction.h"
+#include "core/txn/moved.h"
 
 namespace graphdb::txn {
 namespace {
@@ -68,6 +69,11 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
   if (identity.sequence() == 0) {
     co_return absl::InvalidArgumentError("sequence: 0, expected the number of a write request");
   }
+  if (request.read_at != Timestamp()) {
+    if (!request.read_only) co_return absl::InvalidArgumentError("routing.read_at is for reads");
+    identity.set_start_ts(request.read_at.value());
+    co_return co_await ReadCopy(std::move(identity), std::move(body));
+  }
   const bool fence = request.retry && !own;
   if (!fence || GRAPHDB_MUTANT("rule-T7.fence-first")) {
     co_return co_await RunAttempts(std::move(identity), request.read_only, std::move(body));
@@ -88,6 +94,8 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
     }
     case v1::FENCE_CLEAR:
       break;
+    case v1::FENCE_MOVED:
+      co_return MovedError();
     case v1::FENCE_UNKNOWN:
       co_return absl::UnknownError("the retry is beyond txn.dedupe_retention");
     default:
@@ -148,6 +156,17 @@ AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, bool rea
   }
   co_return absl::AbortedError(
       absl::StrCat("txn.conflict_attempts_max reached; last: ", last.message()));
+}
+
+AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) {
+  DistributedTransaction txn(*this, std::move(identity), /*read_only=*/true);
+  txn.ReadFromCopy();
+  absl::StatusOr<std::string> result = co_await body(txn);
+  if (!result.ok()) co_return result.status();
+  RunOutcome outcome;
+  outcome.commit_ts = txn.start_ts();
+  outcome.result = *std::move(result);
+  co_return outcome;
 }
 
 AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, bool read_only, Body body) {

@@ -62,6 +62,7 @@ struct RunRequest {
   bool retry = false;
   uint32_t attempt = 0;    // of a retry: the client's number of it
   bool read_only = false;  // commits nothing: `result` is not stored
+  Timestamp read_at;       // with read_only: as in MigrationRouting; 0: the present
 };
 
 struct RunOutcome {
@@ -98,6 +99,7 @@ class TransactionManager {
   AsyncOr<v1::FenceResponse> FenceEverywhere(RunRequest request, Timestamp fence_ts);
   AsyncOr<RunOutcome> RunAttempts(v1::TxnId identity, bool read_only, Body body);
   AsyncOr<RunOutcome> RunOnce(v1::TxnId identity, bool read_only, Body body);
+  AsyncOr<RunOutcome> ReadCopy(v1::TxnId identity, Body body);
   Duration Backoff(uint32_t attempt);
 
   ShardClient& client_;

@@ -45,6 +45,22 @@ struct HoldOptions {
   uint64_t budget_bytes = uint64_t{10} << 30;
 };
 
+// Sizes and periods of a live migration. No result depends on them.
+struct LiveOptions {
+  uint32_t page_keys = 8'000;      // of the backfill
+  uint32_t digest_keys = 2'000;    // of one log entry
+  uint32_t retry_records = 2'000;  // of one page
+  size_t pull_bytes = 2u << 20;    // of the change records of one call
+  // The follower asks for changes this often unless a read is waiting.
+  Duration pull_period = Duration::Milliseconds(50);
+  Duration checkpoint_period = Duration::Seconds(1);
+  // A shifted read waits this long for the follower; then the primary answers.
+  Duration read_wait = Duration::Milliseconds(250);
+  // A cutover or rollback does not begin at a greater lag, and is cancelled if it takes longer.
+  Duration lag_max = Duration::Seconds(1);
+  Duration switch_max = Duration::Seconds(5);
+};
+
 // Answers AskNodesRequest.question for this process. `done` must be called exactly once, on the
 // node's thread.
 using AnswerQuestion =
@@ -72,6 +88,7 @@ struct NodeOptions {
   // The newest cluster version that this program knows: more in the simulator alone.
   uint32_t newest_version = shard::kNewestClusterVersion;
   HoldOptions holds;
+  LiveOptions live;
   AnswerQuestion answer_question;  // null: questions are refused
   Tuning tuning;
 };

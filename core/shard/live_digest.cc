@@ -1,0 +1,87 @@
+#include "core/shard/live_digest.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "core/base/coding.h"
+#include "core/base/hash128.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/graph/element_digest.h"
+#include "core/shard/import_target.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
+
+namespace graphdb::shard {
+
+void LiveDigest::Count(absl::string_view key, absl::string_view value, bool add) {
+  std::string bytes;
+  bytes.reserve(key.size() + value.size() + 2);
+  PutBytes(&bytes, key);
+  if (!GRAPHDB_MUTANT("rule-M3.digest-covers-values")) bytes.append(value.data(), value.size());
+  const Hash128 hash = KeyedHash128(graph::kDefaultDigestKey, bytes);
+  Hash128 sum{digest_->high(), digest_->low()};
+  if (add) {
+    sum.Add(hash);
+  } else {
+    sum.Subtract(hash);
+  }
+  digest_->set_high(sum.high);
+  digest_->set_low(sum.low);
+  if (!storage::IsElementKey(key)) return;
+  const uint64_t step = add ? 1 : ~uint64_t{0};  // wraps around to subtract one
+  if (storage::TagOfKey(key) == storage::Tag::kNode) {
+    digest_->set_nodes(digest_->nodes() + step);
+  } else {
+    digest_->set_relationships(digest_->relationships() + step);
+  }
+}
+
+absl::Status LiveDigest::NoteWrite(const VersionView& version) {
+  if (!digest_->complete() && version.key >= digest_->cursor()) return absl::OkStatus();
+  std::optional<storage::Versioned> stored;
+  VersionView before{version.key, Timestamp(), true, {}};
+  if (const auto written = newest_.find(version.key); written != newest_.end()) {
+    before = written->second;
+  } else {
+    GRAPHDB_ASSIGN_OR_RETURN(stored, storage::NewestVersion(reader_, version.key));
+    if (stored.has_value()) before = {version.key, stored->ts, stored->tombstone, stored->value};
+  }
+  if (version.ts <= before.ts) return absl::OkStatus();
+  if (!before.tombstone) Count(before.key, before.value, false);
+  if (!version.tombstone) Count(version.key, version.value, true);
+  newest_[version.key] = version;
+  return absl::OkStatus();
+}
+
+absl::Status LiveDigest::Extend(const storage::SlotSet& slots, uint32_t entries_max) {
+  if (digest_->complete()) return absl::OkStatus();
+  for (storage::KeyRange& range : VersionRanges(slots)) {
+    if (range.end <= digest_->cursor()) continue;
+    range.begin = std::max(range.begin, digest_->cursor());
+    storage::ScanOptions options;
+    options.ts = kMaxTimestamp;
+    options.entries_max = std::max<uint32_t>(entries_max, 1);
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page, ScanAt(reader_, range, options));
+    for (const storage::ScanEntry& entry : page.entries)
+      Count(entry.logical_key, entry.value, true);
+    digest_->set_cursor(page.next.value_or(range.end));
+    return absl::OkStatus();
+  }
+  digest_->clear_cursor();
+  digest_->set_complete(true);
+  return absl::OkStatus();
+}
+
+void AddDigest(const v1::ShardDigest& shard, v1::ShardDigest* sum) {
+  Hash128 total{sum->high(), sum->low()};
+  total.Add({shard.high(), shard.low()});
+  sum->set_high(total.high);
+  sum->set_low(total.low);
+  sum->set_nodes(sum->nodes() + shard.nodes());
+  sum->set_relationships(sum->relationships() + shard.relationships());
+  sum->set_complete(sum->complete() && shard.complete());
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,48 @@
+// LiveDigest: maintains a shard's digest during a live migration, so that a cutover can compare
+// both sides without reading their graphs.
+//
+// The digest is the sum of a keyed hash of the key and the value of each newest version that is not
+// a tombstone. It covers all three keys of a relationship, and no timestamps.
+//
+// Invariants:
+//   1. The digest covers exactly the keys below its cursor. Extend moves the cursor, and every
+//      write is reported to NoteWrite.
+//   2. Versions may be reported in any order and more than once.
+//
+// Lives for one log entry; `reader` does not show that entry's writes. Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/env/kv_engine.h"
+#include "core/shard/packed_versions.h"
+#include "core/storage/slots.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::shard {
+
+class LiveDigest {
+ public:
+  LiveDigest(const env::KvReader& reader, v1::ShardDigest* digest)
+      : reader_(reader), digest_(digest) {}
+
+  // The bytes of `version` must outlive this object.
+  absl::Status NoteWrite(const VersionView& version);
+  // Adds up to `entries_max` more keys of `slots`.
+  absl::Status Extend(const storage::SlotSet& slots, uint32_t entries_max);
+
+ private:
+  void Count(absl::string_view key, absl::string_view value, bool add);
+
+  const env::KvReader& reader_;
+  v1::ShardDigest* const digest_;
+  std::map<absl::string_view, VersionView> newest_;  // of the keys that this entry has written
+};
+
+// Adds a shard's digest to that of a whole database, which starts out complete.
+void AddDigest(const v1::ShardDigest& shard, v1::ShardDigest* sum);
+
+}  // namespace graphdb::shard

@@ -1,0 +1,160 @@
+#include "core/shard/live_side.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/hold_table.h"
+#include "core/shard/import_target.h"
+#include "core/shard/live_digest.h"
+#include "core/shard/packed_versions.h"
+#include "core/shard/retry_records.h"
+#include "core/shard/validation.h"
+#include "core/storage/mvcc.h"
+
+namespace graphdb::shard {
+
+uint64_t ReadFloorLimit(const v1::ShardStateRecord& state) {
+  if (ServesClients(state) || GRAPHDB_MUTANT("rule-M1.follower-keeps-versions")) {
+    return kMaxTimestamp.value();
+  }
+  const v1::LiveShard& live = state.live();
+  return live.role().mode() == v1::LIVE_FENCED ? live.serves_to() : live.collect_below();
+}
+
+bool LiveSide::Accepts(const v1::SetLiveRole& set) const {
+  const v1::LiveRole& wanted = set.role();
+  if (wanted.epoch() <= role().epoch() && !GRAPHDB_MUTANT("rule-M3.epoch")) return false;
+  if (wanted.migration_id() == role().migration_id()) {
+    return wanted.abandoned() || !role().abandoned();
+  }
+  // The follower of an earlier migration serves nobody, and only its own cluster sends it this.
+  const bool is_free = role().mode() == v1::LIVE_NONE ||
+                       (role().mode() == v1::LIVE_FOLLOWER && wanted.mode() == v1::LIVE_FOLLOWER);
+  if (wanted.mode() == v1::LIVE_NONE) return role().mode() == v1::LIVE_NONE;
+  return set.attach() && is_free && !BlocksWrites(state_->import());
+}
+
+absl::StatusOr<bool> LiveSide::SetRole(const v1::SetLiveRole& set) {
+  const v1::LiveRole& wanted = set.role();
+  const bool same_migration = wanted.migration_id() == role().migration_id();
+  if (same_migration && wanted.epoch() == role().epoch()) return true;
+  if (!Accepts(set)) return false;
+  v1::LiveShard* const live = state_->mutable_live();
+  if (ServesClients(*state_) && !ServesClients(wanted.mode())) {
+    // The closed timestamp was issued before this entry, so before the other side took over.
+    live->set_serves_to(wanted.mode() == v1::LIVE_FENCED ? state_->closed() : 0);
+  }
+  if (role().mode() == v1::LIVE_FOLLOWER && ServesClients(wanted.mode())) {
+    live->set_serves_from(std::max(live->serves_from(), set.serves_from()));
+  }
+  if (wanted.stream() != role().stream()) GRAPHDB_RETURN_IF_ERROR(ChangeStream(set));
+  *live->mutable_role() = wanted;
+  return true;
+}
+
+absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
+  GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
+  v1::ChangeLogState* const log = state_->mutable_changes();
+  holds.ReleaseStream(log);
+  // A digest stays valid only while every write updates it.
+  const bool ends = set.role().stream() == 0;
+  if (ends || set.base() == 0) state_->mutable_live()->clear_digest();
+  if (!ends && set.role().mode() == v1::LIVE_FOLLOWER) {
+    if (!GRAPHDB_MUTANT("rule-C3.follower-ends-deltas")) holds.StopKeepingChanges();
+    if (set.base() == 0) holds.ReleaseAll(log);
+    BeginToFollow(set.base());
+  } else if (!ends) {
+    v1::ShardHold hold = set.hold();
+    if (set.base() == 0) hold.set_keeps_versions_from(std::max<uint64_t>(state_->read_floor(), 1));
+    holds.TakeForStream(std::move(hold), set.inherit_hold(), *log);
+  }
+  holds.Store(log, batch_);
+  return absl::OkStatus();
+}
+
+void LiveSide::BeginToFollow(uint64_t base) {
+  v1::LiveShard* const live = state_->mutable_live();
+  if (base == 0) {
+    if (!GRAPHDB_MUTANT("rule-M1.backfill-clears")) {
+      for (storage::KeyRange& range : VersionRanges(slots_)) {
+        batch_->DeleteRange(std::move(range.begin), std::move(range.end));
+      }
+    }
+    live->clear_serves_to();
+  }
+  // No version is above the base, so nothing was collected that a read at the base would see.
+  state_->set_read_floor(std::min(state_->read_floor(), base));
+  // From here on the graph is not the copy that an import would take it for.
+  state_->set_written(true);
+  live->set_through(base);
+  live->set_highest(std::max(live->highest(), base));
+  live->clear_collect_below();
+}
+
+absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
+  const bool current = role().mode() == v1::LIVE_FOLLOWER && copy.stream() == role().stream();
+  if (copy.stream() == 0 || (!current && !GRAPHDB_MUTANT("rule-M4.stream-token"))) return false;
+  bool owned = true;
+  const absl::Status checked = ForEachVersion(copy.versions(), [&](const VersionView& version) {
+    owned = owned && OwnsKey(slots_, version.key);
+    return absl::OkStatus();
+  });
+  if (!checked.ok() || !owned) return false;
+  v1::LiveShard* const live = state_->mutable_live();
+  LiveDigest digest(reader_, live->mutable_digest());
+  GRAPHDB_RETURN_IF_ERROR(ForEachVersion(copy.versions(), [&](const VersionView& version) {
+    // The tombstone that hid this version may have been collected.
+    if (version.ts.value() <= live->through() && !GRAPHDB_MUTANT("rule-M1.ignores-applied")) {
+      return absl::OkStatus();
+    }
+    if (!version.tombstone) {
+      storage::PutVersion(batch_, version.key, version.ts, version.value);
+    } else if (!GRAPHDB_MUTANT("rule-M1.stores-tombstones")) {
+      storage::PutTombstone(batch_, version.key, version.ts);
+    }
+    if (state_->collect_due() == 0 || version.ts.value() < state_->collect_due()) {
+      state_->set_collect_due(version.ts.value());
+    }
+    return digest.NoteWrite(version);
+  }));
+  live->set_through(std::max(live->through(), copy.through()));
+  live->set_highest(std::max(live->highest(), live->through()));
+  live->set_collect_below(
+      std::max(live->collect_below(), std::min(copy.collect_below(), live->through())));
+  live->set_id_bound(std::max(live->id_bound(), copy.id_bound()));
+  const Timestamp age(std::max(copy.age(), live->highest()));
+  GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, batch_));
+  return true;
+}
+
+absl::StatusOr<bool> LiveSide::Close(const v1::CloseStream& close) {
+  const bool leads = role().mode() == v1::LIVE_PRIMARY || role().mode() == v1::LIVE_FENCED;
+  if (!leads || close.stream() != role().stream()) return false;
+  state_->set_closed(std::max(state_->closed(), close.close()));
+  GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
+  holds.AdvanceStream(close, state_->changes());
+  holds.Store(state_->mutable_changes(), batch_);
+  return true;
+}
+
+absl::StatusOr<bool> LiveSide::ExtendDigest(const v1::DigestStep& step) {
+  if (step.stream() == 0 || step.stream() != role().stream()) return false;
+  LiveDigest digest(reader_, state_->mutable_live()->mutable_digest());
+  GRAPHDB_RETURN_IF_ERROR(digest.Extend(slots_, step.entries_max()));
+  return true;
+}
+
+absl::StatusOr<bool> LiveSide::Undo(const v1::UndoCopy& undo, std::string* after) {
+  if (role().mode() != v1::LIVE_FOLLOWER || !role().abandoned() || undo.epoch() != role().epoch()) {
+    return false;
+  }
+  if (GRAPHDB_MUTANT("rule-M3.arbiter-lost-undoes")) return true;
+  GRAPHDB_ASSIGN_OR_RETURN(
+      *after, RemoveVersionsAbove(reader_, slots_, Timestamp(undo.above()), undo.after_key(),
+                                  undo.entries_max(), batch_));
+  return true;
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,31 @@
+// A sequence of versions in one string, as a live migration ships them (docs/formats/commands.md).
+// A backfill moves millions of small versions through several processes, and a message for each
+// would spend most of that time allocating.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/base/ids.h"
+
+namespace graphdb::shard {
+
+struct VersionView {
+  absl::string_view key;  // logical
+  Timestamp ts;
+  bool tombstone = false;
+  absl::string_view value;
+};
+
+void PackVersion(const VersionView& version, std::string* packed);
+
+// Stops at the first error of `visit`. kInvalidArgument if `packed` is malformed or holds anything
+// but logical keys; the versions before that point have been visited.
+absl::Status ForEachVersion(absl::string_view packed,
+                            absl::FunctionRef<absl::Status(const VersionView&)> visit);
+
+}  // namespace graphdb::shard
