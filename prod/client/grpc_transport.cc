@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/wire.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::client {
@@ -86,9 +87,6 @@ Attempt Broken(absl::string_view message) {
           .maybe_ran = true};
 }
 
-// A statement may return 500 nested maps around a node with nested properties. Each map takes three
-// levels of messages, and protobuf's default limit is 100.
-constexpr int kMessageDepthMax = 1700;
 constexpr char kUndecodable[] = "cannot decode a response from the server";
 
 // Responses are received as bytes, because the generated stub ends a stream silently at a message

@@ -1,28 +1,6 @@
-// RetryPolicy: what to do after an attempt. The rules of safe retry (T7 in
-// docs/rules.md) as a pure function.
-//
-// Thread-safe (no state).
+// The retry policy of the client library. It is defined in core, because the write proxy follows
+// the same rules.
 #pragma once
 
-#include "core/env/time.h"
-#include "prod/client/transport.h"
-
-namespace graphdb::client {
-
-enum class Next {
-  kDone,       // the answer is complete
-  kFail,       // final: a retry would say the same
-  kAgain,      // no effect: the same request again, here
-  kElsewhere,  // no effect: the same request at another node
-  kSettle,     // may have run: again with retry = true, at another node
-};
-
-// `write`: the request may change something.
-Next WhatNext(const Attempt& attempt, bool write);
-
-// How long a request is tried again after such a refusal, at most `timeout`. A cluster
-// that forms waits for its operator, who is better served by an answer than by silence.
-inline constexpr Duration kFormingPatience = Duration::Milliseconds(1'500);
-Duration PatienceWith(const Attempt& attempt, Duration timeout);
-
-}  // namespace graphdb::client
+#include "core/client/retry_policy.h"  // IWYU pragma: export
+#include "prod/client/transport.h"     // IWYU pragma: export

@@ -6,17 +6,11 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
+#include "core/client/retry_policy.h"
 #include "core/env/time.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::client {
-
-// What an attempt ended with.
-struct Attempt {
-  v1::ErrorInfo error;        // code 0: the last response came
-  bool said_by_node = false;  // the node itself refused; else the road broke
-  bool maybe_ran = false;     // the request may have reached a node
-};
 
 class Transport {
  public:

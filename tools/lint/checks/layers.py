@@ -15,12 +15,14 @@ _CORE = {
     "core/env": {"core/base"},
     "core/raft": {"core/base", "core/env", "proto"},
     "core/graph": {"core/base", "core/env", "proto"},
+    "core/client": {"core/base", "core/env", "proto"},
     "core/storage": _BELOW_STORAGE,
     "core/shard": _BELOW_SHARD,
     "core/txn": _BELOW_SHARD | {"core/shard"},
     "core/cypher": _BELOW_SHARD | {"core/shard", "core/txn"},
     "core/cluster": _BELOW_SHARD | {"core/shard", "core/txn", "core/cypher"},
-    "core/migrate": _BELOW_SHARD | {"core/shard", "core/txn", "core/cypher", "core/cluster"},
+    "core/migrate": _BELOW_SHARD | {"core/shard", "core/txn", "core/cypher", "core/cluster",
+                                    "core/client"},
 }
 _TOP = {
     "proto": set(),

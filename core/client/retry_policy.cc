@@ -1,4 +1,4 @@
-#include "prod/client/retry_policy.h"
+#include "core/client/retry_policy.h"
 
 #include <algorithm>
 

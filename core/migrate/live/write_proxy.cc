@@ -1,0 +1,449 @@
+#include "core/migrate/live/write_proxy.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/client/retry_policy.h"
+#include "core/client/wire.h"
+#include "core/cluster/gateway.h"
+#include "core/cypher/plan_cache.h"
+#include "core/migrate/live/route_poller.h"
+#include "core/migrate/live/route_table.h"
+#include "core/txn/batch_executor.h"
+
+namespace graphdb::migrate {
+namespace {
+
+using client::Next;
+using cluster::ErrorResponse;
+
+// An export may take days.
+constexpr Duration kAdminTimeoutDefault = Duration::Seconds(int64_t{30} * 24 * 3600);
+// The proxy waits this much longer than the node may take, so that the node's own answer arrives.
+constexpr Duration kWayBackMax = Duration::Milliseconds(250);
+// A request is sent this often, and once more for each address, before it waits between sends.
+constexpr size_t kPromptSendsMax = 3;
+// While requests are held, the oldest is sent again at every such poll. The node that is polled may
+// learn of its side's new role later than the shard leaders do.
+constexpr uint64_t kScoutEveryPolls = 3;
+
+struct Request {
+  uint64_t id = 0;
+  v1::ClientRequest message;  // `retry` is set once a send's outcome is unknown
+  WriteProxy::Reply reply;    // null after the last response
+  WriteProxy::Backlog backlog;
+  Instant deadline;
+  bool may_write = true;
+  bool unknown = false;        // a send by this proxy may have taken effect
+  bool retry_unknown = false;  // such a send had `retry` set
+  bool delivered = false;      // a part of the answer was passed on
+  std::string problem;         // why the last send failed
+
+  // The send in flight. Callbacks of earlier sends carry a lower number.
+  size_t sends = 0;
+  bool awaited = false;
+  bool shifted = false;
+  ProxyTarget target;
+  Instant sent_at;
+
+  std::optional<Instant> first_held;
+  Instant held_at;
+  size_t held_bytes = 0;
+};
+using RequestPtr = std::shared_ptr<Request>;
+
+Duration TimeoutOf(const v1::ClientRequest& message) {
+  const uint32_t given_ms = message.timeout_ms();
+  if (message.has_admin()) {
+    return given_ms == 0 ? kAdminTimeoutDefault : Duration::Milliseconds(given_ms);
+  }
+  return Duration::Milliseconds(given_ms == 0 ? cluster::kDefaultTimeoutMs
+                                              : std::min(given_ms, cluster::kTimeoutMsMax));
+}
+
+env::RemoteCall::Method MethodOf(const v1::ClientRequest& message) {
+  if (message.has_admin()) return env::RemoteCall::Method::kAdmin;
+  return message.has_batch() ? env::RemoteCall::Method::kBatch : env::RemoteCall::Method::kQuery;
+}
+
+// Proxies and the sides of a migration must reach a side itself, whichever is the primary.
+bool IsForASide(const v1::AdminRequest& admin) {
+  return admin.has_migration_link() ||
+         (admin.migrate().has_route() && admin.migrate().actor() == kProxyActor);
+}
+
+void Finish(Request& request, v1::ClientResponse response) {
+  std::exchange(request.reply, nullptr)(std::move(response));
+}
+
+// Ends a request that no node has answered.
+void Fail(Request& request, absl::StatusCode code, absl::string_view why) {
+  const bool open = request.may_write && (request.message.retry() || request.unknown) &&
+                    !GRAPHDB_MUTANT("rule-M4.proxy-reports-unknown");
+  if (open) {
+    Finish(request, ErrorResponse(absl::StatusCode::kUnavailable, v1::OUTCOME_UNKNOWN,
+                                  absl::StrCat("the outcome is unknown: ", why)));
+    return;
+  }
+  const bool passing = code == absl::StatusCode::kUnavailable;
+  Finish(request,
+         ErrorResponse(code, passing ? v1::UNAVAILABLE_SHARD : v1::REASON_NONE, std::string(why)));
+}
+
+void NoteUnknown(Request& request) {
+  request.unknown = true;
+  request.retry_unknown = request.retry_unknown || request.message.retry();
+}
+
+}  // namespace
+
+class WriteProxy::Impl {
+ public:
+  Impl(WriteProxyOptions options, ProxyPorts ports, Random random)
+      : options_(std::move(options)),
+        ports_(ports),
+        random_(random),
+        routes_(options_, random_.Next()),
+        poller_(options_, ports_, routes_, [this] { ReleaseIfServed(); }),
+        plans_(options_.plans_max) {}
+
+  void Start() { poller_.Start(); }
+  void Handle(v1::ClientRequest message, Reply reply, Backlog backlog);
+  const WriteProxyCounters& counters() const { return counters_; }
+  WriteProxyView View() const;
+
+ private:
+  bool Shifts(Request& request);
+  ProxySide SideFor(const Request& request) const;
+  void Send(const RequestPtr& request, bool shifted = false);
+  void Received(const RequestPtr& request, const std::string& bytes);
+  void Answered(const RequestPtr& request, v1::ClientResponse response);
+  void Refused(const RequestPtr& request, const v1::ErrorInfo& error);
+  void Broken(const RequestPtr& request, const absl::Status& status, bool sent);
+  ProxySideCounters& CountSend(const Request& request);
+
+  void SendOrHold(const RequestPtr& request, bool elsewhere);
+  void Hold(const RequestPtr& request);
+  void HeldTick();
+  void ReleaseIfServed();
+  // Sends again, or ends, each held request for which `due` returns true.
+  template <typename Due>
+  void Release(const Due& due);
+
+  const WriteProxyOptions options_;
+  const ProxyPorts ports_;
+  Random random_;
+  RouteTable routes_;
+  RoutePoller poller_;
+  cypher::PlanCache plans_;
+  WriteProxyCounters counters_;
+  uint64_t requests_ = 0;
+  std::map<uint64_t, RequestPtr> held_;  // by id, so the oldest is first
+  bool ticking_ = false;
+  uint64_t ticks_ = 0;
+  // Takes the counts of admin requests, which the metrics leave out.
+  ProxySideCounters uncounted_;
+};
+
+void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog backlog) {
+  if (message.has_admin() && IsForASide(message.admin())) {
+    return reply(
+        ErrorResponse(absl::StatusCode::kFailedPrecondition, v1::WRONG_CLUSTER, kIsProxyMessage));
+  }
+  const auto request = std::make_shared<Request>();
+  request->id = ++requests_;
+  request->deadline = ports_.clock.Monotonic() + TimeoutOf(message);
+  request->may_write =
+      message.has_batch() ? !txn::OnlyReads(message.batch()) : !message.query().read_only();
+  request->message = std::move(message);
+  request->reply = std::move(reply);
+  request->backlog = std::move(backlog);
+  if (!poller_.proxy_address().empty() &&
+      poller_.proxy_address() == routes_.Address(routes_.Current(SideFor(*request)))) {
+    return Fail(*request, absl::StatusCode::kFailedPrecondition,
+                absl::StrCat("the write proxy is configured with ", poller_.proxy_address(),
+                             ", which is a write proxy and not a database"));
+  }
+  if (request->message.has_admin()) return Send(request);
+  if (Shifts(*request)) return Send(request, /*shifted=*/true);
+  if (held_.empty() || routes_.Serves(routes_.Primary())) return Send(request);
+  request->problem = held_.begin()->second->problem;
+  Hold(request);
+}
+
+bool WriteProxy::Impl::Shifts(Request& request) {
+  const uint32_t percent = routes_.ReadPercent();
+  if (percent == 0) return false;
+  const uint64_t session = request.message.session();
+  const uint64_t draw = session == 0 ? random_.Next() : StreamSeed(session, "proxy.share", 0);
+  if (draw % 100 >= percent) return false;
+  if (request.may_write && request.message.has_query()) {
+    const auto plan = plans_.Get(request.message.query().text(), cypher::PrepareOptions());
+    request.may_write = !plan.ok() || (*plan)->is_write();
+  }
+  return !request.may_write;
+}
+
+ProxySide WriteProxy::Impl::SideFor(const Request& request) const {
+  return request.message.admin().has_migrate() ? ProxySide::kCluster : routes_.Primary();
+}
+
+void WriteProxy::Impl::Send(const RequestPtr& request, bool shifted) {
+  v1::ClientRequest& message = request->message;
+  request->shifted = shifted;
+  request->target = routes_.Current(shifted ? ProxySide::kCluster : SideFor(*request));
+  request->sent_at = ports_.clock.Monotonic();
+  request->awaited = true;
+  message.clear_routing();
+  if (request->target.side == ProxySide::kCluster && !message.has_admin()) {
+    if (!GRAPHDB_MUTANT("rule-M4.proxy-names-migration")) {
+      message.mutable_routing()->set_migration_id(
+          routes_.route(ProxySide::kCluster).migration_id());
+    }
+    message.mutable_routing()->set_shadow_only(shifted);
+  }
+  // A shadow that hangs must leave the primary time to answer.
+  const Duration left = (request->deadline - request->sent_at) / (shifted ? 2 : 1);
+  const int64_t left_ms = std::max<int64_t>((left + Duration::Microseconds(999)).milliseconds(), 1);
+  message.set_timeout_ms(static_cast<uint32_t>(left_ms));
+
+  env::RemoteCall call;
+  call.address = routes_.Address(request->target);
+  call.method = MethodOf(message);
+  call.request = message.SerializeAsString();
+  call.timeout = Duration::Milliseconds(left_ms) + std::min(left / 20, kWayBackMax);
+  call.backlog = request->backlog;
+  const size_t send = ++request->sends;
+  call.on_response = [this, request, send](const std::string& bytes) {
+    if (request->sends == send && request->awaited) Received(request, bytes);
+  };
+  call.on_end = [this, request, send](const absl::Status& status, bool sent) {
+    if (request->sends != send || !request->awaited) return;
+    Broken(request, status.ok() ? absl::InternalError("the response is incomplete") : status,
+           sent || status.ok());
+  };
+  ports_.remote.Call(std::move(call));
+}
+
+void WriteProxy::Impl::Received(const RequestPtr& request, const std::string& bytes) {
+  v1::ClientResponse response;
+  if (!client::DecodeResponse(bytes, &response)) {
+    return Broken(request, absl::InternalError("cannot decode the response"), /*sent=*/true);
+  }
+  if (response.last()) return Answered(request, std::move(response));
+  request->delivered = true;
+  request->reply(std::move(response));
+}
+
+ProxySideCounters& WriteProxy::Impl::CountSend(const Request& request) {
+  if (request.message.has_admin()) return uncounted_;
+  ProxySideCounters& side =
+      request.target.side == ProxySide::kSource ? counters_.source : counters_.cluster;
+  const int64_t took_us = (ports_.clock.Monotonic() - request.sent_at).nanoseconds() / 1000;
+  const auto* const bound =
+      std::lower_bound(kProxyLatencyBoundsUs.begin(), kProxyLatencyBoundsUs.end(), took_us);
+  ++side.requests;
+  ++side.latency_buckets[static_cast<size_t>(bound - kProxyLatencyBoundsUs.begin())];
+  side.latency_sum_us += took_us;
+  return side;
+}
+
+void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse response) {
+  request->awaited = false;
+  ProxySideCounters& side = CountSend(*request);
+  Next next = Next::kDone;
+  if (response.error().code() != 0) {
+    v1::ErrorInfo& error = *response.mutable_error();
+    error.clear_leader_hint();
+    if (error.has_redirect() && !request->message.has_admin()) {
+      ++side.refusals;
+      return Refused(request, error);
+    }
+    next = client::WhatNext({.error = error, .said_by_node = true, .maybe_ran = true}, true);
+  }
+  if (next == Next::kElsewhere || next == Next::kSettle) {
+    ++side.errors;
+    if (request->shifted) ++counters_.shadow_errors;
+    routes_.Avoid(request->target);
+  }
+  if (request->shifted && next != Next::kDone && !request->delivered) return Send(request);
+  if (request->shifted && next == Next::kDone) ++counters_.shifted_reads;
+  // A final error of a retry settles the sends before it, but not another retry with the same
+  // attempt number, which may still run.
+  const bool settled = next == Next::kFail && (!request->retry_unknown ||
+                                               GRAPHDB_MUTANT("rule-M4.proxy-retries-unordered"));
+  if (next != Next::kDone && request->unknown && !settled) {
+    return Fail(*request, absl::StatusCode::kUnavailable, response.error().message());
+  }
+  Finish(*request, std::move(response));
+  if (request->first_held.has_value() && (next == Next::kDone || next == Next::kFail)) {
+    Release([](const Request& other) { return other.sends <= kPromptSendsMax; });
+  }
+}
+
+void WriteProxy::Impl::Refused(const RequestPtr& request, const v1::ErrorInfo& error) {
+  request->problem = error.message();
+  if (request->delivered) return Fail(*request, absl::StatusCode::kUnavailable, request->problem);
+  if (request->shifted) {
+    ++counters_.shadow_errors;
+    return Send(request);
+  }
+  routes_.Refused(request->target, error.redirect());
+  SendOrHold(request, routes_.Primary() != request->target.side);
+}
+
+void WriteProxy::Impl::Broken(const RequestPtr& request, const absl::Status& status, bool sent) {
+  request->awaited = false;
+  const ProxyTarget target = request->target;
+  request->problem = absl::StrCat("the write proxy has no answer from the ", SideName(target.side),
+                                  " at ", routes_.Address(target), ": ", status.message());
+  const bool client_gone = request->backlog != nullptr && !request->backlog().has_value();
+  if (!client_gone) {
+    ++CountSend(*request).errors;
+    if (request->shifted) ++counters_.shadow_errors;
+    routes_.Unreachable(target);
+  }
+  client::Attempt attempt;
+  attempt.error.set_code(static_cast<int32_t>(status.code()));
+  attempt.maybe_ran = sent;
+  const Next next = client::WhatNext(attempt, request->may_write);
+  if (next == Next::kFail && !request->shifted) {
+    return Fail(*request, status.code(), request->problem);
+  }
+  if (next == Next::kSettle) NoteUnknown(*request);
+  const bool half_answered = request->delivered && !GRAPHDB_MUTANT("rule-M4.proxy-answers-once");
+  const bool unsafe = next == Next::kSettle && request->message.session() == 0 &&
+                      !GRAPHDB_MUTANT("rule-M4.proxy-needs-session");
+  // An operator is better served by an error than by a wait.
+  const bool admin_ends =
+      request->message.has_admin() && (sent || request->sends >= routes_.AddressCount(target.side));
+  if (client_gone || half_answered || unsafe || admin_ends) {
+    return Fail(*request, absl::StatusCode::kUnavailable, request->problem);
+  }
+  if (request->shifted || request->message.has_admin()) return Send(request);
+  if (next == Next::kSettle) {
+    ++counters_.resends;
+    if (!GRAPHDB_MUTANT("rule-M4.proxy-resends-as-retry")) request->message.set_retry(true);
+  }
+  SendOrHold(request, routes_.AddressCount(target.side) > 1 || routes_.Primary() != target.side);
+}
+
+void WriteProxy::Impl::SendOrHold(const RequestPtr& request, bool elsewhere) {
+  const size_t prompt_max = kPromptSendsMax + routes_.AddressCount(routes_.Primary());
+  if (elsewhere && request->sends < prompt_max && ports_.clock.Monotonic() < request->deadline) {
+    return Send(request);
+  }
+  Hold(request);
+}
+
+void WriteProxy::Impl::Hold(const RequestPtr& request) {
+  request->held_bytes = request->message.ByteSizeLong();
+  const bool too_many = held_.size() >= options_.held_requests_max;
+  if (too_many || counters_.held_bytes_now + request->held_bytes > options_.held_bytes_max) {
+    ++counters_.held_overflows;
+    const std::string limit = too_many
+                                  ? absl::StrCat("held_requests_max: the write proxy holds ",
+                                                 held_.size(), " requests already")
+                                  : absl::StrCat("held_bytes_max: the write proxy may hold ",
+                                                 options_.held_bytes_max, " bytes of requests");
+    return Fail(*request, absl::StatusCode::kUnavailable,
+                absl::StrCat(limit, "; ", request->problem));
+  }
+  request->held_at = ports_.clock.Monotonic();
+  if (!request->first_held.has_value()) {
+    request->first_held = request->held_at;
+    ++counters_.held;
+  }
+  held_.emplace(request->id, request);
+  counters_.held_now = held_.size();
+  counters_.held_bytes_now += request->held_bytes;
+  if (std::exchange(ticking_, true)) return;
+  ports_.scheduler.After(options_.fast_poll_interval, "proxy.held", [this] { HeldTick(); });
+}
+
+void WriteProxy::Impl::HeldTick() {
+  if (held_.empty()) {
+    ticking_ = false;
+    return;
+  }
+  const Instant now = ports_.clock.Monotonic();
+  const Request& oldest = *held_.begin()->second;
+  const bool fast = now - oldest.first_held.value_or(now) < options_.fast_poll_for;
+  const bool scouts = ++ticks_ % kScoutEveryPolls == 0 && routes_.Primary() == ProxySide::kCluster;
+  const uint64_t scout = scouts ? oldest.id : 0;
+  poller_.PollNow();
+  Release([&](const Request& request) {
+    return request.id == scout || now >= request.deadline ||
+           now - request.held_at >= options_.resend_interval;
+  });
+  ports_.scheduler.After(fast ? options_.fast_poll_interval : options_.slow_poll_interval,
+                         "proxy.held", [this] { HeldTick(); });
+}
+
+void WriteProxy::Impl::ReleaseIfServed() {
+  if (held_.empty() || !routes_.Serves(routes_.Primary())) return;
+  // A side may report that it serves and still refuse, so each send makes the next wait longer.
+  const Instant now = ports_.clock.Monotonic();
+  Release([&](const Request& request) {
+    const size_t futile = request.sends - std::min(request.sends, kPromptSendsMax);
+    return now - request.held_at >= options_.fast_poll_interval * static_cast<int64_t>(futile);
+  });
+}
+
+template <typename Due>
+void WriteProxy::Impl::Release(const Due& due) {
+  std::vector<RequestPtr> released;
+  for (auto it = held_.begin(); it != held_.end();) {
+    if (!due(*it->second)) {
+      ++it;
+      continue;
+    }
+    counters_.held_bytes_now -= it->second->held_bytes;
+    released.push_back(std::move(it->second));
+    it = held_.erase(it);
+  }
+  counters_.held_now = held_.size();
+  const Instant now = ports_.clock.Monotonic();
+  for (const RequestPtr& request : released) {
+    const Duration waited = now - request->first_held.value_or(now);
+    counters_.longest_hold = std::max(counters_.longest_hold, waited);
+    const bool client_gone = request->backlog != nullptr && !request->backlog().has_value();
+    if (now < request->deadline && !client_gone) {
+      Send(request);
+      continue;
+    }
+    ++counters_.held_timeouts;
+    Fail(*request, absl::StatusCode::kUnavailable,
+         absl::StrCat("no side served the request in time; last error: ", request->problem));
+  }
+}
+
+WriteProxyView WriteProxy::Impl::View() const {
+  return {.primary = routes_.Primary(),
+          .source_reachable = routes_.Reachable(ProxySide::kSource),
+          .cluster_reachable = routes_.Reachable(ProxySide::kCluster),
+          .read_percent = routes_.ReadPercent(),
+          .status = poller_.status(),
+          .proxy_address = poller_.proxy_address()};
+}
+
+WriteProxy::WriteProxy(WriteProxyOptions options, env::Clock& clock, env::Scheduler& scheduler,
+                       env::Remote& remote, env::RandomSource& random, env::EventLog& log)
+    : impl_(std::make_unique<Impl>(std::move(options), ProxyPorts{clock, scheduler, remote, log},
+                                   random.Stream("proxy", 0))) {}
+WriteProxy::~WriteProxy() = default;
+
+void WriteProxy::Start() { impl_->Start(); }
+
+void WriteProxy::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog) {
+  impl_->Handle(std::move(request), std::move(reply), std::move(backlog));
+}
+
+const WriteProxyCounters& WriteProxy::counters() const { return impl_->counters(); }
+WriteProxyView WriteProxy::View() const { return impl_->View(); }
+
+}  // namespace graphdb::migrate
