@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "prod/terminal/plural.h"
 
 namespace graphdb::cli {
 
@@ -43,7 +44,7 @@ std::string TimeText(int64_t unix_seconds) {
 }
 
 std::string CountText(int64_t count, const std::string& noun) {
-  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+  return terminal::Counted(count, noun);
 }
 
 }  // namespace graphdb::cli

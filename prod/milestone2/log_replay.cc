@@ -13,6 +13,7 @@
 #include "prod/milestone2/index_definitions.h"
 #include "prod/milestone2/json_fields.h"
 #include "prod/milestone2/messages.h"
+#include "prod/terminal/plural.h"
 
 namespace graphdb::milestone2 {
 namespace {
@@ -152,7 +153,8 @@ absl::Status ReplayLog(Input& log, const LogSettings& settings, SourceGraph* gra
     ++records;
     offset += size;
   }
-  report->sources.push_back(absl::StrCat(settings.name, ": ", records, " records applied"));
+  report->sources.push_back(
+      absl::StrCat(settings.name, ": ", terminal::Counted(records, "record"), " applied"));
   return log.status();
 }
 

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "prod/milestone2/messages.h"
+#include "prod/terminal/plural.h"
 
 namespace graphdb::milestone2 {
 namespace {
@@ -58,8 +59,9 @@ std::string Describe(Change change, const Report& report) {
 std::string Report::ToString() const {
   std::string out = "Milestone 2 data\n";
   for (const std::string& source : sources) absl::StrAppend(&out, "  ", source, "\n");
-  absl::StrAppend(&out, "  result: ", nodes, " nodes, ", edges, " edges; next node id ",
-                  next_node_id, ", next edge id ", next_edge_id, "\n");
+  absl::StrAppend(&out, "  result: ", terminal::Counted(nodes, "node"), ", ",
+                  terminal::Counted(edges, "edge"), "; next node id ", next_node_id,
+                  ", next edge id ", next_edge_id, "\n");
   std::string converted;
   std::string dropped;
   for (const auto& [change, count] : changes) {

@@ -57,7 +57,7 @@ def check(programs, folder, nodes):
     restore(1, ["the file is empty"], folder / "empty.json", *_FLAGS)
     expect_equal("files after refusals", os.listdir(home), [])
     for path in (source, source / "snapshot.json"):  # The second run repeats the first.
-        restore(0, ["1 records applied", "restored 2 nodes and 1 edges"], path, *_FLAGS,
+        restore(0, ["1 record applied", "restored 2 nodes and 1 edge"], path, *_FLAGS,
                 "--property-prefix", "old_")
     expect_equal("files after the restore", os.listdir(home), ["data"])
 

@@ -11,6 +11,7 @@
 #include "prod/milestone2/index_definitions.h"
 #include "prod/milestone2/json_fields.h"
 #include "prod/milestone2/messages.h"
+#include "prod/terminal/plural.h"
 
 namespace graphdb::milestone2 {
 namespace {
@@ -56,7 +57,8 @@ class Loader {
   }
 
   void Finish(const std::string& name) {
-    report_.sources.push_back(absl::StrCat(name, ": ", nodes_, " nodes, ", edges_, " edges"));
+    report_.sources.push_back(absl::StrCat(name, ": ", terminal::Counted(nodes_, "node"), ", ",
+                                           terminal::Counted(edges_, "edge")));
     for (const auto& [counter, count] : {std::pair("NodeCount", nodes_), {"EdgeCount", edges_}}) {
       const auto stated = stats_.find(counter);
       if (stated == stats_.end() || !stated->is_number() || *stated == count) continue;

@@ -13,6 +13,7 @@
 #include "prod/env/system_clock.h"
 #include "prod/rocks/sst_bulk_load.h"
 #include "prod/server/restore_target.h"
+#include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
 namespace graphdb::prod {
@@ -60,8 +61,9 @@ absl::Status About(absl::string_view subject, const absl::Status& status) {
 
 std::string Report(const RestoreOptions& options, const Restore& restore,
                    const RestoreMarker& marker, const std::string& damage) {
-  const std::string graph = absl::StrCat(marker.nodes, " nodes and ", marker.edges,
-                                         " edges at timestamp ", marker.to_seq.value());
+  const std::string graph = absl::StrCat(terminal::Counted(marker.nodes, "node"), " and ",
+                                         terminal::Counted(marker.edges, "edge"), " at timestamp ",
+                                         marker.to_seq.value());
   const std::string& folder = options.data_dir;
   const std::string& file = restore.header().snapshot_id;
   std::string text;

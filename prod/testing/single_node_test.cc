@@ -218,7 +218,7 @@ TEST_F(SingleNodeTest, SnapshotsAreWholeOrSaidToBeDamaged) {
   const Finished good = Cli(*cluster, {"snapshot", "verify", file});
   EXPECT_EQ(good.code, 0) << good.err;
   EXPECT_THAT(good.out, HasSubstr("ok, snapshot "));
-  EXPECT_THAT(good.out, HasSubstr(", 1 nodes, 0 edges at timestamp "));
+  EXPECT_THAT(good.out, HasSubstr(", 1 node, 0 edges at timestamp "));
   EXPECT_EQ(created.out, absl::StrReplaceAll(good.out, {{file + ": ok, ", "wrote " + file + ": "}}))
       << "what was written was read back";
 
@@ -247,7 +247,7 @@ TEST_F(SingleNodeTest, SnapshotsAreWholeOrSaidToBeDamaged) {
       {server(), "restore", "--snapshot", file, "--data-dir", restored.folder(0) + "/data"},
       folder_);
   ASSERT_EQ(restore.code, 0) << restore.err;
-  EXPECT_THAT(restore.out, HasSubstr("restored 1 nodes and 0 edges"));
+  EXPECT_THAT(restore.out, HasSubstr("restored 1 node and 0 edges"));
   restored.Start(0);
   ASSERT_TRUE(restored.WaitHealthy(Duration::Seconds(30)).ok()) << restored.log(0);
   client::Client other({.addresses = restored.client_addresses()}, restored.transport());

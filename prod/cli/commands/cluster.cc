@@ -48,9 +48,9 @@ std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
   }
   const v1::CopyOrigin& origin = status.origin();
   if (origin.importing()) {
-    lines.push_back(absl::StrCat("Import: in progress, ", origin.records_done(),
-                                 " records of snapshot ", origin.snapshot_id(),
-                                 " done; writes are refused until it finishes"));
+    lines.push_back(absl::StrCat(
+        "Import: in progress, ", CountText(static_cast<int64_t>(origin.records_done()), "record"),
+        " of snapshot ", origin.snapshot_id(), " done; writes are refused until it finishes"));
   }
   // After a migration the origin is history, and scripts expect the plain table.
   if (!origin.cluster_id().empty() && (origin.importing() || fence.shards_read_only() > 0)) {

@@ -19,6 +19,7 @@
 #include "prod/files/input_file.h"
 #include "prod/files/temp_scratch_file.h"
 #include "prod/rpc/errors.h"
+#include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
 namespace graphdb::cli {
@@ -108,10 +109,12 @@ void PrintReport(const migrate::ImportReport& report, const migrate::SnapshotHea
   if (report.unneeded) {
     out << "nothing to import: the cluster already has this file's data\n";
   } else {
-    if (report.repaired) out << "the graph differed from the file and was replaced\n";
-    if (report.skipped > 0) out << "resumed after " << report.skipped << " records\n";
-    out << "imported " << report.records << " records: " << report.written << " written, "
-        << report.removed << " deleted\n";
+    if (report.repaired) out << "the graph was replaced with the contents of the file\n";
+    if (report.skipped > 0) {
+      out << "resumed after " << terminal::Counted(report.skipped, "record") << "\n";
+    }
+    out << "imported " << terminal::Counted(report.records, "record") << ": " << report.written
+        << " written, " << report.removed << " deleted\n";
   }
   out << "the cluster is a copy of cluster " << header.cluster << " through timestamp "
       << report.through << "\n";

@@ -13,6 +13,7 @@
 #include "prod/cli/partial_file.h"
 #include "prod/files/compression.h"
 #include "prod/files/temp_scratch_file.h"
+#include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
 namespace graphdb::cli {
@@ -209,15 +210,17 @@ std::string SummaryText(const migrate::SnapshotSummary& summary) {
   const migrate::SnapshotHeader& header = summary.header;
   const storage::GraphDigest& digest = summary.digest;
   if (!header.delta) {
-    return absl::StrCat("snapshot ", header.snapshot_id, ", ", digest.nodes, " nodes, ",
-                        digest.edges, " edges at timestamp ", header.to_seq.value(), ", digest ",
-                        digest.exact.ToHex());
+    return absl::StrCat("snapshot ", header.snapshot_id, ", ",
+                        terminal::Counted(digest.nodes, "node"), ", ",
+                        terminal::Counted(digest.edges, "edge"), " at timestamp ",
+                        header.to_seq.value(), ", digest ", digest.exact.ToHex());
   }
-  return absl::StrCat("delta ", header.snapshot_id, ", ", digest.nodes, " node writes, ",
-                      digest.edges, " edge writes, ", summary.tombstones,
-                      " deletes from timestamp ", header.from_seq.value(), " to ",
-                      header.to_seq.value(), header.base.empty() ? "" : ", base ", header.base,
-                      ", digest ", digest.exact.ToHex());
+  return absl::StrCat(
+      "delta ", header.snapshot_id, ", ", terminal::Counted(digest.nodes, "node write"), ", ",
+      terminal::Counted(digest.edges, "edge write"), ", ",
+      terminal::Counted(summary.tombstones, "delete"), " from timestamp ", header.from_seq.value(),
+      " to ", header.to_seq.value(), header.base.empty() ? "" : ", base ", header.base, ", digest ",
+      digest.exact.ToHex());
 }
 
 nlohmann::ordered_json SummaryJson(const std::string& file,

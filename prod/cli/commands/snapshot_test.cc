@@ -62,7 +62,7 @@ TEST(SnapshotCommandTest, ASnapshotFileIsWholeOrAbsent) {
   f.node.responses[1].mutable_admin()->mutable_snapshot()->set_warning("no hold");
   EXPECT_EQ(f.Run({"snapshot", "create", file}), kOk);
   EXPECT_EQ(Contents(file), Contents(kFull));
-  EXPECT_THAT(f.out, HasSubstr("2 nodes, 1 edges at timestamp 100"));
+  EXPECT_THAT(f.out, HasSubstr("2 nodes, 1 edge at timestamp 100"));
   EXPECT_EQ(f.err, "graphdb-cli: warning: no hold\n");
   EXPECT_GT(f.node.last_request.timeout_ms(), 24u * 3600 * 1000);
 }
@@ -90,8 +90,7 @@ TEST(SnapshotCommandTest, TheBaseOfADeltaIsAFileOrAnId) {
     return f.Run({"snapshot", "create", "--incremental", NewFile("delta.json"), "--base", base});
   };
   ASSERT_EQ(create(kFull), kOk) << f.err;
-  EXPECT_THAT(f.out,
-              HasSubstr("2 node writes, 1 edge writes, 2 deletes from timestamp 100 to 200"));
+  EXPECT_THAT(f.out, HasSubstr("2 node writes, 1 edge write, 2 deletes from timestamp 100 to 200"));
   v1::SnapshotRequest request = f.node.last_request.admin().snapshot();
   EXPECT_TRUE(request.incremental());
   EXPECT_EQ(request.base_id(), kFullId);
