@@ -39,10 +39,7 @@ void AddDifferences(const Elements& source, const Elements& target, Differences*
 
 // Empty if the comparison has reported exactly `expected`.
 std::string Mismatch(const migrate::Comparison& comparison, Differences expected) {
-  if (comparison.differences() != expected.size() || comparison.listed.size() != expected.size()) {
-    return absl::StrCat("counts ", comparison.differences(), " differences and lists ",
-                        comparison.listed.size(), ", but the ledgers have ", expected.size());
-  }
+  const size_t count = expected.size();
   for (const migrate::Difference& found : comparison.listed) {
     const std::string& key = found.source ? found.source->key() : found.target->key();
     const char* const kind = KindOfDifference(found.source.has_value(), found.target.has_value());
@@ -50,6 +47,10 @@ std::string Mismatch(const migrate::Comparison& comparison, Differences expected
     if (entry && entry.mapped() == kind) continue;
     return absl::StrCat("reports ", storage::DescribeKey(key), " as ", kind,
                         ", but in the ledgers it is ", entry ? entry.mapped() : "equal");
+  }
+  if (comparison.differences() != count || comparison.listed.size() != count) {
+    return absl::StrCat("counts ", comparison.differences(), " differences and lists ",
+                        comparison.listed.size(), ", but the ledgers have ", count);
   }
   return "";
 }
