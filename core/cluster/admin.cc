@@ -6,6 +6,9 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
 #include "core/cluster/gateway.h"
+#include "core/cluster/live/commands.h"
+#include "core/cluster/live/driver.h"
+#include "core/cluster/live/side.h"
 #include "core/cluster/replica_scan.h"
 
 namespace graphdb::cluster {
@@ -36,6 +39,8 @@ constexpr Command kCommands[] = {
     {Request::kHold, Requires::kFormedCluster, &admin::Holds},
     {Request::kImport, Requires::kFormedCluster, &admin::Import},
     {Request::kScan, Requires::kFormedCluster, &admin::Scan},
+    {Request::kMigrate, Requires::kFormedCluster, &live::Migrate},
+    {Request::kMigrationLink, Requires::kFormedCluster, &live::ServeLink},
 };
 
 const Command* FindCommand(const Request& request) {
@@ -66,6 +71,13 @@ v1::ClientResponse Failed(const absl::Status& status) {
 
 }  // namespace
 
+Admin::Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
+             AdminHost& host)
+    : context_{options, env, identity, router, host},
+      driver_(std::make_unique<live::Driver>(context_)) {}
+
+Admin::~Admin() = default;
+
 Admin::Requires Admin::RequirementOf(const v1::AdminRequest& request) {
   const Command* const command = FindCommand(request);
   return command == nullptr ? Requires::kFormedCluster : command->requirement;
@@ -91,6 +103,7 @@ void Admin::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog back
 }
 
 void Admin::TickAsMetaLeader() {
+  driver_->EnsureRunning();
   if (ending_import_ || context_.host.Meta().copy().phase() != v1::COPY_ENDING) return;
   ending_import_ = true;
   Spawn(admin::EndDecidedImport(context_), [this](const absl::Status&) { ending_import_ = false; });
@@ -118,6 +131,8 @@ Task<admin::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
     co_return co_await admin::CompactOwnLog(context_);
   } else if (request.has_shard_map()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_shard_map(), admin::OwnShardMap(context_));
+  } else if (request.has_live()) {
+    response.set_live(co_await live::ServeAtDriver(*driver_, request.live()));
   } else if (request.has_question() && context_.options.answer_question != nullptr) {
     Completion<std::string> answered;
     context_.options.answer_question(request.question(), [answered](std::string answer) mutable {
@@ -161,7 +176,7 @@ Task<admin::NodeAnswer> Admin::Scan(v1::ReplicaScanRequest request) {
   ReplicaScan scan(context_.options, context_.env, context_.router, *group,
                    request.newest() ? kMaxTimestamp : ts);
   if (request.applied() == 0) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.SettleOnLeader());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.SettleOnLeader(request.copied()));
   } else {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.WaitApplied(LogIndex(request.applied())));
   }

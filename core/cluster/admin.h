@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,10 @@
 
 namespace graphdb::cluster {
 
+namespace live {
+class Driver;
+}
+
 class Admin {
  public:
   // How far the node must have come before a command can be answered.
@@ -20,8 +25,10 @@ class Admin {
   static Requires RequirementOf(const v1::AdminRequest& request);
 
   Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
-        AdminHost& host)
-      : context_{options, env, identity, router, host} {}
+        AdminHost& host);
+  ~Admin();
+
+  const admin::Context& context() const { return context_; }
 
   void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
   // A request of another node's job to this node.
@@ -39,6 +46,7 @@ class Admin {
   bool IsAwaited(Timestamp ts) const;
 
   const admin::Context context_;
+  const std::unique_ptr<live::Driver> driver_;
   std::map<Timestamp, Instant> awaited_;  // when that was said last
   // The running scans, by their encoded request, with the repeated requests that wait for them.
   std::map<std::string, std::vector<Completion<admin::NodeAnswer>>> scans_;

@@ -47,6 +47,12 @@ struct Gateway::Call {
 
 namespace {
 
+// Only the primary of a live migration can settle the earlier attempts of a retry.
+v1::ErrorReason RedirectReason(bool may_write, bool retry) {
+  if (!may_write) return v1::NOT_LEADER;
+  return retry ? v1::OUTCOME_UNKNOWN : v1::WRITES_DISABLED;
+}
+
 v1::ClientResponse TimeIsOver(uint32_t timeout_ms, bool may_write) {
   if (!may_write) {
     return ErrorResponse(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT,
@@ -85,6 +91,13 @@ Task<absl::Status> Gateway::Yield(std::shared_ptr<Call> call) {
   co_return absl::OkStatus();
 }
 
+bool Gateway::OnlyReads(const v1::ClientRequest& request) {
+  if (request.has_batch()) return txn::OnlyReads(request.batch());
+  if (!request.has_query()) return false;
+  const PlanOr plan = plans_.Get(request.query().text(), cypher::PrepareOptions());
+  return plan.ok() && !(*plan)->is_write();
+}
+
 void Gateway::Run(v1::ClientRequest request, Node::Reply reply) {
   if (running_ >= kRequestsInFlightMax) {
     // Not a limit of the request's own: a retry has to go on until a node settles it.
@@ -101,7 +114,10 @@ void Gateway::Run(v1::ClientRequest request, Node::Reply reply) {
       Duration::Milliseconds(timeout_ms), "client.timeout",
       [call, timeout_ms] { call->Answer(TimeIsOver(timeout_ms, call->may_write)); });
   ++running_;
-  auto done = [this, call](v1::ClientResponse response) {
+  auto done = [this, call, retry = request.retry()](v1::ClientResponse response) {
+    if (response.error().has_redirect()) {
+      response.mutable_error()->set_reason(RedirectReason(call->may_write, retry));
+    }
     --running_;
     env_.scheduler.Cancel(call->timer);
     call->Answer(std::move(response));

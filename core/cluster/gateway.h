@@ -35,6 +35,8 @@ class Gateway {
   Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
 
   void Run(v1::ClientRequest request, Node::Reply reply);
+  // False also for a statement that cannot be planned.
+  bool OnlyReads(const v1::ClientRequest& request);
   size_t running() const { return running_; }
   txn::TransactionManager& transactions() { return transactions_; }
 

@@ -20,6 +20,7 @@
 #include "core/cluster/group_host.h"
 #include "core/cluster/identity.h"
 #include "core/cluster/kv_guard.h"
+#include "core/cluster/live/client_entry.h"
 #include "core/cluster/membership.h"
 #include "core/cluster/meta_host.h"
 #include "core/cluster/node_beats.h"
@@ -134,6 +135,7 @@ class Node::Impl final : public PeerHandler,
   Router router_;
   Gateway gateway_;
   Admin admin_;
+  live::ClientEntry clients_;
 
   storage::AdjacencyCache adjacency_;
   raft::RecoveredLog recovered_;
@@ -166,6 +168,7 @@ Node::Impl::Impl(NodeOptions options, env::Env& env)
       router_(options_, env_, link_, *this),
       gateway_(options_, env_, router_),
       admin_(options_, env_, identity_, router_, *this),
+      clients_(admin_.context(), gateway_),
       adjacency_(options_.adjacency_cache_lists, options_.tuning.adjacency_list_edges_max) {}
 
 // ---- start -----------------------------------------------------------------
@@ -527,11 +530,8 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
                         absl::StrCat(identity_.node, " is shutting down; try another node")));
     return;
   }
-  if (!member_ || Group(kMetaGroup) == nullptr || forming || Map().empty()) {
-    reply(Forming());
-    return;
-  }
-  gateway_.Run(std::move(request), std::move(reply));
+  if (!member_ || !Group(kMetaGroup) || forming || Map().empty()) return reply(Forming());
+  clients_.Run(std::move(request), std::move(reply));
 }
 
 void Node::Impl::Drain(Duration limit, absl::AnyInvocable<void()> done) {

@@ -54,13 +54,14 @@ absl::StatusOr<bool> ReplicaScan::HasIntents() const {
   return !open.empty();
 }
 
-Task<absl::Status> ReplicaScan::SettleOnLeader() {
+Task<absl::Status> ReplicaScan::SettleOnLeader(bool copied) {
   // A read of nothing still raises the floor and waits for the pipeline (T3).
   v1::ShardRequest barrier;
   if (ts_ == kMaxTimestamp) {
     barrier.mutable_control();
   } else {
     barrier.mutable_read()->set_read_ts(ts_.value());
+    barrier.mutable_read()->set_copied(copied);
   }
   const absl::StatusOr<v1::ShardResponse> answer =
       co_await router_.Send(group_.group(), std::move(barrier));

@@ -40,7 +40,8 @@ class ReplicaScan {
   ReplicaScan(const NodeOptions& options, env::Env& env, Router& router, const GroupHost& group,
               Timestamp ts);
 
-  Task<absl::Status> SettleOnLeader();
+  // `copied` is as in ReadRequest.
+  Task<absl::Status> SettleOnLeader(bool copied);
   Task<absl::Status> WaitApplied(LogIndex index);
   // kCancelled as soon as nobody waits for it. `structure` is as in StatsRequest.
   Task<absl::StatusOr<v1::ShardStats>> Run(std::function<bool()> awaited, bool structure = false);

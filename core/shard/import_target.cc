@@ -43,6 +43,8 @@ absl::StatusOr<bool> ImportTarget::SetStep(const v1::SetImportStep& step) {
   if (std::pair(step.token(), step.step()) <= std::pair(import->token(), import->step())) {
     return step.token() == import->token();
   }
+  const bool migrates = state_->live().role().mode() != v1::LIVE_NONE;
+  if (migrates && step.step() != v1::IMPORT_END) return false;
   import->set_token(step.token());
   import->set_step(step.step());
   if (step.step() == v1::IMPORT_COPY) {

@@ -37,10 +37,15 @@ bool LiveSide::Accepts(const v1::SetLiveRole& set) const {
 }
 
 absl::StatusOr<bool> LiveSide::SetRole(const v1::SetLiveRole& set) {
-  const v1::LiveRole& wanted = set.role();
+  v1::LiveRole wanted = set.role();
   const bool same_migration = wanted.migration_id() == role().migration_id();
   if (same_migration && wanted.epoch() == role().epoch()) return true;
   if (!Accepts(set)) return false;
+  if (wanted.abandoned() && wanted.mode() == v1::LIVE_FENCED) {
+    // The shard stops as it is, so that its state tells whether it has unfinished copies.
+    if (role().mode() == v1::LIVE_FOLLOWER) wanted.set_mode(v1::LIVE_FOLLOWER);
+    wanted.set_stream(role().stream());
+  }
   v1::LiveShard* const live = state_->mutable_live();
   if (ServesClients(*state_) && !ServesClients(wanted.mode())) {
     // The closed timestamp was issued before this entry, so before the other side took over.
@@ -50,7 +55,7 @@ absl::StatusOr<bool> LiveSide::SetRole(const v1::SetLiveRole& set) {
     live->set_serves_from(std::max(live->serves_from(), set.serves_from()));
   }
   if (wanted.stream() != role().stream()) GRAPHDB_RETURN_IF_ERROR(ChangeStream(set));
-  *live->mutable_role() = wanted;
+  *live->mutable_role() = std::move(wanted);
   return true;
 }
 
@@ -58,6 +63,7 @@ absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
   GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
   v1::ChangeLogState* const log = state_->mutable_changes();
   holds.ReleaseStream(log);
+  if (state_->has_import()) state_->mutable_import()->clear_unreadable();
   // A digest stays valid only while every write updates it.
   const bool ends = set.role().stream() == 0;
   if (ends || set.base() == 0) state_->mutable_live()->clear_digest();
@@ -83,6 +89,7 @@ void LiveSide::BeginToFollow(uint64_t base) {
       }
     }
     live->clear_serves_to();
+    state_->mutable_import()->set_unreadable(!GRAPHDB_MUTANT("rule-M5.backfill-unreadable"));
   }
   // No version is above the base, so nothing was collected that a read at the base would see.
   state_->set_read_floor(std::min(state_->read_floor(), base));
@@ -93,8 +100,23 @@ void LiveSide::BeginToFollow(uint64_t base) {
   live->clear_collect_below();
 }
 
+void LiveSide::NoteProgress(const v1::ApplyCopy& copy) {
+  v1::LiveShard* const live = state_->mutable_live();
+  if (live->through() == 0 && copy.through() != 0) {
+    // The backfill has ended. It brought no version that only an earlier read would see.
+    state_->set_read_floor(std::max(state_->read_floor(), copy.through()));
+    state_->mutable_import()->clear_unreadable();
+  }
+  live->set_through(std::max(live->through(), copy.through()));
+  live->set_highest(std::max(live->highest(), live->through()));
+  live->set_collect_below(
+      std::max(live->collect_below(), std::min(copy.collect_below(), live->through())));
+  live->set_id_bound(std::max(live->id_bound(), copy.id_bound()));
+}
+
 absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
-  const bool current = role().mode() == v1::LIVE_FOLLOWER && copy.stream() == role().stream();
+  const bool current =
+      role().mode() == v1::LIVE_FOLLOWER && copy.stream() == role().stream() && !role().abandoned();
   if (copy.stream() == 0 || (!current && !GRAPHDB_MUTANT("rule-M4.stream-token"))) return false;
   bool owned = true;
   const absl::Status checked = ForEachVersion(copy.versions(), [&](const VersionView& version) {
@@ -102,6 +124,7 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
     return absl::OkStatus();
   });
   if (!checked.ok() || !owned) return false;
+  NoteProgress(copy);
   v1::LiveShard* const live = state_->mutable_live();
   LiveDigest digest(reader_, live->mutable_digest());
   GRAPHDB_RETURN_IF_ERROR(ForEachVersion(copy.versions(), [&](const VersionView& version) {
@@ -119,11 +142,6 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
     }
     return digest.NoteWrite(version);
   }));
-  live->set_through(std::max(live->through(), copy.through()));
-  live->set_highest(std::max(live->highest(), live->through()));
-  live->set_collect_below(
-      std::max(live->collect_below(), std::min(copy.collect_below(), live->through())));
-  live->set_id_bound(std::max(live->id_bound(), copy.id_bound()));
   const Timestamp age(std::max(copy.age(), live->highest()));
   GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, batch_));
   return true;
@@ -131,7 +149,7 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
 
 absl::StatusOr<bool> LiveSide::Close(const v1::CloseStream& close) {
   const bool leads = role().mode() == v1::LIVE_PRIMARY || role().mode() == v1::LIVE_FENCED;
-  if (!leads || close.stream() != role().stream()) return false;
+  if (!leads || close.stream() != role().stream() || role().abandoned()) return false;
   state_->set_closed(std::max(state_->closed(), close.close()));
   GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
   holds.AdvanceStream(close, state_->changes());

@@ -54,6 +54,7 @@ class LiveSide {
   bool Accepts(const v1::SetLiveRole& set) const;
   absl::Status ChangeStream(const v1::SetLiveRole& set);
   void BeginToFollow(uint64_t base);
+  void NoteProgress(const v1::ApplyCopy& copy);
 
   const ShardId shard_;
   const storage::SlotSet& slots_;

@@ -174,6 +174,9 @@ void ShardLeader::Impl::ServeCopiedRead(uint64_t id) {
   const Read read = std::move(found->second);
   reads_.erase(found);
   if (BelowReadFloor(read)) return RefuseTooOld(id);
+  if (state_.import.unreadable()) {
+    return Reply(id, v1::SHARD_IMPORTING, "the graph is being copied and cannot be read yet");
+  }
   absl::StatusOr<v1::ReadResponse> answer = ReadStored(read, read.ts);
   if (!answer.ok()) return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
   v1::ShardResponse response;

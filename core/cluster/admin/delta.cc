@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/file_stream.h"
 #include "core/cluster/admin/hold.h"
+#include "core/shard/live_side.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -144,6 +145,13 @@ JobResult WriteDelta(JobRef job, SnapshotHeader header) {
       [at = header.at](const auto& reply) { return reply.resolved() >= at.value(); };
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
                               co_await ControlUntil(job, close, resolved));
+  for (const v1::ShardControlReply& reply : replies) {
+    // The other side may be writing below the delta's timestamp.
+    if (!shard::ServesClients(reply.live().role().mode()) ||
+        header.at.value() < reply.live().serves_from()) {
+      co_return absl::UnavailableError("a live migration is changing its primary");
+    }
+  }
   header.delta = true;
   GRAPHDB_CO_ASSIGN_OR_RETURN(Backlog backlog, Plan(request, replies, &header));
   FileStream file(job);

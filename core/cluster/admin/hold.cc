@@ -77,8 +77,10 @@ std::shared_ptr<Hold> Hold::ForSnapshot(const Context& context) {
 std::shared_ptr<Hold> Hold::ForDelta(const Context& context) {
   return std::make_shared<Hold>(context, v1::HOLD_DELTA);
 }
-std::shared_ptr<Hold> Hold::ForReader(const Context& context) {
-  return std::make_shared<Hold>(context, v1::HOLD_READER);
+std::shared_ptr<Hold> Hold::ForReader(const Context& context, bool copied) {
+  auto hold = std::make_shared<Hold>(context, v1::HOLD_READER);
+  hold->copied_ = copied;
+  return hold;
 }
 
 std::shared_ptr<Hold> Hold::Adopt(const Context& context, std::string id) {
@@ -90,7 +92,7 @@ std::shared_ptr<Hold> Hold::Adopt(const Context& context, std::string id) {
 
 Task<absl::Status> Hold::TryToTake(Timestamp timestamp) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.router.GetTimestamp());
-  if (timestamp > now) {
+  if (timestamp > now && !copied_) {
     co_return absl::FailedPreconditionError(absl::StrCat(
         "timestamp ", timestamp.value(), " is in the future; the database is at ", now.value()));
   }

@@ -37,7 +37,8 @@ class Hold : public std::enable_shared_from_this<Hold> {
  public:
   static std::shared_ptr<Hold> ForSnapshot(const Context& context);
   static std::shared_ptr<Hold> ForDelta(const Context& context);
-  static std::shared_ptr<Hold> ForReader(const Context& context);
+  // With `copied`, its timestamp is one of the other side of a live migration.
+  static std::shared_ptr<Hold> ForReader(const Context& context, bool copied = false);
   // Takes over a hold that another job has left.
   static std::shared_ptr<Hold> Adopt(const Context& context, std::string id);
   Hold(const Context& context, v1::HoldKind kind);
@@ -67,6 +68,7 @@ class Hold : public std::enable_shared_from_this<Hold> {
 
   const Context& context_;
   v1::ShardHold hold_;
+  bool copied_ = false;
   bool stopped_ = false;
   env::TimerId timer_ = env::kNoTimer;
 };

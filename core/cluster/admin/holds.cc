@@ -3,6 +3,7 @@
 
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/live/follower_reads.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -29,14 +30,18 @@ Task<absl::StatusOr<v1::HoldList>> Release(const Context& context, std::string i
 
 // The client renews the hold. Below cluster version 2 it gets a timestamp without a hold.
 Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timestamp) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
-  if (timestamp == Timestamp()) timestamp = now;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const live::ReadPoint now, co_await live::Present(context));
+  if (timestamp == Timestamp()) timestamp = now.ts;
+  if (now.copied && timestamp > now.ts) {
+    co_return absl::UnavailableError("the follower has not applied that timestamp yet");
+  }
   v1::HoldList list;
   v1::HoldInfo* const info = list.add_holds();
   info->set_kind(v1::HOLD_READER);
   info->set_timestamp(timestamp.value());
+  info->set_copied(now.copied);
   if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) co_return list;
-  const std::shared_ptr<Hold> hold = Hold::ForReader(context);
+  const std::shared_ptr<Hold> hold = Hold::ForReader(context, now.copied);
   const absl::Status taken = co_await hold->Take(timestamp);
   hold->StopRenewing();
   if (!taken.ok()) co_return taken;

@@ -15,6 +15,8 @@
 #include "core/cluster/admin/range_read.h"
 #include "core/cluster/admin/shard_control.h"
 #include "core/cluster/admin/stats.h"
+#include "core/cluster/live/follower_reads.h"
+#include "core/cluster/live/route.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::admin {
@@ -171,6 +173,10 @@ Task<absl::StatusOr<ImportPlan>> Preview(JobRef job, v1::CopyState copy) {
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
                               co_await ControlAll(job->context, nothing));
+  for (const v1::ShardControlReply& reply : replies) {
+    if (reply.live().role().mode() == v1::LIVE_NONE) continue;
+    co_return absl::UnavailableError("a live migration is starting or ending");
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
   co_return PlanImport(copy, target, job->request.import().begin());
 }
@@ -196,6 +202,9 @@ Progress Begin(JobRef job) {
   const Context& context = job->context;
   const uint64_t run = job->request.import().run();
   GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(job->request.import().begin()));
+  if (live::OwnRole(context).role() != v1::MigrationRoute::NONE) {
+    co_return co_await live::ImportByFollowing(job);
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
   bool took_over = false;
   absl::Status refusal;

@@ -35,7 +35,7 @@ bool IsBound(storage::Tag tag, absl::string_view key) {
 }
 
 Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::ReadRequest read,
-                                                   storage::KeyRange* range) {
+                                                   storage::KeyRange* range, uint32_t limit) {
   const shard::ShardMap& map = context.router.map();
   if (map.empty()) co_return absl::UnavailableError("this node does not know the shard map yet");
   const Slot slot = storage::SlotOfKey(range->begin);
@@ -47,7 +47,7 @@ Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::R
     end = std::min(end, storage::LogicalRange(tag, {span.first, span.last}).end);
   }
   v1::ReadRange* const wanted = read.add_ranges();
-  wanted->set_limit(context.options.snapshot_page_entries);
+  wanted->set_limit(limit != 0 ? limit : context.options.snapshot_page_entries);
   wanted->mutable_range()->set_begin(range->begin);
   wanted->mutable_range()->set_end(end);
   const uint64_t timestamp = read.read_ts();

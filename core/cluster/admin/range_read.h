@@ -16,7 +16,8 @@ bool IsBound(storage::Tag tag, absl::string_view key);
 
 // Reads from the beginning of `*range` with the timestamp and flags of `read`, and advances
 // `range->begin` past the page. The range is finished when it is empty. Requires valid bounds.
+// Without a limit, a page has as many entries as one of a snapshot.
 Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::ReadRequest read,
-                                                   storage::KeyRange* range);
+                                                   storage::KeyRange* range, uint32_t limit = 0);
 
 }  // namespace graphdb::cluster::admin

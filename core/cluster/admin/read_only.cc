@@ -4,6 +4,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/shard_control.h"
+#include "core/cluster/live/leave.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -27,6 +28,10 @@ uint64_t CommonTimestamp(const ControlReplies& replies) {
 JobResult ReadOnly(JobRef job) {
   const Context& context = job->context;
   const bool enable = job->request.read_only().enable();
+  if (!job->request.read_only().arbiter_lost().empty()) {
+    if (enable) co_return absl::InvalidArgumentError("arbiter_lost is only for `readonly disable`");
+    co_return co_await live::LeaveMigration(job);
+  }
   // A later command gets a higher epoch, so it wins on every shard whatever the order of arrival.
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp epoch, co_await context.router.GetTimestamp());
   GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
@@ -42,7 +47,10 @@ JobResult ReadOnly(JobRef job) {
   v1::ClientResponse response;
   v1::ReadOnlyState* const state = response.mutable_admin()->mutable_read_only();
   state->set_num_shards(context.options.num_shards);
-  if (!enable) co_return response;
+  if (!enable) {
+    state->set_note(live::WhyWritesAreRefused(replies));
+    co_return response;
+  }
   state->set_shards_read_only(context.options.num_shards);
   state->set_fence_timestamp(CommonTimestamp(replies));
   if (state->fence_timestamp() != 0) co_return response;

@@ -19,6 +19,7 @@ JobResult Scan(JobRef job) {
   v1::ReadRequest read;
   read.set_read_ts(request.timestamp());
   read.set_plain_scan(true);
+  read.set_copied(request.copied());
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ReadRangeResult found,
                               co_await ReadPage(job->context, std::move(read), &range));
   v1::ClientResponse response;

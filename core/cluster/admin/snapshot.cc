@@ -12,6 +12,7 @@
 #include "core/cluster/admin/file_stream.h"
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/live/route.h"
 #include "core/cluster/snapshot_source.h"
 
 namespace graphdb::cluster::admin {
@@ -127,6 +128,11 @@ JobResult Snapshot(JobRef job) {
   }
   if (request.incremental() && !request.resume_id().empty()) {
     co_return absl::InvalidArgumentError("only a full export can be resumed");
+  }
+  if (live::OwnRole(job->context).role() == v1::MigrationRoute::FOLLOWER) {
+    co_return absl::FailedPreconditionError(
+        "this database is not the primary of its live migration; take the snapshot or export from "
+        "the primary, which `graphdb-cli cluster status` names");
   }
   Plan plan;
   absl::StatusOr<v1::ClientResponse> last = co_await PlanAndWrite(job, &plan);

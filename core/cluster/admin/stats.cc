@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/live/follower_reads.h"
 #include "core/cluster/replica_scan.h"
 
 namespace graphdb::cluster::admin {
@@ -168,7 +169,7 @@ Hash128 Sum(const v1::Stats& stats, const std::string& (v1::ShardStats::*digest)
   return total;
 }
 
-Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestamp ts) {
+Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestamp ts, bool copied) {
   v1::Stats stats;
   stats.set_timestamp(ts.value());
   stats.set_replicas_equal(scope.all_replicas);
@@ -181,6 +182,7 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestam
     scan.set_timestamp(ts.value());
     scan.set_structure(scope.structure);
     scan.set_newest(scope.newest);
+    scan.set_copied(copied);
     const absl::StatusOr<v1::ShardStats> leader = co_await ScanLeader(job, scan);
     if (leader.ok()) {
       stats.set_nodes(stats.nodes() + leader->nodes());
@@ -208,11 +210,10 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestam
 }  // namespace
 
 Task<absl::StatusOr<v1::Stats>> ScanReplicas(JobRef job, ScanScope scope) {
-  const absl::StatusOr<Timestamp> ts = co_await job->context.router.GetTimestamp();
-  if (!ts.ok()) co_return absl::UnavailableError(ts.status().message());
-  const std::shared_ptr<Hold> hold = Hold::ForReader(job->context);
-  if (!scope.newest) hold->TakeIfSlow(*ts);
-  absl::StatusOr<v1::Stats> stats = co_await ScanShards(job, scope, *ts);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const live::ReadPoint at, co_await live::Present(job->context));
+  const std::shared_ptr<Hold> hold = Hold::ForReader(job->context, at.copied);
+  if (!scope.newest) hold->TakeIfSlow(at.ts);
+  absl::StatusOr<v1::Stats> stats = co_await ScanShards(job, scope, at.ts, at.copied);
   hold->ReleaseInBackground();
   co_return stats;
 }

@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/member_names.h"
+#include "core/cluster/live/route.h"
 #include "core/cluster/membership.h"
 #include "core/cluster/shard_host.h"
 
@@ -114,6 +115,8 @@ JobResult ClusterStatus(JobRef job) {
   status->set_preferred_leaders(preferred);
   status->set_cluster_version(context.host.Meta().cluster_version());
   SummarizeFences(status);
+  v1::MigrationRoute route = live::OwnRoute(context);
+  if (route.role() != v1::MigrationRoute::NONE) *status->mutable_migration() = std::move(route);
   DescribeOrigin(context.host.Meta().copy(), status);
   co_return response;
 }

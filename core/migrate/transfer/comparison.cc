@@ -27,6 +27,14 @@ class Side {
     return absl::OkStatus();
   }
 
+  // Empty unless the database is a side of a live migration.
+  absl::StatusOr<std::string> MigrationId() {
+    v1::AdminRequest request;
+    request.mutable_cluster_status();
+    GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, call_(std::move(request)));
+    return response.cluster_status().migration().migration_id();
+  }
+
   // A hold that cannot be released ends with its lease.
   void Close() {
     if (hold_.id().empty()) return;
@@ -60,15 +68,18 @@ class Side {
   }
 
   uint64_t timestamp() const { return hold_.timestamp(); }
+  bool follows() const { return hold_.copied(); }
   double done() const { return page_.done(); }
 
   std::function<absl::Status()> after_page;
+  bool copied = false;  // as in ScanRequest
 
  private:
   absl::Status Fetch() {
     v1::AdminRequest request;
     v1::ScanRequest* const scan = request.mutable_scan();
     scan->set_timestamp(hold_.timestamp());
+    scan->set_copied(copied);
     scan->set_relationships(relationships_);
     scan->set_cursor(page_.next());
     if (options_.sample_rate < 1) {
@@ -142,6 +153,25 @@ absl::Status Merge(Side* source, Side* target, bool relationships, const Compari
   }
 }
 
+// The follower of a live migration determines the timestamp of both sides, so that writes during
+// the comparison cause no differences.
+absl::Status OpenBoth(Side* source, Side* target, uint64_t source_timestamp) {
+  GRAPHDB_RETURN_IF_ERROR(source->Open(source_timestamp));
+  GRAPHDB_RETURN_IF_ERROR(target->Open(0));
+  source->copied = source->follows();
+  target->copied = target->follows();
+  if (source->follows() == target->follows() || source_timestamp != 0) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string source_migration, source->MigrationId());
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string target_migration, target->MigrationId());
+  if (source_migration != target_migration) return absl::OkStatus();
+  Side* const primary = source->follows() ? target : source;
+  const Side* const follower = source->follows() ? source : target;
+  if (GRAPHDB_MUTANT("prop-P30.same-timestamp")) return absl::OkStatus();
+  primary->Close();
+  primary->copied = true;
+  return primary->Open(follower->timestamp());
+}
+
 }  // namespace
 
 absl::StatusOr<Comparison> CompareGraphs(const AdminCall& source, const AdminCall& target,
@@ -149,8 +179,7 @@ absl::StatusOr<Comparison> CompareGraphs(const AdminCall& source, const AdminCal
   Side left(source, options);
   Side right(target, options);
   Comparison result;
-  absl::Status status = left.Open(options.source_timestamp);
-  if (status.ok()) status = right.Open(0);
+  absl::Status status = OpenBoth(&left, &right, options.source_timestamp);
   if (status.ok()) status = Merge(&left, &right, false, options, &result);
   if (status.ok()) status = Merge(&left, &right, true, options, &result);
   left.Close();

@@ -21,8 +21,8 @@
 namespace graphdb::migrate {
 
 struct ComparisonOptions {
-  // The source's timestamp to compare at. 0: its present state. The target is always read in its
-  // present state.
+  // The source's timestamp to compare at. 0: its present state. The target is read in its
+  // present state. With 0, the two sides of a live migration are read at one recent timestamp.
   uint64_t source_timestamp = 0;
   double sample_rate = 1;  // above 0; the share of elements that is compared
   uint64_t sample_salt = 0;

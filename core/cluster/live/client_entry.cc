@@ -1,0 +1,251 @@
+#include "core/cluster/live/client_entry.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/cover.h"
+#include "core/base/hash128.h"
+#include "core/cluster/live/commands.h"
+#include "core/cluster/live/follower_reads.h"
+#include "core/cluster/live/link.h"
+#include "core/cluster/live/route.h"
+#include "core/graph/element_digest.h"
+
+namespace graphdb::cluster::live {
+namespace {
+
+constexpr uint32_t kCompareOneInDefault = 100;
+constexpr int kComparisonsMax = 16;  // running at once
+constexpr Duration kReportEvery = Duration::Milliseconds(200);
+
+// The order of rows depends on the number of shards, so a statement with one of these words may
+// rightly have two results.
+constexpr absl::string_view kUnrepeatable[] = {"rand", "limit", "skip",     "collect",   "sum",
+                                               "avg",  "stdev", "shortest", "percentile"};
+
+bool IsRepeatable(const v1::ClientRequest& request) {
+  const std::string text = absl::AsciiStrToLower(request.query().text());
+  return std::none_of(std::begin(kUnrepeatable), std::end(kUnrepeatable),
+                      [&text](absl::string_view word) { return absl::StrContains(text, word); });
+}
+
+// Independent of the order of rows and of their division into responses.
+void AddResult(const v1::ClientResponse& response, Hash128* sum) {
+  for (const v1::Row& row : response.rows().rows()) {
+    sum->Add(KeyedHash128(graph::kDefaultDigestKey, row.SerializeAsString()));
+  }
+  if (!response.has_batch()) return;
+  sum->Add(KeyedHash128(graph::kDefaultDigestKey, response.batch().SerializeAsString()));
+}
+
+// Whether the error says nothing about the request itself.
+bool IsTransient(const v1::ErrorInfo& error) {
+  return error.has_redirect() || error.reason() == v1::CONFLICT ||
+         error.reason() == v1::UNAVAILABLE_SHARD;
+}
+
+v1::ClientResponse TryAgain(v1::Redirect::Kind kind, const v1::LiveState& state, bool retry,
+                            std::string message) {
+  v1::ClientResponse response =
+      ErrorResponse(absl::StatusCode::kUnavailable,
+                    retry ? v1::OUTCOME_UNKNOWN : v1::UNAVAILABLE_SHARD, std::move(message));
+  response.mutable_error()->mutable_redirect()->set_kind(kind);
+  response.mutable_error()->mutable_redirect()->set_migration_id(state.migration_id());
+  return response;
+}
+
+void Explain(const v1::MigrationRoute& route, v1::ErrorInfo* error) {
+  v1::Redirect* const redirect = error->mutable_redirect();
+  redirect->set_migration_id(route.migration_id());
+  *redirect->mutable_addresses() = route.other_side();
+  const bool unknown = error->reason() == v1::OUTCOME_UNKNOWN;
+  if (route.role() != v1::MigrationRoute::FOLLOWER || route.cluster_is_primary() ||
+      route.other_side().empty()) {
+    redirect->set_kind(v1::Redirect::PAUSED);
+    if (!unknown) error->set_reason(v1::UNAVAILABLE_SHARD);
+    error->set_message("a live migration is switching its primary; try again");
+    return;
+  }
+  redirect->set_kind(v1::Redirect::MOVED);
+  error->set_leader_hint(route.other_side(0));
+  const std::string other = absl::StrJoin(route.other_side(), ",");
+  if (route.phase() == v1::MIGRATION_NONE) {
+    error->set_message(absl::StrCat("this database has been migrated; connect to ", other));
+  } else if (route.phase() == v1::MIGRATION_ABORTED) {
+    error->set_message(absl::StrCat("this cluster's migration was aborted; connect to ", other));
+  } else {
+    error->set_message(
+        absl::StrCat("this cluster is a shadow and refuses writes; the primary is at ", other));
+  }
+  if (error->reason() == v1::WRITES_DISABLED) {
+    error->set_code(static_cast<int32_t>(absl::StatusCode::kFailedPrecondition));
+  }
+}
+
+}  // namespace
+
+class ClientEntry::Impl {
+ public:
+  Impl(const Context& context, Gateway& gateway)
+      : context_(context), gateway_(gateway), store_(context), link_(context) {}
+
+  void Run(v1::ClientRequest request, Node::Reply reply);
+
+ private:
+  // Each returns the last response, and passes the others to `reply`.
+  Task<v1::ClientResponse> ShiftedRead(v1::ClientRequest request, Node::Reply* reply);
+  Task<v1::ClientResponse> ReadAtPrimary(v1::ClientRequest request, Node::Reply* reply);
+  Task<bool> Compare(v1::ClientRequest request, Hash128 own_result, uint64_t stream);
+  void ReportLater();
+
+  const Context& context_;
+  Gateway& gateway_;
+  StateStore store_;
+  Link link_;
+  uint64_t reads_ = 0;
+  int comparing_ = 0;
+  v1::ComparedReads unreported_;
+  bool reporting_ = false;
+};
+
+void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply) {
+  const v1::LiveState& state = store_.Known();
+  const std::string& meant = request.routing().migration_id();
+  const bool aborted = state.phase() == v1::MIGRATION_ABORTED;
+  if (!meant.empty() && (meant != state.migration_id() || aborted)) {
+    reply(TryAgain(v1::Redirect::MOVED, state, request.retry(),
+                   "this cluster is not part of that migration"));
+    return;
+  }
+  const bool follows = IsActive(state) && !state.cluster_is_primary();
+  if (follows && request.routing().read_at() == 0 && gateway_.OnlyReads(request)) {
+    const auto shared = std::make_shared<Node::Reply>(std::move(reply));
+    Spawn(ShiftedRead(std::move(request), shared.get()),
+          [shared](v1::ClientResponse last) { (*shared)(std::move(last)); });
+    return;
+  }
+  gateway_.Run(std::move(request),
+               [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
+                 if (response.error().has_redirect()) {
+                   Explain(OwnRoute(context_), response.mutable_error());
+                 }
+                 reply(std::move(response));
+               });
+}
+
+Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest request,
+                                                        Node::Reply* reply) {
+  const uint64_t stream = store_.Known().stream().id();
+  const uint32_t one_in = store_.Known().compare_one_in();
+  Timestamp fresh;
+  if (!IsSuspect(store_.Known())) fresh = co_await FreshTimestamp(context_);
+  if (fresh == Timestamp()) co_return co_await ReadAtPrimary(std::move(request), reply);
+  const bool compares = reads_++ % (one_in == 0 ? kCompareOneInDefault : one_in) == 0 &&
+                        comparing_ < kComparisonsMax && IsRepeatable(request);
+  v1::ClientRequest at_fresh = request;
+  at_fresh.clear_routing();
+  at_fresh.mutable_routing()->set_read_at(fresh.value());
+  Hash128 result;
+  Completion<v1::ClientResponse> ended;
+  // The gateway sends no rows before the whole statement has succeeded.
+  gateway_.Run(at_fresh, [&result, compares, reply, ended](v1::ClientResponse response) mutable {
+    if (compares) AddResult(response, &result);
+    if (response.last()) return ended.Resolve(std::move(response));
+    (*reply)(std::move(response));
+  });
+  v1::ClientResponse last = co_await ended;
+  if (IsTransient(last.error())) co_return co_await ReadAtPrimary(std::move(request), reply);
+  GRAPHDB_COVER("live.read_shifted");
+  if (compares && last.error().code() == 0) {
+    ++comparing_;
+    Spawn(Compare(std::move(at_fresh), result, stream), [this](bool) { --comparing_; });
+  }
+  co_return last;
+}
+
+Task<v1::ClientResponse> ClientEntry::Impl::ReadAtPrimary(v1::ClientRequest request,
+                                                          Node::Reply* reply) {
+  if (request.routing().shadow_only()) {
+    co_return TryAgain(v1::Redirect::LAGGING, store_.Known(), false,
+                       "the shadow cannot serve this read now; ask the primary");
+  }
+  GRAPHDB_COVER("live.read_passed_to_primary");
+  request.clear_routing();
+  request.mutable_routing()->set_shadow_only(true);
+  request.set_timeout_ms(std::min(request.timeout_ms(), kTimeoutMsMax));
+  v1::ClientResponse last;
+  const Link::OnResponse pass = [&last, reply](v1::ClientResponse response) {
+    if (response.last()) {
+      last = std::move(response);
+    } else {
+      (*reply)(std::move(response));
+    }
+  };
+  const absl::Status status =
+      co_await link_.Forward(store_.Known().source(), std::move(request), pass);
+  if (!status.ok()) {
+    co_return ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
+                            std::string(status.message()));
+  }
+  if (!last.error().has_redirect()) co_return last;
+  co_return TryAgain(v1::Redirect::PAUSED, store_.Known(), false,
+                     "a live migration is switching its primary; try again");
+}
+
+Task<bool> ClientEntry::Impl::Compare(v1::ClientRequest request, Hash128 own_result,
+                                      uint64_t stream) {
+  const uint64_t timestamp = request.routing().read_at();
+  Hash128 result;
+  bool failed = false;
+  const Link::OnResponse add = [&](const v1::ClientResponse& response) {
+    failed = response.error().code() != 0;
+    AddResult(response, &result);
+  };
+  const absl::Status status =
+      co_await link_.Forward(store_.Known().source(), std::move(request), add);
+  if (!status.ok() || failed) co_return false;
+  if (unreported_.stream() != stream) unreported_.Clear();
+  unreported_.set_stream(stream);
+  unreported_.set_reads(unreported_.reads() + 1);
+  if (result != own_result) {
+    unreported_.set_mismatches(unreported_.mismatches() + 1);
+    context_.env.log.Log(
+        env::LogLevel::kError, "migration",
+        absl::StrCat("a read at timestamp ", timestamp, " had different results on the two sides"));
+  }
+  ReportLater();
+  co_return true;
+}
+
+void ClientEntry::Impl::ReportLater() {
+  if (std::exchange(reporting_, true)) return;
+  context_.env.scheduler.After(kReportEvery, "live.report", [this] {
+    v1::DriverRequest request;
+    *request.mutable_compared() = std::exchange(unreported_, {});
+    Spawn(AskDriver(context_, request, kReportEvery * 5),
+          [this, sent = request.compared()](const absl::StatusOr<v1::DriverReply>& reply) {
+            reporting_ = false;
+            // A mismatch must not get lost; counting it twice does no harm.
+            if (!reply.ok() && sent.mismatches() != 0 && unreported_.mismatches() == 0) {
+              unreported_ = sent;
+            }
+            if (unreported_.reads() != 0) ReportLater();
+          });
+  });
+}
+
+ClientEntry::ClientEntry(const admin::Context& context, Gateway& gateway)
+    : impl_(std::make_unique<Impl>(context, gateway)) {}
+ClientEntry::~ClientEntry() = default;
+
+void ClientEntry::Run(v1::ClientRequest request, Node::Reply reply) {
+  impl_->Run(std::move(request), std::move(reply));
+}
+
+}  // namespace graphdb::cluster::live

@@ -1,0 +1,26 @@
+// ClientEntry: passes a client's query or batch to the gateway, and adds what a live migration
+// needs: the follower's shifted reads (rule M5), and refusals that name the other side.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <memory>
+
+#include "core/cluster/admin/context.h"
+#include "core/cluster/gateway.h"
+
+namespace graphdb::cluster::live {
+
+class ClientEntry {
+ public:
+  ClientEntry(const admin::Context& context, Gateway& gateway);
+  ~ClientEntry();
+
+  void Run(v1::ClientRequest request, Node::Reply reply);
+
+ private:
+  class Impl;
+  const std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace graphdb::cluster::live

@@ -1,0 +1,110 @@
+#include "core/cluster/live/link.h"
+
+#include <google/protobuf/io/coded_stream.h>
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/cluster/gateway.h"
+
+namespace graphdb::cluster::live {
+namespace {
+
+constexpr uint32_t kCallTimeoutMs = 3'000;
+constexpr Duration kWayBack = Duration::Milliseconds(200);
+// Half of what a server accepts in a request.
+constexpr size_t kApplyBytesMax = 4u << 20;
+// A statement may return values that are nested far deeper than protobuf's default limit.
+constexpr int kMessageDepthMax = 1700;
+
+bool Parse(const std::string& bytes, v1::ClientResponse* response) {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const uint8_t*>(bytes.data()),
+                                            static_cast<int>(bytes.size()));
+  in.SetRecursionLimit(kMessageDepthMax);
+  return response->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
+}
+
+env::RemoteCall::Method MethodOf(const v1::ClientRequest& request) {
+  if (request.has_admin()) return env::RemoteCall::Method::kAdmin;
+  return request.has_batch() ? env::RemoteCall::Method::kBatch : env::RemoteCall::Method::kQuery;
+}
+
+}  // namespace
+
+Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest request,
+                                 OnResponse on_response) {
+  const std::vector<std::string> choices = SplitAddresses(addresses);
+  if (context_.env.remote == nullptr || choices.empty()) {
+    co_return absl::FailedPreconditionError("this program cannot call another database");
+  }
+  const size_t chosen = address_;
+  const std::string& address = choices[chosen % choices.size()];
+  const uint32_t timeout_ms = request.timeout_ms() == 0 ? kDefaultTimeoutMs : request.timeout_ms();
+  Completion<absl::Status> ended;
+  absl::Status decoded;
+  bool unavailable = false;
+  env::RemoteCall call;
+  call.address = address;
+  call.method = MethodOf(request);
+  call.request = request.SerializeAsString();
+  call.timeout = Duration::Milliseconds(timeout_ms) + kWayBack;
+  call.on_response = [&](const std::string& bytes) {
+    v1::ClientResponse response;
+    if (!Parse(bytes, &response)) decoded = absl::DataLossError("cannot decode its response");
+    unavailable = response.error().code() == static_cast<int>(absl::StatusCode::kUnavailable);
+    if (decoded.ok()) on_response(std::move(response));
+  };
+  call.on_end = [ended](absl::Status status, bool) mutable { ended.Resolve(std::move(status)); };
+  context_.env.remote->Call(std::move(call));
+  absl::Status status = co_await ended;
+  status.Update(decoded);
+  if (!status.ok() || unavailable) address_ = chosen + 1;
+  if (status.ok()) co_return status;
+  co_return absl::UnavailableError(
+      absl::StrCat("cannot reach the source at ", address, ": ", status.message()));
+}
+
+SideResult Link::Call(SourceName source, Side side, v1::SideRequest request) {
+  if (side == Side::kCluster) {
+    request.set_cluster_id(absl::BytesToHexString(context_.identity.cluster_id));
+    admin::Caller caller;
+    caller.end = context_.env.clock.Monotonic() + Duration::Milliseconds(kCallTimeoutMs);
+    const auto job =
+        std::make_shared<admin::Job>(admin::Job{context_, v1::AdminRequest(), std::move(caller)});
+    co_return co_await ServeSide(job, std::move(request));
+  }
+  request.set_cluster_id(source.cluster_id);
+  v1::ClientRequest wrapped;
+  wrapped.set_timeout_ms(kCallTimeoutMs);
+  wrapped.mutable_admin()->set_migration_link(request.SerializeAsString());
+  v1::ClientResponse last;
+  const OnResponse keep = [&last](v1::ClientResponse response) { last = std::move(response); };
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Forward(source.addresses, std::move(wrapped), keep));
+  if (last.error().code() != 0) {
+    co_return absl::Status(static_cast<absl::StatusCode>(last.error().code()),
+                           absl::StrCat("the source reports: ", last.error().message()));
+  }
+  v1::SideReply reply;
+  if (!last.admin().has_migration_link() || !reply.ParseFromString(last.admin().migration_link())) {
+    co_return absl::InvalidArgumentError("the source does not answer migration calls");
+  }
+  co_return reply;
+}
+
+SideResult Link::Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> parts,
+                              SplitCopy(std::move(copy), kApplyBytesMax));
+  v1::SideReply reply;
+  for (size_t i = 0; i < parts.size() && !reply.refused(); ++i) {
+    v1::SideRequest request;
+    *request.mutable_apply() = std::move(parts[i]);
+    request.set_every_shard(every_shard && i + 1 == parts.size());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(reply, co_await Call(source, side, std::move(request)));
+  }
+  co_return reply;
+}
+
+}  // namespace graphdb::cluster::live

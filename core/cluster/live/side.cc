@@ -1,0 +1,276 @@
+#include "core/cluster/live/side.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/cluster/admin/hold.h"
+#include "core/cluster/live/side_changes.h"
+#include "core/shard/import_target.h"
+#include "core/shard/live_digest.h"
+#include "core/shard/live_side.h"
+#include "core/shard/packed_versions.h"
+#include "core/storage/slots.h"
+
+namespace graphdb::cluster::live {
+namespace {
+
+using admin::Context;
+using admin::ControlReplies;
+using admin::JobRef;
+
+constexpr size_t kEntryBytesMax = 1u << 20;
+// Leaves the oracle room above any copied timestamp.
+constexpr uint64_t kTimestampMax = uint64_t{1} << 62;
+
+void AddHold(const v1::ShardControlReply& shard, v1::SideState* state) {
+  const auto hold = std::find_if(shard.holds().begin(), shard.holds().end(),
+                                 [](const auto& one) { return one.kind() == v1::HOLD_MIGRATION; });
+  const bool found = hold != shard.holds().end();
+  state->mutable_hold()->add_next(found ? hold->first_change() : 0);
+  state->mutable_hold()->add_bytes(found ? hold->bytes_at_start() : 0);
+  if (!found) state->set_hold_lost("the hold that kept them was released or has expired");
+  if (found && hold->over_budget()) state->set_hold_lost("they exceeded holds.budget");
+}
+
+SideResult Describe(const Context& context, uint64_t covering) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                              co_await admin::ControlAll(context, nothing));
+  v1::SideReply reply = Summarize(context, replies);
+  for (const admin::HoldView& hold : admin::MergeHolds(replies)) {
+    const v1::HoldInfo& info = hold.info;
+    if (info.keeps_changes() && info.lost().empty() && info.timestamp() != 0 &&
+        info.timestamp() <= covering) {
+      reply.set_covering_hold(info.id());
+    }
+  }
+  co_return reply;
+}
+
+SideResult Assign(JobRef job, v1::AssignRole assign) {
+  const Context& context = job->context;
+  v1::ShardControl control;
+  v1::SetLiveRole& set = *control.mutable_live_role();
+  set = assign.set();
+  set.mutable_hold()->set_budget_bytes(context.options.holds.budget_bytes /
+                                       context.options.num_shards);
+  set.mutable_hold()->set_created_unix_ms(context.env.clock.WallUnixMilliseconds());
+  const v1::LiveMode mode = set.role().mode();
+  if (shard::ServesClients(mode) && assign.timestamp_bound() != 0) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        const Timestamp above,
+        co_await RaiseAllocators(context, assign.timestamp_bound(), assign.id_bound()));
+    set.set_serves_from(above.value());
+  }
+  // A transaction that was prepared on all its shards before they stopped serving may still commit.
+  const std::function<bool(const v1::ShardControlReply&)> settled = [mode](const auto& shard) {
+    return shard::ServesClients(mode) || admin::NothingPrepared(shard) ||
+           GRAPHDB_MUTANT("rule-M3.fence-drains");
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                              co_await admin::ControlUntil(job, control, settled));
+  v1::SideReply reply = Summarize(context, replies);
+  if (reply.refused()) co_return reply;
+  if (mode == v1::LIVE_FENCED && !set.role().abandoned()) {
+    co_return co_await ReadLastChanges(context, replies, assign.from());
+  }
+  if (mode == v1::LIVE_PRIMARY && set.base() == 0) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
+    reply.set_timestamp(now.value());
+  }
+  if (mode == v1::LIVE_FOLLOWER && set.base() == 0) {
+    // The floors may stem from an earlier source, whose timestamps this oracle has not passed.
+    uint64_t highest = 0;
+    for (const auto& shard : replies) highest = std::max(highest, shard.live().highest());
+    if (highest != 0) {
+      GRAPHDB_CO_RETURN_IF_ERROR((co_await RaiseAllocators(context, highest, 0)).status());
+    }
+  }
+  co_return reply;
+}
+
+// A retry asks every shard, so one shard is enough for a result. A late attempt may write to any
+// shard, so each needs the fences and marks.
+absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::ApplyCopy copy) {
+  const std::string versions = std::move(*copy.mutable_versions());
+  const auto retries = std::move(*copy.mutable_retries());
+  copy.clear_versions();
+  copy.clear_retries();
+  std::vector<v1::ApplyCopy> copies(context.options.num_shards, copy);
+  const shard::ShardMap& map = context.router.map();
+  if (map.empty()) return absl::UnavailableError("this node does not know the shard map yet");
+  GRAPHDB_RETURN_IF_ERROR(shard::ForEachVersion(versions, [&](const shard::VersionView& version) {
+    const ShardId shard = map.ShardOf(storage::SlotOfKey(version.key));
+    shard::PackVersion(version, copies[shard.value()].mutable_versions());
+    return absl::OkStatus();
+  }));
+  for (const v1::RetryRecord& retry : retries) {
+    if (retry.kind() == v1::RetryRecord::COMMITTED) {
+      *copies[storage::MixId(retry.session()) % copies.size()].add_retries() = retry;
+      continue;
+    }
+    for (v1::ApplyCopy& one : copies) *one.add_retries() = retry;
+  }
+  return copies;
+}
+
+SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
+  if (copy.through() > kTimestampMax) co_return absl::InvalidArgumentError("through is too large");
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> copies, ByShard(context, std::move(copy)));
+  admin::ShardControls controls;
+  std::vector<ShardId> shards;
+  for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
+    if (!every_shard && copies[shard].versions().empty() && copies[shard].retries().empty()) {
+      continue;
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> parts,
+                                SplitCopy(std::move(copies[shard]), kEntryBytesMax));
+    for (v1::ApplyCopy& part : parts) {
+      shards.emplace_back(shard);
+      controls.emplace_back(shards.back(), v1::ShardControl());
+      *controls.back().second.mutable_apply_copy() = std::move(part);
+    }
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
+                              co_await admin::Control(context, std::move(controls)));
+  const bool refused = admin::AnyRefused(replies);
+  ControlReplies last;  // of each shard
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (i == 0 || shards[i] != shards[i - 1]) last.emplace_back();
+    if (replies[i].applied_index() > last.back().applied_index()) last.back().Swap(&replies[i]);
+  }
+  v1::SideReply reply = Summarize(context, last);
+  reply.set_refused(refused);
+  co_return reply;
+}
+
+SideResult ExtendDigest(const Context& context, v1::DigestStep step) {
+  v1::ShardControl control;
+  *control.mutable_digest_step() = step;
+  control.mutable_digest_step()->set_entries_max(
+      std::min(step.entries_max(), context.options.live.digest_keys));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                              co_await admin::ControlAll(context, std::move(control)));
+  co_return Summarize(context, replies);
+}
+
+}  // namespace
+
+v1::SideReply Summarize(const Context& context, const ControlReplies& replies) {
+  v1::SideReply reply;
+  reply.set_refused(admin::AnyRefused(replies));
+  v1::SideState& state = *reply.mutable_state();
+  state.set_cluster_id(absl::BytesToHexString(context.identity.cluster_id));
+  state.set_uniform(true);
+  state.mutable_digest()->set_complete(replies.size() == context.options.num_shards);
+  for (const v1::ShardControlReply& shard : replies) {
+    const v1::LiveRole& role = shard.live().role();
+    const v1::LiveRole& first = replies.front().live().role();
+    if (role.epoch() > state.role().epoch()) *state.mutable_role() = role;
+    if (role.epoch() != first.epoch() || role.migration_id() != first.migration_id()) {
+      state.set_uniform(false);
+    }
+    if (shard.written()) state.set_written(true);
+    if (shard.write_fence().enabled()) state.set_read_only(true);
+    if (shard::BlocksWrites(shard.import())) state.set_importing(true);
+    shard::AddDigest(shard.live().digest(), state.mutable_digest());
+    AddHold(shard, &state);
+  }
+  return reply;
+}
+
+Task<absl::StatusOr<Timestamp>> RaiseAllocators(const Context& context, uint64_t timestamp_bound,
+                                                uint64_t id_bound) {
+  if (timestamp_bound > kTimestampMax || id_bound > storage::kCounterMax + 1) {
+    co_return absl::InvalidArgumentError("a bound is beyond the range of timestamps or ids");
+  }
+  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
+    co_return absl::UnavailableError("this node has not switched to cluster version 2 yet");
+  }
+  v1::MetaRequest request;
+  v1::RaiseAllocators* const raise = request.mutable_raise_allocators();
+  if (!GRAPHDB_MUTANT("rule-M1.switch-raises-oracle")) raise->set_timestamp(timestamp_bound);
+  if (!GRAPHDB_MUTANT("rule-M1.switch-raises-ids")) raise->set_id(id_bound);
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await context.router.AskMeta(std::move(request))).status());
+  co_return co_await context.router.GetTimestamp();
+}
+
+absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max) {
+  std::vector<v1::ApplyCopy> parts;
+  if (copy.ByteSizeLong() <= bytes_max) {
+    parts.push_back(std::move(copy));
+    return parts;
+  }
+  const std::string versions = std::move(*copy.mutable_versions());
+  const auto retries = std::move(*copy.mutable_retries());
+  copy.clear_versions();
+  copy.clear_retries();
+  size_t bytes = 0;
+  const auto part_for = [&](size_t size) {
+    if (parts.empty() || bytes + size > bytes_max) {
+      parts.push_back(copy);
+      bytes = 0;
+    }
+    bytes += size;
+    return &parts.back();
+  };
+  GRAPHDB_RETURN_IF_ERROR(shard::ForEachVersion(versions, [&](const shard::VersionView& version) {
+    constexpr size_t kFramingBytes = 16;
+    const size_t size = version.key.size() + version.value.size() + kFramingBytes;
+    shard::PackVersion(version, part_for(size)->mutable_versions());
+    return absl::OkStatus();
+  }));
+  for (const v1::RetryRecord& retry : retries)
+    *part_for(retry.ByteSizeLong())->add_retries() = retry;
+  if (parts.empty()) parts.push_back(std::move(copy));
+  return parts;
+}
+
+SideResult ServeSide(JobRef job, v1::SideRequest request) {
+  const Context& context = job->context;
+  const std::string cluster = absl::BytesToHexString(context.identity.cluster_id);
+  const bool asks = request.has_describe() && request.cluster_id().empty();
+  if (!asks && request.cluster_id() != cluster) {
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("the database at this address has cluster id ", cluster, ", not ",
+                     absl::CHexEscape(request.cluster_id().substr(0, 64))));
+  }
+  switch (request.call_case()) {
+    case v1::SideRequest::kDescribe:
+      co_return co_await Describe(context, request.describe().hold_covering());
+    case v1::SideRequest::kAssign:
+      co_return co_await Assign(job, request.assign());
+    case v1::SideRequest::kPull:
+      co_return co_await PullChanges(context, request.pull());
+    case v1::SideRequest::kReadPage:
+      co_return co_await ReadCopyPage(context, request.read_page());
+    case v1::SideRequest::kReadRetries:
+      co_return co_await ReadRetries(context, request.read_retries());
+    case v1::SideRequest::kApply:
+      co_return co_await Apply(context, std::move(*request.mutable_apply()), request.every_shard());
+    case v1::SideRequest::kDigest:
+      co_return co_await ExtendDigest(context, request.digest());
+    case v1::SideRequest::CALL_NOT_SET:
+      break;
+  }
+  co_return absl::InvalidArgumentError("this server does not know the migration call");
+}
+
+admin::JobResult ServeLink(JobRef job) {
+  v1::SideRequest request;
+  if (!request.ParseFromString(job->request.migration_link())) {
+    co_return absl::InvalidArgumentError("migration_link is malformed");
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::SideReply reply,
+                              co_await ServeSide(job, std::move(request)));
+  v1::ClientResponse response;
+  response.mutable_admin()->set_migration_link(reply.SerializeAsString());
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::live

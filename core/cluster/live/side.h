@@ -1,0 +1,33 @@
+// Serves the calls of a live migration's driver on either side (SideRequest in live.proto).
+//
+// A call keeps no state outside the shards, so it may be repeated on any node.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <vector>
+
+#include "core/cluster/admin/context.h"
+#include "core/cluster/admin/shard_control.h"
+#include "proto/live.pb.h"
+
+namespace graphdb::cluster::live {
+
+using SideResult = Task<absl::StatusOr<v1::SideReply>>;
+
+SideResult ServeSide(admin::JobRef job, v1::SideRequest request);
+// The admin job that receives a call from the other side.
+admin::JobResult ServeLink(admin::JobRef job);
+
+// `replies` has one reply for each shard that was written to, in the order of the shards.
+v1::SideReply Summarize(const admin::Context& context, const admin::ControlReplies& replies);
+
+// Raises the oracle and the id allocators, and returns a timestamp above the bound.
+Task<absl::StatusOr<Timestamp>> RaiseAllocators(const admin::Context& context,
+                                                uint64_t timestamp_bound, uint64_t id_bound);
+
+// Divides `copy` into at least one part. A part exceeds `bytes_max` only if it has a single version
+// or retry record.
+absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max);
+
+}  // namespace graphdb::cluster::live

@@ -1,0 +1,128 @@
+#include "core/cluster/live/state.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+
+namespace graphdb::cluster::live {
+namespace {
+
+constexpr int kUpdateAttemptsMax = 16;
+
+v1::LiveMode ModeOf(const v1::LiveState& state, Side side) {
+  if (side == Side::kCluster && state.cluster_released()) return v1::LIVE_NONE;
+  if (side == Side::kCluster && state.abandoned()) return v1::LIVE_FENCED;
+  if (side != PrimaryOf(state)) return v1::LIVE_FOLLOWER;
+  if (HasEnded(state)) return v1::LIVE_NONE;
+  return state.phase() == v1::MIGRATION_SWITCHING ? v1::LIVE_FENCED : v1::LIVE_PRIMARY;
+}
+
+}  // namespace
+
+std::string PhaseName(v1::MigrationPhase phase) {
+  return absl::AsciiStrToLower(absl::StripPrefix(v1::MigrationPhase_Name(phase), "MIGRATION_"));
+}
+
+std::vector<std::string> SplitAddresses(const std::string& addresses) {
+  std::vector<std::string> split = absl::StrSplit(addresses, ',', absl::SkipWhitespace());
+  for (std::string& address : split) absl::StripAsciiWhitespace(&address);
+  return split;
+}
+
+v1::AssignRole AssignmentOf(const Context& context, const v1::LiveState& state, Side side) {
+  v1::AssignRole assign;
+  v1::SetLiveRole* const set = assign.mutable_set();
+  v1::LiveRole* const role = set->mutable_role();
+  role->set_migration_id(state.migration_id());
+  role->set_epoch(state.epoch());
+  role->set_mode(ModeOf(state, side));
+  role->set_abandoned(side == Side::kCluster && state.abandoned());
+  if (role->mode() != v1::LIVE_NONE) role->set_stream(state.stream().id());
+  if (side == Side::kCluster) {
+    for (std::string& address : SplitAddresses(state.source())) {
+      role->add_other_side(std::move(address));
+    }
+  } else {
+    for (const PeerSpec& peer : context.options.peers) role->add_other_side(peer.client_address);
+  }
+  // After a switch, a source without this migration is not the database that took part in it.
+  set->set_attach(state.switches() == 0);
+  set->set_base(state.stream().base());
+  if (side != PrimaryOf(state)) return assign;
+  set->mutable_hold()->set_id(
+      absl::StrFormat("%s%016x", state.migration_id().substr(0, 16), state.stream().id()));
+  set->set_inherit_hold(state.stream().base_hold());
+  assign.set_timestamp_bound(state.last_switch().fence_timestamp());
+  assign.set_id_bound(state.last_switch().id_bound());
+  return assign;
+}
+
+void EnterPhase(v1::MigrationPhase phase, v1::LiveState* state) {
+  state->set_phase(phase);
+  state->set_epoch(state->epoch() + 1);
+}
+
+void BeginStream(v1::MigrationPhase phase, uint64_t base, v1::LiveState* state) {
+  EnterPhase(phase, state);
+  state->clear_stream();
+  v1::LiveStream* const stream = state->mutable_stream();
+  stream->set_id(state->epoch());
+  stream->set_base(base);
+  stream->mutable_progress()->set_through(base);
+  stream->mutable_progress()->set_copy_done(base != 0);
+  stream->mutable_progress()->set_retries_done(phase == v1::MIGRATION_STREAMING);
+  StopShiftingReads(state);
+  state->clear_problem();
+  state->clear_diverged();
+  state->clear_reads_compared();
+  state->clear_read_mismatches();
+  state->clear_verification();
+}
+
+void StopShiftingReads(v1::LiveState* state) {
+  state->clear_read_percent();
+  state->clear_schedule();
+}
+
+void StateStore::Learn(const v1::LiveCell& cell) {
+  if (cell.revision() <= revision_) return;
+  if (!state_.ParseFromString(cell.state())) {
+    context_.env.process.Halt(absl::DataLossError("the state of the live migration is malformed"));
+  }
+  revision_ = cell.revision();
+}
+
+const v1::LiveState& StateStore::Known() {
+  if (context_.host.Meta().has_live()) Learn(context_.host.Meta().live());
+  return state_;
+}
+
+Task<absl::Status> StateStore::Refresh() {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
+  Learn(meta.live());
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<bool>> StateStore::Update(Edit edit, bool forget_copy) {
+  for (int attempt = 0; attempt < kUpdateAttemptsMax; ++attempt) {
+    v1::LiveState next = Known();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changed, edit(&next));
+    if (!changed) co_return false;
+    v1::LiveCell cell;
+    cell.set_revision(revision_ + 1);
+    cell.set_state(next.SerializeAsString());
+    v1::MetaRequest request;
+    *request.mutable_put_live()->mutable_cell() = cell;
+    request.mutable_put_live()->set_forget_copy(forget_copy);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaResponse response,
+                                co_await context_.router.AskMeta(std::move(request)));
+    Learn(response.state().live());
+    if (response.state().live().state() == cell.state()) co_return true;
+  }
+  co_return absl::AbortedError("other commands keep changing the state of the migration");
+}
+
+}  // namespace graphdb::cluster::live
