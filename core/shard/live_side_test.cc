@@ -1,0 +1,359 @@
+// Goal: the entries of a live migration keep their rules on one shard.
+// Method: one directed sequence of entries for each rule, which must fail with the rule's mutant.
+#include "core/shard/live_side.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "core/env/random.h"
+#include "core/graph/codec.h"
+#include "core/shard/change_log.h"
+#include "core/shard/control_reply.h"
+#include "core/shard/packed_versions.h"
+#include "core/shard/planted.h"
+#include "core/shard/retry_records.h"
+#include "core/shard/testing/machine.h"
+
+namespace graphdb::shard {
+namespace {
+
+std::string Key(uint64_t node) { return storage::NodeKey(ElementId(node)); }
+std::string Record(uint64_t node, const std::string& label) {
+  return graph::EncodeNode({ElementId(node), {label}, {}});
+}
+
+v1::TxnPart WriteOf(uint64_t node, const std::string& label = "A") {
+  v1::TxnPart part;
+  v1::TxnWrite* const write = part.add_writes();
+  write->set_key(Key(node));
+  write->set_tombstone(label.empty());
+  if (!label.empty()) write->set_value(Record(node, label));
+  return part;
+}
+
+// An empty label stands for a tombstone.
+std::string Packed(uint64_t node, uint64_t ts, const std::string& label = "A") {
+  std::string packed;
+  PackVersion({Key(node), Timestamp(ts), label.empty(), Record(node, label)}, &packed);
+  return packed;
+}
+
+v1::SetLiveRole Role(v1::LiveMode mode, uint64_t epoch, uint64_t stream, uint64_t base = 0) {
+  v1::SetLiveRole set;
+  set.mutable_role()->set_migration_id("m");
+  set.mutable_role()->set_mode(mode);
+  set.mutable_role()->set_epoch(epoch);
+  set.mutable_role()->set_stream(stream);
+  set.set_attach(true);
+  set.set_base(base);
+  set.mutable_hold()->set_id("h");
+  set.mutable_hold()->set_budget_bytes(1 << 20);
+  return set;
+}
+
+// The methods that return a bool say whether the entry was accepted.
+class Side : public Machine {
+ public:
+  Side() {
+    v1::ShardCommand command;
+    command.mutable_cluster_version()->set_version(kMigrationClusterVersion);
+    Run(command);
+  }
+  explicit Side(v1::LiveMode mode, uint64_t base = 0) : Side() { Set(Role(mode, 1, 1, base)); }
+
+  bool Control(const v1::ShardControl& control) {
+    v1::ShardCommand command;
+    *command.mutable_control() = control;
+    return !Run(command).control_refused;
+  }
+  bool Set(const v1::SetLiveRole& set) {
+    v1::ShardControl control;
+    *control.mutable_live_role() = set;
+    return Control(control);
+  }
+  bool Apply(const std::string& versions, uint64_t through = 0, uint64_t stream = 1) {
+    v1::ShardControl control;
+    control.mutable_apply_copy()->set_stream(stream);
+    control.mutable_apply_copy()->set_versions(versions);
+    control.mutable_apply_copy()->set_through(through);
+    return Control(control);
+  }
+  // Receives every retry record of `other`, one page of one record at a time.
+  void CopyRetries(const Side& other) {
+    v1::ListRetries page;
+    page.set_entries_max(1);
+    do {
+      v1::ShardControlReply reply;
+      EXPECT_TRUE(ListRetryRecords(kShard, other.engine(), page, &reply).ok());
+      v1::ShardControl control;
+      control.mutable_apply_copy()->set_stream(1);
+      control.mutable_apply_copy()->set_age(50);
+      *control.mutable_apply_copy()->mutable_retries() = reply.retries();
+      EXPECT_TRUE(Control(control));
+      page.set_after(reply.retries_after());
+    } while (!page.after().empty());
+  }
+  void StepDigest() {
+    v1::ShardControl control;
+    control.mutable_digest_step()->set_stream(Reply().live().role().stream());
+    control.mutable_digest_step()->set_entries_max(2);
+    EXPECT_TRUE(Control(control));
+  }
+  std::string Digest() {
+    while (!Reply().live().digest().complete()) StepDigest();
+    return Reply().live().digest().SerializeAsString();
+  }
+  void TakeSnapshotHold() {
+    v1::ShardControl control;
+    control.mutable_take_hold()->set_duration_ms(1000);
+    v1::ShardHold* const hold = control.mutable_take_hold()->mutable_hold();
+    hold->set_id("snapshot");
+    hold->set_taken_at(1);
+    hold->set_keeps_changes(true);
+    hold->set_budget_bytes(1 << 20);
+    EXPECT_TRUE(Control(control));
+  }
+  v1::ShardControlReply Reply() const { return *ReadControlReply(kShard, engine()); }
+  int Logged() const {
+    v1::ReadChanges all;
+    all.set_end(1000);
+    return ReadChanges(kShard, engine(), all, {1000, 1 << 20})->records_size();
+  }
+};
+
+TEST(LiveRoleTest, OnlyAPrimaryAcceptsWrites) {
+  EXPECT_EQ(Side(v1::LIVE_PRIMARY).Commit(1, 2, WriteOf(1)), v1::VERDICT_DONE);
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.follower-refuses", [] {
+    return Side(v1::LIVE_FOLLOWER).Commit(1, 2, WriteOf(1)) == v1::VERDICT_MOVED;
+  }));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.fence-refuses", [] {
+    Side side(v1::LIVE_PRIMARY);
+    side.Set(Role(v1::LIVE_FENCED, 2, 1));
+    return side.Prepare(1, WriteOf(1)) == v1::VERDICT_MOVED;
+  }));
+}
+
+TEST(LiveRoleTest, ADelayedRoleHasNoEffect) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.epoch", [] {
+    Side side(v1::LIVE_PRIMARY);
+    return side.Set(Role(v1::LIVE_FENCED, 2, 1)) && !side.Set(Role(v1::LIVE_PRIMARY, 1, 1));
+  }));
+}
+
+TEST(LiveRoleTest, AnotherMigrationCanNeitherTakeOverNorEndTheRole) {
+  Side side(v1::LIVE_PRIMARY);
+  for (const v1::LiveMode mode : {v1::LIVE_NONE, v1::LIVE_PRIMARY, v1::LIVE_FOLLOWER}) {
+    v1::SetLiveRole other = Role(mode, 9, 9);
+    other.mutable_role()->set_migration_id("other");
+    EXPECT_FALSE(side.Set(other)) << mode;
+  }
+}
+
+TEST(LiveRoleTest, ANewPrimaryRefusesTransactionsThatBeganEarlier) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.serves-from", [] {
+    Side side(v1::LIVE_FOLLOWER, 5);
+    v1::SetLiveRole primary = Role(v1::LIVE_PRIMARY, 2, 2, 5);
+    primary.set_serves_from(10);
+    side.Set(primary);
+    return side.Commit(9, 11, WriteOf(1)) == v1::VERDICT_CONFLICT &&
+           side.Commit(12, 13, WriteOf(1)) == v1::VERDICT_DONE && side.Logged() == 1;
+  }));
+}
+
+TEST(LiveRoleTest, AnAbandonedFollowerKeepsOnlyWholeTransactions) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.arbiter-lost-undoes", [] {
+    Side side(v1::LIVE_FOLLOWER, 5);
+    side.Apply(Packed(1, 6) + Packed(2, 8));
+    v1::SetLiveRole abandon = Role(v1::LIVE_FENCED, 100, 0);
+    abandon.mutable_role()->set_abandoned(true);
+    v1::ShardControl undo;
+    undo.mutable_undo_copy()->set_epoch(100);
+    undo.mutable_undo_copy()->set_above(7);
+    undo.mutable_undo_copy()->set_entries_max(100);
+    return !side.Control(undo) && side.Set(abandon) && !side.Apply(Packed(3, 9)) &&
+           !side.Set(Role(v1::LIVE_FOLLOWER, 101, 1)) && side.Control(undo) && side.Live(Key(1)) &&
+           !side.Live(Key(2));
+  }));
+}
+
+TEST(LiveStreamTest, APrimaryKeepsRecordsUntilTheFollowerHasThem) {
+  Side side;
+  side.TakeSnapshotHold();
+  side.Commit(1, 2, WriteOf(1));
+  v1::SetLiveRole primary = Role(v1::LIVE_PRIMARY, 1, 1, 1);
+  primary.set_inherit_hold("snapshot");
+  side.Set(primary);
+  v1::ShardControl control;
+  control.mutable_release_hold()->set_id("snapshot");
+  side.Control(control);
+  side.Commit(3, 4, WriteOf(2));
+  EXPECT_EQ(side.Logged(), 2);
+  control.mutable_close_stream()->set_stream(2);
+  control.mutable_close_stream()->set_first_needed(1);
+  EXPECT_FALSE(side.Control(control));
+  control.mutable_close_stream()->set_stream(1);
+  EXPECT_TRUE(side.Control(control));
+  EXPECT_EQ(side.Logged(), 1);
+}
+
+TEST(LiveStreamTest, NoHoldIsInheritedFromOneThatHasEnded) {
+  Side side;
+  v1::SetLiveRole primary = Role(v1::LIVE_PRIMARY, 1, 1, 1);
+  primary.set_inherit_hold("snapshot");
+  side.Set(primary);
+  EXPECT_TRUE(side.Reply().holds().empty());
+}
+
+TEST(LiveStreamTest, AFollowerEndsTheHoldsOfDeltas) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-C3.follower-ends-deltas", [] {
+    Side side;
+    side.TakeSnapshotHold();
+    side.Set(Role(v1::LIVE_FOLLOWER, 1, 1, 5));
+    return !side.Reply().holds(0).keeps_changes();
+  }));
+}
+
+TEST(LiveStreamTest, AFollowerRefusesAnEarlierStream) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.stream-token", [] {
+    Side side(v1::LIVE_FOLLOWER);
+    side.Set(Role(v1::LIVE_FOLLOWER, 2, 2));
+    return !side.Apply(Packed(1, 5)) && side.Apply(Packed(1, 5), 0, 2);
+  }));
+}
+
+TEST(LiveStreamTest, ABackfillRemovesTheGraphAndHidesItUntilItIsComplete) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M1.backfill-clears", [] {
+    Side side;
+    side.Commit(1, 2, WriteOf(1));
+    side.Set(Role(v1::LIVE_FOLLOWER, 1, 1));
+    return !side.Live(Key(1));
+  }));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M5.backfill-unreadable", [] {
+    Side side(v1::LIVE_FOLLOWER);
+    const bool hidden = side.State().import.unreadable();
+    side.Apply("", 7);
+    return hidden && !side.State().import.unreadable() && side.State().read_floor == Timestamp(7);
+  }));
+}
+
+// The backfill at 7 lacks a node that was created at 5 and deleted at 6. The log has both.
+TEST(LiveStreamTest, VersionsThatTheCopyCoversAreIgnored) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M1.ignores-applied", [] {
+    Side side(v1::LIVE_FOLLOWER);
+    side.Apply(Packed(1, 5), 7);
+    return !side.Live(Key(1));
+  }));
+}
+
+TEST(LiveStreamTest, TheFollowersOwnTimestampsDoNotRaiseItsReadFloor) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M1.follower-keeps-versions", [] {
+    Side side;
+    side.RaiseFloors(900, 0, 900);
+    side.Set(Role(v1::LIVE_FOLLOWER, 1, 1, 5));
+    side.RaiseFloors(1000, 0, 1000);
+    return side.State().read_floor == Timestamp(5);
+  }));
+}
+
+TEST(LiveStreamTest, MalformedVersionsAreRefusedWithoutEffect) {
+  const std::string whole = Packed(1, 5) + Packed(2, 6);
+  for (size_t size = Packed(1, 5).size() + 1; size < whole.size(); ++size) {
+    Side side(v1::LIVE_FOLLOWER);
+    EXPECT_FALSE(side.Apply(whole.substr(0, size))) << size;
+    EXPECT_FALSE(side.Live(Key(1)));
+  }
+  std::string not_a_key;
+  PackVersion({"state", Timestamp(5), false, "x"}, &not_a_key);
+  EXPECT_FALSE(Side(v1::LIVE_FOLLOWER).Apply(not_a_key));
+}
+
+TEST(LiveStreamTest, PackedVersionsHaveTheirGoldenBytes) {
+  std::string packed;
+  PackVersion({Key(1), Timestamp(300), false, "v"}, &packed);
+  PackVersion({Key(1), Timestamp(2), true, {}}, &packed);
+  EXPECT_EQ(absl::BytesToHexString(packed),
+            "0d00004e15a40000000000000001ac02000176"
+            "0d00004e15a400000000000000010201");
+}
+
+TEST(LiveRetryTest, OnlyThePrimarySettlesAnUnknownOutcome) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.only-primary-settles", [] {
+    Side side(v1::LIVE_PRIMARY);
+    side.Commit(1, 2, WriteOf(1), 1);
+    side.Set(Role(v1::LIVE_FENCED, 2, 1));
+    return side.Fence(1, 5).fence == v1::FENCE_FOUND && side.Fence(2, 6).fence == v1::FENCE_MOVED;
+  }));
+}
+
+// Sequence 1 was dropped, 2 has committed, and 3 was fenced by a retry.
+Side AfterCutover() {
+  Side old(v1::LIVE_PRIMARY);
+  old.Commit(1, 2, WriteOf(1), 1);
+  old.RaiseFloors(3, 3);
+  old.Commit(4, 5, WriteOf(2), 2);
+  old.Fence(3, 6, 1);
+  Side next(v1::LIVE_FOLLOWER, 6);
+  next.CopyRetries(old);
+  next.Set(Role(v1::LIVE_PRIMARY, 2, 2, 6));
+  return next;
+}
+
+TEST(LiveRetryTest, ARetryAcrossACutoverTakesEffectOnce) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.carries-marks", [] {
+    return AfterCutover().Fence(1, 60, 1).fence == v1::FENCE_UNKNOWN;
+  }));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.carries-results", [] {
+    const ApplyResult found = AfterCutover().Fence(2, 60, 1);
+    return found.fence == v1::FENCE_FOUND && found.commit_ts == Timestamp(5) &&
+           found.result == "result";
+  }));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.carries-fences", [] {
+    return AfterCutover().Commit(60, 61, WriteOf(3), 3, true) == v1::VERDICT_FENCED;
+  }));
+}
+
+TEST(LiveDigestTest, DependsOnValues) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.digest-covers-values", [] {
+    Side one(v1::LIVE_FOLLOWER);
+    Side other(v1::LIVE_FOLLOWER);
+    one.Apply(Packed(1, 5, "A"));
+    other.Apply(Packed(1, 5, "B"));
+    return one.Digest() != other.Digest();
+  }));
+}
+
+// The primary scans between its writes. One follower receives them shuffled, repeated and in
+// batches while it scans, and another scans only at the end.
+TEST(LiveDigestTest, IsTheSameForAnyOrderOfWritesAndScans) {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    Random random(seed);
+    Side primary(v1::LIVE_PRIMARY);
+    std::vector<std::string> versions;
+    for (uint64_t ts = 2; ts < 80; ts += 2) {
+      const uint64_t node = 1 + random.Next() % 12;
+      const std::string label(random.Next() % 3, 'L');
+      ASSERT_EQ(primary.Commit(ts - 1, ts, WriteOf(node, label)), v1::VERDICT_DONE);
+      versions.insert(versions.end(), 1 + random.Next() % 2, Packed(node, ts, label));
+      if (random.Chance(1, 4)) primary.StepDigest();
+    }
+    Side shuffled(v1::LIVE_FOLLOWER);
+    Side late(v1::LIVE_FOLLOWER);
+    std::string batch;
+    while (!versions.empty()) {
+      std::swap(versions.back(), versions[random.Next() % versions.size()]);
+      batch += versions.back();
+      versions.pop_back();
+      if (!versions.empty() && random.Chance(2, 3)) continue;
+      ASSERT_TRUE(shuffled.Apply(batch) && late.Apply(batch));
+      batch.clear();
+      if (random.Chance(1, 2)) shuffled.StepDigest();
+    }
+    ASSERT_EQ(primary.Digest(), late.Digest()) << "seed " << seed;
+    ASSERT_EQ(shuffled.Digest(), late.Digest()) << "seed " << seed;
+  }
+}
+
+}  // namespace
+}  // namespace graphdb::shard
