@@ -11,6 +11,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr char kMessageKind[] = "net.message";
+constexpr int kHashMarkShift = 24;
 constexpr int kSequenceBits = 40;
 constexpr uint64_t kSequenceMask = (uint64_t{1} << kSequenceBits) - 1;
 
@@ -19,13 +20,27 @@ constexpr uint64_t kSequenceMask = (uint64_t{1} << kSequenceBits) - 1;
 std::string ActorName(ActorId actor) {
   if (actor == kWorldActor) return "world";
   if (IsNodeActor(actor)) return absl::StrCat("node", actor.value());
+  if (IsSourceActor(actor))
+    return absl::StrCat("source", actor.value() - SourceActor(0).value() + 1);
+  if (IsProxyActor(actor)) return absl::StrCat("proxy", actor.value() - ProxyActor(0).value() + 1);
   return absl::StrCat("client", actor.value() - 1 - kNodeCountMax);
 }
 
-EventLoop::EventLoop(uint64_t seed) : seed_(seed) {
+EventLoop::EventLoop(uint64_t seed, EventLoop* shared)
+    : seed_(seed),
+      queue_(shared == nullptr ? std::make_shared<Queue>() : shared->queue_),
+      hash_mark_(uint64_t{queue_->loops++} << kHashMarkShift) {
   Actor& world = ActorOf(kWorldActor);
   world.incarnation = 1;
   world.alive = true;
+}
+
+EventLoop::~EventLoop() {
+  for (Actor& actor : actors_) actor.alive = false;
+  PurgeEnded();
+  for (Event& event : queue_->slots) {
+    if (event.loop == this && event.state == State::kPending) event.state = State::kCancelled;
+  }
 }
 
 EventLoop::Actor& EventLoop::ActorOf(ActorId actor) {
@@ -46,7 +61,7 @@ void EventLoop::End(ActorId actor) {
   Actor& state = ActorOf(actor);
   if (!state.alive) return;
   state.alive = false;
-  purge_due_ = true;
+  queue_->purge_due = true;
   ended_ = true;
 }
 
@@ -76,45 +91,46 @@ bool EventLoop::Paused(ActorId actor) const {
 
 uint64_t EventLoop::Draw(ActorId actor) {
   Actor& state = ActorOf(actor);
-  if (state.draw_time != now_.nanoseconds()) {
-    state.draw_time = now_.nanoseconds();
+  if (state.draw_time != queue_->now.nanoseconds()) {
+    state.draw_time = queue_->now.nanoseconds();
     state.draws = 0;
   }
   return Mix(seed_ ^ salt_, actor.value(), static_cast<uint64_t>(state.draw_time), state.draws++);
 }
 
 uint32_t EventLoop::NewSlot() {
-  if (free_slots_.empty()) {
-    slots_.emplace_back();
-    return static_cast<uint32_t>(slots_.size() - 1);
+  if (queue_->free_slots.empty()) {
+    queue_->slots.emplace_back();
+    return static_cast<uint32_t>(queue_->slots.size() - 1);
   }
-  const uint32_t slot = free_slots_.back();
-  free_slots_.pop_back();
+  const uint32_t slot = queue_->free_slots.back();
+  queue_->free_slots.pop_back();
   return slot;
 }
 
 void EventLoop::FreeSlot(uint32_t slot) {
-  Event& event = slots_[slot];
+  Event& event = queue_->slots[slot];
   event.state = State::kFree;
   ++event.generation;
-  free_slots_.push_back(slot);
+  queue_->free_slots.push_back(slot);
 }
 
 void EventLoop::Push(Duration when, uint32_t slot) {
-  const int64_t time = std::max(when, now_).nanoseconds();
-  uint64_t tie = Draw(slots_[slot].life.actor) >> kSequenceBits;
+  const int64_t time = std::max(when, queue_->now).nanoseconds();
+  uint64_t tie = Draw(queue_->slots[slot].life.actor) >> kSequenceBits;
   if (!choices_.TieIsDrawn(time)) tie = 0;
-  const uint64_t order = (tie << kSequenceBits) | sequence_++;
-  heap_.push_back({time, order, slot});
-  std::push_heap(heap_.begin(), heap_.end(), Later());
+  const uint64_t order = (tie << kSequenceBits) | queue_->sequence++;
+  queue_->heap.push_back({time, order, slot});
+  std::push_heap(queue_->heap.begin(), queue_->heap.end(), Later());
 }
 
 EventId EventLoop::At(Duration when, Life life, const char* kind, Callback callback,
                       uint64_t payload) {
   if (!Alive(life)) return kNoEvent;
   const uint32_t slot = NewSlot();
-  Event& event = slots_[slot];
+  Event& event = queue_->slots[slot];
   event.state = State::kPending;
+  event.loop = this;
   event.is_message = false;
   event.life = life;
   event.kind = kind;
@@ -135,8 +151,9 @@ EventId EventLoop::Soon(Life life, const char* kind, Callback callback, uint64_t
 void EventLoop::Deliver(Duration when, ActorId from, ActorId to, uint64_t number,
                         std::string message) {
   const uint32_t slot = NewSlot();
-  Event& event = slots_[slot];
+  Event& event = queue_->slots[slot];
   event.state = State::kPending;
+  event.loop = this;
   event.is_message = true;
   event.life = Life{to, 0};
   event.from = from;
@@ -148,37 +165,38 @@ void EventLoop::Deliver(Duration when, ActorId from, ActorId to, uint64_t number
 
 void EventLoop::Cancel(EventId id) {
   const uint32_t slot = static_cast<uint32_t>(id.value());
-  if (slot >= slots_.size()) return;
-  Event& event = slots_[slot];
+  if (slot >= queue_->slots.size()) return;
+  Event& event = queue_->slots[slot];
   if (event.generation != id.value() >> 32 || event.state != State::kPending) return;
   event.state = State::kCancelled;
   // Goes last: its destructor may schedule or cancel.
   const Callback doomed = std::exchange(event.callback, nullptr);
-  if (++cancelled_ > heap_.size() / 2) SweepCancelled();
+  if (++queue_->cancelled > queue_->heap.size() / 2) SweepCancelled();
 }
 
 // Nearly every timeout is cancelled. Left until their time, they are most of the heap.
 void EventLoop::SweepCancelled() {
-  cancelled_ = 0;
-  std::erase_if(heap_, [this](const Entry& entry) {
-    if (slots_[entry.slot].state != State::kCancelled) return false;
+  queue_->cancelled = 0;
+  std::erase_if(queue_->heap, [this](const Entry& entry) {
+    if (queue_->slots[entry.slot].state != State::kCancelled) return false;
     FreeSlot(entry.slot);
     return true;
   });
-  std::make_heap(heap_.begin(), heap_.end(), Later());
+  std::make_heap(queue_->heap.begin(), queue_->heap.end(), Later());
 }
 
 bool EventLoop::Settle() {
-  while (!heap_.empty()) {
-    const Entry entry = heap_.front();
-    Event& event = slots_[entry.slot];
-    const bool dead = !event.is_message && !Alive(event.life);
-    const bool drop = event.state != State::kPending || dead;
-    const Duration paused_until = ActorOf(event.life.actor).paused_until;
+  while (!queue_->heap.empty()) {
+    const Entry entry = queue_->heap.front();
+    Event& event = queue_->slots[entry.slot];
+    const bool drop =
+        event.state != State::kPending || (!event.is_message && !event.loop->Alive(event.life));
+    const Duration paused_until =
+        drop ? Duration() : event.loop->ActorOf(event.life.actor).paused_until;
     if (!drop && paused_until.nanoseconds() <= entry.time) return true;
     Pop();
     if (!drop) {
-      Push(paused_until, entry.slot);
+      event.loop->Push(paused_until, entry.slot);
       continue;
     }
     event.callback = nullptr;
@@ -188,16 +206,16 @@ bool EventLoop::Settle() {
 }
 
 EventLoop::Entry EventLoop::Pop() {
-  std::pop_heap(heap_.begin(), heap_.end(), Later());
-  const Entry entry = heap_.back();
-  heap_.pop_back();
+  std::pop_heap(queue_->heap.begin(), queue_->heap.end(), Later());
+  const Entry entry = queue_->heap.back();
+  queue_->heap.pop_back();
   if (choices_.recording()) choices_.NoteOrder(entry.time, entry.order & kSequenceMask);
   return entry;
 }
 
 Tape EventLoop::RecordedTape() {
-  for (const Entry& entry : heap_) {
-    const bool now = entry.time == now_.nanoseconds();
+  for (const Entry& entry : queue_->heap) {
+    const bool now = entry.time == queue_->now.nanoseconds();
     if (now && choices_.recording()) choices_.NoteOrder(entry.time, entry.order & kSequenceMask);
   }
   return choices_.tape();
@@ -205,25 +223,30 @@ Tape EventLoop::RecordedTape() {
 
 bool EventLoop::NextDue(Duration* when) {
   if (!Settle()) return false;
-  *when = Duration::Nanoseconds(heap_.front().time);
+  *when = Duration::Nanoseconds(queue_->heap.front().time);
   return true;
+}
+
+EventLoop* EventLoop::NextLoop() {
+  return Settle() ? queue_->slots[queue_->heap.front().slot].loop : nullptr;
 }
 
 bool EventLoop::RunOne() {
   if (!Settle()) return false;
-  Dispatch(Pop());
+  const Entry entry = Pop();
+  queue_->slots[entry.slot].loop->Dispatch(entry);
   return true;
 }
 
 void EventLoop::RunUntil(Duration end) {
   Duration due;
   while (NextDue(&due) && due <= end) RunOne();
-  now_ = std::max(now_, end);
+  queue_->now = std::max(queue_->now, end);
 }
 
 void EventLoop::Dispatch(const Entry& entry) {
-  now_ = Duration::Nanoseconds(entry.time);
-  Event& event = slots_[entry.slot];
+  queue_->now = Duration::Nanoseconds(entry.time);
+  Event& event = queue_->slots[entry.slot];
   const ActorId actor = event.life.actor;
   running_ = actor;
   last_ran_ = actor;
@@ -232,28 +255,31 @@ void EventLoop::Dispatch(const Entry& entry) {
     const ActorId from = event.from;
     const uint64_t number = event.payload;
     std::string message = std::move(event.message);
-    hash_.Add(events_++, now_, (uint64_t{from.value()} << 32) | actor.value(), kMessageKind,
-              HashBytes(message));
+    queue_->hash.Add(queue_->events++, queue_->now,
+                     (uint64_t{from.value()} << 32) | actor.value() | hash_mark_, kMessageKind,
+                     HashBytes(message));
     FreeSlot(entry.slot);
     GRAPHDB_CHECK(sink_ != nullptr) << "a message without a network";
     sink_->Arrive(from, actor, number, std::move(message));
   } else {
-    hash_.Add(events_++, now_, actor.value(), event.kind, event.payload);
+    queue_->hash.Add(queue_->events++, queue_->now, actor.value() | hash_mark_, event.kind,
+                     event.payload);
     Callback callback = std::move(event.callback);
     event.callback = nullptr;
     FreeSlot(entry.slot);
     callback();
   }
   running_ = kWorldActor;
-  if (purge_due_) PurgeEnded();
+  if (queue_->purge_due) PurgeEnded();
 }
 
 void EventLoop::PurgeEnded() {
-  purge_due_ = false;
+  queue_->purge_due = false;
   // A destructor of a callback may schedule or cancel, so by index, not by iterator.
-  for (size_t slot = 0; slot < slots_.size(); ++slot) {
-    Event& event = slots_[slot];
-    if (event.state != State::kPending || event.is_message || Alive(event.life)) continue;
+  for (size_t slot = 0; slot < queue_->slots.size(); ++slot) {
+    Event& event = queue_->slots[slot];
+    if (event.state != State::kPending || event.is_message || event.loop->Alive(event.life))
+      continue;
     event.state = State::kCancelled;
     Callback doomed = std::move(event.callback);
     event.callback = nullptr;
@@ -261,7 +287,7 @@ void EventLoop::PurgeEnded() {
 }
 
 void EventLoop::FoldIntoTrace(const char* kind, uint64_t payload) {
-  hash_.Add(events_, now_, kWorldActor.value(), kind, payload);
+  queue_->hash.Add(queue_->events, queue_->now, kWorldActor.value(), kind, payload);
 }
 
 }  // namespace graphdb::sim

@@ -10,6 +10,9 @@
 // incarnation, a client, the world) and dies with it, except for messages, which
 // belong to the actor: one sent to a dead incarnation may reach the next one.
 //
+// Two worlds run at the same time on loops that share their queue. They have one virtual time, one
+// order of events and one trace hash, but each has its own actors, seed, choices and message sink.
+//
 // Invariants:
 //   1. now() never falls.
 //   2. No event of a life that has ended is dispatched.
@@ -22,6 +25,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,12 +59,14 @@ class EventLoop {
     virtual void Arrive(ActorId from, ActorId to, uint64_t number, std::string message) = 0;
   };
 
-  explicit EventLoop(uint64_t seed);
+  // With `shared`, this loop uses that loop's queue.
+  explicit EventLoop(uint64_t seed, EventLoop* shared = nullptr);
+  ~EventLoop();
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
   uint64_t seed() const { return seed_; }
-  Duration now() const { return now_; }  // since the run began
+  Duration now() const { return queue_->now; }  // since the run began
 
   // Starts the next life of `actor`; the one before must have ended.
   Life Begin(ActorId actor);
@@ -78,7 +84,7 @@ class EventLoop {
   EventId At(Duration when, Life life, const char* kind, Callback callback, uint64_t payload = 0);
   EventId After(Duration delay, Life life, const char* kind, Callback callback,
                 uint64_t payload = 0) {
-    return At(now_ + delay, life, kind, std::move(callback), payload);
+    return At(now() + delay, life, kind, std::move(callback), payload);
   }
   // As soon as possible: after a small delay drawn from [0, hop_max).
   EventId Soon(Life life, const char* kind, Callback callback, uint64_t payload = 0);
@@ -102,12 +108,14 @@ class EventLoop {
   void RunUntil(Duration end);
   // When the next event is due; false where none is left.
   bool NextDue(Duration* when);
+  // The loop whose event is the next one in the queue; null if none is left.
+  EventLoop* NextLoop();
 
   ActorId running() const { return running_; }    // the world between events
   ActorId last_ran() const { return last_ran_; }  // whose event was the last one
   const char* last_kind() const { return last_kind_; }
-  uint64_t events_dispatched() const { return events_; }
-  const TraceHash& trace_hash() const { return hash_; }
+  uint64_t events_dispatched() const { return queue_->events; }
+  const TraceHash& trace_hash() const { return queue_->hash; }
   // Adds something to the hash that is not an event (final digests).
   void FoldIntoTrace(const char* kind, uint64_t payload);
   // Asked before anything exceptional happens.
@@ -126,6 +134,7 @@ class EventLoop {
     State state = State::kFree;
     bool is_message = false;
     uint32_t generation = 1;
+    EventLoop* loop = nullptr;
     Life life;
     ActorId from;
     const char* kind = "";
@@ -149,6 +158,19 @@ class EventLoop {
     uint64_t draws = 0;
   };
 
+  struct Queue {
+    Duration now;
+    uint64_t sequence = 0;
+    uint64_t events = 0;
+    size_t cancelled = 0;  // since the last sweep
+    bool purge_due = false;
+    uint32_t loops = 0;  // that have used it
+    TraceHash hash;
+    std::vector<Event> slots;
+    std::vector<uint32_t> free_slots;
+    std::vector<Entry> heap;
+  };
+
   Actor& ActorOf(ActorId actor);
   uint32_t NewSlot();
   void FreeSlot(uint32_t slot);
@@ -166,23 +188,16 @@ class EventLoop {
 
   const uint64_t seed_;
   uint64_t salt_ = 0;
-  Duration now_;
   Duration hop_max_ = Duration::Microseconds(20);
-  uint64_t sequence_ = 0;
-  uint64_t events_ = 0;
-  size_t cancelled_ = 0;  // since the last sweep
-  bool purge_due_ = false;
   bool ended_ = false;
   ActorId last_ran_ = kWorldActor;
   const char* last_kind_ = "";
   ActorId running_ = kWorldActor;
   MessageSink* sink_ = nullptr;
-  TraceHash hash_;
   Choices choices_;
   std::vector<Actor> actors_;
-  std::vector<Event> slots_;
-  std::vector<uint32_t> free_slots_;
-  std::vector<Entry> heap_;
+  const std::shared_ptr<Queue> queue_;
+  const uint64_t hash_mark_;  // distinguishes this loop's actors in the trace hash
 };
 
 }  // namespace graphdb::sim

@@ -210,6 +210,32 @@ TEST(SimRandomSourceTest, StreamsDifferByNameIdAndIncarnation) {
   EXPECT_NE(one.Stream("a", 1).Next(), two.Stream("a", 1).Next());
 }
 
+TEST(EventLoopTest, LoopsThatShareAQueueHaveOneTimeAndTheirOwnActors) {
+  EventLoop first(1);
+  std::string order;
+  const Life own = first.Begin(NodeActor(NodeId(0)));
+  first.After(Duration::Milliseconds(2), own, "a", [&] { order += 'a'; });
+  first.After(Duration::Milliseconds(9), own, "e", [&] { order += 'e'; });
+  {
+    EventLoop second(2, &first);
+    const Life ended = second.Begin(NodeActor(NodeId(0)));
+    const Life paused = second.Begin(NodeActor(NodeId(1)));
+    second.After(Duration::Milliseconds(1), ended, "x", [&] { order += 'x'; });
+    second.After(Duration::Milliseconds(1), paused, "b", [&] { order += 'b'; });
+    second.After(Duration::Milliseconds(8), paused, "y", [&] { order += 'y'; });
+    second.End(ended.actor);
+    second.PauseUntil(paused.actor, Duration::Milliseconds(3));
+    EXPECT_EQ(second.NextLoop(), &first);
+    second.RunUntil(Duration::Milliseconds(5));
+    EXPECT_EQ(first.now(), Duration::Milliseconds(5));
+    EXPECT_EQ(first.last_ran(), own.actor);
+    EXPECT_EQ(second.last_ran(), paused.actor);
+    EXPECT_EQ(first.trace_hash().value(), second.trace_hash().value());
+  }
+  first.RunUntil(Duration::Milliseconds(10));
+  EXPECT_EQ(order, "abe");
+}
+
 TEST(TraceLogTest, WritesTimeActorComponentAndText) {
   EventLoop loop(3);
   TraceLog trace(loop);

@@ -30,6 +30,7 @@ void TraceLog::Line(env::LogLevel level, ActorId actor, absl::string_view compon
   if (recorder_ != nullptr && level != env::LogLevel::kDebug) Record(level, actor, component, text);
   if (detail_ == Detail::kOff) return;
   if (detail_ == Detail::kShort && level == env::LogLevel::kDebug) return;
+  if (of_source_ && IsNodeActor(actor)) actor = SourceActor(NodeOf(actor).value());
   sink_(absl::StrFormat("%12s %-8s %s%s: %s", FormatTime(loop_.now()), ActorName(actor),
                         MarkOf(level), component, text));
 }

@@ -28,6 +28,8 @@ class TraceLog {
   void SetSink(Detail detail, Sink sink);
   // Hears every line, whatever the detail. Null: nobody; it outlives the log.
   void SetRecorder(Recorder* recorder) { recorder_ = recorder; }
+  // Lines name this world's nodes as those of a migration's source.
+  void NameNodesAsSource() { of_source_ = true; }
   Recorder* recorder() const { return recorder_; }
   bool enabled() const { return detail_ != Detail::kOff || recorder_ != nullptr; }
 
@@ -42,6 +44,7 @@ class TraceLog {
   Detail detail_ = Detail::kOff;
   Sink sink_;
   Recorder* recorder_ = nullptr;
+  bool of_source_ = false;
 };
 
 // "12.345678s"

@@ -17,9 +17,10 @@ constexpr uint64_t kStormEvents = 200'000;
 
 }  // namespace
 
-Stepper::Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& trace)
+Stepper::Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& trace,
+                 EventLoop* shared)
     : trace_(trace),
-      world_(options, std::move(factory), trace.engines),
+      world_(options, std::move(factory), trace.engines, shared),
       buggify_(world_.loop(), options.buggify),
       observer_(world_),
       answers_(world_) {

@@ -32,8 +32,9 @@ class Stepper {
  public:
   enum class Waited : uint8_t { kMet, kTooLong, kEnded };
 
-  // `trace` outlives the stepper.
-  Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& trace);
+  // `trace` outlives the stepper. `shared` is as in World's constructor.
+  Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& trace,
+          EventLoop* shared = nullptr);
   ~Stepper();
 
   // Connects the process's hooks to this world. `elsewhere` is the virtual time that the run has

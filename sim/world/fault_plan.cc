@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "sim/env/actor.h"
 
 namespace graphdb::sim {
 namespace {
@@ -171,7 +172,10 @@ const char* CrashMomentName(CrashMoment moment) {
 std::string NodeName(NodeId node) { return absl::StrCat("node", node.value() + 1); }
 
 std::string GroupName(ShardId group) {
-  return group == kMetaGroup ? "meta" : absl::StrCat("shard=", group.value());
+  const char* const side = IsSourceGroup(group) ? "source " : "";
+  if (IsSourceGroup(group)) group = SourceGroup(group);
+  if (group == kMetaGroup) return absl::StrCat(side, "meta");
+  return absl::StrCat(side, "shard=", group.value());
 }
 
 std::string RateText(uint32_t ppm) {

@@ -54,12 +54,14 @@ const char* PlannedFaultName(PlannedFault::Kind kind);
 struct MigrationPlan {
   // To the copy of the file that the restore is given.
   enum class Damage : uint8_t { kNone, kFlip, kTruncate, kDropLine, kRepeatLine, kSwapLines };
-  // How the graph reaches the cluster. All but kSnapshot are Type 2 of the migration guide.
+  // How the graph reaches the cluster. kSnapshot is Type 1 of the migration guide, kLive is
+  // Type 3, and the others are Type 2.
   enum class Transfer : uint8_t {
     kSnapshot,       // restore one full snapshot
     kRestore,        // restore the snapshot and its deltas, then start the cluster
     kImport,         // import every file into a running, empty cluster
     kRestoreImport,  // restore the snapshot, start the cluster, import the other files
+    kLive,           // the cluster follows the old database, which stays in use
   };
   // A file that the operator takes after the first snapshot.
   enum class File : uint8_t {
@@ -126,6 +128,9 @@ struct MigrationPlan {
   std::vector<PlannedFault> cutover_faults;
   bool rollback = false;
   std::vector<PlannedFault> rollback_faults;
+
+  // Type 3 only: the fields of a LivePlan (live_plan.h), as LivePlanText writes them.
+  std::string live;
 
   uint64_t fault_count() const;
   friend bool operator==(const MigrationPlan&, const MigrationPlan&) = default;

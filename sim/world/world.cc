@@ -52,12 +52,13 @@ struct World::Incarnation {
   std::unique_ptr<Program> program;
 };
 
-World::World(const RunOptions& options, ProgramFactory factory, EngineStoreFactory engines)
+World::World(const RunOptions& options, ProgramFactory factory, EngineStoreFactory engines,
+             EventLoop* shared)
     : options_(options),
       factory_(std::move(factory)),
       atlas_(options),
       engines_(engines ? std::move(engines) : [] { return std::make_unique<SimKvState>(); }),
-      loop_(options.seed),
+      loop_(options.seed, shared),
       trace_(loop_),
       fabric_(loop_, options.nodes),
       world_life_(loop_.LifeOf(kWorldActor)),
@@ -250,6 +251,7 @@ void World::Start(NodeId node) {
     const std::string key = program->AppliedRecordKey(group);
     if (!key.empty()) applied_.OnWrite(node, group, index, batch, key);
     if (write_listener_) write_listener_(node, group, *engine(node), batch);
+    if (apply_listener_) apply_listener_(group, index, batch);
   });
   const absl::Status started = slot.live->program->Start();
   if (started.ok()) return;

@@ -63,8 +63,10 @@ class World {
  public:
   using Done = absl::AnyInvocable<void(CallResult)>;
 
-  // `engines` empty: the modelled one.
-  World(const RunOptions& options, ProgramFactory factory, EngineStoreFactory engines = {});
+  // `engines` empty: the modelled one. With `shared`, the world runs at the same time as that
+  // loop's world, and may step only when the next event is its own (EventLoop::NextLoop).
+  World(const RunOptions& options, ProgramFactory factory, EngineStoreFactory engines = {},
+        EventLoop* shared = nullptr);
   ~World();
   World(const World&) = delete;
   World& operator=(const World&) = delete;
@@ -137,6 +139,9 @@ class World {
   using WriteListener = std::function<void(NodeId node, ShardId group, const env::KvReader& before,
                                            const env::KvBatch& batch)>;
   void SetWriteListener(WriteListener listener) { write_listener_ = std::move(listener); }
+  // Is called for the same batches, with the index of the log entry that they belong to.
+  using ApplyListener = std::function<void(ShardId group, LogIndex index, const env::KvBatch&)>;
+  void SetApplyListener(ApplyListener listener) { apply_listener_ = std::move(listener); }
 
   // Plays `plan` from now on; triggers count from here.
   void Play(const FaultPlan& plan);
@@ -311,6 +316,7 @@ class World {
   AppliedBatches applied_;
   DurableListener durable_listener_;
   WriteListener write_listener_;
+  ApplyListener apply_listener_;
   std::vector<Life> client_lives_;
   std::vector<uint64_t> client_questions_;  // asked of Choices, by client
   std::map<uint64_t, PendingCall> calls_;
