@@ -2,17 +2,13 @@
 
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "prod/config/config_file.h"
 #include "prod/config/cross_checks.h"
-#include "prod/config/typos.h"
 #include "prod/config/units.h"
 #include "prod/config/yaml_section.h"
 
@@ -139,42 +135,16 @@ void ReadSingleNode(const Sections& in, Mistakes* mistakes, Config* config) {
   config->client_addresses = {advertised.ToString()};
 }
 
-absl::Status CheckSize(absl::string_view text, const std::string& file) {
-  if (text.size() <= kConfigBytesMax) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      file, ": the file is too large; a config file has at most ", kConfigBytesMax, " bytes"));
-}
-
-// At most one byte more than a config may have.
-absl::StatusOr<std::string> ReadConfigFile(const std::string& path) {
-  std::FILE* in = std::fopen(path.c_str(), "rb");
-  if (in == nullptr) {
-    const int error = errno;
-    const std::string text =
-        absl::StrCat(path, ": cannot read the config file: ", std::strerror(error));
-    return error == ENOENT ? absl::NotFoundError(text) : absl::InvalidArgumentError(text);
-  }
-  std::string bytes(kConfigBytesMax + 1, '\0');
-  bytes.resize(std::fread(bytes.data(), 1, bytes.size(), in));
-  const int error = std::ferror(in) != 0 ? errno : 0;
-  std::fclose(in);
-  if (error != 0) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, ": cannot read the config file: ", std::strerror(error)));
-  }
-  return bytes;
-}
-
 std::string DescribeTls(const TlsConfig& tls) {
   if (!tls.enabled) return "no TLS";
   return absl::StrCat("TLS with ", tls.cert_file, tls.ca_file.empty() ? "" : ", CA ", tls.ca_file);
 }
 
 absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& file) {
-  GRAPHDB_ASSIGN_OR_RETURN(const YAML::Node document, LoadYaml(text, file));
+  GRAPHDB_ASSIGN_OR_RETURN(const YAML::Node document, LoadYaml(text, file, FileKind::kNode));
   Config config;
   config.file = file;
-  Mistakes mistakes(file);
+  Mistakes mistakes(file, FileKind::kNode);
   const YamlSection root(&mistakes, "", document, document.Mark());
   if (!document.IsMap()) return mistakes.ToStatus();
   const YamlSection raft = root.Section("raft");
@@ -192,6 +162,7 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   if (storage.present()) ReadStorage(storage, &mistakes, &config.storage);
   ReadMetrics(metrics, &config.metrics);
   ReadHolds(root.Section("holds"), &config.holds);
+  config.migration_tls = ReadClientTls(root.Section("migration"), &mistakes);
   const Sections sections{root, raft, grpc, storage, sharding, metrics};
   if (raft.present()) {
     ReadCluster(sections, &mistakes, &config);
@@ -204,13 +175,6 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   config.places = mistakes.places();
   config.warnings = mistakes.warnings();
   return config;
-}
-
-// A typing mistake makes the parser misread the following lines, so it replaces their errors.
-absl::Status WithBestReason(const absl::Status& error, absl::string_view text,
-                            const std::string& file) {
-  const absl::Status typos = FindTypos(text, file);
-  return typos.ok() ? error : typos;
 }
 
 // Returns `preferred` if neither exists, so that the error names that one.
@@ -265,7 +229,7 @@ std::string Milestone2ConfigPath() {
 absl::StatusOr<Config> ParseConfig(absl::string_view text, const std::string& file) {
   GRAPHDB_RETURN_IF_ERROR(CheckSize(text, file));
   absl::StatusOr<Config> config = ReadDocument(text, file);
-  if (!config.ok()) return WithBestReason(config.status(), text, file);
+  if (!config.ok()) return WithBestReason(config.status(), text, file, FileKind::kNode);
   return config;
 }
 
@@ -277,8 +241,8 @@ absl::StatusOr<Config> LoadConfig(const std::string& path) {
 absl::StatusOr<bool> IsMilestone2File(const std::string& path) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::string text, ReadConfigFile(path));
   GRAPHDB_RETURN_IF_ERROR(CheckSize(text, path));
-  const absl::StatusOr<YAML::Node> loaded = LoadYaml(text, path);
-  if (!loaded.ok()) return WithBestReason(loaded.status(), text, path);
+  const absl::StatusOr<YAML::Node> loaded = LoadYaml(text, path, FileKind::kNode);
+  if (!loaded.ok()) return WithBestReason(loaded.status(), text, path, FileKind::kNode);
   const YAML::Node& document = *loaded;
   if (!document.IsMap()) {
     return absl::InvalidArgumentError(absl::StrCat(path, ": got ", Shown(document),
@@ -318,6 +282,9 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "holds     retention ", FormatSeconds(config.holds.retention_seconds),
                   ", lease ", FormatSeconds(config.holds.lease_seconds), ", budget ",
                   FormatBytes(config.holds.budget_bytes), "\n");
+  if (config.migration_tls.enabled) {
+    absl::StrAppend(&out, "migration ", DescribeClientTls(config.migration_tls), "\n");
+  }
   absl::StrAppend(&out, "metrics   ",
                   config.metrics.listen_addr ? config.metrics.listen_addr->ToString() : "off",
                   "\n");

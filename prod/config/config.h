@@ -55,6 +55,13 @@ struct TlsConfig {
   std::string ca_file;
 };
 
+// How to trust a server that this process calls. If enabled, exactly one file is set.
+struct ClientTlsConfig {
+  bool enabled = false;
+  std::string ca_file;
+  std::string server_cert_file;  // the server must show exactly this certificate
+};
+
 struct Peer {
   std::string name;
   HostPort address;  // where it speaks Raft
@@ -100,6 +107,7 @@ struct Config {
   StorageConfig storage;
   MetricsConfig metrics;
   HoldsConfig holds;
+  ClientTlsConfig migration_tls;  // towards the source of a live migration
   uint32_t num_shards = 1;
 
   uint32_t node_index = 0;

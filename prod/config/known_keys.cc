@@ -13,9 +13,11 @@ namespace {
 
 using Sections = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
-const Sections& AllSections() {
+const Sections& NodeSections() {
   static const Sections* const sections = new Sections{
-      {"", {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds"}},
+      {"",
+       {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds",
+        "migration"}},
       {"raft",
        {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers", "max_append_entries", "tls"}},
       {"raft.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
@@ -24,26 +26,45 @@ const Sections& AllSections() {
       {"storage", {"data_dir", "disk_backed_edges", "cache_size"}},
       {"sharding", {"num_shards", "cluster_nodes"}},
       {"metrics", {"listen_addr"}},
-      {"holds", {"retention", "lease", "budget"}}};
+      {"holds", {"retention", "lease", "budget"}},
+      {"migration", {"tls"}},
+      {"migration.tls", {"enabled", "ca_file", "server_cert_file"}}};
   return *sections;
+}
+
+const Sections& ProxySections() {
+  static const Sections* const sections =
+      new Sections{{"", {"listen_addr", "tls", "primary", "shadow", "metrics", "held"}},
+                   {"tls", {"enabled", "cert_file", "key_file"}},
+                   {"primary", {"addresses", "tls"}},
+                   {"primary.tls", {"enabled", "ca_file", "server_cert_file"}},
+                   {"shadow", {"addresses", "tls"}},
+                   {"shadow.tls", {"enabled", "ca_file", "server_cert_file"}},
+                   {"metrics", {"listen_addr"}},
+                   {"held", {"requests_max", "bytes_max"}}};
+  return *sections;
+}
+
+const Sections& AllSections(FileKind kind) {
+  return kind == FileKind::kNode ? NodeSections() : ProxySections();
 }
 
 }  // namespace
 
-const std::vector<std::string>& KnownKeys(const std::string& section) {
-  const auto found = std::find_if(AllSections().begin(), AllSections().end(),
+const std::vector<std::string>& KnownKeys(FileKind kind, const std::string& section) {
+  const auto found = std::find_if(AllSections(kind).begin(), AllSections(kind).end(),
                                   [&](const auto& known) { return known.first == section; });
-  GRAPHDB_CHECK(found != AllSections().end()) << "no section " << section;
+  GRAPHDB_CHECK(found != AllSections(kind).end()) << "no section " << section;
   return found->second;
 }
 
-bool IsSection(const std::string& path) {
-  return std::any_of(AllSections().begin(), AllSections().end(),
+bool IsSection(FileKind kind, const std::string& path) {
+  return std::any_of(AllSections(kind).begin(), AllSections(kind).end(),
                      [&](const auto& known) { return known.first == path; });
 }
 
-bool IsKnownInSomeSection(absl::string_view key) {
-  return std::any_of(AllSections().begin(), AllSections().end(), [&](const auto& known) {
+bool IsKnownInSomeSection(FileKind kind, absl::string_view key) {
+  return std::any_of(AllSections(kind).begin(), AllSections(kind).end(), [&](const auto& known) {
     return std::find(known.second.begin(), known.second.end(), key) != known.second.end();
   });
 }
@@ -52,14 +73,15 @@ std::string JoinKeys(const std::string& section, absl::string_view key) {
   return section.empty() ? std::string(key) : absl::StrCat(section, ".", key);
 }
 
-std::vector<std::string> MeantKeys(const std::string& section, absl::string_view written) {
+std::vector<std::string> MeantKeys(FileKind kind, const std::string& section,
+                                   absl::string_view written) {
   const std::string key = absl::AsciiStrToLower(written);
-  const std::optional<std::string> near = Nearest(key, KnownKeys(section));
+  const std::optional<std::string> near = Nearest(key, KnownKeys(kind, section));
   // Elsewhere only what is hardly a slip: a short word is near to too many.
   int best = static_cast<int>(key.size()) / 3;
   if (near.has_value()) best = std::min(best, EditDistance(key, *near) - 1);
   std::vector<std::string> elsewhere;
-  for (const auto& [other, known] : AllSections()) {
+  for (const auto& [other, known] : AllSections(kind)) {
     if (other == section) continue;
     for (const std::string& candidate : known) {
       const int distance = EditDistance(key, candidate);

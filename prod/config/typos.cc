@@ -27,7 +27,7 @@ YAML::Mark MarkAt(int line, size_t column) {
 void CheckSeparator(absl::string_view line, int number, size_t indent, Mistakes* mistakes) {
   const size_t key_end = std::min(line.find_first_of(":= \t", indent), line.size());
   const absl::string_view key = line.substr(indent, key_end - indent);
-  if (!IsKnownInSomeSection(key.substr(key.rfind('.') + 1))) return;
+  if (!IsKnownInSomeSection(mistakes->kind(), key.substr(key.rfind('.') + 1))) return;
   const absl::string_view rest = absl::StripLeadingAsciiWhitespace(line.substr(key_end));
   if (rest.size() < 2) return;
   const YAML::Mark at = MarkAt(number, line.size() - rest.size());
@@ -61,9 +61,9 @@ void CheckLine(absl::string_view line, int number, Mistakes* mistakes) {
 
 }  // namespace
 
-absl::Status FindTypos(absl::string_view text, const std::string& file) {
+absl::Status FindTypos(absl::string_view text, const std::string& file, FileKind kind) {
   if (absl::StrContains(text, '\0')) return absl::OkStatus();  // LoadYaml reports the encoding.
-  Mistakes mistakes(file);
+  Mistakes mistakes(file, kind);
   int number = 0;
   for (const absl::string_view line :
        absl::StrSplit(absl::StripPrefix(text, kByteOrderMark), '\n')) {

@@ -11,10 +11,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "prod/config/known_keys.h"
 
 namespace graphdb::config {
 
 // Returns kInvalidArgument with one line per mistake, or OK if there is none.
-absl::Status FindTypos(absl::string_view text, const std::string& file);
+absl::Status FindTypos(absl::string_view text, const std::string& file, FileKind kind);
 
 }  // namespace graphdb::config

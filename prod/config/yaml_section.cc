@@ -22,16 +22,17 @@ constexpr size_t kShownBytesMax = 60;
 
 absl::string_view View(const std::string& text) { return {text.data(), text.size()}; }
 
-std::string HintFor(const std::string& section, const std::string& key) {
+std::string HintFor(FileKind kind, const std::string& section, const std::string& key) {
   // In a dotted key whose section is misspelled, correct the section.
   if (const size_t dot = key.find('.'); dot != std::string::npos) {
-    for (const std::string& head : MeantKeys(section, View(key).substr(0, dot))) {
-      if (IsSection(head))
+    for (const std::string& head : MeantKeys(kind, section, View(key).substr(0, dot))) {
+      if (IsSection(kind, head))
         return absl::StrCat("did you mean '", head, Escaped(key.substr(dot)), "'?");
     }
   }
-  const std::vector<std::string> meant = MeantKeys(section, View(key));
-  if (meant.empty()) return absl::StrCat("known keys: ", absl::StrJoin(KnownKeys(section), ", "));
+  const std::vector<std::string> meant = MeantKeys(kind, section, View(key));
+  if (meant.empty())
+    return absl::StrCat("known keys: ", absl::StrJoin(KnownKeys(kind, section), ", "));
   return absl::StrCat("did you mean '", absl::StrJoin(meant, "' or '"), "'?");
 }
 
@@ -96,7 +97,7 @@ YamlSection::YamlSection(Mistakes* mistakes, std::string path, const YAML::Node&
   // What isn't there stands where its key does.
   mark_ = node.IsNull() ? mark : node.Mark();
   present_ = true;
-  const std::vector<std::string>& known = KnownKeys(path_);
+  const std::vector<std::string>& known = KnownKeys(mistakes_->kind(), path_);
   if (!node.IsMap()) {
     mistakes_->Add(mark_, path_,
                    absl::StrCat("got ", Shown(node), ", expected a map with the keys ",
@@ -111,13 +112,14 @@ YamlSection::YamlSection(Mistakes* mistakes, std::string path, const YAML::Node&
 
 void YamlSection::AddEntry(const Entry& entry) {
   const std::string& key = entry.key;
-  const std::vector<std::string>& known = KnownKeys(path_);
+  const std::vector<std::string>& known = KnownKeys(mistakes_->kind(), path_);
   const size_t dot = key.find('.');
-  if (dot != std::string::npos && dot > 0 && IsSection(PathOf(key.substr(0, dot)))) {
+  if (dot != std::string::npos && dot > 0 &&
+      IsSection(mistakes_->kind(), PathOf(key.substr(0, dot)))) {
     dotted_.push_back(entry);
   } else if (std::find(known.begin(), known.end(), key) == known.end()) {
     mistakes_->Add(entry.mark, PathOf(Escaped(key)),
-                   absl::StrCat("unknown key; ", HintFor(path_, key)));
+                   absl::StrCat("unknown key; ", HintFor(mistakes_->kind(), path_, key)));
   } else if (Find(key) != nullptr) {
     mistakes_->Add(entry.mark, PathOf(key),
                    absl::StrCat("set twice; it is also set in line ", MarkOf(key).line + 1));
@@ -266,7 +268,8 @@ void YamlSection::IpAddress(const std::string& key, std::string* out) const {
   *out = text;
 }
 
-absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& file) {
+absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& file,
+                                    FileKind kind) {
   const size_t zero = text.find('\0');
   if (zero != absl::string_view::npos) {
     return absl::InvalidArgumentError(absl::StrCat(file, ": the file is not UTF-8 text (byte ",
@@ -278,9 +281,10 @@ absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& f
     std::vector<YAML::Node> documents = YAML::LoadAll(lines);
     if (documents.empty() || !documents[0].IsDefined() || documents[0].IsNull()) {
       return absl::InvalidArgumentError(
-          absl::StrCat(file,
-                       ": the file is empty; it needs at least node_id and storage.data_dir (see "
-                       "docs/config.md for examples)"));
+          absl::StrCat(file, ": the file is empty; it needs at least ",
+                       kind == FileKind::kNode ? "node_id and storage.data_dir (see docs/config.md"
+                                               : "one key (see docs/operating/write-proxy.md",
+                       " for examples)"));
     }
     if (documents.size() > 1) {
       return absl::InvalidArgumentError(

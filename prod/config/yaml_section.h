@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "prod/config/config.h"
+#include "prod/config/known_keys.h"
 #include "yaml-cpp/yaml.h"
 
 namespace graphdb::config {
@@ -30,7 +31,9 @@ namespace graphdb::config {
 // The mistakes found so far, in the order of their positions.
 class Mistakes {
  public:
-  explicit Mistakes(std::string file) : file_(std::move(file)) {}
+  Mistakes(std::string file, FileKind kind) : file_(std::move(file)), kind_(kind) {}
+
+  FileKind kind() const { return kind_; }
 
   // `mark` may be the null mark: a key that is absent has no position.
   void Add(const YAML::Mark& mark, absl::string_view key, absl::string_view what);
@@ -53,6 +56,7 @@ class Mistakes {
   std::string Position(const YAML::Mark& mark) const;
 
   std::string file_;
+  FileKind kind_;
   std::vector<Line> lines_;
   std::vector<std::string> warnings_;
   std::map<std::string, std::string> places_;
@@ -102,7 +106,7 @@ class YamlSection {
 };
 
 // The one document of `text`, or the position of the first syntax error.
-absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& file);
+absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& file, FileKind kind);
 
 // `text` for a message: shortened, with control characters escaped.
 std::string Escaped(absl::string_view text);

@@ -1,49 +1,14 @@
 #include "prod/metrics/sample.h"
 
-#include <prometheus/metric_family.h>
-#include <prometheus/text_serializer.h>
-
-#include <utility>
-#include <vector>
-
 #include "absl/strings/str_cat.h"
+#include "prod/metrics/families.h"
 
 namespace graphdb::prod {
 namespace {
 
-using prometheus::MetricFamily;
 using prometheus::MetricType;
 
 constexpr uint32_t kMetaNumber = 65535;
-
-class Families {
- public:
-  void Gauge(const std::string& name, const std::string& help, double value) {
-    Add(name, help, MetricType::Gauge, {}, value);
-  }
-  void Counter(const std::string& name, const std::string& help, double value) {
-    Add(name, help, MetricType::Counter, {}, value);
-  }
-  // One line more of a family whose name was added last.
-  void Add(const std::string& name, const std::string& help, MetricType type,
-           std::vector<prometheus::ClientMetric::Label> labels, double value) {
-    if (families_.empty() || families_.back().name != name) {
-      families_.push_back(MetricFamily{name, help, type, {}});
-    }
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    if (type == MetricType::Counter) {
-      metric.counter.value = value;
-    } else {
-      metric.gauge.value = value;
-    }
-    families_.back().metric.push_back(std::move(metric));
-  }
-  std::string ToString() const { return prometheus::TextSerializer().Serialize(families_); }
-
- private:
-  std::vector<MetricFamily> families_;
-};
 
 void AddRaft(const v1::RaftStats& raft, Families* out) {
   const auto per_group = [&](const std::string& name, const std::string& help, auto value_of) {
@@ -102,6 +67,7 @@ std::string SampleText(const Sample& sample) {
             static_cast<double>(sample.adjacency_lists));
   out.Gauge("graphdb_adjacency_cache_bytes", "Bytes of the adjacency lists in the cache",
             static_cast<double>(sample.adjacency_bytes));
+  AddMigration(sample.migration, &out);
   return out.ToString();
 }
 

@@ -28,6 +28,7 @@ struct Sample {
   uint64_t adjacency_misses = 0;
   uint64_t adjacency_lists = 0;
   uint64_t adjacency_bytes = 0;
+  v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };
 
 // The exposition text of the sample alone.

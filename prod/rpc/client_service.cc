@@ -1,10 +1,7 @@
 #include "prod/rpc/client_service.h"
 
-#include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/grpcpp.h>
-#include <grpcpp/health_check_service_interface.h>
 
-#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <deque>
@@ -14,16 +11,13 @@
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/element_calls.h"
 #include "prod/rpc/errors.h"
+#include "prod/rpc/service_rules.h"
 #include "proto/service.grpc.pb.h"
 
 namespace graphdb::prod {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
-using SystemTime = std::chrono::system_clock::time_point;
-
-// Above the limit that we name ourselves, so that the refusal can name it.
-constexpr int kReceiveBytesMax = 64 << 20;
 
 enum class Access { kOther, kRead, kWrite };
 
@@ -36,33 +30,6 @@ Access AccessOf(const v1::ClientRequest& request) {
   return Access::kRead;
 }
 
-grpc::Status ToGrpc(v1::ErrorInfo error) {
-  if (error.code() == 0) return grpc::Status::OK;
-  error.set_message(FitErrorMessage(error.message()));
-  return grpc::Status(static_cast<grpc::StatusCode>(error.code()), error.message(),
-                      EncodeErrorDetails(error));
-}
-
-// The earlier of the request's own limit and the call's deadline.
-void BoundTimeout(const grpc::CallbackServerContext& context, v1::ClientRequest* request) {
-  const SystemTime deadline = context.deadline();
-  if (deadline == SystemTime::max()) return;
-  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
-      deadline - std::chrono::system_clock::now());
-  constexpr int64_t kTimeoutMsMax = int64_t{30} * 24 * 3600 * 1000;  // an export may take days
-  const auto left_ms = static_cast<uint32_t>(std::clamp<int64_t>(left.count(), 1, kTimeoutMsMax));
-  if (request->timeout_ms() == 0 || request->timeout_ms() > left_ms)
-    request->set_timeout_ms(left_ms);
-}
-
-// The operation of a unary call that has none set would reach the node as nonsense.
-bool IsComplete(const v1::ClientRequest& request) {
-  for (const v1::ElementOp& op : request.batch().ops()) {
-    if (op.op_case() == v1::ElementOp::OP_NOT_SET) return false;
-  }
-  return request.body_case() != v1::ClientRequest::BODY_NOT_SET;
-}
-
 // What all calls share: admission, counting, the way to the node.
 class Gate {
  public:
@@ -70,22 +37,7 @@ class Gate {
 
   // OK, or why the call can't even be passed on.
   v1::ErrorInfo Admit(const v1::ClientRequest& request) {
-    if (request.ByteSizeLong() > ClientService::kRequestBytesMax) {
-      return MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
-                       absl::StrCat("request_bytes_max: the request has ", request.ByteSizeLong(),
-                                    " bytes; the limit is ", ClientService::kRequestBytesMax));
-    }
-    if (!IsComplete(request)) {
-      return MakeError(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
-                       "the request contains no operation");
-    }
-    if (in_flight_.load() > ClientService::kRequestsInFlightMax) {  // this one counts
-      // Not a limit of the request's own: a retry has to go on until a node settles it.
-      return MakeError(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
-                       absl::StrCat("requests_in_flight_max: ", ClientService::kRequestsInFlightMax,
-                                    " requests are in progress; try again"));
-    }
-    return {};
+    return prod::Admit(request, in_flight_.load());
   }
 
   void Pass(v1::ClientRequest request, ClientService::Reply reply,
@@ -184,7 +136,7 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
       shared_->Push(std::move(response));
       return;
     }
-    BoundTimeout(context, &request);
+    BoundTimeout(context.deadline(), &request);
     gate_->Pass(std::move(request),
                 ReplyOnce([shared = shared_](v1::ClientResponse r) { shared->Push(std::move(r)); }),
                 [shared = shared_] { return shared->Backlog(); });
@@ -229,9 +181,7 @@ class ResponseStream : public grpc::ServerWriteReactor<v1::ClientResponse> {
     if (queued_bytes_ > ClientService::kStreamBufferBytesMax) {
       complete_ = true;
       queue_.clear();
-      error_ = MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
-                         absl::StrCat("stream_buffer_bytes_max: the client is reading too slowly; ",
-                                      queued_bytes_, " bytes are waiting"));
+      error_ = ReadsTooSlowly(queued_bytes_);
     }
     Pump();
   }
@@ -299,7 +249,7 @@ class UnaryCall : public grpc::ServerUnaryReactor {
       End(refused);
       return;
     }
-    BoundTimeout(context, &request);
+    BoundTimeout(context.deadline(), &request);
     gate_->Pass(std::move(request), ReplyOnce([shared = shared_](v1::ClientResponse answer) {
                   const std::lock_guard<std::mutex> lock(shared->mutex);
                   if (!answer.last() || shared->call == nullptr) return;
@@ -423,19 +373,9 @@ ClientService::~ClientService() { Stop(Duration()); }
 absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options options) {
   auto impl = std::make_unique<Impl>(std::move(options));
   const Options& in = impl->gate.options();
-  // Both are switches of the process for the servers built from now on.
-  grpc::EnableDefaultHealthCheckService(true);
-  grpc::reflection::InitProtoReflectionServerBuilderPlugin();
+  EnableStandardServices();
   grpc::ServerBuilder builder;
-  builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
-  // A client that is busy with its answer looks at the connection every 5 s.
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 7'000);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
-  builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
-  builder.SetMaxReceiveMessageSize(kReceiveBytesMax);
-  builder.SetMaxSendMessageSize(-1);
-  builder.AddListeningPort(in.listen_address, ServerCredentials(in.tls));
+  ConfigureClientPort(in.listen_address, in.tls, &builder);
   builder.RegisterService(&impl->service);
   impl->server = builder.BuildAndStart();
   if (impl->server == nullptr) {
@@ -449,10 +389,7 @@ absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options opti
 
 void ClientService::SetServing(bool serving) {
   if (impl_->stopped) return;
-  grpc::HealthCheckServiceInterface* const health = impl_->server->GetHealthCheckService();
-  if (health == nullptr) return;
-  health->SetServingStatus(serving);
-  health->SetServingStatus(v1::GraphService::service_full_name(), serving);
+  SetHealth(*impl_->server, serving);
 }
 
 void ClientService::Stop(Duration grace) {

@@ -1,7 +1,6 @@
 // graphdb: the server program. `graphdb --help` lists its commands, and docs/exit-status.md
 // its exit statuses.
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -27,6 +26,7 @@
 #include "prod/rpc/library_logs.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
+#include "prod/server/process_setup.h"
 #include "prod/server/restore_flags.h"
 #include "prod/server/server.h"
 
@@ -114,15 +114,6 @@ int CheckConfig(const Flags& flags) {
   return kOk;
 }
 
-// As many files as the machine grants: 1024, the usual limit, are soon gone for connections,
-// and a port of gRPC 1.51 that met the limit once accepts nobody any more.
-void RaiseFileLimit() {
-  rlimit files{};
-  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
-  files.rlim_cur = files.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &files);
-}
-
 // Sleeps for a second. Returns false if SIGTERM or SIGINT, which are blocked, arrived first.
 bool PauseUnlessStopped() {
   sigset_t stop;
@@ -155,6 +146,7 @@ std::optional<int> WaitForMachine(const config::Config& config, int timeout_s, e
 
 int RunServer(const Flags& flags) {
   BlockStopSignals();
+  DisableDeadlockDetection();
   RaiseFileLimit();
   const absl::StatusOr<config::Config> config = LoadConfig(flags);
   if (!config.ok()) return Report(config.status());

@@ -1,7 +1,5 @@
 #include "prod/server/preflight.h"
 
-#include <netdb.h>
-#include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -14,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "prod/server/data_folder.h"
+#include "prod/server/endpoints.h"
 
 namespace graphdb::prod {
 namespace {
@@ -22,55 +21,13 @@ namespace {
 constexpr uint64_t kStartFreeBytesMin = uint64_t{1} << 20;
 constexpr uint64_t kStartFreeFilesMin = 32;
 
-absl::StatusOr<ServerTls> LoadServerTls(const config::Config& config, const config::TlsConfig& tls,
-                                        const std::string& key) {
-  const auto in_key = [&](const char* name, const absl::Status& status) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(config.At(absl::StrCat(key, ".", name)), ": ", status.message()));
-  };
-  ServerTls out;
-  const absl::StatusOr<std::string> cert = ReadCertificateFile(tls.cert_file);
-  if (!cert.ok()) return in_key("cert_file", cert.status());
-  const absl::StatusOr<std::string> private_key = ReadPemFile(tls.key_file);
-  if (!private_key.ok()) return in_key("key_file", private_key.status());
-  out.cert_pem = *cert;
-  out.key_pem = *private_key;
-  const absl::Status pair = CheckKeyPair(out, tls.cert_file, tls.key_file);
-  if (!pair.ok()) return in_key("key_file", pair);
-  return out;
-}
-
-// Binds and lets go again; the reason where it can't be done.
-absl::Status TryBind(const std::string& host, const std::string& port, bool listening) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE;
-  addrinfo* found = nullptr;
-  const int error = getaddrinfo(host.c_str(), port.c_str(), &hints, &found);
-  if (error != 0) {
-    return absl::UnavailableError(absl::StrCat("the name does not resolve: ", gai_strerror(error)));
-  }
-  const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  if (fd >= 0) setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  const bool good = fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) == 0 &&
-                    (!listening || listen(fd, 1) == 0);
-  const int reason = errno;
-  freeaddrinfo(found);
-  if (fd >= 0) close(fd);
-  if (good) return absl::OkStatus();
-  return reason == EADDRNOTAVAIL ? absl::UnavailableError(std::strerror(reason))
-                                 : absl::FailedPreconditionError(std::strerror(reason));
+KeyPlace PlacesOf(const config::Config& config) {
+  return [&config](const std::string& key) { return config.At(key); };
 }
 
 absl::Status CheckFree(const config::Config& config, const char* key,
                        const config::HostPort& address) {
-  const absl::Status tried = TryBind(address.host, absl::StrCat(address.port), true);
-  if (tried.ok()) return tried;
-  return absl::Status(
-      tried.code(),
-      absl::StrCat(config.At(key), ": cannot listen on ", address.ToString(), ": ", tried.message(),
-                   "; it must be an address of this machine with a free port"));
+  return CheckListenAddress(config.At(key), address);
 }
 
 // Comparable: absolute, without dots, without a slash at the end.
@@ -125,8 +82,11 @@ absl::Status CheckRoom(const config::Config& config, const char* key, const std:
 
 absl::StatusOr<TlsMaterial> LoadTls(const config::Config& config) {
   TlsMaterial out;
+  GRAPHDB_ASSIGN_OR_RETURN(out.migration,
+                           LoadClientTls(PlacesOf(config), config.migration_tls, "migration.tls"));
   if (config.grpc.tls.enabled) {
-    GRAPHDB_ASSIGN_OR_RETURN(out.grpc, LoadServerTls(config, config.grpc.tls, "grpc.tls"));
+    GRAPHDB_ASSIGN_OR_RETURN(out.grpc,
+                             LoadServerTls(PlacesOf(config), config.grpc.tls, "grpc.tls"));
   }
   if (!config.grpc.tls.ca_file.empty()) {
     // The server doesn't use it, the CLI beside it does: better said now.
@@ -137,7 +97,8 @@ absl::StatusOr<TlsMaterial> LoadTls(const config::Config& config) {
     }
   }
   if (!config.raft.has_value() || !config.raft->tls.enabled) return out;
-  GRAPHDB_ASSIGN_OR_RETURN(out.raft_server, LoadServerTls(config, config.raft->tls, "raft.tls"));
+  GRAPHDB_ASSIGN_OR_RETURN(out.raft_server,
+                           LoadServerTls(PlacesOf(config), config.raft->tls, "raft.tls"));
   const absl::StatusOr<std::string> ca = ReadCertificateFile(config.raft->tls.ca_file);
   if (!ca.ok()) {
     return absl::InvalidArgumentError(

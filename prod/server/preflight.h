@@ -22,6 +22,7 @@ struct TlsMaterial {
   std::optional<ServerTls> grpc;
   std::optional<ServerTls> raft_server;
   std::optional<ChannelTls> raft_channel;
+  std::optional<ChannelTls> migration;
 };
 
 // Reads and checks the files that the config names.

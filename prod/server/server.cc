@@ -1,10 +1,8 @@
 #include "prod/server/server.h"
 
-#include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <csignal>
 #include <future>
 #include <map>
 #include <optional>
@@ -31,10 +29,12 @@
 #include "prod/rocks/rocks_kv.h"
 #include "prod/rpc/client_service.h"
 #include "prod/rpc/grpc_network.h"
+#include "prod/rpc/grpc_remote.h"
 #include "prod/rpc/library_logs.h"
 #include "prod/rpc/loopback_network.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
+#include "prod/server/process_setup.h"
 #include "prod/server/process_stats.h"
 
 namespace graphdb::prod {
@@ -43,16 +43,9 @@ namespace {
 constexpr Duration kReadinessEvery = Duration::Milliseconds(100);
 // A loop that doesn't come round within this is not healthy.
 constexpr std::chrono::seconds kLoopAnswers{2};
+constexpr Duration kMigrationStatusWait = Duration::Milliseconds(500);
 // For answers that are on their way when the node has drained.
 constexpr Duration kLastAnswers = Duration::Milliseconds(500);
-
-sigset_t StopSignals() {
-  sigset_t set;
-  sigemptyset(&set);
-  sigaddset(&set, SIGTERM);
-  sigaddset(&set, SIGINT);
-  return set;
-}
 
 cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   cluster::NodeOptions options;
@@ -117,14 +110,6 @@ uint64_t CountElections(const v1::RaftStats& raft, std::map<uint32_t, uint64_t>*
 
 }  // namespace
 
-void BlockStopSignals() {
-  const sigset_t set = StopSignals();
-  pthread_sigmask(SIG_BLOCK, &set, nullptr);
-  std::signal(SIGPIPE, SIG_IGN);
-  // The terminal from which it was started in the background may be closed.
-  std::signal(SIGHUP, SIG_IGN);
-}
-
 // Members are destroyed from the last to the first: services, node, ports, loop.
 struct Server::Impl {
   explicit Impl(const config::Config& given)
@@ -141,9 +126,10 @@ struct Server::Impl {
   absl::Status StartNode(const TlsMaterial& tls);
   // On the loop.
   void Collect(absl::AnyInvocable<void(Sample)> done);
+  void AddMigration(Sample sample, absl::AnyInvocable<void(Sample)> done);
   v1::MetricsAnswer MetricsOf(const Sample& sample);
   // From any thread; unset where the loop doesn't answer in time.
-  std::optional<Sample> TakeSample();
+  std::optional<Sample> TakeSample(bool with_migration = false);
 
   const config::Config config;
   SystemClock clock;
@@ -156,6 +142,7 @@ struct Server::Impl {
   std::unique_ptr<RocksKv> kv;
   std::unique_ptr<LoopbackNetwork> loopback;
   std::unique_ptr<GrpcNetwork> grpc_network;
+  std::unique_ptr<GrpcRemote> remote;
   std::optional<env::Env> env;
   std::unique_ptr<OperatorService> operator_service;
   std::unique_ptr<cluster::Node> node;
@@ -185,6 +172,10 @@ absl::Status Server::Impl::OpenStorage() {
 }
 
 absl::Status Server::Impl::OpenNetwork(const TlsMaterial& tls) {
+  remote = std::make_unique<GrpcRemote>(GrpcRemote::Options{
+      .clock = &clock, .scheduler = &loop, .tls_for = [source = tls.migration](const std::string&) {
+        return source;
+      }});
   if (config.milestone2()) {
     loopback = std::make_unique<LoopbackNetwork>(NodeId(0), &loop);
     return absl::OkStatus();
@@ -244,7 +235,7 @@ absl::Status Server::Impl::OpenServices(const TlsMaterial& tls) {
   HttpServer::Pages pages;
   const absl::Status stuck = absl::UnavailableError("the event loop is not responding");
   pages.metrics = [this, stuck]() -> absl::StatusOr<std::string> {
-    const std::optional<Sample> sample = TakeSample();
+    const std::optional<Sample> sample = TakeSample(/*with_migration=*/true);
     if (!sample.has_value()) return stuck;
     return SampleText(*sample) + request_metrics.Text();
   };
@@ -298,6 +289,32 @@ void Server::Impl::Collect(absl::AnyInvocable<void(Sample)> done) {
   });
 }
 
+// The status may have to come from another node, so the sample does not wait long for it.
+void Server::Impl::AddMigration(Sample sample, absl::AnyInvocable<void(Sample)> done) {
+  const auto finish = std::make_shared<absl::AnyInvocable<void(const v1::MigrationStatus&)>>(
+      [sample = std::move(sample),
+       done = std::move(done)](const v1::MigrationStatus& status) mutable {
+        sample.migration = status;
+        done(std::move(sample));
+      });
+  const auto once = [finish](const v1::MigrationStatus& status) {
+    if (*finish != nullptr) std::exchange(*finish, nullptr)(status);
+  };
+  loop.After(kMigrationStatusWait, "metrics.migration", [once] { once({}); });
+  v1::ClientRequest request;
+  request.set_timeout_ms(static_cast<uint32_t>(kMigrationStatusWait.milliseconds()));
+  request.mutable_admin()->mutable_migrate()->set_route(true);
+  loop.Post("metrics.migration", [this, request, once]() mutable {
+    node->HandleClient(request, [this, request, once](const v1::ClientResponse& route) mutable {
+      if (route.admin().migrate().route().phase() == v1::MIGRATION_NONE) return once({});
+      request.mutable_admin()->mutable_migrate()->set_status(true);
+      node->HandleClient(request, [once](const v1::ClientResponse& response) {
+        once(response.admin().migrate().status());
+      });
+    });
+  });
+}
+
 v1::MetricsAnswer Server::Impl::MetricsOf(const Sample& sample) {
   v1::MetricsAnswer metrics;
   metrics.set_uptime_ms(static_cast<uint64_t>((clock.Monotonic() - started).milliseconds()));
@@ -329,11 +346,14 @@ absl::Status Server::Impl::StartNode(const TlsMaterial& tls) {
   return process.WithFolders(node->Start());
 }
 
-std::optional<Sample> Server::Impl::TakeSample() {
+std::optional<Sample> Server::Impl::TakeSample(bool with_migration) {
   auto promise = std::make_shared<std::promise<Sample>>();
   std::future<Sample> future = promise->get_future();
-  loop.Post("metrics.sample", [this, promise] {
-    Collect([promise](Sample sample) { promise->set_value(std::move(sample)); });
+  loop.Post("metrics.sample", [this, promise, with_migration] {
+    Collect([this, promise, with_migration](Sample sample) {
+      const auto done = [promise](Sample whole) { promise->set_value(std::move(whole)); };
+      with_migration ? AddMigration(std::move(sample), done) : done(std::move(sample));
+    });
   });
   if (future.wait_for(kLoopAnswers) != std::future_status::ready) return std::nullopt;
   try {
@@ -356,12 +376,10 @@ void Server::Impl::WatchReadiness() {
 }
 
 void Server::Impl::WaitForSignals() {
-  const sigset_t set = StopSignals();
-  int received = 0;
-  if (sigwait(&set, &received) != 0) return;
+  if (!WaitForStopSignal()) return;
   loop.Post("server.signal", [this] { Drain(); });
   // Whoever asks a second time doesn't want to wait.
-  if (sigwait(&set, &received) != 0) return;
+  if (!WaitForStopSignal()) return;
   log.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
   _exit(1);
 }
@@ -379,6 +397,7 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Server::~Server() {
   // Stops from the outside in; a dropped reply ends its call.
   impl_->loop.DropAll();
+  if (impl_->remote != nullptr) impl_->remote->Stop();
   if (impl_->http != nullptr) impl_->http.reset();
   if (impl_->service != nullptr) impl_->service->Stop(Duration());
   if (impl_->grpc_network != nullptr) impl_->grpc_network->Stop();
@@ -400,7 +419,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   env::Network& network =
       impl.loopback != nullptr ? static_cast<env::Network&>(*impl.loopback) : *impl.grpc_network;
   impl.env.emplace(env::Env{impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random,
-                            impl.log, impl.process});
+                            impl.log, impl.process, impl.remote.get()});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode(tls));
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices(tls));
   impl.WatchReadiness();

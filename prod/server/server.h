@@ -20,8 +20,6 @@
 
 namespace graphdb::prod {
 
-void BlockStopSignals();
-
 class Server {
  public:
   // How long a drain may take before the process ends all the same.

@@ -1,0 +1,226 @@
+#include "prod/proxy/proxy_server.h"
+
+#include <unistd.h>
+
+#include <atomic>
+#include <future>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/program_version.h"
+#include "core/base/status_macros.h"
+#include "core/migrate/live/write_proxy.h"
+#include "prod/env/os_random.h"
+#include "prod/env/stderr_event_log.h"
+#include "prod/env/system_clock.h"
+#include "prod/exit/exit_code.h"
+#include "prod/metrics/http_server.h"
+#include "prod/metrics/request_metrics.h"
+#include "prod/proxy/proxy_metrics.h"
+#include "prod/proxy/proxy_service.h"
+#include "prod/proxy/queue_loop.h"
+#include "prod/rpc/grpc_remote.h"
+#include "prod/rpc/library_logs.h"
+#include "prod/server/endpoints.h"
+#include "prod/server/process_setup.h"
+#include "prod/server/process_stats.h"
+
+namespace graphdb::prod {
+namespace {
+
+constexpr char kLogName[] = "write-proxy";
+constexpr Duration kDrainLimit = Duration::Seconds(10);
+// For cancelled calls to end after the drain.
+constexpr Duration kCancelLimit = Duration::Seconds(1);
+constexpr std::chrono::seconds kLoopAnswers{2};
+// A side that turns out to be a proxy ends the process only this soon after the start. Later, the
+// other side may be serving clients.
+constexpr int kLoopChecks = 20;
+constexpr Duration kLoopCheckEvery = Duration::Milliseconds(100);
+
+struct ProxyTls {
+  std::optional<ServerTls> clients;
+  std::map<std::string, std::optional<ChannelTls>> by_address;
+};
+
+absl::StatusOr<ProxyTls> LoadProxyTls(const config::ProxyConfig& config) {
+  const KeyPlace at = [&config](const std::string& key) { return config.At(key); };
+  ProxyTls out;
+  if (config.tls.enabled) {
+    GRAPHDB_ASSIGN_OR_RETURN(out.clients, LoadServerTls(at, config.tls, "tls"));
+  }
+  for (const auto& [side, key] :
+       {std::pair(&config.primary, "primary.tls"), std::pair(&config.shadow, "shadow.tls")}) {
+    GRAPHDB_ASSIGN_OR_RETURN(const std::optional<ChannelTls> tls,
+                             LoadClientTls(at, side->tls, key));
+    for (const config::HostPort& address : side->addresses)
+      out.by_address[address.ToString()] = tls;
+  }
+  return out;
+}
+
+migrate::WriteProxyOptions OptionsOf(const config::ProxyConfig& config) {
+  migrate::WriteProxyOptions options;
+  for (const config::HostPort& address : config.primary.addresses) {
+    options.primary.push_back(address.ToString());
+  }
+  for (const config::HostPort& address : config.shadow.addresses) {
+    options.shadow.push_back(address.ToString());
+  }
+  options.held_requests_max = config.held_requests_max;
+  options.held_bytes_max = config.held_bytes_max;
+  return options;
+}
+
+class ProxyServer {
+ public:
+  ProxyServer(const config::ProxyConfig& config, const ProxyTls& tls)
+      : config_(config),
+        service_(config.listen_addr.ToString(), tls.clients),
+        loop_(service_.queue()),
+        remote_(
+            {.clock = &clock_,
+             .scheduler = &loop_,
+             .tls_for = [tls](const std::string& address) { return tls.by_address.at(address); },
+             .queue = service_.queue()}),
+        proxy_(OptionsOf(config), clock_, loop_, remote_, random_, log_) {}
+
+  absl::Status Run();
+
+ private:
+  absl::Status OpenMetrics();
+  // From any thread.
+  absl::StatusOr<ProxySample> TakeSample();
+  absl::Status Readiness();
+  void CheckForLoop(int checks_left);
+  void WaitForSignals();
+
+  const config::ProxyConfig config_;
+  SystemClock clock_;
+  StderrEventLog log_{kLogName, env::LogLevel::kInfo};
+  OsRandom random_;
+  ProxyService service_;
+  QueueLoop loop_;
+  GrpcRemote remote_;
+  migrate::WriteProxy proxy_;
+  RequestMetrics request_metrics_;
+  std::unique_ptr<HttpServer> http_;
+  std::atomic<bool> draining_{false};
+  absl::Status outcome_;
+};
+
+absl::Status ProxyServer::Run() {
+  GRAPHDB_RETURN_IF_ERROR(service_.Start(
+      [this](v1::ClientRequest request, ClientService::Reply reply,
+             ClientService::Backlog backlog) {
+        proxy_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
+      },
+      [this](const char* method, int code, int64_t microseconds) {
+        if (http_ != nullptr) request_metrics_.Count(method, code, microseconds);
+      }));
+  GRAPHDB_RETURN_IF_ERROR(OpenMetrics());
+  const migrate::WriteProxyOptions options = OptionsOf(config_);
+  log_.Log(env::LogLevel::kInfo, "server",
+           absl::StrCat("graphdb-write-proxy ", kProgramVersion, " listening for clients on ",
+                        config_.listen_addr.ToString(), "; the source is ",
+                        absl::StrJoin(options.primary, ","), " and the cluster is ",
+                        absl::StrJoin(options.shadow, ",")));
+  for (const std::string& warning : config_.warnings) {
+    log_.Log(env::LogLevel::kWarning, "config", warning);
+  }
+  proxy_.Start();
+  CheckForLoop(kLoopChecks);
+  std::thread([this] { WaitForSignals(); }).detach();
+  loop_.Run();
+  log_.Log(env::LogLevel::kInfo, "server", "stopped");
+  return outcome_;
+}
+
+absl::Status ProxyServer::OpenMetrics() {
+  if (!config_.metrics_addr.has_value()) return absl::OkStatus();
+  HttpServer::Pages pages;
+  pages.metrics = [this]() -> absl::StatusOr<std::string> {
+    GRAPHDB_ASSIGN_OR_RETURN(ProxySample sample, TakeSample());
+    sample.resident_bytes = ResidentBytes();
+    return ProxyMetricsText(sample) + request_metrics_.Text();
+  };
+  pages.healthy = [this] { return TakeSample().status(); };
+  pages.ready = [this] { return Readiness(); };
+  const config::HostPort& address = *config_.metrics_addr;
+  GRAPHDB_ASSIGN_OR_RETURN(http_, HttpServer::Start(address.host, address.port, std::move(pages)));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ProxySample> ProxyServer::TakeSample() {
+  const auto promise = std::make_shared<std::promise<ProxySample>>();
+  std::future<ProxySample> future = promise->get_future();
+  loop_.Post("metrics.sample", [this, promise] {
+    promise->set_value({.counters = proxy_.counters(), .view = proxy_.View()});
+  });
+  if (future.wait_for(kLoopAnswers) == std::future_status::ready) return future.get();
+  return absl::UnavailableError("the event loop is not responding");
+}
+
+absl::Status ProxyServer::Readiness() {
+  GRAPHDB_ASSIGN_OR_RETURN(const ProxySample sample, TakeSample());
+  if (draining_) return absl::UnavailableError("the proxy is draining");
+  if (PortGivenUp()) {
+    return absl::UnavailableError("the port has stopped accepting connections; restart the proxy");
+  }
+  const bool reachable = sample.view.primary == migrate::ProxySide::kSource
+                             ? sample.view.source_reachable
+                             : sample.view.cluster_reachable;
+  return reachable ? absl::OkStatus() : absl::UnavailableError("the primary does not answer");
+}
+
+void ProxyServer::CheckForLoop(int checks_left) {
+  const std::string address = proxy_.View().proxy_address;
+  if (!address.empty()) {
+    outcome_ = absl::InvalidArgumentError(
+        absl::StrCat(address, " is a write proxy, possibly this one; --primary and --shadow must ",
+                     "be addresses of the databases"));
+    return loop_.Stop();
+  }
+  if (checks_left == 0) return;
+  loop_.After(kLoopCheckEvery, "proxy.check",
+              [this, checks_left] { CheckForLoop(checks_left - 1); });
+}
+
+void ProxyServer::WaitForSignals() {
+  if (!WaitForStopSignal()) return;
+  log_.Log(env::LogLevel::kInfo, "server", "draining");
+  draining_ = true;
+  const auto stop = [this] { loop_.Stop(); };
+  loop_.Post("proxy.drain",
+             [this, stop] { loop_.After(kDrainLimit + kCancelLimit, "proxy.stop", stop); });
+  std::thread([this, stop] {
+    service_.Drain(kDrainLimit);
+    loop_.Post("proxy.stop", stop);
+  }).detach();
+  if (!WaitForStopSignal()) return;
+  log_.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
+  _exit(kRefused);
+}
+
+}  // namespace
+
+absl::Status CheckProxy(const config::ProxyConfig& config) { return LoadProxyTls(config).status(); }
+
+absl::Status RunProxy(const config::ProxyConfig& config) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ProxyTls tls, LoadProxyTls(config));
+  GRAPHDB_RETURN_IF_ERROR(CheckListenAddress(config.At("listen_addr"), config.listen_addr));
+  if (config.metrics_addr.has_value()) {
+    GRAPHDB_RETURN_IF_ERROR(
+        CheckListenAddress(config.At("metrics.listen_addr"), *config.metrics_addr));
+  }
+  // Both live as long as the process, because gRPC's threads and the signal thread use them.
+  static auto* const libraries = new StderrEventLog(kLogName, env::LogLevel::kWarning);
+  SendLibraryLogs(libraries);
+  static auto* const server = new ProxyServer(config, tls);
+  return server->Run();
+}
+
+}  // namespace graphdb::prod

@@ -1,0 +1,53 @@
+// GrpcRemote: env::Remote over gRPC. A node uses it to call the source of a live migration, and the
+// write proxy to call both sides.
+//
+// Invariants:
+//   1. A request is handed to gRPC only on a connected channel. Before that, `sent` is false.
+//   2. At most one response of a call is being read, and none while its backlog is too large.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/env/clock.h"
+#include "core/env/remote.h"
+#include "core/env/scheduler.h"
+#include "prod/rpc/credentials.h"
+
+namespace grpc {
+class CompletionQueue;
+}  // namespace grpc
+
+namespace graphdb::prod {
+
+class GrpcRemote : public env::Remote {
+ public:
+  struct Options {
+    env::Clock* clock = nullptr;
+    env::Scheduler* scheduler = nullptr;
+    // How to secure the connection to an address. Null, or an unset result: plain text.
+    std::function<std::optional<ChannelTls>(const std::string& address)> tls_for;
+    // A queue whose tags (QueueTag) the deterministic thread runs itself. If null, the first call
+    // starts a queue and a thread, and the scheduler's Post must be thread-safe.
+    grpc::CompletionQueue* queue = nullptr;
+  };
+
+  explicit GrpcRemote(Options options);
+  // Calls Stop.
+  ~GrpcRemote() override;
+
+  void Call(env::RemoteCall call) override;
+  // Cancels all calls without running their callbacks, and ignores later calls. The scheduler must
+  // not run another event, and a queue that was given must have been drained.
+  void Stop();
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace graphdb::prod

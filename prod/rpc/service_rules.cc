@@ -1,0 +1,100 @@
+#include "prod/rpc/service_rules.h"
+
+#include <grpcpp/ext/proto_server_reflection_plugin.h>
+#include <grpcpp/health_check_service_interface.h>
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "prod/rpc/client_service.h"
+#include "prod/rpc/errors.h"
+
+namespace graphdb::prod {
+namespace {
+
+using SystemTime = std::chrono::system_clock::time_point;
+
+constexpr char kServiceName[] = "graphdb.v1.GraphService";
+// Above the limit that we name ourselves, so that the refusal can name it.
+constexpr int kReceiveBytesMax = 64 << 20;
+
+// The operation of a unary call that has none set would reach the node as nonsense.
+bool IsComplete(const v1::ClientRequest& request) {
+  for (const v1::ElementOp& op : request.batch().ops()) {
+    if (op.op_case() == v1::ElementOp::OP_NOT_SET) return false;
+  }
+  return request.body_case() != v1::ClientRequest::BODY_NOT_SET;
+}
+
+}  // namespace
+
+v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight) {
+  if (request.ByteSizeLong() > ClientService::kRequestBytesMax) {
+    return MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
+                     absl::StrCat("request_bytes_max: the request has ", request.ByteSizeLong(),
+                                  " bytes; the limit is ", ClientService::kRequestBytesMax));
+  }
+  if (!IsComplete(request)) {
+    return MakeError(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
+                     "the request contains no operation");
+  }
+  if (in_flight > ClientService::kRequestsInFlightMax) {
+    // Not a limit of the request's own: a retry has to go on until a node settles it.
+    return MakeError(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
+                     absl::StrCat("requests_in_flight_max: ", ClientService::kRequestsInFlightMax,
+                                  " requests are in progress; try again"));
+  }
+  return {};
+}
+
+void BoundTimeout(SystemTime deadline, v1::ClientRequest* request) {
+  if (deadline == SystemTime::max()) return;
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+      deadline - std::chrono::system_clock::now());
+  constexpr int64_t kTimeoutMsMax = int64_t{30} * 24 * 3600 * 1000;  // an export may take days
+  const auto left_ms = static_cast<uint32_t>(std::clamp<int64_t>(left.count(), 1, kTimeoutMsMax));
+  if (request->timeout_ms() == 0 || request->timeout_ms() > left_ms)
+    request->set_timeout_ms(left_ms);
+}
+
+grpc::Status ToGrpc(v1::ErrorInfo error) {
+  if (error.code() == 0) return grpc::Status::OK;
+  error.set_message(FitErrorMessage(error.message()));
+  return grpc::Status(static_cast<grpc::StatusCode>(error.code()), error.message(),
+                      EncodeErrorDetails(error));
+}
+
+v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
+  return MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
+                   absl::StrCat("stream_buffer_bytes_max: the client is reading too slowly; ",
+                                waiting_bytes, " bytes are waiting"));
+}
+
+void EnableStandardServices() {
+  grpc::EnableDefaultHealthCheckService(true);
+  grpc::reflection::InitProtoReflectionServerBuilderPlugin();
+}
+
+void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
+                         grpc::ServerBuilder* builder) {
+  builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
+  // A client that is busy with its answer looks at the connection every 5 s.
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 7'000);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
+  builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
+  builder->SetMaxSendMessageSize(-1);
+  builder->AddListeningPort(address, ServerCredentials(tls));
+}
+
+void SetHealth(grpc::Server& server, bool serving) {
+  grpc::HealthCheckServiceInterface* const health = server.GetHealthCheckService();
+  if (health == nullptr) return;
+  health->SetServingStatus(serving);
+  health->SetServingStatus(kServiceName, serving);
+}
+
+}  // namespace graphdb::prod

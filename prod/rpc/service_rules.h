@@ -1,0 +1,41 @@
+// The rules of the client port that a node and the write proxy share: limits, deadlines, status
+// details and the server's settings.
+//
+// Thread-safe (no state).
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "prod/rpc/credentials.h"
+#include "proto/client.pb.h"
+
+namespace grpc {
+class Server;
+class ServerBuilder;
+class Status;
+}  // namespace grpc
+
+namespace graphdb::prod {
+
+// Returns code 0, or why the request cannot be passed on. `in_flight` includes its own call.
+v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight);
+
+// Lowers the request's own time limit to the call's deadline.
+void BoundTimeout(std::chrono::system_clock::time_point deadline, v1::ClientRequest* request);
+
+grpc::Status ToGrpc(v1::ErrorInfo error);
+
+// The error for a stream whose client has left more than kStreamBufferBytesMax unread.
+v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
+
+// Must precede the construction of a builder. The process's servers get health and reflection.
+void EnableStandardServices();
+void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
+                         grpc::ServerBuilder* builder);
+void SetHealth(grpc::Server& server, bool serving);
+
+}  // namespace graphdb::prod
