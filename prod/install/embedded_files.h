@@ -7,5 +7,7 @@ extern const char* const kClusterUnit;        // prod/server/graphdb.service
 extern const char* const kMilestone2Unit;     // prod/server/graphdb-milestone2.service
 extern const char* const kClusterExample;     // config.yaml.example
 extern const char* const kMilestone2Example;  // milestone2.yaml.example
+extern const char* const kProxyUnit;          // prod/proxy/graphdb-write-proxy.service
+extern const char* const kProxyExample;       // write-proxy.yaml.example
 
 }  // namespace graphdb::install

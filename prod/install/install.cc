@@ -75,6 +75,8 @@ class Installer {
   void Report(const char* action, const fs::path& path);
   bool MakeFolder(const fs::path& path);
   void PutFile(const fs::path& path, const std::string& bytes, mode_t mode);
+  // Makes `link` another name of the single file next to it.
+  void PutLink(const fs::path& link);
 
   const fs::path root_;
   const fs::path prefix_;
@@ -112,17 +114,20 @@ void Installer::PutFile(const fs::path& path, const std::string& bytes, mode_t m
   Report(present ? "replaced" : "created", path);
 }
 
+void Installer::PutLink(const fs::path& link) {
+  if (fs::is_symlink(link) && fs::read_symlink(link) == "graphdb") return;
+  const bool present = IsPresent(link);
+  const fs::path temporary = link.string() + ".new";
+  fs::remove(temporary);
+  fs::create_symlink("graphdb", temporary);
+  fs::rename(temporary, link);
+  Report(present ? "replaced" : "created", link);
+}
+
 void Installer::InstallBundle(const fs::path& file) {
   PutFile(BelowPrefix("bin/graphdb"), ReadFile(file), kProgramMode);
-  const fs::path link = BelowPrefix("bin/graphdb-cli");
-  if (!fs::is_symlink(link) || fs::read_symlink(link) != "graphdb") {
-    const bool present = IsPresent(link);
-    const fs::path temporary = link.string() + ".new";
-    fs::remove(temporary);
-    fs::create_symlink("graphdb", temporary);
-    fs::rename(temporary, link);
-    Report(present ? "replaced" : "created", link);
-  }
+  PutLink(BelowPrefix("bin/graphdb-cli"));
+  PutLink(BelowPrefix("bin/graphdb-write-proxy"));
   const Bundle bundle(file);
   PutFile(BelowPrefix("share/doc/graphdb/copyright"), bundle.Read(bundle.Find(kLicensesMember)),
           kTextMode);
@@ -131,12 +136,19 @@ void Installer::InstallBundle(const fs::path& file) {
 void Installer::InstallSeparatePrograms(const fs::path& server, const fs::path& cli) {
   PutFile(BelowPrefix("bin/graphdb-cli"), ReadFile(cli), kProgramMode);
   PutFile(BelowPrefix("bin/graphdb"), ReadFile(server), kProgramMode);
+  const fs::path proxy = server.parent_path() / "graphdb-write-proxy";
+  if (fs::is_regular_file(proxy)) {
+    PutFile(BelowPrefix("bin/graphdb-write-proxy"), ReadFile(proxy), kProgramMode);
+  } else {
+    out_ << "skipped graphdb-write-proxy, which is not next to this program\n";
+  }
 }
 
 void Installer::InstallUnits() {
   const std::string programs = prefix_ / "bin";
   for (const auto& [name, text] : {std::pair("graphdb.service", kClusterUnit),
-                                   std::pair("graphdb-milestone2.service", kMilestone2Unit)}) {
+                                   std::pair("graphdb-milestone2.service", kMilestone2Unit),
+                                   std::pair("graphdb-write-proxy.service", kProxyUnit)}) {
     PutFile(BelowPrefix("lib/systemd/system") / name,
             absl::StrReplaceAll(text, {{"/usr/local/bin", programs}}), kTextMode);
   }
@@ -146,7 +158,8 @@ void Installer::InstallUnits() {
 // that `graphdb restore` refuses.
 void Installer::InstallExamples() {
   for (const auto& [name, text] : {std::pair("config.yaml.example", kClusterExample),
-                                   std::pair("milestone2.yaml.example", kMilestone2Example)}) {
+                                   std::pair("milestone2.yaml.example", kMilestone2Example),
+                                   std::pair("write-proxy.yaml.example", kProxyExample)}) {
     const fs::path path = root_ / "etc/graphdb" / name;
     if (!IsPresent(path)) PutFile(path, text, kTextMode);
   }

@@ -89,13 +89,16 @@ check_install() {
       "$root/etc/graphdb/$example.yaml.example" >c.yaml
     expect 0 "c.yaml: ok" "$single_file" --check-config --config c.yaml
   done
+  expect 0 "shadow    10.0.1.10:9000," "$root/usr/local/bin/graphdb-write-proxy" --check-config \
+    --config "$root/etc/graphdb/write-proxy.yaml.example"
 }
 
 # check_units ROOT PREFIX
 check_units() {
-  local units=("$1$2"/lib/systemd/system/graphdb{,-milestone2}.service) report
+  local units=("$1$2"/lib/systemd/system/graphdb{,-milestone2,-write-proxy}.service) report
   expect 0 "ExecStart=$2/bin/graphdb --config /etc/graphdb/config.yaml" cat "${units[0]}"
   expect 0 "ExecStart=$2/bin/graphdb --milestone2" cat "${units[1]}"
+  expect 0 "ExecStart=$2/bin/graphdb-write-proxy --config" cat "${units[2]}"
   if ! command -v systemd-analyze >/dev/null; then
     echo "skipped: systemd-analyze is not installed"
     return
@@ -133,13 +136,19 @@ stop() {
 write_configs() {
   local ports
   read -ra ports < <(python3 -c 'import socket
-sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(3)]
+sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(4)]
 print(*(s.getsockname()[1] for s in sockets))')
   cat >"$root/etc/graphdb/milestone2.yaml" <<EOF
 node_id: old
 storage: {data_dir: $top/var/lib/graphdb/old}
 grpc: {listen_addr: "127.0.0.1:${ports[0]}"}
 metrics: {listen_addr: off}
+EOF
+  proxy_address=127.0.0.1:${ports[3]}
+  cat >"$root/etc/graphdb/write-proxy.yaml" <<EOF
+listen_addr: $proxy_address
+primary.addresses: 127.0.0.1:${ports[0]}
+shadow.addresses: 127.0.0.1:${ports[2]}
 EOF
   cat >cluster.yaml <<EOF
 node_id: node1
@@ -153,6 +162,18 @@ storage: {data_dir: $top/var/lib/graphdb/data}
 grpc: {listen_addr: "127.0.0.1:${ports[2]}"}
 metrics: {listen_addr: off}
 EOF
+}
+
+# query_through_proxy USER
+query_through_proxy() {
+  local proxy
+  inside "$1" graphdb-write-proxy ${top:+"--config=$root/etc/graphdb/write-proxy.yaml"} \
+    >proxy.log 2>&1 &
+  proxy=$!
+  wait_for_log proxy.log "listening for clients"
+  expect 0 Alice run "" graphdb-cli --address "$proxy_address" query "MATCH (p:Person) RETURN p"
+  kill "$proxy"
+  wait "$proxy" || fail "the proxy did not stop cleanly: $(cat proxy.log)"
 }
 
 # restore_and_query RESTORING_USER NODE_USER
@@ -179,6 +200,7 @@ check_main_job() {
   expect 0 "" run "" graphdb-cli "${config[@]}" exec \
     "CREATE (:Person {name: 'Alice'})-[:IN]->(:City {name: 'Bern'})"
   expect 0 "" run "" graphdb-cli "${config[@]}" snapshot create "$top/backup/graph.json"
+  query_through_proxy "$service"
   stop
   chmod 644 "$root/backup/graph.json"
   cp cluster.yaml "$root/etc/graphdb/config.yaml"
@@ -213,6 +235,7 @@ check_deb() {
   [ -d "$target/var/lib/graphdb/data" ] || fail "the package did not create the folders"
   check_units "$target" /usr
   expect 0 "graphdb-cli" "$target/usr/bin/graphdb-cli" --version
+  expect 0 "graphdb-write-proxy" "$target/usr/bin/graphdb-write-proxy" --version
   # The simulator is run in the bare root folder too.
   cp "$target/usr/bin/graphdb-sim" "$root/usr/local/bin/"
   expect 0 "trace=" run "" graphdb-sim run --swarm --seed 1

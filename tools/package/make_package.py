@@ -14,7 +14,9 @@ import bundle
 HERE = pathlib.Path(__file__).absolute().parent
 REPOSITORY = HERE.parent.parent
 LICENSE = REPOSITORY / "LICENSE"
-UNITS = ("graphdb.service", "graphdb-milestone2.service")
+UNITS = (REPOSITORY / "prod/server/graphdb.service",
+         REPOSITORY / "prod/server/graphdb-milestone2.service",
+         REPOSITORY / "prod/proxy/graphdb-write-proxy.service")
 
 CONTROL = """\
 Package: graphdb
@@ -27,8 +29,8 @@ Section: database
 Priority: optional
 Description: distributed graph database
  This package contains the server graphdb, the command-line client graphdb-cli,
- the deterministic simulator graphdb-sim, and systemd units for a cluster node
- and for a single node.
+ the migration proxy graphdb-write-proxy, the deterministic simulator
+ graphdb-sim, and systemd units for a cluster node, a single node and the proxy.
 """
 
 
@@ -45,14 +47,15 @@ def write_deb(folder: pathlib.Path, single_file: pathlib.Path, libraries: list[b
     stage = folder / "stage"
     put(stage / "usr/bin/graphdb", single_file.read_bytes(), 0o755)
     (stage / "usr/bin/graphdb-cli").symlink_to("graphdb")
+    (stage / "usr/bin/graphdb-write-proxy").symlink_to("graphdb")
     sim_libraries = bundle.write_bundle(stage / "usr/bin/graphdb-sim", arguments.launcher,
                                         {"graphdb-sim": arguments.sim}, LICENSE)
     put(stage / "usr/share/doc/graphdb/copyright", bundle.notices(LICENSE, libraries))
     put(stage / "usr/share/doc/graphdb/copyright.graphdb-sim",
         bundle.notices(LICENSE, sim_libraries))
     for unit in UNITS:
-        text = (REPOSITORY / "prod/server" / unit).read_bytes()
-        put(stage / "usr/lib/systemd/system" / unit, text.replace(b"/usr/local/bin", b"/usr/bin"))
+        put(stage / "usr/lib/systemd/system" / unit.name,
+            unit.read_bytes().replace(b"/usr/local/bin", b"/usr/bin"))
     kibibytes = sum(path.lstat().st_size for path in stage.rglob("*")) // 1024
     control = CONTROL.format(version=version, architecture=architecture, kibibytes=kibibytes)
     put(stage / "DEBIAN/control", control.encode())
@@ -69,7 +72,8 @@ def make_package(arguments: argparse.Namespace) -> None:
     # The files get their final names only when all of them are complete.
     with tempfile.TemporaryDirectory(dir=arguments.folder, prefix=".package-") as scratch:
         single_file = pathlib.Path(scratch, f"graphdb-linux-{architecture}")
-        programs = {"graphdb": arguments.server, "graphdb-cli": arguments.cli}
+        programs = {"graphdb": arguments.server, "graphdb-cli": arguments.cli,
+                    "graphdb-write-proxy": arguments.proxy}
         libraries = bundle.write_bundle(single_file, arguments.launcher, programs, LICENSE)
         checksum = single_file.with_name(single_file.name + ".sha256")
         digest = hashlib.sha256(single_file.read_bytes()).hexdigest()
@@ -91,6 +95,7 @@ def main() -> int:
     parser.add_argument("--launcher", type=program, required=True, help="//prod/install:launcher")
     parser.add_argument("--server", type=program, required=True, help="//:graphdb")
     parser.add_argument("--cli", type=program, required=True, help="//:graphdb-cli")
+    parser.add_argument("--proxy", type=program, required=True, help="//:graphdb-write-proxy")
     parser.add_argument("--sim", type=program, required=True, help="//:graphdb-sim")
     parser.add_argument("folder", type=pathlib.Path, help="where the three files are written")
     arguments = parser.parse_args()
