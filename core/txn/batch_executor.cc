@@ -76,6 +76,7 @@ class Runner {
     for (int i = 0; i < batch_.ops_size(); ++i) {
       absl::StatusOr<v1::ElementResult> result =
           co_await One(batch_.ops(i), static_cast<size_t>(i));
+      if (IsMoved(result.status())) co_return result.status();
       if (!result.ok()) {
         co_return absl::Status(result.status().code(),
                                absl::StrCat("op ", i, ": ", result.status().message()));
