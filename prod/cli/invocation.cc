@@ -83,6 +83,23 @@ absl::StatusOr<std::optional<prod::ChannelTls>> TlsOf(const Target& target) {
   return tls;
 }
 
+class ReadAtTransport final : public client::Transport {
+ public:
+  ReadAtTransport(std::unique_ptr<client::Transport> inner, uint64_t timestamp)
+      : inner_(std::move(inner)), timestamp_(timestamp) {}
+
+  client::Attempt Call(const std::string& address, const v1::ClientRequest& request,
+                       Duration timeout, OnResponse on_response) override {
+    v1::ClientRequest routed = request;
+    routed.mutable_routing()->set_read_at(timestamp_);
+    return inner_->Call(address, routed, timeout, on_response);
+  }
+
+ private:
+  const std::unique_ptr<client::Transport> inner_;
+  const uint64_t timestamp_;
+};
+
 }  // namespace
 
 Invocation::Invocation(GlobalFlags flags, std::ostream& out, std::ostream& err,
@@ -123,7 +140,11 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
                                 " s (--timeout): ", last.message()),
                    console_);
       };
-  transports_.push_back(make_transport_(*std::move(tls)));
+  std::unique_ptr<client::Transport> transport = make_transport_(*std::move(tls));
+  if (options.read_at != 0) {
+    transport = std::make_unique<ReadAtTransport>(std::move(transport), options.read_at);
+  }
+  transports_.push_back(std::move(transport));
   clients_.push_back(std::make_unique<client::Client>(client_options, transports_.back().get()));
   return clients_.back().get();
 }

@@ -38,6 +38,8 @@ struct ConnectOptions {
   std::optional<Duration> timeout = {};
   // If set, connects to this address with the target's TLS settings, and does not retry.
   std::string only_node = {};
+  // If set, queries run at this timestamp of a live migration (MigrationRouting.read_at).
+  uint64_t read_at = 0;
 };
 
 class Invocation {

@@ -40,6 +40,7 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
   begin->set_repair_to_digest(options_.repair_to_digest);
   GRAPHDB_ASSIGN_OR_RETURN(const v1::ImportProgress progress, Send(std::move(request)));
   report_.unneeded = progress.done();
+  report_.followed = progress.followed();
   report_.begun = !progress.done();
   report_.repaired = progress.repairing();
   stored_before_ = progress.records_done();

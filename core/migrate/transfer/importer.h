@@ -37,6 +37,7 @@ struct ImportReport {
   bool begun = false;     // the cluster has accepted the file and stopped client writes
   bool finished = false;  // the cluster serves the file's graph
   bool unneeded = false;  // it did so before
+  bool followed = false;  // with `unneeded`: a live migration has brought the data
   bool repaired = false;  // the graph differed from the file and was replaced
   uint64_t records = 0;   // read from the file
   uint64_t skipped = 0;   // of those, stored by an earlier run

@@ -16,6 +16,7 @@
 #include "prod/cli/commands/shard_validate.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
+#include "prod/cli/migrate/commands.h"
 
 namespace graphdb::cli {
 
@@ -36,6 +37,7 @@ CommandSet AllCommands() {
   AddHoldCommands(&set);
   AddReadOnlyCommands(&set);
   AddCompareCommands(&set);
+  AddMigrateCommands(&set);
   AddContextCommands(&set);
   return set;
 }

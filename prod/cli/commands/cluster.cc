@@ -28,6 +28,25 @@ v1::AdminRequest StatusRequest() {
   return request;
 }
 
+// The cluster follows as a shadow; the source follows after a cutover.
+const char* MigrationRole(const v1::MigrationRoute& route) {
+  if (route.role() == v1::MigrationRoute::PRIMARY) return "primary";
+  if (route.role() == v1::MigrationRoute::PAUSED) return "switching";
+  if (route.phase() == v1::MIGRATION_ABORTED) return "aborted";
+  return route.phase() == v1::MIGRATION_NONE ? "follower" : "shadow";
+}
+
+std::string MigrationRemark(const v1::MigrationRoute& route) {
+  const std::string other = absl::StrJoin(route.other_side(), ",");
+  std::string state = "writes are refused; the primary is at " + other;
+  if (route.role() == v1::MigrationRoute::PRIMARY) state = "the follower is at " + other;
+  if (route.role() == v1::MigrationRoute::PAUSED) {
+    state = "writes are paused; the other side is at " + other;
+  }
+  return absl::StrCat("Migration: ", MigrationRole(route), "; ", state, "; id ",
+                      route.migration_id());
+}
+
 // The lines below the table. There are none for a healthy cluster that accepts writes.
 std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
   std::vector<std::string> lines;
@@ -46,6 +65,7 @@ std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
             ? "Read-only: yes, waiting for running writes to finish"
             : absl::StrCat("Read-only: yes, fence timestamp ", fence.fence_timestamp()));
   }
+  if (status.has_migration()) lines.push_back(MigrationRemark(status.migration()));
   const v1::CopyOrigin& origin = status.origin();
   if (origin.importing()) {
     lines.push_back(absl::StrCat(
@@ -77,6 +97,12 @@ void AddMigrationState(const v1::ClusterStatus& status, Json* out) {
   if (origin.importing()) {
     (*out)["import"] = {{"snapshot_id", origin.snapshot_id()},
                         {"records_done", origin.records_done()}};
+  }
+  (*out)["migration"] = nullptr;
+  if (status.has_migration()) {
+    (*out)["migration"] = {{"migration_id", status.migration().migration_id()},
+                           {"role", MigrationRole(status.migration())},
+                           {"other_side", List(status.migration().other_side())}};
   }
 }
 

@@ -28,17 +28,6 @@ struct CompareFlags {
   bool at_copy = false;
 };
 
-// Errors name the side.
-migrate::AdminCall CallOf(client::Client* client, const std::string& side) {
-  return [client, side](v1::AdminRequest request) -> absl::StatusOr<v1::AdminResponse> {
-    absl::StatusOr<v1::AdminResponse> response = client->Admin(std::move(request));
-    if (response.ok()) return response;
-    v1::ErrorInfo error = prod::ToErrorInfo(response.status());
-    error.set_message(absl::StrCat("--", side, ": ", error.message()));
-    return prod::ToStatus(error);
-  };
-}
-
 absl::StatusOr<v1::ClusterStatus> StatusOf(const migrate::AdminCall& call) {
   v1::AdminRequest request;
   request.mutable_cluster_status();
@@ -55,31 +44,16 @@ absl::StatusOr<double> SampleRate(const CompareFlags& flags, const migrate::Admi
   return std::min(1.0, static_cast<double>(flags.sample) / std::max(elements, 1.0));
 }
 
-absl::StatusOr<migrate::Comparison> Run(const migrate::AdminCall& source,
-                                        const migrate::AdminCall& target,
-                                        migrate::ComparisonOptions options) {
-  terminal::Progress progress("Comparing nodes", "elements");
-  bool second_phase = false;
-  uint64_t before_phase = 0;
-  options.on_progress = [&](uint64_t compared, bool relationships, double done) {
-    if (relationships && !std::exchange(second_phase, true)) {
-      progress.Restart("Comparing relationships");
-      before_phase = compared;
-    }
-    progress.Update(compared - before_phase, done);
-  };
-  options.now_ms = [] {
-    const auto now = std::chrono::steady_clock::now().time_since_epoch();
-    return static_cast<uint64_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  };
-  return migrate::CompareGraphs(source, target, options);
-}
-
 // Explains differences that are not the fault of the copy.
 void PrintHints(const v1::ClusterStatus& source, const v1::ClusterStatus& target,
                 const CompareFlags& flags, const Console& console) {
   const SideNames& names = flags.names;
+  const std::string& migration = source.migration().migration_id();
+  if (!migration.empty() && migration == target.migration().migration_id()) {
+    console.err
+        << "The two sides are part of a live migration; run `graphdb-cli migrate verify`.\n";
+    return;
+  }
   if (target.origin().importing()) {
     console.err << "An import into " << names.target << " is unfinished.\n";
   }
@@ -105,8 +79,8 @@ ExitCode Compare(Invocation& call, const CompareFlags& flags) {
   if (from == nullptr) return kUsage;
   client::Client* const to = call.Connect({flags.target, "--" + names.target, true});
   if (to == nullptr) return kUsage;
-  const migrate::AdminCall source = CallOf(from, names.source);
-  const migrate::AdminCall target = CallOf(to, names.target);
+  const migrate::AdminCall source = AdminCallOf(from, "--" + names.source);
+  const migrate::AdminCall target = AdminCallOf(to, "--" + names.target);
   const absl::StatusOr<v1::ClusterStatus> source_status = StatusOf(source);
   if (!source_status.ok()) return Report(source_status.status(), console);
   const absl::StatusOr<v1::ClusterStatus> target_status = StatusOf(target);
@@ -132,7 +106,8 @@ ExitCode Compare(Invocation& call, const CompareFlags& flags) {
   options.sample_rate = *rate;
   options.sample_salt = prod::Entropy64();
   options.listed_max = static_cast<size_t>(flags.limit);
-  const absl::StatusOr<migrate::Comparison> result = Run(source, target, std::move(options));
+  const absl::StatusOr<migrate::Comparison> result =
+      CompareWithProgress(source, target, std::move(options));
   if (!result.ok()) return Report(result.status(), console);
   if (call.json()) {
     PrintJson(ComparisonJson(*result, *rate), console);
@@ -149,7 +124,8 @@ void AddCompare(CommandSet* set, Command command, SideNames names) {
   command.details =
       "Compares every node and relationship in both directions, and exits with status 1\n"
       "if there is a difference. Each side is a context name or an address. Enable\n"
-      "read-only mode on the original first, or its newer writes appear as differences.";
+      "read-only mode on the original first, or its newer writes appear as differences.\n"
+      "The two sides of a live migration are compared at one timestamp and need no such step.";
   command.options = {
       {"--" + names.source, "The original database", &flags->source, "NAME|ADDRESS", true},
       {"--" + names.target, "The copy", &flags->target, "NAME|ADDRESS", true},
@@ -167,6 +143,37 @@ void AddCompare(CommandSet* set, Command command, SideNames names) {
 }
 
 }  // namespace
+
+migrate::AdminCall AdminCallOf(client::Client* client, const std::string& side) {
+  return [client, side](v1::AdminRequest request) -> absl::StatusOr<v1::AdminResponse> {
+    absl::StatusOr<v1::AdminResponse> response = client->Admin(std::move(request));
+    if (response.ok()) return response;
+    v1::ErrorInfo error = prod::ToErrorInfo(response.status());
+    error.set_message(absl::StrCat(side, ": ", error.message()));
+    return prod::ToStatus(error);
+  };
+}
+
+absl::StatusOr<migrate::Comparison> CompareWithProgress(const migrate::AdminCall& source,
+                                                        const migrate::AdminCall& target,
+                                                        migrate::ComparisonOptions options) {
+  terminal::Progress progress("Comparing nodes", "elements");
+  bool second_phase = false;
+  uint64_t before_phase = 0;
+  options.on_progress = [&](uint64_t compared, bool relationships, double done) {
+    if (relationships && !std::exchange(second_phase, true)) {
+      progress.Restart("Comparing relationships");
+      before_phase = compared;
+    }
+    progress.Update(compared - before_phase, done);
+  };
+  options.now_ms = [] {
+    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    return static_cast<uint64_t>(
+        std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+  };
+  return migrate::CompareGraphs(source, target, options);
+}
 
 void AddCompareCommands(CommandSet* set) {
   AddCompare(set,

@@ -19,6 +19,7 @@ using Json = nlohmann::ordered_json;
 
 std::string KindText(const v1::HoldInfo& hold) {
   if (hold.kind() == v1::HOLD_SNAPSHOT) return "snapshot";
+  if (hold.kind() == v1::HOLD_MIGRATION) return "migration";
   return hold.kind() == v1::HOLD_DELTA ? "delta" : "reader";
 }
 
@@ -115,7 +116,8 @@ void AddHoldCommands(CommandSet* set) {
   const auto id = std::make_shared<std::string>();
   set->Add({.name = "hold release",
             .summary = "End a hold and free the space that it keeps.",
-            .details = "A command that still needs the hold fails with an error.",
+            .details = "A command that still needs the hold fails with an error. A live migration\n"
+                       "that loses its hold stops until `migrate repair` copies the graph anew.",
             .examples = {"hold release 5f0c1d2e3b4a59687766554433221100"},
             .options = {{"id", "The id from `hold list`", id.get(), "", /*required=*/true}},
             .run = [id](Invocation& call) { return HoldRelease(call, *id); }});

@@ -101,12 +101,15 @@ void PrintReport(const migrate::ImportReport& report, const migrate::SnapshotHea
                {"skipped", report.skipped},
                {"written", report.written},
                {"deleted", report.removed},
-               {"repaired", report.repaired}},
+               {"repaired", report.repaired},
+               {"followed", report.followed}},
               call.console());
     return;
   }
   std::ostream& out = call.console().out;
-  if (report.unneeded) {
+  if (report.followed) {
+    out << "nothing to import: the live migration has already copied this file's data\n";
+  } else if (report.unneeded) {
     out << "nothing to import: the cluster already has this file's data\n";
   } else {
     if (report.repaired) out << "the graph was replaced with the contents of the file\n";

@@ -1,8 +1,6 @@
 #include "prod/cli/commands/metrics.h"
 
-#include <algorithm>
 #include <chrono>
-#include <cmath>
 #include <ctime>
 #include <map>
 #include <memory>
@@ -12,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/activity.h"
 #include "prod/cli/node_poller.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
@@ -24,104 +23,12 @@ using Json = nlohmann::ordered_json;
 
 constexpr Duration kNodeTimeout = Duration::Seconds(2);
 constexpr Duration kWatchCallTimeout = Duration::Seconds(5);
-constexpr double kReadTargetMs = 20;
-constexpr double kWriteTargetMs = 50;
 
 struct Flags {
   bool watch = false;
   double interval_s = 2;
   int64_t count = 0;
 };
-
-// The reads or the writes of some period.
-struct Operations {
-  double per_second = 0;
-  uint64_t count = 0;
-  std::map<double, uint64_t> by_bound_ms;  // the last bound is infinite
-
-  void Add(const v1::OperationCounts& now, const v1::OperationCounts& before, double seconds) {
-    for (int i = 0; i < now.counts_size(); ++i) {
-      const uint64_t added = now.counts(i) - (i < before.counts_size() ? before.counts(i) : 0);
-      const bool bounded = i < now.bounds_us_size();
-      by_bound_ms[bounded ? static_cast<double>(now.bounds_us(i)) / 1000 : HUGE_VAL] += added;
-      count += added;
-      per_second += static_cast<double>(added) / seconds;
-    }
-  }
-
-  // The upper bound of the bucket that holds the 99th percentile; unset without operations.
-  std::optional<double> P99Ms() const {
-    uint64_t seen = 0;
-    for (const auto& [bound, added] : by_bound_ms) {
-      seen += added;
-      if (count > 0 && seen * 100 >= count * 99) return bound;
-    }
-    return std::nullopt;
-  }
-
-  std::string P99Text() const {
-    const std::optional<double> p99 = P99Ms();
-    if (!p99.has_value()) return "-";
-    if (std::isfinite(*p99) || by_bound_ms.size() < 2) return absl::StrCat(*p99, " ms");
-    return absl::StrCat(">", std::next(by_bound_ms.rbegin())->first, " ms");
-  }
-};
-
-// What one node, or all of them, did in some period.
-struct Activity {
-  std::string name;
-  std::string error;
-  Operations reads;
-  Operations writes;
-  double errors_per_second = 0;
-  uint64_t cache_hits = 0;
-  uint64_t cache_lookups = 0;
-  uint64_t elections = 0;
-  uint64_t memory_bytes = 0;
-
-  void Add(const v1::MetricsAnswer& now, const v1::MetricsAnswer& before) {
-    const double seconds =
-        static_cast<double>(std::max<uint64_t>(now.uptime_ms() - before.uptime_ms(), 1)) / 1000;
-    reads.Add(now.reads(), before.reads(), seconds);
-    writes.Add(now.writes(), before.writes(), seconds);
-    errors_per_second += static_cast<double>(now.reads().errors() - before.reads().errors() +
-                                             now.writes().errors() - before.writes().errors()) /
-                         seconds;
-    const uint64_t hits = now.cache_hits() - before.cache_hits();
-    cache_hits += hits;
-    cache_lookups += hits + now.cache_misses() - before.cache_misses();
-    // Every node sees the same elections, so they are not summed.
-    elections = std::max(elections, now.elections() - before.elections());
-    memory_bytes += now.resident_bytes();
-  }
-
-  double HitRate() const {
-    return static_cast<double>(cache_hits) / static_cast<double>(cache_lookups);
-  }
-};
-
-// One entry per node and then the total. For a process that is not in `before`, the period begins
-// when it started.
-std::vector<Activity> Compare(const std::vector<NodeReply>& now,
-                              const std::map<std::string, v1::OperatorAnswer>& before) {
-  std::vector<Activity> all;
-  Activity total;
-  total.name = "Total";
-  for (const NodeReply& reply : now) {
-    Activity& node = all.emplace_back();
-    node.name = reply.node;
-    node.error = reply.error;
-    if (!reply.error.empty()) continue;
-    const auto earlier = before.find(reply.node);
-    const bool same =
-        earlier != before.end() && earlier->second.process() == reply.answer.process();
-    const v1::MetricsAnswer base = same ? earlier->second.metrics() : v1::MetricsAnswer();
-    node.Add(reply.answer.metrics(), base);
-    total.Add(reply.answer.metrics(), base);
-  }
-  all.push_back(std::move(total));
-  return all;
-}
 
 std::string Verdict(const char* kind, const Operations& operations, double target_ms) {
   const std::optional<double> p99 = operations.P99Ms();
@@ -193,14 +100,14 @@ void Print(const std::vector<NodeReply>& now,
   if (console.format != Format::kTable) {
     PrintJson({{"time", time},
                {"interval_seconds", flags.interval_s},
-               {"interval", ToJson(Compare(now, before))},
-               {"since_start", ToJson(Compare(now, {}))}},
+               {"interval", ToJson(ActivityBetween(before, now))},
+               {"since_start", ToJson(ActivityBetween({}, now))}},
               {console.out, console.err, flags.watch ? Format::kJsonLines : console.format});
     return;
   }
   console.out << "Last " << flags.interval_s << " s, at " << time << "\n"
-              << ToText(Compare(now, before)) << "\n";
-  if (!flags.watch) console.out << "Since each node started\n" << ToText(Compare(now, {}));
+              << ToText(ActivityBetween(before, now)) << "\n";
+  if (!flags.watch) console.out << "Since each node started\n" << ToText(ActivityBetween({}, now));
 }
 
 ExitCode Metrics(Invocation& call, const Flags& flags) {

@@ -1,20 +1,60 @@
 #include "prod/cli/commands/readonly.h"
 
+#include <unistd.h>
+
+#include <iostream>
+#include <memory>
+#include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/rpc/errors.h"
+#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
 
-ExitCode SetReadOnly(Invocation& call, bool enable) {
+struct DisableFlags {
+  bool arbiter_lost = false;
+  std::string migration_id;
+};
+
+void PrintState(const Invocation& call, const v1::ReadOnlyRequest& change,
+                const v1::ReadOnlyState& state) {
   const Console& console = call.console();
-  client::Client* const client = call.Connect();
+  if (call.json()) {
+    nlohmann::ordered_json json = {{"read_only", change.enable()}};
+    if (change.enable()) json["fence_timestamp"] = state.fence_timestamp();
+    if (!change.arbiter_lost().empty()) json["left_migration"] = change.arbiter_lost();
+    if (state.kept_through() != 0) json["kept_through"] = state.kept_through();
+    if (!state.note().empty()) json["note"] = state.note();
+    PrintJson(json, console);
+    return;
+  }
+  if (change.enable()) {
+    console.out << "read-only: all running writes have ended; fence timestamp "
+                << state.fence_timestamp() << "\n";
+    return;
+  }
+  if (!change.arbiter_lost().empty()) console.out << "this database has left the migration\n";
+  if (state.kept_through() != 0) {
+    console.out << "it has the cluster's writes through timestamp " << state.kept_through()
+                << "; later ones are lost\n";
+  }
+  if (state.note().empty()) console.out << "writes are enabled\n";
+}
+
+ExitCode Change(Invocation& call, const v1::ReadOnlyRequest& change) {
+  const Console& console = call.console();
+  // Leaving a migration may scan the whole graph.
+  client::Client* const client = call.Connect({.long_running = !change.arbiter_lost().empty()});
   if (client == nullptr) return kUsage;
   v1::AdminRequest request;
-  request.mutable_read_only()->set_enable(enable);
+  *request.mutable_read_only() = change;
   const absl::StatusOr<v1::AdminResponse> response = client->Admin(std::move(request));
   if (!response.ok()) {
     const ExitCode code = prod::ExitCodeOfAnswer(response.status());
@@ -24,17 +64,64 @@ ExitCode SetReadOnly(Invocation& call, bool enable) {
                    "cluster status` shows the present state.\n";
     return code;
   }
-  const uint64_t fence = response->read_only().fence_timestamp();
-  if (call.json()) {
-    nlohmann::ordered_json json = {{"read_only", enable}};
-    if (enable) json["fence_timestamp"] = fence;
-    PrintJson(json, console);
-  } else if (enable) {
-    console.out << "read-only: all running writes have ended; fence timestamp " << fence << "\n";
-  } else {
-    console.out << "writes are enabled\n";
+  PrintState(call, change, response->read_only());
+  const std::string& note = response->read_only().note();
+  return note.empty() ? kOk : Fail(kRefused, "writes are still refused: " + note, console);
+}
+
+std::string WhatMayBeLost(const v1::MigrationRoute& route) {
+  const char* const loss =
+      route.role() == v1::MigrationRoute::FOLLOWER
+          ? "The cluster was the primary. Writes that it acknowledged and this database has not\n"
+            "yet applied will be lost.\n"
+          : "If the cluster completed a cutover that this database has not heard of, the writes\n"
+            "that it acknowledged since then will be lost.\n";
+  return absl::StrCat(
+      "This takes the database out of live migration ",
+      terminal::EscapeControl(route.migration_id()), "\nwithout the consent of the cluster at ",
+      terminal::EscapeControl(absl::StrJoin(route.other_side(), ",")), ".\n", loss,
+      "If that cluster is still running, both may accept writes until it reaches this database.\n"
+      "Stop its nodes first. If it can be brought back, use `graphdb-cli migrate rollback`.\n");
+}
+
+// Warns, and obtains the migration id from the flag or from the terminal.
+ExitCode ConfirmLeaving(Invocation& call, std::string* id) {
+  const Console& console = call.console();
+  v1::AdminRequest request;
+  request.mutable_cluster_status();
+  v1::AdminResponse response;
+  if (const ExitCode code = call.Admin(request, &response); code != kOk) return code;
+  const bool takes_part = response.cluster_status().has_migration();
+  if (takes_part) console.err << WhatMayBeLost(response.cluster_status().migration());
+  // The server checks the id, and accepts a repeated command.
+  if (!id->empty()) return kOk;
+  if (!takes_part) return Fail(kRefused, "this database is not part of a live migration", console);
+  if (isatty(STDIN_FILENO) == 0) {
+    return Fail(kUsage, "standard input is not a terminal; confirm with --migration-id ID",
+                console);
   }
-  return kOk;
+  console.err << "Type the migration id to continue: " << std::flush;
+  std::getline(std::cin, *id);
+  absl::StripAsciiWhitespace(id);
+  if (*id == response.cluster_status().migration().migration_id()) return kOk;
+  return Fail(kRefused, "that is not the migration id; nothing was changed", console);
+}
+
+ExitCode Enable(Invocation& call) {
+  v1::ReadOnlyRequest change;
+  change.set_enable(true);
+  return Change(call, change);
+}
+
+ExitCode Disable(Invocation& call, DisableFlags flags) {
+  if (flags.arbiter_lost) {
+    if (const ExitCode code = ConfirmLeaving(call, &flags.migration_id); code != kOk) return code;
+  } else if (!flags.migration_id.empty()) {
+    return Fail(kUsage, "--migration-id needs --arbiter-lost", call.console());
+  }
+  v1::ReadOnlyRequest change;
+  change.set_arbiter_lost(flags.migration_id);
+  return Change(call, change);
 }
 
 }  // namespace
@@ -47,11 +134,20 @@ void AddReadOnlyCommands(CommandSet* set) {
                        "printed. The setting survives restarts. Reads, snapshots and `import`\n"
                        "keep working.",
             .examples = {"readonly enable", "readonly enable --cluster old"},
-            .run = [](Invocation& call) { return SetReadOnly(call, true); }});
+            .run = Enable});
+  const auto flags = std::make_shared<DisableFlags>();
   set->Add({.name = "readonly disable",
             .summary = "Accept client writes again.",
-            .examples = {"readonly disable"},
-            .run = [](Invocation& call) { return SetReadOnly(call, false); }});
+            .details =
+                "The follower of a live migration still refuses writes, and the exit status is 1.\n"
+                "--arbiter-lost is for a source whose new cluster is lost for good. It can lose\n"
+                "writes that the cluster acknowledged, so it asks for the migration id.",
+            .examples = {"readonly disable", "readonly disable --cluster old --arbiter-lost"},
+            .options = {{"--arbiter-lost", "Leave a live migration without its new cluster",
+                         &flags->arbiter_lost},
+                        {"--migration-id", "Confirm --arbiter-lost without a prompt",
+                         &flags->migration_id, "ID"}},
+            .run = [flags](Invocation& call) { return Disable(call, *flags); }});
 }
 
 }  // namespace graphdb::cli

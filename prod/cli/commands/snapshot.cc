@@ -128,7 +128,7 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
   ExitCode code = kOk;
   Json lines = Json::array();
   for (const std::string& file : files) {
-    const absl::StatusOr<migrate::SnapshotSummary> summary = WithFile(file, Verify);
+    const absl::StatusOr<migrate::SnapshotSummary> summary = VerifySnapshotFile(file);
     if (!summary.ok()) {
       const std::string message(summary.status().message());
       lines.push_back({{"file", file}, {"error", message}});
@@ -146,6 +146,10 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
 }
 
 }  // namespace
+
+absl::StatusOr<migrate::SnapshotSummary> VerifySnapshotFile(const std::string& path) {
+  return WithFile(path, Verify);
+}
 
 void AddSnapshotCommands(CommandSet* set) {
   set->AddGroup("snapshot", "Create and verify snapshot files.");
