@@ -150,6 +150,17 @@ grep -q '^sudo -n env DEBIAN_FRONTEND=noninteractive apt-get .* update' "$tmp/ca
   failures=$((failures + 1))
 }
 
+# nginx is installed apart from the rest, with no way to start its service, and is then disabled.
+stand_in id 'echo 0'
+stand_in apt-get "echo \"apt-get \$*\"
+for word; do
+  case \$word in DPkg::Path=*) PATH=\${word#*=} && readlink \$(command -v invoke-rc.d) ;; esac
+done"
+stand_in update-rc.d 'echo "update-rc.d $*"'
+packages() { with_stand_ins bash -c ". '$root/tools/setup'; setup_packages $*"; }
+expect 0 $'recommends git zip\napt-get' packages git nginx zip
+expect 0 $'recommends nginx\n/bin/true\nupdate-rc.d nginx disable' packages nginx
+
 # The service starts the program that was installed with it. Any file stands for the programs.
 stand_in dpkg-query 'echo installed'
 stand_in bazel "[ \"\$1\" != cquery ] || echo tools/dev"
