@@ -35,13 +35,21 @@ bool IsRepeatable(const v1::ClientRequest& request) {
                       [&text](absl::string_view word) { return absl::StrContains(text, word); });
 }
 
-// Independent of the order of rows and of their division into responses.
+// Independent of the order of rows and of listed relationships, and of their division into
+// responses.
 void AddResult(const v1::ClientResponse& response, Hash128* sum) {
   for (const v1::Row& row : response.rows().rows()) {
     sum->Add(KeyedHash128(graph::kDefaultDigestKey, row.SerializeAsString()));
   }
-  if (!response.has_batch()) return;
-  sum->Add(KeyedHash128(graph::kDefaultDigestKey, response.batch().SerializeAsString()));
+  for (int op = 0; op < response.batch().results_size(); ++op) {
+    const auto add = [op, sum](const google::protobuf::MessageLite& part) {
+      sum->Add(
+          KeyedHash128(graph::kDefaultDigestKey, absl::StrCat(op, ":", part.SerializeAsString())));
+    };
+    const v1::ElementResult& result = response.batch().results(op);
+    if (!result.has_edges()) add(result);
+    for (const v1::RelationshipValue& edge : result.edges().edges()) add(edge);
+  }
 }
 
 // Whether the error says nothing about the request itself.
