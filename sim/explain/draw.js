@@ -18,6 +18,12 @@ const MESSAGE_COLOURS = {
   beat: "#a0a0a0",
   lost: "#c4320a",
 };
+const PHASE_COLOURS = [
+  [/^(cutover|rollback)/, "#e69f00"],
+  [/^backfilling/, "#cc79a7"],
+  [/^streaming to the cluster/, "#56b4e9"],
+  [/^streaming to the source/, "#009e73"],
+];
 const OUTCOME_COLOURS = { committed: "#009e73", aborted: "#e69f00", undecided: "#cc79a7" };
 
 // The theme's colours, read once for each picture.
@@ -167,7 +173,7 @@ function drawLeader(c, span) {
   c.globalAlpha = 1;
   c.fillRect(left, row.top + 3, 2, 15);
   c.fillStyle = ink.text;
-  label(c, `node${span.actor + 1} leads, term ${span.term}`, left + 6, row.top + 11, wide - 10);
+  label(c, `${actorName(span.actor)} leads, term ${span.term}`, left + 6, row.top + 11, wide - 10);
   hits.push({ item: span, box });
 }
 
@@ -210,6 +216,22 @@ function drawTransactions(c) {
   const all = txns.filter((txn) => inView(txn) && ofGroup(txn));
   for (const txn of all) if (!txn.named) drawTransaction(c, txn);
   for (const txn of all) if (txn.named) drawTransaction(c, txn);
+}
+
+function drawPhases(c) {
+  const row = layout.row("phases", 0);
+  for (const phase of phases.filter(inView)) {
+    const left = Math.max(LABEL_WIDTH, xOf(phase.at));
+    const wide = Math.max(2, Math.min(width(), xOf(phase.until)) - left);
+    const known = PHASE_COLOURS.find(([pattern]) => pattern.test(phase.text));
+    c.fillStyle = known ? known[1] : ink.soft;
+    c.globalAlpha = 0.4;
+    c.fillRect(left, row.top + 2, wide, row.height - 4);
+    c.globalAlpha = 1;
+    c.fillStyle = ink.text;
+    label(c, phase.text, left + 4, row.top + row.height / 2, wide - 8);
+    hits.push({ item: marks[phase.id], box: [left, row.top, wide, row.height] });
+  }
 }
 
 function drawFaults(c) {
@@ -293,8 +315,9 @@ function ledBy(node) {
 const ROW_LABELS = {
   client: (id) => [`client${id}`, ""],
   group: (id) => [groups[id].name, groups[id].slots === "" ? "" : `slots ${groups[id].slots}`],
+  phases: () => ["migration", ""],
   faults: () => ["faults", ""],
-  node: (id) => [`node${id + 1}`, ledBy(id)],
+  node: (id) => [actorName(id), ledBy(id)],
   heading: (id) => [id, ""],
 };
 
@@ -356,6 +379,7 @@ function drawLanes() {
   drawAxis(c);
   drawFocus(c);
   const left = drawMessages(c);
+  drawPhases(c);
   drawFaults(c);
   drawNodes(c);
   drawLeaders(c);

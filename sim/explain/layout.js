@@ -31,6 +31,7 @@ function layoutFor(room) {
   };
   for (const client of firstClients) add("client", client, WITNESS);
   for (const group of firstGroups) add("group", group.id, GROUP);
+  if (phases.length > 0) add("phases", 0, FAULTS);
   add("faults", 0, FAULTS);
   const node = Math.floor((room - top - 4) / raw.nodes);
   for (let n = 0; n < raw.nodes; n++) {

@@ -45,7 +45,7 @@ function kindOfMessage(text) {
 
 function actorName(actor) {
   if (actor < 0) return "world";
-  return actor >= 1000 ? `client${actor - 1000}` : `node${actor + 1}`;
+  return actor >= 1000 ? `client${actor - 1000}` : (raw.names[actor] ?? `node${actor + 1}`);
 }
 
 function seconds(us) {
@@ -175,6 +175,14 @@ const lives = spans(
   (mark, key, span) => mark.kind === "crash" && mark.actor === span.actor,
   (mark) => mark.actor,
 );
+// The phases of a live migration; other runs have no source.
+const phases = raw.names.includes("source1")
+  ? spans(
+      "phase",
+      (mark) => mark.kind === "phase",
+      () => 0,
+    )
+  : [];
 
 function describeMark(mark) {
   const group = mark.group < 0 ? "" : groups[mark.group].name;

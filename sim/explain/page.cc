@@ -89,11 +89,17 @@ std::string SlotsOf(ShardId group, uint32_t shards) {
   return text;
 }
 
-// The world is -1, nodes count from 0, clients from 1000.
-int ActorNumber(ActorId actor) {
-  if (actor == kWorldActor) return -1;
-  if (IsNodeActor(actor)) return static_cast<int>(NodeOf(actor).value());
-  return 1000 + static_cast<int>(actor.value() - ClientActor(0).value());
+// The processes that have a lane: the cluster's nodes and, in a live migration, the source's nodes
+// and the proxies.
+std::vector<ActorId> LanesOf(uint32_t nodes, const Recording& recording) {
+  std::set<ActorId> others;
+  for (const RecordedMark& mark : recording.marks()) {
+    if (IsSourceActor(mark.actor) || IsProxyActor(mark.actor)) others.insert(mark.actor);
+  }
+  std::vector<ActorId> lanes(nodes);
+  for (uint32_t n = 0; n < nodes; ++n) lanes[n] = NodeActor(NodeId(n));
+  lanes.insert(lanes.end(), others.begin(), others.end());
+  return lanes;
 }
 
 class PageData {
@@ -101,7 +107,10 @@ class PageData {
   // `items_max`: of operations and of transactions, beside what the oracle names.
   PageData(const PageTitle& title, const Recording& recording, const RunResult& result,
            const MessageDescriber& describe, size_t items_max)
-      : recording_(recording), failure_(FindFailure(recording, result)), items_max_(items_max) {
+      : recording_(recording),
+        failure_(FindFailure(recording, result)),
+        items_max_(items_max),
+        lanes_(LanesOf(title.nodes, recording)) {
     data_["run"] = {{"name", title.name},
                     {"options", title.options},
                     {"replay", title.replay},
@@ -112,7 +121,8 @@ class PageData {
                     {"end", Us(result.virtual_time)},
                     {"events", result.events},
                     {"trace", TraceHash::HexOf(result.trace_hash)}};
-    data_["nodes"] = title.nodes;
+    data_["nodes"] = lanes_.size();
+    for (const ActorId actor : lanes_) data_["names"].push_back(ActorName(actor));
     data_["focus"] = {Us(failure_.from), Us(failure_.to)};
     AddGroups(title.shards);
     AddMarks();
@@ -156,6 +166,15 @@ class PageData {
   std::string Text() const { return Dump(data_); }
 
  private:
+  // The world is -1, the lanes of processes count from 0, clients from 1000.
+  int ActorNumber(ActorId actor) const {
+    if (actor == kWorldActor) return -1;
+    if (IsNodeActor(actor)) return static_cast<int>(NodeOf(actor).value());
+    const auto lane = std::find(lanes_.begin(), lanes_.end(), actor);
+    if (lane != lanes_.end()) return static_cast<int>(lane - lanes_.begin());
+    return 1000 + static_cast<int>(actor.value() - ClientActor(0).value());
+  }
+
   // Of a list whose items have their time by `time_of`; what is outside is counted as left out.
   template <typename List, typename TimeOf>
   Window WindowOf(const List& list, size_t most, TimeOf time_of) {
@@ -334,6 +353,7 @@ class PageData {
   const Recording& recording_;
   const Failure failure_;
   const size_t items_max_;
+  const std::vector<ActorId> lanes_;
   size_t left_out_ = 0;  // marks, operations and transactions outside their windows
   Json data_;
   std::map<std::string, size_t> strings_;
