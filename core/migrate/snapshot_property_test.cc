@@ -1,10 +1,10 @@
 // The property test of migrations: rapidcheck draws plans, and the simulator runs each on whole
 // machines and checks it (docs/simulator/migration-tests.md).
 //
-//   tools/dev property --plans 1000 --seed 3                 1000 plans of Type 2, 250 of Type 1
-//   tools/dev property --plan "seed=7 restore_crashes=700"   one plan; --trace prints its events
-//   tools/dev property --plan_file FILE                      the plan in a file
-//   tools/dev property --mutant rule-M1.oracle-above-s       with a planted bug
+//   tools/dev property --plans 1000 --seed 3                 1000 plans of Types 2 and 3, 250 of
+//   Type 1 tools/dev property --plan "seed=7 restore_crashes=700"   one plan; --trace prints its
+//   events tools/dev property --plan_file FILE                      the plan in a file tools/dev
+//   property --mutant rule-M1.oracle-above-s       with a planted bug
 //
 // A plan that fails is shrunk, printed as a command that replays it, and written to a file that
 // `tools/test --out DIR` collects in DIR/plans.
@@ -14,6 +14,7 @@
 #include <map>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -23,6 +24,7 @@
 #include "rapidcheck.h"
 #include "sim/env/mutants_on.h"
 #include "sim/migrate/migration_run.h"
+#include "sim/world/live_draw.h"
 #include "sim/world/migration_draw.h"
 
 namespace graphdb::sim {
@@ -42,14 +44,19 @@ struct Arguments {
 };
 Arguments arguments;  // LINT-OK(mutable-global): of the command line
 
+// Of the migration guide.
+enum class Type { kSnapshot, kDeltas, kLive };
+
 // Inside a property: every draw is one of rapidcheck's, so it can shrink each of them.
-MigrationPlan DrawPlan(bool type2) {
+MigrationPlan DrawPlan(Type type) {
   const auto dice = [](uint32_t bound) {
     return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange<uint32_t>(0, bound));
   };
   const uint32_t seed = *rc::gen::noShrink(
       rc::gen::resize(rc::kNominalSize, rc::gen::inRange<uint32_t>(1, 1'000'000)));
-  MigrationPlan plan = DrawMigrationPlan({.type2 = type2}, dice);
+  MigrationPlan plan = type == Type::kLive
+                           ? DrawLivePlan(dice)
+                           : DrawMigrationPlan({.type2 = type == Type::kDeltas}, dice);
   plan.seed = seed;
   return plan;
 }
@@ -70,6 +77,10 @@ class Tally {
     totals["wrong files refused"] += result.wrong_files_refused;
     totals["differences found after the cutover"] += result.differences_found;
     totals["files transferred"] += result.files;
+    live_requests += result.run.clients.acknowledged;
+    for (const auto& [probe, count] : result.run.cover) {
+      if (absl::StartsWith(probe, "live.")) ++reached[probe];
+    }
     transactions += result.source_transactions;
     elements += result.nodes + result.relationships;
     events += result.run.events;
@@ -80,6 +91,7 @@ class Tally {
 
   void Print() const {
     if (plans == 0) return;
+    if (live_requests != 0) return PrintLive();
     std::cout << "plans: " << plans << ", equal without a rerun " << WithoutRerun() << " ("
               << absl::StrFormat("%.1f", 100.0 * WithoutRerun() / plans) << " %): at once "
               << Of(MigrationResult::Way::kAtOnce) << ", after a crash in the restore "
@@ -97,6 +109,15 @@ class Tally {
   uint64_t plans = 0;
 
  private:
+  void PrintLive() const {
+    std::cout << "plans: " << plans << "\nplans that reached:";
+    for (const auto& [probe, count] : reached) std::cout << " " << probe << " " << count;
+    std::cout << "\nfaults:";
+    for (const auto& [kind, count] : faults) std::cout << " " << kind << " " << count;
+    std::cout << "\nper plan: " << live_requests / plans << " requests acknowledged, "
+              << events / plans << " events" << std::endl;
+  }
+
   uint64_t Of(MigrationResult::Way way) const {
     const auto it = ways.find(way);
     return it == ways.end() ? 0 : it->second;
@@ -106,6 +127,8 @@ class Tally {
   std::map<std::string, uint64_t> refused_for;
   std::map<std::string, uint64_t> faults;
   std::map<std::string, uint64_t> totals;
+  std::map<std::string, uint64_t> reached;
+  uint64_t live_requests = 0;
   uint64_t transactions = 0;
   uint64_t elements = 0;
   uint64_t events = 0;
@@ -163,14 +186,14 @@ void RunGivenPlan(const std::string& text) {
   EXPECT_EQ(result.failure(), "");
 }
 
-void CheckPlans(bool type2, uint64_t plans) {
+void CheckPlans(Type type, uint64_t plans) {
   std::cout << "seed " << arguments.seed << ", plans " << plans << std::endl;
   Tally tally;
   MigrationPlan last_failed;
   std::string failure;
   std::map<std::string, std::string> shrunk;  // many draws of a shrink give the same plan
   const auto property = [&] {
-    const MigrationPlan plan = DrawPlan(type2);
+    const MigrationPlan plan = DrawPlan(type);
     if (failure.empty()) {
       const MigrationResult result = Play(plan);
       tally.Add(result);
@@ -203,11 +226,15 @@ void CheckPlans(bool type2, uint64_t plans) {
 
 TEST(MigrationProperty, Type2AndItsRollbackKeepEveryAcknowledgedWrite) {
   if (!arguments.plan.empty()) return RunGivenPlan(arguments.plan);
-  CheckPlans(/*type2=*/true, arguments.plans);
+  CheckPlans(Type::kDeltas, arguments.plans);
 }
 
 TEST(MigrationProperty, Type1RestoresTheSnapshotOnAllReplicas) {
-  if (arguments.plan.empty()) CheckPlans(/*type2=*/false, (arguments.plans + 3) / 4);
+  if (arguments.plan.empty()) CheckPlans(Type::kSnapshot, (arguments.plans + 3) / 4);
+}
+
+TEST(MigrationProperty, Type3KeepsEveryAcknowledgedWriteAcrossCutoversAndRollbacks) {
+  if (arguments.plan.empty()) CheckPlans(Type::kLive, arguments.plans);
 }
 
 bool ReadPlanFile(const std::string& name, std::string* plan) {

@@ -74,7 +74,10 @@ absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
   } else if (!ends) {
     v1::ShardHold hold = set.hold();
     if (set.base() == 0) hold.set_keeps_versions_from(std::max<uint64_t>(state_->read_floor(), 1));
-    holds.TakeForStream(std::move(hold), set.inherit_hold(), *log);
+    const bool reverses = set.base() != 0 && set.inherit_hold().empty();
+    if (!reverses || !GRAPHDB_MUTANT("rule-M4.hold-with-role")) {
+      holds.TakeForStream(std::move(hold), set.inherit_hold(), *log);
+    }
   }
   holds.Store(log, batch_);
   return absl::OkStatus();

@@ -13,6 +13,7 @@ RunResult ExecuteAnyRun(const RunOptions& options, const ProgramFactory& factory
   const MigrationResult migration = RunMigration(options, std::move(trace));
   SetActiveMutant("");
   RunResult result = migration.run;
+  if (options.migration->transfer == MigrationPlan::Transfer::kLive) return result;
   // What a client asked here it asked until it knew the outcome.
   result.operations = {migration.source_transactions, migration.target_transactions};
   result.clients.acknowledged = migration.source_transactions + migration.target_transactions;

@@ -50,17 +50,6 @@ ProgramFactory NodesOf(const MigrationPlan& plan) {
   });
 }
 
-std::vector<v1::BatchRequest> ReadsOf(const std::vector<uint64_t>& ids, size_t nodes_per_batch) {
-  std::vector<v1::BatchRequest> batches;
-  for (size_t i = 0; i < ids.size(); ++i) {
-    if (i % nodes_per_batch == 0) batches.emplace_back();
-    AddGetNode(&batches.back(), ids[i]);
-    AddExpand(&batches.back(), ids[i], v1::OUTGOING);
-    AddExpand(&batches.back(), ids[i], v1::INCOMING);
-  }
-  return batches;
-}
-
 Database::Database(Stages& stages, const RunOptions& options, ProgramFactory factory,
                    const GraphClientsOptions& clients, const LedgerGraph& base,
                    absl::string_view oracle)

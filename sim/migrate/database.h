@@ -24,9 +24,6 @@ namespace graphdb::sim {
 // The shipped node, configured with the plan's page size and hold limits.
 ProgramFactory NodesOf(const MigrationPlan& plan);
 
-// Batches that together read the nodes and both of their adjacency lists.
-std::vector<v1::BatchRequest> ReadsOf(const std::vector<uint64_t>& ids, size_t nodes_per_batch);
-
 class Database {
  public:
   // `base` is the graph that the clients' transactions start from. A graph that differs from the

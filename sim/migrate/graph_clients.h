@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "core/env/random.h"
+#include "sim/migrate/graph_batches.h"
 #include "sim/workload/driver.h"
 #include "sim/workload/graph_ledger.h"
 #include "sim/workload/session.h"
@@ -55,7 +56,7 @@ class GraphClients {
   // Of the node ids that the cluster chose; 0: none.
   uint64_t lowest_choice() const { return lowest_choice_; }
   // Every node id that was ever in use or asked for.
-  std::vector<uint64_t> NodeIds() const;
+  std::vector<uint64_t> NodeIds() const { return batches_.NodeIds(); }
   // The largest commit timestamp.
   Timestamp last() const { return last_; }
   Timestamp first() const { return first_; }
@@ -80,11 +81,6 @@ class GraphClients {
   void Send(Session& session, const v1::BatchRequest& batch, std::optional<NodeId> gateway,
             Session::Done done);
   void Note(const Session& session, const v1::BatchRequest& batch, const OpOutcome& outcome);
-  v1::BatchRequest Plan(Random& rng) const;
-  void AddOp(Random& rng, v1::BatchRequest* batch) const;
-  void AddEdgeOp(Random& rng, v1::BatchRequest* batch) const;
-  uint64_t DrawNode(Random& rng) const;
-  uint64_t ChosenId(uint64_t number) const;
 
   World& world_;
   const GraphClientsOptions options_;
@@ -95,8 +91,7 @@ class GraphClients {
   std::vector<WriteOutcome> writes_;
   std::vector<TimedAnswer> answers_;  // to acknowledged writes
   GraphLedger ledger_;
-  std::vector<uint64_t> drawn_ids_;  // by the cluster
-  std::vector<uint64_t> edges_;
+  GraphBatches batches_;
   bool running_ = false;
   uint64_t unknown_ = 0;
   uint64_t lowest_choice_ = 0;

@@ -9,9 +9,11 @@
 #include "sim/env/buggify.h"
 #include "sim/env/mutants_on.h"
 #include "sim/migrate/comparison_step.h"
+#include "sim/migrate/live/live_run.h"
 #include "sim/migrate/source.h"
 #include "sim/migrate/stage.h"
 #include "sim/migrate/target.h"
+#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -33,13 +35,19 @@ RunOptions WithPlanApplied(RunOptions options) {
     options.version = std::max(options.version, shard::kMigrationClusterVersion);
   }
   if (plan.lost_percent != 0) {
-    options.clients.lost_ppm = plan.lost_percent * kPpmPerPercent;
+    // In a live migration, RemoteNetwork loses the requests.
+    if (plan.transfer != Transfer::kLive)
+      options.clients.lost_ppm = plan.lost_percent * kPpmPerPercent;
     // A late copy of a control request must not undo what a later request has done.
     options.network.copy_ppm = kLateCopiesPpm;
     options.network.copy_max = kLateCopyMax;
   }
   if (plan.retention_periods != 0) {
     options.knobs.version_retention_periods = plan.retention_periods;
+    options.knobs.txn_life_periods = kShortTxnLifePeriods;
+  }
+  if (const uint32_t periods = LivePlanOf(plan).dedupe_periods; periods != 0) {
+    options.knobs.dedupe_retention_periods = periods;
     options.knobs.txn_life_periods = kShortTxnLifePeriods;
   }
   for (const char* site : BuggifySites()) {
@@ -85,7 +93,19 @@ bool CompareAndSwitch(const MigrationPlan& plan, Source& source, Target& target,
   return newer && target.CheckRefusesImport(*newer);
 }
 
-void Play(const RunOptions& run, Stages& stages, MigrationResult* result) {
+void PlayLive(const RunOptions& run, RunTrace trace, MigrationResult* result) {
+  LiveResult live = RunLiveMigration(SourceOptions(run), TargetOptions(run), std::move(trace));
+  result->run = std::move(live.run);
+  result->steps_not_reached = live.steps_not_reached;
+}
+
+void Play(const RunOptions& run, RunTrace trace, MigrationResult* result) {
+  Stages stages;
+  stages.seed = run.seed;
+  stages.trace = std::move(trace);
+  if (stages.trace.recorder != nullptr) {
+    stages.trace.recorder = &stages.recorder.emplace(*stages.trace.recorder);
+  }
   const MigrationPlan& plan = *run.migration;
   const RunOptions source_options = SourceOptions(run);
   const RunOptions target_options = TargetOptions(run);
@@ -125,16 +145,11 @@ RunOptions SmallMigration(const MigrationPlan& plan) {
 }
 
 MigrationResult RunMigration(const RunOptions& options, RunTrace trace) {
-  Stages stages;
-  stages.seed = options.seed;
-  stages.trace = std::move(trace);
-  if (stages.trace.recorder != nullptr) {
-    stages.trace.recorder = &stages.recorder.emplace(*stages.trace.recorder);
-  }
   ResetCoverCounts();  // they decide which paths are rare
   SetCostlyChecks(true);
   MigrationResult result;
-  Play(WithPlanApplied(options), stages, &result);
+  const auto play = options.migration->transfer == Transfer::kLive ? &PlayLive : &Play;
+  play(WithPlanApplied(options), std::move(trace), &result);
   SetCostlyChecks(false);
   return result;
 }

@@ -9,6 +9,8 @@
 //   4. Clients write to the cluster. After that the plan may roll back to the old database.
 //   5. The faults end, and both sides are checked against their clients' ledgers.
 //
+// A plan of Type 3 runs both sides at the same time instead (live/live_run.h).
+//
 // Invariants:
 //   1. The result is a function of the options and the mutant switched on.
 //
@@ -47,6 +49,7 @@ struct MigrationResult {
   uint64_t relationships = 0;
   uint64_t source_transactions = 0;
   uint64_t target_transactions = 0;
+  size_t steps_not_reached = 0;  // as in LiveResult
 
   // "ORACLE: MESSAGE"; empty: clean.
   std::string failure() const;

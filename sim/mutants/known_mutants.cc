@@ -13,7 +13,8 @@ namespace graphdb::sim {
 namespace {
 
 constexpr KnownMutant::Kind kKinds[] = {KnownMutant::Kind::kSwarm, KnownMutant::Kind::kCount,
-                                        KnownMutant::Kind::kUnit, KnownMutant::Kind::kLater};
+                                        KnownMutant::Kind::kUnit, KnownMutant::Kind::kLater,
+                                        KnownMutant::Kind::kLive};
 constexpr TierLimit kLimits[] = {{200, 60}, {5'000, 600}, {100'000, 5'400}};
 
 absl::StatusOr<KnownMutant> ParseLine(absl::string_view line) {
@@ -36,15 +37,17 @@ absl::StatusOr<KnownMutant> ParseLine(absl::string_view line) {
   for (const KnownMutant::Kind kind : kKinds) {
     if (part(3) != KindName(kind)) continue;
     mutant.kind = kind;
-    if (mutant.why.empty() != (kind == KnownMutant::Kind::kSwarm)) {
+    if (mutant.why.empty() !=
+        (kind == KnownMutant::Kind::kSwarm || kind == KnownMutant::Kind::kLive)) {
       return absl::InvalidArgumentError(
-          "expected a sixth part where the kind is not swarm: why, and the test that finds it; "
+          "expected a sixth part where the kind is not swarm or live: why, and the test that finds "
+          "it; "
           "for later, what it waits for");
     }
     return mutant;
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("kind '", part(3), "': expected swarm, count, unit or later"));
+      absl::StrCat("kind '", part(3), "': expected swarm, live, count, unit or later"));
 }
 
 std::vector<KnownMutant> BuiltIn() {
@@ -63,6 +66,8 @@ const char* KindName(KnownMutant::Kind kind) {
       return "count";
     case KnownMutant::Kind::kUnit:
       return "unit";
+    case KnownMutant::Kind::kLive:
+      return "live";
     case KnownMutant::Kind::kLater:
       return "later";
   }

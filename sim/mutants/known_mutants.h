@@ -15,8 +15,9 @@ namespace graphdb::sim {
 struct KnownMutant {
   // kSwarm: the default profile has to find it. kCount: it costs progress or work,
   // and no answer becomes wrong. kUnit: a unit test holds it (mutants.txt). kLater: what
-  // it would be planted in isn't built yet.
-  enum class Kind { kSwarm, kCount, kUnit, kLater };
+  // it would be planted in isn't built yet. kLive: kLivePlansMax plans of `graphdb-sim migrate`
+  // have to find it.
+  enum class Kind { kSwarm, kCount, kUnit, kLater, kLive };
 
   std::string id;
   uint32_t tier = 2;
@@ -25,6 +26,8 @@ struct KnownMutant {
   std::string takes_away;
   std::string why;  // the swarm need not find it; may be empty. kLater: what it waits for
 };
+
+inline constexpr uint64_t kLivePlansMax = 2000;
 
 const char* KindName(KnownMutant::Kind kind);
 

@@ -39,6 +39,8 @@ wrong without it; a scenario or unit test asserts a count instead. `unit`: the s
 devices never show what it guards against, or another check stands before it; a unit test
 holds it. Those two kinds are run from the first base too: what the swarm says of them is in
 the table. `later`: the feature that it would be planted in isn't built yet; it joins with it.
+`live`: 2,000 plans of `graphdb-sim migrate` from the first base have to find it; one that was found
+is run again with `--live` in place of `--swarm`.
 
 )";
 constexpr absl::string_view kColumnNames[] = {"ID",
@@ -179,8 +181,12 @@ MutantTable MutantTable::Parse(absl::string_view markdown) {
 std::vector<std::string> MutantTable::Missing(const std::vector<KnownMutant>& mutants) const {
   std::vector<std::string> missing;
   for (const KnownMutant& mutant : mutants) {
-    if (mutant.kind != KnownMutant::Kind::kSwarm) continue;
     const auto result = results_.find(mutant.id);
+    if (mutant.kind == KnownMutant::Kind::kLive &&
+        (result == results_.end() || !result->second.bases[0].found)) {
+      missing.push_back(mutant.id);
+    }
+    if (mutant.kind != KnownMutant::Kind::kSwarm) continue;
     if (result == results_.end() || !result->second.Within(LimitOf(mutant.tier))) {
       missing.push_back(mutant.id);
     }
@@ -193,23 +199,28 @@ std::string MutantTable::Markdown(const std::vector<KnownMutant>& mutants) const
   for (size_t i = 0; i < kColumns; ++i) text += "---|";
   text += "\n";
   std::vector<ShrinkResult> shrunk;
-  size_t swarm = 0, unfound_others = 0;
+  size_t swarm = 0, unfound_others = 0, live = 0, live_found = 0;
   for (const KnownMutant& mutant : mutants) {
     const auto known = results_.find(mutant.id);
     const MutantResult result = known == results_.end() ? MutantResult() : known->second;
     text += Row(mutant, result);
     if (mutant.kind == KnownMutant::Kind::kSwarm) {
       ++swarm;
+    } else if (mutant.kind == KnownMutant::Kind::kLive) {
+      ++live;
+      live_found += result.bases[0].found ? 1 : 0;
     } else if (mutant.kind != KnownMutant::Kind::kLater && !result.bases[0].found) {
       ++unfound_others;
     }
     if (result.shrunk.known) shrunk.push_back(result.shrunk);
   }
   const std::vector<std::string> missing = Missing(mutants);
-  absl::StrAppend(&text, "\nOf ", swarm, " that the swarm has to find, ", swarm - missing.size(),
-                  " are found from all three bases within their tier's limit.", Medians(shrunk),
-                  "\n\nNot found by the swarm, and held by a test of their own: ", unfound_others,
-                  ".\n");
+  absl::StrAppend(
+      &text, "\nOf ", swarm, " that the swarm has to find, ",
+      swarm - (missing.size() - (live - live_found)),
+      " are found from all three bases within their tier's limit.", Medians(shrunk), "\n\nOf ",
+      live, " that the plans of live migrations have to find, ", live_found, " are found.",
+      "\n\nNot found by the swarm, and held by a test of their own: ", unfound_others, ".\n");
   absl::StrAppend(&text, "\nNot yet: ",
                   missing.empty() ? "none" : absl::StrCat("`", absl::StrJoin(missing, "`, `"), "`"),
                   ".\n\nWhere another one is held, and why the swarm need not find it:\n\n");

@@ -27,7 +27,7 @@ TEST(KnownMutantsTest, SaysWhatALineLacks) {
   };
   EXPECT_EQ(error("\nraft.a | 4 | | swarm | X.\n"), "mutants.txt:2: tier '4': expected 1, 2 or 3");
   EXPECT_EQ(error("raft.a | 1 | | often | X.\n"),
-            "mutants.txt:1: kind 'often': expected swarm, count, unit or later");
+            "mutants.txt:1: kind 'often': expected swarm, live, count, unit or later");
   EXPECT_TRUE(absl::StrContains(error("raft.a\n"), "expected ID | tier"));
   EXPECT_TRUE(absl::StrContains(error("raft.a | 1 | | unit | X.\n"), "expected a sixth part"));
   EXPECT_TRUE(absl::StrContains(error("raft.a | 1 | | swarm | X. | Y.\n"), "a sixth part"));
@@ -51,10 +51,6 @@ TEST(KnownMutantsTest, EachHasOneNameAndMaybeAnother) {
 TEST(KnownMutantsTest, SaysWhatABugOfTheFutureWaitsFor) {
   EXPECT_EQ(MutantId("bug-R7").status().message(),
             "--mutate 'bug-R7': waits for lease reads, not built yet (docs/mutants.md)");
-  for (const char* later : {"bug-M1", "bug-M3", "bug-M6"}) {
-    EXPECT_THAT(std::string(MutantId(later).status().message()),
-                testing::HasSubstr("waits for migration of a live database"));
-  }
   const std::string table = MutantTable().Markdown(KnownMutants());
   EXPECT_THAT(table, testing::HasSubstr("| `bug-R7` |  | 2 | later |"));
   EXPECT_THAT(table, testing::HasSubstr("- `bug-R7`: Waits for lease reads.\n"));

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
@@ -35,6 +36,19 @@ bool IsHiddenByImport(const shard::ShardStateView& state, const std::string& key
   Timestamp ts;
   return state.import.copying() && storage::SplitVersionedKey(key, &logical, &ts) &&
          ts.value() > state.import.visible_through();
+}
+
+// `readonly disable --arbiter-lost` removes the versions of a follower above the timestamp through
+// which it is complete, before any client can read them.
+bool IsUndoneCopy(const env::KvReader& engine, ShardId shard, const std::string& key) {
+  const auto state =
+      shard::GetRecord<v1::ShardStateRecord>(engine, "shard state", shard::StateKey(shard));
+  if (!state.ok() || !state->has_value()) return false;
+  const v1::LiveShard& live = (*state)->live();
+  absl::string_view logical;
+  Timestamp ts;
+  return live.role().abandoned() && live.role().mode() == v1::LIVE_FOLLOWER &&
+         storage::SplitVersionedKey(key, &logical, &ts) && ts.value() > live.through();
 }
 
 // Whether the batch leaves a version older than that of `key`.
@@ -93,6 +107,7 @@ void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& befo
     if (!TakesAVersion(op)) continue;
     if (!state) state = shard::LoadShardState(group, before).value_or(shard::ShardStateView());
     if (IsHiddenByImport(*state, op.key)) continue;
+    if (state->live_mode == v1::LIVE_FOLLOWER && IsUndoneCopy(before, group, op.key)) continue;
     const absl::StatusOr<std::optional<std::string>> value = before.Get(op.key);
     const bool there = value.ok() && value->has_value();
     // The replicas are held against each other elsewhere: the first one is judged.

@@ -151,6 +151,8 @@ bool SetSwitch(absl::string_view option, Arguments* arguments, bool* swarm) {
     arguments->force = true;
   } else if (option == "--tape") {
     arguments->tape = true;
+  } else if (option == "--live") {
+    arguments->live = true;
   } else if (option == "--swarm") {
     *swarm = true;
   } else {
@@ -160,7 +162,10 @@ bool SetSwitch(absl::string_view option, Arguments* arguments, bool* swarm) {
 }
 
 absl::Status CheckTogether(const Arguments& arguments, bool swarm) {
-  if (swarm != arguments.scenario.empty()) {
+  if (arguments.live && (swarm || !arguments.scenario.empty())) {
+    return absl::InvalidArgumentError("--live cannot be used with --swarm or --scenario");
+  }
+  if (!arguments.live && swarm != arguments.scenario.empty()) {
     return absl::InvalidArgumentError("give either --swarm or --scenario FILE");
   }
   if (arguments.many && arguments.seed_given) {
@@ -242,7 +247,7 @@ absl::Status CheckCommit(const Arguments& arguments) {
 std::string ReplayLine(const Arguments& arguments, uint64_t seed) {
   std::string line = "tools/dev sim run";
   if (arguments.scenario.empty()) {
-    absl::StrAppend(&line, " --swarm");
+    absl::StrAppend(&line, arguments.live ? " --live" : " --swarm");
   } else {
     absl::StrAppend(&line, " --scenario ", ForTheShell(arguments.scenario));
   }

@@ -22,6 +22,7 @@ inline constexpr char kDirtySuffix[] = "-dirty";  // as git describe has it
 struct Arguments {
   bool explain = false;  // the command: one run, told in words
   std::string scenario;  // a file; empty: the swarm draws
+  bool live = false;     // instead of the swarm, the seed draws a live migration
   bool seed_given = false;
   uint64_t seed = 1;
   bool profile_given = false;

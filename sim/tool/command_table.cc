@@ -16,6 +16,7 @@ std::vector<OptionSpec> SelectionOptions() {
   return {
       {"--scenario", "FILE", "Run this scenario file"},
       {"--swarm", "", "Derive the cluster, workloads and faults from the seed"},
+      {"--live", "", "Derive a live migration with its faults from the seed"},
       {"--seed", "N", "Seed of the run (default: the scenario's seed, or 1)"},
       {"--profile", "P", "With --swarm: take cluster, workloads and faults from seed P"},
       {"--mutate", "ID", kMutateHelp},
@@ -93,6 +94,29 @@ CommandSpec Explore() {
   graphdb-sim explore --seconds 600 --seed-base 1000000 --out findings
 
 Exit status: 0 no failure, 1 a run failed, 2 usage error, 3 a run was undecided.)"};
+}
+
+CommandSpec Migrate() {
+  return {
+      "migrate",
+      "Check the properties of a live migration on random plans",
+      {
+          {"--plans", "N", "Number of plans to run (required)"},
+          {"--seed", "S", "Seed of the first plan (default: 1)"},
+          {"--json", "FILE", "Write a JSON report"},
+          {"--fail-fast", "", "Stop at the first failure"},
+          {"--mutate", "ID", kMutateHelp},
+          {"--jobs", "N", kJobsHelp},
+          {"--commit", "HASH", kCommitHelp},
+      },
+      R"(Each failure is printed with a line that replays it. The commands explain and shrink take the same
+options as that line.
+
+Examples:
+  graphdb-sim migrate --plans 200 --json report.json
+  graphdb-sim migrate --plans 2000 --mutate rule-M3.fence-drains --fail-fast
+
+Exit status: 0 no failure, 1 a plan failed, 2 usage error, 3 a plan was undecided.)"};
 }
 
 CommandSpec Explain() {
@@ -213,8 +237,8 @@ Exit status: 0 linearizable, 1 not linearizable, 2 usage error, 3 unknown.)"};
 }  // namespace
 
 std::vector<CommandSpec> Commands() {
-  return {Run(),     Explore(), Explain(), Shrink(), Bisect(),
-          Diverge(), Mutants(), Exhaust(), Check()};
+  return {Run(),    Explore(), Migrate(), Explain(), Shrink(),
+          Bisect(), Diverge(), Mutants(), Exhaust(), Check()};
 }
 
 std::string ProgramFooter() {

@@ -19,6 +19,7 @@
 #include "sim/tool/option_reader.h"
 #include "sim/tool/shrink_run.h"
 #include "sim/tripwire/tripwire.h"
+#include "sim/world/live_draw.h"
 #include "sim/world/swarm.h"
 
 namespace graphdb::sim {
@@ -83,29 +84,33 @@ class Hunt {
     MutantResult& result = table_.of(mutant.id);
     const bool of_swarm = mutant.kind == KnownMutant::Kind::kSwarm;
     const size_t bases = of_swarm ? kSeedBases : 1;
+    const uint64_t of_others =
+        mutant.kind == KnownMutant::Kind::kLive ? kLivePlansMax : kSeedsOfOtherKinds;
     const uint64_t seeds =
-        std::min(arguments_.seeds, of_swarm ? LimitOf(mutant.tier).seeds : kSeedsOfOtherKinds);
+        std::min(arguments_.seeds, of_swarm ? LimitOf(mutant.tier).seeds : of_others);
     for (size_t b = 0; b < bases; ++b) {
       BaseResult& base = result.bases[b];
       while (!base.found && base.tried < seeds) {
-        const std::string oracle = Step(mutant.id, b, seeds, &base);
+        const std::string oracle = Step(mutant, b, seeds, &base);
         if (result.oracle.empty()) result.oracle = oracle;
         if (!Write()) return false;
       }
       if (base.found && !result.shrunk.known && arguments_.shrink_s > 0) {
-        Shrink(mutant.id, FirstSeed(b) + base.tried - 1, &result.shrunk);
+        Shrink(mutant, FirstSeed(b) + base.tried - 1, &result.shrunk);
         if (!Write()) return false;
       }
     }
+    const bool found =
+        mutant.kind == KnownMutant::Kind::kLive ? result.bases[0].found : result.found_everywhere();
     std::printf("%s: %s%llu seeds, %.0f s\n", mutant.id.c_str(),
-                result.found_everywhere() ? "" : "not found from every seed base, ",
+                found ? "" : "not found from every seed base, ",
                 static_cast<unsigned long long>(result.seeds()), result.seconds());
     std::fflush(stdout);
     return true;
   }
 
   // Some more seeds of a base. Returns the oracle where one failed.
-  std::string Step(const std::string& mutant, size_t b, uint64_t seeds_max, BaseResult* base) {
+  std::string Step(const KnownMutant& mutant, size_t b, uint64_t seeds_max, BaseResult* base) {
     CampaignOptions campaign;
     campaign.jobs = arguments_.jobs;
     campaign.seed_timeout_s = kSeedTimeoutS;
@@ -131,7 +136,7 @@ class Hunt {
     return oracle;
   }
 
-  void Shrink(const std::string& mutant, uint64_t seed, ShrinkResult* out) {
+  void Shrink(const KnownMutant& mutant, uint64_t seed, ShrinkResult* out) {
     const ShrinkLimits limits{arguments_.shrink_s, arguments_.jobs};
     const std::optional<Shrunk> shrunk =
         ShrinkRun(OptionsOf(mutant, seed), limits, factory_, /*tell=*/false);
@@ -145,9 +150,12 @@ class Hunt {
     out->seconds = shrunk->seconds;
   }
 
-  RunOptions OptionsOf(const std::string& mutant, uint64_t seed) const {
-    RunOptions options = statements_ ? DrawSwarmOptions(seed) : DrawStoreOptions(seed);
-    options.mutant = mutant;
+  RunOptions OptionsOf(const KnownMutant& mutant, uint64_t seed) const {
+    const bool live = mutant.kind == KnownMutant::Kind::kLive;
+    RunOptions options = !statements_ ? DrawStoreOptions(seed)
+                         : live       ? DrawLiveOptions(seed)
+                                      : DrawSwarmOptions(seed);
+    options.mutant = mutant.id;
     return options;
   }
 

@@ -10,6 +10,7 @@
 #include "sim/tool/campaign.h"
 #include "sim/tool/text_file.h"
 #include "sim/world/line_reader.h"
+#include "sim/world/live_draw.h"
 #include "sim/world/swarm.h"
 
 namespace graphdb::sim {
@@ -35,6 +36,7 @@ absl::Status ResolveMutant(absl::string_view text, absl::string_view file, std::
 RunOptions RunSpec::OptionsFor(uint64_t seed) const {
   const uint64_t profile = arguments.profile_given ? arguments.profile : seed;
   RunOptions options = !arguments.scenario.empty() ? scenario.options
+                       : arguments.live            ? DrawLiveOptions(profile)
                        : statements                ? DrawSwarmOptions(profile)
                                                    : DrawStoreOptions(profile);
   if (!statements) DropStatements(&options);
@@ -46,6 +48,7 @@ RunOptions RunSpec::OptionsFor(uint64_t seed) const {
 std::string RunSpec::FoundAt(uint64_t seed) const {
   if (!scenario.found.empty()) return scenario.found;
   std::string text = absl::StrCat("seed ", seed);
+  if (arguments.live) absl::StrAppend(&text, " --live");
   if (arguments.profile_given) absl::StrAppend(&text, " --profile ", arguments.profile);
   if (!arguments.scenario.empty()) absl::StrAppend(&text, " of ", arguments.scenario);
   return absl::StrCat(text, " at ", arguments.commit);

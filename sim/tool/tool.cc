@@ -32,6 +32,7 @@
 #include "sim/tool/explore_command.h"
 #include "sim/tool/hang_watch.h"
 #include "sim/tool/memory_limit.h"
+#include "sim/tool/migrate_command.h"
 #include "sim/tool/mutants_command.h"
 #include "sim/tool/report.h"
 #include "sim/tool/run_apart.h"
@@ -277,7 +278,9 @@ class Tool {
     std::printf("seeds %llu..%llu of %s on %u processes\n",
                 static_cast<unsigned long long>(arguments_.first_seed),
                 static_cast<unsigned long long>(arguments_.last_seed),
-                arguments_.scenario.empty() ? "the swarm" : arguments_.scenario.c_str(),
+                arguments_.live               ? "live migrations"
+                : arguments_.scenario.empty() ? "the swarm"
+                                              : arguments_.scenario.c_str(),
                 campaign.jobs);
     const double started = WallSeconds();
     Totals totals;
@@ -361,6 +364,7 @@ int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statemen
   const MessageDescriber describer = describe ? describe : MessageDescriber(&EscapedBytes);
   const std::string& command = line->command;
   if (command == "explore") return ExploreMain(line->options, factory, statements);
+  if (command == "migrate") return MigrateMain(line->options, factory);
   if (command == "diverge") return DivergeMain(*line, factory, statements, describer);
   if (command == "bisect") return BisectMain(line->options, factory, statements);
   if (command == "shrink") return ShrinkMain(line->options, factory, statements);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/types/span.h"
 #include "core/base/status_macros.h"
+#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -20,7 +21,8 @@ using Damage = MigrationPlan::Damage;
 
 constexpr absl::string_view kDamageNames[] = {"none",     "flip",       "truncate",
                                               "dropline", "repeatline", "swaplines"};
-constexpr absl::string_view kTransferNames[] = {"snapshot", "restore", "import", "restore-import"};
+constexpr absl::string_view kTransferNames[] = {"snapshot", "restore", "import", "restore-import",
+                                                "live"};
 constexpr absl::string_view kFileNames[] = {"default", "chained", "full"};
 constexpr const char* kFaultNames[kPlannedFaultKinds] = {
     "power",      "kill",  "partition", "deaf",      "slow-disk", "pause",    "fail-sync",
@@ -295,6 +297,7 @@ uint64_t MigrationPlan::fault_count() const {
   uint64_t count = fence_restarts + (damage == Damage::kNone ? 0 : 1);
   for (const auto& field : kInterruptions) count += (this->*field.member).size();
   for (const auto& field : kFaultLists) count += (this->*field.member).size();
+  for (const LiveStep& step : LivePlanOf(*this).steps) count += step.is_fault() ? 1 : 0;
   return count;
 }
 
@@ -335,17 +338,21 @@ std::string PlanFields(const MigrationPlan& plan) {
   for (const auto& [name, member] : kFaultLists) {
     if (!(plan.*member).empty()) absl::StrAppend(&text, " ", name, "=", FaultsText(plan.*member));
   }
+  if (!plan.live.empty()) absl::StrAppend(&text, " ", plan.live);
   return text.empty() ? text : text.substr(1);
 }
 
 absl::StatusOr<MigrationPlan> ParsePlan(absl::string_view text) {
   MigrationPlan plan;
+  LivePlan live;
   for (const absl::string_view part : absl::StrSplit(text, ' ', absl::SkipEmpty())) {
     const std::pair<std::string, std::string> field = absl::StrSplit(part, absl::MaxSplits('=', 1));
-    if (!ParseField(field.first, field.second, &plan)) {
+    if (!ParseField(field.first, field.second, &plan) &&
+        !ParseLiveField(field.first, field.second, &live)) {
       return absl::InvalidArgumentError(absl::StrCat("plan: '", part, "'"));
     }
   }
+  plan.live = LivePlanText(live);
   GRAPHDB_RETURN_IF_ERROR(CheckLimits(plan));
   return plan;
 }

@@ -1,4 +1,5 @@
 // The swarm's migration runs: a drawn plan, with sizes and limits at their extremes.
+#include "sim/world/live_draw.h"
 #include "sim/world/migration_draw.h"
 #include "sim/world/swarm_draw.h"
 
@@ -6,22 +7,48 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kOneRunIn = 18;
+constexpr uint64_t kOneLiveRunIn = 24;
 
-}  // namespace
-
-bool DrawMigration(uint64_t seed, RunOptions* options) {
-  Random rng(StreamSeed(seed, "swarm.migration", 0));
-  if (!rng.Chance(1, kOneRunIn)) return false;
-  const MigrationDraw draw{.type2 = rng.Chance(3, 4), .damage_one_in = 4};
-  options->migration = DrawMigrationPlan(
-      draw, [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
-  options->migration->buggify = false;  // the swarm draws the sites itself
+void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   // Small: nodes that live for seconds are to roll segments over and flush, too.
   options->knobs.log_segment_bytes = uint64_t{32} << (10 + rng.Below(3));
   options->knobs.log_entries_kept = uint64_t{1} << rng.Between(0, 7);
   options->kv.flush_every_bytes = uint64_t{1} << rng.Between(12, 16);
   options->disk.sync_latency_max = Duration::Microseconds(rng.Between(100, 8'000));
   if (rng.Chance(1, 2)) DrawTuning(seed, &options->knobs);
+}
+
+void DrawLive(uint64_t seed, RunOptions* options) {
+  Random rng(StreamSeed(seed, "swarm.live_plan", 0));
+  options->migration =
+      DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  DrawSmallNodes(seed, rng, options);
+}
+
+}  // namespace
+
+RunOptions DrawLiveOptions(uint64_t seed) {
+  RunOptions options;
+  options.name = "live";
+  options.seed = seed;
+  options.version = shard::kNewestClusterVersion;
+  DrawLive(seed, &options);
+  return options;
+}
+
+bool DrawMigration(uint64_t seed, RunOptions* options) {
+  if (Random(StreamSeed(seed, "swarm.live", 0)).Chance(1, kOneLiveRunIn)) {
+    DrawLive(seed, options);
+    options->migration->buggify = false;  // the swarm draws the sites itself
+    return true;
+  }
+  Random rng(StreamSeed(seed, "swarm.migration", 0));
+  if (!rng.Chance(1, kOneRunIn)) return false;
+  const MigrationDraw draw{.type2 = rng.Chance(3, 4), .damage_one_in = 4};
+  options->migration = DrawMigrationPlan(
+      draw, [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  options->migration->buggify = false;  // the swarm draws the sites itself
+  DrawSmallNodes(seed, rng, options);
   return true;
 }
 

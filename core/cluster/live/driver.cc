@@ -148,6 +148,9 @@ Task<absl::Status> Driver::Assign(v1::LiveState state, Side side) {
   if (HasAssigned(state, side)) co_return absl::OkStatus();
   v1::SideRequest request;
   *request.mutable_assign() = AssignmentOf(context_, state, side);
+  if (GRAPHDB_MUTANT("rule-M3.roles-are-confirmed")) {
+    (side == Side::kSource ? session_->source_epoch : session_->cluster_epoch) = state.epoch();
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::SideReply reply,
                               co_await link_.Call(SourceOf(state), side, std::move(request)));
   // A side that has left an ended migration needs no role in it.

@@ -105,7 +105,10 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::A
   const shard::ShardMap& map = context.router.map();
   if (map.empty()) return absl::UnavailableError("this node does not know the shard map yet");
   GRAPHDB_RETURN_IF_ERROR(shard::ForEachVersion(versions, [&](const shard::VersionView& version) {
-    const ShardId shard = map.ShardOf(storage::SlotOfKey(version.key));
+    ShardId shard(0);
+    if (!GRAPHDB_MUTANT("rule-M1.copy-by-shard-map")) {
+      shard = map.ShardOf(storage::SlotOfKey(version.key));
+    }
     shard::PackVersion(version, copies[shard.value()].mutable_versions());
     return absl::OkStatus();
   }));

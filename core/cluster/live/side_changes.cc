@@ -54,9 +54,12 @@ absl::Status AddRecords(int shard, const v1::ShardResponse& response, size_t byt
       break;
     }
     const size_t before = reply->versions().size();
+    const v1::ChangeRecord& dated = GRAPHDB_MUTANT("rule-M1.stream-keeps-timestamps")
+                                        ? *response.changes().records().rbegin()
+                                        : record;
     for (const v1::TxnWrite& write : record.writes()) {
       GRAPHDB_RETURN_IF_ERROR(
-          PackWrite(write, Timestamp(record.commit_ts()), reply->mutable_versions()));
+          PackWrite(write, Timestamp(dated.commit_ts()), reply->mutable_versions()));
     }
     if (record.has_retry()) *reply->add_retries() = record.retry();
     reply->mutable_read_to()->set_next(shard, next + 1);

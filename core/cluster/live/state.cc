@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/mutant.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -54,7 +55,7 @@ v1::AssignRole AssignmentOf(const Context& context, const v1::LiveState& state, 
   if (side != PrimaryOf(state)) return assign;
   set->mutable_hold()->set_id(
       absl::StrFormat("%s%016x", state.migration_id().substr(0, 16), state.stream().id()));
-  set->set_inherit_hold(state.stream().base_hold());
+  if (!GRAPHDB_MUTANT("rule-M4.inherits-hold")) set->set_inherit_hold(state.stream().base_hold());
   assign.set_timestamp_bound(state.last_switch().fence_timestamp());
   assign.set_id_bound(state.last_switch().id_bound());
   return assign;

@@ -1,0 +1,255 @@
+#include "sim/migrate/live/live_ending.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "sim/migrate/live/operator_tasks.h"
+#include "sim/run/collect_watch.h"
+#include "sim/run/engine_equality.h"
+#include "sim/run/intents.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Action = LiveStep::Action;
+
+// Commands of the faulty period may still be running and undo some of the operator's.
+constexpr int kCommandsMax = 25;
+constexpr Duration kSyncLimit = Duration::Seconds(10);
+constexpr Duration kPause = Duration::Milliseconds(100);
+constexpr size_t kNodesPerRead = 14;
+
+class Ending {
+ public:
+  explicit Ending(LiveParts& parts)
+      : parts_(parts), sides_(parts.sides), watch_(parts.watch), terminals_(parts.terminals) {}
+
+  bool Run();
+
+ private:
+  bool StopClients();
+  bool DriveToTheEnd();
+  void TakeNextStep();
+  bool CheckFollower();
+  bool LeaveLostCluster();
+  bool CheckReturningCluster();
+  bool CheckService();
+  bool CheckRefusesWrites(Side side);
+  bool CheckGraph(Side side, const LedgerGraph& graph);
+  bool CheckReplicas(Side side);
+
+  LiveParts& parts_;
+  Sides& sides_;
+  MigrationWatch& watch_;
+  Terminals& terminals_;
+};
+
+bool Ending::Run() {
+  if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
+    return false;
+  }
+  LedgerGraph graph;
+  if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
+  watch_.CheckDigests();
+  return CheckGraph(watch_.primary(), graph) && CheckReplicas(Side::kSource) &&
+         CheckReplicas(Side::kCluster);
+}
+
+bool Ending::StopClients() {
+  parts_.clients.Stop();
+  return sides_.Until("the clients' last answers", [&] { return parts_.clients.idle(); }) &&
+         sides_.For(std::max(parts_.network.late_until() - sides_.now(), Duration()));
+}
+
+bool Ending::DriveToTheEnd() {
+  const auto quiet = [&] {
+    return !terminals_.busy_in_background() && sides_.now() > parts_.network.late_until();
+  };
+  if (!sides_.Until("the second terminal", quiet)) return false;
+  for (int commands = 0; !HasEnded(watch_.state()); ++commands) {
+    if (commands == kCommandsMax) {
+      const std::optional<v1::MigrationStatus> status = terminals_.Status();
+      return status && sides_.FailToProgress(absl::StrCat("the migration does not come to an end: ",
+                                                          status->ShortDebugString()));
+    }
+    TakeNextStep();
+    if (sides_.ended()) return false;
+  }
+  return sides_.Until("both sides to have their final roles",
+                      [&] { return watch_.state().settled(); });
+}
+
+void Ending::TakeNextStep() {
+  const v1::LiveState& state = watch_.state();
+  if (state.phase() == v1::MIGRATION_NONE) {
+    VacateCluster(parts_);
+    terminals_.Command(Action::kStart);
+    sides_.For(kPause);
+  } else if (state.throttle() != 0) {
+    terminals_.Command(Action::kThrottle, 0);
+  } else if (state.phase() == v1::MIGRATION_STOPPED || state.diverged() ||
+             state.verification().differences() != 0) {
+    // Under load, a small budget may never be enough.
+    if (parts_.migration.hold_bytes != 0) StopClients();
+    terminals_.Command(Action::kRepair);
+  } else if (state.paused()) {
+    terminals_.Command(Action::kResume);
+  } else if (!AwaitSync(parts_, kSyncLimit)) {
+    StopClients();  // they may write faster than the smallest pages can carry
+  } else if (state.cluster_is_primary() == parts_.plan.end_abort) {
+    parts_.clients.Hurry();
+    terminals_.Command(parts_.plan.end_abort ? Action::kRollback : Action::kCutover);
+  } else if (CheckFollower()) {
+    terminals_.Command(parts_.plan.end_abort ? Action::kAbort : Action::kFinalize);
+  }
+}
+
+// With the clients stopped, the follower catches up completely and has the ledger's graph.
+bool Ending::CheckFollower() {
+  if (!StopClients()) return false;
+  const uint64_t epoch = watch_.state().epoch();
+  const Side follower = OtherSide(watch_.primary());
+  const auto changed = [&] {
+    const v1::LiveState& state = watch_.state();
+    return state.epoch() != epoch || state.paused() || state.phase() != v1::MIGRATION_STREAMING;
+  };
+  const auto caught_up = [&] {
+    const std::vector<v1::ShardStateRecord>& shards = watch_.committed(follower).shards();
+    return changed() || std::all_of(shards.begin(), shards.end(), [&](const auto& shard) {
+             return shard.live().through() >= parts_.history.newest_commit().value();
+           });
+  };
+  if (!sides_.Poll("the follower to catch up", caught_up) || changed()) return false;
+  // The follower's timestamp may still be too old for the primary, or older than the damage.
+  if (!Verify(parts_) || watch_.state().verification().differences() != 0 ||
+      !watch_.Differences(kMaxTimestamp).empty()) {
+    sides_.For(kPause);
+    return false;
+  }
+  watch_.CheckDigests();
+  LedgerGraph graph;
+  return sides_.Check(Side::kCluster, parts_.history.Check(&graph)) && CheckGraph(follower, graph);
+}
+
+bool Ending::LeaveLostCluster() {
+  const v1::LiveState last = watch_.state();
+  watch_.AllowAbandonment();
+  parts_.history.LoseCluster();
+  v1::AdminRequest request;
+  request.mutable_hold()->set_list(true);
+  // With every shard available, the command does not have to be repeated.
+  if (!terminals_.Require(Side::kSource, request)) return false;
+  sides_.SayStep("the operator runs `readonly disable --arbiter-lost`");
+  request.mutable_read_only()->set_arbiter_lost(last.migration_id());
+  const Duration begun = sides_.now();
+  const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
+  if (!answer.has_value()) return false;
+  const bool copies = last.phase() == v1::MIGRATION_BACKFILLING ||
+                      last.phase() == v1::MIGRATION_STOPPED || last.stream().base() == 0;
+  if (answer->error().code() != 0) {
+    if (answer->error().reason() != v1::WRONG_STATE || !copies) {
+      return sides_.Fail("refusal", "--arbiter-lost was refused: " + answer->error().message());
+    }
+    // The source has no role yet or no complete graph. Fortunately the cluster comes back.
+    terminals_.set_cluster_lost(false);
+    sides_.world(Side::kCluster).StartWhoIsDown();
+    return DriveToTheEnd();
+  }
+  // A fenced source does not know that the cutover was decided, and has no write of the cluster.
+  uint64_t kept = answer->admin().read_only().kept_through();
+  if (kept == 0 && last.cluster_is_primary()) kept = last.last_switch().fence_timestamp();
+  sides_.SayStep(absl::StrCat("the source keeps the cluster's writes through timestamp ", kept));
+  if (kept != 0) parts_.history.KeepThrough(Timestamp(kept), begun);
+  const Host source = Host::Node(Side::kSource, 0);
+  return parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, source) &&
+         StopClients() && CheckReturningCluster();
+}
+
+bool Ending::CheckReturningCluster() {
+  sides_.SayStep("the lost cluster returns");
+  terminals_.set_cluster_lost(false);
+  sides_.world(Side::kCluster).StartWhoIsDown();
+  return sides_.Until("the cluster to notice that the source has left", [&] {
+    return watch_.state().phase() == v1::MIGRATION_ABORTED && watch_.state().settled();
+  });
+}
+
+// Each proxy and each node of the primary serves, and the other side does not.
+bool Ending::CheckService() {
+  if (!StopClients()) return false;
+  std::vector<Host> hosts = parts_.network.NodesOf(watch_.primary());
+  for (uint32_t proxy = 0; proxy < parts_.proxies.count(); ++proxy) {
+    hosts.push_back({Host::Kind::kProxy, proxy});
+  }
+  for (const Host host : hosts) {
+    if (!parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host)) return false;
+  }
+  for (const v1::BatchRequest& batch : ReadsOf(parts_.clients.NodeIds(), kNodesPerRead)) {
+    if (!parts_.clients.Require(batch, /*write=*/false, hosts.back())) return false;
+  }
+  return !watch_.cluster_attached() || CheckRefusesWrites(OtherSide(watch_.primary()));
+}
+
+bool Ending::CheckRefusesWrites(Side side) {
+  const Duration end = sides_.now() + Sides::kLimit;
+  for (;;) {
+    const LiveHistory::Request* const write =
+        parts_.clients.Run(parts_.clients.AnchorUpdate(), /*write=*/true, Host::Node(side, 0));
+    if (write == nullptr) return false;
+    const v1::ErrorInfo& error = write->response.error();
+    const std::optional<Host> named = parts_.network.HostAt(error.leader_hint());
+    if (error.reason() == v1::WRITES_DISABLED && named == Host::Node(OtherSide(side), 0))
+      return true;
+    if (error.code() == 0 || sides_.now() > end) {
+      return sides_.Fail("fence",
+                         absl::StrCat("at the end ", SideName(side),
+                                      " does not refuse a write with the primary's address: ",
+                                      error.code() == 0 ? "it succeeds" : error.message()));
+    }
+    if (!sides_.For(kPause)) return false;
+  }
+}
+
+bool Ending::CheckGraph(Side side, const LedgerGraph& graph) {
+  v1::AdminRequest request;
+  request.mutable_stats()->set_digest(true);
+  request.mutable_stats()->set_structure(true);
+  const std::optional<v1::AdminResponse> answer = terminals_.Require(side, request);
+  if (!answer.has_value()) return false;
+  const v1::Stats& stats = answer->stats();
+  const storage::GraphDigest digest = graph.Digest();
+  if (stats.digest() != digest.exact.ToHex()) {
+    return sides_.Fail("graph-ledger",
+                       absl::StrCat("at the end ", SideName(side), " has ", stats.nodes(),
+                                    " nodes, ", stats.edges(), " relationships and digest ",
+                                    stats.digest(), "; the ledger has ", digest.nodes, ", ",
+                                    digest.edges, " and ", digest.exact.ToHex()));
+  }
+  return stats.halves_equal() ||
+         sides_.Fail("graph-ledger",
+                     absl::StrCat("a relationship is stored incompletely on ", SideName(side)));
+}
+
+bool Ending::CheckReplicas(Side side) {
+  World& world = sides_.world(side);
+  Observer& observer = sides_.observer(side);
+  const auto all = [](NodeId) { return true; };
+  const auto settled = [&] { return !observer.AnyUnresolved(all) && observer.Settled(all); };
+  if (!sides_.Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
+      !sides_.Check(side, observer.CompareLogs())) {
+    return false;
+  }
+  for (uint32_t n = 1; n < world.options().nodes; ++n) {
+    if (!sides_.Check(side, CompareEngines(world, NodeId(0), NodeId(n)))) return false;
+  }
+  const env::KvReader& engine = *world.engine(NodeId(0));
+  return sides_.Check(side, CheckIntents(engine, world.options().shards)) &&
+         sides_.Check(side, CheckCollectDue(engine, world.options().shards));
+}
+
+}  // namespace
+
+bool EndMigration(LiveParts& parts) { return Ending(parts).Run(); }
+
+}  // namespace graphdb::sim

@@ -1,0 +1,173 @@
+#include "sim/migrate/live/live_history.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "sim/check/time_order.h"
+#include "sim/workload/batches.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Request = LiveHistory::Request;
+using Commit = LiveHistory::Commit;
+
+std::string NameOf(const Request& request) { return OpName(request.client, request.invoked); }
+
+std::string Where(const Commit& commit) {
+  return absl::StrCat("at timestamp ", commit.ts.value(), " on the ",
+                      commit.on_cluster ? "cluster" : "source");
+}
+
+Violation Twice(const Request& write, const Commit& first, const Commit& second) {
+  return {"exactly-once", absl::StrCat(NameOf(write), " was committed twice, ", Where(first),
+                                       " and ", Where(second))};
+}
+
+}  // namespace
+
+size_t LiveHistory::Begin(Request request) {
+  if (request.write && request.session != 0) writes_[{request.session, request.sequence}] = size();
+  requests_.push_back(std::move(request));
+  return size() - 1;
+}
+
+void LiveHistory::End(size_t number, Duration now, Outcome outcome, v1::ClientResponse response) {
+  Request& request = requests_[number];
+  request.completed = now;
+  request.outcome = outcome;
+  request.response = std::move(response);
+}
+
+MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit commit) {
+  const auto known = writes_.find({session, sequence});
+  const std::optional<int64_t> tag =
+      IntProperty(ResultAt(commit.result, 0).node().properties(), kTagProperty);
+  const size_t number =
+      known != writes_.end() ? known->second : static_cast<size_t>(tag.value_or(-1));
+  if (number >= size()) {
+    return Violation{"phantom",
+                     absl::StrCat("a write that no client sent was committed ", Where(commit))};
+  }
+  Request& write = requests_[number];
+  newest_commit_ = std::max(newest_commit_, commit.ts);
+  write.commits.push_back(std::move(commit));
+  if (write.commits.size() == 1 || cluster_lost_) return std::nullopt;
+  return Twice(write, write.commits[0], write.commits[1]);
+}
+
+bool LiveHistory::IsLost(const Commit& commit) const {
+  return loss_.has_value() && commit.on_cluster && commit.ts > loss_->kept;
+}
+
+bool LiveHistory::IsLost(const Request& request) const {
+  if (request.write) {
+    return std::any_of(request.commits.begin(), request.commits.end(),
+                       [this](const Commit& commit) { return IsLost(commit); });
+  }
+  return loss_.has_value() && request.invoked < loss_->reopened &&
+         request.response.commit_timestamp() > loss_->kept.value();
+}
+
+MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
+  const Commit* kept = nullptr;
+  bool reported = false;
+  for (const Commit& commit : write.commits) {
+    reported = reported ||
+               (commit.ts.value() == write.response.commit_timestamp() &&
+                commit.result.SerializeAsString() == write.response.batch().SerializeAsString());
+    if (IsLost(commit)) continue;
+    if (kept != nullptr) return Twice(write, *kept, commit);
+    kept = &commit;
+  }
+  if (write.outcome == Outcome::kFail && kept != nullptr) {
+    return Violation{"exactly-once", absl::StrCat(NameOf(write), " was reported as failed (",
+                                                  write.response.error().message(),
+                                                  "), but was committed ", Where(*kept))};
+  }
+  if (write.outcome != Outcome::kOk || reported) return std::nullopt;
+  return Violation{
+      "exactly-once",
+      absl::StrCat(NameOf(write), " was acknowledged at timestamp ",
+                   write.response.commit_timestamp(), ", but was ",
+                   kept == nullptr ? "never committed" : "committed differently " + Where(*kept))};
+}
+
+MaybeViolation LiveHistory::CheckIds() const {
+  std::map<std::pair<bool, uint64_t>, const Request*> chosen;
+  for (const Request& write : requests_) {
+    for (const Commit& commit : write.commits) {
+      for (int i = 0; i < write.batch.ops_size() && !IsLost(commit); ++i) {
+        const v1::ElementOp& op = write.batch.ops(i);
+        const bool node = op.has_create_node() && op.create_node().id() == 0;
+        if (!node && !op.has_create_edge()) continue;
+        const v1::ElementResult& result = ResultAt(commit.result, i);
+        const uint64_t id = node ? result.node().id() : result.edge().id();
+        const auto [first, fresh] = chosen.emplace(std::pair(node, id), &write);
+        if (fresh) continue;
+        return Violation{
+            "unique-id",
+            absl::StrCat(NameOf(*first->second), " and ", NameOf(write), " were both given the ",
+                         node ? "node" : "relationship", " id ", id),
+            {.elements = {id}}};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+MaybeViolation LiveHistory::Replay(LedgerGraph* graph) const {
+  std::multimap<Timestamp, std::pair<const Request*, const Commit*>> commits;
+  std::multimap<Timestamp, const Request*> reads = {{kMaxTimestamp, nullptr}};
+  for (const Request& request : requests_) {
+    for (const Commit& commit : request.commits) {
+      if (!IsLost(commit)) commits.emplace(commit.ts, std::pair(&request, &commit));
+    }
+    if (request.write || request.outcome != Outcome::kOk || IsLost(request)) continue;
+    reads.emplace(Timestamp(request.response.commit_timestamp()), &request);
+  }
+  *graph = LedgerGraph();
+  auto next = commits.begin();
+  for (const auto& [at, read] : reads) {
+    if (next != commits.end() && next->first <= at) {
+      GraphLedger ledger(std::move(*graph));
+      for (; next != commits.end() && next->first <= at; ++next) {
+        ledger.Commit(next->first, next->second.first->batch, next->second.second->result);
+      }
+      absl::StatusOr<LedgerGraph> later = ledger.At(at);
+      if (!later.ok()) return Violation{"graph-ledger", std::string(later.status().message())};
+      *graph = *std::move(later);
+    }
+    if (read == nullptr) continue;
+    const std::string difference = CompareReads(read->batch, read->response.batch(), *graph);
+    if (difference.empty()) continue;
+    return Violation{"live-read",
+                     absl::StrCat(NameOf(*read), " differs from the ledger at timestamp ",
+                                  at.value(), ": ", difference)};
+  }
+  return std::nullopt;
+}
+
+MaybeViolation LiveHistory::CheckRealTime() const {
+  std::vector<TimedAnswer> answers;
+  for (const Request& request : requests_) {
+    if (request.outcome != Outcome::kOk || IsLost(request)) continue;
+    answers.push_back({request.client, request.invoked, request.completed,
+                       Timestamp(request.response.commit_timestamp())});
+  }
+  return CheckTimeOrder(std::move(answers));
+}
+
+MaybeViolation LiveHistory::Check(LedgerGraph* graph) const {
+  for (const Request& request : requests_) {
+    if (!request.write) continue;
+    if (MaybeViolation violation = CheckOutcome(request)) return violation;
+  }
+  if (MaybeViolation violation = CheckRealTime()) return violation;
+  if (MaybeViolation violation = CheckIds()) return violation;
+  return Replay(graph);
+}
+
+}  // namespace graphdb::sim

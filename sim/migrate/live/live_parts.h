@@ -1,0 +1,34 @@
+// LiveParts: everything that exists in a run of a live migration, connected.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "sim/migrate/live/live_clients.h"
+#include "sim/migrate/live/live_history.h"
+#include "sim/migrate/live/migration_watch.h"
+#include "sim/migrate/live/proxies.h"
+#include "sim/migrate/live/remote_network.h"
+#include "sim/migrate/live/sides.h"
+#include "sim/migrate/live/terminals.h"
+
+namespace graphdb::sim {
+
+struct LiveParts {
+  // Both options hold the plan.
+  LiveParts(const RunOptions& source, const RunOptions& cluster, RunTrace trace);
+
+  const MigrationPlan migration;
+  const LivePlan plan;
+  Sides sides;
+  RemoteNetwork network;
+  LiveHistory history;
+  MigrationWatch watch;
+  Proxies proxies;
+  LiveClients clients;
+  Terminals terminals;
+
+ private:
+  ProgramFactory NodesOf(Side side);
+};
+
+}  // namespace graphdb::sim

@@ -1,0 +1,97 @@
+#include "sim/migrate/live/live_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "sim/migrate/live/deferred_steps.h"
+#include "sim/migrate/live/live_ending.h"
+#include "sim/migrate/live/operator_tasks.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Action = LiveStep::Action;
+
+constexpr Duration kSyncLimit = Duration::Seconds(3);
+// Before a command, so that transactions are under way when it takes effect.
+constexpr Duration kRunUp = Duration::Milliseconds(15);
+
+bool Form(LiveParts& parts) {
+  for (const Side side : kBothSides) parts.sides.world(side).StartAll();
+  const auto all = [](NodeId) { return true; };
+  const bool formed = parts.sides.Poll("both sides to form", [&] {
+    return std::all_of(std::begin(kBothSides), std::end(kBothSides), [&](Side side) {
+      const Observer& observer = parts.sides.observer(side);
+      return observer.versions().Switched() && observer.Settled(all);
+    });
+  });
+  parts.proxies.StartAll();
+  return formed && parts.clients.SetUp();
+}
+
+void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
+  if (step.is_fault() || step.after != 0 || step.at_ms != 0) return deferred.Add(step);
+  switch (step.action) {
+    case Action::kWait:
+      parts.sides.For(Duration::Milliseconds(step.for_ms));
+      return;
+    case Action::kSync:
+      AwaitSync(parts, kSyncLimit);
+      return;
+    case Action::kVerify:
+      parts.clients.Hurry();
+      Verify(parts);
+      return;
+    case Action::kImport:
+      return ImportSnapshot(parts);
+    case Action::kRelease:
+      return ReleaseHolds(parts);
+    case Action::kOccupy:
+      return StartOnOccupiedCluster(parts);
+    case Action::kDamage:
+      return DamageFollower(parts, step.number);
+    default:
+      parts.clients.Hurry();
+      if (parts.sides.For(kRunUp)) parts.terminals.Command(step);
+  }
+}
+
+// Returns the number of steps that were still waiting at the end.
+size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
+  if (parts.migration.hold_bytes != 0) parts.watch.AllowLostLog();
+  parts.sides.SayPhase(DescribePhase(parts.watch.state()));
+  parts.clients.Start();
+  parts.clients.Hurry();
+  parts.sides.For(Duration::Milliseconds(parts.migration.load_ms));
+  for (const LiveStep& step : parts.plan.steps) {
+    if (parts.sides.ended() || parts.terminals.cluster_lost()) break;
+    Perform(step, parts, deferred);
+  }
+  const size_t not_reached = deferred.waiting();
+  parts.sides.Until("the faults to end",
+                    [&] { return parts.sides.now() >= deferred.faults_until(); });
+  return not_reached;
+}
+
+}  // namespace
+
+LiveResult RunLiveMigration(const RunOptions& source, const RunOptions& cluster, RunTrace trace) {
+  LiveParts parts(source, cluster, std::move(trace));
+  DeferredSteps deferred(parts);
+  const size_t not_reached = Form(parts) ? PlaySteps(parts, deferred) : 0;
+  if (!parts.sides.ended()) {
+    parts.sides.EndFaults();
+    parts.proxies.StartAll();
+    const bool passed = EndMigration(parts);
+    GRAPHDB_CHECK(passed != parts.sides.ended()) << "a step failed without a verdict";
+  }
+  RunResult result = parts.sides.SoFar();
+  result.clients = parts.clients.counters();
+  result.operations = {result.clients.requests};
+  result.faults.insert(deferred.counts().begin(), deferred.counts().end());
+  result.faults.insert(parts.network.fault_counts().begin(), parts.network.fault_counts().end());
+  return {std::move(result), not_reached};
+}
+
+}  // namespace graphdb::sim

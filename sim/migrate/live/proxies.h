@@ -1,0 +1,40 @@
+// Proxies: the write proxy processes of a run. Each runs the shipped migrate::WriteProxy with its
+// own clock, and loses all its state when it crashes.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "sim/migrate/live/remote_network.h"
+#include "sim/world/live_plan.h"
+
+namespace graphdb::sim {
+
+class Proxies {
+ public:
+  Proxies(Sides& sides, RemoteNetwork& network, const LivePlan& plan);
+  ~Proxies();
+
+  uint32_t count() const { return static_cast<uint32_t>(processes_.size()); }
+  // Starts those that are not running.
+  void StartAll();
+  void Kill(uint32_t proxy, Duration down_for);
+  void Stall(uint32_t proxy, Duration time);
+
+ private:
+  struct Process;
+
+  void Start(uint32_t proxy);
+  void Stop(uint32_t proxy);
+  void Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply);
+
+  Sides& sides_;
+  RemoteNetwork& network_;
+  const uint32_t held_max_;
+  std::vector<std::unique_ptr<Process>> processes_;  // null while down
+};
+
+}  // namespace graphdb::sim
