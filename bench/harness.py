@@ -1,0 +1,179 @@
+"""What the migration benchmarks share: the generated graph, servers, and timed commands."""
+
+import argparse
+import contextlib
+import json
+import os
+import random
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Callable, Iterator
+
+NODES = 100_000
+RELATIONSHIPS = 1_000_000
+WAIT_SECONDS_MAX = 1800
+
+Word = str | Path
+
+
+class StepFailed(Exception):
+    pass
+
+
+@dataclass
+class Measurement:
+    seconds: float
+    cpu_seconds: float
+    memory_mib: float
+    output: str
+
+
+def note(text: str) -> None:
+    print(text, file=sys.stderr, flush=True)
+
+
+def run(*command: Word, cwd: Path | None = None) -> Measurement:
+    with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as err:
+        begin = time.monotonic()
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=err,
+                                   cwd=cwd)
+        _, status, usage = os.wait4(process.pid, 0)
+        seconds = time.monotonic() - begin
+        process.returncode = os.waitstatus_to_exitcode(status)
+        out.seek(0)
+        err.seek(0)
+        if process.returncode != 0:
+            raise StepFailed(f"{' '.join(map(str, command))}: {err.read().strip()}")
+        return Measurement(seconds, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024,
+                           out.read())
+
+
+def median_of(runs: int, step: Callable[[], Measurement]) -> Measurement:
+    """Returns the run with the median time, with the highest peak memory of all runs."""
+    results = sorted((step() for _ in range(runs)), key=lambda result: result.seconds)
+    median = results[len(results) // 2]
+    median.memory_mib = max(result.memory_mib for result in results)
+    return median
+
+
+def free_ports(count: int) -> list[int]:
+    """The ports lie below the range of outgoing connections, so they stay free."""
+    ports: list[int] = []
+    for port in random.sample(range(20_000, 32_000), 1000):
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise StepFailed("no free ports on 127.0.0.1")
+
+
+def usage_of(pid: int) -> tuple[float, float]:
+    """Returns the CPU seconds and the peak memory in MiB of a process so far."""
+    proc = Path(f"/proc/{pid}")
+    ticks = (proc / "stat").read_text().rpartition(")")[2].split()[11:13]
+    peak_kib = (proc / "status").read_text().partition("VmHWM:")[2].split()[0]
+    return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"), int(peak_kib) / 1024
+
+
+class Node:
+    def __init__(self, options: argparse.Namespace, folder: Path, port: int) -> None:
+        self.options = options
+        self.folder = folder
+        self.address = f"127.0.0.1:{port}"
+        self.process: subprocess.Popen[bytes] | None = None
+        folder.mkdir()
+
+    def restore(self, snapshot: Path) -> Measurement:
+        shutil.rmtree(self.folder / "data", ignore_errors=True)
+        return run(self.options.graphdb, "restore", "--snapshot", snapshot,
+                   "--data-dir", self.folder / "data")
+
+    @contextlib.contextmanager
+    def running(self, cluster_config: dict[str, object]) -> Iterator[None]:
+        config = self.folder / "config.yaml"
+        config.write_text(json.dumps({
+            "node_id": self.folder.name, "bind_addr": "127.0.0.1",
+            "grpc": {"listen_addr": self.address}, "metrics": {"listen_addr": "off"},
+            "storage": {"data_dir": str(self.folder / "data")}, **cluster_config}))
+        with open(self.folder / "log", "w") as log:
+            self.process = subprocess.Popen([self.options.graphdb, "--config", config],
+                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        try:
+            yield
+        finally:
+            self.process.kill()
+            self.process.wait()
+
+    def cli(self, *arguments: Word) -> Measurement:
+        return run(self.options.cli, "--config", self.folder / "config.yaml", *arguments)
+
+    def wait_until(self, *arguments: Word, expect: str = "") -> None:
+        """Repeats a command until it succeeds and prints `expect`."""
+        assert self.process is not None
+        deadline = time.monotonic() + WAIT_SECONDS_MAX
+        last = ""
+        while time.monotonic() < deadline and self.process.poll() is None:
+            try:
+                last = self.cli(*arguments).output
+                if expect in last:
+                    return
+            except StepFailed as error:
+                last = str(error)
+            time.sleep(0.5)
+        raise StepFailed(f"the node is not ready: {last}; see {self.folder / 'log'}")
+
+    def usage(self) -> tuple[float, float]:
+        assert self.process is not None
+        return usage_of(self.process.pid)
+
+    def create_snapshot(self, file: Path) -> Measurement:
+        """The CPU time is that of both programs, and the memory is that of the larger one."""
+        file.unlink(missing_ok=True)
+        cpu_before, _ = self.usage()
+        result = self.cli("snapshot", "create", file)
+        cpu_after, memory_mib = self.usage()
+        result.cpu_seconds += cpu_after - cpu_before
+        result.memory_mib = max(result.memory_mib, memory_mib)
+        return result
+
+
+def make_cluster(options: argparse.Namespace, folder: Path) -> list[Node]:
+    return [Node(options, folder / f"node{i + 1}", port) for i, port in enumerate(free_ports(3))]
+
+
+@contextlib.contextmanager
+def running_cluster(nodes: list[Node]) -> Iterator[None]:
+    """The first node founds a cluster of nine shards."""
+    clients = [node.address for node in nodes]
+    candidates = [f"127.0.0.1:{port}" for port in free_ports(2 * len(nodes))]
+    addresses = [address for address in candidates if address not in clients]
+    peers = [{node.folder.name: address} for node, address in zip(nodes, addresses)]
+    with contextlib.ExitStack() as stack:
+        for node, address in zip(nodes, addresses):
+            stack.enter_context(node.running({
+                "raft": {"raft_addr": address, "bootstrap": node is nodes[0],
+                         "data_dir": str(node.folder / "raft"), "peers": peers},
+                "sharding": {"num_shards": 9, "cluster_nodes": clients}}))
+        yield
+
+
+def make_inputs(options: argparse.Namespace, scale: float) -> Path:
+    """Returns a folder with the CSV files and graph.json. Later runs reuse it."""
+    folder: Path = options.work / f"graph-x{scale:g}"
+    if not (folder / "graph.json").exists():
+        note(f"generating {folder}")
+        run(sys.executable, options.peers / "gen.py", folder, "--nodes", str(round(NODES * scale)),
+            "--edges", str(round(RELATIONSHIPS * scale)))
+        with open(folder / "graph.partial", "w") as out:
+            subprocess.run([options.converter, folder / "persons.csv", folder / "knows.csv"],
+                           stdout=out, check=True)
+            os.fsync(out.fileno())
+        (folder / "graph.partial").rename(folder / "graph.json")
+    return folder
