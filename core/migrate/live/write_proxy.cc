@@ -76,6 +76,12 @@ bool IsForASide(const v1::AdminRequest& admin) {
          (admin.migrate().has_route() && admin.migrate().actor() == kProxyActor);
 }
 
+// Such a node has not run the request, and counts as one that cannot be reached. A client would
+// give up on FORMING at once after a long hold.
+bool IsStartingOrStopping(const v1::ErrorInfo& error) {
+  return error.reason() == v1::FORMING || error.reason() == v1::DRAINING;
+}
+
 void Finish(Request& request, v1::ClientResponse response) {
   std::exchange(request.reply, nullptr)(std::move(response));
 }
@@ -271,6 +277,11 @@ void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse re
     routes_.Avoid(request->target);
   }
   if (request->shifted && next != Next::kDone && !request->delivered) return Send(request);
+  if (IsStartingOrStopping(response.error()) && !request->message.has_admin() &&
+      !request->delivered) {
+    request->problem = response.error().message();
+    return SendOrHold(request, routes_.AddressCount(request->target.side) > 1);
+  }
   if (request->shifted && next == Next::kDone) ++counters_.shifted_reads;
   // A final error of a retry settles the sends before it, but not another retry with the same
   // attempt number, which may still run.

@@ -289,7 +289,7 @@ TEST_F(WriteProxyTest, APassingErrorDoesNotSettleAnUnknownSend) {
   Ask(Write());
   Take().Break();
   Pass(2);
-  Take().Answer(Last(v1::DRAINING));
+  Take().Answer(Last(v1::UNAVAILABLE_SHARD));
   EXPECT_EQ(Reason(), v1::OUTCOME_UNKNOWN);
 }
 
@@ -331,9 +331,22 @@ TEST_F(WriteProxyTest, FailsOverAmongTheAddressesOfASide) {
   Sent second = Take();
   EXPECT_FALSE(second.ToSource());
   EXPECT_NE(second.call.address, first.call.address);
-  second.Answer(Last(v1::DRAINING));
+  second.Answer(Last(v1::UNAVAILABLE_SHARD));
   Ask(Write());
   EXPECT_EQ(Take().call.address, first.call.address);
+}
+
+TEST_F(WriteProxyTest, HoldsARequestWhileThePrimaryRestarts) {
+  Start();
+  Ask(Write());
+  for (const v1::ErrorReason reason : {v1::DRAINING, v1::FORMING, v1::REASON_NONE}) {
+    EXPECT_TRUE(answers_.empty());
+    Sent sent = Take();
+    EXPECT_FALSE(sent.request.retry());
+    sent.Answer(Last(reason));
+    Pass(2);
+  }
+  EXPECT_EQ(answers_.at(0).error().code(), 0);
 }
 
 TEST_F(WriteProxyTest, BoundsWhatItHolds) {
