@@ -6,6 +6,9 @@
 #include <prometheus/text_serializer.h>
 
 #include <cmath>
+#include <map>
+#include <mutex>
+#include <utility>
 
 #include "absl/status/status.h"
 
@@ -26,6 +29,11 @@ struct OperationSeries {
   prometheus::Counter& errors;
 };
 
+struct CallSeries {
+  prometheus::Counter& count;
+  prometheus::Histogram& seconds;
+};
+
 }  // namespace
 
 struct RequestMetrics::Impl {
@@ -34,6 +42,21 @@ struct RequestMetrics::Impl {
             operation_errors.Add({{"kind", kind}})};
   }
 
+  // Finding a series by its labels allocates, so each is looked up once.
+  CallSeries SeriesOfCall(const char* method, int code) {
+    const std::lock_guard<std::mutex> lock(mutex);
+    const auto known = call_series.find({method, code});
+    if (known != call_series.end()) return known->second;
+    const std::string name = absl::StatusCodeToString(static_cast<absl::StatusCode>(code));
+    const CallSeries series{
+        calls.Add({{"method", method}, {"code", name.empty() ? "OTHER" : name}}),
+        seconds.Add({{"method", method}}, bounds)};
+    call_series.emplace(std::pair(method, code), series);
+    return series;
+  }
+
+  std::mutex mutex;
+  std::map<std::pair<std::string, int>, CallSeries> call_series;  // guarded by mutex
   prometheus::Registry registry;
   prometheus::Family<prometheus::Counter>& calls =
       prometheus::BuildCounter()
@@ -47,16 +70,17 @@ struct RequestMetrics::Impl {
           .Register(registry);
   const prometheus::Histogram::BucketBoundaries bounds{
       0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30};
+  prometheus::Registry operations;
   prometheus::Family<prometheus::Histogram>& operation_seconds =
       prometheus::BuildHistogram()
           .Name("graphdb_operation_seconds")
           .Help("Duration of statements and batches, by kind (read or write)")
-          .Register(registry);
+          .Register(operations);
   prometheus::Family<prometheus::Counter>& operation_errors =
       prometheus::BuildCounter()
           .Name("graphdb_operation_errors_total")
           .Help("Statements and batches that failed, by kind (read or write)")
-          .Register(registry);
+          .Register(operations);
   const OperationSeries reads = Series("read");
   const OperationSeries writes = Series("write");
 };
@@ -65,10 +89,9 @@ RequestMetrics::RequestMetrics() : impl_(std::make_unique<Impl>()) {}
 RequestMetrics::~RequestMetrics() = default;
 
 void RequestMetrics::Count(const char* method, int code, int64_t microseconds) {
-  const std::string name = absl::StatusCodeToString(static_cast<absl::StatusCode>(code));
-  impl_->calls.Add({{"method", method}, {"code", name.empty() ? "OTHER" : name}}).Increment();
-  impl_->seconds.Add({{"method", method}}, impl_->bounds)
-      .Observe(static_cast<double>(microseconds) / 1e6);
+  const CallSeries series = impl_->SeriesOfCall(method, code);
+  series.count.Increment();
+  series.seconds.Observe(static_cast<double>(microseconds) / 1e6);
 }
 
 void RequestMetrics::CountOperation(bool write, int code, int64_t microseconds) {
@@ -94,6 +117,10 @@ v1::OperationCounts RequestMetrics::Operations(bool write) const {
 }
 
 std::string RequestMetrics::Text() const {
+  return CallsText() + prometheus::TextSerializer().Serialize(impl_->operations.Collect());
+}
+
+std::string RequestMetrics::CallsText() const {
   return prometheus::TextSerializer().Serialize(impl_->registry.Collect());
 }
 

@@ -24,6 +24,8 @@ class RequestMetrics {
   v1::OperationCounts Operations(bool write) const;
   // Exposition text.
   std::string Text() const;
+  // The part of it that Count produces.
+  std::string CallsText() const;
 
  private:
   struct Impl;

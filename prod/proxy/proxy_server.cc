@@ -145,7 +145,7 @@ absl::Status ProxyServer::OpenMetrics() {
   pages.metrics = [this]() -> absl::StatusOr<std::string> {
     GRAPHDB_ASSIGN_OR_RETURN(ProxySample sample, TakeSample());
     sample.resident_bytes = ResidentBytes();
-    return ProxyMetricsText(sample) + request_metrics_.Text();
+    return ProxyMetricsText(sample) + request_metrics_.CallsText();
   };
   pages.healthy = [this] { return TakeSample().status(); };
   pages.ready = [this] { return Readiness(); };

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "prod/proxy/health_service.h"
 #include "prod/rpc/element_calls.h"
 #include "prod/rpc/errors.h"
 #include "prod/rpc/queue_tag.h"
@@ -252,15 +253,18 @@ struct ProxyService::Impl {
   std::string address;
   grpc::ServerBuilder builder;
   Port port;
+  HealthService health;
   std::unique_ptr<grpc::Server> server;
 };
 
 ProxyService::ProxyService(const std::string& address, const std::optional<ServerTls>& tls) {
-  EnableStandardServices();
+  EnableReflection();
   impl_ = std::make_unique<Impl>();
   impl_->address = address;
   ConfigureClientPort(address, tls, &impl_->builder);
   impl_->builder.RegisterService(&impl_->port.service);
+  impl_->builder.RegisterService(&impl_->health);
+  impl_->builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   impl_->port.queue = impl_->builder.AddCompletionQueue();
 }
 
@@ -275,13 +279,12 @@ absl::Status ProxyService::Start(ClientService::Handler handler, ClientService::
   if (impl_->server == nullptr) {
     return absl::UnavailableError(absl::StrCat("cannot listen on ", impl_->address));
   }
-  SetHealth(*impl_->server, true);
   for (int i = 0; i < kWaitingCalls; ++i) WaitForEachMethod(&impl_->port);
   return absl::OkStatus();
 }
 
 void ProxyService::Drain(Duration grace) {
-  SetHealth(*impl_->server, false);
+  impl_->health.StopServing();
   impl_->server->Shutdown(std::chrono::system_clock::now() +
                           std::chrono::milliseconds(grace.milliseconds()));
 }

@@ -1,6 +1,7 @@
 #include "prod/rpc/client_service.h"
 
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/health_check_service_interface.h>
 
 #include <atomic>
 #include <chrono>
@@ -373,7 +374,9 @@ ClientService::~ClientService() { Stop(Duration()); }
 absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options options) {
   auto impl = std::make_unique<Impl>(std::move(options));
   const Options& in = impl->gate.options();
-  EnableStandardServices();
+  // Both are switches of the process for the servers built from now on.
+  grpc::EnableDefaultHealthCheckService(true);
+  EnableReflection();
   grpc::ServerBuilder builder;
   ConfigureClientPort(in.listen_address, in.tls, &builder);
   builder.RegisterService(&impl->service);
@@ -389,7 +392,10 @@ absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options opti
 
 void ClientService::SetServing(bool serving) {
   if (impl_->stopped) return;
-  SetHealth(*impl_->server, serving);
+  grpc::HealthCheckServiceInterface* const health = impl_->server->GetHealthCheckService();
+  if (health == nullptr) return;
+  health->SetServingStatus(serving);
+  health->SetServingStatus(kGraphServiceName, serving);
 }
 
 void ClientService::Stop(Duration grace) {

@@ -1,8 +1,6 @@
 #include "prod/rpc/service_rules.h"
 
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
-#include <grpcpp/health_check_service_interface.h>
-#include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
 #include <algorithm>
@@ -16,7 +14,6 @@ namespace {
 
 using SystemTime = std::chrono::system_clock::time_point;
 
-constexpr char kServiceName[] = "graphdb.v1.GraphService";
 // Above the limit that we name ourselves, so that the refusal can name it.
 constexpr int kReceiveBytesMax = 64 << 20;
 
@@ -72,10 +69,7 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
                                 waiting_bytes, " bytes are waiting"));
 }
 
-void EnableStandardServices() {
-  grpc::EnableDefaultHealthCheckService(true);
-  grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-}
+void EnableReflection() { grpc::reflection::InitProtoReflectionServerBuilderPlugin(); }
 
 void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
                          grpc::ServerBuilder* builder) {
@@ -88,13 +82,6 @@ void ConfigureClientPort(const std::string& address, const std::optional<ServerT
   builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
   builder->SetMaxSendMessageSize(-1);
   builder->AddListeningPort(address, ServerCredentials(tls));
-}
-
-void SetHealth(grpc::Server& server, bool serving) {
-  grpc::HealthCheckServiceInterface* const health = server.GetHealthCheckService();
-  if (health == nullptr) return;
-  health->SetServingStatus(serving);
-  health->SetServingStatus(kServiceName, serving);
 }
 
 }  // namespace graphdb::prod

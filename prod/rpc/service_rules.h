@@ -14,12 +14,13 @@
 #include "proto/client.pb.h"
 
 namespace grpc {
-class Server;
 class ServerBuilder;
 class Status;
 }  // namespace grpc
 
 namespace graphdb::prod {
+
+inline constexpr char kGraphServiceName[] = "graphdb.v1.GraphService";
 
 // Returns code 0, or why the request cannot be passed on. `in_flight` includes its own call.
 v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight);
@@ -32,10 +33,9 @@ grpc::Status ToGrpc(v1::ErrorInfo error);
 // The error for a stream whose client has left more than kStreamBufferBytesMax unread.
 v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
 
-// Must precede the construction of a builder. The process's servers get health and reflection.
-void EnableStandardServices();
+// Must precede the construction of a builder.
+void EnableReflection();
 void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
                          grpc::ServerBuilder* builder);
-void SetHealth(grpc::Server& server, bool serving);
 
 }  // namespace graphdb::prod

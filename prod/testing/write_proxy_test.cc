@@ -18,6 +18,7 @@
 #include "prod/rpc/errors.h"
 #include "prod/testing/fresh_folder.h"
 #include "prod/testing/test_cluster.h"
+#include "proto/health.grpc.pb.h"
 #include "proto/service.grpc.pb.h"
 
 namespace graphdb::prod {
@@ -134,6 +135,8 @@ TEST_F(WriteProxyProgramTest, ServesTheElementCallsHealthAndReflection) {
   EXPECT_TRUE(absl::IsInvalidArgument(Call(stub, &Stub::Batch, v1::ClientRequest()).status()));
 
   EXPECT_EQ(CallRaw(channel.get(), "/grpc.health.v1.Health/Check", ""), "\x08\x01");
+  EXPECT_THAT(CallRaw(channel.get(), "/grpc.health.v1.Health/Check", "\x0a\x01x"),
+              HasSubstr("the only service"));
   EXPECT_THAT(
       CallRaw(channel.get(), "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
               std::string("\x3a\x00", 2)),
@@ -174,7 +177,16 @@ TEST_F(WriteProxyProgramTest, HoldsAWriteWhileThePrimaryIsDownAndDrainsIt) {
   auto written = std::async([&] { return client.Query("CREATE ()", {}, false).status(); });
   ASSERT_TRUE(Eventually(
       [&] { return absl::StrContains(Page("/metrics"), "\ngraphdb_proxy_held_requests 1"); }));
+  using Health = grpc::health::v1::HealthCheckResponse;
+  grpc::health::v1::Health::Stub health(
+      grpc::CreateChannel(ports_.address(0), grpc::InsecureChannelCredentials()));
+  grpc::ClientContext context;
+  const auto watch = health.Watch(&context, {});
+  Health state;
+  EXPECT_TRUE(watch->Read(&state) && state.status() == Health::SERVING);
   proxy_->Signal(SIGTERM);
+  EXPECT_TRUE(watch->Read(&state) && state.status() == Health::NOT_SERVING);
+  EXPECT_EQ(watch->Finish().error_code(), grpc::StatusCode::UNAVAILABLE);
   ASSERT_TRUE(Eventually([&] { return Page("/readyz") == "the proxy is draining\n"; }));
   node_->Start(0);
   const absl::Status status = written.get();
