@@ -10,13 +10,14 @@ const CLIENT = 16;
 const NODE_MIN = 40;
 const NODE_MAX = 120;
 
-const clientCount = ops.reduce((most, op) => Math.max(most, op.client + 1), 0);
+const clients = [...new Set(ops.map((op) => op.client))].sort((a, b) => a - b);
+const clientCount = clients.length;
 const witnessClients = [...new Set(ops.filter((op) => op.witness).map((op) => op.client))];
 // Below them come the clients that last wrote to the element.
 const firstClients = [
   ...new Set([...witnessClients, ...ops.filter((op) => op.keyWrite).map((op) => op.client)]),
 ];
-const otherClients = [...Array(clientCount).keys()].filter((c) => !firstClients.includes(c));
+const otherClients = clients.filter((c) => !firstClients.includes(c));
 const anyTouched = groups.some((group) => group.touched);
 const firstGroups = groups.filter((group) => group.touched || !anyTouched);
 const otherGroups = groups.filter((group) => group.touched === false && anyTouched);

@@ -265,10 +265,11 @@ class PageData {
       bool resolved = false;
       Duration last_step;
     };
-    std::map<Timestamp, Txn> txns;
+    // The two sides of a live migration may use the same timestamp.
+    std::map<std::pair<Timestamp, bool>, Txn> txns;
     for (const RecordedEntry& entry : recording_.entries()) {
       if (entry.txn == Timestamp()) continue;
-      Txn& txn = txns[entry.txn];
+      Txn& txn = txns[{entry.txn, IsSourceGroup(entry.group)}];
       if (entry.what != "resolve") txn.request = entry.request;
       txn.last_step = entry.at;
       txn.commit = std::max(txn.commit, entry.commit);
@@ -280,7 +281,8 @@ class PageData {
     const Window window =
         WindowOf(txns, items_max_, [](const auto& txn) { return txn.second.last_step; });
     size_t index = 0;
-    for (auto& [start, txn] : txns) {
+    for (auto& [key, txn] : txns) {
+      const Timestamp start = key.first;
       const bool named = failure_.txns.count(start) > 0;
       if (!window.Has(index++) && !named) continue;
       const auto op = ops_.find(txn.request);

@@ -262,6 +262,10 @@ class Teller {
   // Many links are often cut or healed in one moment.
   void AddFault(const RecordedMark& mark) {
     const absl::string_view text = WithoutMoment(mark.text);
+    // What the operator of a live migration does is recorded among the faults.
+    if (absl::StartsWith(text, "operator: ")) {
+      return others_.push_back({mark.at, kWorldActor, false, std::string(text)});
+    }
     const absl::string_view verb = text.substr(0, text.find(' '));
     const std::string begin = absl::StrCat("fault: ", verb, " ");
     const bool same = !others_.empty() && others_.back().at == mark.at &&

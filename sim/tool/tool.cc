@@ -225,11 +225,12 @@ class Tool {
   // Apart, for the text of a failed check belongs into the story and onto the page.
   int ExplainOne() const {
     const RunOptions options = OptionsFor(arguments_.seed);
-    Recording recording(options.shards);
+    const uint32_t shards = options.migration ? options.migration->shards : options.shards;
+    Recording recording(shards);
     RunTrace trace;
     trace.recorder = &recording;
     const Apart apart = RunApart(options, factory_, std::move(trace), [&](const RunResult& result) {
-      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, options.shards};
+      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, shards};
       return Notes{Explain(recording, result, describe_, arguments_.lines),
                    arguments_.html.empty() ? "" : HtmlPage(title, recording, result, describe_)};
     });

@@ -125,6 +125,14 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
   const LiveStep long_wait = Wait(1 + dice(OneOf<uint32_t>(dice, {600, 3'500})));
   const LiveStep any = DrawCommand(dice);
   const uint32_t variant = dice(3);
+  // Requests that this node has begun continue after the roles have changed.
+  const LiveStep stall{.action = Action::kFault,
+                       .fault = Kind::kPause,
+                       .who = Who::kOther,
+                       .after = 1 + dice(episode == Episode::kSwitch ? 12 : 3),
+                       .for_ms = 20 + dice(100)};
+  const LiveStep objection{.action = Action::kRollback, .after = 1 + dice(6)};
+  const bool contested = OneIn(dice, 8) && !*cut_over;
   const LiveStep change = Do(*cut_over ? Action::kRollback : Action::kCutover);
   const LiveStep sync = Do(Action::kSync);
   switch (episode) {
@@ -132,7 +140,8 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
       break;
     case Episode::kSwitch:
       *cut_over = !*cut_over;
-      return variant == 0 ? Steps{change, wait} : Steps{change, change, wait};
+      if (contested) return {objection, change, change, wait};
+      return variant == 0 ? Steps{stall, change, wait} : Steps{change, change, wait};
     case Episode::kShiftReads:
       return {variant == 2 ? Do(Action::kSchedule, 100) : Do(Action::kShift, 100 - 50 * variant),
               wait};
@@ -144,7 +153,8 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
       return {Do(Action::kDamage, variant), change, wait, Do(Action::kVerify),
               Do(Action::kRepair),          sync};
     case Episode::kRepair:
-      return {Do(Action::kRepair), sync};
+      if (variant == 0) return {Do(Action::kRepair), sync};
+      return {Do(Action::kShift, 100), wait, stall, Do(Action::kRepair), sync};
     case Episode::kRestart:
       return {Do(Action::kAbort), wait, Do(Action::kStart), sync};
     case Episode::kLoseLog:

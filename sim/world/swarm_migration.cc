@@ -37,7 +37,7 @@ RunOptions DrawLiveOptions(uint64_t seed) {
 }
 
 bool DrawMigration(uint64_t seed, RunOptions* options) {
-  if (Random(StreamSeed(seed, "swarm.live", 0)).Chance(1, kOneLiveRunIn)) {
+  if (seed % kOneLiveRunIn == kOneLiveRunIn - 1) {
     DrawLive(seed, options);
     options->migration->buggify = false;  // the swarm draws the sites itself
     return true;

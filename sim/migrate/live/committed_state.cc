@@ -8,17 +8,14 @@
 #include "core/storage/mvcc.h"
 
 namespace graphdb::sim {
-namespace {
 
 using Kind = env::KvBatch::Kind;
 
-bool IsVersion(absl::string_view key) {
+bool IsVersionKey(absl::string_view key) {
   const storage::Tag tag = storage::TagOfKey(key);
   return tag == storage::Tag::kNode || tag == storage::Tag::kEdge ||
          tag == storage::Tag::kRelationship;
 }
-
-}  // namespace
 
 bool CommittedState::Apply(ShardId group, LogIndex index, const env::KvBatch& batch) {
   LogIndex& applied = applied_[group];
@@ -37,11 +34,19 @@ bool CommittedState::Apply(ShardId group, LogIndex index, const env::KvBatch& ba
       versions.erase(versions.lower_bound(op.key), versions.lower_bound(op.value));
     } else if (op.kind == Kind::kDelete) {
       versions.erase(op.key);
-    } else if (IsVersion(op.key)) {
+      records_.erase(op.key);
+    } else if (IsVersionKey(op.key)) {
       versions[op.key] = op.value;
+    } else if (storage::TagOfKey(op.key) == storage::Tag::kShardMeta) {
+      records_[op.key] = op.value;
     }
   }
   return true;
+}
+
+const std::string* CommittedState::Record(const std::string& key) const {
+  const auto found = records_.find(key);
+  return found == records_.end() ? nullptr : &found->second;
 }
 
 Timestamp CommittedState::ReadFloor() const {

@@ -35,16 +35,21 @@ class CommittedState {
   // The results are valid until the next Apply.
   Content ContentAt(Timestamp at) const;
   void AddContent(ShardId shard, Timestamp at, Content* content) const;
+  // One of a shard's own records; null if it does not exist.
+  const std::string* Record(const std::string& key) const;
 
  private:
   std::map<ShardId, LogIndex> applied_;
   v1::MetaStateView meta_;
   std::vector<v1::ShardStateRecord> states_;
   std::vector<std::map<std::string, std::string>> versions_;  // by shard
+  std::map<std::string, std::string> records_;
 };
 
 // The logical keys that exist on one side only or have different values.
 std::vector<std::string> DifferingKeys(const CommittedState::Content& one,
                                        const CommittedState::Content& other);
+
+bool IsVersionKey(absl::string_view key);
 
 }  // namespace graphdb::sim

@@ -15,7 +15,8 @@ constexpr int64_t kSlowSyncs = 2;
 
 DeferredSteps::DeferredSteps(LiveParts& parts) : parts_(parts) {
   parts.watch.SetStepListener([this] { OnProtocolStep(); });
-  parts.network.SetLinkListener([this] {
+  parts.network.SetLinkListener([this](const v1::ClientResponse* response) {
+    if (response != nullptr) parts_.watch.OnLinkResponse(*response);
     const bool switching = parts_.watch.state().phase() == v1::MIGRATION_SWITCHING;
     if (switching || parts_.watch.RolesAreChanging()) OnProtocolStep();
   });
@@ -69,7 +70,7 @@ std::vector<Host> DeferredSteps::Resolve(Who who) {
 
 void DeferredSteps::Perform(const LiveStep& step) {
   if (step.is_command()) return parts_.terminals.CommandInBackground(step);
-  parts_.sides.SayStep("fault " + StepText(step));
+  parts_.sides.SayFault(StepText(step));
   const Duration until = parts_.sides.now() + Duration::Milliseconds(step.for_ms);
   faults_until_ = std::max(faults_until_, until);
   if (step.action == Action::kLoseCluster) return LoseCluster();

@@ -28,6 +28,14 @@ bool UpdatesAnchor(const v1::BatchRequest& batch) {
   return batch.ops(0).update_node().id() == IdOf(FixedNode::kAnchor);
 }
 
+void RowsAsBatch(v1::ClientResponse* response) {
+  v1::BatchResult batch;
+  for (const v1::Row& row : response->rows().rows()) {
+    *batch.add_results()->mutable_node() = row.values(0).node_value();
+  }
+  *response->mutable_batch() = std::move(batch);
+}
+
 }  // namespace
 
 uint64_t IdOf(FixedNode node) {
@@ -111,6 +119,7 @@ void LiveClients::Act(uint32_t client) {
   Call call{.hosts = DrawHosts(random), .random = Random(random.Next())};
   call.host = random.Below(call.hosts.size());
   call.write = !random.Chance(plan_.read_percent, 100);
+  if (random.Chance(1, 6)) return ActWithStatement(client, std::move(call));
   bool with_session = true;
   v1::BatchRequest batch;
   if (!call.write) {
@@ -125,6 +134,22 @@ void LiveClients::Act(uint32_t client) {
     batch = random.Chance(1, 5) ? AnchorUpdate() : batches_.Draw(random);
   }
   Begin(client, std::move(batch), with_session, std::move(call));
+}
+
+// The history gets a batch that does the same.
+void LiveClients::ActWithStatement(uint32_t client, Call call) {
+  const std::string anchor = absl::StrCat("MATCH (n) WHERE id(n) = ", IdOf(FixedNode::kAnchor));
+  v1::QueryRequest& query = *call.request.mutable_query();
+  v1::BatchRequest batch;
+  if (call.write) {
+    batch = AnchorUpdate();
+    query.set_text(absl::StrCat(anchor, " SET n.request = ", history_.size()));
+  } else {
+    for (int row = 0; row < 2; ++row) AddGetNode(&batch, IdOf(FixedNode::kAnchor));
+    query.set_text(absl::StrCat(anchor, " UNWIND [1, 2] AS twice RETURN n"));
+    query.set_read_only(call.random.Chance(1, 2));
+  }
+  Begin(client, std::move(batch), /*with_session=*/true, std::move(call));
 }
 
 const LiveHistory::Request* LiveClients::Run(const v1::BatchRequest& batch, bool write, Host host) {
@@ -159,18 +184,21 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
   if (with_session) call.request.set_session(StreamSeed(sides_.seed(), "live.session", client) | 1);
   if (with_session && call.write) call.request.set_sequence(++own.sequence);
   call.request.set_timeout_ms(plan_.timeout_ms);
-  *call.request.mutable_batch() = batch;
+  if (!call.request.has_query()) *call.request.mutable_batch() = batch;
   LiveHistory::Request entry;
   entry.client = client;
   entry.write = call.write;
   entry.session = call.request.session();
   entry.sequence = call.request.sequence();
   entry.batch = std::move(batch);
+  entry.statement = call.request.has_query();
   entry.invoked = sides_.now();
   call.number = history_.Begin(std::move(entry));
   own.call = std::move(call);
   if (sides_.outside().trace().enabled()) {
-    Record(TraceEvent::Kind::kInvoked, client, own.call->request.batch().ShortDebugString());
+    const v1::ClientRequest& sent = own.call->request;
+    Record(TraceEvent::Kind::kInvoked, client,
+           sent.has_query() ? sent.query().ShortDebugString() : sent.batch().ShortDebugString());
   }
   Attempt(client);
 }
@@ -201,6 +229,7 @@ void LiveClients::OnAttempt(uint32_t client, const absl::Status& status, bool se
   const v1::ErrorInfo& error = response.error();
   const Next next = client::WhatNext(
       {.error = error, .said_by_node = status.ok(), .maybe_ran = sent}, call.write);
+  if (next == Next::kDone && call.request.has_query()) RowsAsBatch(&response);
   if (next == Next::kDone) return Finish(client, Outcome::kOk, std::move(response));
   if (error.reason() == v1::CONFLICT) ++counters_.conflicts;
   CheckRefusal(call, error);

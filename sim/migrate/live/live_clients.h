@@ -65,6 +65,7 @@ class LiveClients {
 
   void Think(uint32_t client);
   void Act(uint32_t client);
+  void ActWithStatement(uint32_t client, Call call);
   std::vector<Host> DrawHosts(Random& random);
   void Begin(uint32_t client, v1::BatchRequest batch, bool with_session, Call call);
   void Attempt(uint32_t client);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/migrate/live/operator_tasks.h"
+#include "sim/migrate/migration_file.h"
 #include "sim/run/collect_watch.h"
 #include "sim/run/engine_equality.h"
 #include "sim/run/intents.h"
@@ -37,6 +38,7 @@ class Ending {
   bool CheckService();
   bool CheckRefusesWrites(Side side);
   bool CheckGraph(Side side, const LedgerGraph& graph);
+  bool CheckDelta(const LedgerGraph& graph);
   bool CheckReplicas(Side side);
 
   LiveParts& parts_;
@@ -52,7 +54,7 @@ bool Ending::Run() {
   LedgerGraph graph;
   if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
   watch_.CheckDigests();
-  return CheckGraph(watch_.primary(), graph) && CheckReplicas(Side::kSource) &&
+  return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) && CheckReplicas(Side::kSource) &&
          CheckReplicas(Side::kCluster);
 }
 
@@ -140,7 +142,7 @@ bool Ending::LeaveLostCluster() {
   request.mutable_hold()->set_list(true);
   // With every shard available, the command does not have to be repeated.
   if (!terminals_.Require(Side::kSource, request)) return false;
-  sides_.SayStep("the operator runs `readonly disable --arbiter-lost`");
+  sides_.SayStep("runs `readonly disable --arbiter-lost`");
   request.mutable_read_only()->set_arbiter_lost(last.migration_id());
   const Duration begun = sides_.now();
   const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
@@ -167,7 +169,7 @@ bool Ending::LeaveLostCluster() {
 }
 
 bool Ending::CheckReturningCluster() {
-  sides_.SayStep("the lost cluster returns");
+  sides_.SayFault("the lost cluster returns");
   terminals_.set_cluster_lost(false);
   sides_.world(Side::kCluster).StartWhoIsDown();
   return sides_.Until("the cluster to notice that the source has left", [&] {
@@ -229,6 +231,24 @@ bool Ending::CheckGraph(Side side, const LedgerGraph& graph) {
   return stats.halves_equal() ||
          sides_.Fail("graph-ledger",
                      absl::StrCat("a relationship is stored incompletely on ", SideName(side)));
+}
+
+// The source's change log lacks what it received as a follower, so it may refuse the delta.
+bool Ending::CheckDelta(const LedgerGraph& graph) {
+  if (parts_.first_snapshot.empty() || watch_.primary() != Side::kSource) return true;
+  const absl::StatusOr<MigrationFile> base = ReadMigrationFile(parts_.first_snapshot);
+  if (!base.ok()) return sides_.Fail("snapshot", base.status().message());
+  v1::AdminRequest request;
+  request.mutable_snapshot()->set_incremental(true);
+  request.mutable_snapshot()->set_base_id(base->id);
+  const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
+  if (!answer.has_value() || answer->error().code() != 0) return answer.has_value();
+  const absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->admin().snapshot().data());
+  if (!delta.ok()) return sides_.Fail("delta", delta.status().message());
+  const std::string difference =
+      Difference(Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph);
+  return difference.empty() ||
+         sides_.Fail("delta", "a snapshot with its delta differs from the ledger: " + difference);
 }
 
 bool Ending::CheckReplicas(Side side) {

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "sim/check/time_order.h"
 #include "sim/workload/batches.h"
 
@@ -41,8 +42,12 @@ void LiveHistory::End(size_t number, Duration now, Outcome outcome, v1::ClientRe
   request.response = std::move(response);
 }
 
-MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit commit) {
+MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit commit,
+                                     const std::string& result) {
   const auto known = writes_.find({session, sequence});
+  if (known == writes_.end() || !requests_[known->second].statement) {
+    GRAPHDB_CHECK(commit.result.ParseFromString(result));
+  }
   const std::optional<int64_t> tag =
       IntProperty(ResultAt(commit.result, 0).node().properties(), kTagProperty);
   const size_t number =
@@ -141,7 +146,10 @@ MaybeViolation LiveHistory::Replay(LedgerGraph* graph) const {
       *graph = *std::move(later);
     }
     if (read == nullptr) continue;
-    const std::string difference = CompareReads(read->batch, read->response.batch(), *graph);
+    const v1::BatchResult& result = read->response.batch();
+    const std::string difference = result.results_size() == read->batch.ops_size()
+                                       ? CompareReads(read->batch, result, *graph)
+                                       : absl::StrCat("it has ", result.results_size(), " results");
     if (difference.empty()) continue;
     return Violation{"live-read",
                      absl::StrCat(NameOf(*read), " differs from the ledger at timestamp ",

@@ -41,6 +41,7 @@ class LiveHistory {
     uint64_t session = 0;
     uint64_t sequence = 0;
     v1::BatchRequest batch;
+    bool statement = false;  // it was sent as a statement that does the same as the batch
     Duration invoked;
     Duration completed;
     Outcome outcome = Outcome::kInfo;
@@ -53,7 +54,9 @@ class LiveHistory {
   const Request& at(size_t number) const { return requests_[number]; }
   size_t Begin(Request request);
   void End(size_t number, Duration now, Outcome outcome, v1::ClientResponse response);
-  MaybeViolation OnCommit(uint64_t session, uint64_t sequence, Commit commit);
+  // `result` is encoded as in the retry record.
+  MaybeViolation OnCommit(uint64_t session, uint64_t sequence, Commit commit,
+                          const std::string& result);
   Timestamp newest_commit() const { return newest_commit_; }
 
   // The cluster is lost for good. From now on a write that it committed may commit again.

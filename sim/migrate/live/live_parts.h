@@ -3,6 +3,8 @@
 // Deterministic thread only.
 #pragma once
 
+#include <string>
+
 #include "sim/migrate/live/live_clients.h"
 #include "sim/migrate/live/live_history.h"
 #include "sim/migrate/live/migration_watch.h"
@@ -26,6 +28,7 @@ struct LiveParts {
   Proxies proxies;
   LiveClients clients;
   Terminals terminals;
+  std::string first_snapshot;  // of the source; empty if the operator has taken none
 
  private:
   ProgramFactory NodesOf(Side side);

@@ -7,8 +7,8 @@
 #include "core/base/coding.h"
 #include "core/base/hash128.h"
 #include "core/graph/element_digest.h"
-#include "core/shard/records.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
 #include "sim/run/key_elements.h"
 
 namespace graphdb::sim {
@@ -23,22 +23,6 @@ Clue ClueOf(Side side, ShardId shard) {
 
 std::string NameOf(Side side, ShardId shard) {
   return absl::StrCat("shard ", shard.value(), " of ", SideName(side));
-}
-
-bool LogsAChange(const env::KvBatch& batch) {
-  return std::any_of(batch.ops().begin(), batch.ops().end(), [](const env::KvBatch::Op& op) {
-    return op.kind == env::KvBatch::Kind::kPut &&
-           storage::TagOfKey(op.key) == storage::Tag::kChangeLog;
-  });
-}
-
-v1::DedupeRecord FindRecord(const env::KvBatch& batch, const std::string& key) {
-  v1::DedupeRecord record;
-  for (const env::KvBatch::Op& op : batch.ops()) {
-    if (op.kind != env::KvBatch::Kind::kPut || op.key != key) continue;
-    GRAPHDB_CHECK(shard::ParseRecord("retry record", op.value, &record).ok());
-  }
-  return record;
 }
 
 }  // namespace
@@ -84,6 +68,7 @@ void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env
     return OnState(std::move(next));
   }
   const v1::LiveRole before = committed.shards()[group.value()].live().role();
+  const uint64_t through = committed.shards()[group.value()].live().through();
   if (!committed.Apply(group, index, batch)) return;
   const v1::LiveRole& role = committed.shards()[group.value()].live().role();
   NoteCommits(side, group, batch);
@@ -91,25 +76,50 @@ void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env
     OnRole(side, group, before);
   } else if (role.mode() == v1::LIVE_FOLLOWER) {
     if (state_.phase() == v1::MIGRATION_SWITCHING && on_step_) on_step_();
-    if (role.stream() != 0 && LogsAChange(batch)) {
-      sides_.Fail(Violation{"loop",
-                            absl::StrCat(NameOf(side, group), " follows, but logs a change"),
-                            ClueOf(side, group)});
-    }
+    if (role.stream() != 0) CheckFollowerEntry(side, group, through, batch);
   }
   if (++entries_ % kEntriesPerDigestCheck == 0) CheckDigest(side, group);
 }
 
-// A transaction commits with its retry record. A record that was copied has no start timestamp.
-void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& batch) {
-  const storage::KeyRange ages = shard::DedupeAgeRange(shard);
+// `through` is the shard's before the entry.
+void MigrationWatch::CheckFollowerEntry(Side side, ShardId shard, uint64_t through,
+                                        const env::KvBatch& batch) {
+  const auto fail = [&](absl::string_view what) {
+    sides_.Fail(
+        Violation{"follower",
+                  absl::StrCat(NameOf(side, shard), " follows and is complete through timestamp ",
+                               through, ", but ", what),
+                  ClueOf(side, shard)});
+  };
+  const v1::ShardStateRecord& state = committed(side).shards()[shard.value()];
+  if (state.read_floor() > state.live().through()) {
+    fail(absl::StrCat("raises its read floor to ", state.read_floor()));
+  }
   for (const env::KvBatch::Op& op : batch.ops()) {
-    if (op.kind != env::KvBatch::Kind::kPut || op.key < ages.begin || op.key >= ages.end) continue;
-    const absl::StatusOr<shard::RequestAge> age = shard::ParseAgeKey(op.key);
-    GRAPHDB_CHECK(age.ok()) << age.status();
-    const v1::DedupeRecord record =
-        FindRecord(batch, shard::DedupeKey(shard, age->session, age->sequence));
-    if (record.start_ts() == 0 || (side == Side::kCluster && !cluster_attached_)) continue;
+    if (op.kind != env::KvBatch::Kind::kPut) continue;
+    if (storage::TagOfKey(op.key) == storage::Tag::kChangeLog) fail("logs a change of its own");
+    absl::string_view logical;
+    Timestamp ts;
+    if (!IsVersionKey(op.key) || !storage::SplitVersionedKey(op.key, &logical, &ts)) continue;
+    if (ts.value() <= through) fail("stores " + storage::DescribeKey(op.key));
+  }
+}
+
+void MigrationWatch::OnLinkResponse(const v1::ClientResponse& response) {
+  v1::SideReply reply;
+  GRAPHDB_CHECK(reply.ParseFromString(response.admin().migration_link()));
+  const bool completes_round = reply.resolved() != 0 && !reply.refused();
+  if (!completes_round || reply.state().role().mode() == v1::LIVE_PRIMARY) return;
+  sides_.Fail("fence", absl::StrCat("the source is fenced, but offers timestamp ",
+                                    reply.timestamp(), " for shifted reads"));
+}
+
+void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& batch) {
+  if (side == Side::kCluster && !cluster_attached_) return;
+  std::vector<RetryWatch::Commit> commits;
+  const v1::LiveMode mode = committed(side).shards()[shard.value()].live().role().mode();
+  sides_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
+  for (const auto& [session, sequence, record] : commits) {
     if (side != primary() && !abandoned_) {
       Clue clue = ClueOf(side, shard);
       clue.txn = Timestamp(record.start_ts());
@@ -119,9 +129,8 @@ void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& b
                        ", but ", SideName(primary()), " is the primary"),
           clue});
     }
-    LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
-    GRAPHDB_CHECK(commit.result.ParseFromString(record.result()));
-    sides_.Check(Side::kCluster, history_.OnCommit(age->session, age->sequence, std::move(commit)));
+    const LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
+    sides_.Check(Side::kCluster, history_.OnCommit(session, sequence, commit, record.result()));
   }
 }
 
@@ -207,6 +216,7 @@ void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
                              history_.newest_commit().value()));
   }
   CheckDigests();
+  sides_.Check(Side::kCluster, retries_.CheckFollower(committed(OtherSide(primary()))));
   const std::vector<std::string> keys = Differences(kMaxTimestamp);
   if (keys.empty()) return;
   sides_.Fail(

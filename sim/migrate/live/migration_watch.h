@@ -4,7 +4,9 @@
 //   - At the decision of a switch both sides have the same graph. At each checkpoint they had the
 //     same graph at the checkpoint's timestamp.
 //   - Each maintained digest equals one that is computed anew.
-//   - A follower does not log the changes that it receives.
+//   - A follower does not log the changes that it receives, and neither changes nor collects what a
+//     read at its `through` sees. A fenced primary gives it no timestamp for shifted reads.
+//   - The rules of retry_watch.h.
 //   - The arbiter keeps the rules of arbiter_rules.h, and reports a lost log, a read mismatch or a
 //     divergence only if the plan has caused one.
 //
@@ -24,6 +26,7 @@
 #include "sim/migrate/live/arbiter_rules.h"
 #include "sim/migrate/live/committed_state.h"
 #include "sim/migrate/live/live_history.h"
+#include "sim/migrate/live/retry_watch.h"
 #include "sim/migrate/live/sides.h"
 
 namespace graphdb::sim {
@@ -45,6 +48,7 @@ class MigrationWatch {
   bool RolesAreChanging() const;
   std::vector<std::string> Differences(Timestamp at) const;
   void CheckDigests();
+  void OnLinkResponse(const v1::ClientResponse& response);
 
   // What the plan has done, and what may therefore happen.
   void AllowLostLog() { may_lose_log_ = true; }
@@ -59,6 +63,7 @@ class MigrationWatch {
   void OnBatch(Side side, ShardId group, LogIndex index, const env::KvBatch& batch);
   void OnState(v1::LiveState next);
   void OnRole(Side side, ShardId shard, const v1::LiveRole& before);
+  void CheckFollowerEntry(Side side, ShardId shard, uint64_t through, const env::KvBatch& batch);
   void NoteCommits(Side side, ShardId shard, const env::KvBatch& batch);
   void CheckAlarms(const v1::LiveState& next);
   void CheckSwitch(const v1::LiveState& next);
@@ -70,6 +75,7 @@ class MigrationWatch {
   LiveHistory& history_;
   CommittedState source_;
   CommittedState cluster_;
+  RetryWatch retries_;
   v1::LiveState state_;
   std::vector<v1::LiveState> states_ = {v1::LiveState()};
   uint64_t revision_ = 0;

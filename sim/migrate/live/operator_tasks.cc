@@ -51,7 +51,7 @@ bool AwaitSync(LiveParts& parts, Duration limit) {
 
 bool Verify(LiveParts& parts) {
   if (!IsStreaming(parts.watch)) return false;
-  parts.sides.SayStep("the operator runs `verify`");
+  parts.sides.SayStep("runs `verify`");
   const uint64_t epoch = parts.watch.state().epoch();
   const absl::StatusOr<migrate::Comparison> comparison = migrate::CompareGraphs(
       parts.terminals.CallTo(Side::kSource), parts.terminals.CallTo(Side::kCluster), {});
@@ -83,12 +83,13 @@ bool Verify(LiveParts& parts) {
 }
 
 void ImportSnapshot(LiveParts& parts) {
-  parts.sides.SayStep("the operator runs `export | import`");
+  parts.sides.SayStep("runs `export | import`");
   v1::AdminRequest request;
   request.mutable_snapshot();
   const std::optional<v1::ClientResponse> file = parts.terminals.Admin(Side::kSource, request);
   if (!file.has_value() || file->error().code() != 0) return;
-  const uint64_t run = static_cast<uint64_t>(parts.sides.now().nanoseconds());
+  if (parts.first_snapshot.empty()) parts.first_snapshot = file->admin().snapshot().data();
+  const auto run = static_cast<uint64_t>(parts.sides.now().nanoseconds());
   migrate::Importer importer(parts.terminals.CallTo(Side::kCluster), {.run = run});
   migrate::SnapshotReader reader(&importer);
   absl::Status status = reader.Feed(file->admin().snapshot().data());
@@ -106,8 +107,7 @@ void ReleaseHolds(LiveParts& parts) {
   if (!list.has_value()) return;
   for (const v1::HoldInfo& hold : list->holds().holds()) {
     if (!hold.keeps_changes()) continue;
-    parts.sides.SayStep(
-        absl::StrCat("the operator releases hold ", hold.id(), " on ", SideName(side)));
+    parts.sides.SayStep(absl::StrCat("releases hold ", hold.id(), " on ", SideName(side)));
     parts.watch.AllowLostLog();
     request.mutable_hold()->set_release(hold.id());
     parts.terminals.Admin(side, request);
@@ -174,7 +174,7 @@ void DamageFollower(LiveParts& parts, uint32_t kind) {
   forged.mutable_apply()->set_stream(parts.watch.state().stream().id());
   shard::PackVersion({key, Timestamp(closed + kDamageAhead), kind == 1, value},
                      forged.mutable_apply()->mutable_versions());
-  parts.sides.SayStep(
+  parts.sides.SayFault(
       absl::StrCat("node ", node.id.value(), " is damaged on ", SideName(follower)));
   parts.watch.AllowDamage(key);
   v1::AdminRequest request;

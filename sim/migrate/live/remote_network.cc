@@ -135,7 +135,9 @@ void RemoteNetwork::Ask(Host from, Host to, const v1::ClientRequest& request, Du
   call.request = request.SerializeAsString();
   call.timeout = timeout;
   call.on_response = [last](const std::string& bytes) {
-    GRAPHDB_CHECK(client::DecodeResponse(bytes, last.get()));
+    v1::ClientResponse part;
+    GRAPHDB_CHECK(client::DecodeResponse(bytes, &part));
+    last->MergeFrom(part);
   };
   call.on_end = [last, done = std::move(done)](const absl::Status& status, bool sent) mutable {
     done(status, sent, status.ok() ? std::move(*last) : v1::ClientResponse());
@@ -185,7 +187,7 @@ void RemoteNetwork::Send(const Route& route, v1::ClientRequest request, Random& 
 void RemoteNetwork::Arrive(const Route& route, v1::ClientRequest request) {
   if (!IsUp(route.to)) return Break(route, Duration(), /*sent=*/true);
   if (route.to.kind == Host::Kind::kProxy) return ArriveAtProxy(route, std::move(request));
-  if (route.link && link_listener_) link_listener_();
+  if (route.link && link_listener_) link_listener_(nullptr);
   WorldOf(route.to).Call(CallerNumber(route.from), NodeId(route.to.number), request,
                          /*write=*/false, [this, route](const CallResult& result) {
                            if (result.kind == CallResult::Kind::kAnswered) {
@@ -215,8 +217,20 @@ void RemoteNetwork::BreakCallsTo(uint32_t proxy) {
   }
 }
 
-void RemoteNetwork::Respond(const Route& route, const v1::ClientResponse& response) {
-  if (route.link && link_listener_) link_listener_();
+// World::Call has merged a node's responses. Rows are divided again, so that a connection can break
+// between them.
+void RemoteNetwork::Respond(const Route& route, v1::ClientResponse response) {
+  if (route.link && link_listener_) link_listener_(&response);
+  while (response.rows().rows_size() > 1) {
+    v1::ClientResponse part;
+    *part.mutable_rows()->add_rows() = response.rows().rows(0);
+    response.mutable_rows()->mutable_rows()->DeleteSubrange(0, 1);
+    RespondWithPart(route, part);
+  }
+  RespondWithPart(route, response);
+}
+
+void RemoteNetwork::RespondWithPart(const Route& route, const v1::ClientResponse& response) {
   const std::shared_ptr<Pending> pending = route.pending.lock();
   if (pending == nullptr || pending->broken) return;
   Random random(pending->loop->Draw(pending->life.actor));

@@ -55,7 +55,7 @@ class RemoteNetwork {
 
   // Calls are made on the life that the host has at that time.
   env::Remote& RemoteOf(Host host);
-  // Calls `done` once. Without `status.ok()`, the response is empty.
+  // Calls `done` once. It gets all responses merged, or an empty one if the status is not OK.
   using Done = absl::AnyInvocable<void(absl::Status status, bool sent, v1::ClientResponse)>;
   void Ask(Host from, Host to, const v1::ClientRequest& request, Duration timeout, Done done);
   std::vector<Host> NodesOf(Side side);
@@ -68,8 +68,9 @@ class RemoteNetwork {
   void Cut(Host from, Host to, Duration until);
   // When the last delayed request arrives.
   Duration late_until() const { return late_until_; }
-  // Is called when a request or response between the two sides' migration code arrives.
-  void SetLinkListener(std::function<void()> listener) { link_listener_ = std::move(listener); }
+  // Is called when a request of the driver reaches the source, with null, and with its response.
+  using LinkListener = std::function<void(const v1::ClientResponse*)>;
+  void SetLinkListener(LinkListener listener) { link_listener_ = std::move(listener); }
   const std::map<std::string, uint64_t>& fault_counts() const { return fault_counts_; }
 
  private:
@@ -87,7 +88,8 @@ class RemoteNetwork {
   void Send(const Route& route, v1::ClientRequest request, Random& random);
   void Arrive(const Route& route, v1::ClientRequest request);
   void ArriveAtProxy(const Route& route, v1::ClientRequest request);
-  void Respond(const Route& route, const v1::ClientResponse& response);
+  void Respond(const Route& route, v1::ClientResponse response);
+  void RespondWithPart(const Route& route, const v1::ClientResponse& response);
   void Break(const Route& route, Duration delay, bool sent);
   bool Happens(Random& random, uint32_t percent, const char* fault);
   bool IsCut(Host from, Host to);
@@ -101,7 +103,7 @@ class RemoteNetwork {
   std::map<std::pair<Host, Host>, Duration> cut_until_;
   std::map<uint32_t, std::vector<Route>> at_proxies_;
   ProxyHandler proxy_handler_;
-  std::function<void()> link_listener_;
+  LinkListener link_listener_;
   Duration late_until_;
   std::map<std::string, uint64_t> fault_counts_;
 };

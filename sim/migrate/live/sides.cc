@@ -154,6 +154,10 @@ bool Sides::Poll(absl::string_view what, absl::FunctionRef<bool()> condition) {
 }
 
 void Sides::SayStep(absl::string_view text) {
+  if (outside().trace().enabled()) SayFault(absl::StrCat("operator: ", text));
+}
+
+void Sides::SayFault(absl::string_view text) {
   if (!outside().trace().enabled()) return;
   outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "plan", text);
   outside().Record(TraceEvent::Kind::kFault, kWorldActor, 0, text);

@@ -72,8 +72,9 @@ class Sides final : public PresentRun {
 
   // Announces a phase, which a timeline shows as a band.
   void SayPhase(absl::string_view phase) { cluster_.Say(phase); }
-  // A line of the trace, which a recording shows among the faults.
-  void SayStep(absl::string_view text);
+  // Lines of the trace, which a recording shows among the faults.
+  void SayFault(absl::string_view text);
+  void SayStep(absl::string_view text);  // of the operator
 
  private:
   // Gives the source's nodes and groups their own numbers in the recording.

@@ -189,7 +189,7 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
 }
 
 std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
-  sides_.SayStep(absl::StrCat("the operator runs `", StepText(step), "`"));
+  sides_.SayStep(absl::StrCat("runs `", StepText(step), "`"));
   const size_t first_state = watch_.states().size() - 1;
   std::optional<v1::ClientResponse> answer = Ask(Side::kCluster, RequestOf(step));
   if (answer) CheckAnswer(step, first_state, *answer);

@@ -1,0 +1,83 @@
+#include "sim/migrate/live/retry_watch.h"
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/shard/records.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Request = std::pair<uint64_t, uint64_t>;
+
+std::vector<Request> RequestsPutIn(const storage::KeyRange& ages, const env::KvBatch& batch) {
+  std::vector<Request> requests;
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind != env::KvBatch::Kind::kPut || op.key < ages.begin || op.key >= ages.end) continue;
+    const absl::StatusOr<shard::RequestAge> age = shard::ParseAgeKey(op.key);
+    GRAPHDB_CHECK(age.ok()) << age.status();
+    requests.emplace_back(age->session, age->sequence);
+  }
+  return requests;
+}
+
+v1::DedupeRecord FindResult(const env::KvBatch& batch, const std::string& key) {
+  v1::DedupeRecord record;
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind != env::KvBatch::Kind::kPut || op.key != key) continue;
+    GRAPHDB_CHECK(shard::ParseRecord("retry record", op.value, &record).ok());
+  }
+  return record;
+}
+
+bool HasTrace(const CommittedState& side, Request request, bool fence_suffices) {
+  const auto [session, sequence] = request;
+  for (size_t number = 0; number < side.shards().size(); ++number) {
+    const ShardId shard(static_cast<uint16_t>(number));
+    if (side.Record(shard::DedupeKey(shard, session, sequence)) != nullptr) return true;
+    if (fence_suffices && side.Record(shard::FenceKey(shard, session, sequence)) != nullptr) {
+      return true;
+    }
+    const std::string* const stored = side.Record(shard::DroppedKey(shard, session));
+    v1::DroppedRecord mark;
+    if (stored == nullptr || !shard::ParseRecord("mark", *stored, &mark).ok()) continue;
+    if (mark.sequence() >= sequence) return true;
+  }
+  return false;
+}
+
+Violation About(Request request, absl::string_view what) {
+  return Violation{"retry-records", absl::StrCat("request ", request.second, " of session ",
+                                                 request.first, " ", what)};
+}
+
+}  // namespace
+
+MaybeViolation RetryWatch::OnBatch(ShardId shard, v1::LiveMode mode, const env::KvBatch& batch,
+                                   std::vector<Commit>* commits) {
+  for (const auto& [session, sequence] : RequestsPutIn(shard::DedupeAgeRange(shard), batch)) {
+    v1::DedupeRecord record = FindResult(batch, shard::DedupeKey(shard, session, sequence));
+    if (record.start_ts() == 0) continue;  // it was copied from the other side
+    committed_.emplace(session, sequence);
+    commits->push_back({session, sequence, std::move(record)});
+  }
+  if (mode == v1::LIVE_FOLLOWER) return std::nullopt;
+  for (const Request& request : RequestsPutIn(shard::FenceAgeRange(shard), batch)) {
+    if (mode == v1::LIVE_FENCED) return About(request, "was settled by a side that does not serve");
+    fenced_.insert(request);
+  }
+  return std::nullopt;
+}
+
+MaybeViolation RetryWatch::CheckFollower(const CommittedState& follower) const {
+  for (const Request& request : committed_) {
+    if (HasTrace(follower, request, /*fence_suffices=*/false)) continue;
+    return About(request, "was committed, but the new primary has no record of that");
+  }
+  for (const Request& request : fenced_) {
+    if (HasTrace(follower, request, /*fence_suffices=*/true)) continue;
+    return About(request, "was fenced by a retry, but the new primary has no record of that");
+  }
+  return std::nullopt;
+}
+
+}  // namespace graphdb::sim
