@@ -1,6 +1,6 @@
 // Goal: graphdb-write-proxy serves the whole client API, survives its primary's restart, and ends
 // as documented.
-// Method: the real program in front of a real single node. No cluster runs at the shadow's address.
+// Method: the real program in front of a real single node. Only one test starts a cluster.
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/impl/codegen/client_unary_call.h>
 #include <httplib.h>
@@ -50,8 +50,8 @@ class WriteProxyProgramTest : public ::testing::Test {
   }
 
   std::vector<std::string> Line(const std::string& primary) const {
-    return {program_,   "--listen",        ports_.address(0),  "--primary",      primary,
-            "--shadow", ports_.address(1), "--metrics-listen", ports_.address(2)};
+    return {program_,   "--listen", ports_.address(0),  "--primary",      primary,
+            "--shadow", shadow_,    "--metrics-listen", ports_.address(2)};
   }
 
   void StartProxy(const std::vector<std::string>& more = {}) {
@@ -59,6 +59,19 @@ class WriteProxyProgramTest : public ::testing::Test {
     line.insert(line.end(), more.begin(), more.end());
     proxy_.emplace(ProcessOptions{.argv = line, .out = "", .err = folder_ + "/proxy.log"});
     ASSERT_TRUE(Eventually([&] { return absl::StrContains(Log(), "listening for clients"); }));
+  }
+
+  // Makes a self-signed certificate, and returns the config line that serves it.
+  std::string ServedTls(const char* name) const {
+    const std::string path = folder_ + name;
+    const Finished made = RunProgram(
+        {"/usr/bin/openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+         "-nodes", "-days", "2", "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1",
+         "-keyout", path + ".key", "-out", path + ".crt"},
+        folder_);
+    EXPECT_EQ(made.code, 0) << made.err;
+    return absl::StrCat("tls: {enabled: true, cert_file: ", path, ".crt, key_file: ", path,
+                        ".key}\n");
   }
 
   std::string Log() const { return ReadWholeFile(folder_ + "/proxy.log"); }
@@ -73,6 +86,7 @@ class WriteProxyProgramTest : public ::testing::Test {
   const std::string folder_ = FreshFolder();
   const std::string program_ = RunfilePath("prod/proxy/graphdb-write-proxy");
   const ReservedPorts ports_{3};
+  std::string shadow_ = ports_.address(1);
   std::optional<TestCluster> node_;
   std::optional<ChildProcess> proxy_;
   std::unique_ptr<client::Transport> transport_ = client::MakeGrpcTransport(std::nullopt);
@@ -195,30 +209,16 @@ TEST_F(WriteProxyProgramTest, HoldsAWriteWhileThePrimaryIsDownAndDrainsIt) {
 }
 
 TEST_F(WriteProxyProgramTest, UsesTlsOnBothSides) {
-  for (const char* name : {"/node", "/proxy"}) {
-    const std::string path = folder_ + name;
-    ASSERT_EQ(RunProgram({"/usr/bin/openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-                          "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj", "/CN=test",
-                          "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", path + ".key",
-                          "-out", path + ".crt"},
-                         folder_)
-                  .code,
-              0);
-  }
-  const auto served = [&](const char* name) {
-    return absl::StrCat("tls: {enabled: true, cert_file: ", folder_, name,
-                        ".crt, key_file: ", folder_, name, ".key}\n");
-  };
-  ASSERT_NO_FATAL_FAILURE(StartNode("  " + served("/node")));
+  ASSERT_NO_FATAL_FAILURE(StartNode("  " + ServedTls("/node")));
+  const std::string proxy_tls = ServedTls("/proxy");
   ChannelTls trust;
   trust.ca_pem = ReadWholeFile(folder_ + "/proxy.crt");
   transport_ = client::MakeGrpcTransport(trust);
   const auto start = [&](const char* key, const char* trusted) {
     proxy_.reset();
     WriteWholeFile(folder_ + "/proxy.log", "");
-    WriteWholeFile(folder_ + "/proxy.yaml",
-                   absl::StrCat(served("/proxy"), "primary.tls: {enabled: true, ", key, ": ",
-                                folder_, trusted, "}\n"));
+    WriteWholeFile(folder_ + "/proxy.yaml", absl::StrCat(proxy_tls, "primary.tls: {enabled: true, ",
+                                                         key, ": ", folder_, trusted, "}\n"));
     StartProxy({"--config", folder_ + "/proxy.yaml"});
   };
   for (const char* key : {"ca_file", "server_cert_file"}) {
@@ -227,6 +227,49 @@ TEST_F(WriteProxyProgramTest, UsesTlsOnBothSides) {
     start(key, "/proxy.crt");
     EXPECT_TRUE(Eventually([&] { return absl::StrContains(Log(), "cannot connect with TLS"); }));
   }
+}
+
+TEST_F(WriteProxyProgramTest, MigratesASourceThatUsesTlsAndExportsTheMigration) {
+  ASSERT_NO_FATAL_FAILURE(StartNode("  " + ServedTls("/node")));
+  const std::string trust =
+      absl::StrCat(".tls: {enabled: true, ca_file: ", folder_, "/node.crt}\n");
+  TestCluster cluster({.program = RunfilePath("prod/server/graphdb"),
+                       .folder = folder_ + "/new",
+                       .nodes = 1,
+                       .shards = 2});
+  cluster.EditConfig(0, "node_id:", absl::StrCat("migration", trust, "node_id:"));
+  cluster.StartAll();
+  ASSERT_TRUE(cluster.WaitHealthy(kPatience).ok()) << cluster.log(0);
+  shadow_ = cluster.client_address(0);
+  WriteWholeFile(folder_ + "/proxy.yaml", "primary" + trust);
+  ASSERT_NO_FATAL_FAILURE(StartProxy({"--config", folder_ + "/proxy.yaml"}));
+  client::Client client = Connect();
+  ASSERT_TRUE(client.Query("CREATE ()", {}, false).ok());
+  const auto shows = [&](const char* line) { return absl::StrContains(Page("/metrics"), line); };
+
+  v1::AdminRequest admin;
+  admin.mutable_migrate()->set_start(node_->client_address(0));
+  ASSERT_TRUE(client.Admin(admin).ok());
+  ASSERT_TRUE(Eventually([&] { return shows("graphdb_migration_phase{phase=\"streaming\"} 1"); }));
+  EXPECT_THAT(httplib::Client("http://" + cluster.metrics_address(0)).Get("/metrics")->body,
+              HasSubstr("\ngraphdb_migration_lag_seconds "));
+  admin.mutable_migrate()->mutable_shift_reads()->add_percents(100);
+  ASSERT_TRUE(Eventually([&] { return client.Admin(admin).ok(); }));
+  EXPECT_TRUE(Eventually([&] {
+    EXPECT_TRUE(client.Query("MATCH (n) RETURN n", {}, true).ok());
+    return !shows("\ngraphdb_proxy_shadow_reads_total 0");
+  }));
+  admin.mutable_migrate()->mutable_cutover();
+  ASSERT_TRUE(Eventually([&] { return client.Admin(admin).ok(); }));
+
+  // A new proxy finds the primary although it never sees the source.
+  node_->Kill(0);
+  proxy_.reset();
+  ASSERT_NO_FATAL_FAILURE(StartProxy({"--config", folder_ + "/proxy.yaml"}));
+  const auto found = client.Query("MATCH (n) SET n.moved = true RETURN n", {}, false);
+  ASSERT_TRUE(found.ok()) << found.status();
+  EXPECT_EQ(found->rows.size(), 1u);
+  EXPECT_EQ(cluster.Terminate(0, kPatience), 0) << "while it is calling the source";
 }
 
 TEST_F(WriteProxyProgramTest, ExitsWithStatus2ForAMistake) {
