@@ -129,6 +129,7 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
   bool delivered = false;
   bool silent = options_.on_long_wait != nullptr;
   Tried tried;
+  std::optional<Instant> forming_since;
   backoff_ = kBackoffMin;
   for (;;) {
     Duration timeout = std::max(deadline - Now(), Duration::Milliseconds(1));
@@ -156,8 +157,11 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     // say, gRPC or a proxy, leaves open what became of the attempts before.
     const bool failed = next == Next::kFail;
     if (failed && (attempt.said_by_node || !unknown)) return ToStatus(attempt.error);
+    // A node that restarts reports FORMING for a moment, possibly after a long wait for it.
+    if (attempt.error.reason() == v1::FORMING && !forming_since.has_value()) forming_since = Now();
+    const Instant end = std::min(EndOf(Attempt(), unknown, begun),
+                                 EndOf(attempt, unknown, forming_since.value_or(begun)));
     // Half an answer can't be taken back from the caller.
-    const Instant end = EndOf(attempt, unknown, begun);
     bool last = failed || delivered || Now() >= end;
     if (!last) {
       if (silent && Now() >= begun + kSilentFor) {

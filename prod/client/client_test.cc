@@ -202,6 +202,12 @@ TEST(ClientTest, AFormingClusterIsGivenUpSoonAndOthersAreNot) {
   mixed.transport.Refuse(v1::FORMING);
   mixed.transport.Refuse(v1::NOT_LEADER);
   EXPECT_TRUE(mixed.client.Query("x", {}, true).ok());
+
+  // The patience begins with the first such refusal, not with the request.
+  Fixture restarted;
+  for (int i = 0; i < 12; ++i) restarted.transport.Break(false);
+  restarted.transport.Refuse(v1::FORMING);
+  EXPECT_TRUE(restarted.client.Query("x", {}, true).ok());
 }
 
 TEST(ClientTest, WhoWaitsIsToldOnceForWhat) {
