@@ -139,8 +139,10 @@ Driver::StepResult Driver::Step(v1::LiveState state) {
 // The primary comes first: clients are waiting for it, and it does not depend on the follower.
 Task<absl::Status> Driver::AssignRoles(v1::LiveState state) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Assign(state, PrimaryOf(state)));
-  if (std::exchange(session_->pausing, false))
+  // Only a switch that was decided begins a stream.
+  if (std::exchange(session_->pausing, false) && state.stream().id() > session_->switch_epoch) {
     session_->last_pause = Now() - session_->switch_begun;
+  }
   co_return co_await Assign(state, FollowerOf(state));
 }
 
