@@ -35,6 +35,7 @@ std::string CreatedText(const v1::HoldInfo& hold) {
 }
 
 std::string RemainingText(const v1::HoldInfo& hold) {
+  if (hold.kind() == v1::HOLD_MIGRATION) return "-";
   const uint64_t seconds = hold.remaining_ms() / 1000;
   if (seconds < 60) return absl::StrCat(seconds, " s");
   if (seconds < 3600) return absl::StrCat(seconds / 60, " min");
@@ -46,7 +47,7 @@ Json HoldJson(const v1::HoldInfo& hold) {
           {"kind", KindText(hold)},
           {"timestamp", hold.timestamp()},
           {"created", CreatedText(hold)},
-          {"remaining_ms", hold.remaining_ms()},
+          {"remaining_ms", hold.kind() == v1::HOLD_MIGRATION ? Json() : Json(hold.remaining_ms())},
           {"keeps_changes", hold.keeps_changes() && hold.lost().empty()},
           {"keeps_versions", hold.keeps_versions() && hold.lost().empty()},
           {"bytes", hold.bytes()},

@@ -45,7 +45,11 @@ void PrintState(const Invocation& call, const v1::ReadOnlyRequest& change,
     console.out << "it has the cluster's writes through timestamp " << state.kept_through()
                 << "; later ones are lost\n";
   }
-  if (state.note().empty()) console.out << "writes are enabled\n";
+  if (state.note().empty()) {
+    console.out << "writes are enabled\n";
+  } else {
+    console.out << "writes are still refused: " << terminal::EscapeControl(state.note()) << "\n";
+  }
 }
 
 ExitCode Change(Invocation& call, const v1::ReadOnlyRequest& change) {
@@ -65,11 +69,14 @@ ExitCode Change(Invocation& call, const v1::ReadOnlyRequest& change) {
     return code;
   }
   PrintState(call, change, response->read_only());
-  const std::string& note = response->read_only().note();
-  return note.empty() ? kOk : Fail(kRefused, "writes are still refused: " + note, console);
+  return kOk;
 }
 
 std::string WhatMayBeLost(const v1::MigrationRoute& route) {
+  if (route.phase() == v1::MIGRATION_ABORTED) {
+    return "This makes the cluster of an aborted migration serve its copy, which lacks the\n"
+           "source's later writes. If the source is still running, both will accept writes.\n";
+  }
   const char* const loss =
       route.role() == v1::MigrationRoute::FOLLOWER
           ? "The cluster was the primary. Writes that it acknowledged and this database has not\n"
@@ -92,7 +99,14 @@ ExitCode ConfirmLeaving(Invocation& call, std::string* id) {
   v1::AdminResponse response;
   if (const ExitCode code = call.Admin(request, &response); code != kOk) return code;
   const bool takes_part = response.cluster_status().has_migration();
-  if (takes_part) console.err << WhatMayBeLost(response.cluster_status().migration());
+  const v1::MigrationRoute& route = response.cluster_status().migration();
+  if (route.phase() != v1::MIGRATION_NONE && route.phase() != v1::MIGRATION_ABORTED) {
+    return Fail(kRefused,
+                "this cluster is the arbiter of the migration, so the arbiter is not lost; use "
+                "`graphdb-cli migrate rollback` or `graphdb-cli migrate abort`",
+                console);
+  }
+  if (takes_part) console.err << WhatMayBeLost(route);
   // The server checks the id, and accepts a repeated command.
   if (!id->empty()) return kOk;
   if (!takes_part) return Fail(kRefused, "this database is not part of a live migration", console);
@@ -103,7 +117,7 @@ ExitCode ConfirmLeaving(Invocation& call, std::string* id) {
   console.err << "Type the migration id to continue: " << std::flush;
   std::getline(std::cin, *id);
   absl::StripAsciiWhitespace(id);
-  if (*id == response.cluster_status().migration().migration_id()) return kOk;
+  if (*id == route.migration_id()) return kOk;
   return Fail(kRefused, "that is not the migration id; nothing was changed", console);
 }
 
@@ -139,7 +153,7 @@ void AddReadOnlyCommands(CommandSet* set) {
   set->Add({.name = "readonly disable",
             .summary = "Accept client writes again.",
             .details =
-                "The follower of a live migration still refuses writes, and the exit status is 1.\n"
+                "The follower of a live migration still refuses writes, and the command says so.\n"
                 "--arbiter-lost is for a source whose new cluster is lost for good. It can lose\n"
                 "writes that the cluster acknowledged, so it asks for the migration id.",
             .examples = {"readonly disable", "readonly disable --cluster old --arbiter-lost"},

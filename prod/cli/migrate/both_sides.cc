@@ -119,6 +119,7 @@ Finding BothSides::CompareCounts(bool relationships) {
 
 Finding BothSides::CompareQueries(const std::vector<std::string>& statements) {
   if (const absl::Status opened = Open(); !opened.ok()) return NotMeasured(opened);
+  int64_t rows = 0;
   for (const std::string& statement : statements) {
     const absl::StatusOr<std::vector<std::string>> expected = SortedRows(source_.reader, statement);
     if (!expected.ok()) {
@@ -128,9 +129,10 @@ Finding BothSides::CompareQueries(const std::vector<std::string>& statements) {
     const absl::StatusOr<std::vector<std::string>> found = SortedRows(cluster_.reader, statement);
     if (!found.ok()) return Judge(false, absl::StrCat(statement, ": ", found.status().message()));
     if (*found != *expected) return Judge(false, "the results differ for " + statement);
+    rows += static_cast<int64_t>(found->size());
   }
-  return Judge(true, absl::StrCat(CountText(static_cast<int64_t>(statements.size()), "statement"),
-                                  " with equal results at timestamp ", timestamp_));
+  if (rows == 0) return NotMeasured("the statements return no rows; give others with --query");
+  return Judge(true, absl::StrCat(CountText(rows, "equal row"), " at timestamp ", timestamp_));
 }
 
 }  // namespace graphdb::cli

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -30,7 +31,14 @@ ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outco
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
-  if (!response.ok()) return ReportUnanswered(response.status(), call.console());
+  if (!response.ok()) {
+    const ExitCode code = ReportUnanswered(response.status(), call.console());
+    if (request.has_start() && absl::StrContains(response.status().message(), "reach the source")) {
+      call.console().err << "The cluster's nodes connect to the source themselves. Check the "
+                            "address, the firewall, and migration.tls in their config.\n";
+    }
+    return code;
+  }
   if (call.json()) {
     Json json = {{"changed", response->changed()}};
     json.update(MigrationJson(response->status()));
@@ -223,7 +231,7 @@ void AddPauseAndResume(CommandSet* set) {
            {.name = "migrate pause",
             .summary = "Stop copying until `migrate resume`.",
             .details = "The primary serves all reads meanwhile, and keeps its changes within\n"
-                       "holds.retention and holds.budget."},
+                       "holds.budget."},
            &v1::MigrateRequest::set_pause,
            {"the migration is paused", "the migration is already paused"});
   AddPlain(set, {.name = "migrate resume", .summary = "Continue a paused migration."},

@@ -48,6 +48,7 @@ class MigrateTest : public ::testing::Test {
   v1::ClientResponse Answer(const v1::ClientRequest& request) {
     v1::ClientResponse response;
     if (request.has_query()) {
+      if (row_ == 0) return response;
       response.mutable_rows()->add_rows()->add_values()->set_int_value(AtSource() ? 1 : row_);
       return response;
     }
@@ -102,7 +103,7 @@ class MigrateTest : public ::testing::Test {
   v1::MetricsAnswer metrics_;
   v1::ConnectivityAnswer connectivity_;
   std::function<void()> between_samples_;
-  int64_t row_ = 1;  // the cluster's result of every query
+  int64_t row_ = 1;  // the cluster's result of every query; 0: neither side has rows
 };
 
 TEST_F(MigrateTest, StatusShowsExactProgressAndEscapesText) {
@@ -214,6 +215,8 @@ TEST_F(MigrateTest, PostflightComparesBothSides) {
   EXPECT_THAT(cli_.out, HasSubstr("passed        queries"));
   row_ = 2;
   Postflight("FAILED        queries");
+  row_ = 0;
+  Postflight("not measured  queries");
   status().set_phase(v1::MIGRATION_FINALIZED);
   Postflight("not measured  node-count");
   Expect({"postflight", "--observe=1ms", "--nodes=7"}, kRefused, "FAILED        node-count");

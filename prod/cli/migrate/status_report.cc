@@ -31,7 +31,9 @@ std::string PhaseWithRemark(const v1::MigrationStatus& status) {
 }
 
 std::string BackfillText(const v1::MigrationStatus& status) {
-  if (status.keys_total() == 0) return absl::StrCat(status.keys_copied(), " keys");
+  if (status.keys_total() == 0) {
+    return absl::StrCat(status.keys_copied(), " keys; the total is being counted");
+  }
   // Rounded down, so that 100.0% means complete.
   const uint64_t permille = status.keys_copied() * 1000 / status.keys_total();
   return absl::StrFormat("%d of %d keys (%d.%d%%)", status.keys_copied(), status.keys_total(),
@@ -43,7 +45,10 @@ bool KnowsLag(const v1::MigrationStatus& status) { return status.synced() || sta
 
 std::string LagText(const v1::MigrationStatus& status) {
   if (!KnowsLag(status)) return "unknown";
-  return absl::StrCat(CountText(static_cast<int64_t>(status.lag_records()), "record"), ", ",
+  // The count is as of the follower's last round, which may be long ago.
+  if (!status.synced() && status.lag_records() == 0) return PeriodText(status.lag_ms());
+  return absl::StrCat(status.synced() ? "" : "at least ",
+                      CountText(static_cast<int64_t>(status.lag_records()), "record"), ", ",
                       PeriodText(status.lag_ms()));
 }
 
@@ -74,7 +79,7 @@ std::string VerificationText(const v1::MigrationStatus& status) {
 }
 
 std::string LastSwitchText(const v1::MigrationStatus& status) {
-  std::string text = absl::StrCat(status.cluster_is_primary() ? "cutover" : "rollback",
+  std::string text = absl::StrCat(status.switches() % 2 == 1 ? "cutover" : "rollback",
                                   " at fence timestamp ", status.fence_timestamp());
   if (status.last_pause_us() == 0) return text;
   return absl::StrFormat("%s; writes paused for %.1f ms", text,
