@@ -143,6 +143,7 @@ stop_everything() {
   [ -z "$writer" ] || kill "$writer" 2>/dev/null || true
   local pid
   for pid in "${PID[@]}"; do kill -TERM "$pid" 2>/dev/null || true; done
+  for pid in "${PID[@]}"; do kill -CONT "$pid" 2>/dev/null || true; done
   for pid in "${PID[@]}"; do wait "$pid" 2>/dev/null || true; done
 }
 

@@ -16,17 +16,6 @@ on() { machine=$1; }
 graphdb-cli() { cli "$machine" "$@"; }
 graphdb() { "$GRAPHDB" "$@"; }
 
-# ends STATUS PATTERN COMMAND...: the command exits with STATUS, and its output matches PATTERN.
-ends() {
-  local wanted=$1 pattern=$2 status=0
-  shift 2
-  echo "\$ $*"
-  "$@" >"$tmp/output" 2>&1 || status=$?
-  head -n 20 "$tmp/output"
-  expect "the exit status" "$status" "$wanted"
-  grep -Eq -- "$pattern" "$tmp/output" || expect "the output" "(see above)" "a match of $pattern"
-}
-prints() { ends 0 "$@"; }
 sides_are_equal() { prints 'both sides are equal' graphdb-cli diff --old=old --new=new; }
 
 start_cluster() {

@@ -9,7 +9,7 @@
 # its own in DEMO_TMP and 1 in DEMO_KEEP where its programs shall stay up, and
 # stops everything else it started (an EXIT trap). Its exit status counts.
 # //tools/demo.d runs each act as a test, on the programs that it names in
-# GRAPHDB, CLI, SIM and PROPERTY_TEST.
+# GRAPHDB, CLI, PROXY, SIM and PROPERTY_TEST.
 
 SIM=${SIM:-bazel-bin/sim/tool/graphdb-sim}
 PROPERTY_TEST=${PROPERTY_TEST:-bazel-bin/core/migrate/snapshot_property_test}
@@ -33,3 +33,16 @@ expect() {
     return 1
   fi
 }
+
+# ends STATUS PATTERN COMMAND...: the command exits with STATUS, and its output matches PATTERN.
+ends() {
+  local wanted=$1 pattern=$2 status=0
+  shift 2
+  echo "\$ $*"
+  "$@" >"$DEMO_TMP/output" 2>&1 || status=$?
+  head -n 20 "$DEMO_TMP/output"
+  expect "the exit status" "$status" "$wanted"
+  grep -Eq -- "$pattern" "$DEMO_TMP/output" ||
+    expect "the output" "(see above)" "a match of $pattern"
+}
+prints() { ends 0 "$@"; }

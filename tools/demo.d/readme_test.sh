@@ -3,9 +3,9 @@
 #
 #   tools/demo.d/readme_test.sh [PAGE]        default: README.md
 #
-# Outside Bazel, run it from the repository root with GRAPHDB and CLI (and SIM, PROPERTY_TEST or
-# CLIENT_EXAMPLE, if the page uses them) set to the programs. To add a page to the gate, add it to
-# _PAGES in BUILD.bazel.
+# Outside Bazel, run it from the repository root with GRAPHDB and CLI (and PROXY, SIM, PROPERTY_TEST
+# or CLIENT_EXAMPLE, if the page uses them) set to the programs. To add a page to the gate, add it
+# to _PAGES in BUILD.bazel.
 #
 # Commands
 #   - In each ```console block, a line that starts with "$ " is a command. It continues after a
@@ -36,7 +36,7 @@
 #     because the test cannot replace a default.
 set -eu
 page_name=${1:-README.md}
-for name in GRAPHDB CLI SIM PROPERTY_TEST CLIENT_EXAMPLE; do
+for name in GRAPHDB CLI PROXY SIM PROPERTY_TEST CLIENT_EXAMPLE; do
   [ -z "${!name:-}" ] || export "$name=$(realpath -s "${!name}")"
 done
 page_tool=$(realpath -s "$(dirname "$0")/manual_page.py")
@@ -64,6 +64,7 @@ exec '$GRAPHDB' --config '$config' \"\$@\""
   stand_in bin/graphdb-cli "case \" \$* \" in *' --config'[\ =]*) exec '$CLI' \"\$@\" ;; esac
 [ ! -e '$config' ] || exec '$CLI' --config '$config' \"\$@\"
 exec '$CLI' --config '$page_scratch/bin/default.yaml' \"\$@\""
+  stand_in bin/graphdb-write-proxy "exec '${PROXY:-false}' \"\$@\""
   stand_in bin/graphdb-sim "exec '${SIM:-false}' \"\$@\""
   stand_in bazel-bin/prod/client/example/example "exec '${CLIENT_EXAMPLE:-false}' \"\$@\""
   stand_in tools/dev "case \$1 in
