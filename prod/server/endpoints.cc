@@ -68,7 +68,7 @@ absl::Status TryBind(const std::string& host, const std::string& port, bool list
 }
 
 absl::Status CheckListenAddress(const std::string& place, const config::HostPort& address) {
-  const absl::Status tried = TryBind(address.host, absl::StrCat(address.port), true);
+  absl::Status tried = TryBind(address.host, absl::StrCat(address.port), true);
   if (tried.ok()) return tried;
   return absl::Status(
       tried.code(),
