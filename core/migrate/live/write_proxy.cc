@@ -76,8 +76,8 @@ bool IsForASide(const v1::AdminRequest& admin) {
          (admin.migrate().has_route() && admin.migrate().actor() == kProxyActor);
 }
 
-// Such a node has not run the request, and counts as one that cannot be reached. A client would
-// give up on FORMING at once after a long hold.
+// Such a node has not run the request, and counts as one that cannot be reached. A client
+// retries FORMING only briefly, and a restart may take longer.
 bool IsStartingOrStopping(const v1::ErrorInfo& error) {
   return error.reason() == v1::FORMING || error.reason() == v1::DRAINING;
 }
