@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/graph/codec.h"
 #include "core/graph/proto_convert.h"
 #include "core/txn/delete_in_parts.h"
@@ -76,7 +77,9 @@ class Runner {
     for (int i = 0; i < batch_.ops_size(); ++i) {
       absl::StatusOr<v1::ElementResult> result =
           co_await One(batch_.ops(i), static_cast<size_t>(i));
-      if (IsMoved(result.status())) co_return result.status();
+      if (IsMoved(result.status()) && !GRAPHDB_MUTANT("rule-M3.batch-keeps-redirect")) {
+        co_return result.status();
+      }
       if (!result.ok()) {
         co_return absl::Status(result.status().code(),
                                absl::StrCat("op ", i, ": ", result.status().message()));

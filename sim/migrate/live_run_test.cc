@@ -1,6 +1,7 @@
 // Goal: a live migration survives a crash of each kind of process at each step of a switch, and the
 // runs that show this are deterministic and notice planted bugs. Method: fixed plans. Random plans
 // are in //core/migrate:snapshot_property_test.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <iostream>
@@ -9,7 +10,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/sha256.h"
 #include "sim/env/mutants_on.h"
+#include "sim/migrate/live/arbiter_rules.h"
+#include "sim/migrate/live/live_history.h"
 #include "sim/migrate/migration_run.h"
 #include "sim/world/live_draw.h"
 #include "sim/world/live_plan.h"
@@ -110,25 +114,108 @@ INSTANTIATE_TEST_SUITE_P(EachProcess, SwitchCrashTest,
                                                           "power:other", "power:cluster",
                                                           "kill:proxy1", "kill:operator")));
 
+// The lines of the trace, joined.
+std::string TraceOf(const std::string& plan) {
+  std::string lines;
+  RunTrace trace;
+  trace.detail = TraceLog::Detail::kShort;
+  trace.sink = [&lines](absl::string_view line) { absl::StrAppend(&lines, line, "\n"); };
+  EXPECT_EQ(PlayLive(plan, std::move(trace)).failure(), "");
+  return lines;
+}
+
+TEST(LiveRunTest, DamageOnTheFollowerBlocksTheCutoverUntilItIsRepaired) {
+  for (const char* kind : {"0", "1", "2"}) {
+    EXPECT_THAT(
+        TraceOf(absl::StrCat("steps=start,sync,wait+1500,shift:0,damage:", kind, ",cutover")),
+        testing::ContainsRegex("`cutover` is refused.*`repair` succeeds.*world: finalized"))
+        << kind;
+  }
+}
+
+TEST(LiveRunTest, AComparedReadOfADamagedNodeIsReported) {
+  EXPECT_THAT(TraceOf("pace_ms=20 steps=start,sync,shift:100,damage:0,wait+500,cutover"),
+              testing::HasSubstr("read mismatches: 1"));
+}
+
+TEST(LiveRunTest, AMigrationWithoutItsHoldStops) {
+  EXPECT_THAT(TraceOf("steps=start,sync,pause,wait+500,release,resume,wait+500"),
+              testing::ContainsRegex("world: stopped.*`repair` succeeds"));
+}
+
 struct PlantedLive {
   const char* mutant;
   const char* oracle;
   const char* plan;
 };
 
+// One for each oracle that a mutant can reach.
 constexpr PlantedLive kPlantedLive[] = {
     {"rule-M3.digest-covers-values", "digest", "steps=start,sync"},
+    {"rule-M3.digests-equal", "switch", "steps=start,sync,damage:2,cutover"},
+    {"rule-M3.follower-refuses", "fence", "direct_percent=100 steps=start,sync,cutover,wait+2000"},
+    {"rule-M3.epoch", "epoch", "late_percent=30 steps=start,sync,cutover,rollback,cutover"},
+    {"rule-M3.abort-needs-source", "transition", "steps=start,sync,cutover,abort"},
+    {"rule-M3.abandoned-stops", "liveness", "steps=start,sync,cutover,lose-cluster,wait+10"},
+    {"rule-M1.stream-both-halves", "copy", "pace_ms=20 steps=start,sync,wait+1500"},
+    {"rule-M1.ignores-applied", "follower",
+     "pace_ms=20 steps=start,sync,kill:leader+100,wait+2000"},
+    {"rule-M1.switch-raises-ids", "unique-id", "pace_ms=10 steps=start,sync,cutover,wait+500"},
+    {"rule-M1.start-keeps-other-graph", "command", "steps=occupy"},
+    {"rule-M4.hold-with-role", "needless-stop", "steps=start,sync,cutover"},
+    {"rule-M4.carries-results", "retry-records", "steps=start,sync,cutover"},
+    {"rule-M4.proxy-needs-session", "exactly-once",
+     "pace_ms=20 sessionless_percent=100 lost_percent=10 load_ms=3000"},
+    {"rule-M5.fresh-round", "time-order", "pace_ms=20 steps=start,sync,shift:100,wait+500"},
+    {"rule-C3.follower-ends-deltas", "delta",
+     "steps=import,start,sync,cutover,wait+1000 end_abort=1"},
+    {"prop-P30.same-timestamp", "comparison", "pace_ms=5 steps=start,sync,verify,verify"},
 };
 
-// Each oracle of a live migration fails for a reason.
 TEST(LiveRunTest, APlantedBugIsFoundByItsOracle) {
+  constexpr int kSeedsMax = 20;
   for (const PlantedLive& planted : kPlantedLive) {
+    std::string plan;
+    MigrationResult result;
     SetActiveMutant(planted.mutant);
-    const MigrationResult result = PlayLive(planted.plan);
+    for (int seed = 1; seed <= kSeedsMax && result.run.oracle != planted.oracle; ++seed) {
+      plan = absl::StrCat("seed=", seed, " ", planted.plan);
+      result = PlayLive(plan);
+    }
     SetActiveMutant("");
     EXPECT_EQ(result.run.oracle, planted.oracle) << planted.mutant << ": " << result.failure();
-    EXPECT_EQ(PlayLive(planted.plan).failure(), "") << planted.plan;
+    EXPECT_EQ(PlayLive(plan).failure(), "") << plan;
   }
+}
+
+// No mutant breaks these rules, so they are given wrong input.
+TEST(ArbiterRulesTest, ABrokenAuditLogIsReported) {
+  v1::LiveState state;
+  state.set_phase(v1::MIGRATION_STARTING);
+  EXPECT_THAT(CheckAudit({}, state)->message, testing::HasSubstr("it is empty"));
+  v1::MigrationAuditEntry& entry = *state.add_audit();
+  entry.set_number(1);
+  entry.set_phase(state.phase());
+  entry.set_hash(Sha256Of(entry.SerializeAsString()).ToHex());
+  EXPECT_FALSE(CheckAudit({}, state).has_value());
+  v1::LiveState changed = state;
+  changed.set_paused(true);
+  EXPECT_THAT(CheckAudit(state, changed)->message, testing::HasSubstr("without an entry"));
+  changed.set_phase(v1::MIGRATION_STREAMING);
+  EXPECT_THAT(CheckAudit(state, changed)->message, testing::HasSubstr("does not describe"));
+  EXPECT_THAT(CheckTransition(state, changed)->message, testing::HasSubstr("no such transition"));
+  entry.set_actor("forger");
+  EXPECT_THAT(CheckAudit({}, state)->message, testing::HasSubstr("hash chain"));
+}
+
+TEST(LiveHistoryTest, AWriteWithoutACommitAndACommitWithoutAWriteAreReported) {
+  LiveHistory history;
+  EXPECT_EQ(history.OnCommit(1, 1, {}, "")->oracle, "phantom");
+  LiveHistory::Request write;
+  write.write = true;
+  history.End(history.Begin(write), Duration(), Outcome::kOk, {});
+  LedgerGraph graph;
+  EXPECT_THAT(history.Check(&graph)->message, testing::HasSubstr("never committed"));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
 #include "core/base/hash128.h"
+#include "core/base/mutant.h"
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/live/link.h"
@@ -47,7 +48,7 @@ void AddResult(const v1::ClientResponse& response, Hash128* sum) {
           KeyedHash128(graph::kDefaultDigestKey, absl::StrCat(op, ":", part.SerializeAsString())));
     };
     const v1::ElementResult& result = response.batch().results(op);
-    if (!result.has_edges()) add(result);
+    if (!result.has_edges() || GRAPHDB_MUTANT("prop-P28.any-order")) add(result);
     for (const v1::RelationshipValue& edge : result.edges().edges()) add(edge);
   }
 }

@@ -28,6 +28,17 @@ bool UpdatesAnchor(const v1::BatchRequest& batch) {
   return batch.ops(0).update_node().id() == IdOf(FixedNode::kAnchor);
 }
 
+// It always succeeds, and usually involves several shards.
+v1::BatchRequest NewNeighbourOfAnchor() {
+  v1::BatchRequest batch;
+  batch.add_ops()->mutable_create_node();
+  v1::CreateEdge& edge = *batch.add_ops()->mutable_create_edge();
+  edge.set_type("NEAR");
+  edge.mutable_start()->set_created_by_op(0);
+  edge.mutable_end()->set_id(IdOf(FixedNode::kAnchor));
+  return batch;
+}
+
 void RowsAsBatch(v1::ClientResponse* response) {
   v1::BatchResult batch;
   for (const v1::Row& row : response->rows().rows()) {
@@ -124,14 +135,17 @@ void LiveClients::Act(uint32_t client) {
   v1::BatchRequest batch;
   if (!call.write) {
     with_session = random.Chance(1, 2);
-    batch = ReadsOf({batches_.DrawNode(random)}, 1)[0];
+    const bool hub = random.Chance(1, 4);
+    batch = ReadsOf({hub ? IdOf(FixedNode::kAnchor) : batches_.DrawNode(random)}, 1)[0];
     AddGetNode(&batch, IdOf(FixedNode::kAnchor));
   } else if (random.Chance(plan_.sessionless_percent, 100)) {
     with_session = false;
     AddCreateNode(&batch, 0, "Tagged", LiveHistory::kTagProperty,
                   static_cast<int64_t>(history_.size()));
+  } else if (random.Chance(1, 9)) {
+    batch = NewNeighbourOfAnchor();
   } else {
-    batch = random.Chance(1, 5) ? AnchorUpdate() : batches_.Draw(random);
+    batch = random.Chance(1, 6) ? AnchorUpdate() : batches_.Draw(random);
   }
   Begin(client, std::move(batch), with_session, std::move(call));
 }

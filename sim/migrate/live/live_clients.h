@@ -17,8 +17,8 @@
 
 namespace graphdb::sim {
 
-// Ids of nodes that random batches never use. The anchor exists from the beginning and is only
-// updated. The canary exists and is never written again, and the stray node never exists.
+// Ids of nodes that random batches never use. The anchor exists from the beginning and is never
+// deleted. The canary exists and is never written again, and the stray node never exists.
 enum class FixedNode : uint8_t { kAnchor, kCanary, kStray };
 uint64_t IdOf(FixedNode node);
 

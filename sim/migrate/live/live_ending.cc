@@ -17,7 +17,7 @@ using Action = LiveStep::Action;
 
 // Commands of the faulty period may still be running and undo some of the operator's.
 constexpr int kCommandsMax = 25;
-constexpr Duration kSyncLimit = Duration::Seconds(10);
+constexpr Duration kSyncLimit = Duration::Seconds(5);
 constexpr Duration kPause = Duration::Milliseconds(100);
 constexpr size_t kNodesPerRead = 14;
 
@@ -97,6 +97,8 @@ void Ending::TakeNextStep() {
     terminals_.Command(Action::kRepair);
   } else if (state.paused()) {
     terminals_.Command(Action::kResume);
+  } else if (state.read_mismatches() != 0) {
+    if (!Verify(parts_)) sides_.For(kPause);
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
   } else if (state.cluster_is_primary() == parts_.plan.end_abort) {

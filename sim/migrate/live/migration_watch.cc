@@ -187,12 +187,12 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
                              "none had a small budget: ",
                              next.problem()));
   }
-  if (next.read_mismatches() != 0) {
-    sides_.Fail("read-mismatch", "a shifted read had different results on the two sides");
-  }
   const bool damaged = std::any_of(damaged_.begin(), damaged_.end(), [&](const auto& damage) {
     return damage.first == next.stream().id();
   });
+  if (next.read_mismatches() != 0 && !damaged) {
+    sides_.Fail("read-mismatch", "a shifted read had different results on the two sides");
+  }
   if (!next.diverged() || state_.diverged() || damaged) return;
   const std::vector<std::string> keys = Differences(kMaxTimestamp);
   sides_.Fail(

@@ -18,6 +18,7 @@ namespace {
 constexpr Duration kStatusPeriod = Duration::Milliseconds(60);
 // The follower ignores a version at or below its `through`, which rises meanwhile.
 constexpr uint64_t kDamageAhead = 12;
+constexpr Duration kDamageVisibleAfter = Duration::Milliseconds(400);
 
 bool IsStreaming(const MigrationWatch& watch) {
   return watch.state().phase() == v1::MIGRATION_STREAMING && !watch.RolesAreChanging();
@@ -179,7 +180,11 @@ void DamageFollower(LiveParts& parts, uint32_t kind) {
   parts.watch.AllowDamage(key);
   v1::AdminRequest request;
   request.set_migration_link(forged.SerializeAsString());
-  parts.terminals.Require(follower, request);
+  if (!parts.terminals.Require(follower, request) || follower == Side::kSource) return;
+  // If this shifted read is compared, the migration learns of the damage.
+  v1::ClientRequest read;
+  AddGetNode(read.mutable_batch(), node.id.value());
+  if (parts.sides.For(kDamageVisibleAfter)) parts.terminals.Ask(follower, read);
 }
 
 }  // namespace graphdb::sim
