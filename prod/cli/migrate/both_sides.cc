@@ -63,6 +63,7 @@ absl::Status BothSides::TakeHolds() {
         absl::StrCat("there is no up-to-date source to compare with, because the phase is ",
                      PhaseText(status_.phase())));
   }
+  if (status_.paused()) return absl::FailedPreconditionError("the migration is paused");
   for (Side* side : {&source_, &cluster_}) {
     side->admin = call_->Connect(side->target);
     if (side->admin == nullptr) return absl::InvalidArgumentError("--source is not valid");

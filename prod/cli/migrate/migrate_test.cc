@@ -217,6 +217,8 @@ TEST_F(MigrateTest, PostflightComparesBothSides) {
   Postflight("FAILED        queries");
   row_ = 0;
   Postflight("not measured  queries");
+  status().set_paused(true);
+  Postflight("the migration is paused");
   status().set_phase(v1::MIGRATION_FINALIZED);
   Postflight("not measured  node-count");
   Expect({"postflight", "--observe=1ms", "--nodes=7"}, kRefused, "FAILED        node-count");
