@@ -8,6 +8,7 @@
 #include "core/migrate/transfer/comparison.h"
 #include "core/storage/elements.h"
 #include "core/storage/keys.h"
+#include "sim/run/key_elements.h"
 
 namespace graphdb::sim {
 namespace {
@@ -38,13 +39,14 @@ void AddDifferences(const Elements& source, const Elements& target, Differences*
 }
 
 // Empty if the comparison has reported exactly `expected`.
-std::string Mismatch(const migrate::Comparison& comparison, Differences expected) {
+std::string Mismatch(const migrate::Comparison& comparison, Differences expected, Clue* clue) {
   const size_t count = expected.size();
   for (const migrate::Difference& found : comparison.listed) {
     const std::string& key = found.source ? found.source->key() : found.target->key();
     const char* const kind = KindOfDifference(found.source.has_value(), found.target.has_value());
     const auto entry = expected.extract(key);
     if (entry && entry.mapped() == kind) continue;
+    clue->elements = ElementsOfKey(key);
     return absl::StrCat("reports ", storage::DescribeKey(key), " as ", kind,
                         ", but in the ledgers it is ", entry ? entry.mapped() : "equal");
   }
@@ -71,10 +73,13 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
   options.listed_max = std::numeric_limits<size_t>::max();
   const absl::StatusOr<migrate::Comparison> comparison =
       migrate::CompareGraphs(source.admin_call(), target.admin_call(), options);
+  Clue clue;
   const std::string problem = comparison.ok()
-                                  ? Mismatch(*comparison, expected)
+                                  ? Mismatch(*comparison, expected, &clue)
                                   : absl::StrCat("failed: ", comparison.status().ToString());
-  if (!problem.empty()) target.stage().Fail("comparison", "the comparison " + problem);
+  if (!problem.empty()) {
+    target.stage().Check(Violation{"comparison", "the comparison " + problem, clue});
+  }
   if (target.stage().ended()) return std::nullopt;
   return expected.size();
 }

@@ -183,7 +183,9 @@ bool Database::CheckRefusesWrites(absl::string_view when) {
       clients_.Write(batch, NodeId(n), [&](OpOutcome done) { outcome = std::move(done); });
       if (!stage_.Until("the answer to a write", [&] { return outcome.has_value(); })) return false;
       if (outcome->outcome != Outcome::kOk) continue;
-      return stage_.Fail("fence", absl::StrCat(NodeName(NodeId(n)), " accepted a write ", when));
+      return stage_.Fail("fence",
+                         absl::StrCat(NodeName(NodeId(n)), " accepted a write ", when, ": ",
+                                      OpName(clients_.writes().back().client, outcome->invoked)));
     }
   }
   return true;

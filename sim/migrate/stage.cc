@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/env/mixing.h"
+#include "sim/world/other_database.h"
 
 namespace graphdb::sim {
 namespace {
@@ -34,21 +35,21 @@ void Stage::Activate() {
   // After a verdict the stage that holds it stays active.
   if (other == this || (other != nullptr && ended())) return;
   if (other != nullptr) {
-    other->RecordRunningNodes(TraceEvent::Kind::kCrash, "the run turns to the other database");
+    other->RecordRunningNodes(TraceEvent::Kind::kCrash);
     elsewhere_ = other->OwnResult();
   }
   stages_.active = this;
   stepper_.Activate(this, elsewhere_.virtual_time);
   if (stages_.recorder) stages_.recorder->SwitchTo(number_, elsewhere_.virtual_time);
-  RecordRunningNodes(TraceEvent::Kind::kStart, "");
+  RecordRunningNodes(TraceEvent::Kind::kStart);
 }
 
 // The nodes of both worlds have the same names, so a recording shows one set at a time.
-void Stage::RecordRunningNodes(TraceEvent::Kind kind, absl::string_view text) {
+void Stage::RecordRunningNodes(TraceEvent::Kind kind) {
   World& own = stepper_.world();
   for (uint32_t n = 0; n < own.options().nodes; ++n) {
     const NodeId node(n);
-    if (own.Up(node)) own.Record(kind, NodeActor(node), own.incarnation(node), text);
+    if (own.Up(node)) own.Record(kind, NodeActor(node), own.incarnation(node), kOtherDatabase);
   }
 }
 
@@ -115,6 +116,8 @@ bool Stage::For(Duration time) {
 void Stage::Begin(absl::string_view step, const std::vector<PlannedFault>& faults) {
   const RunOptions& options = world().options();
   stepper_.Say(step);
+  world().Record(TraceEvent::Kind::kFault, kWorldActor, 0,
+                 absl::StrCat("operator: ", step, number_ == 0 ? " (old database)" : " (cluster)"));
   FaultPlan plan;
   for (const FaultAction& action : ToFaultPlan(faults, options.nodes)) {
     plan.push_back(action);

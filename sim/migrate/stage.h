@@ -75,7 +75,7 @@ class Stage final : public PresentRun {
  private:
   void Activate();
   RunResult OwnResult();
-  void RecordRunningNodes(TraceEvent::Kind kind, absl::string_view text);
+  void RecordRunningNodes(TraceEvent::Kind kind);
 
   Stages& stages_;
   const int number_;
