@@ -390,7 +390,7 @@ TEST_F(BatchExecutorTest, ASinkThatRefusesEndsTheReading) {
     co_return std::string();
   };
   bool done = false;
-  Spawn(gateway_.manager().Run({.read_only = true}, body),
+  Spawn(gateway_.manager().Run({.read_only = true, .read_at = {}}, body),
         [&](absl::StatusOr<RunOutcome>) { done = true; });
   ASSERT_TRUE(cluster_.RunUntil([&] { return done; }, Duration::Seconds(30)));
   EXPECT_EQ(ended, absl::ResourceExhaustedError("enough"));
