@@ -331,14 +331,18 @@ TEST(ScenarioTest, AForgottenOptionIsSeen) {
   EXPECT_FALSE(*parsed == scenario);
 }
 
-TEST(SwarmTest, OneRunIn18IsAMigration) {
-  int migrations = 0;
+TEST(SwarmTest, OneRunIn18IsAMigrationAndOneIn24ALiveOne) {
+  int migrations = 0, live = 0;
   for (uint64_t seed = 1; seed <= 3'600; ++seed) {
-    migrations += DrawSwarmOptions(seed).migration ? 1 : 0;
+    const RunOptions options = DrawSwarmOptions(seed);
+    if (options.migration) {
+      ++(options.migration->transfer == MigrationPlan::Transfer::kLive ? live : migrations);
+    }
     EXPECT_FALSE(DrawStoreOptions(seed).migration) << seed;
   }
   EXPECT_GT(migrations, 160);
   EXPECT_LT(migrations, 240);
+  EXPECT_EQ(live, 150);
 }
 
 TEST(SwarmTest, RunsTheNewestVersionOrUpgradesToIt) {
