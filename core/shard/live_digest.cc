@@ -1,6 +1,7 @@
 #include "core/shard/live_digest.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -57,17 +58,32 @@ absl::Status LiveDigest::NoteWrite(const VersionView& version) {
 
 absl::Status LiveDigest::Extend(const storage::SlotSet& slots, uint32_t entries_max) {
   if (digest_->complete()) return absl::OkStatus();
-  for (storage::KeyRange& range : VersionRanges(slots)) {
+  uint32_t keys = 0;
+  for (const storage::KeyRange& range : VersionRanges(slots)) {
     if (range.end <= digest_->cursor()) continue;
-    range.begin = std::max(range.begin, digest_->cursor());
-    storage::ScanOptions options;
-    options.ts = kMaxTimestamp;
-    options.entries_max = std::max<uint32_t>(entries_max, 1);
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page, ScanAt(reader_, range, options));
-    for (const storage::ScanEntry& entry : page.entries)
-      Count(entry.logical_key, entry.value, true);
-    digest_->set_cursor(page.next.value_or(range.end));
-    return absl::OkStatus();
+    const std::unique_ptr<env::KvIterator> it =
+        reader_.Iterate(std::max(range.begin, digest_->cursor()), range.end);
+    std::string last;
+    while (it->Valid()) {
+      absl::string_view key;
+      Timestamp ts;
+      if (!storage::SplitVersionedKey(it->key(), &key, &ts)) {
+        return absl::DataLossError("a key among the versions has no timestamp");
+      }
+      if (key == last) {
+        it->Seek(storage::VersionedKey(last, Timestamp()));  // behind its older versions
+        continue;
+      }
+      if (keys++ >= std::max<uint32_t>(entries_max, 1)) {
+        digest_->set_cursor(std::string(key));
+        return absl::OkStatus();
+      }
+      GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(it->key(), it->value()));
+      if (!tombstone) Count(key, it->value().substr(1), true);
+      last.assign(key.data(), key.size());
+      it->Next();
+    }
+    GRAPHDB_RETURN_IF_ERROR(it->status());
   }
   digest_->clear_cursor();
   digest_->set_complete(true);

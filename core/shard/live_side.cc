@@ -1,6 +1,9 @@
 #include "core/shard/live_side.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -14,6 +17,39 @@
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
+namespace {
+
+class NoKeys final : public env::KvIterator {
+ public:
+  void Seek(absl::string_view) override {}
+  bool Valid() const override { return false; }
+  void Next() override {}
+  absl::string_view key() const override { return {}; }
+  absl::string_view value() const override { return {}; }
+  absl::Status status() const override { return absl::OkStatus(); }
+};
+
+// Answers without the engine for the versions from a key on, where none is stored.
+class EmptyFrom final : public env::KvReader {
+ public:
+  EmptyFrom(const env::KvReader& reader, std::string first)
+      : reader_(reader), first_(std::move(first)) {}
+
+  absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
+    return reader_.Get(key);
+  }
+  std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
+                                           absl::string_view upper) const override {
+    if (lower >= first_) return std::make_unique<NoKeys>();
+    return reader_.Iterate(lower, upper);
+  }
+
+ private:
+  const env::KvReader& reader_;
+  const std::string first_;
+};
+
+}  // namespace
 
 uint64_t ReadFloorLimit(const v1::ShardStateRecord& state) {
   if (ServesClients(state) || GRAPHDB_MUTANT("rule-M1.follower-keeps-versions")) {
@@ -88,6 +124,9 @@ void LiveSide::BeginToFollow(uint64_t base) {
   if (base == 0) {
     if (!GRAPHDB_MUTANT("rule-M1.backfill-clears")) {
       for (storage::KeyRange& range : VersionRanges(slots_)) {
+        // A deleted range slows down every later scan of it, even if it was empty.
+        const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
+        if (!it->Valid() && it->status().ok()) continue;
         batch_->DeleteRange(std::move(range.begin), std::move(range.end));
       }
     }
@@ -122,14 +161,23 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
       role().mode() == v1::LIVE_FOLLOWER && copy.stream() == role().stream() && !role().abandoned();
   if (copy.stream() == 0 || (!current && !GRAPHDB_MUTANT("rule-M4.stream-token"))) return false;
   bool owned = true;
+  absl::string_view last_key;
   const absl::Status checked = ForEachVersion(copy.versions(), [&](const VersionView& version) {
     owned = owned && OwnsKey(slots_, version.key);
+    last_key = std::max(last_key, version.key);
     return absl::OkStatus();
   });
   if (!checked.ok() || !owned) return false;
   NoteProgress(copy);
   v1::LiveShard* const live = state_->mutable_live();
-  LiveDigest digest(reader_, live->mutable_digest());
+  // A backfill begins with an empty graph and keeps the digest's cursor behind its last key. The
+  // digest then needs neither a scan afterwards nor a lookup for each new key.
+  const bool backfills = live->through() == 0 && !live->digest().complete();
+  const EmptyFrom before_backfill(reader_, live->digest().cursor());
+  if (backfills && !last_key.empty() && last_key >= live->digest().cursor()) {
+    live->mutable_digest()->set_cursor(storage::PrefixRange(std::string(last_key)).end);
+  }
+  LiveDigest digest(backfills ? before_backfill : reader_, live->mutable_digest());
   GRAPHDB_RETURN_IF_ERROR(ForEachVersion(copy.versions(), [&](const VersionView& version) {
     // The tombstone that hid this version may have been collected.
     if (version.ts.value() <= live->through() && !GRAPHDB_MUTANT("rule-M1.ignores-applied")) {

@@ -325,7 +325,7 @@ TEST(LiveDigestTest, DependsOnValues) {
 }
 
 // The primary scans between its writes. One follower receives them shuffled, repeated and in
-// batches while it scans, and another scans only at the end.
+// batches while it scans, and another as a backfill, which needs no scan.
 TEST(LiveDigestTest, IsTheSameForAnyOrderOfWritesAndScans) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     Random random(seed);
@@ -338,7 +338,7 @@ TEST(LiveDigestTest, IsTheSameForAnyOrderOfWritesAndScans) {
       versions.insert(versions.end(), 1 + random.Next() % 2, Packed(node, ts, label));
       if (random.Chance(1, 4)) primary.StepDigest();
     }
-    Side shuffled(v1::LIVE_FOLLOWER);
+    Side shuffled(v1::LIVE_FOLLOWER, 1);
     Side late(v1::LIVE_FOLLOWER);
     std::string batch;
     while (!versions.empty()) {

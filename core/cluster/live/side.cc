@@ -152,14 +152,23 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   co_return reply;
 }
 
+// Each entry is small, so that clients' entries get their turn in between.
 SideResult ExtendDigest(const Context& context, v1::DigestStep step) {
+  constexpr int kEntriesMax = 16;
+  const uint32_t entry_keys = std::clamp(step.entries_max(), 1u, context.options.live.digest_keys);
   v1::ShardControl control;
   *control.mutable_digest_step() = step;
-  control.mutable_digest_step()->set_entries_max(
-      std::min(step.entries_max(), context.options.live.digest_keys));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await admin::ControlAll(context, std::move(control)));
-  co_return Summarize(context, replies);
+  control.mutable_digest_step()->set_entries_max(entry_keys);
+  v1::SideReply reply;
+  uint64_t keys = 0;
+  for (int entry = 0; entry < kEntriesMax; ++entry) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                                co_await admin::ControlAll(context, control));
+    reply = Summarize(context, replies);
+    keys += uint64_t{entry_keys} * replies.size();
+    if (reply.refused() || reply.state().digest().complete() || keys >= step.entries_max()) break;
+  }
+  co_return reply;
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ namespace {
 constexpr uint64_t kThrottledStepsPerSecond = 100;
 // A digest only reads, so a throttle allows it this many times the keys of a backfill.
 constexpr uint64_t kDigestSpeedup = 8;
+constexpr uint32_t kDigestEntriesPerCall = 16;
 constexpr int kIdlePeriods = 4;
 constexpr Duration kReaderPause = Duration::Microseconds(500);
 constexpr Duration kDigestRetryPause = Duration::Milliseconds(100);
@@ -316,7 +317,8 @@ void Stream::ComputeDigest(Side side) {
 Task<bool> Stream::RunDigest(SideFacts* facts) {
   while (!ended_ && !paused_ && !facts->digest_ready) {
     const uint64_t per_second = std::min(throttle_, uint64_t{1} << 40) * kDigestSpeedup;
-    const uint32_t keys = KeysPerStep(context_.options.live.digest_keys, per_second);
+    const uint32_t keys =
+        KeysPerStep(context_.options.live.digest_keys * kDigestEntriesPerCall, per_second);
     v1::SideRequest request;
     request.mutable_digest()->set_stream(id_);
     request.mutable_digest()->set_entries_max(keys);
