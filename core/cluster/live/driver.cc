@@ -193,8 +193,12 @@ Driver::StepResult Driver::Settle(v1::LiveState state) {
   // The cluster's role must not wait for a source that may be gone.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Assign(state, Side::kCluster));
   const absl::Status told = co_await Assign(state, Side::kSource);
-  // After a cutover the source is fenced in any case. After an abort it may be waiting to serve.
-  if (!told.ok() && state.phase() == v1::MIGRATION_ABORTED) co_return told;
+  // After an abort the source may be waiting to serve. After a cutover it names the cluster to its
+  // clients only once it has been the follower, which any progress of the stream shows.
+  const v1::LiveProgress& progress = state.stream().progress();
+  const bool followed = session_->source_epoch >= state.stream().id() || progress.copy_at() != 0 ||
+                        !progress.position().next().empty();
+  if (!told.ok() && (state.phase() == v1::MIGRATION_ABORTED || !followed)) co_return told;
   const StateStore::Edit settle = [&](v1::LiveState* next) {
     if (next->epoch() != state.epoch() || next->settled()) return false;
     next->set_settled(true);
