@@ -43,7 +43,10 @@ absl::Status LiveDigest::NoteWrite(const VersionView& version) {
   if (!digest_->complete() && version.key >= digest_->cursor()) return absl::OkStatus();
   std::optional<storage::Versioned> stored;
   VersionView before{version.key, Timestamp(), true, {}};
-  if (const auto written = newest_.find(version.key); written != newest_.end()) {
+  // Most entries list their keys in order.
+  const bool is_last = newest_.empty() || newest_.rbegin()->first < version.key;
+  const auto written = is_last ? newest_.end() : newest_.find(version.key);
+  if (written != newest_.end()) {
     before = written->second;
   } else {
     GRAPHDB_ASSIGN_OR_RETURN(stored, storage::NewestVersion(reader_, version.key));
@@ -52,7 +55,7 @@ absl::Status LiveDigest::NoteWrite(const VersionView& version) {
   if (version.ts <= before.ts) return absl::OkStatus();
   if (!before.tombstone) Count(before.key, before.value, false);
   if (!version.tombstone) Count(version.key, version.value, true);
-  newest_[version.key] = version;
+  newest_.insert_or_assign(written, version.key, version);
   return absl::OkStatus();
 }
 

@@ -315,7 +315,12 @@ RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 RocksKv::~RocksKv() { impl_->tokens->alive = false; }
 
 absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
-  rocksdb::WriteBatch out;
+  constexpr size_t kFramingBytes = 12;  // of the batch, and at most of each operation
+  size_t bytes = kFramingBytes;
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    bytes += op.key.size() + op.value.size() + kFramingBytes;
+  }
+  rocksdb::WriteBatch out(bytes);
   for (const env::KvBatch::Op& op : batch.ops()) {
     switch (op.kind) {
       case env::KvBatch::Kind::kPut:
