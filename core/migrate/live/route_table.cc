@@ -30,6 +30,13 @@ void RouteTable::Reported(ProxySide side, const v1::MigrationRoute& route) {
     Unreachable(Current(side));
     return;
   }
+  // After a cutover, a database without the migration has taken the source's place: it was started
+  // on an empty folder or an old copy.
+  if (side == ProxySide::kSource && route.migration_id().empty() && ClusterMatches() &&
+      cluster_.route.cluster_is_primary() && !known.route.cluster_id().empty()) {
+    Unreachable(Current(side));
+    return;
+  }
   known.route = route;
 }
 
@@ -74,7 +81,13 @@ bool RouteTable::ClusterMatches() const {
 }
 
 ProxySide RouteTable::Primary() const {
-  if (Serves(ProxySide::kSource) || !ClusterMatches()) return ProxySide::kSource;
+  if (!ClusterMatches()) return ProxySide::kSource;
+  // The source cannot rightly serve in these cases, whatever it says.
+  const bool forgot = cluster_.route.cluster_is_primary() && source_.route.migration_id().empty();
+  const bool outdated = cluster_.route.phase() == v1::MIGRATION_FINALIZED &&
+                        source_.route.role() == v1::MigrationRoute::PRIMARY;
+  if (forgot || outdated) return ProxySide::kCluster;
+  if (Serves(ProxySide::kSource)) return ProxySide::kSource;
   if (source_.route.migration_id() == cluster_.route.migration_id()) {
     if (source_.route.role() == v1::MigrationRoute::FOLLOWER) return ProxySide::kCluster;
     // The source has left this migration, and cannot enter it again.

@@ -25,6 +25,8 @@ using cluster::ErrorResponse;
 constexpr Duration kAdminTimeoutDefault = Duration::Seconds(int64_t{30} * 24 * 3600);
 // The proxy waits this much longer than the node may take, so that the node's own answer arrives.
 constexpr Duration kWayBackMax = Duration::Milliseconds(250);
+// The shadow has this long for a read, unless that is more than half of the read's time.
+constexpr Duration kShadowTimeMin = Duration::Milliseconds(500);
 // A request is sent this often, and once more for each address, before it waits between sends.
 constexpr size_t kPromptSendsMax = 3;
 // While requests are held, the oldest is sent again at every such poll. The node that is polled may
@@ -80,6 +82,20 @@ bool IsForASide(const v1::AdminRequest& admin) {
 // retries FORMING only briefly, and a restart may take longer.
 bool IsStartingOrStopping(const v1::ErrorInfo& error) {
   return error.reason() == v1::FORMING || error.reason() == v1::DRAINING;
+}
+
+// Either an address is wrong, or the source has lost its data since the cutover. Empty if not.
+std::string WhyNoSideIsSafe(const RouteTable& routes) {
+  const v1::MigrationRoute& source = routes.route(ProxySide::kSource);
+  const v1::MigrationRoute& cluster = routes.route(ProxySide::kCluster);
+  if (!cluster.cluster_is_primary() || source.cluster_id().empty() ||
+      !source.migration_id().empty() || source.cluster_id() == cluster.source_cluster()) {
+    return "";
+  }
+  return absl::StrCat("the cluster has taken over from the database ", cluster.source_cluster(),
+                      ", but --primary is the database ", source.cluster_id(),
+                      "; correct the write proxy's addresses, or stop that database and restart "
+                      "the proxy");
 }
 
 void Finish(Request& request, v1::ClientResponse response) {
@@ -175,6 +191,9 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
                              ", which is a write proxy and not a database"));
   }
   if (request->message.has_admin()) return Send(request);
+  if (const std::string doubt = WhyNoSideIsSafe(routes_); !doubt.empty()) {
+    return Fail(*request, absl::StatusCode::kFailedPrecondition, doubt);
+  }
   if (Shifts(*request)) return Send(request, /*shifted=*/true);
   if (held_.empty() || routes_.Serves(routes_.Primary())) return Send(request);
   request->problem = held_.begin()->second->problem;
@@ -212,8 +231,10 @@ void WriteProxy::Impl::Send(const RequestPtr& request, bool shifted) {
     }
     message.mutable_routing()->set_shadow_only(shifted);
   }
-  // A shadow that hangs must leave the primary time to answer.
-  const Duration left = (request->deadline - request->sent_at) / (shifted ? 2 : 1);
+  // A shadow that hangs, or a read that is slow on both sides, must leave the primary time to
+  // answer.
+  Duration left = request->deadline - request->sent_at;
+  if (shifted) left = std::max(left / 10, std::min(left / 2, kShadowTimeMin));
   const int64_t left_ms = std::max<int64_t>((left + Duration::Microseconds(999)).milliseconds(), 1);
   message.set_timeout_ms(static_cast<uint32_t>(left_ms));
 

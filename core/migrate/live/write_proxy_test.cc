@@ -242,6 +242,37 @@ TEST_F(WriteProxyTest, TrustsAPrimaryClusterIfTheSourceNeverAnswered) {
   EXPECT_FALSE(Take().ToSource());
 }
 
+TEST_F(WriteProxyTest, NeverUsesASourceThatHasLostItsDataSinceTheCutover) {
+  CutOver();
+  Start();
+  source_.Clear();
+  for (const char* id : {"s", "empty"}) {
+    source_.set_cluster_id(id);
+    Pass(300);
+    Ask(Write());
+    EXPECT_FALSE(Take().ToSource()) << id;
+  }
+}
+
+TEST_F(WriteProxyTest, PrefersTheClusterToAnOldCopyOfTheSourceAfterARestart) {
+  CutOver();
+  source_.Clear();
+  source_.set_cluster_id("s");
+  Start();
+  Ask(Write());
+  EXPECT_FALSE(Take().ToSource());
+}
+
+TEST_F(WriteProxyTest, RefusesRequestsIfAnotherDatabaseIsInTheSourcesPlaceAfterARestart) {
+  CutOver();
+  source_.Clear();
+  source_.set_cluster_id("empty");
+  Start();
+  Ask(Write());
+  EXPECT_TRUE(sent_.empty());
+  EXPECT_THAT(answers_.at(0).error().message(), HasSubstr("--primary is the database empty"));
+}
+
 TEST_F(WriteProxyTest, StaysWithASourceThatLeftTheMigration) {
   CutOver();
   source_.set_role(Route::NONE);
