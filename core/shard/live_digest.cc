@@ -61,7 +61,9 @@ absl::Status LiveDigest::NoteWrite(const VersionView& version) {
 
 absl::Status LiveDigest::Extend(const storage::SlotSet& slots, uint32_t entries_max) {
   if (digest_->complete()) return absl::OkStatus();
+  constexpr size_t kBytesMax = 1u << 20;
   uint32_t keys = 0;
+  size_t bytes = 0;
   for (const storage::KeyRange& range : VersionRanges(slots)) {
     if (range.end <= digest_->cursor()) continue;
     const std::unique_ptr<env::KvIterator> it =
@@ -77,12 +79,13 @@ absl::Status LiveDigest::Extend(const storage::SlotSet& slots, uint32_t entries_
         it->Seek(storage::VersionedKey(last, Timestamp()));  // behind its older versions
         continue;
       }
-      if (keys++ >= std::max<uint32_t>(entries_max, 1)) {
+      if (keys++ >= std::max<uint32_t>(entries_max, 1) || bytes >= kBytesMax) {
         digest_->set_cursor(std::string(key));
         return absl::OkStatus();
       }
       GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(it->key(), it->value()));
       if (!tombstone) Count(key, it->value().substr(1), true);
+      bytes += it->value().size();
       last.assign(key.data(), key.size());
       it->Next();
     }

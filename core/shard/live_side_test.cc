@@ -324,6 +324,17 @@ TEST(LiveDigestTest, DependsOnValues) {
   }));
 }
 
+TEST(LiveDigestTest, AStepEndsAfterAboutAMebibyte) {
+  Side side(v1::LIVE_PRIMARY);
+  for (uint64_t node = 1; node <= 2; ++node) {
+    v1::TxnPart part = WriteOf(node);
+    part.mutable_writes(0)->set_value(std::string(1u << 20, 'v'));
+    ASSERT_EQ(side.Commit(2 * node, 2 * node + 1, part), v1::VERDICT_DONE);
+  }
+  side.StepDigest();
+  EXPECT_EQ(side.Reply().live().digest().nodes(), 1u);
+}
+
 // The primary scans between its writes. One follower receives them shuffled, repeated and in
 // batches while it scans, and another as a backfill, which needs no scan.
 TEST(LiveDigestTest, IsTheSameForAnyOrderOfWritesAndScans) {

@@ -61,6 +61,11 @@ prints 'still refused' new readonly disable
 ends 1 'to the new cluster at' old migrate status
 ends 1 'migrate cutover' migrate finalize
 ends 1 'is running' migrate start --source "127.0.0.1:${PORTS[11]}"
+# Another list of addresses for the same database is taken as its new address.
+prints 'follows the source' migrate start --source "127.0.0.1:${PORTS[10]},127.0.0.1:${PORTS[11]}"
+prints 'source-moved' migrate audit
+prints 'follows the source' migrate start --source old
+synced
 
 step "Backfill and consistency checks while writes go on"
 pipe() { old export --format=jsonl | new import --format=jsonl; }

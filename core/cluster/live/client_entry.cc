@@ -132,6 +132,11 @@ void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply) {
                    "this cluster is not part of that migration"));
     return;
   }
+  if (request.routing().read_at() != 0 && OwnRole(context_).migration_id().empty()) {
+    reply(ErrorResponse(absl::StatusCode::kFailedPrecondition, v1::WRONG_STATE,
+                        "routing.read_at is only for the two sides of a live migration"));
+    return;
+  }
   const bool follows = IsActive(state) && !state.cluster_is_primary();
   if (follows && request.routing().read_at() == 0 && gateway_.OnlyReads(request)) {
     const auto shared = std::make_shared<Node::Reply>(std::move(reply));

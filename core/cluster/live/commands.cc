@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cluster/live/driver.h"
@@ -34,6 +35,8 @@ class Command {
  private:
   Task<absl::Status> Act();
   Task<absl::Status> Start();
+  // If the address of `start` leads to the source of `state`, stores it and returns true.
+  Task<absl::StatusOr<bool>> FollowMovedSource(v1::LiveState state);
   Task<absl::Status> Switch(bool to_cluster);
   // Applies an edit, unless another change came after the operator gave the command.
   Task<absl::Status> Change(StateStore::Edit edit);
@@ -95,12 +98,46 @@ Task<bool> Command::AwaitChecks(Purpose purpose) {
       kSettleWait);
 }
 
+Task<absl::StatusOr<bool>> Command::FollowMovedSource(v1::LiveState state) {
+  const std::string& address = request_.start();
+  if (address.size() > kSourceBytesMax ||
+      !std::all_of(address.begin(), address.end(), absl::ascii_isprint)) {
+    co_return false;
+  }
+  v1::SideRequest describe;
+  describe.mutable_describe();
+  const SourceName moved{address, state.source_cluster()};
+  Link link(driver_.context());
+  const absl::StatusOr<v1::SideReply> found = co_await link.Call(moved, Side::kSource, describe);
+  if (!found.ok()) co_return false;
+  const StateStore::Edit move = [&](v1::LiveState* next) -> absl::StatusOr<bool> {
+    if (next->source() == address) return false;
+    if (next->phase() == v1::MIGRATION_SWITCHING) {
+      return absl::UnavailableError("a switch of the primary is under way");
+    }
+    next->set_source(address);
+    // The cluster's shards learn the address with their next role.
+    if (IsActive(*next)) EnterPhase(next->phase(), next);
+    AuditEvent event = Event();
+    event.event = "source-moved";
+    event.detail = address;
+    AppendAudit(std::move(event), next);
+    return true;
+  };
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Change(move));
+  co_return true;
+}
+
 Task<absl::Status> Command::Start() {
   const v1::LiveState previous = store_.Known();
+  const bool same = SplitAddresses(previous.source()) == SplitAddresses(request_.start());
+  if (!same && (IsActive(previous) || (HasEnded(previous) && !previous.settled()))) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool moved, co_await FollowMovedSource(previous));
+    if (moved && IsActive(previous)) co_return absl::OkStatus();
+    if (moved) co_return absl::UnavailableError("the last migration is still ending");
+  }
   if (IsActive(previous)) {
-    if (SplitAddresses(previous.source()) == SplitAddresses(request_.start())) {
-      co_return absl::OkStatus();
-    }
+    if (same) co_return absl::OkStatus();
     co_return absl::FailedPreconditionError(
         absl::StrCat("a migration from ", previous.source(), " is running; see ",
                      "`graphdb-cli migrate status`, or end it with `graphdb-cli migrate abort`"));

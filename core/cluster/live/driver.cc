@@ -77,11 +77,15 @@ Task<bool> Driver::Run() {
   Duration retry = kRetryFirst;
   // A new leader may not have applied everything that is committed.
   bool current = false;
+  std::string source;
   while (Leads() && NeedsDriver(store_.Known())) {
     woken_ = false;
     absl::StatusOr<Duration> pause = Duration();
     if (current) {
       const v1::LiveState state = store_.Known();
+      if (std::exchange(source, state.source()) != state.source() && session_->stream != nullptr) {
+        std::exchange(session_->stream, nullptr)->End();  // it calls the earlier address
+      }
       pause = co_await Step(state);
       if (absl::IsOutOfRange(pause.status())) {
         (co_await Stop(state, std::string(pause.status().message()))).IgnoreError();

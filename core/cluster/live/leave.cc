@@ -78,7 +78,9 @@ Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, Control
   v1::ShardControl control;
   *control.mutable_live_role()->mutable_role() = std::move(role);
   control.mutable_live_role()->set_serves_from(above.value());
-  co_return (co_await admin::ControlAll(context, std::move(control))).status();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await admin::ControlAll(context, std::move(control)));
+  if (WhyWritesAreRefused(replies).empty()) co_return absl::OkStatus();
+  co_return absl::AbortedError("a shard has not left the migration; run the command again");
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/utf8.h"
 #include "core/cluster/gateway.h"
 
 namespace graphdb::cluster::live {
@@ -25,6 +26,13 @@ bool Parse(const std::string& bytes, v1::ClientResponse* response) {
                                             static_cast<int>(bytes.size()));
   in.SetRecursionLimit(kMessageDepthMax);
   return response->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
+}
+
+// An error of another process may end up in the state of the migration, which holds only UTF-8.
+std::string Excerpt(absl::string_view message) {
+  constexpr size_t kBytesMax = 1024;
+  message = message.substr(0, kBytesMax);
+  return FirstInvalidUtf8(message).has_value() ? absl::CHexEscape(message) : std::string(message);
 }
 
 env::RemoteCall::Method MethodOf(const v1::ClientRequest& request) {
@@ -64,7 +72,7 @@ Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest reques
   if (!status.ok() || unavailable) address_ = chosen + 1;
   if (status.ok()) co_return status;
   co_return absl::UnavailableError(
-      absl::StrCat("cannot reach the source at ", address, ": ", status.message()));
+      absl::StrCat("cannot reach the source at ", address, ": ", Excerpt(status.message())));
 }
 
 SideResult Link::Call(SourceName source, Side side, v1::SideRequest request) {
@@ -85,7 +93,7 @@ SideResult Link::Call(SourceName source, Side side, v1::SideRequest request) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Forward(source.addresses, std::move(wrapped), keep));
   if (last.error().code() != 0) {
     co_return absl::Status(static_cast<absl::StatusCode>(last.error().code()),
-                           absl::StrCat("the source reports: ", last.error().message()));
+                           absl::StrCat("the source reports: ", Excerpt(last.error().message())));
   }
   v1::SideReply reply;
   if (!last.admin().has_migration_link() || !reply.ParseFromString(last.admin().migration_link())) {

@@ -52,8 +52,20 @@ SideResult Describe(const Context& context, uint64_t covering) {
   co_return reply;
 }
 
+absl::Status CheckAssignment(const v1::SetLiveRole& set) {
+  constexpr size_t kAssignmentBytesMax = 64u << 10;
+  const v1::LiveRole& role = set.role();
+  if (set.ByteSizeLong() > kAssignmentBytesMax || role.migration_id().empty() ||
+      !v1::LiveMode_IsValid(role.mode()) || role.epoch() > kTimestampMax ||
+      set.base() > kTimestampMax || set.serves_from() != 0) {
+    return absl::InvalidArgumentError("the role is malformed");
+  }
+  return absl::OkStatus();
+}
+
 SideResult Assign(JobRef job, v1::AssignRole assign) {
   const Context& context = job->context;
+  GRAPHDB_CO_RETURN_IF_ERROR(CheckAssignment(assign.set()));
   v1::ShardControl control;
   v1::SetLiveRole& set = *control.mutable_live_role();
   set = assign.set();
@@ -277,6 +289,11 @@ admin::JobResult ServeLink(JobRef job) {
   v1::SideRequest request;
   if (!request.ParseFromString(job->request.migration_link())) {
     co_return absl::InvalidArgumentError("migration_link is malformed");
+  }
+  // Only a cluster's own driver may begin a migration that removes the cluster's graph.
+  const v1::SetLiveRole& set = request.assign().set();
+  if (set.attach() && set.role().mode() == v1::LIVE_FOLLOWER) {
+    co_return absl::InvalidArgumentError("a source cannot begin a migration as the follower");
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::SideReply reply,
                               co_await ServeSide(job, std::move(request)));

@@ -19,7 +19,10 @@ namespace {
 using admin::Context;
 using admin::ControlReplies;
 
-constexpr uint64_t kRecordsPerShardMax = 4'000;
+// Of one call. With records that are larger than a shard's share, the last shards wait for the
+// next.
+constexpr uint64_t kRecordsMax = 4'000;
+constexpr size_t kReplyBytesMax = 8u << 20;
 constexpr storage::Tag kTagsInKeyOrder[] = {storage::Tag::kEdge, storage::Tag::kNode,
                                             storage::Tag::kRelationship};
 
@@ -92,14 +95,14 @@ SideResult ReadChanges(const Context& context, ControlReplies replies, v1::LogPo
     v1::ShardRequest request;
     request.mutable_changes()->set_first(from.next(shard));
     request.mutable_changes()->set_end(
-        std::min(state.next_change(), from.next(shard) + kRecordsPerShardMax));
+        std::min(state.next_change(), from.next(shard) + kRecordsMax / replies.size() + 1));
     requests.emplace_back(ShardId(static_cast<uint16_t>(shard)), std::move(request));
     asked.push_back(shard);
   }
   if (asked.empty()) co_return reply;
   const std::vector<absl::StatusOr<v1::ShardResponse>> pages =
       co_await txn::SendAll(context.router, std::move(requests));
-  for (size_t i = 0; i < pages.size(); ++i) {
+  for (size_t i = 0; i < pages.size() && reply.versions().size() < kReplyBytesMax; ++i) {
     GRAPHDB_CO_RETURN_IF_ERROR(pages[i].status());
     GRAPHDB_CO_RETURN_IF_ERROR(
         AddRecords(asked[i], *pages[i], context.options.live.pull_bytes / pages.size(), &reply));

@@ -115,6 +115,10 @@ Task<absl::StatusOr<bool>> StateStore::Update(Edit edit, bool forget_copy) {
     v1::LiveCell cell;
     cell.set_revision(revision_ + 1);
     cell.set_state(next.SerializeAsString());
+    // A state that cannot be read would stop every node.
+    if (!next.ParseFromString(cell.state())) {
+      co_return absl::InternalError("the new state of the migration cannot be encoded");
+    }
     v1::MetaRequest request;
     *request.mutable_put_live()->mutable_cell() = cell;
     request.mutable_put_live()->set_forget_copy(forget_copy);
