@@ -14,7 +14,7 @@ namespace {
 // A throttled scan takes this many small steps each second, so that none delays clients for long.
 constexpr uint64_t kThrottledStepsPerSecond = 100;
 // A digest only reads, so a throttle allows it this many times the keys of a backfill.
-constexpr uint64_t kDigestSpeedup = 8;
+constexpr uint64_t kDigestSpeedup = 3;
 constexpr uint32_t kDigestEntriesPerCall = 16;
 constexpr int kIdlePeriods = 4;
 constexpr Duration kReaderPause = Duration::Microseconds(500);
