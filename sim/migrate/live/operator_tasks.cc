@@ -54,13 +54,27 @@ bool Verify(LiveParts& parts) {
   if (!IsStreaming(parts.watch)) return false;
   parts.sides.SayStep("runs `verify`");
   const uint64_t epoch = parts.watch.state().epoch();
-  const absl::StatusOr<migrate::Comparison> comparison = migrate::CompareGraphs(
-      parts.terminals.CallTo(Side::kSource), parts.terminals.CallTo(Side::kCluster), {});
+  // The true differences are taken while both holds last, because a side may collect afterwards.
+  const Side follower = OtherSide(parts.watch.primary());
+  Timestamp scanned_at;
+  std::optional<std::vector<std::string>> true_differences;
+  const auto call_to = [&](Side side) -> migrate::AdminCall {
+    return [&, side, call = parts.terminals.CallTo(side)](v1::AdminRequest admin) {
+      if (admin.has_scan() && side == follower) scanned_at = Timestamp(admin.scan().timestamp());
+      if (admin.hold().has_release() && scanned_at != Timestamp() && !true_differences) {
+        true_differences = parts.watch.Differences(scanned_at);
+      }
+      return call(std::move(admin));
+    };
+  };
+  const absl::StatusOr<migrate::Comparison> comparison =
+      migrate::CompareGraphs(call_to(Side::kSource), call_to(Side::kCluster), {});
   if (parts.sides.ended() || parts.watch.state().epoch() != epoch) return false;
   if (!comparison.ok()) {
     parts.sides.SayStep("`verify` fails: " + comparison.status().ToString());
     return false;
   }
+  if (!true_differences) return parts.sides.Fail("comparison", "`verify` released no hold");
   const bool source_follows = parts.watch.primary() == Side::kCluster;
   v1::AdminRequest request;
   v1::MigrationVerification* const result = request.mutable_migrate()->mutable_verified();
@@ -69,7 +83,7 @@ bool Verify(LiveParts& parts) {
   result->set_compared(comparison->nodes + comparison->relationships);
   result->set_differences(comparison->differences());
   // Only the canary and the stray node may differ, and collection does not hide that.
-  const std::vector<std::string> keys = parts.watch.Differences(Timestamp(result->timestamp()));
+  const std::vector<std::string>& keys = *true_differences;
   const auto damaged = std::count_if(keys.begin(), keys.end(), [](const std::string& key) {
     return key == storage::NodeKey(ElementId(IdOf(FixedNode::kCanary))) ||
            key == storage::NodeKey(ElementId(IdOf(FixedNode::kStray)));
