@@ -167,7 +167,7 @@ class Runner {
     node.id = *id;
     created_[place] = *id;
     v1::ElementResult result;
-    graph::ToProto(node, result.mutable_node());
+    if (!batch_.omit_created()) graph::ToProto(node, result.mutable_node());
     co_return result;
   }
 
@@ -253,7 +253,7 @@ class Runner {
     if (!id.ok()) co_return id.status();
     edge.id = *id;
     v1::ElementResult result;
-    graph::ToProto(edge, result.mutable_edge());
+    if (!batch_.omit_created()) graph::ToProto(edge, result.mutable_edge());
     co_return result;
   }
 
