@@ -103,6 +103,8 @@ class GroupHost {
   void SendMessages(std::vector<raft::Message> messages);
   void ApplyEntries(const std::vector<raft::Entry>& entries);
   void ReleaseReads();
+  // Pauses applying while the engine is stalled, and polls until it has recovered.
+  void FollowEngineStall();
   void NoticeRole();
   // Through here everything is applied and durable in the engine.
   LogIndex Settled() const;
@@ -130,6 +132,7 @@ class GroupHost {
   LogIndex engine_durable_;
   bool pumping_ = false;
   bool halted_ = false;
+  bool polling_stall_ = false;
 
   bool led_ = false;
   bool announced_ = false;  // to the machine

@@ -13,7 +13,7 @@
 //      caller gets the error, too, and what it does with it has no effect.
 //   2. Snapshots and iterators are guarded like the engine they come from.
 //
-// Deterministic thread only.
+// Deterministic thread only, except that a worker may read a snapshot.
 #pragma once
 
 #include <memory>
@@ -43,6 +43,7 @@ class KvGuard final : public env::KvEngine {
   void SetDurableListener(DurableListener listener) override {
     engine_.SetDurableListener(std::move(listener));
   }
+  bool Stalled() const override { return engine_.Stalled(); }
 
  private:
   env::KvEngine& engine_;
@@ -53,8 +54,9 @@ class KvGuard final : public env::KvEngine {
 class GuardedEnv {
  public:
   explicit GuardedEnv(const env::Env& env)
-      : kv_(env.kv, env.process), env_{env.clock,  env.scheduler, env.network, env.disk,  kv_,
-                                       env.random, env.log,       env.process, env.remote} {}
+      : kv_(env.kv, env.process), env_{env.clock,  env.scheduler, env.network, env.disk,
+                                       kv_,        env.random,    env.log,     env.process,
+                                       env.remote, env.workers} {}
   GuardedEnv(const GuardedEnv&) = delete;
 
   env::Env& get() { return env_; }

@@ -65,6 +65,18 @@ struct AdjacencyStats {
   uint64_t bytes = 0;
 };
 
+// Of the client requests that this node runs. The totals count from its start.
+struct WorkStats {
+  uint64_t running = 0;
+  uint64_t waiting_for_memory = 0;
+  uint64_t memory_bytes = 0;
+  uint64_t memory_bytes_peak = 0;
+  uint64_t memory_budget_bytes = 0;
+  uint64_t memory_refusals_total = 0;
+  uint64_t stopped_total = 0;  // by a timeout, a disconnect or TERMINATE TRANSACTION
+  uint64_t slow_total = 0;
+};
+
 class Node {
  public:
   using Reply = absl::AnyInvocable<void(v1::ClientResponse)>;
@@ -96,6 +108,7 @@ class Node {
   StoreId member_store() const;
   bool ready() const;  // is in a formed cluster and knows a meta leader
   AdjacencyStats adjacency() const;
+  WorkStats work() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;
   // Those alone that have taken a step since the last call of this: the others are as they were.
   void VisitStepped(absl::FunctionRef<void(const GroupView&)> visit);

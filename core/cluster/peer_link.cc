@@ -59,8 +59,8 @@ void PeerLink::OnFrame(NodeId from, PeerFrame&& frame) {
   }
 }
 
-void PeerLink::QueueRaft(NodeId to, std::string bytes) {
-  raft_out_[to].push_back(std::move(bytes));
+void PeerLink::QueueRaft(NodeId to, std::string bytes, bool urgent) {
+  (urgent ? urgent_out_ : raft_out_)[to].push_back(std::move(bytes));
   raft_queued_ = true;
 }
 
@@ -72,10 +72,11 @@ void PeerLink::Uncork() {
 void PeerLink::FlushRaft() {
   if (corked_ || !raft_queued_) return;
   raft_queued_ = false;
-  for (auto& [to, messages] : raft_out_) {
-    if (messages.empty()) continue;
-    SendRaft(to, messages);
-    messages.clear();
+  for (const bool urgent : {false, true}) {
+    for (auto& [to, messages] : urgent ? urgent_out_ : raft_out_) {
+      SendRaft(to, messages, urgent);
+      messages.clear();
+    }
   }
 }
 
@@ -90,7 +91,7 @@ PeerFrame PeerLink::NewFrame() const {
 }
 
 // As many in a frame as fit.
-void PeerLink::SendRaft(NodeId to, const std::vector<std::string>& messages) {
+void PeerLink::SendRaft(NodeId to, const std::vector<std::string>& messages, bool urgent) {
   for (auto next = messages.begin(); next != messages.end();) {
     PeerFrame frame = NewFrame();
     size_t bytes = 0;
@@ -98,7 +99,11 @@ void PeerLink::SendRaft(NodeId to, const std::vector<std::string>& messages) {
       bytes += next->size();
       frame.raft.push_back(*next++);
     } while (next != messages.end() && bytes + next->size() <= env::kNetworkMessageBytesMax / 2);
-    env_.network.Send(to, EncodeFrame(frame));
+    if (urgent) {
+      env_.network.SendUrgent(to, EncodeFrame(frame));
+    } else {
+      env_.network.Send(to, EncodeFrame(frame));
+    }
   }
 }
 

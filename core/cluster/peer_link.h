@@ -62,7 +62,8 @@ class PeerLink {
 
   // Leaves at the next FlushRaft, together with what else goes to `to`. While
   // corked FlushRaft does nothing: a tick of many groups makes one message per node.
-  void QueueRaft(NodeId to, std::string bytes);
+  // An urgent message may overtake others (env::Network::SendUrgent).
+  void QueueRaft(NodeId to, std::string bytes, bool urgent = false);
   void FlushRaft();
   void Cork() { corked_ = true; }
   void Uncork();
@@ -85,13 +86,14 @@ class PeerLink {
   void OnFrame(NodeId from, PeerFrame&& frame);
   // With what this node says of itself in every message.
   PeerFrame NewFrame() const;
-  void SendRaft(NodeId to, const std::vector<std::string>& messages);
+  void SendRaft(NodeId to, const std::vector<std::string>& messages, bool urgent);
   void FinishCall(uint64_t id, CallResult&& result);
 
   env::Env& env_;
   const Identity& identity_;
   PeerHandler& handler_;
   FlatMap<NodeId, std::vector<std::string>> raft_out_;
+  FlatMap<NodeId, std::vector<std::string>> urgent_out_;
   bool raft_queued_ = false;
   bool corked_ = false;
   LookupMap<uint64_t, PendingCall> calls_;

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/start_checks.h"
+#include "core/env/workers.h"
 #include "core/raft/group.h"
 #include "core/txn/transaction_manager.h"
 
@@ -105,6 +106,17 @@ void ShardHost::Carry(txn::shard_effect::Reply&& effect) {
   Reply reply = std::move(*found);
   replies_.Erase(effect.id);
   reply(std::move(effect.response));
+}
+
+void ShardHost::Carry(txn::shard_effect::ReplyFromWorker&& effect) {
+  auto response = std::make_shared<v1::ShardResponse>();
+  env_.workers->Run(
+      env::Workers::Lane::kRead, "shard.read",
+      [response, compute = std::move(effect.compute)] { *response = compute(); },
+      [this, response, id = effect.id, finish = std::move(effect.finish)] {
+        finish();
+        Carry(txn::shard_effect::Reply{id, std::move(*response)});
+      });
 }
 
 void ShardHost::Carry(txn::shard_effect::Propose&& effect) {

@@ -61,6 +61,7 @@ class ShardHost final : public StateMachine {
  private:
   void Step(txn::ShardEvent event);
   void Carry(txn::shard_effect::Reply&& effect);
+  void Carry(txn::shard_effect::ReplyFromWorker&& effect);
   void Carry(txn::shard_effect::Propose&& effect);
   void Carry(txn::shard_effect::ReadIndex&& effect);
   void Carry(txn::shard_effect::AskOracle&& effect);

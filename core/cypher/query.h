@@ -107,6 +107,14 @@ struct ExecuteOptions {
   // Called every Limits::yield_rows rows of work; may suspend, and ends the
   // statement with the error it returns (killed, timed out).
   std::function<Task<absl::Status>()> yield;
+  // If set, it is asked once per batch whether to call `yield` before yield_rows are reached.
+  std::function<bool()> yield_now;
+  // If set, it is told the bytes that the statement holds or is about to hold. An error ends the
+  // statement.
+  std::function<absl::Status(size_t bytes)> hold_memory;
+  // If set, it returns how much expression work (Limits::expression_work_max) the current thread
+  // may take before `yield` has to be called.
+  std::function<uint64_t()> work_allowance;
   Random* random = nullptr;  // of rand(); unset: rand() is refused
 };
 

@@ -17,13 +17,15 @@
 
 namespace graphdb::env {
 
+class Workers;
+
 // Ends this incarnation of the node.
 class Process {
  public:
   virtual ~Process() = default;
   // The node can't go on safely (failed fsync, damaged log): nothing it has not
   // sent yet leaves, no callback runs any more. Prod: logs, exits 1. The caller
-  // returns at once and does nothing else.
+  // returns at once and does nothing else. A worker may call it, too.
   virtual void Halt(const absl::Status& reason) = 0;
 };
 
@@ -36,7 +38,8 @@ struct Env {
   RandomSource& random;
   EventLog& log;
   Process& process;
-  Remote* remote = nullptr;  // null if the process cannot call another database
+  Remote* remote = nullptr;    // null if the process cannot call another database
+  Workers* workers = nullptr;  // null: all work runs on the deterministic thread
 };
 
 }  // namespace graphdb::env

@@ -17,6 +17,8 @@
 //   5. No size, estimate or statistic is visible here: replicas would differ.
 //   6. Damage is reported as kDataLoss, never as other bytes: by the status of a
 //      Get or of an iterator that ends there.
+//   7. Write does not wait for flushes or compactions. An engine that has fallen
+//      behind reports Stalled, and the caller postpones what it would write.
 //
 // Faults an implementation may show: loss of un-flushed suffixes (rule 2), late
 // completions; a write that stalls, and the whole program with it; a flush that
@@ -24,6 +26,7 @@
 // it); sticky errors; a read that fails, once or for good.
 //
 // Called on the node's deterministic thread only; so are listener and completions.
+// A snapshot and its iterators may be read on a worker.
 #pragma once
 
 #include <memory>
@@ -103,6 +106,8 @@ class KvEngine : public KvReader {
   virtual std::unique_ptr<KvReader> Snapshot() = 0;
   virtual void RequestFlush(Done done) = 0;
   virtual void SetDurableListener(DurableListener listener) = 0;
+  // Changes at any time and without an event, so the caller polls.
+  virtual bool Stalled() const { return false; }
 };
 
 }  // namespace graphdb::env

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
@@ -30,6 +31,8 @@ class Network {
 
   virtual ~Network() = default;
   virtual void Send(NodeId to, std::string message) = 0;
+  // For heartbeats and votes: a small message that does not queue behind those of Send.
+  virtual void SendUrgent(NodeId to, std::string message) { Send(to, std::move(message)); }
   virtual void SetReceiver(Receiver receiver) = 0;
 };
 

@@ -186,6 +186,8 @@ class Group {
   void OnAppendDone(const AppendDone& done);
   // The state machine holds everything through `index` (<= what was handed out).
   void ApplyDone(LogIndex index);
+  // While paused, no committed entries are handed out. Everything else goes on.
+  void PauseApplying(bool paused) { applying_paused_ = paused; }
 
   // --- requests. FailedPrecondition: not the leader (see leader()).
   // Unavailable: leadership transfer in progress. ResourceExhausted: too much
@@ -378,6 +380,7 @@ class Group {
   // Applying.
   LogIndex applied_;
   LogIndex handed_out_;
+  bool applying_paused_ = false;
   LogIndex replay_through_;                    // the durable commit at start (L1)
   std::set<LogIndex> log_configs_;             // config entries not yet handed out
   std::map<LogIndex, Config> handed_configs_;  // handed out, not yet applied

@@ -108,7 +108,7 @@ void AdjacencyCache::Erase(absl::string_view prefix) {
   lru_.erase(at);
 }
 
-absl::StatusOr<ScanPage> ScanThrough(const env::KvEngine& engine, AdjacencyCache* cache,
+absl::StatusOr<ScanPage> ScanThrough(const env::KvReader& engine, AdjacencyCache* cache,
                                      const KeyRange& range, const ScanOptions& options) {
   if (!IsEdgeList(range)) return ScanAt(engine, range, options);
   if (AdjacencyRef list = cache->Find(range.begin, options.ts); list != nullptr) {

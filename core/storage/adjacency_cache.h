@@ -68,6 +68,12 @@ class AdjacencyCache {
   void OnBatch(const env::KvBatch& batch);
   void Clear();
 
+  // Returns a cache of its own for a read of `ranges` on a worker, with the lists that are here.
+  // The read must use a snapshot of the engine's present state.
+  std::unique_ptr<AdjacencyCache> Lend(const std::vector<KeyRange>& ranges, Timestamp ts);
+  // Keeps the lists that the read has added, unless an edge has changed since Lend.
+  void TakeBack(const AdjacencyCache& lent);
+
   size_t lists() const { return lru_.size(); }
   size_t bytes() const { return bytes_; }
   uint64_t hits() const { return hits_; }
@@ -78,6 +84,7 @@ class AdjacencyCache {
     std::string prefix;
     AdjacencyRef list;
     size_t bytes;
+    bool borrowed = false;
   };
   using Lru = std::list<Kept>;  // newest first
   void Erase(absl::string_view prefix);
@@ -89,12 +96,13 @@ class AdjacencyCache {
   LookupMap<std::string, Lru::iterator> index_;
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
+  uint64_t generation_ = 0;  // rises when an edge changes; of a lent cache, that of its lender
 };
 
 // ScanAt of the engine's present state; where `range` is all edges of a node in
 // one direction, of all types or of one, the list comes from the cache, or else
 // from the engine and is then kept if invariant 1 allows.
-absl::StatusOr<ScanPage> ScanThrough(const env::KvEngine& engine, AdjacencyCache* cache,
+absl::StatusOr<ScanPage> ScanThrough(const env::KvReader& engine, AdjacencyCache* cache,
                                      const KeyRange& range, const ScanOptions& options);
 
 }  // namespace graphdb::storage

@@ -83,6 +83,8 @@ class GraphTransaction {
   virtual AsyncOr<bool> DeleteNode(ElementId id) = 0;
   virtual AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) = 0;
 
+  // An estimate of the memory that its buffered writes and remembered reads take.
+  virtual size_t MemoryBytes() const { return 0; }
   virtual bool has_writes() const = 0;
   virtual AsyncOr<CommitOutcome> Commit() = 0;
   virtual Timestamp start_ts() const = 0;

@@ -32,6 +32,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -76,6 +77,9 @@ struct ShardLeaderOptions {
   uint32_t commit_ts_attempts_max = 16;  // timestamps taken for one commit
   uint32_t read_entries_max = 10'000;    // per range of a read
   size_t read_bytes_max = 4u << 20;      // per response; what is left is in `resume`
+  // A read that takes more steps of the engine is served from a snapshot, by a ReplyFromWorker.
+  uint32_t inline_read_steps = 256;
+  std::function<std::unique_ptr<env::KvReader>()> take_snapshot;  // null: no read is
 };
 
 namespace shard_event {
@@ -129,6 +133,13 @@ struct Reply {
   uint64_t id = 0;
   v1::ShardResponse response;
 };
+// Answers a request with the result of `compute`, which may run on a worker. The host then calls
+// `finish` on the deterministic thread, whether or not this replica still leads.
+struct ReplyFromWorker {
+  uint64_t id = 0;
+  std::function<v1::ShardResponse()> compute;
+  std::function<void()> finish;
+};
 struct Propose {
   uint64_t proposal = 0;
   std::string bytes;  // a ShardCommand
@@ -155,7 +166,8 @@ struct SetTimer {
 
 using ShardEffect =
     std::variant<shard_effect::Reply, shard_effect::Propose, shard_effect::ReadIndex,
-                 shard_effect::AskOracle, shard_effect::SendToSlot, shard_effect::SetTimer>;
+                 shard_effect::AskOracle, shard_effect::SendToSlot, shard_effect::SetTimer,
+                 shard_effect::ReplyFromWorker>;
 
 class ShardLeader {
  public:

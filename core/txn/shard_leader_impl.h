@@ -143,6 +143,8 @@ class ShardLeader::Impl {
   bool RefusedByRole(uint64_t id, const Read& read);
   void ServeCopiedRead(uint64_t id);
   void ServeImportRead(uint64_t id, const Read& read, uint64_t token);
+  // Answers with what is stored at `ts`, at once or from a worker.
+  void AnswerRead(uint64_t id, Read read, Timestamp ts);
   absl::StatusOr<v1::ReadResponse> ServeRead(const Read& read);
   absl::StatusOr<v1::ReadResponse> ReadStored(const Read& read, Timestamp ts);
 

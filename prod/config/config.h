@@ -98,6 +98,15 @@ struct HoldsConfig {
   uint64_t budget_bytes = uint64_t{10} << 30;
 };
 
+// The defaults depend on the machine (machine.h).
+struct ResourcesConfig {
+  uint64_t block_cache_bytes = 0;     // storage.block_cache
+  uint64_t write_buffer_bytes = 0;    // storage.write_buffer
+  uint64_t memory_budget_bytes = 0;   // query.memory_budget
+  uint32_t worker_threads = 0;        // query.worker_threads
+  uint64_t slow_statement_ms = 1000;  // query.slow_threshold; 0: no statement is logged
+};
+
 struct Config {
   std::string file;
   std::string node_id;
@@ -107,6 +116,7 @@ struct Config {
   StorageConfig storage;
   MetricsConfig metrics;
   HoldsConfig holds;
+  ResourcesConfig resources;
   ClientTlsConfig migration_tls;  // towards the source of a live migration
   uint32_t num_shards = 1;
 

@@ -39,6 +39,8 @@ class EventLoop : public env::Scheduler {
   env::TimerId After(Duration delay, const char* kind, Callback callback) override;
   void Cancel(env::TimerId timer) override;
   void Post(const char* kind, Callback callback) override;
+  // For heartbeats and votes: runs after the current event, before those of Post. Any thread.
+  void PostUrgent(const char* kind, Callback callback);
 
   // Runs events until Stop. The event in progress at Stop ends normally.
   void Run();
@@ -59,6 +61,7 @@ class EventLoop : public env::Scheduler {
 
   void RunOne(Event event);
   void RunDueTimers();
+  void RunUrgent();
   // Waits for posts, at most until the next timer; takes what was posted.
   std::vector<Event> TakePosted();
 
@@ -70,8 +73,10 @@ class EventLoop : public env::Scheduler {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<Event> posted_;  // guarded by mutex_
+  std::vector<Event> urgent_;  // guarded by mutex_
   bool dropped_ = false;       // guarded by mutex_
   std::atomic<bool> stop_{false};
+  std::atomic<bool> has_urgent_{false};
   std::atomic<uint64_t> events_{0};
   std::atomic<int64_t> longest_us_{0};
 };

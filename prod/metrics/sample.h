@@ -28,6 +28,16 @@ struct Sample {
   uint64_t adjacency_misses = 0;
   uint64_t adjacency_lists = 0;
   uint64_t adjacency_bytes = 0;
+  uint64_t requests_running = 0;
+  uint64_t requests_waiting_for_memory = 0;
+  uint64_t request_memory_bytes = 0;
+  uint64_t request_memory_peak_bytes = 0;
+  uint64_t memory_budget_bytes = 0;
+  uint64_t memory_refusals = 0;
+  uint64_t statements_stopped = 0;
+  uint64_t slow_statements = 0;
+  uint64_t worker_jobs_queued = 0;
+  bool write_stall = false;
   v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };
 

@@ -370,6 +370,8 @@ void RocksKv::RequestFlush(Done done) {
   });
 }
 
+bool RocksKv::Stalled() const { return false; }
+
 void RocksKv::SetDurableListener(DurableListener listener) {
   impl_->tokens->listener = std::move(listener);
 }

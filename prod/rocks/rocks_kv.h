@@ -57,6 +57,7 @@ class RocksKv : public env::KvEngine {
   std::unique_ptr<env::KvReader> Snapshot() override;
   void RequestFlush(Done done) override;
   void SetDurableListener(DurableListener listener) override;
+  bool Stalled() const override;
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;

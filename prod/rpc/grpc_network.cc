@@ -120,6 +120,8 @@ void GrpcNetwork::Send(NodeId to, std::string message) {
   impl_->links[to.value()]->Send(std::move(message));
 }
 
+void GrpcNetwork::SendUrgent(NodeId to, std::string message) { Send(to, std::move(message)); }
+
 void GrpcNetwork::Stop() {
   if (impl_->stopped) return;
   impl_->stopped = true;

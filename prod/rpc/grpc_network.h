@@ -71,6 +71,7 @@ class GrpcNetwork : public env::Network {
   ~GrpcNetwork() override;
 
   void Send(NodeId to, std::string message) override;
+  void SendUrgent(NodeId to, std::string message) override;
   void SetReceiver(Receiver receiver) override;
 
   // Ends all streams and waits for gRPC's threads to let go. Call it after the

@@ -34,6 +34,7 @@ struct PeerLinkOptions {
   EventLoop* loop = nullptr;
   env::EventLog* log = nullptr;
   TransportCounters* counters = nullptr;
+  bool urgent = false;  // as in PeerHello
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
@@ -42,6 +43,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   void Connect();                  // on the loop, or before it runs
   void Send(std::string message);  // on the loop
+  bool connected();
   // Ends the stream; returns when it has ended.
   void Stop();
 
@@ -63,6 +65,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   size_t queue_bytes_ = 0;
   Attempt* attempt_ = nullptr;  // it deletes itself in OnDone, after Ended
   bool stopped_ = false;
+  bool connected_ = false;
   Duration backoff_;
   std::string last_error_;  // said once, until it changes
 };

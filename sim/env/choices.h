@@ -37,25 +37,26 @@ enum class ChoiceKind : uint8_t {
   kSyncError,
   kReadError,
   kNameError,
-  kCorrupt,      // a staged write lands with a flipped bit
-  kTorn,         // a power cut leaves some sectors of a write
-  kGarbage,      // or garbage in its place
-  kEngineError,  // the engine takes no write any more
-  kFlushError,   // a flush of the engine fails
-  kLost,         // a request or its answer
-  kLate,         // a request comes late
-  kImpatient,    // a client gives an attempt up early
-  kPatient,      // a client waits long for a request
-  kCopy,         // a copy of a message comes up to copy_max later
-  kReset,        // the connection breaks behind a message
-  kTardy,        // a client takes its time before it asks again
-  kAnonymous,    // it sends a write without its session, and asks for it once only
-  kBuggify,      // a site of GRAPHDB_BUGGIFY fires
-  kEngineRead,   // a read of the engine finds damage
-  kEngineStall,  // a write to it takes up to stall_max, and the whole program waits
-  kShortRead,    // a read of a disk brings less than there is
+  kCorrupt,       // a staged write lands with a flipped bit
+  kTorn,          // a power cut leaves some sectors of a write
+  kGarbage,       // or garbage in its place
+  kEngineError,   // the engine takes no write any more
+  kFlushError,    // a flush of the engine fails
+  kLost,          // a request or its answer
+  kLate,          // a request comes late
+  kImpatient,     // a client gives an attempt up early
+  kPatient,       // a client waits long for a request
+  kCopy,          // a copy of a message comes up to copy_max later
+  kReset,         // the connection breaks behind a message
+  kTardy,         // a client takes its time before it asks again
+  kAnonymous,     // it sends a write without its session, and asks for it once only
+  kBuggify,       // a site of GRAPHDB_BUGGIFY fires
+  kEngineRead,    // a read of the engine finds damage
+  kEngineStall,   // a write to it takes up to stall_max, and the whole program waits
+  kShortRead,     // a read of a disk brings less than there is
+  kEngineBehind,  // the engine reports a write stall for up to behind_max
 };
-inline constexpr int kChoiceKindCount = 27;
+inline constexpr int kChoiceKindCount = 28;
 const char* ChoiceKindName(ChoiceKind kind);  // "drop", as in a scenario file
 
 struct Choice {

@@ -26,6 +26,8 @@ struct KvFaults {
   uint32_t read_error_ppm = 0;   // a read finds damage, once
   uint32_t stall_ppm = 0;        // a Write takes up to stall_max, and the program with it
   Duration stall_max = Duration::Milliseconds(500);
+  uint32_t behind_ppm = 0;  // after a Write the engine is Stalled for up to behind_max
+  Duration behind_max = Duration::Seconds(2);
   bool full = false;  // a flush finds no room, and no Write is taken after it
 
   Duration DrawFlushLatency(Random& random) const {
@@ -44,6 +46,8 @@ class SimEngine : public env::KvEngine {
   bool flushing() const { return flushes_under_way_ > 0; }
   // Whether a read of this life was told of damage.
   virtual bool met_damage() const { return false; }
+  // Whether it was written to although it had been Stalled since an earlier event.
+  virtual bool written_while_stalled() const { return false; }
 
  protected:
   WriteListener write_listener_;

@@ -63,6 +63,7 @@ class SimKvState final : public EngineStore {
   std::deque<Pending> pending_;
   uint64_t questions_ = 0;  // asked of Choices
   uint64_t stalls_asked_ = 0;
+  uint64_t behind_asked_ = 0;
   EngineDamage damage_;
 };
 
@@ -76,6 +77,8 @@ class SimKv final : public SimEngine {
   void RequestFlush(Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }
   bool met_damage() const override { return reads_->met_damage(); }
+  bool Stalled() const override { return stalled_; }
+  bool written_while_stalled() const override { return written_while_stalled_; }
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
@@ -83,6 +86,7 @@ class SimKv final : public SimEngine {
  private:
   bool Happens(ChoiceKind kind, uint32_t ppm);
   void MaybeStall();
+  void MaybeFallBehind();
   void FinishFlush(uint64_t sequence, absl::Status status, Done done);
 
   SimScheduler& scheduler_;
@@ -96,6 +100,9 @@ class SimKv final : public SimEngine {
   uint64_t written_ = 0;  // batches
   uint64_t bytes_since_flush_ = 0;
   uint64_t bytes_until_flush_ = 0;
+  bool falling_behind_ = false;  // from the Write that causes a stall to its end
+  bool stalled_ = false;
+  bool written_while_stalled_ = false;
 };
 
 }  // namespace graphdb::sim

@@ -91,6 +91,10 @@ struct NodeKnobs {
   uint32_t commit_ts_attempts_max = 16;
   uint32_t count_step_entries = 2'000;
   uint32_t plans_kept = 1'000;
+  uint32_t inline_read_steps = 256;
+  uint64_t inline_expression_work = 100'000;
+  uint64_t result_backlog_bytes = 1u << 20;
+  uint64_t memory_budget_bytes = 1u << 30;  // as in cluster::NodeOptions
   uint32_t edge_entries_per_look = shard::ShardPages().edge_entries;
   uint32_t records_dropped_max = shard::ShardPages().records_dropped;
 
@@ -141,6 +145,7 @@ struct RunOptions {
   KvFaults kv;
   NodeKnobs knobs;
   Duration hop_max = Duration::Microseconds(20);
+  Duration worker_delay_max = Duration::Milliseconds(5);  // before and after the work of a job
   int64_t clock_error_ppb_max = 200'000;
   // A node that halted by itself is started again after this long.
   Duration supervisor_delay = Duration::Milliseconds(1000);

@@ -146,6 +146,11 @@ const env::KvReader* World::engine(NodeId node) const {
   return slot.live == nullptr ? nullptr : slot.live->kv.get();
 }
 
+bool World::IgnoresStall(NodeId node) const {
+  const Slot& slot = slots_[node.value()];
+  return slot.live != nullptr && slot.live->kv->written_while_stalled();
+}
+
 bool World::IgnoresDamage(NodeId node) const {
   const Slot& slot = slots_[node.value()];
   return slot.live != nullptr && slot.live->kv->met_damage();

@@ -110,6 +110,8 @@ class World {
   bool HasRoom(NodeId node) const { return slots_[node.value()].disk_faults.capacity_bytes > 0; }
   // Whether it runs on after its engine told it of damage.
   bool IgnoresDamage(NodeId node) const;
+  // Whether it has written to its engine during a write stall.
+  bool IgnoresStall(NodeId node) const;
   // At most this long it takes to sync a file, but for stalls.
   Duration SlowestSync(NodeId node) const {
     return slots_[node.value()].disk_faults.sync_latency_max;

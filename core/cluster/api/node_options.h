@@ -87,6 +87,8 @@ struct NodeOptions {
   uint32_t snapshot_page_entries = 2'000;  // read at once
   // The newest cluster version that this program knows: more in the simulator alone.
   uint32_t newest_version = shard::kNewestClusterVersion;
+  uint64_t memory_budget_bytes = uint64_t{1} << 30;  // query.memory_budget
+  Duration slow_statement = Duration::Seconds(1);    // query.slow_threshold; 0: none is logged
   HoldOptions holds;
   LiveOptions live;
   AnswerQuestion answer_question;  // null: questions are refused

@@ -258,7 +258,7 @@ ClientEntry::ClientEntry(const admin::Context& context, Gateway& gateway)
     : impl_(std::make_unique<Impl>(context, gateway)) {}
 ClientEntry::~ClientEntry() = default;
 
-void ClientEntry::Run(v1::ClientRequest request, Node::Reply reply) {
+void ClientEntry::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
   impl_->Run(std::move(request), std::move(reply));
 }
 

@@ -1,0 +1,2 @@
+// MemoryBudget: the memory that all requests of a node may hold together.
+#pragma once

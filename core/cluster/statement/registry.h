@@ -1,0 +1,2 @@
+// Registry: the statements that are running on a node.
+#pragma once

@@ -1,0 +1,2 @@
+// ResultStream: turns the rows of a statement into responses.
+#pragma once

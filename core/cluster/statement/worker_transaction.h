@@ -1,0 +1,2 @@
+// WorkerTransaction: lets a statement on a worker use its transaction.
+#pragma once

@@ -1,0 +1,63 @@
+// Workers: runs long computations away from the node's deterministic thread, so that they do not
+// delay Raft. It is a thread pool in production and a seeded delay in the simulator.
+//
+//   auto count = co_await OnWorker(env.workers, Workers::Lane::kBackground, "scan.count",
+//                                  [&snapshot] { return Count(*snapshot); });
+//
+// Contract:
+//   1. `work` runs once, on any thread, and never inside Run. Afterwards `done` runs as an event on
+//      the deterministic thread and sees everything that `work` wrote.
+//   2. `work` may touch only immutable data, engine snapshots, and data that no other thread uses
+//      until `done` runs. Of the ports it may call only those methods that say so.
+//   3. Both callbacks are destroyed on the deterministic thread.
+//   4. When the node ends, a running `work` finishes before the node is destroyed. Callbacks that
+//      have not run are destroyed.
+//
+// Faults an implementation may show: any delay before `work` and before `done`, and any order among
+// jobs.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <type_traits>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "core/env/task.h"
+
+namespace graphdb::env {
+
+class Workers {
+ public:
+  using Job = absl::AnyInvocable<void()>;
+  // The lanes take turns, so that a queue of statements does not starve the reads they wait for.
+  enum class Lane : uint8_t { kRead, kStatement, kBackground };
+  static constexpr int kLaneCount = 3;
+
+  virtual ~Workers() = default;
+
+  // Called on the deterministic thread. `kind` names the job in traces and is a literal.
+  virtual void Run(Lane lane, const char* kind, Job work, Job done) = 0;
+  // Called inside `work`. Returns true once the job has used up its time slice.
+  virtual bool SliceIsOver() = 0;
+  // Atomically adds to the node's count of reserved memory and returns the sum. Any thread.
+  virtual int64_t AddReservedBytes(int64_t bytes) = 0;
+};
+
+// Resolves to compute(), on the deterministic thread. Without workers it is computed at once.
+template <typename Compute, typename T = std::invoke_result_t<Compute&>>
+Completion<T> OnWorker(Workers* workers, Workers::Lane lane, const char* kind, Compute compute) {
+  Completion<T> completion;
+  if (workers == nullptr) {
+    completion.Resolve(compute());
+    return completion;
+  }
+  auto result = std::make_shared<std::optional<T>>();
+  workers->Run(
+      lane, kind, [result, compute = std::move(compute)]() mutable { result->emplace(compute()); },
+      [result, completion]() mutable { completion.Resolve(*std::move(*result)); });
+  return completion;
+}
+
+}  // namespace graphdb::env
