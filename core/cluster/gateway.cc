@@ -24,6 +24,9 @@ txn::TransactionLimits LimitsOf(const NodeOptions& options) {
   limits.read_keys_max = tuning.read_keys_max;
   limits.read_ranges_max = tuning.read_ranges_max;
   limits.commit_bytes_max = tuning.commit_bytes_max;
+  limits.piece_keys = tuning.piece_keys;
+  limits.piece_bytes = tuning.piece_bytes;
+  limits.one_shard_keys = tuning.one_shard_keys;
   return limits;
 }
 

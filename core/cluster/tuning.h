@@ -43,11 +43,15 @@ struct Tuning {
   uint32_t collect_entries_max = 2'000;
   uint64_t oracle_bound_window = 1'000'000;  // how far ahead the bound is persisted
   uint32_t id_block = 1'000;                 // counters a gateway takes at once
-  size_t write_keys_max = 20'000;            // txn.write_keys_max
-  size_t write_bytes_max = 8u << 20;         // txn.write_bytes_max
-  size_t read_keys_max = 100'000;            // txn.read_keys_max
-  size_t read_ranges_max = 10'000;           // txn.read_ranges_max
-  // txn.commit_bytes_max: what is read and written on one shard.
+  size_t write_keys_max = 1'000'000;         // txn.write_keys_max
+  size_t write_bytes_max = 256u << 20;       // txn.write_bytes_max
+  size_t read_keys_max = 3'000'000;          // txn.read_keys_max
+  size_t read_ranges_max = 3'000'000;        // txn.read_ranges_max
+  // Keys and ranges, and their bytes, in one piece of a prepare; keys of a one-shard commit.
+  size_t piece_keys = 2'000;
+  size_t piece_bytes = 1u << 20;
+  size_t one_shard_keys = 8'000;
+  // txn.commit_bytes_max: what one log entry reads and writes.
   size_t commit_bytes_max = (8u << 20) - (64u << 10);
   // What waits at a leader, and how often a commit tries to get above the reads.
   size_t shard_queue_max = 4096;

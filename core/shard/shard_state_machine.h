@@ -108,6 +108,9 @@ struct ShardStateView {
   Timestamp serves_from;  // as in LiveShard
   Timestamp serves_to;
   Timestamp highest_copied;
+  // From cluster version 3: how many transactions are prepared, and those that have pieces.
+  std::optional<uint32_t> prepared;
+  std::vector<Timestamp> in_pieces;
 };
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine);
 

@@ -30,14 +30,10 @@
 
 #include "core/base/ids.h"
 #include "core/env/time.h"
+#include "core/txn/commit_options.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::txn {
-
-struct CommitOptions {
-  uint32_t attempts_max = 6;  // of one request, and of settling, each
-  Duration retry_after = Duration::Milliseconds(50);
-};
 
 enum class CommitState : uint8_t {
   kCommitted,

@@ -63,6 +63,9 @@ struct ShardLeaderOptions {
   // A transaction left undecided this many janitor periods is aborted, a
   // decided one is resolved everywhere.
   uint32_t janitor_patience = 4;
+  // The same for a transaction in pieces, counted from its last progress.
+  uint32_t piece_patience = 10;
+  uint32_t resolve_steps_max = 4;  // of transactions in pieces, in the log and not yet applied
   // The start_ts floor follows the oracle at this distance, in janitor periods:
   // the longest life of a transaction (rule T6).
   uint32_t txn_life_periods = 60;

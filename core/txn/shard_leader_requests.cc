@@ -139,6 +139,7 @@ void ShardLeader::Impl::On(const shard_event::Request& event) {
       return StartControl(event.id, event.request.control());
     case v1::ShardRequest::kChanges:
       return ServeChanges(event.id, event.request.changes());
+    case v1::ShardRequest::kKeepAlive:
     case v1::ShardRequest::BODY_NOT_SET:
       return Reply(event.id, v1::SHARD_INVALID, "empty request");
   }

@@ -25,6 +25,15 @@ uint64_t DrawSession(Random* random) {
 
 }  // namespace
 
+struct TransactionManager::Attempts {
+  bool read_only = false;
+  Body body;
+};
+
+struct TransactionManager::Running {};
+
+TransactionManager::~TransactionManager() = default;
+
 TransactionManager::TransactionManager(ShardClient& client, Random random, TransactionLimits limits,
                                        CommitOptions commit)
     : client_(client),
@@ -76,7 +85,7 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
   }
   const bool fence = request.retry && !own;
   if (!fence || GRAPHDB_MUTANT("rule-T7.fence-first")) {
-    co_return co_await RunAttempts(std::move(identity), request.read_only, std::move(body));
+    co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
   }
   const absl::StatusOr<Timestamp> fence_ts = co_await client_.GetTimestamp();
   if (!fence_ts.ok()) co_return absl::UnknownError("no timestamp to settle the earlier attempt");
@@ -103,7 +112,7 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
   }
   identity.set_attempt_ts(fence_ts->value());
   identity.set_attempt(request.attempt);
-  co_return co_await RunAttempts(std::move(identity), request.read_only, std::move(body));
+  co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
 }
 
 AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest request,
@@ -138,7 +147,9 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
   co_return worst;
 }
 
-AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, bool read_only, Body body) {
+AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunRequest request,
+                                                    Body body) {
+  Attempts attempts{request.read_only, std::move(body)};
   absl::Status last;
   for (uint32_t attempt = 0; attempt < limits_.conflict_attempts_max; ++attempt) {
     if (attempt > 0) co_await client_.Sleep(Backoff(attempt - 1));
@@ -149,7 +160,7 @@ AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, bool rea
       identity.set_attempt_ts(start->value());
       identity.set_attempt(~uint32_t{0});
     }
-    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, read_only, body);
+    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, &attempts);
     if (outcome.ok() || !absl::IsAborted(outcome.status())) co_return outcome;
     GRAPHDB_COVER("txn.conflict_retried");
     last = outcome.status();
@@ -169,11 +180,11 @@ AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) 
   co_return outcome;
 }
 
-AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, bool read_only, Body body) {
-  DistributedTransaction txn(*this, std::move(identity), read_only);
+AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
+  DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
   // What others commit meanwhile is newer than all that it may see.
   if (GRAPHDB_BUGGIFY("txn.reads_late")) co_await client_.Sleep(Backoff(kLongBackoff));
-  absl::StatusOr<std::string> result = co_await body(txn);
+  absl::StatusOr<std::string> result = co_await attempts->body(txn);
   if (!result.ok()) co_return result.status();
   if (txn.has_writes() && result->size() > limits_.result_bytes_max) {
     co_return absl::ResourceExhaustedError(

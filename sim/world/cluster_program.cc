@@ -49,6 +49,9 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.read_keys_max = knobs.read_keys_max;
   tuning.read_ranges_max = knobs.read_ranges_max;
   tuning.commit_bytes_max = knobs.commit_bytes_max;
+  tuning.piece_keys = knobs.piece_keys;
+  tuning.piece_bytes = knobs.piece_bytes;
+  tuning.one_shard_keys = knobs.one_shard_keys;
   tuning.shard_queue_max = knobs.shard_queue_max;
   tuning.oracle_queue_max = knobs.oracle_queue_max;
   tuning.commit_ts_attempts_max = knobs.commit_ts_attempts_max;

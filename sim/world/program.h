@@ -49,6 +49,8 @@ struct DecisionView {
   uint64_t session = 0;
   uint64_t sequence = 0;
   std::shared_ptr<const v1::TxnPart> part = {};
+  uint32_t piece = 0;  // as in v1::Prepare
+  uint32_t pieces = 0;
   uint32_t version = 0;                   // the cluster version that it switches to; 0: none
   std::optional<NodeId> member = {};      // of the meta group: takes this node in
   std::optional<VotersView> voters = {};  // of an entry that changes the config

@@ -86,6 +86,9 @@ struct NodeKnobs {
   uint64_t read_keys_max = 100'000;
   uint64_t read_ranges_max = 10'000;
   uint64_t commit_bytes_max = (8u << 20) - (64u << 10);
+  uint64_t piece_keys = 2'000;
+  uint64_t piece_bytes = 1u << 20;
+  uint64_t one_shard_keys = 8'000;
   uint64_t shard_queue_max = 4096;
   uint64_t oracle_queue_max = 10'000;
   uint32_t commit_ts_attempts_max = 16;

@@ -1,0 +1,18 @@
+// CommitOptions: how often and how fast a commit coordinator sends its requests.
+//
+// Plain values; thread-safe.
+#pragma once
+
+#include <cstdint>
+
+#include "core/env/time.h"
+
+namespace graphdb::txn {
+
+struct CommitOptions {
+  uint32_t attempts_max = 6;  // of one request, and of settling, each
+  Duration retry_after = Duration::Milliseconds(50);
+  uint32_t pieces_in_flight_max = 3;  // of one transaction, before its last pieces
+};
+
+}  // namespace graphdb::txn
