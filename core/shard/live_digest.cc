@@ -17,11 +17,10 @@
 namespace graphdb::shard {
 
 void LiveDigest::Count(absl::string_view key, absl::string_view value, bool add) {
-  std::string bytes;
-  bytes.reserve(key.size() + value.size() + 2);
-  PutBytes(&bytes, key);
-  if (!GRAPHDB_MUTANT("rule-M3.digest-covers-values")) bytes.append(value.data(), value.size());
-  const Hash128 hash = KeyedHash128(graph::kDefaultDigestKey, bytes);
+  hashed_.clear();
+  PutBytes(&hashed_, key);
+  if (!GRAPHDB_MUTANT("rule-M3.digest-covers-values")) hashed_.append(value.data(), value.size());
+  const Hash128 hash = KeyedHash128(graph::kDefaultDigestKey, hashed_);
   Hash128 sum{digest_->high(), digest_->low()};
   if (add) {
     sum.Add(hash);
@@ -57,6 +56,10 @@ absl::Status LiveDigest::NoteWrite(const VersionView& version) {
   if (!version.tombstone) Count(version.key, version.value, true);
   newest_.insert_or_assign(written, version.key, version);
   return absl::OkStatus();
+}
+
+void LiveDigest::NoteOnlyVersion(const VersionView& version) {
+  if (!version.tombstone) Count(version.key, version.value, true);
 }
 
 absl::Status LiveDigest::Extend(const storage::SlotSet& slots, uint32_t entries_max) {

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -31,6 +32,8 @@ class LiveDigest {
 
   // The bytes of `version` must outlive this object.
   absl::Status NoteWrite(const VersionView& version);
+  // Instead of NoteWrite, for a key below the cursor that has no other version.
+  void NoteOnlyVersion(const VersionView& version);
   // Adds up to `entries_max` more keys of `slots`.
   absl::Status Extend(const storage::SlotSet& slots, uint32_t entries_max);
 
@@ -40,6 +43,7 @@ class LiveDigest {
   const env::KvReader& reader_;
   v1::ShardDigest* const digest_;
   std::map<absl::string_view, VersionView> newest_;  // of the keys that this entry has written
+  std::string hashed_;                               // reused by Count
 };
 
 // Adds a shard's digest to that of a whole database, which starts out complete.

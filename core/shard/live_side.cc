@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -17,39 +16,6 @@
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
-namespace {
-
-class NoKeys final : public env::KvIterator {
- public:
-  void Seek(absl::string_view) override {}
-  bool Valid() const override { return false; }
-  void Next() override {}
-  absl::string_view key() const override { return {}; }
-  absl::string_view value() const override { return {}; }
-  absl::Status status() const override { return absl::OkStatus(); }
-};
-
-// Answers without the engine for the versions from a key on, where none is stored.
-class EmptyFrom final : public env::KvReader {
- public:
-  EmptyFrom(const env::KvReader& reader, std::string first)
-      : reader_(reader), first_(std::move(first)) {}
-
-  absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
-    return reader_.Get(key);
-  }
-  std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
-                                           absl::string_view upper) const override {
-    if (lower >= first_) return std::make_unique<NoKeys>();
-    return reader_.Iterate(lower, upper);
-  }
-
- private:
-  const env::KvReader& reader_;
-  const std::string first_;
-};
-
-}  // namespace
 
 uint64_t ReadFloorLimit(const v1::ShardStateRecord& state) {
   if (ServesClients(state) || GRAPHDB_MUTANT("rule-M1.follower-keeps-versions")) {
@@ -161,10 +127,14 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
       role().mode() == v1::LIVE_FOLLOWER && copy.stream() == role().stream() && !role().abandoned();
   if (copy.stream() == 0 || (!current && !GRAPHDB_MUTANT("rule-M4.stream-token"))) return false;
   bool owned = true;
+  // Whether the keys ascend from the digest's cursor, as those of a backfill's next page do.
+  bool ascending = true;
   absl::string_view last_key;
   const absl::Status checked = ForEachVersion(copy.versions(), [&](const VersionView& version) {
     owned = owned && OwnsKey(slots_, version.key);
-    last_key = std::max(last_key, version.key);
+    ascending = ascending && (last_key.empty() ? version.key >= state_->live().digest().cursor()
+                                               : version.key > last_key);
+    last_key = ascending ? version.key : std::max(last_key, version.key);
     return absl::OkStatus();
   });
   if (!checked.ok() || !owned) return false;
@@ -173,11 +143,10 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
   // A backfill begins with an empty graph and keeps the digest's cursor behind its last key. The
   // digest then needs neither a scan afterwards nor a lookup for each new key.
   const bool backfills = live->through() == 0 && !live->digest().complete();
-  const EmptyFrom before_backfill(reader_, live->digest().cursor());
   if (backfills && !last_key.empty() && last_key >= live->digest().cursor()) {
     live->mutable_digest()->set_cursor(storage::PrefixRange(std::string(last_key)).end);
   }
-  LiveDigest digest(backfills ? before_backfill : reader_, live->mutable_digest());
+  LiveDigest digest(reader_, live->mutable_digest());
   GRAPHDB_RETURN_IF_ERROR(ForEachVersion(copy.versions(), [&](const VersionView& version) {
     // The tombstone that hid this version may have been collected.
     if (version.ts.value() <= live->through() && !GRAPHDB_MUTANT("rule-M1.ignores-applied")) {
@@ -191,7 +160,9 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
     if (state_->collect_due() == 0 || version.ts.value() < state_->collect_due()) {
       state_->set_collect_due(version.ts.value());
     }
-    return digest.NoteWrite(version);
+    if (!backfills || !ascending) return digest.NoteWrite(version);
+    digest.NoteOnlyVersion(version);
+    return absl::OkStatus();
   }));
   const Timestamp age(std::max(copy.age(), live->highest()));
   GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, batch_));
