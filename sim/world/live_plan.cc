@@ -23,9 +23,9 @@ constexpr uint32_t kAny = ~uint32_t{0};
 
 // A fault has the name of its kind.
 constexpr absl::string_view kActionNames[] = {
-    "start",   "pause",  "resume", "throttle", "shift", "schedule",    "cutover", "rollback",
-    "dry-run", "repair", "abort",  "finalize", "wait",  "sync",        "verify",  "import",
-    "release", "occupy", "damage", "",         "cut",   "lose-cluster"};
+    "start",   "pause",  "resume", "throttle", "shift", "schedule", "cutover",     "rollback",
+    "dry-run", "repair", "abort",  "finalize", "wait",  "sync",     "verify",      "import",
+    "release", "occupy", "damage", "reuse",    "",      "cut",      "lose-cluster"};
 constexpr absl::string_view kWhoNames[] = {"source", "leader", "other",   "cluster", "proxy1",
                                            "proxy2", "proxy3", "clients", "operator"};
 
@@ -38,6 +38,7 @@ struct Number {
 
 constexpr Number kNumbers[] = {{"proxies", &LivePlan::proxies, 1, kProxiesMax},
                                {"held_max", &LivePlan::held_max, 1, kAny},
+                               {"stray_proxy", &LivePlan::stray_proxy, 0, 1},
                                {"pace_ms", &LivePlan::pace_ms, 1, kMsMax},
                                {"timeout_ms", &LivePlan::timeout_ms, 100, kMsMax},
                                {"read_percent", &LivePlan::read_percent, 0, 100},
@@ -46,6 +47,7 @@ constexpr Number kNumbers[] = {{"proxies", &LivePlan::proxies, 1, kProxiesMax},
                                {"impatient_percent", &LivePlan::impatient_percent, 0, 100},
                                {"tardy_percent", &LivePlan::tardy_percent, 0, 100},
                                {"late_percent", &LivePlan::late_percent, 0, 100},
+                               {"broken_percent", &LivePlan::broken_percent, 0, 100},
                                {"page_keys", &LivePlan::page_keys, 1, kAny},
                                {"digest_keys", &LivePlan::digest_keys, 1, kAny},
                                {"retry_records", &LivePlan::retry_records, 1, kAny},

@@ -45,6 +45,7 @@ struct LiveStep {
     kRelease,  // every hold that keeps changes on the primary
     kOccupy,   // tries to start while the cluster has a graph of its own
     kDamage,   // one node on the follower: `number` 0 changes, 1 removes and 2 adds it
+    kReuse,    // aborts, and lets the cluster serve its copy as a database of its own
     // Faults. They happen while the plan goes on.
     kFault,        // `fault` strikes `who`
     kCut,          // nothing from `who` reaches the client port or the calls of `to`
@@ -82,6 +83,8 @@ inline constexpr uint32_t kProxiesMax = 3;
 struct LivePlan {
   uint32_t proxies = 1;
   uint32_t held_max = 4000;  // requests that a proxy may hold
+  // 1: another proxy has the cluster's addresses, but an unrelated database as its source.
+  uint32_t stray_proxy = 0;
 
   uint32_t pace_ms = 200;  // at most, between two requests of a client; less during a command
   uint32_t timeout_ms = 2000;
@@ -92,6 +95,8 @@ struct LivePlan {
   uint32_t impatient_percent = 0;    // of the attempts: abandoned within milliseconds
   uint32_t tardy_percent = 0;        // of the retries: sent seconds later
   uint32_t late_percent = 0;         // of all calls between processes: arrive seconds later
+  // Of the proxies' requests: the connection breaks, and the request arrives afterwards.
+  uint32_t broken_percent = 0;
 
   // As in cluster::LiveOptions.
   uint32_t page_keys = 8000;
