@@ -48,6 +48,7 @@ struct HoldOptions {
 // Sizes and periods of a live migration. No result depends on them.
 struct LiveOptions {
   uint32_t page_keys = 8'000;      // of the backfill
+  uint32_t pages_in_flight = 4;    // that the follower applies at once, unless it is throttled
   uint32_t digest_keys = 2'000;    // of one log entry
   uint32_t retry_records = 2'000;  // of one page
   size_t pull_bytes = 2u << 20;    // of the change records of one call

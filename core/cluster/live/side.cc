@@ -164,23 +164,40 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   co_return reply;
 }
 
-// Each entry is small, so that clients' entries get their turn in between.
-SideResult ExtendDigest(const Context& context, v1::DigestStep step) {
+// Each entry is small, so that clients' entries get their turn in between. `shard` is as in
+// SideRequest.digest_shard.
+SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t shard) {
   constexpr int kEntriesMax = 16;
+  const uint32_t shards = context.options.num_shards;
+  if (shard > shards) co_return absl::InvalidArgumentError("no such shard");
   const uint32_t entry_keys = std::clamp(step.entries_max(), 1u, context.options.live.digest_keys);
   v1::ShardControl control;
   *control.mutable_digest_step() = step;
   control.mutable_digest_step()->set_entries_max(entry_keys);
+  admin::ShardControls controls;
+  for (uint16_t number = 0; number < shards; ++number) {
+    if (shard == 0 || shard == number + 1u) controls.emplace_back(ShardId(number), control);
+  }
   v1::SideReply reply;
   uint64_t keys = 0;
-  for (int entry = 0; entry < kEntriesMax; ++entry) {
+  for (int entry = 0; entry < kEntriesMax && keys < std::max(step.entries_max(), 1u); ++entry) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                                co_await admin::ControlAll(context, control));
+                                co_await admin::Control(context, controls));
     reply = Summarize(context, replies);
+    const bool complete = std::all_of(replies.begin(), replies.end(), [](const auto& one) {
+      return one.live().digest().complete();
+    });
+    reply.set_digest_shard(complete && shard != 0 ? (shard + 1) % (shards + 1) : shard);
+    if (reply.refused() || complete) break;
     keys += uint64_t{entry_keys} * replies.size();
-    if (reply.refused() || reply.state().digest().complete() || keys >= step.entries_max()) break;
   }
   co_return reply;
+}
+
+SideResult Raise(const Context& context, v1::RaiseAllocators raise) {
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      (co_await RaiseAllocators(context, raise.timestamp(), raise.id())).status());
+  co_return v1::SideReply();
 }
 
 }  // namespace
@@ -278,7 +295,9 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
     case v1::SideRequest::kApply:
       co_return co_await Apply(context, std::move(*request.mutable_apply()), request.every_shard());
     case v1::SideRequest::kDigest:
-      co_return co_await ExtendDigest(context, request.digest());
+      co_return co_await ExtendDigest(context, request.digest(), request.digest_shard());
+    case v1::SideRequest::kRaise:
+      co_return co_await Raise(context, request.raise());
     case v1::SideRequest::CALL_NOT_SET:
       break;
   }

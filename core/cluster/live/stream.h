@@ -1,15 +1,13 @@
 // Stream: moves the primary's graph and changes to the follower, one bounded step at a time, and
-// knows how far the follower has come (rules M4 and M5).
+// knows how far the follower has come (rules M4 and M5). It runs the rounds of streaming itself,
+// and leaves the first copy to Backfill and the digests to DigestScan.
 //
 // Invariants:
 //   1. `progress` claims only what is durable on the follower.
 //   2. The primary may drop only what a checkpoint in the meta group covers.
 //   3. A fresh timestamp comes from a round that began after it was asked for.
 //
-// Errors of the steps: kOutOfRange if the primary has dropped what the follower needs, and kAborted
-// if a side has another role. Any other error is transient.
-//
-// One step runs at a time. Deterministic thread only.
+// Errors are those of stream_calls.h. One step runs at a time. Deterministic thread only.
 #pragma once
 
 #include <deque>
@@ -18,14 +16,17 @@
 #include <utility>
 #include <vector>
 
-#include "core/cluster/live/link.h"
+#include "core/cluster/live/backfill.h"
+#include "core/cluster/live/digest_scan.h"
+#include "core/cluster/live/pace.h"
+#include "core/cluster/live/stream_calls.h"
 
 namespace graphdb::cluster::live {
 
 // Raises each part of `progress` to that of `other`. Returns whether any has risen.
 bool MergeProgress(const v1::LiveProgress& other, v1::LiveProgress* progress);
 
-class Stream : public std::enable_shared_from_this<Stream> {
+class Stream {
  public:
   struct Fenced {
     uint64_t timestamp = 0;
@@ -35,8 +36,10 @@ class Stream : public std::enable_shared_from_this<Stream> {
   };
 
   Stream(const Context& context, Link& link, const v1::LiveState& state);
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
 
-  uint64_t id() const { return id_; }
+  uint64_t id() const { return ends_.stream; }
   const v1::LiveProgress& progress() const { return progress_; }
   // Adopts the settings and the checkpoint of a newer state with the same stream.
   void Follow(const v1::LiveState& state);
@@ -44,7 +47,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void End();
 
   // Copies a page of the graph or of the retry records. Returns how long to wait before the next.
-  Task<absl::StatusOr<Duration>> CopyStep();
+  Task<absl::StatusOr<Duration>> CopyStep() { return backfill_.Step(); }
   // Pulls and applies changes. Returns how long to wait unless a reader arrives.
   Task<absl::StatusOr<Duration>> Round();
   // Fences the primary and applies everything that it has.
@@ -58,15 +61,13 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
   // The age of the last state of the primary that the follower has completely. Unset: none yet.
   std::optional<Duration> Lag() const;
-  bool DigestsReady() const { return primary_.digest_ready && follower_.digest_ready; }
+  bool DigestsReady() const { return primary_.digest->complete() && follower_.digest->complete(); }
   bool FollowerIsReadOnly() const { return follower_.read_only && !primary_.read_only; }
   void Describe(v1::MigrationStatus* status) const;
 
  private:
   struct SideFacts {
-    Side side;
-    bool digest_running = false;
-    bool digest_ready = false;
+    std::shared_ptr<DigestScan> digest;
     bool read_only = false;
   };
   struct Reader {
@@ -79,38 +80,23 @@ class Stream : public std::enable_shared_from_this<Stream> {
     uint64_t resolved = 0;
     Instant begun;
   };
-  // A rate since the first sample.
-  struct Pace {
-    std::optional<std::pair<Instant, uint64_t>> first;
-    uint64_t RemainingMs(Instant now, uint64_t done, uint64_t remaining) const;
-  };
 
-  Task<absl::StatusOr<v1::SideReply>> CallPrimary(v1::SideRequest request);
-  Completion<absl::StatusOr<v1::SideReply>> FetchPage(const std::string& after);
-  Task<absl::StatusOr<Duration>> CopyPage();
-  Task<absl::Status> CopyRetries();
   // Takes the versions and retry records out of `read`.
   Task<absl::StatusOr<v1::SideState>> Apply(v1::SideReply* read, bool every_shard);
   void Advance(const v1::SideReply& pulled, Instant begun);
   void ServeReaders();
-  void Note(const v1::SideState& state, SideFacts* facts);
-  Task<bool> RunDigest(SideFacts* facts);
+  static void Note(const v1::SideState& state, SideFacts* facts);
   uint64_t CollectBelow();
   Instant Now() const { return context_.env.clock.Monotonic(); }
 
   const Context& context_;
-  Link& link_;
-  const SourceName source_;
-  const uint64_t id_;
+  const StreamEnds ends_;
   SideFacts primary_;
   SideFacts follower_;
-  bool ended_ = false;
-  bool paused_ = false;
-  uint64_t throttle_ = 0;
 
   v1::LiveProgress progress_;
   v1::LiveProgress checkpoint_;
-  std::optional<Completion<absl::StatusOr<v1::SideReply>>> next_page_;
+  Backfill backfill_;
   std::optional<Target> target_;
   std::optional<Instant> complete_at_;
   std::optional<Instant> announced_at_;  // when all the follower's shards were told `through`
@@ -121,11 +107,9 @@ class Stream : public std::enable_shared_from_this<Stream> {
   std::vector<Completion<uint64_t>> arrived_;  // since the last round began
   std::vector<Reader> readers_;
 
-  uint64_t keys_total_ = 0;
   uint64_t lag_records_ = 0;
   uint64_t records_shipped_ = 0;
-  Pace copy_pace_;
-  Pace stream_pace_;
+  Pace pace_;
 };
 
 }  // namespace graphdb::cluster::live

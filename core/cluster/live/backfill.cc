@@ -1,0 +1,98 @@
+#include "core/cluster/live/backfill.h"
+
+#include <algorithm>
+
+#include "core/base/mutant.h"
+
+namespace graphdb::cluster::live {
+namespace {
+
+// A throttled copy takes this many small steps each second, so that none delays clients for long.
+constexpr uint64_t kThrottledStepsPerSecond = 100;
+
+SideResult Store(StreamEnds ends, v1::ApplyCopy copy) {
+  if (copy.versions().empty() && copy.retries().empty()) co_return v1::SideReply();
+  co_return co_await ApplyToFollower(std::move(ends), std::move(copy), false);
+}
+
+}  // namespace
+
+void Backfill::SetThrottle(uint64_t throttle, bool paused) {
+  if (std::exchange(throttle_, throttle) != throttle || paused) pace_ = Pace();
+}
+
+void Backfill::Restart() {
+  next_.reset();
+  sent_.clear();
+}
+
+PendingReply Backfill::Fetch(const std::string& after) const {
+  v1::SideRequest request;
+  request.mutable_read_page()->set_timestamp(progress_.copy_at());
+  request.mutable_read_page()->set_after(after);
+  request.mutable_read_page()->set_keys_max(
+      KeysPerStep(context_.options.live.page_keys, throttle_, kThrottledStepsPerSecond));
+  return Begin(CallPrimary(ends_, std::move(request)));
+}
+
+Task<absl::Status> Backfill::AwaitOldest() {
+  SentPage oldest = std::move(sent_.front());
+  sent_.pop_front();
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await oldest.stored).status());
+  progress_.set_keys_copied(progress_.keys_copied() + oldest.page.keys());
+  if (oldest.page.done()) {
+    progress_.set_copy_done(true);
+    progress_.set_through(progress_.copy_at());
+  } else {
+    progress_.set_copy_after(oldest.page.after());
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Duration>> Backfill::CopyPage() {
+  const Instant begun = Now();
+  pace_.Sample(begun, progress_.keys_copied());
+  PendingReply fetched =
+      next_.has_value() ? *std::exchange(next_, std::nullopt) : Fetch(progress_.copy_after());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply page, co_await fetched);
+  const bool last = page.done();
+  const Duration allowed = TimeFor(page.keys(), throttle_);
+  if (!last) next_ = Fetch(page.after());
+  if (last && GRAPHDB_MUTANT("rule-M1.backfill-last-page")) page.clear_versions();
+  const PendingReply stored = Begin(Store(ends_, TakeCopies(&page)));
+  sent_.push_back({std::move(page), stored});
+  const size_t in_flight = last || throttle_ != 0 ? 1 : context_.options.live.pages_in_flight;
+  while (!sent_.empty() && sent_.size() >= in_flight) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOldest());
+  }
+  co_return std::max(allowed - (Now() - begun), Duration());
+}
+
+Task<absl::Status> Backfill::CopyRetries() {
+  v1::SideRequest request;
+  request.mutable_read_retries()->set_stream(ends_.stream);
+  *request.mutable_read_retries()->mutable_position() = progress_.retries();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply page, co_await CallPrimary(ends_, std::move(request)));
+  if (!GRAPHDB_MUTANT("rule-M4.backfills-retries")) {
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await Store(ends_, TakeCopies(&page))).status());
+  }
+  *progress_.mutable_retries() = page.retry_position();
+  progress_.set_retries_done(page.done());
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Duration>> Backfill::Step() {
+  if (progress_.copy_done()) {
+    if (!progress_.retries_done()) GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyRetries());
+    co_return Duration();
+  }
+  const absl::StatusOr<Duration> pause = co_await CopyPage();
+  if (!pause.ok()) Restart();
+  co_return pause;
+}
+
+uint64_t Backfill::RemainingMs(uint64_t keys_left) const {
+  return pace_.RemainingMs(Now(), progress_.keys_copied(), keys_left);
+}
+
+}  // namespace graphdb::cluster::live
