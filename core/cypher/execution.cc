@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
 
@@ -115,7 +116,13 @@ size_t ExecutionContext::BytesOf(const RelationshipRef& record) const {
 Task<absl::Status> ExecutionContext::FetchWanted() {
   std::vector<NodeRef> wanted = std::exchange(wanted_, {});
   std::erase_if(wanted, [](const NodeRef& node) { return node->fetched; });
-  if (wanted.empty()) co_return absl::OkStatus();
+  if (!wanted.empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await FetchNodes(std::move(wanted)));
+  if (!std::exchange(eval_.postponed, false)) co_return absl::OkStatus();
+  eval_.work = 0;
+  co_return co_await options_.yield();
+}
+
+Task<absl::Status> ExecutionContext::FetchNodes(std::vector<NodeRef> wanted) {
   std::sort(wanted.begin(), wanted.end(),
             [](const NodeRef& a, const NodeRef& b) { return a->node.id < b->node.id; });
   std::vector<ElementId> ids;
@@ -164,8 +171,11 @@ Task<absl::Status> ExecutionContext::Work(size_t rows) {
   eval_.work = 0;
   ends_.Clear();
   if (memory_used_ > options_.limits.memory_bytes_max) co_return OutOfMemory();
+  if (options_.hold_memory) GRAPHDB_CO_RETURN_IF_ERROR(options_.hold_memory(memory_used_));
   work_ += rows;
-  if (work_ < options_.limits.yield_rows) co_return absl::OkStatus();
+  const bool due =
+      work_ >= options_.limits.yield_rows || (options_.yield_now && options_.yield_now());
+  if (!due) co_return absl::OkStatus();
   work_ = 0;
   if (!options_.yield) co_return absl::OkStatus();
   absl::Status status = co_await options_.yield();
@@ -181,6 +191,7 @@ absl::Status ExecutionContext::OutOfMemory() const {
 absl::Status ExecutionContext::Charge(size_t bytes) {
   const size_t most = options_.limits.memory_bytes_max;
   if (memory_used_ > most || bytes > most - memory_used_) return OutOfMemory();
+  if (options_.hold_memory) GRAPHDB_RETURN_IF_ERROR(options_.hold_memory(memory_used_ + bytes));
   memory_used_ += bytes;
   memory_peak_ = std::max(memory_peak_, memory_used_);
   return absl::OkStatus();

@@ -79,7 +79,7 @@ class ExecutionContext {
   NodeRef NodeById(ElementId id);  // maybe not fetched
   NodeRef Adopt(graph::Node node);
   RelationshipRef Adopt(graph::Relationship relationship);
-  // Fetches all of eval().wanted in one call, and forgets them.
+  // Fetches all of eval().wanted in one call, and forgets them. Yields if work was postponed.
   Task<absl::Status> FetchWanted();
   // Fetches every node inside `values` that is not yet.
   void WantAll(const Datum& value);
@@ -87,6 +87,15 @@ class ExecutionContext {
   // To be awaited once per batch of `rows` rows: yields, and stops a statement
   // that was killed.
   Task<absl::Status> Work(size_t rows);
+  // Returns evaluate(). Expressions that need more work than ExecuteOptions::work_allowance fail in
+  // it as if they needed a fetch, and succeed after FetchWanted.
+  template <typename F>
+  auto Postponable(const F& evaluate) {
+    if (options_.work_allowance) eval_.work_allowed = options_.work_allowance();
+    auto result = evaluate();
+    eval_.work_allowed = UINT64_MAX;
+    return result;
+  }
 
   // What holding a record that Adopt gave takes. A statement that writes counts
   // its records once, when they are interned; then it is the reference.
@@ -108,6 +117,7 @@ class ExecutionContext {
   static constexpr size_t kRecordBytes = 96;  // of an entry in a table of records
 
   void Keep(size_t bytes);  // until the end of the statement
+  Task<absl::Status> FetchNodes(std::vector<NodeRef> wanted);
   // startNode() and endNode(): the same record when the row is evaluated again.
   NodeRef EndById(ElementId id);
   absl::Status OutOfMemory() const;
@@ -155,7 +165,7 @@ template <typename F>
 Task<absl::Status> ForEachRow(ExecutionContext& context, size_t count, F f) {
   std::vector<size_t> again;
   for (size_t i = 0; i < count; ++i) {
-    absl::Status status = f(i);
+    absl::Status status = context.Postponable([&] { return f(i); });
     if (status.ok()) continue;
     if (!IsNeedsFetch(status)) co_return status;
     again.push_back(i);
@@ -165,7 +175,7 @@ Task<absl::Status> ForEachRow(ExecutionContext& context, size_t count, F f) {
     if (!fetched.ok()) co_return fetched;
     std::vector<size_t> rest;
     for (const size_t i : again) {
-      absl::Status status = f(i);
+      absl::Status status = context.Postponable([&] { return f(i); });
       if (status.ok()) continue;
       if (!IsNeedsFetch(status)) co_return status;
       rest.push_back(i);

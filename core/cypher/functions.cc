@@ -77,7 +77,11 @@ const FunctionSpec& FunctionAt(int index) {
 
 absl::Status CountWork(EvalContext& context, uint64_t items) {
   context.work += items;
-  if (context.work <= context.limits->expression_work_max) return absl::OkStatus();
+  if (context.work <= context.limits->expression_work_max) {
+    if (context.work <= context.work_allowed) return absl::OkStatus();
+    context.postponed = true;
+    return absl::Status(absl::StatusCode::kDataLoss, "");  // as NeedsFetch
+  }
   return LimitError("expression_work_max",
                     absl::StrCat("the expressions walk more list items than expression_work_max = ",
                                  context.limits->expression_work_max));

@@ -26,6 +26,7 @@ struct EvalContext {
   uint64_t work = 0;  // see Limits::expression_work_max; set back once per batch
   // Above it the evaluation is postponed as by NeedsFetch, so that it can move to a worker.
   uint64_t work_allowed = UINT64_MAX;
+  bool postponed = false;
   // Records that were asked for something nobody has fetched yet.
   std::vector<NodeRef>* wanted = nullptr;
   // The record of a node of which only the id is known.

@@ -77,6 +77,9 @@ class PlanRunner {
         if (!plan_.columns().empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Emit(batch));
       }
       GRAPHDB_CO_RETURN_IF_ERROR(CheckDangling());
+      // Freeing what the operators hold is work, too.
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          co_await context_.Work(context_.memory_peak() / kBytesFreedPerRow));
     }
     summary_.counters = context_.counters;
     summary_.memory_bytes_peak = context_.memory_peak();
@@ -84,6 +87,8 @@ class PlanRunner {
   }
 
  private:
+  static constexpr size_t kBytesFreedPerRow = 1024;
+
   // Before the first row: whether a slip in a name is noticed can't depend on the graph.
   absl::Status CheckParameters() {
     const DatumMap& given = *context_.eval().parameters;
@@ -121,13 +126,14 @@ class PlanRunner {
     }
     for (size_t i = 0; i < batch.rows(); ++i) {
       Datum* row = batch.row(i);
-      // The sink may keep every row: they count until the end.
-      size_t bytes = 0;
-      for (size_t k = 0; k < columns; ++k) bytes += row[k].MemoryBytes();
-      GRAPHDB_CO_RETURN_IF_ERROR(context_.Charge(bytes));
+      if (!sink_.accounts_for_rows()) {
+        size_t bytes = 0;
+        for (size_t k = 0; k < columns; ++k) bytes += row[k].MemoryBytes();
+        GRAPHDB_CO_RETURN_IF_ERROR(context_.Charge(bytes));
+      }
       GRAPHDB_CO_RETURN_IF_ERROR(sink_.OnRow(DatumList(row, row + columns)));
     }
-    co_return absl::OkStatus();
+    co_return co_await context_.Work(0);
   }
 
   absl::Status CheckDangling() const {

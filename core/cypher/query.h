@@ -91,6 +91,8 @@ class RowSink {
   virtual ~RowSink() = default;
   // One value per column. An error ends the statement.
   virtual absl::Status OnRow(DatumList row) = 0;
+  // If true, the rows that it was given do not count towards Limits::memory_bytes_max.
+  virtual bool accounts_for_rows() const { return false; }
 };
 
 class CollectRows : public RowSink {

@@ -119,15 +119,17 @@ class Unwind : public Operator {
       if (!more) co_return false;
     }
     while (true) {
-      absl::StatusOr<Datum> value = Evaluate(*plan_.list, rows_.row(row_), context_.eval());
+      absl::StatusOr<Datum> value = context_.Postponable(
+          [this] { return Evaluate(*plan_.list, rows_.row(row_), context_.eval()); });
       if (value.ok()) {
         list_ = ToList(*std::move(value));
         break;
       }
       if (!IsNeedsFetch(value.status())) co_return value.status();
       // The rows after this one will ask likewise: fetch for all of them.
-      for (size_t i = row_ + 1; i < rows_.rows(); ++i) {
-        (void)Evaluate(*plan_.list, rows_.row(i), context_.eval());
+      for (size_t i = row_ + 1; i < rows_.rows() && !context_.eval().postponed; ++i) {
+        (void)context_.Postponable(
+            [this, i] { return Evaluate(*plan_.list, rows_.row(i), context_.eval()); });
       }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
     }

@@ -47,12 +47,18 @@ Task<absl::Status> Writer::Prefetch(std::vector<Batch>& batches,
                                     const std::vector<const Expr*>& exprs) {
   while (true) {
     for (Batch& batch : batches) {
-      for (size_t i = 0; i < batch.rows(); ++i) {
-        for (const Expr* expr : exprs) {
-          // Errors come up again where the value is used, if it is.
-          const auto ignored = Evaluate(*expr, batch.row(i), context_.eval());
-          if (ignored.ok() && ignored->is_node()) context_.WantAll(*ignored);
+      const auto want_all = [&] {
+        for (size_t i = 0; i < batch.rows() && !context_.eval().postponed; ++i) {
+          for (const Expr* expr : exprs) {
+            // Errors come up again where the value is used, if it is.
+            const auto ignored = Evaluate(*expr, batch.row(i), context_.eval());
+            if (ignored.ok() && ignored->is_node()) context_.WantAll(*ignored);
+          }
         }
+        return !context_.eval().postponed;
+      };
+      while (!context_.Postponable(want_all)) {
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
       }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
     }
@@ -64,7 +70,8 @@ Task<absl::Status> Writer::Prefetch(std::vector<Batch>& batches,
 
 txn::AsyncOr<Datum> Writer::Value(const Expr& expr, Datum* row) {
   while (true) {
-    absl::StatusOr<Datum> value = Evaluate(expr, row, context_.eval());
+    absl::StatusOr<Datum> value =
+        context_.Postponable([&] { return Evaluate(expr, row, context_.eval()); });
     if (value.ok() || !IsNeedsFetch(value.status())) co_return value;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
   }
