@@ -130,6 +130,7 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
   bool silent = options_.on_long_wait != nullptr;
   Tried tried;
   std::optional<Instant> forming_since;
+  Instant settle_by = deadline;
   backoff_ = kBackoffMin;
   for (;;) {
     Duration timeout = std::max(deadline - Now(), Duration::Milliseconds(1));
@@ -152,6 +153,9 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     const Next next = WhatNext(attempt, write);
     if (next == Next::kDone) return absl::OkStatus();
     unknown = unknown || next == Next::kSettle;
+    if (unknown && options_.settle_for > Duration()) {
+      settle_by = std::min(settle_by, Now() + options_.settle_for);
+    }
     if (attempt.error.reason() == v1::CONFLICT) ++stats_.conflicts;
     // What a node says of a retried write is the outcome: the fence came first. What others
     // say, gRPC or a proxy, leaves open what became of the attempts before.
@@ -159,8 +163,8 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     if (failed && (attempt.said_by_node || !unknown)) return ToStatus(attempt.error);
     // A node that restarts reports FORMING for a moment, possibly after a long wait for it.
     if (attempt.error.reason() == v1::FORMING && !forming_since.has_value()) forming_since = Now();
-    const Instant end = std::min(EndOf(Attempt(), unknown, begun),
-                                 EndOf(attempt, unknown, forming_since.value_or(begun)));
+    const Instant end = std::min({settle_by, EndOf(Attempt(), unknown, begun),
+                                  EndOf(attempt, unknown, forming_since.value_or(begun))});
     // Half an answer can't be taken back from the caller.
     bool last = failed || delivered || Now() >= end;
     if (!last) {

@@ -44,6 +44,8 @@ struct ClientOptions {
   std::function<void(const v1::ErrorInfo& last)> on_long_wait = nullptr;
   // Waits between attempts; a test brings its own. Null: real time.
   void (*sleep)(Duration) = nullptr;
+  // How long a write is retried after its outcome has become unknown; 0: for all of `timeout`.
+  Duration settle_for = Duration();
 };
 
 struct QueryResult {

@@ -97,6 +97,20 @@ TEST(ClientTest, OnlyTheNextWriteResumesAnEarlierOne) {
   EXPECT_EQ(f.transport.seen[2].session, f.client.session());
 }
 
+TEST(ClientTest, AnUnknownOutcomeIsGivenUpAfterSettleFor) {
+  ScriptedTransport transport;
+  transport.Break(true);
+  transport.forever = true;
+  Client client({.addresses = {"a"},
+                 .timeout = Duration::Seconds(600),
+                 .sleep = NoSleep,
+                 .settle_for = Duration::Seconds(3)},
+                &transport);
+  const absl::Status status = client.Batch({}).status();
+  EXPECT_EQ(prod::ToErrorInfo(status).reason(), v1::OUTCOME_UNKNOWN);
+  EXPECT_NE(status.message().find(" in 3.0 s "), std::string::npos) << status;
+}
+
 TEST(ClientTest, ABrokenWriteIsSettledWithTheSameSequence) {
   Fixture f;
   f.transport.Break(true);
