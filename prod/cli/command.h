@@ -43,6 +43,7 @@ struct Option {
   std::string value_name = {};  // shown in the help, for example "FILE"
   bool required = false;
   std::optional<Range> range = {};  // of a number, inclusive
+  bool several = false;             // a repeatable flag takes all the values that follow it
 };
 
 struct Command {

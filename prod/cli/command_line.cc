@@ -59,8 +59,8 @@ CLI::Option* Declare(CLI::App* app, const Option& option) {
   CLI::Option* added = nullptr;
   if (auto* const* list = std::get_if<std::vector<std::string>*>(&option.value)) {
     added = app->add_option(option.name, **list, option.help);
-    // A flag takes one value each time, because a positional argument may follow it.
-    if (absl::StartsWith(option.name, "-")) added->allow_extra_args(false);
+    // Most flags take one value each time, because a positional argument may follow.
+    if (absl::StartsWith(option.name, "-")) added->allow_extra_args(option.several);
   } else {
     const auto store = [option](const std::string& text) {
       if (auto* const* to = std::get_if<std::string*>(&option.value)) **to = text;
@@ -146,7 +146,7 @@ class Parser {
         {"--format",
          absl::StrCat(absl::StrJoin(formats, " or "), " (default: ", formats.front(), ")"),
          &flags_.format, "FORMAT"},
-        {"--timeout", "Time limit (default: 30; none for commands that read the whole graph)",
+        {"--timeout", "Time limit (default: 30; 600 for exec; none to read the whole graph)",
          &timeout_s_, "SECONDS", false, Option::Range{1, kTimeoutSecondsMax}}};
   }
 

@@ -8,6 +8,7 @@
 namespace graphdb::cli {
 
 inline constexpr int64_t kTimeoutSecondsDefault = 30;
+inline constexpr int64_t kWriteTimeoutSecondsDefault = 600;
 // The longest deadline that a server accepts.
 inline constexpr int64_t kTimeoutSecondsMax = int64_t{30} * 24 * 3600;
 

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
@@ -130,6 +131,13 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
     client_options.retry_for = client_options.timeout;
     client_options.timeout = Duration::Seconds(kTimeoutSecondsMax);
   }
+  if (options.large_write && !flags_.timeout_s.has_value()) {
+    client_options.retry_for = client_options.settle_for = client_options.timeout;
+    client_options.timeout = Duration::Seconds(kWriteTimeoutSecondsDefault);
+  }
+  std::vector<std::string>& addresses = client_options.addresses;
+  absl::c_rotate(addresses,
+                 addresses.begin() + static_cast<ptrdiff_t>(options.number % addresses.size()));
   if (!options.only_node.empty()) {
     client_options.addresses = {options.only_node};
     client_options.retry_for = Duration::Nanoseconds(1);
@@ -140,6 +148,7 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
                                 " s (--timeout): ", last.message()),
                    console_);
       };
+  if (options.number != 0) client_options.on_long_wait = nullptr;
   std::unique_ptr<client::Transport> transport = make_transport_(*std::move(tls));
   if (options.read_at != 0) {
     transport = std::make_unique<ReadAtTransport>(std::move(transport), options.read_at);

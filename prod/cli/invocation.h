@@ -40,6 +40,12 @@ struct ConnectOptions {
   std::string only_node = {};
   // If set, queries run at this timestamp of a live migration (MigrationRouting.read_at).
   uint64_t read_at = 0;
+  // Unless --timeout is given, each call may take 10 minutes, which is the longest that a server
+  // allows a statement. A call that fails, or whose outcome is unknown, is retried for 30 seconds.
+  bool large_write = false;
+  // The number of a client among several of one command. It selects the address to begin with, and
+  // only client 0 reports that it is still waiting.
+  size_t number = 0;
 };
 
 class Invocation {

@@ -108,7 +108,7 @@ ExitCode Run(Invocation& call, const Statement& statement) {
   const Console& console = call.console();
   absl::StatusOr<v1::MapValue> parameters = ParseParameters(statement.parameters);
   if (!parameters.ok()) return Fail(kUsage, parameters.status().message(), console);
-  client::Client* const client = call.Connect();
+  client::Client* const client = call.Connect({.large_write = !statement.read_only});
   if (client == nullptr) return kUsage;
   std::string advice;
   std::optional<InterruptNotice> notice;
