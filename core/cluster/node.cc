@@ -14,6 +14,7 @@
 #include "core/cluster/admin.h"
 #include "core/cluster/admission.h"
 #include "core/cluster/bootstrap.h"
+#include "core/cluster/drain.h"
 #include "core/cluster/first_state.h"
 #include "core/cluster/fitness.h"
 #include "core/cluster/gateway.h"
@@ -38,7 +39,6 @@ namespace {
 
 // A deadline that is past, and stays so for another reason, doesn't spin.
 constexpr Duration kTickMin = Duration::Milliseconds(5);
-constexpr Duration kDrainPoll = Duration::Milliseconds(50);
 
 }  // namespace
 
@@ -54,14 +54,14 @@ class Node::Impl final : public PeerHandler,
 
   absl::Status Start();
   void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog);
-  void Drain(Duration limit, absl::AnyInvocable<void()> done);
+  Drainer& drainer() { return drainer_; }
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
   void VisitGroups(bool stepped_alone, absl::FunctionRef<void(const GroupView&)> visit);
 
   // PeerHandler and AdminHost
-  bool declines_leadership() const override { return draining_ || !fitness_.fit(); }
+  bool declines_leadership() const override { return drainer_.started() || !fitness_.fit(); }
   // PeerHandler
   void OnDeclines(NodeId from) override { membership_.NoteDeclines(from); }
   uint32_t newest_version() const override { return options_.newest_version; }
@@ -89,7 +89,7 @@ class Node::Impl final : public PeerHandler,
   const shard::ShardMap& Map() const override;
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
   // AdminHost
-  bool draining() const override { return draining_; }
+  bool draining() const override { return drainer_.started(); }
   const v1::MetaStateView& Meta() const override;
   const GroupHost* Group(ShardId group) const override;
   const storage::AdjacencyCache& Adjacency() const override { return adjacency_; }
@@ -117,7 +117,7 @@ class Node::Impl final : public PeerHandler,
   void Tick();
   void SlowTick();
   void TickLeaders();
-  void PollDrained();
+  bool HandOver();
   void Flush(env::KvEngine::Done done);
 
   const NodeOptions options_;
@@ -146,9 +146,7 @@ class Node::Impl final : public PeerHandler,
   Instant next_beat_;
   bool member_ = false;
   bool flushing_ = false;
-  bool draining_ = false;
-  Instant drain_deadline_;
-  absl::AnyInvocable<void()> drained_;
+  Drainer drainer_{env_, [this] { return HandOver(); }};
 };
 
 Node::Impl::Impl(NodeOptions options, env::Env& env)
@@ -323,7 +321,7 @@ void Node::Impl::SlowTick() {
     GroupHost& group = *replica.group;
     group.Compact(GRAPHDB_BUGGIFY("cluster.early_compaction") ? 0 : options_.log_entries_kept);
     const bool led = group.is_leader() && meta_host_ != nullptr;
-    if (led && !draining_) membership_.Advance(group, meta_host_->view(), fitness_.fit());
+    if (led && !drainer_.started()) membership_.Advance(group, meta_host_->view(), fitness_.fit());
     const uint64_t unflushed = group.applied().index.value() - group.engine_durable().value();
     wants_flush |= unflushed > options_.log_entries_kept * 2;
   }
@@ -499,8 +497,8 @@ void Node::Impl::VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) con
 // ---- clients ---------------------------------------------------------------
 
 bool Node::Impl::ready() const {
-  return member_ && !draining_ && HasMajorityOfPeers() && LeaderOf(kMetaGroup) != kNoNode &&
-         !Map().empty();
+  return member_ && !drainer_.started() && HasMajorityOfPeers() &&
+         LeaderOf(kMetaGroup) != kNoNode && !Map().empty();
 }
 
 v1::ClientResponse Node::Impl::Forming() const {
@@ -525,7 +523,7 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
     admin_.Run(std::move(request), std::move(reply), std::move(backlog));
     return;
   }
-  if (draining_) {
+  if (drainer_.started()) {
     reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                         absl::StrCat(identity_.node, " is shutting down; try another node")));
     return;
@@ -534,26 +532,13 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
   clients_.Run(std::move(request), std::move(reply));
 }
 
-void Node::Impl::Drain(Duration limit, absl::AnyInvocable<void()> done) {
-  draining_ = true;
-  drained_ = std::move(done);
-  drain_deadline_ = env_.clock.Monotonic() + limit;
-  env_.log.Log(env::LogLevel::kInfo, "cluster", "draining");
-  PollDrained();
-}
-
-void Node::Impl::PollDrained() {
+bool Node::Impl::HandOver() {
   bool leads = false;
   for (auto& [id, replica] : replicas_) {
     GroupHost& group = *replica.group;
     if (group.is_leader()) leads |= membership_.HandAway(group, Meta());
   }
-  const bool late = env_.clock.Monotonic() >= drain_deadline_;
-  if (late || (!leads && gateway_.running() == 0)) {
-    drained_();
-    return;
-  }
-  env_.scheduler.After(kDrainPoll, "node.drain", [this] { PollDrained(); });
+  return !leads && gateway_.running() == 0;
 }
 
 void Node::Impl::HandLeadership(ShardId group, NodeId to) {
@@ -575,7 +560,7 @@ void Node::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog)
 }
 
 void Node::Drain(Duration limit, absl::AnyInvocable<void()> done) {
-  impl_->Drain(limit, std::move(done));
+  impl_->drainer().Start(limit, std::move(done));
 }
 
 void Node::HandLeadership(ShardId group, NodeId to) { impl_->HandLeadership(group, to); }

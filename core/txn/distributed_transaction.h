@@ -57,6 +57,12 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<bool> DeleteNode(ElementId id) override;
   AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) override;
 
+  // The commit copies the buffer and the read set, so they count twice.
+  size_t MemoryBytes() const override {
+    constexpr size_t kEntryBytes = 128;
+    return 2 * (write_bytes_ +
+                (writes_.size() + read_keys_.size() + read_ranges_.size()) * kEntryBytes);
+  }
   bool has_writes() const override { return !writes_.empty(); }
   AsyncOr<CommitOutcome> Commit() override;
   Timestamp start_ts() const override { return Timestamp(identity_.start_ts()); }
