@@ -108,9 +108,7 @@ struct ShardStateView {
   Timestamp serves_from;  // as in LiveShard
   Timestamp serves_to;
   Timestamp highest_copied;
-  // From cluster version 3: how many transactions are prepared, and those that have pieces.
-  std::optional<uint32_t> prepared;
-  std::vector<Timestamp> in_pieces;
+  std::optional<v1::PreparedSummary> prepared;  // from cluster version 3
 };
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine);
 
