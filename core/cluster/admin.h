@@ -50,6 +50,7 @@ class Admin {
   std::map<Timestamp, Instant> awaited_;  // when that was said last
   // The running scans, by their encoded request, with the repeated requests that wait for them.
   std::map<std::string, std::vector<Completion<admin::NodeAnswer>>> scans_;
+  bool advancing_schema_ = false;
   bool ending_import_ = false;
 };
 

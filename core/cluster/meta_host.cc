@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/cluster/schema/definitions.h"
 
 namespace graphdb::cluster {
 
@@ -74,6 +75,7 @@ void MetaHost::ProposeFounding() {
     found->mutable_copy()->set_source(founding.source_cluster);
     found->mutable_copy()->set_through(founding.source_through.value());
   }
+  if (!founding.indexes.empty()) *found->mutable_indexes() = schema::ToProto(founding.indexes);
   v1::MetaMember* member = found->add_members();
   member->set_node(options_.self.value());
   member->set_store_id(identity_.store.value());
@@ -132,6 +134,8 @@ void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
   replies_.Erase(effect.id);
   if (effect.response.has_timestamps()) {
     effect.response.mutable_timestamps()->set_id_floor(view_.id_floor());
+    effect.response.mutable_timestamps()->set_schema_revision(view_.schema().revision());
+    effect.response.mutable_timestamps()->set_cluster_version(view_.cluster_version());
   }
   reply(std::move(effect.response));
 }

@@ -87,6 +87,7 @@ class Node::Impl final : public PeerHandler,
   void ServeLocally(ShardId group, std::string body,
                     absl::AnyInvocable<void(RpcResponse)> reply) override;
   const shard::ShardMap& Map() const override;
+  const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
   // AdminHost
   bool draining() const override { return drainer_.started(); }
@@ -336,7 +337,7 @@ void Node::Impl::TickLeaders() {
     admin_.TickAsMetaLeader();
   }
   for (auto& [group, replica] : replicas_) {
-    if (replica.shard != nullptr) replica.shard->Tick(upgrade_.OfShards(Meta()));
+    if (replica.shard != nullptr) replica.shard->Tick(upgrade_.OfShards(Meta()), Meta().schema());
   }
 }
 

@@ -198,7 +198,11 @@ Task<bool> Router::FetchTimestamps() {
     request.mutable_get_timestamps()->set_count(total);
     const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
     uint64_t next = response.ok() ? response->timestamps().first() : 0;
-    if (response.ok()) id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
+    if (response.ok()) {
+      id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
+      cluster_version_ = std::max(cluster_version_, response->timestamps().cluster_version());
+      schema_revision_ = std::max(schema_revision_, response->timestamps().schema_revision());
+    }
     for (Waiter& waiter : batch) {
       if (!response.ok()) {
         waiter.completion.Resolve(response.status());
@@ -211,6 +215,32 @@ Task<bool> Router::FetchTimestamps() {
   }
   fetching_ = false;
   co_return true;
+}
+
+uint32_t Router::ClusterVersion() const {
+  const v1::MetaStateView* const meta = host_.KnownMeta();
+  return shard::VersionOf(std::max(cluster_version_, meta ? meta->cluster_version() : 0));
+}
+
+Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
+  const auto take = [this](const v1::Schema& schema) {
+    if (schema.revision() > schema_->revision())
+      schema_ = std::make_shared<const v1::Schema>(schema);
+  };
+  if (const v1::MetaStateView* const meta = host_.KnownMeta()) take(meta->schema());
+  if (schema_->revision() < schema_revision_) {
+    v1::MetaRequest request;
+    request.mutable_get_state();
+    const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
+    if (!response.ok()) co_return response.status();
+    take(response->state().schema());
+  }
+  co_return schema_;
+}
+
+absl::StatusOr<std::string> Router::RunProgram(absl::string_view program,
+                                               std::vector<graph::Node> nodes) {
+  return ShardClient::RunProgram(program, std::move(nodes));
 }
 
 Task<absl::StatusOr<txn::IdBlock>> Router::AllocateIds(uint32_t count) {

@@ -42,6 +42,8 @@ class RouterHost {
   virtual void ServeLocally(ShardId group, std::string body,
                             absl::AnyInvocable<void(RpcResponse)> reply) = 0;
   virtual const shard::ShardMap& Map() const = 0;
+  // As this node's replica of the meta group has it, which may lag. Null if there is none.
+  virtual const v1::MetaStateView* KnownMeta() const { return nullptr; }
   // Whether something came from that node just now.
   virtual bool Hears(NodeId node) const = 0;
 };
@@ -62,6 +64,10 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
   uint64_t IdFloor() const override { return id_floor_; }
+  uint32_t ClusterVersion() const override;
+  Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override;
+  absl::StatusOr<std::string> RunProgram(absl::string_view program,
+                                         std::vector<graph::Node> nodes) override;
   Task<bool> Sleep(Duration duration) override;
   Instant Now() const override { return env_.clock.Monotonic(); }
   const shard::ShardMap& map() const override { return host_.Map(); }
@@ -104,7 +110,11 @@ class Router final : public txn::ShardClient {
   Detours detours_;
   std::vector<Waiter> waiting_;
   bool fetching_ = false;
+  // The highest that came with a timestamp.
   uint64_t id_floor_ = 0;
+  uint32_t cluster_version_ = 0;
+  uint64_t schema_revision_ = 0;
+  std::shared_ptr<const v1::Schema> schema_ = std::make_shared<const v1::Schema>();
 };
 
 }  // namespace graphdb::cluster

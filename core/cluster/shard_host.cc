@@ -77,8 +77,49 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
   Step(txn::shard_event::Request{id, std::move(request)});
 }
 
-void ShardHost::Tick(uint32_t cluster_version) {
+Completion<bool> ShardHost::Control(v1::ShardControl control) {
+  v1::ShardRequest request;
+  request.set_epoch(leader_.state().epoch.value());
+  *request.mutable_control() = std::move(control);
+  Completion<bool> applied;
+  Serve(std::move(request), [applied](const v1::ShardResponse& response) mutable {
+    applied.Resolve(response.has_control());
+  });
+  return applied;
+}
+
+void ShardHost::Build() {
+  if (building_ || !leader_.leading() || !leader_.state().needs_build_step) return;
+  building_ = true;
+  Spawn(RunBuildSteps(), [this](bool) { building_ = false; });
+}
+
+// One step is in the log at a time, so the entries of clients come in between.
+Task<bool> ShardHost::RunBuildSteps() {
+  for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
+    v1::ShardControl control;
+    control.mutable_build_step()->set_entries_max(options_.tuning.build_step_entries);
+    if (!leader_.state().journal_begun) {
+      const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
+      if (!now.ok()) break;
+      control.mutable_build_step()->set_timestamp(now->value());
+    }
+    applied = co_await Control(std::move(control));
+  }
+  co_return true;
+}
+
+void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
   if (leader_.leading()) Step(txn::shard_event::ClusterVersion{cluster_version});
+  if (leader_.leading() && leader_.state().cluster_version >= shard::kIndexClusterVersion &&
+      leader_.state().schema_revision < schema.revision() && !following_schema_) {
+    following_schema_ = true;
+    v1::ShardRequest request;
+    request.set_epoch(leader_.state().epoch.value());
+    *request.mutable_control()->mutable_schema() = schema;
+    Serve(std::move(request), [this](const v1::ShardResponse&) { following_schema_ = false; });
+  }
+  Build();
   const std::optional<uint64_t> reading =
       hold_clock_.Tick(leader_.leading() ? &leader_.state() : nullptr, env_.clock.Monotonic());
   if (!reading.has_value() || advancing_hold_clock_) return;
@@ -175,7 +216,9 @@ void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 }
 
 void ShardHost::Applied(const raft::Entry& entry) {
+  const bool state_changed = result_.state_changed;
   Step(txn::shard_event::Applied{entry.index, std::move(result_)});
+  if (state_changed) Build();
 }
 
 void ShardHost::BecameLeader(Term term) { Step(txn::shard_event::BecameLeader{term}); }

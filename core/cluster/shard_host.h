@@ -50,15 +50,20 @@ class ShardHost final : public StateMachine {
   std::vector<storage::KeyRange> OwnedRanges() const override;
   absl::Status Restored() override;
 
-  // Called periodically. A leader follows the meta group's cluster version and advances the
-  // shard's hold clock.
-  void Tick(uint32_t cluster_version);
+  // Called periodically. A leader follows the meta group's cluster version and schema, and advances
+  // the shard's hold clock.
+  void Tick(uint32_t cluster_version, const v1::Schema& schema);
 
   const txn::ShardLeader& leader() const { return leader_; }
   // Requests that wait for their answer.
   size_t unanswered() const { return replies_.size(); }
 
  private:
+  // Starts to build the shard's indexes and counts, unless that is under way or not needed.
+  void Build();
+  Task<bool> RunBuildSteps();
+  // Proposes `control` here. Resolves to whether it was applied.
+  Completion<bool> Control(v1::ShardControl control);
   void Step(txn::ShardEvent event);
   void Carry(txn::shard_effect::Reply&& effect);
   void Carry(txn::shard_effect::ReplyFromWorker&& effect);
@@ -77,6 +82,8 @@ class ShardHost final : public StateMachine {
   txn::ShardLeader leader_;
   HoldClock hold_clock_;
   bool advancing_hold_clock_ = false;
+  bool following_schema_ = false;
+  bool building_ = false;
   shard::ApplyResult result_;  // of the entry that is being applied
 
   Inbox<txn::ShardEvent> inbox_;

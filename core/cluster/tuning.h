@@ -28,7 +28,8 @@ struct Tuning {
   size_t read_ranges_per_request = 500;
   size_t adjacency_list_edges_max = 4096;  // longer ones are not cached
   uint32_t count_step_entries = 2'000;     // of a replica, between two pauses of a count
-  uint32_t inline_read_steps = 256;  // of the engine; a read that needs more moves to a worker
+  uint32_t inline_read_steps = 256;   // of the engine; a read that needs more moves to a worker
+  uint32_t build_step_entries = 500;  // of one log entry that builds an index
   // Statements.
   size_t result_backlog_bytes = 1u << 20;     // sent and not yet read, before a statement waits
   uint64_t inline_expression_work = 100'000;  // of one batch, before it moves to a worker

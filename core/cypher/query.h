@@ -34,6 +34,7 @@
 #include "core/cypher/datum.h"
 #include "core/cypher/error.h"
 #include "core/cypher/limits.h"
+#include "core/cypher/system_commands.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
 #include "core/txn/graph_transaction.h"
@@ -53,6 +54,10 @@ struct Counters {
   uint64_t properties_set = 0;
   uint64_t labels_added = 0;
   uint64_t labels_removed = 0;
+  uint64_t indexes_added = 0;
+  uint64_t indexes_removed = 0;
+  uint64_t constraints_added = 0;
+  uint64_t constraints_removed = 0;
 };
 
 class Plan {
@@ -81,6 +86,7 @@ class Plan {
 struct PrepareOptions {
   Limits limits;
   const ProcedureRegistry* procedures = nullptr;  // outlives the plan
+  const graph::Catalog* catalog = nullptr;        // null: no indexes and no statistics
 };
 
 absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
@@ -118,6 +124,9 @@ struct ExecuteOptions {
   // may take before `yield` has to be called.
   std::function<uint64_t()> work_allowance;
   Random* random = nullptr;  // of rand(); unset: rand() is refused
+  // Where one is null, the statements that need it are refused.
+  SchemaCommands* schema = nullptr;
+  TransactionCommands* transactions = nullptr;
 };
 
 struct QuerySummary {

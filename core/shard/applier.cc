@@ -6,6 +6,9 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/index/derive.h"
+#include "core/shard/index/filter_intents.h"
+#include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
 #include "core/shard/retry_records.h"
 #include "core/storage/mvcc.h"
@@ -55,7 +58,21 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
   }
   CountInTestFormat();
   GRAPHDB_RETURN_IF_ERROR(RunBody(command));
-  return LogChanges();
+  GRAPHDB_RETURN_IF_ERROR(LogChanges());
+  return UpdateIndexes(command.body_case());
+}
+
+absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
+  using Body = v1::ShardCommand;
+  GRAPHDB_RETURN_IF_ERROR(DropFilterIntents(reader_, shard_, result_->resolved, batch_));
+  if (!state_.has_indexes()) return absl::OkStatus();
+  Origin origin = Origin::kClient;
+  if (kind == Body::kControl || kind == Body::kImport) origin = Origin::kCopy;
+  if (kind == Body::kCollect) origin = Origin::kCollector;
+  GRAPHDB_ASSIGN_OR_RETURN(const bool changed,
+                           Derive(reader_, shard_, origin, state_.mutable_indexes(), batch_));
+  if (changed) PutState();
+  return absl::OkStatus();
 }
 
 absl::Status Applier::RunBody(const v1::ShardCommand& command) {
@@ -163,6 +180,22 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
   return true;
 }
 
+absl::StatusOr<std::optional<std::string>> Applier::NewerInRangesOrSchema(
+    Timestamp start_ts, const v1::TxnPart& part, const Touched& touched) const {
+  if (part.schema_revision() < state_.indexes().enforced_since() && !part.writes().empty() &&
+      !GRAPHDB_MUTANT("rule-X5.schema-revision")) {
+    return "a constraint has been created since the transaction began";
+  }
+  const ChangeFinder changes(reader_, shard_, state_, start_ts, pages_.range_entries);
+  if (!GRAPHDB_MUTANT("rule-T1.validate-ranges")) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InRanges(touched.ranges));
+    if (changed) return "range changed since read";
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InFilters(part.read_filters()));
+  if (changed) return "the result of a search has changed";
+  return std::nullopt;
+}
+
 absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
                                        const Touched& touched) {
   if (RefusesWrites(start_ts)) return false;
@@ -172,8 +205,14 @@ absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& pa
     Refuse(v1::VERDICT_CONFLICT, *std::move(newer));
     return false;
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const std::set<Timestamp> foreign,
+  GRAPHDB_ASSIGN_OR_RETURN(newer, NewerInRangesOrSchema(start_ts, part, touched));
+  if (newer.has_value()) {
+    Refuse(v1::VERDICT_CONFLICT, *std::move(newer));
+    return false;
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> foreign,
                            ConflictingIntents(reader_, slots_, start_ts, touched));
+  GRAPHDB_RETURN_IF_ERROR(AddFilterConflicts(reader_, shard_, slots_, start_ts, part, &foreign));
   if (!foreign.empty()) {
     GRAPHDB_COVER("shard.intent_conflict");
     Refuse(v1::VERDICT_CONFLICT,
@@ -263,6 +302,8 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
     return absl::OkStatus();
   }
   PutIntents(prepare, touched);
+  GRAPHDB_RETURN_IF_ERROR(
+      PutFilterIntent(reader_, shard_, start_ts, prepare.part().read_filters(), batch_));
   if (prepare.home()) {
     v1::TxnRecord record;
     *record.mutable_participant_slots() = prepare.participant_slots();

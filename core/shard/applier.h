@@ -57,6 +57,12 @@ class Applier {
   // Rules T1 and T8; false: the verdict is set.
   absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part,
                                 const Touched& touched);
+  // Rules T1, X3 and X5: why a range, a search or the schema is no longer what it was.
+  absl::StatusOr<std::optional<std::string>> NewerInRangesOrSchema(Timestamp start_ts,
+                                                                   const v1::TxnPart& part,
+                                                                   const Touched& touched) const;
+  // Runs after everything else that the entry does.
+  absl::Status UpdateIndexes(v1::ShardCommand::BodyCase kind);
   void Refuse(v1::Verdict verdict, std::string message);
 
   void PutWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);

@@ -10,6 +10,7 @@
 #include "core/shard/change_log.h"
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
+#include "core/shard/index/build.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
 #include "core/storage/element_keys.h"
@@ -49,6 +50,15 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return live.ExtendDigest(control.digest_step());
     case v1::ShardControl::kUndoCopy:
       return live.Undo(control.undo_copy(), &result_->undo_after);
+    case v1::ShardControl::kSchema:
+      if (!state_.has_indexes()) return false;
+      FollowSchema(shard_, control.schema(), state_.mutable_indexes(), batch_);
+      return true;
+    case v1::ShardControl::kBuildStep:
+      if (!state_.has_indexes()) return false;
+      GRAPHDB_RETURN_IF_ERROR(
+          ApplyBuildStep(reader_, shard_, slots_, control.build_step(), &state_, batch_));
+      return true;
     case v1::ShardControl::kListRetries:
       result_->list_retries = control.list_retries();
       return true;

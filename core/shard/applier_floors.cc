@@ -8,6 +8,8 @@
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
 #include "core/shard/import_target.h"
+#include "core/shard/index/build.h"
+#include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
 #include "core/storage/collect.h"
 
@@ -21,7 +23,11 @@ void Applier::PutState() {
 absl::Status Applier::SetVersion(uint32_t version) {
   if (version <= state_.cluster_version()) return absl::OkStatus();
   GRAPHDB_COVER("shard.cluster_version_switched");
-  if (version == kMigrationClusterVersion) {
+  const auto reaches = [&](uint32_t step) {
+    return VersionOf(state_.cluster_version()) < step && step <= version;
+  };
+  if (reaches(kIndexClusterVersion)) AddLabelIndex(state_.mutable_indexes());
+  if (reaches(kMigrationClusterVersion)) {
     GRAPHDB_RETURN_IF_ERROR(NoteEarlierWrites());
     // Restored deltas leave old versions and tombstones that no entry of this log has written.
     // One pass of the collector finds out when they can be removed.
@@ -101,6 +107,11 @@ absl::Status Applier::RaiseFloors(const v1::RaiseFloors& floors) {
   if (held != 0 && !GRAPHDB_MUTANT("rule-C3.keeps-versions")) read = std::min(read, held);
   read = std::min(read, ReadFloorLimit(state_));
   state_.set_read_floor(std::max(state_.read_floor(), read));
+  if (state_.has_indexes()) {
+    GRAPHDB_ASSIGN_OR_RETURN(result_->more_to_drop,
+                             TrimJournal(reader_, shard_, Timestamp(state_.start_ts_floor()),
+                                         pages_.records_dropped, state_.mutable_indexes(), batch_));
+  }
   PutState();
   GRAPHDB_RETURN_IF_ERROR(DropFinishedRecords());
   return DropRequests();

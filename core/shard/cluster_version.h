@@ -21,8 +21,10 @@ namespace graphdb::shard {
 inline constexpr uint32_t kFirstClusterVersion = 1;
 // Adds the change log, holds, the write fence and imports.
 inline constexpr uint32_t kMigrationClusterVersion = 2;
+// Adds indexes, constraints, maintained counts and transactions that span several log entries.
+inline constexpr uint32_t kIndexClusterVersion = 3;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kMigrationClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = kIndexClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

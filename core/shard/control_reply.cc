@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/hold_table.h"
+#include "core/shard/index/build.h"
 #include "core/shard/records.h"
 
 namespace graphdb::shard {
@@ -24,6 +25,7 @@ absl::StatusOr<v1::ShardControlReply> ReadControlReply(ShardId shard, const env:
   *reply.mutable_import() = state->import();
   reply.set_written(state->written());
   if (state->has_live()) *reply.mutable_live() = state->live();
+  GRAPHDB_RETURN_IF_ERROR(ReportSchema(reader, shard, *state, &reply));
 
   // A prepared transaction takes its commit timestamp after the prepare was applied, so that
   // timestamp is above the closed timestamp of that moment, but perhaps not above the present one.

@@ -73,11 +73,13 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
     }
     case Body::kPutCopy:
     case Body::kPutLive:
+    case Body::kPutSchema:
     case Body::kRaiseAllocators: {
-      // The sender has seen a shard at cluster version 2, so every member knows these commands.
+      // The sender has seen the cluster version that a command needs, so every member knows it.
       v1::MetaCommand command;
       if (request.has_put_copy()) *command.mutable_put_copy() = request.put_copy();
       if (request.has_put_live()) *command.mutable_put_live() = request.put_live();
+      if (request.has_put_schema()) *command.mutable_put_schema() = request.put_schema();
       if (request.has_raise_allocators()) {
         *command.mutable_raise_allocators() = request.raise_allocators();
       }

@@ -40,6 +40,15 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   state->set_cluster_key(found.cluster_key());
   state->set_cluster_version(1);
   if (found.has_copy()) *state->mutable_copy() = found.copy();
+  for (const v1::IndexDefinition& definition : found.indexes().indexes()) {
+    v1::Schema* const schema = state->mutable_schema();
+    schema->set_revision(1);
+    if (definition.unique()) schema->set_enforced_since(1);
+    v1::SchemaIndex* const index = schema->add_indexes();
+    *index->mutable_definition() = definition;
+    index->set_phase(v1::INDEX_REBUILDING);
+    index->set_created(1);
+  }
 }
 
 void ApplyMember(const v1::MetaMember& member, v1::MetaStateView* state) {
@@ -122,6 +131,11 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
       return absl::OkStatus();
     case Body::kPutLive:
       ApplyPutLive(command.put_live(), state);
+      return absl::OkStatus();
+    case Body::kPutSchema:
+      if (command.put_schema().schema().revision() == state->schema().revision() + 1) {
+        *state->mutable_schema() = command.put_schema().schema();
+      }
       return absl::OkStatus();
     case Body::BODY_NOT_SET:
       break;

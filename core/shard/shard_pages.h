@@ -12,6 +12,7 @@ namespace graphdb::shard {
 struct ShardPages {
   uint32_t edge_entries = 1'000;     // of a look for relationships that are left
   uint32_t records_dropped = 2'000;  // by one RaiseFloors; the next one goes on
+  uint32_t range_entries = 32;       // of a range that validation reads before it asks the journal
 
   friend bool operator==(const ShardPages&, const ShardPages&) = default;
 };

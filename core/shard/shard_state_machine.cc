@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
+#include "core/shard/index/build.h"
 
 namespace graphdb::shard {
 
@@ -55,6 +56,9 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.serves_from = Timestamp(record->live().serves_from());
   view.serves_to = Timestamp(record->live().serves_to());
   view.highest_copied = Timestamp(record->live().highest());
+  view.schema_revision = record->indexes().schema_revision();
+  view.needs_build_step = NeedsBuildStep(*record);
+  view.journal_begun = record->indexes().journal_from() != 0;
   return view;
 }
 

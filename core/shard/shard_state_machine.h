@@ -108,6 +108,9 @@ struct ShardStateView {
   Timestamp serves_from;  // as in LiveShard
   Timestamp serves_to;
   Timestamp highest_copied;
+  uint64_t schema_revision = 0;
+  bool needs_build_step = false;
+  bool journal_begun = false;
   std::optional<v1::PreparedSummary> prepared;  // from cluster version 3
 };
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/node_filter.h"
 #include "core/shard/records.h"
 #include "core/storage/mvcc.h"
 
@@ -196,6 +197,9 @@ absl::StatusOr<Touched> Touch(const v1::TxnPart& part) {
     GRAPHDB_ASSIGN_OR_RETURN(KeyRange checked, CheckRange(range));
     touched.ranges.push_back(std::move(checked));
   }
+  for (const v1::NodeFilter& filter : part.read_filters()) {
+    GRAPHDB_RETURN_IF_ERROR(CheckFilter(filter));
+  }
   for (const v1::TxnWrite& write : part.writes()) {
     const absl::StatusOr<LogicalKey> key = storage::ParseLogicalKey(write.key());
     if (!key.ok()) return CheckKey(write.key());
@@ -247,14 +251,6 @@ absl::StatusOr<std::optional<std::string>> NewerVersion(const env::KvReader& rea
       GRAPHDB_ASSIGN_OR_RETURN(const bool found, newer(key));
       if (found)
         return std::optional<std::string>("changed since read: " + storage::DescribeKey(key));
-    }
-  }
-  if (!GRAPHDB_MUTANT("rule-T1.validate-ranges")) {
-    for (const KeyRange& range : touched.ranges) {
-      GRAPHDB_ASSIGN_OR_RETURN(const bool found, storage::AnyVersionAfter(reader, range, start_ts));
-      if (found)
-        return std::optional<std::string>("range changed since read: " +
-                                          storage::DescribeKey(range.begin));
     }
   }
   if (!GRAPHDB_MUTANT("rule-T1.validate-writes")) {

@@ -43,7 +43,7 @@ bool Owns(const storage::SlotSet& slots, const Touched& touched);
 bool OwnsKey(const storage::SlotSet& slots, absl::string_view logical_key);
 bool OwnsRange(const storage::SlotSet& slots, const storage::KeyRange& range);
 
-// Is there a version newer than `start_ts` on anything touched? What, for people.
+// Is there a version newer than `start_ts` on a key that is touched? What, for people.
 absl::StatusOr<std::optional<std::string>> NewerVersion(const env::KvReader& reader,
                                                         Timestamp start_ts, const Touched& touched);
 

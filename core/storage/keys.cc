@@ -21,10 +21,11 @@ constexpr size_t kSlotBytes = 2;
 constexpr Tag kLogicalTags[] = {Tag::kEdge, Tag::kNode, Tag::kRelationship};
 constexpr Tag kWrappedTags[] = {Tag::kReadIntent, Tag::kWriteIntent};
 constexpr Tag kSlotTags[] = {Tag::kDedupe, Tag::kRangeIntent, Tag::kTxnRecord, Tag::kSlotMeta};
-constexpr Tag kShardTags[] = {Tag::kChangeLog, Tag::kShardMeta};
+constexpr Tag kShardTags[] = {Tag::kChangeLog, Tag::kFilterIntent, Tag::kPropertyIndex,
+                              Tag::kJournal,   Tag::kCount,        Tag::kLabelIndex,
+                              Tag::kShardMeta};
 // Without keys of their own yet; laid out as slot-keyed, so they are owned and moved.
-constexpr Tag kReservedTags[] = {Tag::kDegree, Tag::kPropertyIndex, Tag::kLabelIndex,
-                                 Tag::kUniqueIndex};
+constexpr Tag kReservedTags[] = {Tag::kDegree, Tag::kUniqueIndex};
 
 template <size_t kCount>
 bool IsOneOf(Tag tag, const Tag (&tags)[kCount]) {

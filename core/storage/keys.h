@@ -41,9 +41,12 @@ enum class Tag : char {
   kChangeLog = 'C',      // shard-keyed
   kDedupe = 'D',         // slot-keyed: (session, sequence) -> result (rule T7)
   kEdge = 'E',           // logical
+  kFilterIntent = 'F',   // shard-keyed
   kDegree = 'G',         // reserved
-  kPropertyIndex = 'I',  // reserved
-  kLabelIndex = 'L',     // reserved
+  kPropertyIndex = 'I',  // shard-keyed
+  kJournal = 'J',        // shard-keyed: recent commits by timestamp
+  kCount = 'K',          // shard-keyed
+  kLabelIndex = 'L',     // shard-keyed
   kShardMeta = 'M',      // shard-keyed
   kNode = 'N',           // logical
   kReadIntent = 'P',     // wrapped

@@ -9,7 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
-#include "core/txn/moved.h"
+#include "core/txn/read_status.h"
 
 namespace graphdb::txn {
 namespace {
@@ -22,27 +22,6 @@ constexpr size_t kTinyCacheBytes = 200;  // room for one small node
 absl::Status Limit(absl::string_view name, size_t limit) {
   return absl::ResourceExhaustedError(
       absl::StrCat("limit ", name, " (", limit, ") is exceeded; use smaller transactions"));
-}
-
-// The answer to a read, or why there is none.
-absl::Status ReadStatus(const absl::StatusOr<v1::ShardResponse>& response) {
-  if (!response.ok()) return absl::UnavailableError(response.status().message());
-  switch (response->status()) {
-    case v1::SHARD_OK:
-      return absl::OkStatus();
-    case v1::SHARD_STALE_EPOCH:
-      return absl::AbortedError("the shard map has changed");
-    case v1::SHARD_TOO_OLD:
-      return absl::AbortedError(response->message());
-    case v1::SHARD_MOVED:
-      return MovedError();
-    case v1::SHARD_IMPORTING:
-      return absl::UnavailableError(response->message());
-    case v1::SHARD_INVALID:
-      return absl::InternalError(absl::StrCat("read refused: ", response->message()));
-    default:
-      return absl::UnavailableError(absl::StrCat("no leader in time: ", response->message()));
-  }
 }
 
 Slot SlotOfRange(const KeyRange& range) { return storage::SlotOfKey(range.begin); }
@@ -98,6 +77,7 @@ absl::Status DistributedTransaction::Put(std::string key, std::optional<std::str
   buffered.create = buffered.create || create;
   buffered.value = std::move(value);
   buffered.number = ++last_write_;
+  NoteWriteForSearches(entry->first);
   if (GRAPHDB_MUTANT("rule-T8.write-limit")) return absl::OkStatus();
   if (writes_.size() > limits.write_keys_max) {
     return Limit("txn.write_keys_max", limits.write_keys_max);

@@ -36,6 +36,8 @@
 
 namespace graphdb::txn {
 
+class NodeSearcher;
+
 class DistributedTransaction final : public GraphTransaction {
  public:
   // `identity` is whole but for home_slot. One that is read_only commits nothing,
@@ -47,6 +49,10 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override;
   AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override;
+  AsyncOr<NodePage> FindNodes(NodeSearch search, std::optional<std::string> cursor) override;
+  AsyncOr<ReducedPage> ReduceNodes(NodeSearch search, std::string program,
+                                   std::optional<std::string> cursor) override;
+  AsyncOr<std::optional<uint64_t>> Count(CountSpec spec) override;
   AsyncOr<NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) override;
   AsyncOr<bool> Expand(ExpandSpec spec, RelationshipSink sink) override;
 
@@ -119,6 +125,17 @@ class DistributedTransaction final : public GraphTransaction {
   // Of one that its shards have refused as too old.
   absl::Status TooOld() const;
 
+  // distributed_transaction_search.cc
+  NodeSearcher& Searcher();
+  bool ShardsCanSearch();
+  void NoteWriteForSearches(absl::string_view key);
+  // Rule X5; kFailedPrecondition for a violation. Sets `schema_revision_`.
+  AsyncOr<bool> CheckConstraints();
+  AsyncOr<bool> CheckConstraint(v1::IndexDefinition constraint);
+  AsyncOr<bool> DropUnchanged(v1::IndexDefinition constraint, std::vector<graph::Node>* nodes);
+  // Every shard has to validate each of them.
+  std::vector<v1::NodeFilter> ReadFilters() const;
+
   absl::Status NoteRead(std::string key);
   absl::Status NoteRange(storage::KeyRange range);
   absl::Status Put(std::string key, std::optional<std::string> value, bool create);
@@ -135,6 +152,9 @@ class DistributedTransaction final : public GraphTransaction {
   std::set<std::string> read_keys_;
   std::map<std::string, std::string> read_ranges_;  // begin -> the farthest end
   ReadCache cache_;
+  std::shared_ptr<NodeSearcher> searcher_;  // null until the first search
+  std::optional<bool> shards_can_search_;
+  uint64_t schema_revision_ = 0;
   std::string result_;
   CommitDecision decision_;
   bool committed_ = false;

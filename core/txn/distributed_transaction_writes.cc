@@ -164,8 +164,15 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
     if (writes_.find(key) == writes_.end()) part_of(key).part.add_read_keys(key);
   }
   for (const auto& [begin, end] : read_ranges_) AddRange(begin, end, &part_of(begin).part);
+  for (const v1::NodeFilter& filter : ReadFilters()) {
+    for (const shard::ShardEntry& entry : map.shards()) {
+      const Slot first = entry.slots.front().first;
+      *part_of(storage::NodeRange({first, first}).begin).part.add_read_filters() = filter;
+    }
+  }
   std::vector<CommitPart> out;
   for (auto& [shard, part] : parts) {
+    part.part.set_schema_revision(schema_revision_);
     if (shard == map.ShardOf(home_slot)) *home = out.size();
     out.push_back(std::move(part));
   }
@@ -218,6 +225,8 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
     decision_.commit_ts = start_ts();
     co_return CommitOutcome{start_ts()};
   }
+  const absl::StatusOr<bool> allowed = co_await CheckConstraints();
+  if (!allowed.ok()) co_return allowed.status();
   size_t home = 0;
   std::vector<CommitPart> parts = Parts(&home);
   const absl::Status sized = CheckSizes(parts, result_.size(), manager_.limits().commit_bytes_max);

@@ -29,6 +29,7 @@
 #include "core/base/ids.h"
 #include "core/env/task.h"
 #include "core/graph/element.h"
+#include "core/graph/index_key.h"
 
 namespace graphdb::txn {
 
@@ -41,11 +42,35 @@ struct NodePage {
   std::optional<std::string> next;  // unset: the scan is complete
 };
 
+// The nodes that have a label and whose values of `properties` lie in one of `ranges`. The result
+// may hold further nodes if a value is long (core/graph/index_key.h), so the caller tests again. A
+// shard uses the index on exactly this label and these properties, or scans if it has none.
+struct NodeSearch {
+  std::string label;                      // empty: every node
+  std::vector<std::string> properties;    // a node that lacks one of them is never found
+  std::vector<graph::IndexRange> ranges;  // in any order; ignored without properties
+  // Ascending by the properties, as ORDER BY sorts. Fails with kAborted if the index is gone.
+  bool ordered = false;
+  size_t enough = SIZE_MAX;  // a hint for the size of a page
+};
+
+// What the shards' program made of their pages of a search.
+struct ReducedPage {
+  std::vector<std::string> outputs;
+  std::optional<std::string> next;  // unset: the search is complete
+};
+
+struct CountSpec {
+  bool relationships = false;
+  std::string name;  // a label or a type; empty: all
+};
+
 struct ExpandSpec {
   std::vector<ElementId> from;
   graph::Direction direction = graph::Direction::kBoth;
   std::vector<std::string> types;  // empty: every type
   size_t enough = SIZE_MAX;        // Expand reads no further once it has given as many
+  bool properties = true;          // false: they may be left out, which saves reads
 };
 
 // Takes one relationship of spec.from[i]; an error ends the call with it.
@@ -63,6 +88,14 @@ class GraphTransaction {
   virtual AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) = 0;
   virtual AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) = 0;
+  // `cursor` is unset at first. A page may be empty without being the last.
+  virtual AsyncOr<NodePage> FindNodes(NodeSearch search, std::optional<std::string> cursor) = 0;
+  // As FindNodes, but each shard runs `program` over its page (core/graph/node_program.h) and
+  // returns only the output. Requires !has_writes() and an unordered search.
+  virtual AsyncOr<ReducedPage> ReduceNodes(NodeSearch search, std::string program,
+                                           std::optional<std::string> cursor) = 0;
+  // Unset if the count is not available without a scan, as in a transaction that may write.
+  virtual AsyncOr<std::optional<uint64_t>> Count(CountSpec spec) = 0;
   // All nodes, or those with `label` (empty: all). `cursor` is unset at first.
   virtual AsyncOr<NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) = 0;
   // Gives `sink` the relationships of every element of `from`, properties

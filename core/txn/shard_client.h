@@ -15,12 +15,17 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
 #include "core/env/time.h"
+#include "core/graph/element.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/shard_map.h"
 #include "proto/shard.pb.h"
 
@@ -42,6 +47,16 @@ class ShardClient {
   // Ids that were allocated at or below this value must not be used: an import may have brought
   // the same ids. Current as of the last timestamp that was received.
   virtual uint64_t IdFloor() const { return 0; }
+  // The next two are current as of the last timestamp that was received.
+  virtual uint32_t ClusterVersion() const { return shard::kFirstClusterVersion; }
+  virtual Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() {
+    co_return std::make_shared<const v1::Schema>();
+  }
+  // Runs here what shards below cluster version 3 cannot (core/graph/node_program.h).
+  virtual absl::StatusOr<std::string> RunProgram(absl::string_view program,
+                                                 std::vector<graph::Node> nodes) {
+    return absl::UnimplementedError("this client cannot run programs");
+  }
   virtual Task<bool> Sleep(Duration duration) = 0;
   virtual Instant Now() const = 0;
   // The newest map this node knows of; not empty once the cluster is founded.

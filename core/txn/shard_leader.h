@@ -42,6 +42,7 @@
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
 #include "core/env/time.h"
+#include "core/graph/node_program.h"
 #include "core/shard/shard_map.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/adjacency_cache.h"
@@ -80,6 +81,7 @@ struct ShardLeaderOptions {
   uint32_t commit_ts_attempts_max = 16;  // timestamps taken for one commit
   uint32_t read_entries_max = 10'000;    // per range of a read
   size_t read_bytes_max = 4u << 20;      // per response; what is left is in `resume`
+  graph::RunNodeProgram run_program;
   // A read that takes more steps of the engine is served from a snapshot, by a ReplyFromWorker.
   uint32_t inline_read_steps = 256;
   std::function<std::unique_ptr<env::KvReader>()> take_snapshot;  // null: no read is

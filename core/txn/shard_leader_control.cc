@@ -14,6 +14,10 @@ void ShardLeader::Impl::StartControl(uint64_t id, const v1::ShardControl& contro
   if (state_.cluster_version < shard::kMigrationClusterVersion) {
     return Reply(id, v1::SHARD_OLD_VERSION);
   }
+  const bool of_indexes = control.has_schema() || control.has_build_step();
+  if (of_indexes && state_.cluster_version < shard::kIndexClusterVersion) {
+    return Reply(id, v1::SHARD_OLD_VERSION);
+  }
   // Commits that are proposed later take a higher timestamp instead of being refused at apply.
   if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
     RaiseFloor(Timestamp(control.close()));

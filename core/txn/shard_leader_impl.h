@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/shard/stored_read.h"
 #include "core/shard/validation.h"
 #include "core/storage/adjacency_cache.h"
 #include "core/txn/shard_leader.h"
@@ -49,13 +50,9 @@ class ShardLeader::Impl {
   static constexpr uint32_t kFloorPeriods = 8;       // between two RaiseFloors
   static constexpr uint32_t kBlockedPeriodsMax = 2;  // that a read waits for intents
 
-  struct Read {
-    std::vector<std::string> keys;
-    std::vector<storage::KeyRange> ranges;
-    std::vector<uint32_t> limits;  // of entries, for each range; 0: none
+  struct Read : shard::StoredRead {
     Timestamp ts;
-    bool plain_scan = false;       // as in ReadRequest
-    bool copied = false;           // likewise
+    bool copied = false;           // as in ReadRequest
     bool confirmed = false;        // its ReadIndex round is done
     LogIndex index;                // has to be applied
     uint64_t after_proposal = 0;   // the pipeline as it was has to be through

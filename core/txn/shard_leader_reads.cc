@@ -7,8 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/storage/mvcc.h"
-#include "core/storage/plain_scan.h"
+#include "core/shard/index/search.h"
 #include "core/txn/shard_leader_impl.h"
 
 namespace graphdb::txn {
@@ -45,6 +44,12 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
     read.limits.push_back(range.limit());
   }
   if (!owned) return Reply(id, v1::SHARD_STALE_EPOCH);
+  if (request.has_search()) {
+    const absl::Status sound = shard::CheckSearch(request.search());
+    if (!sound.ok()) return Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
+    read.search = request.search();
+  }
+  read.counts.assign(request.counts().begin(), request.counts().end());
   read.keys.assign(request.keys().begin(), request.keys().end());
   if (request.import_token() != 0) return ServeImportRead(id, read, request.import_token());
   if (read.copied) {
@@ -123,7 +128,7 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
     return;
   }
   absl::StatusOr<std::set<Timestamp>> blockers =
-      shard::IntentsBefore(engine_, read.ts, read.keys, read.ranges);
+      shard::BlockersOf(engine_, state_.slots, read, read.ts);
   if (blockers.ok() && !blockers->empty() && !GRAPHDB_MUTANT("rule-T2.reader-waits")) {
     GRAPHDB_COVER("txn.read_waits_for_intent");
     BlockRead(id, *std::move(blockers));
@@ -207,48 +212,14 @@ absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ServeRead(const Read& read) 
 }
 
 absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ReadStored(const Read& read, Timestamp ts) {
-  v1::ReadResponse out;
-  size_t bytes = 0;
-  // At least one key, or entry of a range, is always read: whoever asks gets on.
-  const bool in_short = GRAPHDB_BUGGIFY("txn.short_read");
-  for (const std::string& key : read.keys) {
-    if (bytes >= options_.read_bytes_max || (in_short && out.keys_read() > 0)) break;
-    GRAPHDB_ASSIGN_OR_RETURN(auto version, storage::ReadAt(engine_, key, ts));
-    out.set_keys_read(out.keys_read() + 1);
-    if (!version.has_value() || version->tombstone) continue;
-    bytes += key.size() + version->value.size();
-    v1::ReadEntry* entry = out.add_found();
-    entry->set_key(key);
-    entry->set_value(std::move(version->value));
-    entry->set_version(version->ts.value());
-  }
-  for (size_t i = 0; i < read.ranges.size(); ++i) {
-    v1::ReadRangeResult* result = out.add_ranges();
-    if (bytes >= options_.read_bytes_max) {
-      result->set_resume(read.ranges[i].begin);
-      continue;
-    }
-    const uint32_t limit = read.limits[i];
-    storage::ScanOptions scan;
-    scan.ts = ts;
-    scan.entries_max =
-        limit == 0 ? options_.read_entries_max : std::min(limit, options_.read_entries_max);
-    if (in_short) scan.entries_max = 1;
-    scan.bytes_max = options_.read_bytes_max - bytes;
-    GRAPHDB_ASSIGN_OR_RETURN(storage::ScanPage page,
-                             read.plain_scan
-                                 ? storage::ScanPlainly(engine_, read.ranges[i], scan)
-                                 : storage::ScanThrough(engine_, &cache_, read.ranges[i], scan));
-    for (storage::ScanEntry& from : page.entries) {
-      bytes += from.logical_key.size() + from.value.size();
-      v1::ReadEntry* entry = result->add_entries();
-      entry->set_key(std::move(from.logical_key));
-      entry->set_value(std::move(from.value));
-      entry->set_version(from.ts.value());
-    }
-    if (page.next.has_value()) result->set_resume(*page.next);
-  }
-  return out;
+  return shard::ReadStored(engine_, read, ts,
+                           {.shard = options_.shard,
+                            .entries_max = options_.read_entries_max,
+                            .bytes_max = options_.read_bytes_max,
+                            .shortest = GRAPHDB_BUGGIFY("txn.short_read"),
+                            .run_program = options_.run_program,
+                            .engine = &engine_,
+                            .cache = &cache_});
 }
 
 }  // namespace graphdb::txn

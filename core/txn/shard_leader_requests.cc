@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/shard/index/filter_intents.h"
 #include "core/shard/records.h"
 #include "core/txn/shard_leader_impl.h"
 
@@ -165,8 +166,14 @@ void ShardLeader::Impl::StartWrite(uint64_t id, const v1::ShardRequest& request)
     return Reply(id, v1::SHARD_INVALID, std::string(touched.status().message()));
   }
   if (!shard::Owns(state_.slots, *touched)) return Reply(id, v1::SHARD_STALE_EPOCH);
-  const absl::StatusOr<std::set<Timestamp>> blockers = shard::ConflictingIntents(
-      engine_, state_.slots, Timestamp(TxnOf(request).start_ts()), *touched);
+  const Timestamp start_ts(TxnOf(request).start_ts());
+  absl::StatusOr<std::set<Timestamp>> blockers =
+      shard::ConflictingIntents(engine_, state_.slots, start_ts, *touched);
+  if (blockers.ok()) {
+    const absl::Status added = shard::AddFilterConflicts(engine_, options_.shard, state_.slots,
+                                                         start_ts, PartOf(request), &*blockers);
+    if (!added.ok()) blockers = added;
+  }
   if (!blockers.ok()) {
     return Reply(id, v1::SHARD_INVALID, std::string(blockers.status().message()));
   }

@@ -12,8 +12,9 @@ inline constexpr Duration kSilentFor = Duration::Milliseconds(2'000);
 
 struct ScanScope {
   bool all_replicas = false;
-  bool structure = false;  // as in StatsRequest
-  bool newest = false;     // as in ReplicaScanRequest
+  bool counts_only = false;  // as in StatsRequest
+  bool structure = false;    // as in StatsRequest
+  bool newest = false;       // as in ReplicaScanRequest
 };
 
 Task<absl::StatusOr<v1::Stats>> ScanReplicas(JobRef job, ScanScope scope);

@@ -15,6 +15,7 @@
 #include "core/cluster/tuning.h"
 #include "core/env/kv_engine.h"
 #include "core/env/time.h"
+#include "core/graph/schema.h"
 #include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster {
@@ -31,8 +32,9 @@ struct FoundingState {
   bool restored = false;  // the engine holds a snapshot's data, and no cluster has it yet
   uint64_t oracle_bound = 0;
   uint64_t id_bound = 0;
-  std::string source_cluster;  // of the restored file, 32 hex digits
-  Timestamp source_through;    // its timestamp
+  std::string source_cluster;                   // of the restored file, 32 hex digits
+  Timestamp source_through;                     // its timestamp
+  std::vector<graph::IndexDefinition> indexes;  // of the restored file
 };
 
 // How long holds last and how much they may keep.

@@ -48,6 +48,21 @@ txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> MemoryTransaction:
   co_return relationships;
 }
 
+txn::AsyncOr<txn::NodePage> MemoryTransaction::FindNodes(txn::NodeSearch search,
+                                                         std::optional<std::string> cursor) {
+  if (search.ordered) co_return absl::AbortedError("there is no index");
+  co_return co_await ScanNodes(std::move(search.label), std::move(cursor));
+}
+
+txn::AsyncOr<txn::ReducedPage> MemoryTransaction::ReduceNodes(txn::NodeSearch, std::string,
+                                                              std::optional<std::string>) {
+  co_return absl::UnimplementedError("this transaction cannot run programs");
+}
+
+txn::AsyncOr<std::optional<uint64_t>> MemoryTransaction::Count(txn::CountSpec) {
+  co_return std::nullopt;
+}
+
 txn::AsyncOr<txn::NodePage> MemoryTransaction::ScanNodes(std::string label,
                                                          std::optional<std::string> cursor) {
   co_await Turn();

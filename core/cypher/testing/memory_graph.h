@@ -67,6 +67,11 @@ class MemoryTransaction : public txn::GraphTransaction {
       std::vector<ElementId> ids) override;
   txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override;
+  txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch search,
+                                        std::optional<std::string> cursor) override;
+  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch search, std::string program,
+                                             std::optional<std::string> cursor) override;
+  txn::AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec spec) override;
   txn::AsyncOr<txn::NodePage> ScanNodes(std::string label,
                                         std::optional<std::string> cursor) override;
   txn::AsyncOr<bool> Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) override;

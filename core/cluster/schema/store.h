@@ -1,0 +1,30 @@
+// The schema in the meta group, and its way to the shards.
+//
+// Errors: kFailedPrecondition below cluster version 3. After kUnavailable a change may have been
+// made, or be made later.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <functional>
+
+#include "core/cluster/admin/shard_control.h"
+
+namespace graphdb::cluster::schema {
+
+// Changes `next`, which already has its new revision, and returns true; or returns false.
+using Edit = std::function<absl::StatusOr<bool>(v1::Schema* next)>;
+
+// Applies `edit` to the current schema until the result is stored or it has nothing to change.
+// Returns the schema then. `edit` must recognize its own effect.
+Task<absl::StatusOr<v1::Schema>> Update(const admin::Context& context, Edit edit);
+
+// Returns once every shard has at least the revision of `schema`.
+Task<absl::StatusOr<admin::ControlReplies>> Publish(const admin::Context& context,
+                                                    v1::Schema schema);
+
+// Null if there is none.
+const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view name);
+void RemoveIndex(const std::string& name, v1::Schema* schema);
+
+}  // namespace graphdb::cluster::schema

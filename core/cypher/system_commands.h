@@ -1,0 +1,54 @@
+// What a statement may ask of the database apart from its graph. core/cluster implements both
+// interfaces for each statement.
+//
+// Errors: kFailedPrecondition for a request that does not fit the schema or the data,
+// kResourceExhausted for a named limit, kUnavailable (no effect) and kUnknown (may have an effect).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/graph/schema.h"
+#include "core/txn/graph_transaction.h"
+
+namespace graphdb::cypher {
+
+struct IndexInfo {
+  graph::IndexDefinition definition;
+  uint64_t id = 0;
+  bool online = false;
+  double populated_percent = 0;
+};
+
+class SchemaCommands {
+ public:
+  virtual ~SchemaCommands() = default;
+  // Returns when the index is usable; false if `if_not_exists` applied. An empty name is generated.
+  virtual txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) = 0;
+  // Returns false if `if_exists` applied.
+  virtual txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) = 0;
+  // Sorted by name. The label index is listed as a definition without label and properties.
+  virtual txn::AsyncOr<std::vector<IndexInfo>> List() = 0;
+};
+
+struct StatementInfo {
+  std::string id;  // unique in the cluster
+  std::string node;
+  std::string text;
+  std::string status;
+  int64_t started_unix_ms = 0;
+  uint64_t elapsed_ms = 0;
+  uint64_t memory_bytes = 0;
+};
+
+class TransactionCommands {
+ public:
+  virtual ~TransactionCommands() = default;
+  // The statements that are running on any node that answers.
+  virtual txn::AsyncOr<std::vector<StatementInfo>> List() = 0;
+  // Returns a sentence that says what happened.
+  virtual txn::AsyncOr<std::string> Terminate(std::string id) = 0;
+};
+
+}  // namespace graphdb::cypher

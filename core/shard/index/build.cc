@@ -1,0 +1,155 @@
+#include "core/shard/index/build.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/index/counts.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/live_side.h"
+#include "core/shard/records.h"
+
+namespace graphdb::shard {
+namespace {
+
+// Counting writes nothing for a key, so a step takes this many times as many.
+constexpr uint32_t kCountSpeedup = 8;
+constexpr size_t kStepBytesMax = 1u << 20;
+
+std::string SchemaKey(ShardId shard) {
+  return storage::ShardKey(storage::Tag::kShardMeta, shard, "schema");
+}
+
+bool Serves(const v1::ShardIndex& index, const v1::IndexDefinition& definition) {
+  return index.label() == definition.label() &&
+         std::equal(index.properties().begin(), index.properties().end(),
+                    definition.properties().begin(), definition.properties().end());
+}
+
+bool IsUnbuilt(const v1::ShardIndex& index) { return !index.built(); }
+
+// Copied versions would void the counts again.
+bool NeedsCounts(const v1::ShardStateRecord& state) {
+  return !state.indexes().counted() && ServesClients(state) && !state.import().copying();
+}
+
+absl::Status ExtendIndex(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,
+                         uint32_t entries_max, v1::ShardIndex* index, env::KvBatch* batch) {
+  Indexes only;
+  *only.Add() = *index;
+  uint32_t versions = 0;
+  size_t bytes = 0;
+  for (const storage::SlotRange& span : slots.ranges()) {
+    const storage::KeyRange range = storage::NodeRange(span);
+    if (range.end <= index->cursor()) continue;
+    const std::unique_ptr<env::KvIterator> it =
+        reader.Iterate(std::max(range.begin, index->cursor()), range.end);
+    for (; it->Valid(); it->Next()) {
+      if (versions++ == entries_max || bytes >= kStepBytesMax) {
+        GRAPHDB_COVER("shard.index_built_in_steps");
+        index->set_cursor(std::string(it->key()));
+        return absl::OkStatus();
+      }
+      bytes += it->value().size();
+      GRAPHDB_RETURN_IF_ERROR(
+          ForEachEntry(shard, only, it->key(), it->value(),
+                       [&](std::string entry) { batch->Put(std::move(entry), {}); }));
+    }
+    GRAPHDB_RETURN_IF_ERROR(it->status());
+  }
+  index->clear_cursor();
+  index->set_built(true);
+  return absl::OkStatus();
+}
+
+uint32_t PercentBuilt(const v1::ShardStateRecord& state, const v1::ShardIndex& index) {
+  if (index.cursor().empty()) return 0;
+  const uint32_t at = storage::SlotOfKey(index.cursor()).value();
+  uint32_t all = 0;
+  uint32_t done = 0;
+  for (const v1::SlotRange& span : state.slots()) {
+    all += span.last() + 1 - span.first();
+    done += std::clamp(at, span.first(), span.last() + 1) - span.first();
+  }
+  return done * 100 / std::max(all, 1u);
+}
+
+}  // namespace
+
+void AddLabelIndex(v1::IndexState* state) { state->add_indexes()->set_number(kLabelIndexNumber); }
+
+void FollowSchema(ShardId shard, const v1::Schema& schema, v1::IndexState* state,
+                  env::KvBatch* batch) {
+  if (schema.revision() <= state->schema_revision()) return;
+  Indexes kept;
+  for (v1::ShardIndex& index : *state->mutable_indexes()) {
+    const auto serves = [&](const v1::SchemaIndex& one) { return Serves(index, one.definition()); };
+    if (index.number() == kLabelIndexNumber ||
+        std::any_of(schema.indexes().begin(), schema.indexes().end(), serves)) {
+      kept.Add(std::move(index));
+    } else if (!GRAPHDB_MUTANT("rule-X1.drops-entries")) {
+      storage::KeyRange entries = storage::PrefixRange(PropertyPrefix(shard, index.number()));
+      batch->DeleteRange(std::move(entries.begin), std::move(entries.end));
+    }
+  }
+  for (const v1::SchemaIndex& wanted : schema.indexes()) {
+    const auto serves = [&](const v1::ShardIndex& one) { return Serves(one, wanted.definition()); };
+    if (std::any_of(kept.begin(), kept.end(), serves)) continue;
+    state->set_last_number(state->last_number() + 1);
+    v1::ShardIndex* const index = kept.Add();
+    index->set_number(state->last_number());
+    index->set_label(wanted.definition().label());
+    *index->mutable_properties() = wanted.definition().properties();
+  }
+  state->mutable_indexes()->Swap(&kept);
+  state->set_schema_revision(schema.revision());
+  state->set_enforced_since(schema.enforced_since());
+  v1::Schema stored = schema;
+  stored.clear_requests();
+  batch->Put(SchemaKey(shard), EncodeRecord(stored));
+}
+
+bool NeedsBuildStep(const v1::ShardStateRecord& state) {
+  const v1::IndexState& indexes = state.indexes();
+  if (indexes.indexes().empty()) return false;  // below cluster version 3
+  return indexes.journal_from() == 0 || NeedsCounts(state) ||
+         std::any_of(indexes.indexes().begin(), indexes.indexes().end(), IsUnbuilt);
+}
+
+absl::Status ApplyBuildStep(const env::KvReader& reader, ShardId shard,
+                            const storage::SlotSet& slots, const v1::BuildStep& step,
+                            v1::ShardStateRecord* state, env::KvBatch* batch) {
+  v1::IndexState* const indexes = state->mutable_indexes();
+  if (indexes->journal_from() == 0) indexes->set_journal_from(step.timestamp());
+  const uint32_t entries_max = std::clamp(step.entries_max(), 1u, 1u << 20);
+  Indexes& all = *indexes->mutable_indexes();
+  const auto unbuilt = std::find_if(all.begin(), all.end(), IsUnbuilt);
+  if (unbuilt != all.end()) return ExtendIndex(reader, shard, slots, entries_max, &*unbuilt, batch);
+  if (!NeedsCounts(*state)) return absl::OkStatus();
+  return ExtendCounts(reader, shard, slots, entries_max * kCountSpeedup, indexes, batch);
+}
+
+absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
+                          const v1::ShardStateRecord& state, v1::ShardControlReply* reply) {
+  if (state.indexes().schema_revision() != 0) {
+    GRAPHDB_ASSIGN_OR_RETURN(auto schema,
+                             GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
+    if (!schema.has_value()) return absl::DataLossError("the shard's schema is missing");
+    *reply->mutable_schema() = *std::move(schema);
+  }
+  for (const v1::ShardIndex& index : state.indexes().indexes()) {
+    if (index.built()) continue;
+    if (index.number() == kLabelIndexNumber) reply->add_unbuilt("");
+    for (const v1::SchemaIndex& one : reply->schema().indexes()) {
+      if (Serves(index, one.definition())) reply->add_unbuilt(one.definition().name());
+    }
+    reply->mutable_unbuilt_percent()->Resize(reply->unbuilt_size(), PercentBuilt(state, index));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace graphdb::shard

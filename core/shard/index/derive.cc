@@ -1,0 +1,136 @@
+#include "core/shard/index/derive.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/base/coding.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/index/counts.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/index/journal.h"
+#include "core/shard/index/version_reader.h"
+#include "core/shard/records.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::shard {
+namespace {
+
+using Op = env::KvBatch::Op;
+using OpKind = env::KvBatch::Kind;
+using storage::Tag;
+
+// The journal record and the counts of one client's commit.
+class CommitSummary {
+ public:
+  CommitSummary(const env::KvReader& reader, const v1::IndexState& state)
+      : state_(state), nodes_(reader, Tag::kNode), edges_(reader, Tag::kEdge) {}
+
+  absl::Status Add(const Op& version) {
+    absl::string_view key;
+    Timestamp ts;
+    if (!storage::SplitVersionedKey(version.key, &key, &ts)) {
+      return absl::DataLossError("a key among the versions has no timestamp");
+    }
+    if (first_key_.empty()) first_key_ = key;
+    commit_ts_ = ts;
+    const bool is_node = storage::TagOfKey(key) == Tag::kNode;
+    const uint64_t id = NodeAt(PositionOfNode(key).substr(0, kNodePositionBytes)).value();
+    auto& ids = is_node ? *record_.mutable_nodes() : *record_.mutable_edge_nodes();
+    if (ids.empty() || ids[ids.size() - 1] != id) ids.Add(id);
+    if (!storage::IsElementKey(key)) return absl::OkStatus();
+    const bool covered =
+        state_.counted() || key < state_.count_cursor() || GRAPHDB_MUTANT("rule-X4.count-cursor");
+    CountMap* const deltas = covered ? &covered_ : &uncovered_;
+    GRAPHDB_ASSIGN_OR_RETURN(const auto before, (is_node ? nodes_ : edges_).At(key, kMaxTimestamp));
+    if (before.has_value()) GRAPHDB_RETURN_IF_ERROR(CountElement(key, before->record, -1, deltas));
+    GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, version.value));
+    if (tombstone) return absl::OkStatus();
+    return CountElement(key, absl::string_view(version.value).substr(1), 1, deltas);
+  }
+
+  absl::Status Store(const env::KvReader& reader, ShardId shard, env::KvBatch* batch) {
+    if (first_key_.empty()) return absl::OkStatus();
+    CountMap all = std::move(uncovered_);
+    for (const auto& [name, delta] : covered_) all[name] += delta;
+    for (const auto& [name, delta] : all) {
+      if (!name.first && !name.second.empty()) record_.add_labels(name.second);
+      if (delta == 0) continue;
+      v1::JournalRecord::Delta* const entry = record_.add_deltas();
+      entry->set_relationships(name.first);
+      entry->set_name(name.second);
+      entry->set_delta(delta);
+    }
+    batch->Put(JournalKey(shard, commit_ts_, first_key_), EncodeRecord(record_));
+    return AddToStoredCounts(reader, shard, covered_, batch);
+  }
+
+ private:
+  const v1::IndexState& state_;
+  VersionReader nodes_;
+  VersionReader edges_;
+  v1::JournalRecord record_;
+  CountMap covered_;  // deltas of keys that the stored counts include
+  CountMap uncovered_;
+  absl::string_view first_key_;
+  Timestamp commit_ts_;
+};
+
+// A range of nodes is only ever deleted together with all the others of the shard.
+absl::Status FollowNode(const env::KvReader& reader, ShardId shard, const Indexes& indexes,
+                        const Op& op, env::KvBatch* derived) {
+  if (op.kind == OpKind::kPut) {
+    return ForEachEntry(shard, indexes, op.key, op.value,
+                        [&](std::string entry) { derived->Put(std::move(entry), {}); });
+  }
+  if (op.kind == OpKind::kDeleteRange) {
+    for (const Tag tag : {Tag::kPropertyIndex, Tag::kLabelIndex}) {
+      storage::KeyRange all = storage::ShardKeyRange(tag, shard);
+      derived->DeleteRange(std::move(all.begin), std::move(all.end));
+    }
+    return absl::OkStatus();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(op.key));
+  if (!value.has_value() || GRAPHDB_MUTANT("rule-X1.removes-entries")) return absl::OkStatus();
+  return ForEachEntry(shard, indexes, op.key, *value,
+                      [&](std::string entry) { derived->Delete(std::move(entry)); });
+}
+
+}  // namespace
+
+absl::StatusOr<bool> Derive(const env::KvReader& reader, ShardId shard, Origin origin,
+                            v1::IndexState* state, env::KvBatch* batch) {
+  env::KvBatch derived;
+  CommitSummary summary(reader, *state);
+  bool has_versions = false;
+  const bool indexes = origin != Origin::kCopy || !GRAPHDB_MUTANT("rule-X1.indexes-copies");
+  for (const Op& op : batch->ops()) {
+    const Tag tag = storage::TagOfKey(op.key);
+    if (tag != Tag::kNode && tag != Tag::kEdge) continue;
+    has_versions = true;
+    if (tag == Tag::kNode && indexes) {
+      GRAPHDB_RETURN_IF_ERROR(FollowNode(reader, shard, state->indexes(), op, &derived));
+    }
+    if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op));
+  }
+  GRAPHDB_RETURN_IF_ERROR(summary.Store(reader, shard, &derived));
+  for (Op& op : std::move(derived).TakeOps()) {
+    if (op.kind == OpKind::kPut) {
+      batch->Put(std::move(op.key), std::move(op.value));
+    } else if (op.kind == OpKind::kDelete) {
+      batch->Delete(std::move(op.key));
+    } else {
+      batch->DeleteRange(std::move(op.key), std::move(op.value));
+    }
+  }
+  const bool has_counts = state->counted() || !state->count_cursor().empty();
+  if (origin != Origin::kCopy || !has_versions || !has_counts) return false;
+  if (GRAPHDB_MUTANT("rule-X4.copies-void-counts")) return false;
+  state->clear_counted();
+  state->clear_count_cursor();
+  return true;
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,26 @@
+// Derive: adds to the batch of a log entry what follows from the versions in it: index entries,
+// counts and the journal's record. Every entry passes through here, so no path that writes or
+// removes versions can miss an index (rule X1).
+//
+// `reader` does not show the batch. Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/statusor.h"
+#include "core/env/kv_engine.h"
+#include "proto/records.pb.h"
+
+namespace graphdb::shard {
+
+enum class Origin : uint8_t {
+  kClient,     // one transaction's writes, each the newest version of its key
+  kCopy,       // versions that are added or removed in any order, which voids the counts
+  kCollector,  // removes versions that no read can see
+};
+
+// Returns whether it has changed `state`.
+absl::StatusOr<bool> Derive(const env::KvReader& reader, ShardId shard, Origin origin,
+                            v1::IndexState* state, env::KvBatch* batch);
+
+}  // namespace graphdb::shard

@@ -1,0 +1,171 @@
+#include "core/shard/index/filter_intents.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/coding.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/index/version_reader.h"
+#include "core/shard/records.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::shard {
+namespace {
+
+using storage::Tag;
+
+constexpr size_t kIntentsTestedMax = 1'000;
+
+// One key lists the transactions that have an intent, so that a write needs no iterator.
+std::string ListKey(ShardId shard) { return storage::ShardKey(Tag::kFilterIntent, shard, {}); }
+
+std::string IntentKey(ShardId shard, Timestamp start_ts) {
+  std::string suffix;
+  PutBig64(&suffix, start_ts.value());
+  return storage::ShardKey(Tag::kFilterIntent, shard, suffix);
+}
+
+absl::StatusOr<std::set<Timestamp>> LoadList(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, reader.Get(ListKey(shard)));
+  std::set<Timestamp> list;
+  if (!bytes.has_value()) return list;
+  for (ByteReader in(*bytes); !in.empty();) {
+    uint64_t start_ts = 0;
+    if (!in.Big64(&start_ts)) return absl::DataLossError("the list of filter intents is malformed");
+    list.insert(Timestamp(start_ts));
+  }
+  return list;
+}
+
+void StoreList(ShardId shard, const std::set<Timestamp>& list, env::KvBatch* batch) {
+  if (list.empty()) return batch->Delete(ListKey(shard));
+  std::string bytes;
+  for (const Timestamp start_ts : list) PutBig64(&bytes, start_ts.value());
+  batch->Put(ListKey(shard), std::move(bytes));
+}
+
+template <typename Write>  // v1::TxnWrite or v1::WriteIntentRecord
+absl::StatusOr<bool> WriteMatches(const NodeFilters& filters, const std::string& key,
+                                  const Write& write, VersionReader& nodes) {
+  if (!write.tombstone()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters, write.value()));
+    if (matches) return true;
+  }
+  if (GRAPHDB_MUTANT("rule-X2.before-image")) return false;
+  GRAPHDB_ASSIGN_OR_RETURN(const auto before, nodes.At(key, kMaxTimestamp));
+  return before.has_value() ? RecordMatches(filters, before->record) : false;
+}
+
+using Test =
+    absl::FunctionRef<absl::StatusOr<bool>(absl::string_view, const v1::WriteIntentRecord&)>;
+
+absl::Status AddFirstWriter(const env::KvReader& reader, const storage::SlotSet& slots, Tag tag,
+                            Concerns concerns, Test test, std::set<Timestamp>* out) {
+  v1::WriteIntentRecord intent;
+  for (const storage::SlotRange& span : slots.ranges()) {
+    const storage::KeyRange range =
+        storage::WrapRange(Tag::kWriteIntent, storage::LogicalRange(tag, span));
+    const std::unique_ptr<env::KvIterator> it = reader.Iterate(range.begin, range.end);
+    for (; it->Valid(); it->Next()) {
+      GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it->value(), &intent));
+      if (!concerns(Timestamp(intent.start_ts()))) continue;
+      GRAPHDB_ASSIGN_OR_RETURN(const bool found, test(it->key(), intent));
+      if (!found) continue;
+      out->insert(Timestamp(intent.start_ts()));
+      return absl::OkStatus();
+    }
+    GRAPHDB_RETURN_IF_ERROR(it->status());
+  }
+  return absl::OkStatus();
+}
+
+bool WritesNode(const v1::TxnWrite& write) { return storage::TagOfKey(write.key()) == Tag::kNode; }
+
+absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp self,
+                          const v1::TxnPart& part, std::set<Timestamp>* out) {
+  if (std::none_of(part.writes().begin(), part.writes().end(), WritesNode)) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const std::set<Timestamp> readers, LoadList(reader, shard));
+  VersionReader nodes(reader, Tag::kNode);
+  for (const Timestamp start_ts : readers) {
+    if (start_ts == self) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(
+        const auto intent,
+        GetRecord<v1::FilterIntentRecord>(reader, "filter intent", IntentKey(shard, start_ts)));
+    if (!intent.has_value()) return absl::DataLossError("a filter intent is missing");
+    for (const v1::TxnWrite& write : part.writes()) {
+      if (!WritesNode(write)) continue;
+      GRAPHDB_ASSIGN_OR_RETURN(const bool matches,
+                               WriteMatches(intent->filters(), write.key(), write, nodes));
+      if (!matches) continue;
+      out->insert(start_ts);
+      break;
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status AddMatchingWriter(const env::KvReader& reader, const storage::SlotSet& slots,
+                               const NodeFilters& filters, Concerns concerns,
+                               std::set<Timestamp>* out) {
+  VersionReader nodes(reader, Tag::kNode);
+  size_t tested = 0;
+  const auto test = [&](absl::string_view key,
+                        const v1::WriteIntentRecord& intent) -> absl::StatusOr<bool> {
+    if (++tested > kIntentsTestedMax) return true;
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Unwrapped node, storage::UnwrapKey(key));
+    return WriteMatches(filters, node.logical_key, intent, nodes);
+  };
+  return AddFirstWriter(reader, slots, Tag::kNode, concerns, test, out);
+}
+
+absl::Status AddAnyWriter(const env::KvReader& reader, const storage::SlotSet& slots, Tag tag,
+                          Concerns concerns, std::set<Timestamp>* out) {
+  const auto any = [](absl::string_view, const v1::WriteIntentRecord&) {
+    return absl::StatusOr<bool>(true);
+  };
+  return AddFirstWriter(reader, slots, tag, concerns, any, out);
+}
+
+absl::Status AddFilterConflicts(const env::KvReader& reader, ShardId shard,
+                                const storage::SlotSet& slots, Timestamp self,
+                                const v1::TxnPart& part, std::set<Timestamp>* out) {
+  if (!part.read_filters().empty() && !GRAPHDB_MUTANT("rule-X2.foreign-write-intent")) {
+    const auto foreign = [self](Timestamp start_ts) { return start_ts != self; };
+    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(reader, slots, part.read_filters(), foreign, out));
+  }
+  if (GRAPHDB_MUTANT("rule-X2.foreign-filter-intent")) return absl::OkStatus();
+  return AddReadersOf(reader, shard, self, part, out);
+}
+
+absl::Status PutFilterIntent(const env::KvReader& reader, ShardId shard, Timestamp start_ts,
+                             const NodeFilters& filters, env::KvBatch* batch) {
+  if (filters.empty()) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> list, LoadList(reader, shard));
+  list.insert(start_ts);
+  StoreList(shard, list, batch);
+  v1::FilterIntentRecord intent;
+  intent.set_start_ts(start_ts.value());
+  *intent.mutable_filters() = filters;
+  batch->Put(IntentKey(shard, start_ts), EncodeRecord(intent));
+  return absl::OkStatus();
+}
+
+absl::Status DropFilterIntents(const env::KvReader& reader, ShardId shard,
+                               const std::vector<Timestamp>& resolved, env::KvBatch* batch) {
+  if (resolved.empty()) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> list, LoadList(reader, shard));
+  const size_t before = list.size();
+  for (const Timestamp start_ts : resolved) {
+    if (list.erase(start_ts) != 0) batch->Delete(IntentKey(shard, start_ts));
+  }
+  if (list.size() != before) StoreList(shard, list, batch);
+  return absl::OkStatus();
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,42 @@
+// Searches against undecided transactions (rule X2). A prepared transaction leaves its filters as
+// an intent. A write of a node conflicts with a filter that the node matches before or after it.
+//
+// Pure functions over a reader and a batch; thread-safe.
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "core/env/kv_engine.h"
+#include "core/shard/node_filter.h"
+#include "core/storage/keys.h"
+
+namespace graphdb::shard {
+
+// Selects transactions by their start timestamps.
+using Concerns = absl::FunctionRef<bool(Timestamp)>;
+
+// Adds the first transaction that has a write intent on a node that matches one of `filters`. Among
+// very many intents it takes one that may not match, so that the time stays bounded.
+absl::Status AddMatchingWriter(const env::KvReader& reader, const storage::SlotSet& slots,
+                               const NodeFilters& filters, Concerns concerns,
+                               std::set<Timestamp>* out);
+// Adds the first transaction that has a write intent on any key with `tag`.
+absl::Status AddAnyWriter(const env::KvReader& reader, const storage::SlotSet& slots,
+                          storage::Tag tag, Concerns concerns, std::set<Timestamp>* out);
+
+// Adds transactions other than `self` whose writes meet the filters of `part`, or whose filters
+// meet its writes. If there are any, it adds at least one.
+absl::Status AddFilterConflicts(const env::KvReader& reader, ShardId shard,
+                                const storage::SlotSet& slots, Timestamp self,
+                                const v1::TxnPart& part, std::set<Timestamp>* out);
+
+// A log entry calls at most one of these two, once.
+absl::Status PutFilterIntent(const env::KvReader& reader, ShardId shard, Timestamp start_ts,
+                             const NodeFilters& filters, env::KvBatch* batch);
+absl::Status DropFilterIntents(const env::KvReader& reader, ShardId shard,
+                               const std::vector<Timestamp>& resolved, env::KvBatch* batch);
+
+}  // namespace graphdb::shard

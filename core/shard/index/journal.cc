@@ -1,0 +1,151 @@
+#include "core/shard/index/journal.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/graph/index_key.h"
+#include "core/shard/index/version_reader.h"
+#include "core/shard/records.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::shard {
+namespace {
+
+using storage::Tag;
+
+std::string FirstKeyAbove(ShardId shard, Timestamp ts) {
+  return JournalKey(shard, Timestamp(ts.value() + 1), {});
+}
+
+// `ranges` are sorted and disjoint.
+bool Overlaps(const std::vector<graph::IndexRange>& ranges, const storage::KeyRange& keys) {
+  const auto first = std::partition_point(
+      ranges.begin(), ranges.end(), [&](const auto& range) { return range.end <= keys.begin; });
+  return first != ranges.end() && first->begin < keys.end;
+}
+
+bool WritesInto(const v1::JournalRecord& record, const std::vector<graph::IndexRange>& ranges) {
+  const auto node = [&](uint64_t id) {
+    return Overlaps(ranges, storage::PrefixRange(storage::NodeKey(ElementId(id))));
+  };
+  const auto edges = [&](uint64_t id) {
+    return Overlaps(ranges, storage::EdgeRange(ElementId(id), graph::Direction::kBoth));
+  };
+  return std::any_of(record.nodes().begin(), record.nodes().end(), node) ||
+         std::any_of(record.edge_nodes().begin(), record.edge_nodes().end(), edges);
+}
+
+bool HasLabelOf(const v1::JournalRecord& record, const NodeFilters& filters) {
+  return std::any_of(filters.begin(), filters.end(), [&](const v1::NodeFilter& filter) {
+    return filter.label().empty() ||
+           std::binary_search(record.labels().begin(), record.labels().end(), filter.label());
+  });
+}
+
+absl::StatusOr<bool> MatchesAt(VersionReader& nodes, const std::string& key, Timestamp ts,
+                               const NodeFilters& filters) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto node, nodes.At(key, ts));
+  return node.has_value() ? RecordMatches(filters, node->record) : false;
+}
+
+}  // namespace
+
+std::string JournalKey(ShardId shard, Timestamp commit_ts, absl::string_view first_key) {
+  std::string suffix;
+  PutBig64(&suffix, commit_ts.value());
+  absl::StrAppend(&suffix, first_key);
+  return storage::ShardKey(Tag::kJournal, shard, suffix);
+}
+
+absl::StatusOr<bool> AnyCommitAfter(
+    const env::KvReader& reader, ShardId shard, Timestamp ts,
+    absl::FunctionRef<absl::StatusOr<bool>(const v1::JournalRecord&)> visit) {
+  if (ts == kMaxTimestamp) return false;
+  const std::unique_ptr<env::KvIterator> it =
+      reader.Iterate(FirstKeyAbove(shard, ts), storage::ShardKeyRange(Tag::kJournal, shard).end);
+  v1::JournalRecord record;
+  for (; it->Valid(); it->Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("journal record", it->value(), &record));
+    GRAPHDB_ASSIGN_OR_RETURN(const bool found, visit(record));
+    if (found) return true;
+  }
+  GRAPHDB_RETURN_IF_ERROR(it->status());
+  return false;
+}
+
+absl::StatusOr<bool> TrimJournal(const env::KvReader& reader, ShardId shard, Timestamp floor,
+                                 uint32_t records_max, v1::IndexState* state, env::KvBatch* batch) {
+  if (state->journal_from() == 0) return false;
+  state->set_journal_from(std::max(state->journal_from(), floor.value()));
+  const std::unique_ptr<env::KvIterator> it = reader.Iterate(
+      storage::ShardKeyRange(Tag::kJournal, shard).begin, FirstKeyAbove(shard, floor));
+  for (uint32_t dropped = 0; it->Valid(); it->Next(), ++dropped) {
+    if (dropped == records_max) return true;
+    batch->Delete(std::string(it->key()));
+  }
+  GRAPHDB_RETURN_IF_ERROR(it->status());
+  return false;
+}
+
+absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>& ranges) const {
+  const bool covered = JournalCovers(state_.indexes(), start_ts_);
+  std::vector<graph::IndexRange> long_ranges;
+  for (const storage::KeyRange& range : ranges) {
+    if (!covered || storage::TagOfKey(range.begin) == Tag::kRelationship) {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool changed,
+                               storage::AnyVersionAfter(reader_, range, start_ts_));
+      if (changed) return true;
+      continue;
+    }
+    storage::ScanOptions options;
+    options.entries_max = options.visits_max = range_entries_;
+    options.ts = kMaxTimestamp;
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
+                             storage::ScanAt(reader_, range, options));
+    if (page.newest > start_ts_) return true;
+    if (page.next.has_value()) long_ranges.push_back({*page.next, range.end});
+  }
+  if (long_ranges.empty() || GRAPHDB_MUTANT("rule-X3.long-ranges")) return false;
+  GRAPHDB_COVER("shard.range_validated_by_journal");
+  long_ranges = graph::Normalize(std::move(long_ranges));
+  return AnyCommitAfter(reader_, shard_, start_ts_, [&](const v1::JournalRecord& record) {
+    return absl::StatusOr<bool>(WritesInto(record, long_ranges));
+  });
+}
+
+absl::StatusOr<bool> ChangeFinder::InFilters(const NodeFilters& filters) const {
+  if (filters.empty()) return false;
+  if (!JournalCovers(state_.indexes(), start_ts_)) {
+    std::vector<storage::KeyRange> all_nodes;
+    for (const v1::SlotRange& slots : state_.slots()) {
+      all_nodes.push_back(storage::NodeRange(
+          {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))}));
+    }
+    return InRanges(all_nodes);
+  }
+  // A version in between is of no concern: the transaction commits after the newest one.
+  std::vector<Timestamp> images;
+  if (!GRAPHDB_MUTANT("rule-X3.node-enters")) images.push_back(kMaxTimestamp);
+  if (!GRAPHDB_MUTANT("rule-X3.node-leaves")) images.push_back(start_ts_);
+  VersionReader nodes(reader_, Tag::kNode);
+  return AnyCommitAfter(
+      reader_, shard_, start_ts_, [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
+        if (!HasLabelOf(record, filters)) return false;
+        for (const uint64_t id : record.nodes()) {
+          const std::string key = storage::NodeKey(ElementId(id));
+          for (const Timestamp ts : images) {
+            GRAPHDB_ASSIGN_OR_RETURN(const bool matches, MatchesAt(nodes, key, ts, filters));
+            if (matches) return true;
+          }
+        }
+        return false;
+      });
+}
+
+}  // namespace graphdb::shard

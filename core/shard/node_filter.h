@@ -1,0 +1,31 @@
+// NodeFilter: the predicate of a search for nodes, which shards answer and later validate.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/graph/element.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::shard {
+
+using NodeFilters = google::protobuf::RepeatedPtrField<v1::NodeFilter>;
+
+// kInvalidArgument unless the names are valid and the ranges are sorted and disjoint.
+absl::Status CheckFilter(const v1::NodeFilter& filter);
+
+bool Matches(const v1::NodeFilter& filter, const graph::Node& node);
+// `record` is an encoded node; kDataLoss if it is not.
+absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view record);
+
+inline std::vector<std::string> NamesOf(
+    const google::protobuf::RepeatedPtrField<std::string>& names) {
+  return {names.begin(), names.end()};
+}
+
+}  // namespace graphdb::shard

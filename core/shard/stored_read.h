@@ -1,0 +1,54 @@
+// ReadStored: answers a read from what a replica has stored. The caller has made sure that every
+// commit at or below the timestamp is applied (rules T2 and T3).
+//
+// Without `ReadOptions::cache` it is a pure function of the reader, and any thread may call it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/base/ids.h"
+#include "core/env/kv_engine.h"
+#include "core/graph/node_program.h"
+#include "core/storage/adjacency_cache.h"
+#include "core/storage/keys.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::shard {
+
+// A ReadRequest that has been checked.
+struct StoredRead {
+  std::vector<std::string> keys;
+  std::vector<storage::KeyRange> ranges;
+  std::vector<uint32_t> limits;  // of entries, for each range; 0: none
+  bool plain_scan = false;
+  std::optional<v1::SearchNodes> search;
+  std::vector<v1::CountElements> counts;
+};
+
+struct ReadOptions {
+  ShardId shard;
+  uint32_t entries_max = 0;  // of a range or a search
+  size_t bytes_max = 0;      // of the response
+  bool shortest = false;     // answers as little as it may
+  graph::RunNodeProgram run_program;
+  // Both or neither. With them, the reader must be `*engine`.
+  const env::KvEngine* engine = nullptr;
+  storage::AdjacencyCache* cache = nullptr;
+};
+
+absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const StoredRead& read,
+                                            Timestamp ts, const ReadOptions& options);
+
+// Transactions that are undecided and may commit something at or below `ts` that `read` would see.
+// If there are any, it returns at least one, but not necessarily all.
+absl::StatusOr<std::set<Timestamp>> BlockersOf(const env::KvReader& reader,
+                                               const storage::SlotSet& slots,
+                                               const StoredRead& read, Timestamp ts);
+
+}  // namespace graphdb::shard
