@@ -9,10 +9,12 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
+#include "core/graph/schema.h"
 
 namespace graphdb::cluster {
 
@@ -26,6 +28,7 @@ struct SnapshotHeader {
   bool delta = false;
   Timestamp from;
   std::string base_id;  // snapshot_id of the file whose timestamp is `from`; may be empty
+  std::vector<graph::IndexDefinition> indexes = {};  // in force at `at`, sorted by name
 };
 
 // One version of a node, or of a relationship under its out edge, as the engine stores it.

@@ -23,10 +23,13 @@
 #include "core/base/hash128.h"
 #include "core/base/ids.h"
 #include "core/graph/element.h"
+#include "core/graph/schema.h"
 
 namespace graphdb::migrate {
 
 inline constexpr uint64_t kSnapshotVersion = 1;
+// Adds `indexes` to the header. Only a file that has an index or constraint is written with it.
+inline constexpr uint64_t kIndexSnapshotVersion = 2;
 // No timestamp of a snapshot is above it, so that each has a successor.
 inline constexpr uint64_t kSnapshotTimestampMax = uint64_t{1} << 62;
 inline constexpr size_t kSnapshotLineBytesMax = size_t{64} << 20;
@@ -48,7 +51,8 @@ struct SnapshotHeader {
   uint64_t id_bound = 0;  // the source's allocators stand at or below this
   std::string created_by;
   std::vector<std::string> features;
-  std::vector<std::string> required_features;  // without kDeltaFeature, which `delta` implies
+  std::vector<std::string> required_features;        // without kDeltaFeature, which `delta` implies
+  std::vector<graph::IndexDefinition> indexes = {};  // in force at to_seq, sorted by name
   friend bool operator==(const SnapshotHeader&, const SnapshotHeader&) = default;
 };
 

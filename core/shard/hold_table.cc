@@ -78,6 +78,7 @@ bool HoldTable::Renew(const v1::RenewHold& renew, const v1::ChangeLogState& log)
   if (hold->timestamp() == 0) {
     hold->set_timestamp(renew.timestamp());
     hold->set_id_bound(renew.id_bound());
+    if (renew.has_indexes()) *hold->mutable_indexes() = renew.indexes();
   }
   if (renew.finish()) hold->clear_keeps_versions_from();
   changed_.push_back(hold->id());

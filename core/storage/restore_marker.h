@@ -18,10 +18,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
+#include "core/graph/schema.h"
 
 namespace graphdb::storage {
 
@@ -42,6 +44,7 @@ struct RestoreMarker {
   std::string digest;  // exact, 32 hex digits
   // If not 0, the restore is unfinished until deltas have raised to_seq to this timestamp.
   Timestamp pending_through;
+  std::vector<graph::IndexDefinition> indexes = {};  // of the file applied last
 
   friend bool operator==(const RestoreMarker&, const RestoreMarker&) = default;
 };

@@ -37,6 +37,7 @@ void AddShard(const v1::ShardHold& hold, const v1::ShardControlReply& shard, Hol
   }
   view->finished = view->finished && shard::IsFinished(hold);
   view->id_bound = std::max(view->id_bound, hold.id_bound());
+  if (hold.has_indexes()) view->indexes = hold.indexes();
   view->first_change.push_back(hold.first_change());
 }
 
@@ -169,6 +170,7 @@ Task<absl::Status> Hold::SendRenewal(Duration duration, bool finish) {
   renew->set_duration_ms(Milliseconds(duration));
   renew->set_timestamp(hold_.timestamp());
   renew->set_id_bound(hold_.id_bound());
+  if (hold_.has_indexes()) *renew->mutable_indexes() = hold_.indexes();
   renew->set_finish(finish);
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context_, control));
   if (!AnyRefused(replies)) co_return absl::OkStatus();
@@ -178,7 +180,10 @@ Task<absl::Status> Hold::SendRenewal(Duration duration, bool finish) {
 
 Task<absl::Status> Hold::Renew() { return SendRenewal(context_.options.holds.lease, false); }
 
-Task<absl::Status> Hold::SetTimestamp(Timestamp timestamp, uint64_t id_bound) {
+Task<absl::Status> Hold::SetTimestamp(Timestamp timestamp, uint64_t id_bound,
+                                      v1::IndexDefinitions indexes) {
+  // Replicas of an older program would not store the field.
+  if (!indexes.indexes().empty()) *hold_.mutable_indexes() = std::move(indexes);
   hold_.set_timestamp(timestamp.value());
   hold_.set_id_bound(id_bound);
   return Renew();

@@ -25,6 +25,7 @@ struct HoldView {
   v1::HoldInfo info;
   bool finished = true;  // on every shard
   uint64_t id_bound = 0;
+  v1::IndexDefinitions indexes;
   std::vector<uint64_t> first_change;  // by shard; complete unless info.lost is set
 };
 
@@ -53,7 +54,8 @@ class Hold : public std::enable_shared_from_this<Hold> {
   void TakeIfSlow(Timestamp timestamp);
   // Each returns kFailedPrecondition if the hold has ended.
   Task<absl::Status> Renew();
-  Task<absl::Status> SetTimestamp(Timestamp timestamp, uint64_t id_bound);
+  Task<absl::Status> SetTimestamp(Timestamp timestamp, uint64_t id_bound,
+                                  v1::IndexDefinitions indexes);
   // Keeps the changes above `timestamp` for holds.retention.
   Task<absl::Status> Finish(Timestamp timestamp);
   Task<absl::StatusOr<ControlReplies>> Release();

@@ -66,7 +66,8 @@ Task<absl::Status> PlanNewFile(const Context& context, bool delta, Plan* plan) {
   }
   header.snapshot_id = plan->hold->id();
   if (delta) co_return absl::OkStatus();
-  const absl::Status set = co_await plan->hold->SetTimestamp(header.at, header.id_bound);
+  const absl::Status set =
+      co_await plan->hold->SetTimestamp(header.at, header.id_bound, v1::IndexDefinitions());
   co_return absl::IsFailedPrecondition(set) ? absl::OkStatus() : set;  // Finish reports that
 }
 
