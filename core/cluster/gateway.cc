@@ -98,7 +98,7 @@ bool Gateway::OnlyReads(const v1::ClientRequest& request) {
   if (request.has_batch()) return txn::OnlyReads(request.batch());
   if (!request.has_query()) return false;
   const PlanOr plan = plans_.Get(request.query().text(), cypher::PrepareOptions());
-  return plan.ok() && !(*plan)->is_write();
+  return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system();
 }
 
 void Gateway::Run(v1::ClientRequest request, Node::Reply reply) {

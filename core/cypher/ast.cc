@@ -33,6 +33,7 @@ bool SameName(const Expr& a, const Expr& b) {
 std::unique_ptr<PathPattern> ClonePattern(const PathPattern& from) {
   auto to = std::make_unique<PathPattern>();
   to->begin = from.begin;
+  to->shortest = from.shortest;
   to->variable = from.variable;
   to->slot = from.slot;
   for (const NodePattern& node : from.nodes) {
@@ -65,7 +66,8 @@ std::unique_ptr<PathPattern> ClonePattern(const PathPattern& from) {
 }
 
 bool SamePattern(const PathPattern& a, const PathPattern& b) {
-  if (a.variable != b.variable || a.nodes.size() != b.nodes.size()) return false;
+  if (a.variable != b.variable || a.shortest != b.shortest || a.nodes.size() != b.nodes.size())
+    return false;
   for (size_t i = 0; i < a.nodes.size(); ++i) {
     if (a.nodes[i].variable != b.nodes[i].variable || a.nodes[i].labels != b.nodes[i].labels ||
         !SameOrBothNull(a.nodes[i].properties, b.nodes[i].properties) ||

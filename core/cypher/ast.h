@@ -146,8 +146,11 @@ struct RelationshipPattern {
   std::optional<uint64_t> max;
 };
 
+enum class Shortest : uint8_t { kNo, kOne, kAll };
+
 struct PathPattern {
   uint32_t begin = 0;
+  Shortest shortest = Shortest::kNo;  // if set, it has one relationship, of variable length
   std::string variable;
   int slot = kNoSlot;
   std::vector<NodePattern> nodes;  // one more than relationships
@@ -269,10 +272,33 @@ struct CallClause {
   ExprPtr where;
 };
 
+// An index, constraint or transaction command. It is the first clause of its statement.
+struct CommandClause {
+  enum class Kind : uint8_t {
+    kCreate,
+    kDrop,
+    kShowIndexes,
+    kShowConstraints,
+    kShowTransactions,
+    kTerminate,
+  };
+  Kind kind = Kind::kCreate;
+  bool constraint = false;
+  bool conditional = false;  // IF EXISTS or IF NOT EXISTS
+  std::string label;
+  std::vector<std::string> properties;
+  std::string type;                // of the indexes to show; empty: all
+  std::vector<ExprPtr> arguments;  // the name, or the ids of transactions
+  std::vector<std::string> columns;
+  std::vector<int> slots;  // of the columns
+
+  bool writes() const { return kind == Kind::kCreate || kind == Kind::kDrop; }
+};
+
 struct Clause {
   uint32_t begin = 0;
   std::variant<MatchClause, UnwindClause, CreateClause, SetClause, RemoveClause, MergeClause,
-               DeleteClause, ProjectionClause, CallClause>
+               DeleteClause, ProjectionClause, CallClause, CommandClause>
       body;
 };
 
@@ -297,6 +323,7 @@ struct Statement {
   std::vector<ParameterUse> parameters;  // all that it names
   bool explain = false;
   bool profile = false;
+  bool system = false;  // an index, constraint or transaction command
   Query query;
 };
 

@@ -130,6 +130,20 @@ void ToProto(const Counters& counters, v1::QueryCounters* out) {
   out->set_properties_set(counters.properties_set);
   out->set_labels_added(counters.labels_added);
   out->set_labels_removed(counters.labels_removed);
+  out->set_indexes_added(counters.indexes_added);
+  out->set_indexes_removed(counters.indexes_removed);
+  out->set_constraints_added(counters.constraints_added);
+  out->set_constraints_removed(counters.constraints_removed);
+}
+
+void ToProto(const OperatorProfile& profile, v1::OperatorProfile* out) {
+  out->set_name(profile.name);
+  out->set_details(profile.details);
+  out->set_depth(profile.depth);
+  out->set_estimated_rows(profile.estimated_rows);
+  out->set_rows(profile.rows);
+  out->set_calls(profile.calls);
+  out->set_time_ns(profile.time_ns);
 }
 
 absl::StatusOr<Datum> FromProto(const v1::Value& value, uint32_t nesting_depth_max) {

@@ -13,6 +13,7 @@ namespace graphdb::cypher {
 
 void ToProto(const Datum& datum, v1::Value* out);
 void ToProto(const Counters& counters, v1::QueryCounters* out);
+void ToProto(const OperatorProfile& profile, v1::OperatorProfile* out);
 
 // kInvalidArgument for what can't be a parameter: nodes, relationships, paths,
 // nesting deeper than `nesting_depth_max`.

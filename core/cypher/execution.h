@@ -73,6 +73,7 @@ class ExecutionContext {
   txn::GraphTransaction& transaction() { return transaction_; }
   EvalContext& eval() { return eval_; }
   const Limits& limits() const { return options_.limits; }
+  const ExecuteOptions& options() const { return options_; }
   bool writes() const { return writes_; }
 
   // Records.

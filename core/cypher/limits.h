@@ -23,6 +23,9 @@ struct Limits {
   // counts by its length (CountCopy).
   uint64_t expression_work_max = 100'000'000;
   uint64_t string_bytes_max = 64u << 20;
+  // Relationships that one operator keeps so as not to read them again. It is not an error to
+  // exceed it: the operator reads in smaller parts.
+  uint64_t adjacency_bytes_max = 16u << 20;
   uint32_t batch_rows = 1024;
   uint32_t yield_rows = 4096;  // rows between two calls of the yield hook
 };

@@ -84,7 +84,8 @@ absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
     (AtKeyword(Keyword::kExplain) ? statement->explain : statement->profile) = true;
     Take();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(statement->query, ParseQuery());
+  statement->system = AtCommand();
+  GRAPHDB_ASSIGN_OR_RETURN(statement->query, statement->system ? ParseCommand() : ParseQuery());
   TryTake(TokenKind::kSemicolon);
   if (!At(TokenKind::kEnd)) return Unexpected("the end of the statement");
   statement->parameters = std::move(parameters_);
@@ -176,6 +177,10 @@ absl::StatusOr<Clause> Parser::ParseClause() {
     clause.body = *std::move(body);
     return std::move(clause);
   };
+  if (AtCommand()) {
+    return SyntaxError("InvalidClauseComposition", clause.begin,
+                       "this command must be a statement of its own");
+  }
   if (At(TokenKind::kIdentifier)) {
     switch (Peek().keyword) {
       case Keyword::kOptional:

@@ -345,6 +345,7 @@ Parser::ExprOr Parser::ParseWordAtom() {
     Take();
     return Finish(std::move(expr));
   };
+  if (AtShortest()) return ParseShortestExpression();
   const bool call = Peek(1).kind == TokenKind::kLeftParen;
   switch (token.keyword) {
     case Keyword::kTrue:

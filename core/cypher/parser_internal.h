@@ -78,7 +78,25 @@ class Parser {
   absl::StatusOr<std::vector<SetItem>> ParseSetItems();
   absl::StatusOr<SetItem> ParseSetItem(bool remove);
 
+  // Commands (parser_command.cc). `words` are alternatives, separated by spaces.
+  bool AtWord(absl::string_view words, size_t ahead = 0) const;
+  bool TryWord(absl::string_view words);
+  absl::Status ExpectWord(absl::string_view word);
+  bool AtCommand() const;
+  absl::StatusOr<Query> ParseCommand();
+  absl::Status ParseIndexName(CommandClause& command);
+  absl::Status ParseCreateIndex(CommandClause& command);
+  absl::StatusOr<std::string> ParseIndexedNode(CommandClause& command);
+  absl::Status ParseIndexedProperties(absl::string_view variable, CommandClause& command);
+  absl::Status ParseRequirement();
+  absl::Status ParseDropIndex(CommandClause& command);
+  absl::Status ParseShowOrTerminate(CommandClause& command);
+  absl::Status ParseCommandResult(std::vector<std::string> columns, SingleQuery& query);
+
   // Patterns (parser_pattern.cc).
+  bool AtShortest() const;
+  absl::Status ParseShortest(PathPattern& path);
+  ExprOr ParseShortestExpression();
   absl::StatusOr<std::vector<PathPattern>> ParsePattern();
   absl::StatusOr<PathPattern> ParsePathPattern();
   absl::Status ParsePatternElement(PathPattern& path);

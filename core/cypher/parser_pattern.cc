@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/lexer.h"
@@ -26,14 +27,52 @@ absl::StatusOr<PathPattern> Parser::ParsePathPattern() {
     GRAPHDB_ASSIGN_OR_RETURN(path.variable, TakeVariable());
     Take();
   }
-  if (At(TokenKind::kIdentifier)) {
-    const absl::string_view word = TextOf(Peek());
-    if (word == "shortestPath" || word == "allShortestPaths") {
-      return NotSupported(Peek().begin, word);
-    }
-  }
-  GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(path));
+  GRAPHDB_RETURN_IF_ERROR(AtShortest() ? ParseShortest(path) : ParsePatternElement(path));
   return path;
+}
+
+bool Parser::AtShortest() const {
+  return Peek(1).kind == TokenKind::kLeftParen && AtWord("shortestPath allShortestPaths");
+}
+
+absl::Status Parser::ParseShortest(PathPattern& path) {
+  const uint32_t begin = Peek().begin;
+  path.shortest = AtWord("shortestPath") ? Shortest::kOne : Shortest::kAll;
+  at_ += 2;
+  GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(path));
+  GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "')'"));
+  if (path.relationships.size() != 1 || !path.relationships[0].variable_length) {
+    return SyntaxError("InvalidRelationshipPattern", begin,
+                       "a shortest path takes one relationship of variable length, such as "
+                       "(a)-[*]->(b)");
+  }
+  if (path.relationships[0].min > 1) {
+    return SyntaxError("InvalidRelationshipPattern", path.relationships[0].begin,
+                       "the lower bound of a shortest path must be 0 or 1; for a higher one, add "
+                       "a condition on length() of the path");
+  }
+  return absl::OkStatus();
+}
+
+// allShortestPaths(...) is [p = allShortestPaths(...) | p], and shortestPath(...) is the head of
+// such a list.
+Parser::ExprOr Parser::ParseShortestExpression() {
+  const uint32_t begin = Peek().begin;
+  DepthScope scope(*this);
+  ExprPtr paths = NewExpr(ExprKind::kPatternComprehension, begin);
+  paths->pattern = std::make_unique<PathPattern>();
+  PathPattern& pattern = *paths->pattern;
+  pattern.begin = begin;
+  pattern.variable = absl::StrCat("shortest path at ", begin);
+  GRAPHDB_RETURN_IF_ERROR(ParseShortest(pattern));
+  paths->args.resize(2);
+  paths->args[1] = NewExpr(ExprKind::kVariable, begin);
+  paths->args[1]->name = pattern.variable;
+  if (pattern.shortest == Shortest::kAll) return Finish(std::move(paths), scope.deepest());
+  ExprPtr head = NewExpr(ExprKind::kFunction, begin);
+  head->name = "head";
+  GRAPHDB_ASSIGN_OR_RETURN(head->args.emplace_back(), Finish(std::move(paths), scope.deepest()));
+  return Finish(std::move(head));
 }
 
 absl::Status Parser::ParsePatternElement(PathPattern& path) {

@@ -7,6 +7,7 @@
 // Invariants:
 //   1. It holds at most `plans_max` plans and `bytes_max` bytes of text.
 //   2. Only plans that could be made are kept: an error is made anew.
+//   3. All its plans were made with the same version of the catalog.
 //
 // Deterministic thread only.
 #pragma once
@@ -30,9 +31,15 @@ class PlanCache {
   explicit PlanCache(size_t plans_max, size_t bytes_max = 16u << 20)
       : plans_max_(plans_max), bytes_max_(bytes_max) {}
 
-  // `options` must be the same in every call.
+  // `options` must be the same in every call, apart from the catalog.
   absl::StatusOr<std::shared_ptr<const Plan>> Get(absl::string_view text,
                                                   const PrepareOptions& options) {
+    if (options.catalog != nullptr && options.catalog->version != catalog_version_) {
+      catalog_version_ = options.catalog->version;
+      index_.Clear();
+      entries_.clear();
+      bytes_ = 0;
+    }
     if (Entries::iterator* known = index_.Find(text)) {
       ++hits_;
       entries_.splice(entries_.begin(), entries_, *known);
@@ -63,6 +70,7 @@ class PlanCache {
   Entries entries_;  // the latest used first
   LookupMap<std::string, Entries::iterator> index_;
   size_t bytes_ = 0;
+  uint64_t catalog_version_ = 0;
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
 };

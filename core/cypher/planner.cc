@@ -267,6 +267,14 @@ PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
   return PlanWhere(std::move(node), call.where.get());
 }
 
+// It is the first clause and has no input.
+PlanPtr Planner::Plan(PlanPtr, const CommandClause& command) {
+  auto node = Make<CommandNode>(nullptr);
+  node->command = &command;
+  bound_.insert(command.slots.begin(), command.slots.end());
+  return node;
+}
+
 // Rows of the new layout: groups where there are aggregations, then columns.
 PlanPtr Planner::PlanProjected(PlanPtr plan, const ProjectionClause& projection) {
   std::vector<const Expr*> before;

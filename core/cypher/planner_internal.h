@@ -64,6 +64,7 @@ class Planner {
   PlanPtr Plan(PlanPtr plan, const DeleteClause& clause);
   PlanPtr Plan(PlanPtr plan, const ProjectionClause& projection);
   PlanPtr Plan(PlanPtr plan, const CallClause& call);
+  PlanPtr Plan(PlanPtr plan, const CommandClause& command);
   PlanPtr PlanProjected(PlanPtr plan, const ProjectionClause& projection);
   PlanPtr PlanWhere(PlanPtr plan, const Expr* where);
   PlanPtr ArgumentPlan(int* id);

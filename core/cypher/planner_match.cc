@@ -370,6 +370,7 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>
                              const Expr* where) {
   Match match;
   for (const PathPattern* path : paths) {
+    if (path->shortest != Shortest::kNo) status_.Update(NotSupported(path->begin, "shortestPath"));
     for (const NodePattern& node : path->nodes) match.nodes.push_back(&node);
     for (size_t i = 0; i < path->relationships.size(); ++i) {
       match.hops.push_back({&path->relationships[i], &path->nodes[i], &path->nodes[i + 1], false});

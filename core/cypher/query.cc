@@ -30,6 +30,8 @@ Plan::Plan() = default;
 Plan::~Plan() = default;
 
 const std::string& Plan::text() const { return statement_->text; }
+bool Plan::is_system() const { return statement_->system; }
+bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 
 std::string Plan::Describe() const {

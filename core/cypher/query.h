@@ -68,6 +68,10 @@ class Plan {
   const std::string& text() const;
   const std::vector<std::string>& columns() const { return columns_; }  // empty: no rows
   bool is_write() const { return is_write_; }
+  // An index, constraint or transaction command. It concerns the database that receives it and
+  // does not use the graph transaction. CREATE and DROP are also writes.
+  bool is_system() const;
+  bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   // One line per operator, the result first, inputs indented.
   std::string Describe() const;
@@ -87,6 +91,8 @@ struct PrepareOptions {
   Limits limits;
   const ProcedureRegistry* procedures = nullptr;  // outlives the plan
   const graph::Catalog* catalog = nullptr;        // null: no indexes and no statistics
+  // False: only plain scans and expansions. Tests compare the other operators with such a plan.
+  bool optimize = true;
 };
 
 absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
@@ -124,15 +130,29 @@ struct ExecuteOptions {
   // may take before `yield` has to be called.
   std::function<uint64_t()> work_allowance;
   Random* random = nullptr;  // of rand(); unset: rand() is refused
+  // Monotonic nanoseconds, called only for PROFILE. Unset: all times are 0.
+  std::function<int64_t()> clock;
   // Where one is null, the statements that need it are refused.
   SchemaCommands* schema = nullptr;
   TransactionCommands* transactions = nullptr;
+};
+
+// What one operator did under PROFILE. The fields are those of v1::OperatorProfile.
+struct OperatorProfile {
+  std::string name;
+  std::string details;
+  uint32_t depth = 0;
+  uint64_t estimated_rows = 0;
+  uint64_t rows = 0;
+  uint64_t calls = 0;
+  uint64_t time_ns = 0;
 };
 
 struct QuerySummary {
   Counters counters;
   uint64_t rows = 0;
   uint64_t memory_bytes_peak = 0;
+  std::vector<OperatorProfile> profile;  // in the order of Plan::Describe
 };
 
 // `transaction`, `sink` and what `options` points to outlive the task.

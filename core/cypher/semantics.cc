@@ -95,7 +95,9 @@ absl::Status Analyzer::AnalyzeClause(Clause& clause, bool only) {
   aggregates_allowed_ = false;
   inside_aggregate_ = false;
   predicate_position_ = false;
-  const bool reads = std::holds_alternative<MatchClause>(clause.body) ||
+  const auto* command = std::get_if<CommandClause>(&clause.body);
+  const bool reads = (command != nullptr && !command->writes()) ||
+                     std::holds_alternative<MatchClause>(clause.body) ||
                      std::holds_alternative<UnwindClause>(clause.body) ||
                      std::holds_alternative<ProjectionClause>(clause.body) ||
                      std::holds_alternative<CallClause>(clause.body);
@@ -246,6 +248,20 @@ absl::Status Analyzer::DeclareYields(CallClause& call, const Procedure& procedur
         yield.slot,
         Declare(yield.variable, TypeOf(static_cast<KindMask>(it->kinds | kNullBit)), yield.begin));
     if (call.stands_alone) analysis_.columns.push_back(yield.variable);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Analyzer::Visit(CommandClause& command) {
+  for (const ExprPtr& argument : command.arguments) {
+    if (HoldsPattern(*argument)) {
+      return SyntaxError("NonConstantExpression", argument->begin,
+                         "a transaction id cannot depend on the graph");
+    }
+    GRAPHDB_RETURN_IF_ERROR(Check(*argument).status());
+  }
+  for (const std::string& column : command.columns) {
+    GRAPHDB_ASSIGN_OR_RETURN(command.slots.emplace_back(), Declare(column, StaticType(), 0));
   }
   return absl::OkStatus();
 }

@@ -65,6 +65,7 @@ class Analyzer {
   absl::Status Visit(DeleteClause& clause);
   absl::Status Visit(ProjectionClause& projection);
   absl::Status Visit(CallClause& call);
+  absl::Status Visit(CommandClause& command);
   absl::Status CheckSetItems(std::vector<SetItem>& items);
   absl::Status CheckArguments(CallClause& call, const Procedure& procedure, bool implicit);
   absl::Status DeclareYields(CallClause& call, const Procedure& procedure);

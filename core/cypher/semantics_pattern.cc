@@ -34,6 +34,16 @@ absl::Status CheckWritten(const Element& element) {
 
 absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   const bool alone = path.relationships.empty();
+  if (path.shortest != Shortest::kNo) {
+    if (Writes(mode)) {
+      return SyntaxError("UnexpectedSyntax", path.begin,
+                         "a shortest path cannot be created or merged");
+    }
+    const RelationshipPattern& relationship = path.relationships[0];
+    if (!relationship.variable.empty() && Find(relationship.variable) != nullptr) {
+      return AlreadyBound(relationship.variable, relationship.begin);
+    }
+  }
   for (size_t i = 0; i < path.nodes.size(); ++i) {
     if (i > 0) {
       GRAPHDB_RETURN_IF_ERROR(CheckRelationship(path.relationships[i - 1], mode));

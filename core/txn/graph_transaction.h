@@ -20,6 +20,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -65,12 +66,20 @@ struct CountSpec {
   std::string name;  // a label or a type; empty: all
 };
 
+// The position of an Expand that is read in several calls, each with the same spec.
+struct ExpandCursor {
+  bool more = false;              // set by each call
+  std::vector<std::string> rest;  // private to the transaction
+};
+
 struct ExpandSpec {
   std::vector<ElementId> from;
   graph::Direction direction = graph::Direction::kBoth;
   std::vector<std::string> types;  // empty: every type
   size_t enough = SIZE_MAX;        // Expand reads no further once it has given as many
   bool properties = true;          // false: they may be left out, which saves reads
+  // If set, a call gives the next pages only, and `enough` is a hint for the size of a page.
+  std::shared_ptr<ExpandCursor> cursor = nullptr;
 };
 
 // Takes one relationship of spec.from[i]; an error ends the call with it.

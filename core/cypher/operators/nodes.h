@@ -199,6 +199,11 @@ struct CallNode : PlanNode {
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
+struct CommandNode : PlanNode {
+  const CommandClause* command = nullptr;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
 #undef GRAPHDB_PLAN_NODE_METHODS
 
 }  // namespace graphdb::cypher

@@ -206,9 +206,10 @@ bool WriteProxy::Impl::Shifts(Request& request) {
   const uint64_t session = request.message.session();
   const uint64_t draw = session == 0 ? random_.Next() : StreamSeed(session, "proxy.share", 0);
   if (draw % 100 >= percent) return false;
-  if (request.may_write && request.message.has_query()) {
+  if (request.message.has_query()) {
     const auto plan = plans_.Get(request.message.query().text(), cypher::PrepareOptions());
-    request.may_write = !plan.ok() || (*plan)->is_write();
+    request.may_write = request.may_write && (!plan.ok() || (*plan)->is_write());
+    if (plan.ok() && (*plan)->is_system()) return false;
   }
   return !request.may_write;
 }

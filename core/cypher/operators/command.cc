@@ -1,0 +1,204 @@
+// Index, constraint and transaction commands. The columns are listed in parser_command.cc.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/time/civil_time.h"
+#include "core/cypher/co_status.h"
+#include "core/cypher/error.h"
+#include "core/cypher/evaluate.h"
+#include "core/cypher/operators/nodes.h"
+
+namespace graphdb::cypher {
+namespace {
+
+using Kind = CommandClause::Kind;
+
+std::string Quoted(absl::string_view name) {
+  return absl::StrCat("`", absl::StrReplaceAll(name, {{"`", "``"}}), "`");
+}
+
+Datum CreateStatement(const graph::IndexDefinition& index) {
+  if (index.properties.empty()) return Datum();
+  std::vector<std::string> properties;
+  for (const std::string& name : index.properties) properties.push_back("n." + Quoted(name));
+  return Datum::String(absl::StrCat(
+      index.unique ? "CREATE CONSTRAINT " : "CREATE RANGE INDEX ", Quoted(index.name), " FOR (n",
+      index.label.empty() ? "" : ":" + Quoted(index.label), index.unique ? ") REQUIRE (" : ") ON (",
+      absl::StrJoin(properties, ", "), index.unique ? ") IS UNIQUE" : ")"));
+}
+
+Datum ListOrNull(const std::vector<std::string>& names) {
+  DatumList items;
+  for (const std::string& name : names) {
+    if (!name.empty()) items.push_back(Datum::String(name));
+  }
+  return items.empty() ? Datum() : Datum::List(std::move(items));
+}
+
+Datum Number(uint64_t value) { return Datum::Integer(static_cast<int64_t>(value)); }
+
+// ISO 8601, in UTC.
+Datum TimeText(int64_t unix_ms) {
+  const absl::CivilSecond time = absl::CivilSecond(1970, 1, 1) + unix_ms / 1000;
+  return Datum::String(absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", time.year(),
+                                       time.month(), time.day(), time.hour(), time.minute(),
+                                       time.second(), unix_ms % 1000));
+}
+
+class Command : public Operator {
+ public:
+  Command(ExecutionContext& context, const CommandNode& plan)
+      : Operator(context), command_(*plan.command), rows_(plan.width) {}
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    if (std::exchange(done_, true)) co_return false;
+    GRAPHDB_CO_RETURN_IF_ERROR(ReadArguments());
+    if (OnTransactions() ? context_.options().transactions == nullptr
+                         : context_.options().schema == nullptr) {
+      co_return NotSupported(kNoOffset, "this command in this context");
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Run());
+    *out = std::move(rows_);
+    co_return !out->empty();
+  }
+
+ private:
+  bool OnTransactions() const {
+    return command_.kind == Kind::kShowTransactions || command_.kind == Kind::kTerminate;
+  }
+
+  absl::Status ReadArguments() {
+    DatumList scratch(rows_.width());
+    for (const ExprPtr& expr : command_.arguments) {
+      GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(*expr, scratch.data(), context_.eval()));
+      for (const Datum& item :
+           value.is_list() && OnTransactions() ? value.list() : DatumList{value}) {
+        if (!item.is_string() || item.string().empty()) {
+          return RuntimeError("TypeError", "InvalidArgumentType",
+                              absl::StrCat(OnTransactions() ? "a transaction id" : "a name",
+                                           " must be a string that is not empty"),
+                              expr->begin);
+        }
+        names_.push_back(item.string());
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  Task<absl::Status> Run() {
+    switch (command_.kind) {
+      case Kind::kCreate:
+        return Create();
+      case Kind::kDrop:
+        return Drop();
+      case Kind::kShowTransactions:
+        return ShowTransactions();
+      case Kind::kTerminate:
+        return Terminate();
+      default:
+        return ShowSchema();
+    }
+  }
+
+  Task<absl::Status> Create() {
+    graph::IndexDefinition index;
+    if (!names_.empty()) index.name = names_[0];
+    index.label = command_.label;
+    index.properties = command_.properties;
+    index.unique = command_.constraint;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool added, co_await context_.options().schema->Create(
+                                                      std::move(index), command_.conditional));
+    Counters& counters = context_.counters;
+    if (added) ++(command_.constraint ? counters.constraints_added : counters.indexes_added);
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> Drop() {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        const bool removed, co_await context_.options().schema->Drop(names_[0], command_.constraint,
+                                                                     command_.conditional));
+    Counters& counters = context_.counters;
+    if (removed) ++(command_.constraint ? counters.constraints_removed : counters.indexes_removed);
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> ShowSchema() {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> indexes,
+                                co_await context_.options().schema->List());
+    for (const IndexInfo& index : indexes) AddIndex(index);
+    co_return absl::OkStatus();
+  }
+
+  void AddIndex(const IndexInfo& info) {
+    const graph::IndexDefinition& index = info.definition;
+    const Datum name = Datum::String(index.name);
+    const Datum node = Datum::String("NODE");
+    const Datum labels = ListOrNull({index.label});
+    const Datum properties = ListOrNull(index.properties);
+    if (command_.kind == Kind::kShowConstraints) {
+      if (!index.unique) return;
+      return Add({Number(info.id), name, Datum::String("UNIQUENESS"), node, labels, properties,
+                  name, CreateStatement(index)});
+    }
+    const std::string type = index.properties.empty() ? "LOOKUP" : "RANGE";
+    if (!command_.type.empty() && command_.type != type) return;
+    Add({Number(info.id), name, Datum::String(info.online ? "ONLINE" : "POPULATING"),
+         Datum::Float(info.populated_percent), Datum::String(type), node, labels, properties,
+         index.unique ? name : Datum(), CreateStatement(index)});
+  }
+
+  Task<absl::Status> ShowTransactions() {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<StatementInfo> statements,
+                                co_await context_.options().transactions->List());
+    for (const StatementInfo& statement : statements) AddStatement(statement);
+    co_return absl::OkStatus();
+  }
+
+  void AddStatement(const StatementInfo& info) {
+    const bool named = std::find(names_.begin(), names_.end(), info.id) != names_.end();
+    if (!named && !command_.arguments.empty()) return;
+    Add({Datum::String(info.id), Datum::String(info.node), Datum::String(info.text),
+         Datum::String(info.status), TimeText(info.started_unix_ms), Number(info.elapsed_ms),
+         Number(info.memory_bytes)});
+  }
+
+  Task<absl::Status> Terminate() {
+    for (const std::string& id : names_) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(std::string message,
+                                  co_await context_.options().transactions->Terminate(id));
+      Add({Datum::String(id), Datum::String(std::move(message))});
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1));
+    }
+    co_return absl::OkStatus();
+  }
+
+  void Add(DatumList values) {
+    Datum* row = rows_.Add();
+    for (size_t i = 0; i < values.size(); ++i) row[command_.slots[i]] = std::move(values[i]);
+  }
+
+  const CommandClause& command_;
+  std::vector<std::string> names_;  // of the index, or of transactions
+  Batch rows_;
+  bool done_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Operator> CommandNode::Open(ExecutionContext& context) const {
+  return std::make_unique<Command>(context, *this);
+}
+
+std::string CommandNode::Describe() const {
+  static constexpr absl::string_view kNames[] = {"Create",           "Drop",
+                                                 "ShowIndexes",      "ShowConstraints",
+                                                 "ShowTransactions", "TerminateTransactions"};
+  const absl::string_view object = command->constraint ? "Constraint" : "Index";
+  return absl::StrCat(kNames[static_cast<size_t>(command->kind)], command->writes() ? object : "");
+}
+
+}  // namespace graphdb::cypher
