@@ -95,6 +95,7 @@ constexpr Option kTable[] = {
     Run<&RunOptions::lull>("lull", Unit::kTime, 0, kHour),
     Run<&RunOptions::think_mean>("think", Unit::kTime, 0, kHour),
     Run<&RunOptions::hop_max>("hop", Unit::kTime, 0, kHour),
+    Run<&RunOptions::worker_delay_max>("worker-delay", Unit::kTime, 0, kHour),
     Run<&RunOptions::clock_error_ppb_max>("clock-error", Unit::kPartsPerBillion, 0, 100'000'000),
     Run<&RunOptions::supervisor_delay>("supervisor", Unit::kTime, 0, kHour),
     Run<&RunOptions::join_delay>("join", Unit::kTime, 0, kHour),
@@ -155,6 +156,8 @@ constexpr Option kTable[] = {
     Engine<&KvFaults::read_error_ppm>("read-error", Unit::kRate, 0, kMillion),
     Engine<&KvFaults::stall_ppm>("stall", Unit::kRate, 0, kMillion),
     Engine<&KvFaults::stall_max>("stall-max", Unit::kTime, 1, kHour),
+    Engine<&KvFaults::behind_ppm>("behind", Unit::kRate, 0, kMillion),
+    Engine<&KvFaults::behind_max>("behind-max", Unit::kTime, 1, kHour),
     Engine<&KvFaults::full>("full", Unit::kCount, 0, 1),
 
     Node<&NodeKnobs::log_segment_bytes>("log-segment", 4096, kAny32),
@@ -196,6 +199,10 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::commit_ts_attempts_max>("commit-timestamps", 1, kAny32),
     Node<&NodeKnobs::count_step_entries>("count-step", 1, kAny32),
     Node<&NodeKnobs::plans_kept>("plans", 0, kAny32),
+    Node<&NodeKnobs::inline_read_steps>("inline-read-steps", 0, kAny32),
+    Node<&NodeKnobs::inline_expression_work>("inline-work", 0, kAny32),
+    Node<&NodeKnobs::result_backlog_bytes>("result-backlog", 0, kAny32),
+    Node<&NodeKnobs::memory_budget_bytes>("memory-budget", 1u << 16, kAny),
     Node<&NodeKnobs::edge_entries_per_look>("edge-entries", 1, kAny32),
     Node<&NodeKnobs::records_dropped_max>("drop-records", 1, kAny32),
 };
