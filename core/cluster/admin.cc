@@ -10,6 +10,7 @@
 #include "core/cluster/live/driver.h"
 #include "core/cluster/live/side.h"
 #include "core/cluster/replica_scan.h"
+#include "core/cluster/schema/advance.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -104,6 +105,11 @@ void Admin::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog back
 
 void Admin::TickAsMetaLeader() {
   driver_->EnsureRunning();
+  if (!advancing_schema_ && !schema::AllOnline(context_.host.Meta().schema()) &&
+      !GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
+    advancing_schema_ = true;
+    Spawn(schema::AdvanceAll(context_), [this](const absl::Status&) { advancing_schema_ = false; });
+  }
   if (ending_import_ || context_.host.Meta().copy().phase() != v1::COPY_ENDING) return;
   ending_import_ = true;
   Spawn(admin::EndDecidedImport(context_), [this](const absl::Status&) { ending_import_ = false; });

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -87,10 +88,39 @@ Task<NodeId> LeaderOf(const Context& context, ShardId shard) {
   co_return kNoNode;
 }
 
+// Unset if the shard has no counts for the timestamp.
+Task<std::optional<v1::ShardStats>> MaintainedCounts(const Context& context, ShardId shard,
+                                                     Timestamp ts) {
+  if (context.router.ClusterVersion() < shard::kIndexClusterVersion) co_return std::nullopt;
+  v1::ShardRequest request;
+  request.mutable_read()->set_read_ts(ts.value());
+  request.mutable_read()->add_counts();
+  request.mutable_read()->add_counts()->set_relationships(true);
+  const absl::StatusOr<v1::ShardResponse> answer =
+      co_await context.router.Send(shard, std::move(request));
+  const GroupHost* const group = context.host.Group(shard);
+  if (!answer.ok() || answer->read().counts_size() != 2 || group == nullptr ||
+      group->leader_node() == kNoNode) {
+    co_return std::nullopt;
+  }
+  v1::ShardStats stats;
+  stats.set_shard(shard.value());
+  stats.set_node(context.NodeName(group->leader_node()));
+  stats.set_nodes(answer->read().counts(0));
+  stats.set_edges(answer->read().counts(1));
+  stats.set_applied_index(group->applied().index.value());
+  co_return stats;
+}
+
 // Follows changes of the leader.
-Task<absl::StatusOr<v1::ShardStats>> ScanLeader(JobRef job, v1::ReplicaScanRequest scan) {
+Task<absl::StatusOr<v1::ShardStats>> ScanLeader(JobRef job, v1::ReplicaScanRequest scan,
+                                                bool counts_only) {
   const Context& context = job->context;
   const ShardId shard(static_cast<uint16_t>(scan.shard()));
+  if (counts_only) {
+    const auto counted = co_await MaintainedCounts(context, shard, Timestamp(scan.timestamp()));
+    if (counted.has_value()) co_return *counted;
+  }
   absl::Status error = absl::UnavailableError("no leader");
   const Instant end = context.env.clock.Monotonic() + kScansBegunFor;
   int silences = 0;
@@ -183,7 +213,8 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestam
     scan.set_structure(scope.structure);
     scan.set_newest(scope.newest);
     scan.set_copied(copied);
-    const absl::StatusOr<v1::ShardStats> leader = co_await ScanLeader(job, scan);
+    const absl::StatusOr<v1::ShardStats> leader =
+        co_await ScanLeader(job, scan, scope.counts_only && !copied);
     if (leader.ok()) {
       stats.set_nodes(stats.nodes() + leader->nodes());
       stats.set_edges(stats.edges() + leader->edges());
@@ -200,7 +231,7 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestam
                        "upgrade every node first"));
     }
   }
-  stats.set_digest(Sum(stats, &v1::ShardStats::digest).ToHex());
+  if (!scope.counts_only) stats.set_digest(Sum(stats, &v1::ShardStats::digest).ToHex());
   const Hash128 out = Sum(stats, &v1::ShardStats::out_ends);
   stats.set_halves_equal(scope.structure && out == Sum(stats, &v1::ShardStats::in_ends) &&
                          out == Sum(stats, &v1::ShardStats::record_ends));
@@ -222,6 +253,7 @@ JobResult Stats(JobRef job) {
   ScanScope scope;
   scope.all_replicas = job->request.stats().digest();
   scope.structure = job->request.stats().structure();
+  scope.counts_only = job->request.stats().counts_only() && !scope.all_replicas && !scope.structure;
   v1::ClientResponse response;
   GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_admin()->mutable_stats(),
                               co_await ScanReplicas(job, scope));

@@ -66,6 +66,7 @@ ExitCode Stats(Invocation& call, bool digest) {
   if (client == nullptr) return kUsage;
   v1::AdminRequest request;
   request.mutable_stats()->set_digest(digest);
+  request.mutable_stats()->set_counts_only(!digest);
   const absl::StatusOr<v1::AdminResponse> answer = client->Admin(request);
   if (!answer.ok()) return Report(answer.status(), console);
   // The counts come from shard leaders only. The status adds the nodes that lead nothing.

@@ -1,0 +1,125 @@
+#include "core/cluster/schema/advance.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/cluster/schema/store.h"
+#include "core/shard/node_filter.h"
+#include "core/txn/distributed_transaction.h"
+#include "core/txn/uniqueness.h"
+
+namespace graphdb::cluster::schema {
+namespace {
+
+using Duplicate = std::optional<std::string>;
+
+bool IsBuilt(const admin::ControlReplies& replies, const std::string& name) {
+  return std::none_of(replies.begin(), replies.end(), [&](const v1::ShardControlReply& shard) {
+    return std::find(shard.unbuilt().begin(), shard.unbuilt().end(), name) != shard.unbuilt().end();
+  });
+}
+
+// Equal values are neighbors in the index. Each page is read at a timestamp of its own, so that the
+// scan may take any time. That misses nothing, because no new duplicate can be committed.
+Task<absl::StatusOr<Duplicate>> FindAnyDuplicate(const admin::Context& context,
+                                                 v1::IndexDefinition constraint) {
+  txn::TransactionLimits limits;
+  limits.page_nodes_max = context.options.tuning.scan_page_nodes;
+  txn::TransactionManager manager(context.router, context.env.random.Stream("schema.check", 0),
+                                  limits);
+  txn::NodeSearch search;
+  search.label = constraint.label();
+  search.properties = shard::NamesOf(constraint.properties());
+  search.ranges = {graph::EqualRange({})};
+  search.ordered = true;
+  std::optional<std::string> cursor;
+  std::optional<std::string> last_key;
+  for (bool open = true; open; open = cursor.has_value()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::NodePage page,
+                                co_await transaction->FindNodes(search, std::move(cursor)));
+    std::vector<graph::Node> suspects;
+    for (graph::Node& node : page.nodes) {
+      std::optional<std::string> key = graph::ExactKeyOf(node.properties, search.properties);
+      if (key == last_key) suspects.push_back(std::move(node));
+      last_key = std::move(key);
+    }
+    // The node before may be from an earlier page, and have given up its value since.
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        Duplicate found,
+        co_await txn::FindDuplicate(*transaction, constraint, std::move(suspects)));
+    if (found.has_value()) co_return found;
+    cursor = std::move(page.next);
+  }
+  co_return Duplicate();
+}
+
+void Fail(const v1::SchemaIndex& index, const std::string& duplicate, v1::Schema* next) {
+  GRAPHDB_COVER("schema.constraint_refused");
+  for (v1::SchemaRequest& request : *next->mutable_requests()) {
+    if (request.revision() != index.created()) continue;
+    request.set_failure(absl::StrCat("cannot create uniqueness constraint `",
+                                     index.definition().name(), "`: ", duplicate));
+  }
+  RemoveIndex(index.definition().name(), next);
+}
+
+}  // namespace
+
+Task<absl::StatusOr<v1::Schema>> Advance(const admin::Context& context, std::string name) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+  const v1::SchemaIndex* const index = FindIndex(meta.schema(), name);
+  if (index == nullptr || index->phase() == v1::INDEX_ONLINE ||
+      meta.cluster_version() < shard::kIndexClusterVersion) {
+    co_return meta.schema();
+  }
+  Duplicate duplicate;
+  const bool validates = index->phase() == v1::INDEX_VALIDATING;
+  if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const admin::ControlReplies replies,
+                                co_await Publish(context, meta.schema()));
+    if (!IsBuilt(replies, name)) co_return meta.schema();
+  }
+  if (validates && !GRAPHDB_MUTANT("rule-X5.checks-existing")) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(duplicate, co_await FindAnyDuplicate(context, index->definition()));
+  }
+  const Edit step = [&](v1::Schema* next) {
+    for (v1::SchemaIndex& now : *next->mutable_indexes()) {
+      if (now.SerializeAsString() != index->SerializeAsString()) continue;
+      if (duplicate.has_value()) {
+        Fail(*index, *duplicate, next);
+      } else if (now.definition().unique() && now.phase() == v1::INDEX_BUILDING) {
+        now.set_phase(v1::INDEX_VALIDATING);
+        next->set_enforced_since(next->revision());
+      } else {
+        now.set_phase(v1::INDEX_ONLINE);
+      }
+      return true;
+    }
+    return false;
+  };
+  co_return co_await Update(context, step);
+}
+
+bool AllOnline(const v1::Schema& schema) {
+  return std::all_of(schema.indexes().begin(), schema.indexes().end(),
+                     [](const v1::SchemaIndex& one) { return one.phase() == v1::INDEX_ONLINE; });
+}
+
+Task<absl::Status> AdvanceAll(const admin::Context& context) {
+  const v1::Schema known = context.host.Meta().schema();
+  absl::Status status;
+  for (const v1::SchemaIndex& index : known.indexes()) {
+    if (index.phase() == v1::INDEX_ONLINE) continue;
+    status.Update((co_await Advance(context, index.definition().name())).status());
+  }
+  co_return status;
+}
+
+}  // namespace graphdb::cluster::schema

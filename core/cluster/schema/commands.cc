@@ -1,0 +1,245 @@
+#include "core/cluster/schema/commands.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/hash128.h"
+#include "core/base/mutant.h"
+#include "core/cluster/schema/advance.h"
+#include "core/cluster/schema/definitions.h"
+#include "core/cluster/schema/store.h"
+#include "core/shard/import_target.h"
+#include "core/shard/live_side.h"
+#include "core/txn/moved.h"
+#include "core/txn/writes_disabled.h"
+
+namespace graphdb::cluster::schema {
+namespace {
+
+constexpr int kRequestsKept = 64;
+constexpr Duration kPauseFirst = Duration::Milliseconds(2);
+constexpr Duration kPauseMax = Duration::Milliseconds(200);
+constexpr char kLabelIndexName[] = "labels";
+
+std::string KindOf(bool unique) { return unique ? "constraint" : "index"; }
+
+std::string GeneratedName(const v1::IndexDefinition& definition) {
+  const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();
+  return absl::StrCat(KindOf(definition.unique()), "_", hash.substr(0, 8));
+}
+
+// What has the name of `wanted` or already does its work. Null if there is none.
+const v1::SchemaIndex* FindRival(const v1::Schema& schema, const v1::IndexDefinition& wanted) {
+  if (const v1::SchemaIndex* const named = FindIndex(schema, wanted.name())) return named;
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    const v1::IndexDefinition& other = index.definition();
+    if (other.label() == wanted.label() && (other.unique() || !wanted.unique()) &&
+        FromProto(other).properties == FromProto(wanted).properties) {
+      return &index;
+    }
+  }
+  return nullptr;
+}
+
+absl::Status ExistsError(const v1::IndexDefinition& rival, const v1::IndexDefinition& wanted) {
+  const std::string what = absl::StrCat(KindOf(rival.unique()), " `", rival.name(), "`");
+  return absl::FailedPreconditionError(
+      rival.name() == wanted.name()
+          ? absl::StrCat(what, " already exists")
+          : absl::StrCat(what, " already covers this label and these properties"));
+}
+
+absl::Status AcceptsWrites(const admin::ControlReplies& replies) {
+  for (const v1::ShardControlReply& shard : replies) {
+    if (!shard::ServesClients(shard.live().role().mode())) return txn::MovedError();
+    if (shard::BlocksWrites(shard.import())) {
+      return txn::WritesDisabledError("writes are disabled until the running import ends");
+    }
+    if (shard.write_fence().enabled()) {
+      return txn::WritesDisabledError(
+          "the database is read-only; `graphdb-cli readonly disable` allows writes again");
+    }
+  }
+  return absl::OkStatus();
+}
+
+class Commands final : public cypher::SchemaCommands {
+ public:
+  Commands(const admin::Context& context, txn::RunRequest request)
+      : context_(context), request_(std::move(request)) {}
+
+  txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override {
+    v1::IndexDefinition wanted = ToProto(definition);
+    if (wanted.name().empty()) wanted.set_name(GeneratedName(wanted));
+    GRAPHDB_CO_RETURN_IF_ERROR(CheckDefinition(wanted));
+    if (wanted.name() == kLabelIndexName) {
+      co_return absl::FailedPreconditionError("the name `labels` belongs to the label index");
+    }
+    std::string name = wanted.name();
+    const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      if (const v1::SchemaIndex* const rival = FindRival(*next, wanted)) {
+        name = rival->definition().name();
+        // The first attempt may have reached the other side of a migration.
+        const bool repeated = request_.retry && FromProto(rival->definition()) == FromProto(wanted);
+        if (if_not_exists || repeated) return false;
+        return ExistsError(rival->definition(), wanted);
+      }
+      if (static_cast<size_t>(next->indexes_size()) >= graph::kIndexesMax) {
+        return absl::ResourceExhaustedError(
+            absl::StrCat("limit schema.indexes_max (", graph::kIndexesMax, ") is exceeded"));
+      }
+      v1::SchemaIndex* const index = next->add_indexes();
+      *index->mutable_definition() = wanted;
+      index->set_created(next->revision());
+      return true;
+    };
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
+    const bool created = OwnRequest(schema) != nullptr;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOnline(std::move(schema), name));
+    co_return created;
+  }
+
+  txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override {
+    if (name == kLabelIndexName && !constraint) {
+      co_return absl::FailedPreconditionError("the label index cannot be dropped");
+    }
+    const Edit remove = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      const v1::SchemaIndex* const index = FindIndex(*next, name);
+      if (index == nullptr && (if_exists || request_.retry)) return false;
+      if (index == nullptr) {
+        return absl::FailedPreconditionError(
+            absl::StrCat(KindOf(constraint), " `", name, "` does not exist"));
+      }
+      if (index->definition().unique() != constraint) {
+        return absl::FailedPreconditionError(
+            absl::StrCat("`", name,
+                         constraint ? "` is an index; use DROP INDEX"
+                                    : "` is a constraint; use DROP CONSTRAINT"));
+      }
+      RemoveIndex(name, next);
+      return true;
+    };
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(remove));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema));
+    co_return OwnRequest(schema) != nullptr;
+  }
+
+  txn::AsyncOr<std::vector<cypher::IndexInfo>> List() override {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
+    admin::ControlReplies replies;
+    if (meta.cluster_version() >= shard::kIndexClusterVersion) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context_, meta.schema()));
+    }
+    const double labels = PercentBuilt(replies, "");
+    std::vector<cypher::IndexInfo> all = {{{kLabelIndexName, "", {}}, 0, labels == 100, labels}};
+    for (const v1::SchemaIndex& index : meta.schema().indexes()) {
+      all.push_back({FromProto(index.definition()), all.size(), index.phase() == v1::INDEX_ONLINE,
+                     PercentBuilt(replies, index.definition().name())});
+    }
+    std::sort(all.begin(), all.end(),
+              [](const auto& a, const auto& b) { return a.definition.name < b.definition.name; });
+    co_return all;
+  }
+
+ private:
+  static double PercentBuilt(const admin::ControlReplies& replies, const std::string& name) {
+    double sum = 0;
+    for (const v1::ShardControlReply& shard : replies) {
+      const auto at = std::find(shard.unbuilt().begin(), shard.unbuilt().end(), name);
+      const auto place = static_cast<int>(at - shard.unbuilt().begin());
+      sum += place < shard.unbuilt_percent_size() ? shard.unbuilt_percent(place) : 100;
+    }
+    return replies.empty() ? 0 : sum / static_cast<double>(replies.size());
+  }
+
+  const v1::SchemaRequest* OwnRequest(const v1::Schema& schema) const {
+    for (const v1::SchemaRequest& one : schema.requests()) {
+      if (one.session() == request_.session && one.sequence() == request_.sequence) return &one;
+    }
+    return nullptr;
+  }
+
+  absl::Status Stopped() const {
+    return request_.control ? request_.control->stop : absl::Status();
+  }
+
+  absl::Status Unknown(const absl::Status& cause) const {
+    return absl::UnknownError(absl::StrCat("the change may have been made: ", cause.message(),
+                                           "; SHOW INDEXES shows the present state"));
+  }
+
+  // Applies `edit` once for this request, however often the request arrives.
+  Task<absl::StatusOr<v1::Schema>> Change(const Edit& edit) {
+    const v1::ShardControl nothing;
+    const absl::StatusOr<admin::ControlReplies> shards =
+        co_await admin::ControlAll(context_, nothing);
+    const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
+    bool proposed = false;
+    absl::Status refusal;
+    const Edit once = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      if (OwnRequest(*next) != nullptr && !GRAPHDB_MUTANT("rule-X6.once")) return false;
+      absl::StatusOr<bool> changed = open.ok() ? edit(next) : open;
+      if (changed.ok() && !Stopped().ok()) changed = Stopped();
+      refusal = changed.status();
+      if (!changed.ok() || !*changed) return changed;
+      proposed = true;
+      if (request_.control != nullptr) request_.control->may_commit = true;
+      if (next->requests_size() == kRequestsKept) next->mutable_requests()->DeleteSubrange(0, 1);
+      v1::SchemaRequest* const record = next->add_requests();
+      record->set_session(request_.session);
+      record->set_sequence(request_.sequence);
+      record->set_revision(next->revision());
+      return true;
+    };
+    absl::StatusOr<v1::Schema> schema = co_await Update(context_, once);
+    const bool transient = absl::IsUnavailable(schema.status()) && !txn::IsMoved(refusal);
+    if (transient && (request_.retry || (proposed && refusal.ok()))) {
+      co_return Unknown(schema.status());
+    }
+    co_return schema;
+  }
+
+  Task<absl::Status> Confirm(v1::Schema schema) {
+    if (schema.revision() == 0 || GRAPHDB_MUTANT("rule-X6.confirms")) co_return absl::OkStatus();
+    const absl::StatusOr<admin::ControlReplies> shards = co_await Publish(context_, schema);
+    const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
+    co_return open.ok() ? open : Unknown(open);
+  }
+
+  Task<absl::Status> AwaitOnline(v1::Schema schema, std::string name) {
+    for (Duration pause = kPauseFirst;; pause = std::min(pause * 2, kPauseMax)) {
+      const v1::SchemaRequest* const own = OwnRequest(schema);
+      if (own != nullptr && !own->failure().empty()) {
+        co_return absl::FailedPreconditionError(own->failure());
+      }
+      const v1::SchemaIndex* const index = FindIndex(schema, name);
+      if (index == nullptr || (own != nullptr && index->created() != own->revision())) {
+        co_return absl::FailedPreconditionError(
+            absl::StrCat("`", name, "` was dropped or refused before this statement had finished"));
+      }
+      if (index->phase() == v1::INDEX_ONLINE) co_return co_await Confirm(std::move(schema));
+      if (!Stopped().ok()) co_return Unknown(Stopped());
+      absl::StatusOr<v1::Schema> next = co_await Advance(context_, name);
+      if (txn::IsMoved(next.status())) co_return Unknown(next.status());
+      const bool stepped = next.ok() && next->revision() != schema.revision();
+      if (next.ok()) schema = *std::move(next);
+      if (!stepped) (void)co_await context_.router.Sleep(pause);
+    }
+  }
+
+  const admin::Context& context_;
+  const txn::RunRequest request_;
+};
+
+}  // namespace
+
+std::unique_ptr<cypher::SchemaCommands> MakeCommands(const admin::Context& context,
+                                                     txn::RunRequest request) {
+  return std::make_unique<Commands>(context, std::move(request));
+}
+
+}  // namespace graphdb::cluster::schema
