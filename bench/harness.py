@@ -1,4 +1,4 @@
-"""What the migration benchmarks share: the generated graph, servers, and timed commands."""
+"""What the benchmarks share: the generated graph, servers, and timed commands."""
 
 import argparse
 import contextlib
@@ -6,6 +6,7 @@ import json
 import os
 import random
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -18,6 +19,7 @@ from typing import Callable, Iterator
 NODES = 100_000
 RELATIONSHIPS = 1_000_000
 WAIT_SECONDS_MAX = 1800
+BUILT = Path(__file__).resolve().parent.parent / "bazel-bin"
 
 Word = str | Path
 
@@ -164,13 +166,70 @@ def running_cluster(nodes: list[Node]) -> Iterator[None]:
         yield
 
 
-def make_inputs(options: argparse.Namespace, scale: float) -> Path:
-    """Returns a folder with the CSV files and graph.json. Later runs reuse it."""
+def wait_for_cluster(nodes: list[Node]) -> None:
+    """Returns when the leaders are spread over the nodes, so that none moves in a measurement."""
+    nodes[0].wait_until("--format", "json", "cluster", "status", expect='"preferred_leaders": true')
+    for node in nodes:
+        node.wait_until("stats")
+
+
+def npm_folder(options: argparse.Namespace, name: str, *packages: str) -> Path:
+    """Returns a folder in which the packages are installed. Later runs reuse it."""
+    folder: Path = options.work / name
+    if not all((folder / "node_modules" / package).exists() for package in packages):
+        note(f"installing {' '.join(packages)} into {folder}")
+        folder.mkdir(exist_ok=True)
+        run("npm", "init", "-y", cwd=folder)
+        run("npm", "install", "--no-audit", "--no-fund", *packages, cwd=folder)
+    return folder
+
+
+def print_markdown(titles: list[str], rows: list[list[str]]) -> None:
+    """Prints a table whose first column is aligned left, and the others right."""
+    print(f"| {' | '.join(titles)} |\n|---|{'--:|' * (len(titles) - 1)}")
+    for row in rows:
+        print(f"| {' | '.join(row)} |")
+    print(flush=True)
+
+
+def add_common_options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("work", type=Path, nargs="?", default=Path("/var/tmp/graphdb-bench"),
+                        help="folder for downloads, generated files and the nodes' data"
+                        " (default: %(default)s)")
+    parser.add_argument("--graphdb", type=Path, default=BUILT / "prod/server/graphdb")
+    parser.add_argument("--cli", type=Path, default=BUILT / "prod/cli/graphdb-cli")
+
+
+def exit_status(benchmark: Callable[[argparse.Namespace], bool], options: argparse.Namespace,
+                *programs: Path) -> int:
+    """Runs a benchmark: 0 if it meets its requirements, 1 if it does not, 2 if a step fails."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # the servers must be stopped
+    try:
+        for program in (options.graphdb, options.cli, *programs):
+            if not program.exists():
+                raise StepFailed(f"{program} does not exist; --help says how to build it")
+        options.work = options.work.resolve()
+        options.work.mkdir(parents=True, exist_ok=True)
+        return 0 if benchmark(options) else 1
+    except (StepFailed, OSError, subprocess.CalledProcessError, KeyboardInterrupt) as error:
+        note(f"{Path(sys.argv[0]).name}: {str(error) or 'interrupted'}")
+        return 2
+
+
+def make_csv_files(options: argparse.Namespace, scale: float) -> Path:
+    """Returns a folder with the CSV files and the samples. Later runs reuse it."""
     folder: Path = options.work / f"graph-x{scale:g}"
-    if not (folder / "graph.json").exists():
+    if not (folder / "samples.json").exists():
         note(f"generating {folder}")
         run(sys.executable, options.peers / "gen.py", folder, "--nodes", str(round(NODES * scale)),
             "--edges", str(round(RELATIONSHIPS * scale)))
+    return folder
+
+
+def make_inputs(options: argparse.Namespace, scale: float) -> Path:
+    """Returns a folder with the CSV files and graph.json. Later runs reuse it."""
+    folder = make_csv_files(options, scale)
+    if not (folder / "graph.json").exists():
         with open(folder / "graph.partial", "w") as out:
             subprocess.run([options.converter, folder / "persons.csv", folder / "knows.csv"],
                            stdout=out, check=True)
