@@ -237,7 +237,11 @@ std::vector<Counter> Changes(const v1::QueryCounters& c) {
           {"relationships_deleted", c.relationships_deleted()},
           {"properties_set", c.properties_set()},
           {"labels_added", c.labels_added()},
-          {"labels_removed", c.labels_removed()}};
+          {"labels_removed", c.labels_removed()},
+          {"indexes_added", c.indexes_added()},
+          {"indexes_removed", c.indexes_removed()},
+          {"constraints_added", c.constraints_added()},
+          {"constraints_removed", c.constraints_removed()}};
 }
 
 }  // namespace
@@ -245,6 +249,17 @@ std::vector<Counter> Changes(const v1::QueryCounters& c) {
 std::string ValueText(const v1::Value& value) { return TextAt(value, 0); }
 
 Json ValueJson(const v1::Value& value) { return JsonAt(value, 0); }
+
+std::string ChangesText(const v1::QueryCounters& counters) {
+  std::vector<std::string> changes;
+  for (const Counter& counter : Changes(counters)) {
+    if (counter.value == 0) continue;
+    std::string name = counter.name;
+    for (char& c : name) c = c == '_' ? ' ' : c;
+    changes.push_back(absl::StrCat(name, ": ", counter.value));
+  }
+  return changes.empty() ? "" : absl::StrJoin(changes, ", ") + "\n";
+}
 
 std::string ResultText(const client::QueryResult& result) {
   std::string out;
@@ -262,14 +277,7 @@ std::string ResultText(const client::QueryResult& result) {
     absl::StrAppend(&out, "(", result.rows.size(),
                     result.rows.size() == 1 ? " row)\n" : " rows)\n");
   }
-  std::vector<std::string> changes;
-  for (const Counter& counter : Changes(result.counters)) {
-    if (counter.value == 0) continue;
-    std::string name = counter.name;
-    for (char& c : name) c = c == '_' ? ' ' : c;
-    changes.push_back(absl::StrCat(name, ": ", counter.value));
-  }
-  if (!changes.empty()) absl::StrAppend(&out, absl::StrJoin(changes, ", "), "\n");
+  out += ChangesText(result.counters);
   if (out.empty()) out = "no changes\n";
   return out;
 }

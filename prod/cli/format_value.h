@@ -21,6 +21,8 @@ inline constexpr int kNestingMax = 1024;
 std::string ValueText(const v1::Value& value);
 nlohmann::ordered_json ValueJson(const v1::Value& value);
 
+// One line with the counters that are not 0, or nothing.
+std::string ChangesText(const v1::QueryCounters& counters);
 // A table with one line per row, and what was changed.
 std::string ResultText(const client::QueryResult& result);
 nlohmann::ordered_json ResultJson(const client::QueryResult& result);

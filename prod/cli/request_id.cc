@@ -10,25 +10,36 @@
 #include "core/base/crc32c.h"
 
 namespace graphdb::cli {
+namespace {
 
-RequestId RequestId::Make(uint64_t session, uint32_t issued_unix_s, const std::string& statement,
-                          const v1::MapValue& parameters) {
+std::string SequenceText(uint32_t sequence) {
+  return sequence == 1 ? "" : absl::StrFormat("%08x", sequence);
+}
+
+}  // namespace
+
+RequestId RequestId::Make(uint64_t session, uint32_t sequence, uint32_t issued_unix_s,
+                          const std::string& statement, const v1::MapValue& parameters) {
   return {session, issued_unix_s,
           Crc32c(absl::StrCat(session, " ", issued_unix_s, " ", statement.size(), " ", statement,
-                              parameters.SerializeAsString()))};
+                              parameters.SerializeAsString(), SequenceText(sequence))),
+          sequence};
 }
 
 absl::StatusOr<RequestId> RequestId::Parse(const std::string& text, const std::string& statement,
                                            const v1::MapValue& parameters) {
   RequestId id;
-  if (text.size() != 32 || !absl::c_all_of(text, absl::ascii_isxdigit) ||
+  if ((text.size() != 32 && text.size() != 40) || !absl::c_all_of(text, absl::ascii_isxdigit) ||
       !absl::SimpleHexAtoi(text.substr(0, 16), &id.session) ||
       !absl::SimpleHexAtoi(text.substr(16, 8), &id.issued_unix_s) ||
-      !absl::SimpleHexAtoi(text.substr(24), &id.checksum)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--request-id: got '", text, "', expected the 32 hexadecimal digits that `exec` printed"));
+      !absl::SimpleHexAtoi(text.substr(24, 8), &id.checksum) ||
+      (text.size() == 40 && !absl::SimpleHexAtoi(text.substr(32), &id.sequence))) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--request-id: got '", text,
+                     "', expected the 32 hexadecimal digits that `exec` printed (40 in a script)"));
   }
-  if (Make(id.session, id.issued_unix_s, statement, parameters).checksum != id.checksum) {
+  if (Make(id.session, id.sequence, id.issued_unix_s, statement, parameters).checksum !=
+      id.checksum) {
     return absl::InvalidArgumentError(
         "--request-id: the id is mistyped, or it was issued for a different statement or different "
         "parameters; repeat the original command unchanged");
@@ -37,7 +48,8 @@ absl::StatusOr<RequestId> RequestId::Parse(const std::string& text, const std::s
 }
 
 std::string RequestId::ToString() const {
-  return absl::StrFormat("%016x%08x%08x", session, issued_unix_s, checksum);
+  return absl::StrFormat("%016x%08x%08x%s", session, issued_unix_s, checksum,
+                         SequenceText(sequence));
 }
 
 uint32_t RequestId::AttemptAt(int64_t now_unix_ms) const {

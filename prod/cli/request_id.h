@@ -1,5 +1,5 @@
 // RequestId: identifies one `exec`, so that a later process can repeat it without the risk of
-// applying it twice. Its text is 32 hexadecimal digits.
+// applying it twice. Its text is 32 hexadecimal digits, and 8 more for a later write of a script.
 //
 // Thread-safe (no state).
 #pragma once
@@ -13,14 +13,15 @@
 namespace graphdb::cli {
 
 struct RequestId {
-  uint64_t session = 0;  // the write is the first of its session
+  uint64_t session = 0;
   uint32_t issued_unix_s = 0;
   // Covers the other fields, the statement and its parameters. A mistyped session would look like a
   // write that never ran, and a different statement would receive the first one's result.
   uint32_t checksum = 0;
+  uint32_t sequence = 1;
 
-  static RequestId Make(uint64_t session, uint32_t issued_unix_s, const std::string& statement,
-                        const v1::MapValue& parameters);
+  static RequestId Make(uint64_t session, uint32_t sequence, uint32_t issued_unix_s,
+                        const std::string& statement, const v1::MapValue& parameters);
   // Fails unless `text` was issued for this statement and these parameters.
   static absl::StatusOr<RequestId> Parse(const std::string& text, const std::string& statement,
                                          const v1::MapValue& parameters);

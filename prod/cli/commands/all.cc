@@ -16,6 +16,7 @@
 #include "prod/cli/commands/shard_validate.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
+#include "prod/cli/load_test/command.h"
 #include "prod/cli/migrate/commands.h"
 
 namespace graphdb::cli {
@@ -31,6 +32,7 @@ CommandSet AllCommands() {
   AddRaftCommands(&set);
   AddLogsCommand(&set);
   AddMetricsCommand(&set);
+  AddLoadCommand(&set);
   AddSnapshotCommands(&set);
   AddExportCommand(&set);
   AddImportCommand(&set);

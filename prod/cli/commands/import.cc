@@ -8,12 +8,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/transfer/importer.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/csv_import/csv_import.h"
 #include "prod/cli/invocation.h"
 #include "prod/env/os_random.h"
 #include "prod/files/input_file.h"
@@ -29,6 +31,7 @@ struct ImportFlags {
   std::string file = "-";
   bool force = false;
   bool abort = false;
+  CsvImportFlags csv;
 };
 
 // The input, which can be read twice if it is a regular file or is kept in a temporary file.
@@ -218,28 +221,47 @@ ExitCode Import(Invocation& call, const ImportFlags& flags) {
   return flags.force && !compared ? CheckReplicas(client, console) : kOk;
 }
 
+// --format=json chooses the output, so with it the flags tell which input is meant.
+ExitCode Dispatch(Invocation& call, const ImportFlags& flags) {
+  if (call.flags().format != "csv" && flags.csv == CsvImportFlags()) return Import(call, flags);
+  if (flags.force || flags.file != "-") {
+    return Fail(kUsage,
+                "a CSV import takes its files from --nodes and --relationships, and has no "
+                "--force-consistency",
+                call.console());
+  }
+  return flags.abort ? AbortCsvImport(call, flags.csv) : ImportCsv(call, flags.csv);
+}
+
 }  // namespace
 
 void AddImportCommand(CommandSet* set) {
   const auto flags = std::make_shared<ImportFlags>();
+  std::vector<Option> options = {
+      {"file", "The export, snapshot or delta (default: standard input)", &flags->file},
+      {"--force-consistency",
+       "Compare every replica with the file, and replace the graph if one differs", &flags->force},
+      {"--abort", "Remove what an unfinished import has written", &flags->abort}};
+  for (Option& option : flags->csv.Options()) options.push_back(std::move(option));
   set->Add(
       {.name = "import",
-       .summary = "Load an export, a snapshot or a delta into a running cluster.",
-       .details = "The cluster must be empty, or hold an earlier copy of the same source and have\n"
-                  "no writes of its own. While the import runs, writes are refused and reads see\n"
-                  "the earlier copy. To continue an interrupted import, run it again.\n"
-                  "--format=json prints the result as JSON; the input is always JSON Lines.",
-       .examples = {"import --format=jsonl /backup/delta.json",
+       .summary = "Load CSV files, an export, a snapshot or a delta into a running cluster.",
+       .details = "CSV files are added to the graph. Their headers are those of neo4j-admin\n"
+                  "(id:ID,age:int), of Gremlin (~id,~label) or plain names (id,age and src,dst).\n"
+                  "Every row is checked before the first is written.\n\n"
+                  "For an export, a snapshot or a delta, the cluster must be empty, or hold an\n"
+                  "earlier copy of the same source and have no writes of its own. While that\n"
+                  "import runs, writes are refused and reads see the earlier copy.\n\n"
+                  "To continue an interrupted import, run it again. --format=json prints the\n"
+                  "result as JSON; the input is then CSV with --nodes, and JSON Lines without.",
+       .examples = {"import --format=csv --nodes Person=people.csv --relationships KNOWS=knows.csv",
+                    "import --format=jsonl /backup/delta.json",
                     "graphdb-cli export --format=jsonl | graphdb-cli --cluster new import "
                     "--format=jsonl",
                     "import --force-consistency /backup/graph.json", "import --abort"},
-       .options = {{"file", "The file to import (default: standard input)", &flags->file},
-                   {"--force-consistency",
-                    "Compare every replica with the file, and replace the graph if one differs",
-                    &flags->force},
-                   {"--abort", "Remove what an unfinished import has written", &flags->abort}},
-       .formats = {"jsonl", "json"},
-       .run = [flags](Invocation& call) { return Import(call, *flags); }});
+       .options = std::move(options),
+       .formats = {"jsonl", "json", "csv"},
+       .run = [flags](Invocation& call) { return Dispatch(call, *flags); }});
 }
 
 }  // namespace graphdb::cli

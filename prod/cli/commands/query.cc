@@ -2,9 +2,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -13,11 +16,13 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "nlohmann/json.hpp"
-#include "prod/cli/format_value.h"
+#include "core/base/status_macros.h"
 #include "prod/cli/invocation.h"
 #include "prod/cli/parameters.h"
 #include "prod/cli/request_id.h"
+#include "prod/cli/result_output.h"
+#include "prod/cli/script.h"
+#include "prod/cli/text.h"
 #include "prod/rpc/errors.h"
 #include "prod/terminal/escape.h"
 
@@ -27,11 +32,21 @@ namespace {
 // Not the empty string, so that --request-id "$UNSET" is an error instead of a second write.
 constexpr char kNoRequestId[] = "none";
 
-struct Statement {
-  std::string text;
+// No argument can contain a zero byte, so this differs from an empty one.
+constexpr std::string_view kAbsent("\0", 1);
+
+struct Flags {
+  std::string statement{kAbsent};
+  std::string file{kAbsent};
   std::vector<std::string> parameters;
   bool read_only = false;
   std::string request_id = kNoRequestId;
+  int64_t from_statement = 1;
+  std::string encoding;
+  bool verbatim = false;
+
+  bool script() const { return statement == kAbsent; }
+  std::string path() const { return file == kAbsent ? "-" : file; }
 };
 
 // Prints a text if SIGINT, SIGTERM or SIGHUP ends the process while this object exists.
@@ -69,7 +84,9 @@ std::string Quoted(const std::string& text) {
   return "'" + absl::StrReplaceAll(text, {{"'", "'\\''"}}) + "'";
 }
 
-std::string RetryAdvice(const RequestId& id, const Statement& statement, const GlobalFlags& flags) {
+// `number` counts the statements of a script from 1.
+std::string RetryAdvice(const RequestId& id, const Flags& own, size_t number,
+                        const GlobalFlags& flags) {
   std::string command = "graphdb-cli exec --request-id " + id.ToString();
   const auto add = [&command](const char* flag, const std::string& value) {
     if (!value.empty()) absl::StrAppend(&command, " ", flag, " ", Quoted(value));
@@ -82,91 +99,183 @@ std::string RetryAdvice(const RequestId& id, const Statement& statement, const G
   if (flags.format != "table") add("--format", flags.format);
   if (flags.timeout_s > kTimeoutSecondsDefault)
     absl::StrAppend(&command, " --timeout ", *flags.timeout_s);
-  for (const std::string& parameter : statement.parameters) add("--param", parameter);
+  for (const std::string& parameter : own.parameters) add("--param", parameter);
+  add("--encoding", own.encoding);
+  if (own.verbatim) command += " --verbatim";
+  if (own.script()) {
+    absl::StrAppend(&command, " --file ", Quoted(own.path()), " --from-statement ", number);
+  } else {
+    absl::StrAppend(&command, " ", Quoted(own.statement));
+  }
   return absl::StrCat(
       "Request id: ", id.ToString(),
       "\nThe write may still commit, even if a read does not show it yet. To apply it exactly "
       "once,\nrun this within 10 minutes; it returns the first result if the write has "
       "committed:\n  ",
-      command, " ", Quoted(statement.text), "\n");
+      command, "\n");
 }
 
-// Returns the id of the write that `client` sends next.
-absl::StatusOr<RequestId> IdentifyWrite(const Statement& statement, const v1::MapValue& parameters,
-                                        client::Client* client) {
-  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
-  if (statement.request_id == kNoRequestId) {
-    return RequestId::Make(client->session(), static_cast<uint32_t>(now_ms / 1000), statement.text,
-                           parameters);
-  }
-  absl::StatusOr<RequestId> id = RequestId::Parse(statement.request_id, statement.text, parameters);
-  if (id.ok()) client->ResumeWrite(id->session, 1, id->AttemptAt(now_ms));
-  return id;
-}
+// Runs the statements of one command in one session.
+class Runner {
+ public:
+  Runner(Invocation& call, const Flags& flags, v1::MapValue parameters)
+      : call_(call),
+        flags_(flags),
+        parameters_(std::move(parameters)),
+        printer_(
+            call.console(), call.flags().format, flags.script(),
+            {.guard_formulas = !flags.verbatim, .escape_control = isatty(STDOUT_FILENO) != 0}) {}
 
-ExitCode Run(Invocation& call, const Statement& statement) {
-  const Console& console = call.console();
-  absl::StatusOr<v1::MapValue> parameters = ParseParameters(statement.parameters);
-  if (!parameters.ok()) return Fail(kUsage, parameters.status().message(), console);
-  client::Client* const client = call.Connect({.large_write = !statement.read_only});
-  if (client == nullptr) return kUsage;
-  std::string advice;
-  std::optional<InterruptNotice> notice;
-  if (!statement.read_only) {
-    const absl::StatusOr<RequestId> id = IdentifyWrite(statement, *parameters, client);
-    if (!id.ok()) return Fail(kUsage, id.status().message(), console);
-    advice = RetryAdvice(*id, statement, call.flags());
-    notice.emplace("graphdb-cli: interrupted\n" + advice);
-  }
-  const absl::StatusOr<client::QueryResult> result =
-      client->Query(statement.text, *std::move(parameters), statement.read_only);
-  notice.reset();
-  if (!result.ok()) {
-    const ExitCode code = Report(result.status(), console);
-    if (code == kUnknown) console.err << advice;
-    if (prod::ToErrorInfo(result.status()).reason() == v1::READ_ONLY) {
-      console.err << "`query` only reads; use `graphdb-cli exec` for statements that write.\n";
+  ExitCode RunAll(const std::vector<ScriptStatement>& statements) {
+    const auto keep_profile = [this](const v1::ClientResponse& response) {
+      profile_ = List(response.rows().profile());
+    };
+    client_ = call_.Connect({.large_write = !flags_.read_only, .observer = keep_profile});
+    if (client_ == nullptr) return kUsage;
+    ExitCode code = kOk;
+    for (size_t number = first(); number <= statements.size() && code == kOk; ++number) {
+      code = Run(statements[number - 1], number);
     }
+    printer_.Finish();
     return code;
   }
-  if (call.json()) {
-    PrintJson(ResultJson(*result), console);
-  } else {
-    console.out << ResultText(*result);
+
+ private:
+  size_t first() const { return static_cast<size_t>(flags_.from_statement); }
+
+  // Returns the id of the write that the client sends next.
+  absl::StatusOr<RequestId> IdentifyWrite(const std::string& text, size_t number) {
+    const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+    if (flags_.request_id == kNoRequestId || number != first()) {
+      return RequestId::Make(client_->session(), ++sequence_, static_cast<uint32_t>(now_ms / 1000),
+                             text, parameters_);
+    }
+    absl::StatusOr<RequestId> id = RequestId::Parse(flags_.request_id, text, parameters_);
+    if (id.ok()) client_->ResumeWrite(id->session, id->sequence, id->AttemptAt(now_ms));
+    return id;
   }
-  return kOk;
+
+  ExitCode Run(const ScriptStatement& statement, size_t number) {
+    std::string advice;
+    std::optional<InterruptNotice> notice;
+    if (!flags_.read_only) {
+      const absl::StatusOr<RequestId> id = IdentifyWrite(statement.text, number);
+      if (!id.ok()) return Fail(kUsage, id.status().message(), call_.console());
+      advice = RetryAdvice(*id, flags_, number, call_.flags());
+      notice.emplace("graphdb-cli: interrupted\n" + advice);
+    }
+    absl::StatusOr<client::QueryResult> result =
+        client_->Query(statement.text, parameters_, flags_.read_only);
+    notice.reset();
+    if (!result.ok()) return ReportFailure(result.status(), statement, number, advice);
+    printer_.Print({*std::move(result), std::move(profile_)});
+    return kOk;
+  }
+
+  ExitCode ReportFailure(const absl::Status& status, const ScriptStatement& statement,
+                         size_t number, const std::string& advice) const {
+    const Console& console = call_.console();
+    v1::ErrorInfo error = prod::ToErrorInfo(status);
+    if (flags_.script()) {
+      error.set_message(absl::StrCat(flags_.path() == "-" ? "standard input" : flags_.path(), ": ",
+                                     statement.Locate(error.message())));
+    }
+    const ExitCode code = Report(prod::ToStatus(error), console);
+    if (error.reason() == v1::READ_ONLY) {
+      console.err << "`query` only reads; use `graphdb-cli exec` for statements that write.\n";
+    }
+    if (number > 1 && !flags_.read_only) {
+      console.err << "The script stopped at statement " << number
+                  << "; the statements before it stay committed.\n";
+      if (code != kUnknown) console.err << "To continue, add --from-statement " << number << ".\n";
+    }
+    if (code == kUnknown) console.err << advice;
+    return code;
+  }
+
+  Invocation& call_;
+  const Flags& flags_;
+  const v1::MapValue parameters_;
+  ResultPrinter printer_;
+  client::Client* client_ = nullptr;
+  uint32_t sequence_ = 0;  // of the client's last write
+  std::vector<v1::OperatorProfile> profile_;
+};
+
+absl::StatusOr<std::vector<ScriptStatement>> StatementsOf(const Flags& flags) {
+  constexpr char kNoStatement[] = "expected a statement, --file FILE or a script on standard input";
+  if (!flags.script() && flags.file != kAbsent) {
+    return absl::InvalidArgumentError("a statement and --file cannot be used together");
+  }
+  const bool implied = flags.script() && flags.file == kAbsent;
+  if (implied && isatty(STDIN_FILENO) != 0) return absl::InvalidArgumentError(kNoStatement);
+  std::vector<ScriptStatement> statements = {{.text = flags.statement}};
+  if (flags.script()) {
+    GRAPHDB_ASSIGN_OR_RETURN(statements, ReadScript(flags.path(), flags.encoding));
+  }
+  if (implied && statements.empty()) return absl::InvalidArgumentError(kNoStatement);
+  if (static_cast<size_t>(flags.from_statement) <= std::max<size_t>(statements.size(), 1)) {
+    return statements;
+  }
+  return absl::InvalidArgumentError(absl::StrCat("--from-statement: got ", flags.from_statement,
+                                                 ", but the last statement is number ",
+                                                 statements.size()));
 }
 
-std::vector<Option> StatementOptions(Statement* statement) {
-  return {{.name = "statement",
-           .help = "The Cypher statement",
-           .value = &statement->text,
-           .required = true},
-          {"--param", "Value of $NAME, as JSON or else as a string; repeatable",
-           &statement->parameters, "NAME=VALUE"}};
+ExitCode Run(Invocation& call, const Flags& flags) {
+  const Console& console = call.console();
+  absl::StatusOr<v1::MapValue> parameters = ParseParameters(flags.parameters);
+  if (!parameters.ok()) return Fail(kUsage, parameters.status().message(), console);
+  const absl::StatusOr<std::vector<ScriptStatement>> statements = StatementsOf(flags);
+  if (!statements.ok()) {
+    return Fail(prod::ExitCodeOf(statements.status()), statements.status().message(), console);
+  }
+  if (statements->empty()) PrintError("note: the script has no statement", console);
+  return Runner(call, flags, *std::move(parameters)).RunAll(*statements);
+}
+
+std::vector<Option> StatementOptions(Flags* flags) {
+  return {
+      {"statement", "The Cypher statement (default: a script on standard input)",
+       &flags->statement},
+      {"--file", "Run this script of statements that end with semicolons", &flags->file, "FILE"},
+      {"--param", "Value of $NAME, as JSON or else as a string; repeatable", &flags->parameters,
+       "NAME=VALUE"},
+      {"--from-statement", "Begin with this statement of the script", &flags->from_statement, "N",
+       false, Option::Range{1, kScriptBytesMax}},
+      {"--encoding", "Encoding of a script that is not Unicode, such as windows-1252",
+       &flags->encoding, "NAME"},
+      {"--verbatim", "In CSV, put no apostrophe before text that looks like a formula",
+       &flags->verbatim}};
 }
 
 }  // namespace
 
 void AddQueryCommands(CommandSet* set) {
-  const auto query = std::make_shared<Statement>();
+  const auto query = std::make_shared<Flags>();
   query->read_only = true;
   set->Add({.name = "query",
-            .summary = "Run a read-only Cypher statement.",
+            .summary = "Run a read-only Cypher statement or script.",
             .examples = {R"(query "MATCH (n:Person {name: 'Alice'}) RETURN n")",
-                         "query 'MATCH (n) WHERE n.age > $age RETURN n' --param age=42"},
+                         "query 'MATCH (n) WHERE n.age > $age RETURN n' --param age=42",
+                         "query --format csv 'MATCH (n:Person) RETURN n.name, n.age' >people.csv"},
             .options = StatementOptions(query.get()),
+            .formats = {"table", "json", "csv"},
             .run = [query](Invocation& call) { return Run(call, *query); }});
-  const auto exec = std::make_shared<Statement>();
+  const auto exec = std::make_shared<Flags>();
   std::vector<Option> options = StatementOptions(exec.get());
   options.push_back(
       {"--request-id", "Settle an earlier exec whose outcome is unknown", &exec->request_id, "ID"});
   set->Add({.name = "exec",
-            .summary = "Run a Cypher statement that may write.",
-            .details = "If the outcome is unknown (exit status 4), exec prints a command with\n"
-                       "--request-id that completes the write without applying it twice.",
-            .examples = {"exec 'CREATE (:Person {name: $name})' --param name=Alice"},
+            .summary = "Run a Cypher statement or script that may write.",
+            .details =
+                "Each statement of a script is one transaction, and the first error ends it.\n"
+                "If the outcome is unknown (exit status 4), exec prints a command with\n"
+                "--request-id that completes the write without applying it twice.",
+            .examples = {"exec 'CREATE (:Person {name: $name})' --param name=Alice",
+                         "exec --file movies.cypher"},
             .options = std::move(options),
+            .formats = {"table", "json", "csv"},
             .run = [exec](Invocation& call) { return Run(call, *exec); }});
 }
 

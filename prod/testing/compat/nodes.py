@@ -101,8 +101,9 @@ class Nodes:
     kills the processes that still run.
     """
 
-    def __init__(self, folder: Path, peers: list[str]) -> None:
+    def __init__(self, folder: Path, peers: list[str], shards: int = 3) -> None:
         self.folder = folder
+        self.shards = shards
         self.peers = peers
         self.indexes = range(len(peers))
         # A single node has no peer port; its client address is the one in its identity.
@@ -138,7 +139,7 @@ class Nodes:
                 "bootstrap": index == 0,
                 "peers": [{f"node{i + 1}": peer} for i, peer in enumerate(self.peers)],
             }
-            config["sharding"] = {"num_shards": 3, "cluster_nodes": self.addresses}
+            config["sharding"] = {"num_shards": self.shards, "cluster_nodes": self.addresses}
         return config
 
     def start(self, programs: Programs, index: int) -> None:

@@ -1,0 +1,149 @@
+// Checks how scripts are split and run, and how results are printed, against a fake node.
+#include "prod/cli/script.h"
+
+#include <fstream>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "prod/cli/commands/query.h"
+#include "prod/cli/testing/command_runner.h"
+#include "prod/rpc/errors.h"
+#include "prod/testing/fresh_folder.h"
+
+namespace graphdb::cli {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+std::vector<std::string> Split(const std::string& text) {
+  const absl::StatusOr<std::vector<ScriptStatement>> statements = SplitScript(text);
+  if (!statements.ok()) return {std::string(statements.status().message())};
+  std::vector<std::string> texts;
+  for (const ScriptStatement& s : *statements) texts.push_back(absl::StrCat(s.line, " ", s.text));
+  return texts;
+}
+
+TEST(ScriptTest, OnlySemicolonsOutsideQuotesAndCommentsSeparate) {
+  EXPECT_THAT(Split(R"(A 'x;\';' "y;'"; B `z;\`;C)"),
+              ElementsAre(R"(1 A 'x;\';' "y;'")", R"(1 B `z;\`)", "1 C"));
+  EXPECT_THAT(Split("// it's;\n/* a;\n*/ A /*/;*/ 'http://x' // b;\r\n;;\r\nB\n// end"),
+              ElementsAre("3 A /*/;*/ 'http://x'", "5 B"));
+  EXPECT_THAT(Split(" ;\n"), ElementsAre());
+}
+
+TEST(ScriptTest, MistakesInTheTextNameTheirPlace) {
+  EXPECT_THAT(Split("A;\né 'x;"),
+              ElementsAre("line 2, column 3: this quotation mark is not closed"));
+  EXPECT_THAT(Split("A; /* x"), ElementsAre(HasSubstr("line 1, column 4: this comment")));
+  EXPECT_THAT(Split("A;\n:begin\nB;"), ElementsAre(HasSubstr("line 2, column 1: shell commands")));
+  EXPECT_THAT(Split("\n'\xe9'"), ElementsAre(HasSubstr("line 2, column 2: the text is not UTF-8")));
+}
+
+class RunScriptTest : public ::testing::Test {
+ protected:
+  RunScriptTest() {
+    cli_.node.responses.emplace_back().set_last(true);
+    cli_.node.meanwhile = [this] {
+      sent_.push_back(cli_.node.last_request.query().text());
+      cli_.node.error = sent_.back() == "BAD" ? error_ : v1::ErrorInfo();
+      cli_.node.responses.resize(sent_.back() == "BAD" ? 0 : 1);
+    };
+  }
+
+  const std::string& Write(const std::string& text) {
+    std::ofstream(file_) << text;
+    return file_;
+  }
+  v1::QueryRows* rows() { return cli_.node.responses[0].mutable_rows(); }
+
+  const std::string file_ = prod::FreshFolder() + "/a.cypher";
+  CommandRunner cli_{AddQueryCommands};
+  std::vector<std::string> sent_;
+  v1::ErrorInfo error_;
+};
+
+TEST_F(RunScriptTest, TheSizeIsLimited) {
+  EXPECT_TRUE(ReadScript(Write("A;B;"), "", 4).ok());
+  EXPECT_THAT(std::string(ReadScript(file_, "", 3).status().message()),
+              HasSubstr("script.bytes_max"));
+}
+
+TEST_F(RunScriptTest, AnErrorEndsTheScriptAndNamesItsLine) {
+  error_ = prod::MakeError(absl::StatusCode::kInvalidArgument, v1::SYNTAX, "line 1, column 2: no");
+  EXPECT_EQ(cli_.Run({"exec", "--file", Write("\xef\xbb\xbfX;\r// c\r  BAD;Y")}), kRefused);
+  EXPECT_THAT(sent_, ElementsAre("X", "BAD"));
+  EXPECT_THAT(cli_.err, HasSubstr("a.cypher: line 3, column 4: no\n"));
+  EXPECT_THAT(cli_.err, HasSubstr("--from-statement 2"));
+  EXPECT_EQ(cli_.Run({"exec", "--file", file_, "--from-statement", "3", "--format=json"}), kOk);
+  EXPECT_EQ(sent_.back(), "Y");
+  EXPECT_THAT(cli_.out, ::testing::MatchesRegex("\\[\\{.*\\}\n]\n"));
+  EXPECT_EQ(cli_.Run({"exec", "--file", file_, "--from-statement", "4"}), kUsage);
+  EXPECT_EQ(cli_.Run({"exec", "--file", file_, "X"}), kUsage);
+}
+
+TEST_F(RunScriptTest, AnUnknownOutcomeIsSettledBeforeTheScriptContinues) {
+  error_ = prod::MakeError(absl::StatusCode::kUnknown, v1::OUTCOME_UNKNOWN, "lost");
+  EXPECT_EQ(cli_.Run({"exec", "--timeout=1", "--file", Write("X;BAD;Y")}), kUnknown);
+  const v1::ClientRequest lost = cli_.node.last_request;
+  const std::string id = cli_.err.substr(cli_.err.find("Request id: ") + 12, 40);
+  std::vector<v1::ClientRequest> requests;
+  cli_.node.error.Clear();
+  cli_.node.meanwhile = [&] { requests.push_back(cli_.node.last_request); };
+  EXPECT_EQ(cli_.Run({"exec", "--request-id", id, "--file", file_}), kUsage);
+  EXPECT_EQ(cli_.Run({"exec", "--request-id", id, "--file", file_, "--from-statement", "2"}), kOk);
+  ASSERT_EQ(requests.size(), 2u);
+  EXPECT_TRUE(requests[0].retry());
+  EXPECT_EQ(requests[0].session(), lost.session());
+  EXPECT_EQ(requests[0].sequence(), 2u);
+  EXPECT_FALSE(requests[1].retry());
+}
+
+TEST_F(RunScriptTest, OnlyWritesGetTenMinutes) {
+  cli_.Run({"exec", "X"});
+  EXPECT_GT(cli_.node.last_request.timeout_ms(), 500'000u);
+  cli_.Run({"exec", "X", "--timeout=5"});
+  EXPECT_LE(cli_.node.last_request.timeout_ms(), 5'000u);
+  cli_.Run({"query", "X"});
+  EXPECT_LE(cli_.node.last_request.timeout_ms(), 30'000u);
+}
+
+TEST_F(RunScriptTest, CsvKeepsTextAsText) {
+  rows()->add_columns("a,b");
+  rows()->add_columns("=c");
+  for (const char* text : {"plain", "", "007", "-5", "=1+1", " @x", "-2+3", "say \"hi\"\nnow"}) {
+    v1::Row* const row = rows()->add_rows();
+    row->add_values()->set_string_value(text);
+    row->add_values();
+  }
+  v1::Row* const row = rows()->add_rows();
+  row->add_values()->set_int_value(-5);
+  row->add_values()->mutable_list_value()->add_items()->set_string_value("x");
+  rows()->mutable_counters()->set_indexes_added(1);
+  ASSERT_EQ(cli_.Run({"exec", "--format", "csv", "X"}), kOk);
+  EXPECT_EQ(cli_.out,
+            "\"a,b\",'=c\nplain,\n\"\",\n\"007\",\n\"-5\",\n'=1+1,\n\"' @x\",\n'-2+3,\n"
+            "\"say \"\"hi\"\"\nnow\",\n-5,\"[\"\"x\"\"]\"\n");
+  EXPECT_EQ(cli_.err, "indexes added: 1\n");
+  cli_.Run({"exec", "--format", "csv", "--verbatim", "X"});
+  EXPECT_THAT(cli_.out, HasSubstr("\n=1+1,\n"));
+}
+
+TEST_F(RunScriptTest, AProfileFollowsTheResult) {
+  rows()->add_profile()->set_name("Project");
+  v1::OperatorProfile* const seek = rows()->add_profile();
+  seek->set_name("IndexSeek");
+  seek->set_details(":A\x1b(id)");
+  seek->set_depth(1);
+  seek->set_rows(7);
+  seek->set_calls(2);
+  seek->set_time_ns(1'500'000);
+  cli_.Run({"query", "X"});
+  EXPECT_THAT(cli_.out,
+              HasSubstr("  IndexSeek  0          7     2      1.500 ms  :A\\u001b(id)\n"));
+  cli_.Run({"query", "X", "--format=json"});
+  EXPECT_THAT(cli_.out, HasSubstr("\"time_ns\": 1500000"));
+}
+
+}  // namespace
+}  // namespace graphdb::cli

@@ -1,0 +1,154 @@
+#include "prod/cli/csv_import/cell.h"
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/base/utf8.h"
+#include "prod/files/text_input.h"
+
+namespace graphdb::cli::csv {
+namespace {
+
+// A double holds every integer of this many digits, and prints at most 17 significant ones.
+constexpr size_t kExactDigits = 15;
+constexpr size_t kFloatDigitsMax = 17;
+constexpr size_t kExcerptBytes = 80;
+
+bool AllDigits(absl::string_view text) {
+  return !text.empty() && absl::c_all_of(text, absl::ascii_isdigit);
+}
+
+absl::Status ParseInteger(absl::string_view text, v1::Value* value) {
+  int64_t number = 0;
+  // Data frames write the integers of a column with gaps as 12.0.
+  if (absl::SimpleAtoi(text, &number) ||
+      (absl::ConsumeSuffix(&text, ".0") && absl::SimpleAtoi(text, &number))) {
+    value->set_int_value(number);
+    return absl::OkStatus();
+  }
+  return absl::DataLossError("expected an integer of at most 64 bits, written with digits only");
+}
+
+// For example 1,234, which is either above a thousand or below two.
+bool MayGroupThousands(absl::string_view text) {
+  text = absl::StripAsciiWhitespace(text);
+  text = absl::StripPrefix(absl::StripPrefix(text, "-"), "+");
+  const size_t comma = text.find(',');
+  return comma >= 1 && comma <= 3 && text[0] != '0' && text.size() == comma + 4;
+}
+
+absl::Status ParseFloat(absl::string_view text, const CellOptions& options, v1::Value* value) {
+  std::string with_point;
+  if (options.decimal_comma && absl::StrContains(text, '.')) {
+    return absl::DataLossError("expected a number without a point, because of --decimal-comma");
+  }
+  if (absl::StrContains(text, ',')) {
+    if (!options.decimal_comma && MayGroupThousands(text)) {
+      return absl::DataLossError(
+          "which is ambiguous; pass --decimal-comma, or remove the thousands separator");
+    }
+    with_point = std::string(text);
+    with_point[with_point.find(',')] = '.';
+    text = with_point;
+  }
+  double number = 0;
+  const bool valid = absl::SimpleAtod(text, &number) && text.find_first_of("xX") == text.npos;
+  const bool overflowed = std::isinf(number) && text.find_first_of("iI") == text.npos;
+  if (!valid || overflowed) return absl::DataLossError("expected a number such as -1234.5");
+  value->set_float_value(number);
+  return absl::OkStatus();
+}
+
+absl::Status ParseBoolean(absl::string_view text, v1::Value* value) {
+  bool truth = false;
+  if (!absl::SimpleAtob(absl::StripAsciiWhitespace(text), &truth)) {
+    return absl::DataLossError("expected true or false");
+  }
+  value->set_bool_value(truth);
+  return absl::OkStatus();
+}
+
+Type NarrowestType(absl::string_view text, const CellOptions& options) {
+  absl::string_view whole = absl::StripPrefix(text, "-");
+  const size_t point = whole.find(options.decimal_comma ? ',' : '.');
+  const absl::string_view fraction = point == whole.npos ? "" : whole.substr(point + 1);
+  whole = whole.substr(0, point);
+  if (!AllDigits(whole) || (whole.size() > 1 && whole[0] == '0')) {
+    const bool truth =
+        absl::EqualsIgnoreCase(text, "true") || absl::EqualsIgnoreCase(text, "false");
+    return truth ? Type::kBoolean : Type::kString;
+  }
+  if (point == absl::string_view::npos) {
+    int64_t number = 0;
+    return text != "-0" && absl::SimpleAtoi(text, &number) ? Type::kInteger : Type::kString;
+  }
+  const size_t zeros =
+      whole == "0" ? 1 + std::min(fraction.find_first_not_of('0'), fraction.size()) : 0;
+  const bool fits = whole.size() + fraction.size() - zeros <= kFloatDigitsMax;
+  return AllDigits(fraction) && fits ? Type::kFloat : Type::kString;
+}
+
+}  // namespace
+
+std::string Excerpt(absl::string_view text) {
+  size_t size = std::min(text.size(), kExcerptBytes);
+  while (size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;
+  return absl::StrCat(text.substr(0, size), size < text.size() ? "..." : "");
+}
+
+const char* TypeName(Type type) {
+  constexpr const char* kNames[] = {"string", "integer", "float", "boolean"};
+  return kNames[static_cast<size_t>(type)];
+}
+
+absl::Status ParseCell(absl::string_view text, Type type, const CellOptions& options,
+                       v1::Value* value) {
+  if (type == Type::kInteger) return ParseInteger(text, value);
+  if (type == Type::kFloat) return ParseFloat(text, options, value);
+  if (type == Type::kBoolean) return ParseBoolean(text, value);
+  if (FirstInvalidUtf8(text).has_value()) {
+    return absl::DataLossError(absl::StrCat("which is not UTF-8; ", prod::kEncodingAdvice));
+  }
+  value->set_string_value(text.data(), text.size());
+  return absl::OkStatus();
+}
+
+absl::Status ParseArrayCell(absl::string_view text, Type type, const CellOptions& options,
+                            v1::Value* value) {
+  v1::ListValue* const list = value->mutable_list_value();
+  list->Clear();
+  if (text.empty()) return absl::OkStatus();
+  for (const absl::string_view item : absl::StrSplit(text, options.array_delimiter)) {
+    const absl::Status status = ParseCell(item, type, options, list->add_items());
+    if (status.ok()) continue;
+    return absl::DataLossError(absl::StrCat("and as item ", list->items_size(), " of the array '",
+                                            Excerpt(item), "', ", status.message()));
+  }
+  return absl::OkStatus();
+}
+
+void TypeInference::Add(absl::string_view text, const CellOptions& options) {
+  if (type_ == Type::kString) return;
+  const Type type = NarrowestType(text, options);
+  has_long_integer_ = has_long_integer_ || (type == Type::kInteger && text.size() > kExactDigits);
+  const auto numeric = [](Type t) { return t == Type::kInteger || t == Type::kFloat; };
+  if (!type_.has_value() || type == *type_) {
+    type_ = type;
+  } else {
+    type_ = numeric(type) && numeric(*type_) ? Type::kFloat : Type::kString;
+  }
+}
+
+Type TypeInference::type() const {
+  return type_ == Type::kFloat && has_long_integer_ ? Type::kString : type_.value_or(Type::kString);
+}
+
+}  // namespace graphdb::cli::csv

@@ -1,0 +1,214 @@
+// Reads small CSV files in many spellings, and compares the resulting operations or the error.
+#include "prod/cli/csv_import/file_set.h"
+
+#include <fstream>
+
+#include "absl/strings/str_join.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "prod/cli/format_value.h"
+#include "prod/testing/fresh_folder.h"
+
+namespace graphdb::cli::csv {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+std::string MapText(const v1::MapValue& map) {
+  v1::Value value;
+  *value.mutable_map_value() = map;
+  return ValueText(value);
+}
+
+std::string OpText(const v1::ElementOp& op) {
+  if (op.has_create_node()) {
+    const v1::CreateNode& node = op.create_node();
+    return absl::StrCat(node.id(), ":", absl::StrJoin(node.labels(), ":"),
+                        MapText(node.properties()));
+  }
+  const v1::CreateEdge& edge = op.create_edge();
+  return absl::StrCat(edge.start().id(), "-", edge.type(), "-", edge.end().id(),
+                      MapText(edge.properties()));
+}
+
+class FileSetTest : public ::testing::Test {
+ protected:
+  std::string Write(const std::string& name, const std::string& text) {
+    std::ofstream(folder_ + name) << text;
+    return folder_ + name;
+  }
+
+  // The operations, with nodes numbered from 1, or the error.
+  std::string ReadSources(const std::vector<Source>& sources) {
+    FileSet files(sources, options_);
+    terminal::Progress progress("", "", nullptr, {});
+    const absl::StatusOr<Summary> summary = files.Check(&progress);
+    if (!summary.ok()) return std::string(summary.status().message());
+    summary_ = *summary;
+    if (between_passes_) between_passes_();
+    std::vector<std::string> ops;
+    sizes_.clear();
+    const absl::Status status = files.Convert(
+        1, [](uint64_t) { return true; },
+        [&](const Batch& batch) {
+          sizes_.push_back(batch.lines.size());
+          for (const v1::ElementOp& op : batch.request.ops()) ops.push_back(OpText(op));
+          return absl::OkStatus();
+        });
+    return status.ok() ? absl::StrJoin(ops, " ") : std::string(status.message());
+  }
+
+  std::string Read(const std::string& nodes, const std::string& relationships = "") {
+    std::vector<Source> sources = {{Kind::kNodes, {}, {Write("n.csv", nodes)}}};
+    if (!relationships.empty()) {
+      sources.push_back({Kind::kRelationships, {"R"}, {Write("r.csv", relationships)}});
+    }
+    return ReadSources(sources);
+  }
+
+  const std::string folder_ = prod::FreshFolder() + "/";
+  FileOptions options_;
+  std::function<void()> between_passes_;
+  Summary summary_;
+  std::vector<size_t> sizes_;
+};
+
+std::string Utf16(const std::string& latin1, bool little_endian) {
+  std::string text;
+  for (const char c : latin1) text += little_endian ? std::string{c, 0} : std::string{0, c};
+  return text;
+}
+
+TEST_F(FileSetTest, ReadsNeo4jHeaders) {
+  EXPECT_EQ(Read("id:ID,:LABEL,n:int,x:Double,b:boolean,l:long[],s,t:IGNORE,d:date\n"
+                 "a,A;B,-3,1e3,TRUE,1;2,\"\",junk,2020-01-01\nb,,,,,,,,\n",
+                 ":START_ID,:TYPE,:END_ID,w:float\na,T,b,0.5\nb,,a,\n"),
+            "1:A:B{b: true, d: '2020-01-01', id: 'a', l: [1, 2], n: -3, s: '', x: 1000.0} "
+            "2:{id: 'b'} 1-T-2{w: 0.5} 2-R-1{}");
+}
+
+TEST_F(FileSetTest, IdSpacesAreSeparate) {
+  const auto source = [this](Kind kind, const char* name, const char* text) {
+    return Source::Parse(kind, absl::StrCat(name, "=", Write(name, text))).value();
+  };
+  EXPECT_EQ(ReadSources({source(Kind::kNodes, "A:B", ":ID(A)\n7\n"),
+                         source(Kind::kNodes, "C", "\"k:ID(C){id-type:long,label:C}\"\n07\n"),
+                         source(Kind::kRelationships, "T", ":START_ID(C)|:END_ID(A)\n7|7\n")}),
+            "1:A:B{} 2:C{k: 7} 2-T-1{}");
+}
+
+TEST_F(FileSetTest, ReadsGremlinHeaders) {
+  options_.id_type = Type::kInteger;
+  EXPECT_EQ(Read("~id,~label,s:String(single)\n5,a;b,x\n", "~id,~from,~to,~label\n9,5,5,t\n"),
+            "1:a:b{id: 5, s: 'x'} 1-t-1{id: 9}");
+  EXPECT_EQ(Read("~id,id\n5,6\n"), "1:{id: 6, `~id`: 5}");
+}
+
+TEST_F(FileSetTest, InfersTypesOnlyUnderPlainHeadersAndWithoutLosingDigits) {
+  EXPECT_EQ(
+      Read("id,zip,x,big,ok\n1,10,1,9007199254740993,true\n2,01,2.5,0.5,\n", "src,dst,w\n2,1,3\n"),
+      "1:{big: '9007199254740993', id: 1, ok: true, x: 1.0, zip: '10'} "
+      "2:{big: '0.5', id: 2, x: 2.5, zip: '01'} 2-R-1{w: 3}");
+  EXPECT_THAT(summary_.notes[0], HasSubstr("id: integer, zip: string, x: float"));
+  EXPECT_EQ(Read(":ID,n\n1,2\n"), "1:{n: '2'}");
+}
+
+TEST_F(FileSetTest, SpellingsOfOneTableHaveOneFingerprint) {
+  const std::string expected = "1:{n: 1, s: 'é'} 2:{n: 2, s: 'x'}";
+  const std::string latin1 = ":ID\tn:int\ts\r\na\t1\t\xe9\r\nb\t2\tx\r\n";
+  ASSERT_EQ(Read(":ID,n:int,s\na,1,é\nb,2,x\n"), expected);
+  const Hash128 fingerprint = summary_.fingerprint;
+  for (const std::string& text : std::vector<std::string>{
+           "\xef\xbb\xbf:ID;n:int;s\r\na;1;é\r\nb;2;x", "sep=!\n:ID!n:int!s\na!1!é\nb!2!x\n\x1a",
+           "\n,,\n\":ID\",\"n:int\",\"s\"\ra,\"1\",é\r\r,,\rb,2,x\r  \r",
+           "Report;;\n# of, today\n\n:ID;n:int;s\na;1;é\n:ID;n:int;s\nb;2;x\n",
+           ":ID, n:int, s\na, 1, \"é\"\nb, 2, x \n", "\xff\xfe" + Utf16(latin1, true),
+           "\xfe\xff" + Utf16(latin1, false), Utf16(latin1, true)}) {
+    EXPECT_EQ(Read(text), expected) << text;
+    EXPECT_EQ(summary_.fingerprint, fingerprint) << text;
+  }
+  EXPECT_THAT(Read(latin1), HasSubstr("line 2, column 3 (s): got '\xe9', which is not UTF-8"));
+  options_.encoding = "windows-1252";
+  EXPECT_EQ(Read(latin1), expected);
+  options_.name = "again";
+  Read(latin1);
+  EXPECT_NE(summary_.fingerprint, fingerprint);
+}
+
+TEST_F(FileSetTest, TextKeepsItsSpacesQuotesAndLineBreaks) {
+  EXPECT_EQ(Read(":ID,s,,\n1, a ,,\n2,5\" disk\n3,\"x,\"\"y\"\"\n\nz\"\n"),
+            R"(1:{s: ' a '} 2:{s: '5" disk'} 3:{s: 'x,"y"\n\nz'})");
+}
+
+TEST_F(FileSetTest, AnAmbiguousDecimalCommaNeedsTheFlag) {
+  EXPECT_EQ(Read(":ID;x:float\n1;1,5\n2;0,125\n"), "1:{x: 1.5} 2:{x: 0.125}");
+  EXPECT_THAT(Read(":ID;x:float\n1;1,234\n"), HasSubstr("--decimal-comma"));
+  options_.cells.decimal_comma = true;
+  EXPECT_EQ(Read(":ID;x:float\n1;1,234\n"), "1:{x: 1.234}");
+  EXPECT_THAT(Read(":ID;x:float\n1;1.234\n"), HasSubstr("expected a number without a point"));
+}
+
+TEST_F(FileSetTest, AHeaderFileDescribesTheFilesAfterIt) {
+  const std::string list = Write("h", "k:ID,n:int") + "," + Write("a", "k:ID,n:int\nx,1\n") + ",";
+  EXPECT_EQ(ReadSources({Source::Parse(Kind::kNodes, list + Write("b", "y|2\n")).value()}),
+            "1:{k: 'x', n: 1} 2:{k: 'y', n: 2}");
+  const Source titled = Source::Parse(Kind::kNodes, list + Write("b", "key,n\ny,2\n")).value();
+  EXPECT_THAT(ReadSources({titled}), HasSubstr("pass --skip-headers"));
+  options_.skip_headers = true;
+  EXPECT_EQ(ReadSources({titled}), "1:{k: 'x', n: 1} 2:{k: 'y', n: 2}");
+}
+
+TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
+  const std::pair<std::string, const char*> cases[] = {
+      {":ID,s,n:int\r\n\r\n1,\"a\r\nb\",1\r\n2,c,x\r\n",
+       "n.csv: line 5, column 3 (n:int): got 'x'"},
+      {"n:int\n9223372036854775808\n", "expected an integer"},
+      {"n:int\n1.2E+12\n", "expected an integer"},
+      {"n:float\n1e999\n", "expected a number"},
+      {"n:boolean\nmaybe\n", "expected true or false"},
+      {"n:int[]\n1;x\n", "item 2 of the array 'x'"},
+      {":ID\n1\n1\n", "line 3, column 1 (:ID): got '1', but an earlier node has the same id"},
+      {":ID,s\n,x\n", "expected the node's id"},
+      {"a,b\n1\n", "line 2, column 2 (b): the row ends after '1'"},
+      {"a,b\n1,2,3\n", "line 2, column 3: got '3', but the header has 2 columns"},
+      {",b\n1,2\n", "the header has no name there"},
+      {"a,b\n1,\"x\n2,y\n",
+       "line 2, column 2: the value that begins with 'x\n2,y\n' has no closing"},
+      {"a,b\n1,\"x\n2,\"y\"\n", "continues after its closing quotation mark"},
+      {"a,b:itn\n", "line 1, column 2: got the header 'b:itn', expected a type"},
+      {"a,a:int\n", "has the same name"},
+      {"a:ID,b:ID\n", "has the same purpose"},
+      {":START_ID,:END_ID\n", "use --relationships"},
+      {":LABEL\n" + std::string(1025, 'L'), "expected a name of 1 to 1024 bytes"},
+      {"\n", "the file is empty"},
+      {"PK\x03\x04....", "workbook"},
+      {"\xff\xfe" + Utf16("a\nb", true) + "c", "line 2: the text is not valid UTF-16LE"}};
+  for (const auto& [text, error] : cases) EXPECT_THAT(Read(text), HasSubstr(error));
+  EXPECT_THAT(Read(":ID\n1\n", ":START_ID,:END_ID\n1,1\n1,2\n"),
+              HasSubstr("r.csv: line 3, column 2 (:END_ID): got '2', but no node"));
+  EXPECT_THAT(Read(":ID\n1\n", ":START_ID(P),:END_ID\n"), HasSubstr("has the column :ID(P)"));
+  EXPECT_THAT(Read(":ID\n1\n", "a,b\n"), HasSubstr("expected a header with the columns"));
+}
+
+TEST_F(FileSetTest, RowsAndBatchesAreBounded) {
+  std::string text = "n\n";
+  for (size_t i = 0; i <= kBatchRowsMax; ++i) text += "1\n";
+  Read(text + std::string(kRowBytesMax - 100, 'x') + "\n1\n");
+  EXPECT_THAT(sizes_, ElementsAre(kBatchRowsMax, 1, 1, 1));
+  EXPECT_THAT(Read("s\n" + std::string(kRowBytesMax + 1, 'x')), HasSubstr("import.row_bytes_max"));
+  text = "l:float[]\n1";
+  while (text.size() < kRowBytesMax / 4) text += ";1";
+  EXPECT_THAT(Read(text), HasSubstr("import.row_bytes_max"));
+}
+
+TEST_F(FileSetTest, AFileThatChangesAfterTheCheckYieldsNoChangedBatch) {
+  for (const char* changed : {"n\n1\n3\n", "n\n1\n", "m\n1\n2\n"}) {
+    between_passes_ = [&] { Write("n.csv", changed); };
+    EXPECT_THAT(Read("n\n1\n2\n"), HasSubstr("n.csv has changed"));
+    EXPECT_THAT(sizes_, ElementsAre());
+  }
+}
+
+}  // namespace
+}  // namespace graphdb::cli::csv

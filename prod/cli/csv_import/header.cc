@@ -1,0 +1,229 @@
+#include "prod/cli/csv_import/header.h"
+
+#include <initializer_list>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/base/status_macros.h"
+#include "core/base/utf8.h"
+#include "core/graph/codec.h"
+
+namespace graphdb::cli::csv {
+namespace {
+
+using Names = std::initializer_list<absl::string_view>;
+
+bool IsOneOf(absl::string_view word, Names names) {
+  return absl::c_any_of(
+      names, [word](absl::string_view name) { return absl::EqualsIgnoreCase(word, name); });
+}
+
+// GraphDB has no temporal or spatial values, so those are kept as they are written.
+std::optional<Type> TypeNamed(absl::string_view name) {
+  if (IsOneOf(name, {"int", "integer", "long", "short", "byte"})) return Type::kInteger;
+  if (IsOneOf(name, {"float", "double"})) return Type::kFloat;
+  if (IsOneOf(name, {"boolean", "bool"})) return Type::kBoolean;
+  if (IsOneOf(name, {"string", "char", "date", "time", "localtime", "datetime", "localdatetime",
+                     "duration", "point"})) {
+    return Type::kString;
+  }
+  return std::nullopt;
+}
+
+std::optional<Role> RoleNamed(absl::string_view name) {
+  if (IsOneOf(name, {"id"})) return Role::kId;
+  if (IsOneOf(name, {"label"})) return Role::kLabel;
+  if (IsOneOf(name, {"start_id"})) return Role::kStart;
+  if (IsOneOf(name, {"end_id"})) return Role::kEnd;
+  if (IsOneOf(name, {"type"})) return Role::kType;
+  if (IsOneOf(name, {"ignore"})) return Role::kIgnored;
+  return std::nullopt;
+}
+
+// Removes a bracketed suffix from `text` and returns its content.
+absl::string_view TakeSuffix(absl::string_view* text, char open, char close) {
+  const size_t begin = text->rfind(open);
+  if (begin == absl::string_view::npos || text->back() != close) return "";
+  const absl::string_view content = text->substr(begin + 1, text->size() - begin - 2);
+  *text = absl::StripTrailingAsciiWhitespace(text->substr(0, begin));
+  return absl::StripAsciiWhitespace(content);
+}
+
+absl::Status ApplyIdOptions(absl::string_view options, Column* column) {
+  const std::string bare = absl::StrReplaceAll(options, {{" ", ""}, {"'", ""}, {"\"", ""}});
+  for (const absl::string_view option : absl::StrSplit(bare, ',', absl::SkipEmpty())) {
+    const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(option, ':');
+    // The label only tells neo4j-admin which index to use.
+    if (IsOneOf(parts.first, {"label"})) continue;
+    const std::optional<Type> type = TypeNamed(parts.second);
+    if (!IsOneOf(parts.first, {"id-type"}) || (type != Type::kInteger && type != Type::kString)) {
+      return absl::DataLossError("expected the option id-type:long or id-type:string");
+    }
+    column->type = *type;
+  }
+  return absl::OkStatus();
+}
+
+// Returns false unless the title is one of Gremlin's.
+bool ParseGremlinColumn(const HeaderOptions& options, Column* column) {
+  const bool nodes = options.kind == Kind::kNodes;
+  if (IsOneOf(column->title, {"~id"})) {
+    column->role = nodes ? Role::kId : Role::kProperty;
+    column->property = "~id";
+    column->type = options.id_type.value_or(Type::kString);
+    return true;
+  }
+  if (IsOneOf(column->title, {"~label"})) column->role = nodes ? Role::kLabel : Role::kType;
+  if (IsOneOf(column->title, {"~from"})) column->role = Role::kStart;
+  if (IsOneOf(column->title, {"~to"})) column->role = Role::kEnd;
+  return column->role != Role::kProperty;
+}
+
+// Returns whether the title says more than a name.
+absl::StatusOr<bool> ParseColumn(const HeaderOptions& options, Column* column) {
+  if (ParseGremlinColumn(options, column)) return true;
+  absl::string_view text = column->title;
+  const absl::string_view id_options = TakeSuffix(&text, '{', '}');
+  column->array = absl::ConsumeSuffix(&text, "[]");
+  const absl::string_view id_space = TakeSuffix(&text, '(', ')');
+  const size_t colon = text.rfind(':');
+  if (colon == absl::string_view::npos) {
+    column->array = false;
+    column->property = column->title;
+    if (column->title.empty()) column->role = Role::kUnnamed;
+    return false;
+  }
+  const absl::string_view name = absl::StripAsciiWhitespace(text.substr(0, colon));
+  const absl::string_view word = absl::StripAsciiWhitespace(text.substr(colon + 1));
+  if (const std::optional<Role> role = RoleNamed(word)) {
+    column->role = *role;
+    column->id_space = std::string(id_space);
+    column->array = false;
+    if (*role != Role::kId) return true;
+    column->property = std::string(name);
+    column->type = options.id_type.value_or(Type::kString);
+    GRAPHDB_RETURN_IF_ERROR(ApplyIdOptions(id_options, column));
+    return true;
+  }
+  const std::optional<Type> type = TypeNamed(word);
+  if (!type.has_value()) {
+    return absl::DataLossError(
+        "expected a type after the last colon, such as string, int, float, boolean or string[], or "
+        "one of ID, LABEL, START_ID, END_ID, TYPE and IGNORE");
+  }
+  if (name.empty()) return absl::DataLossError("expected a property name before the colon");
+  column->property = std::string(name);
+  column->type = *type;
+  return true;
+}
+
+bool HasRole(const std::vector<Column>& columns, Role role) {
+  return absl::c_any_of(columns, [role](const Column& column) { return column.role == role; });
+}
+
+// Gives `role` to the first column with one of the usual names, unless a column has it already.
+void AssignByName(Role role, Names names, std::vector<Column>* columns) {
+  if (HasRole(*columns, role)) return;
+  for (Column& column : *columns) {
+    if (column.role != Role::kProperty || column.array || !IsOneOf(column.property, names))
+      continue;
+    column.role = role;
+    if (role != Role::kId) column.property.clear();
+    return;
+  }
+}
+
+void CompleteHeader(const HeaderOptions& options, bool plain, std::vector<Column>* columns) {
+  if (options.kind == Kind::kRelationships) {
+    AssignByName(Role::kStart, {"src", "source", "from", "start"}, columns);
+    AssignByName(Role::kEnd, {"dst", "target", "to", "end"}, columns);
+    if (!options.has_type) AssignByName(Role::kType, {"type", "label"}, columns);
+  } else if (options.needs_ids) {
+    AssignByName(Role::kId, {"id"}, columns);
+  }
+  const bool id_taken =
+      absl::c_any_of(*columns, [](const Column& c) { return c.property == "id"; });
+  for (Column& column : *columns) {
+    if (column.property == "~id" && !id_taken) column.property = "id";
+    if (options.id_type.has_value() && IsOneOf(column.title, {"id"})) {
+      column.type = *options.id_type;
+    } else if (plain && !column.property.empty()) {
+      column.inference.emplace();
+    }
+  }
+}
+
+absl::Status CheckColumn(const Column& column, Kind kind, std::set<Role>* roles,
+                         std::set<std::string>* properties) {
+  const Role role = column.role;
+  const bool of_relationships = role == Role::kStart || role == Role::kEnd || role == Role::kType;
+  if (kind == Kind::kNodes && of_relationships) {
+    return absl::DataLossError("which describes relationships; use --relationships for this file");
+  }
+  if (kind == Kind::kRelationships && (role == Role::kId || role == Role::kLabel)) {
+    return absl::DataLossError("which describes nodes; use --nodes for this file");
+  }
+  if ((of_relationships || role == Role::kId) && !roles->insert(role).second) {
+    return absl::DataLossError("but an earlier column has the same purpose; keep one of them");
+  }
+  if (column.property.empty()) return absl::OkStatus();
+  if (!properties->insert(column.property).second) {
+    return absl::DataLossError("but an earlier column has the same name; rename one of them");
+  }
+  return CheckName(column.property);
+}
+
+absl::Status InColumn(size_t index, const Column& column, const absl::Status& status) {
+  return absl::DataLossError(absl::StrCat(", column ", index + 1, ": got the header '",
+                                          Excerpt(column.title), "', ", status.message()));
+}
+
+}  // namespace
+
+absl::Status CheckName(absl::string_view name) {
+  if (FirstInvalidUtf8(name).has_value()) {
+    return absl::DataLossError(absl::StrCat("which is not UTF-8; ", prod::kEncodingAdvice));
+  }
+  if (!name.empty() && name.size() <= graph::kNameBytesMax) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("expected a name of 1 to ", graph::kNameBytesMax, " bytes"));
+}
+
+absl::StatusOr<std::vector<Column>> ParseHeader(const Row& row, const HeaderOptions& options) {
+  std::vector<Column> columns(row.size());
+  bool plain = true;
+  for (size_t i = 0; i < row.size(); ++i) {
+    columns[i].title = std::string(absl::StripAsciiWhitespace(row[i]));
+    const absl::StatusOr<bool> annotated = ParseColumn(options, &columns[i]);
+    if (!annotated.ok()) return InColumn(i, columns[i], annotated.status());
+    plain = plain && !*annotated;
+  }
+  while (columns.size() > 1 && columns.back().role == Role::kUnnamed) columns.pop_back();
+  CompleteHeader(options, plain, &columns);
+  std::set<Role> roles;
+  std::set<std::string> properties;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const absl::Status status = CheckColumn(columns[i], options.kind, &roles, &properties);
+    if (!status.ok()) return InColumn(i, columns[i], status);
+  }
+  if (options.kind == Kind::kNodes) return columns;
+  if (!roles.contains(Role::kStart) || !roles.contains(Role::kEnd)) {
+    return absl::DataLossError(
+        ": expected a header with the columns :START_ID and :END_ID, ~from and ~to, src and dst, "
+        "or source and target");
+  }
+  if (!options.has_type && !roles.contains(Role::kType)) {
+    return absl::DataLossError(
+        ": the header has no :TYPE column; add one, or write --relationships TYPE=FILE");
+  }
+  return columns;
+}
+
+}  // namespace graphdb::cli::csv

@@ -1,0 +1,46 @@
+// Header: the meaning of each column of a node or relationship file. It is read from a header of
+// neo4j-admin (`id:ID(Person),age:int`), of Gremlin's CSV format (`~id,~label`) or with plain
+// names.
+//
+// Thread-safe (no state).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "prod/cli/csv_import/cell.h"
+#include "prod/cli/csv_import/row_reader.h"
+
+namespace graphdb::cli::csv {
+
+enum class Kind : uint8_t { kNodes, kRelationships };
+enum class Role : uint8_t { kProperty, kIgnored, kUnnamed, kId, kLabel, kStart, kEnd, kType };
+
+struct Column {
+  std::string title;  // as written
+  Role role = Role::kProperty;
+  std::string property;  // empty if the value is not stored
+  std::string id_space;
+  Type type = Type::kString;
+  bool array = false;
+  // Set in a header of plain names, until all values of the column have been seen.
+  std::optional<TypeInference> inference;
+};
+
+struct HeaderOptions {
+  Kind kind = Kind::kNodes;
+  std::optional<Type> id_type;
+  bool needs_ids = false;  // a plain column `id` identifies the nodes
+  bool has_type = false;   // the command line gives the relationships' type
+};
+
+// The message of an error continues "FILE: line N".
+absl::StatusOr<std::vector<Column>> ParseHeader(const Row& row, const HeaderOptions& options);
+
+// Checks a label, a relationship type or a property key. The message continues "got 'NAME', ".
+absl::Status CheckName(absl::string_view name);
+
+}  // namespace graphdb::cli::csv

@@ -1,0 +1,60 @@
+// RowConverter: checks the rows under one header, and turns them into operations of a batch.
+//
+// Every row is given to Check in the first pass over the files, nodes before relationships, and to
+// Convert in the second. The message of an error continues "FILE: line N".
+// Not synchronised.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "prod/cli/csv_import/header.h"
+#include "prod/cli/csv_import/node_numbers.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::cli::csv {
+
+class RowConverter {
+ public:
+  // `names` are the labels or the type from the command line.
+  RowConverter(Kind kind, std::vector<std::string> names, std::vector<Column> columns,
+               CellOptions options);
+  // Call this first. `spaces` outlives the converter.
+  absl::Status Bind(IdSpaces* spaces);
+
+  // `number` counts the nodes of the whole import from 0. It is not used for a relationship.
+  absl::Status Check(const Row& row, uint32_t number);
+  // Ends the first pass. Returns the inferred types, for example "age: integer", or "" if the
+  // header declares them.
+  std::string FixTypes();
+  // The node with the number N gets the id `first_id` + N.
+  absl::Status Convert(const Row& row, uint32_t number, uint64_t first_id, v1::ElementOp* op);
+
+  // About how many bytes the row takes in a batch.
+  size_t Weight(const Row& row) const { return row.bytes().size() + names_bytes_; }
+
+ private:
+  absl::Status CheckWidth(const Row& row) const;
+  absl::Status CheckSize(const Row& row, uint32_t number);
+  absl::Status AddId(const Row& row, size_t index, uint32_t number);
+  absl::StatusOr<uint32_t> FindNode(const Row& row, size_t index) const;
+  // Each takes null to check the cell only.
+  absl::Status AddLabels(const Row& row, size_t index, v1::CreateNode* node) const;
+  absl::Status SetType(const Row& row, size_t index, v1::CreateEdge* edge) const;
+  bool HasValue(const Row& row, size_t index) const;
+  absl::Status ParseValue(const Row& row, size_t index, v1::Value* value) const;
+  absl::Status Error(const Row& row, size_t index, absl::string_view problem) const;
+
+  const Kind kind_;
+  const std::vector<std::string> names_;
+  std::vector<Column> columns_;
+  const CellOptions options_;
+  std::vector<size_t> stored_;        // the columns with a property, sorted by its name
+  std::vector<NodeNumbers*> spaces_;  // by column
+  std::vector<v1::Value> scratch_;    // by column
+  size_t names_bytes_ = 0;
+};
+
+}  // namespace graphdb::cli::csv

@@ -1,0 +1,127 @@
+#include "prod/cli/csv_import/row_reader.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/status_macros.h"
+
+namespace graphdb::cli::csv {
+namespace {
+
+constexpr size_t kHeadBytes = 64u << 10;
+constexpr size_t kExcerptBytes = 40;
+constexpr unsigned char kLenient = CSV_EMPTY_IS_NULL;
+constexpr unsigned char kStrict = kLenient | CSV_STRICT | CSV_STRICT_FINI;
+
+bool EndsLine(char c) { return c == '\n' || c == '\r'; }
+
+// DOS programs end a file with the character SUB.
+bool IsBlank(const Row& row) {
+  return std::all_of(row.bytes().begin(), row.bytes().end(), [](char c) {
+    return c == ' ' || c == '\t' || c == '\x1a' || c == '\xfe' || c == '\xff';
+  });
+}
+
+}  // namespace
+
+RowReader::RowReader(prod::TextInput* input) : input_(input) {
+  const int error = csv_init(&parser_, kStrict);
+  GRAPHDB_CHECK_EQ(error, 0);
+  csv_set_blk_size(&parser_, kHeadBytes);
+}
+
+RowReader::~RowReader() { csv_free(&parser_); }
+
+absl::StatusOr<Layout> RowReader::Start(char delimiter, const Layout* header) {
+  input_->Rewind();
+  while (head_.size() < kHeadBytes) {
+    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, input_->Next());
+    if (bytes.empty()) break;
+    head_.append(bytes.data(), bytes.size());
+  }
+  const Layout layout = DetectLayout(head_, delimiter, header);
+  csv_set_delim(&parser_, static_cast<unsigned char>(layout.delimiter));
+  if (layout.padded) {
+    csv_set_space_func(&parser_, [](unsigned char c) { return c == ' ' ? 1 : 0; });
+  } else {
+    csv_set_space_func(&parser_, [](unsigned char) { return 0; });
+  }
+  pending_ = head_;
+  for (size_t left = layout.preamble_bytes; left > 0;) left -= TakeLine(left).size();
+  return layout;
+}
+
+void RowReader::OnCell(void* bytes, size_t size, void* reader) {
+  Row& row = static_cast<RowReader*>(reader)->row_;
+  if (bytes != nullptr) row.bytes_.append(static_cast<const char*>(bytes), size);
+  row.ends_.push_back(row.bytes_.size());
+  row.bytes_.push_back(bytes != nullptr ? Row::kPresent : Row::kAbsent);
+}
+
+void RowReader::OnRowEnd(int, void* reader) { static_cast<RowReader*>(reader)->row_ready_ = true; }
+
+absl::string_view RowReader::TakeLine(size_t bytes_max) {
+  const absl::string_view window = pending_.substr(0, bytes_max);
+  const auto size =
+      static_cast<size_t>(std::find_if(window.begin(), window.end(), EndsLine) - window.begin());
+  const absl::string_view text = window.substr(0, size + 1);
+  pending_.remove_prefix(text.size());
+  if (EndsLine(text.back()) && !(after_return_ && text == "\n")) ++line_;
+  after_return_ = text.back() == '\r';
+  return text;
+}
+
+absl::Status RowReader::Error(absl::string_view problem) const {
+  const absl::string_view value(reinterpret_cast<const char*>(parser_.entry_buf),
+                                std::min(parser_.entry_pos, kExcerptBytes));
+  return absl::DataLossError(absl::StrCat(input_->name(), ": line ", row_.line_, ", column ",
+                                          row_.size() + 1, ": the value that begins with '", value,
+                                          "' ", problem));
+}
+
+absl::Status RowReader::Parse(absl::string_view text) {
+  for (;;) {  // each round consumes input
+    text.remove_prefix(csv_parse(&parser_, text.data(), text.size(), OnCell, OnRowEnd, this));
+    if (text.empty()) break;
+    if (csv_error(&parser_) != CSV_EPARSE) return Error("does not fit into memory");
+    if (parser_.quoted != 0) {
+      return Error(
+          "continues after its closing quotation mark; write a quotation mark within a quoted "
+          "value twice");
+    }
+    csv_set_opts(&parser_, kLenient);
+    text.remove_prefix(csv_parse(&parser_, text.data(), 1, OnCell, OnRowEnd, this));
+    csv_set_opts(&parser_, kStrict);
+  }
+  if (row_.bytes_.size() + parser_.entry_pos <= kRowBytesMax) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(
+      input_->name(), ": line ", row_.line_, ": the row exceeds limit import.row_bytes_max (",
+      kRowBytesMax, "); check that every quoted value has its closing quotation mark"));
+}
+
+absl::StatusOr<const Row*> RowReader::Next() {
+  for (;;) {  // each round consumes input
+    if (row_ready_) {
+      row_.bytes_.clear();
+      row_.ends_.clear();
+      row_ready_ = in_row_ = false;
+    }
+    if (pending_.empty()) {
+      GRAPHDB_ASSIGN_OR_RETURN(pending_, input_->Next());
+    }
+    if (pending_.empty()) {
+      if (csv_fini(&parser_, OnCell, OnRowEnd, this) != 0) {
+        return Error("has no closing quotation mark");
+      }
+      return row_ready_ && !IsBlank(row_) ? &row_ : nullptr;
+    }
+    if (!in_row_) row_.line_ = line_;
+    const absl::string_view text = TakeLine(pending_.size());
+    in_row_ = in_row_ || text.find_first_not_of(" \r\n") != absl::string_view::npos;
+    GRAPHDB_RETURN_IF_ERROR(Parse(text));
+    if (row_ready_ && !IsBlank(row_)) return &row_;
+  }
+}
+
+}  // namespace graphdb::cli::csv

@@ -1,0 +1,80 @@
+// RowReader: the rows of one CSV file with their line numbers. libcsv does the parsing.
+//
+// Quoting is that of RFC 4180, except that a quotation mark within an unquoted value is text. Rows
+// without a value are skipped. Errors name the file and the line.
+// Not synchronised.
+#pragma once
+
+#include <csv.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "prod/cli/csv_import/layout.h"
+#include "prod/files/text_input.h"
+
+namespace graphdb::cli::csv {
+
+inline constexpr size_t kRowBytesMax = size_t{4} << 20;  // import.row_bytes_max
+
+class Row {
+ public:
+  uint64_t line() const { return line_; }  // on which the row begins
+  size_t size() const { return ends_.size(); }
+  absl::string_view operator[](size_t i) const {
+    const size_t begin = i == 0 ? 0 : ends_[i - 1] + 1;
+    return {bytes_.data() + begin, ends_[i] - begin};
+  }
+  // False for an empty cell, and true for "".
+  bool has(size_t i) const { return bytes_[ends_[i]] == kPresent; }
+  // All cells, in a form that does not depend on the file's layout.
+  const std::string& bytes() const { return bytes_; }
+
+ private:
+  friend class RowReader;
+  // One of these follows each cell. Neither occurs in UTF-8.
+  static constexpr char kPresent = '\xff';
+  static constexpr char kAbsent = '\xfe';
+
+  uint64_t line_ = 0;
+  std::string bytes_;
+  std::vector<size_t> ends_;
+};
+
+class RowReader {
+ public:
+  // `input` outlives the reader.
+  explicit RowReader(prod::TextInput* input);
+  ~RowReader();
+  RowReader(const RowReader&) = delete;
+  RowReader& operator=(const RowReader&) = delete;
+
+  // Call this first. The arguments are those of DetectLayout.
+  absl::StatusOr<Layout> Start(char delimiter, const Layout* header);
+  // Returns the next row, which stays valid until the next call, or null at the end.
+  absl::StatusOr<const Row*> Next();
+
+ private:
+  static void OnCell(void* bytes, size_t size, void* reader);
+  static void OnRowEnd(int terminator, void* reader);
+
+  // Takes the pending bytes up to the end of a line, and counts that line.
+  absl::string_view TakeLine(size_t bytes_max);
+  absl::Status Parse(absl::string_view text);
+  absl::Status Error(absl::string_view problem) const;
+
+  prod::TextInput* const input_;
+  csv_parser parser_{};
+  std::string head_;
+  absl::string_view pending_;
+  uint64_t line_ = 1;
+  bool after_return_ = false;
+  bool in_row_ = false;
+  bool row_ready_ = false;
+  Row row_;
+};
+
+}  // namespace graphdb::cli::csv
