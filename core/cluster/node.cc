@@ -316,6 +316,7 @@ void Node::Impl::Tick() {
 void Node::Impl::SlowTick() {
   env_.scheduler.After(Membership::kPeriod, "node.slow_tick", [this] { SlowTick(); });
   log_.Tick();
+  gateway_.transactions().Tick();
   fitness_.LookAtLog(log_);
   bool wants_flush = GRAPHDB_BUGGIFY("cluster.early_flush");
   for (auto& [id, replica] : replicas_) {

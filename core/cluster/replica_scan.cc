@@ -49,8 +49,10 @@ absl::StatusOr<bool> ReplicaScan::HasIntents() const {
     }
   }
   // Of others there are always some where writes never pause.
-  GRAPHDB_ASSIGN_OR_RETURN(const std::set<Timestamp> open,
-                           shard::IntentsBefore(env_.kv, ts_, {}, ranges));
+  GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::LoadShardState(group_.group(), env_.kv));
+  const shard::IntentFinder intents(env_.kv, group_.group(), slots_,
+                                    state.prepared.has_value() ? &*state.prepared : nullptr);
+  GRAPHDB_ASSIGN_OR_RETURN(const std::set<Timestamp> open, intents.Before(ts_, {}, ranges));
   return !open.empty();
 }
 
@@ -72,6 +74,7 @@ Task<absl::Status> ReplicaScan::SettleOnLeader(bool copied) {
     const absl::StatusOr<bool> intents = HasIntents();
     if (!intents.ok()) co_return intents.status();
     if (!*intents) co_return absl::OkStatus();
+    if (group_.is_leader() && shard::AnyResolving(env_.kv, group_.group(), ts_)) poll = 0;
     (void)co_await router_.Sleep(kPoll);
   }
   co_return absl::UnavailableError("undecided transactions do not end");

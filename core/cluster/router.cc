@@ -154,11 +154,14 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
   }
   request.set_shard(shard.value());
   request.set_epoch(map.Entry(shard).epoch.value());
-  absl::StatusOr<std::string> body =
-      co_await CallLeader(shard, request.SerializeAsString(), [response](const std::string& bytes) {
-        return !ParseReusing(bytes, response) || response->status() == v1::SHARD_NOT_LEADER ||
-               response->status() == v1::SHARD_BUSY;
-      });
+  const auto again = [response](const std::string& bytes) {
+    return !ParseReusing(bytes, response) || response->status() == v1::SHARD_NOT_LEADER ||
+           response->status() == v1::SHARD_BUSY;
+  };
+  absl::StatusOr<std::string> body;
+  do {  // ends with the resolution, which depends on this shard alone
+    body = co_await CallLeader(shard, request.SerializeAsString(), again);
+  } while (body.ok() && response->status() == v1::SHARD_RESOLVING);
   co_return body.status();
 }
 

@@ -11,6 +11,7 @@
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
 #include "core/shard/retry_records.h"
+#include "core/shard/validation.h"
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
@@ -180,9 +181,13 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
   return true;
 }
 
-absl::StatusOr<std::optional<std::string>> Applier::NewerInRangesOrSchema(
-    Timestamp start_ts, const v1::TxnPart& part, const Touched& touched) const {
-  if (part.schema_revision() < state_.indexes().enforced_since() && !part.writes().empty() &&
+absl::StatusOr<std::optional<std::string>> Applier::NewerInRangesOrSchema(Timestamp start_ts,
+                                                                          const v1::TxnPart& part,
+                                                                          const Touched& touched,
+                                                                          bool own_nodes) const {
+  // The check of a new constraint does not see earlier pieces, so later ones answer for them.
+  const bool writes = own_nodes || !part.writes().empty();
+  if (part.schema_revision() < state_.indexes().enforced_since() && writes &&
       !GRAPHDB_MUTANT("rule-X5.schema-revision")) {
     return "a constraint has been created since the transaction began";
   }
@@ -197,30 +202,32 @@ absl::StatusOr<std::optional<std::string>> Applier::NewerInRangesOrSchema(
 }
 
 absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
-                                       const Touched& touched) {
+                                       const Touched& touched, uint32_t own_kinds) {
   if (RefusesWrites(start_ts)) return false;
-  GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> newer,
-                           NewerVersion(reader_, start_ts, touched));
-  if (newer.has_value()) {
-    Refuse(v1::VERDICT_CONFLICT, *std::move(newer));
+  const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
+  GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched));
+  if (!versions.newer.has_value()) {
+    GRAPHDB_ASSIGN_OR_RETURN(versions.newer,
+                             NewerInRangesOrSchema(start_ts, part, touched, own_nodes));
+  }
+  if (versions.newer.has_value()) {
+    Refuse(v1::VERDICT_CONFLICT, *std::move(versions.newer));
     return false;
   }
-  GRAPHDB_ASSIGN_OR_RETURN(newer, NewerInRangesOrSchema(start_ts, part, touched));
-  if (newer.has_value()) {
-    Refuse(v1::VERDICT_CONFLICT, *std::move(newer));
-    return false;
-  }
+  const IntentFinder intents(reader_, shard_, slots_,
+                             state_.has_prepared() ? &state_.prepared() : nullptr);
   GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> foreign,
-                           ConflictingIntents(reader_, slots_, start_ts, touched));
-  GRAPHDB_RETURN_IF_ERROR(AddFilterConflicts(reader_, shard_, slots_, start_ts, part, &foreign));
+                           intents.Conflicting(start_ts, own_kinds, touched));
+  GRAPHDB_RETURN_IF_ERROR(AddFilterConflicts(intents, start_ts, part, &foreign));
   if (!foreign.empty()) {
     GRAPHDB_COVER("shard.intent_conflict");
     Refuse(v1::VERDICT_CONFLICT,
            absl::StrCat("meets an intent of transaction ", foreign.begin()->value()));
     return false;
   }
-  GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> violation,
-                           Violation(reader_, part, pages_.edge_entries));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      std::optional<std::string> violation,
+      Violation(reader_, part, touched, versions, own_nodes, pages_.edge_entries));
   if (violation.has_value()) {
     Refuse(v1::VERDICT_CONSTRAINT, *std::move(violation));
     return false;
@@ -259,9 +266,9 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
     return absl::OkStatus();
   }
-  for (const v1::TxnWrite& write : commit.part().writes()) {
+  for (const v1::TxnWrite* write : touched.writes) {
     GRAPHDB_RETURN_IF_ERROR(
-        PutClientWrite(write.key(), commit_ts, write.tombstone(), write.value()));
+        PutClientWrite(write->key(), commit_ts, write->tombstone(), write->value()));
   }
   PutDedupe(txn, commit_ts, commit.result());
   result_->verdict = v1::VERDICT_DONE;
@@ -281,95 +288,35 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
   }
   GRAPHDB_ASSIGN_OR_RETURN(const bool admitted, Admit(txn));
   if (!admitted) return absl::OkStatus();
+  std::optional<v1::TxnRecord> record;
   if (prepare.home()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const auto record, Record(txn));
+    GRAPHDB_ASSIGN_OR_RETURN(record, Record(txn));
     if (record.has_value() && record->state() != v1::TXN_PENDING) {
       GRAPHDB_COVER("shard.late_prepare_refused");
       Refuse(v1::VERDICT_REFUSED, "decided before");
       return absl::OkStatus();
     }
   }
-  GRAPHDB_ASSIGN_OR_RETURN(
-      const auto before,
-      GetRecord<v1::PreparedRecord>(reader_, "prepared", PreparedKey(shard_, start_ts)));
-  if (before.has_value()) {
-    result_->verdict = v1::VERDICT_DONE;
+  GRAPHDB_ASSIGN_OR_RETURN(auto before, GetRecord<v1::PreparedRecord>(
+                                            reader_, "prepared", PreparedKey(shard_, start_ts)));
+  if (!AdmitPiece(prepare, before.has_value() ? &*before : nullptr, touched))
     return absl::OkStatus();
+  const uint32_t own_kinds = before.has_value() ? before->kinds() : 0;
+  GRAPHDB_ASSIGN_OR_RETURN(const bool valid,
+                           Validate(start_ts, prepare.part(), touched, own_kinds));
+  if (!valid && prepare.home()) {
+    PutRecord(txn, v1::TXN_ABORTED, Timestamp(), record.has_value() ? &*record : nullptr);
+    if (before.has_value()) return DropIntents(start_ts, std::nullopt);
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(start_ts, prepare.part(), touched));
-  if (!valid) {
-    if (prepare.home()) PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
-    return absl::OkStatus();
-  }
-  PutIntents(prepare, touched);
+  if (!valid) return absl::OkStatus();
+  PutIntents(prepare, touched, std::move(before).value_or(v1::PreparedRecord()));
   GRAPHDB_RETURN_IF_ERROR(
       PutFilterIntent(reader_, shard_, start_ts, prepare.part().read_filters(), batch_));
-  if (prepare.home()) {
-    v1::TxnRecord record;
-    *record.mutable_participant_slots() = prepare.participant_slots();
-    PutRecord(txn, v1::TXN_PENDING, Timestamp(), &record);
+  if (prepare.home() && !record.has_value()) {
+    *record.emplace().mutable_participant_slots() = prepare.participant_slots();
+    PutRecord(txn, v1::TXN_PENDING, Timestamp(), &*record);
   }
   result_->verdict = v1::VERDICT_DONE;
-  return absl::OkStatus();
-}
-
-void Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched) {
-  const Timestamp start_ts(prepare.txn().start_ts());
-  v1::PreparedRecord prepared;
-  *prepared.mutable_txn() = prepare.txn();
-  prepared.set_home(prepare.home());
-  prepared.set_closed(state_.closed());
-  for (const v1::TxnWrite& write : prepare.part().writes()) {
-    v1::WriteIntentRecord intent;
-    intent.set_start_ts(start_ts.value());
-    intent.set_value(write.value());
-    intent.set_tombstone(write.tombstone());
-    batch_->Put(WriteIntentKey(write.key()), EncodeRecord(intent));
-    prepared.add_write_keys(write.key());
-  }
-  if (!GRAPHDB_MUTANT("rule-T1.leaves-read-intents")) {
-    for (const std::string& key : touched.reads) {
-      if (touched.writes.count(key) > 0) continue;
-      batch_->Put(ReadIntentKey(key, start_ts), std::string(1, kRecordFormat));
-      prepared.add_read_keys(key);
-    }
-  }
-  uint32_t number = 0;
-  for (const storage::KeyRange& range : touched.ranges) {
-    if (GRAPHDB_MUTANT("rule-T1.leaves-range-intents")) break;
-    v1::RangeIntentRecord intent;
-    intent.set_start_ts(start_ts.value());
-    intent.mutable_range()->set_begin(range.begin);
-    intent.mutable_range()->set_end(range.end);
-    const std::string key = RangeIntentKey(intent.range(), start_ts, number++);
-    batch_->Put(key, EncodeRecord(intent));
-    prepared.add_range_keys(key);
-  }
-  batch_->Put(PreparedKey(shard_, start_ts), EncodeRecord(prepared));
-}
-
-absl::Status Applier::DropIntents(Timestamp start_ts, std::optional<Timestamp> commit_ts) {
-  result_->resolved.push_back(start_ts);
-  GRAPHDB_ASSIGN_OR_RETURN(
-      const auto prepared,
-      GetRecord<v1::PreparedRecord>(reader_, "prepared", PreparedKey(shard_, start_ts)));
-  if (!prepared.has_value()) return absl::OkStatus();
-  for (const std::string& key : prepared->write_keys()) {
-    const std::string intent_key = WriteIntentKey(key);
-    GRAPHDB_ASSIGN_OR_RETURN(const auto intent,
-                             GetRecord<v1::WriteIntentRecord>(reader_, "write intent", intent_key));
-    if (!intent.has_value() || intent->start_ts() != start_ts.value()) {
-      return absl::DataLossError(absl::StrCat("write intent of ", start_ts.value(), " is missing"));
-    }
-    if (commit_ts.has_value()) {
-      GRAPHDB_RETURN_IF_ERROR(
-          PutClientWrite(key, *commit_ts, intent->tombstone(), intent->value()));
-    }
-    batch_->Delete(intent_key);
-  }
-  for (const std::string& key : prepared->read_keys()) batch_->Delete(ReadIntentKey(key, start_ts));
-  for (const std::string& key : prepared->range_keys()) batch_->Delete(key);
-  batch_->Delete(PreparedKey(shard_, start_ts));
   return absl::OkStatus();
 }
 

@@ -54,13 +54,14 @@ class Applier {
   // Whether a transaction may still enter here (rules T6, T7); false: the
   // verdict is set.
   absl::StatusOr<bool> Admit(const v1::TxnId& txn);
-  // Rules T1 and T8; false: the verdict is set.
-  absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part,
-                                const Touched& touched);
+  // Rules T1 and T8; false: the verdict is set. `own_kinds`: the intents of earlier pieces.
+  absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part, const Touched& touched,
+                                uint32_t own_kinds = 0);
   // Rules T1, X3 and X5: why a range, a search or the schema is no longer what it was.
   absl::StatusOr<std::optional<std::string>> NewerInRangesOrSchema(Timestamp start_ts,
                                                                    const v1::TxnPart& part,
-                                                                   const Touched& touched) const;
+                                                                   const Touched& touched,
+                                                                   bool own_nodes) const;
   // Runs after everything else that the entry does.
   absl::Status UpdateIndexes(v1::ShardCommand::BodyCase kind);
   void Refuse(v1::Verdict verdict, std::string message);
@@ -68,8 +69,6 @@ class Applier {
   void PutWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);
   // At this read floor there may be something to collect.
   void NoteCollectDue(Timestamp floor);
-  void PutIntents(const v1::Prepare& prepare, const Touched& touched);
-  absl::Status DropIntents(Timestamp start_ts, std::optional<Timestamp> commit_ts);
   void PutRecord(const v1::TxnId& txn, v1::TxnState state, Timestamp commit_ts,
                  const v1::TxnRecord* before);
   void PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::string& result);
@@ -84,6 +83,22 @@ class Applier {
   void PutState();
   absl::Status SetVersion(uint32_t version);
   void CountInTestFormat();
+
+  // applier_intents.cc
+  // Whether the prepare is new, and the next piece; false: the verdict is set.
+  bool AdmitPiece(const v1::Prepare& prepare, const v1::PreparedRecord* before,
+                  const Touched& touched);
+  // `prepared` is the record of the earlier pieces, or empty.
+  void PutIntents(const v1::Prepare& prepare, const Touched& touched, v1::PreparedRecord prepared);
+  // Lists them in `keys` and returns their kinds.
+  uint32_t PutReadIntents(Timestamp start_ts, const Touched& touched, uint32_t first_range,
+                          v1::PreparedRecord* keys);
+  // Resolves a transaction, or one of its pieces.
+  absl::Status DropIntents(Timestamp start_ts, std::optional<Timestamp> commit_ts);
+  absl::Status DropPiece(std::optional<Timestamp> commit_ts, v1::PreparedRecord* prepared);
+  absl::Status DropListed(Timestamp start_ts, const v1::PreparedRecord& keys,
+                          std::optional<Timestamp> commit_ts);
+  absl::Status SummarizePrepared();
 
   // applier_control.cc. The functions that return a bool return false if they refuse the entry.
   absl::Status Control(const v1::ShardControl& control);

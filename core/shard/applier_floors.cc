@@ -26,7 +26,10 @@ absl::Status Applier::SetVersion(uint32_t version) {
   const auto reaches = [&](uint32_t step) {
     return VersionOf(state_.cluster_version()) < step && step <= version;
   };
-  if (reaches(kIndexClusterVersion)) AddLabelIndex(state_.mutable_indexes());
+  if (reaches(kIndexClusterVersion)) {
+    AddLabelIndex(state_.mutable_indexes());
+    GRAPHDB_RETURN_IF_ERROR(SummarizePrepared());
+  }
   if (reaches(kMigrationClusterVersion)) {
     GRAPHDB_RETURN_IF_ERROR(NoteEarlierWrites());
     // Restored deltas leave old versions and tombstones that no entry of this log has written.

@@ -1,5 +1,5 @@
-// The change log of a shard: one record for each transaction that writes here while a hold keeps
-// changes (docs/internals/migration.md).
+// The change log of a shard: one record for each transaction or piece that writes here while a hold
+// keeps changes (docs/internals/migration.md).
 //
 // Invariants:
 //   1. A record is written in the same engine batch as the versions it describes.

@@ -8,6 +8,7 @@
 #include "core/shard/hold_table.h"
 #include "core/shard/index/build.h"
 #include "core/shard/records.h"
+#include "core/shard/validation.h"
 
 namespace graphdb::shard {
 
@@ -36,6 +37,8 @@ absl::StatusOr<v1::ShardControlReply> ReadControlReply(ShardId shard, const env:
     GRAPHDB_ASSIGN_OR_RETURN(const auto record,
                              DecodeRecord<v1::PreparedRecord>("prepared", it->value()));
     reply.set_prepared(reply.prepared() + 1);
+    if (LacksPieces(record)) continue;  // its last piece will note the closed timestamp
+    if (IsResolving(record) && GRAPHDB_MUTANT("rule-C2.steps-hold-back")) continue;
     if (!GRAPHDB_MUTANT("rule-C2.prepares-hold-back")) {
       reply.set_resolved(std::min(reply.resolved(), record.closed()));
     }

@@ -23,6 +23,15 @@ constexpr absl::string_view kFence = "fence/";
 constexpr absl::string_view kFenceAge = "fence-age/";
 constexpr absl::string_view kDropped = "dropped/";
 constexpr absl::string_view kPending = "pending/";
+constexpr absl::string_view kPiece = "piece/";
+
+constexpr size_t kNodeOffset = storage::kKeyHeadBytes + 2;  // in an edge's key, after the slot
+constexpr size_t kEdgePrefixBytes = kNodeOffset + 8;
+
+std::string EdgeRangeIntentPrefix(absl::string_view edge_key) {
+  return storage::SlotKey(Tag::kSlotMeta, storage::SlotOfKey(edge_key),
+                          absl::StrCat("Q", EdgePrefixOf(edge_key).substr(kNodeOffset)));
+}
 
 }  // namespace
 
@@ -36,6 +45,10 @@ std::string TxnRecordKey(Slot home, Timestamp start_ts) {
 
 std::string PreparedKey(ShardId shard, Timestamp start_ts) {
   return MetaKey(shard, kPrepared, {start_ts.value()});
+}
+
+std::string PieceKey(ShardId shard, Timestamp start_ts, uint32_t piece) {
+  return MetaKey(shard, kPiece, {start_ts.value(), piece});
 }
 
 std::string DedupeKey(ShardId shard, uint64_t session, uint64_t sequence) {
@@ -130,6 +143,27 @@ std::string RangeIntentKey(const v1::KeyRange& range, Timestamp start_ts, uint32
   PutBig64(&suffix, start_ts.value());
   PutBig32(&suffix, number);
   return storage::SlotKey(Tag::kRangeIntent, storage::SlotOfKey(range.begin()), suffix);
+}
+
+absl::string_view EdgePrefixOf(absl::string_view edge_key) {
+  return edge_key.substr(0, kEdgePrefixBytes);
+}
+
+bool IsWithinEdgesOfNode(const storage::KeyRange& range) {
+  return range.begin.size() >= kEdgePrefixBytes &&
+         range.begin[storage::kKeyHeadBytes - 1] == static_cast<char>(Tag::kEdge) &&
+         range.end <= storage::PrefixRange(std::string(EdgePrefixOf(range.begin))).end;
+}
+
+std::string EdgeRangeIntentKey(absl::string_view begin, Timestamp start_ts, uint32_t number) {
+  std::string key = EdgeRangeIntentPrefix(begin);
+  PutBig64(&key, start_ts.value());
+  PutBig32(&key, number);
+  return key;
+}
+
+storage::KeyRange EdgeRangeIntentsOf(absl::string_view edge_key) {
+  return storage::PrefixRange(EdgeRangeIntentPrefix(edge_key));
 }
 
 absl::StatusOr<Timestamp> StartOfReadIntent(absl::string_view engine_key) {

@@ -29,6 +29,7 @@ inline constexpr char kRecordFormat = 1;
 std::string StateKey(ShardId shard);
 std::string TxnRecordKey(Slot home, Timestamp start_ts);
 std::string PreparedKey(ShardId shard, Timestamp start_ts);
+std::string PieceKey(ShardId shard, Timestamp start_ts, uint32_t piece);
 std::string DedupeKey(ShardId shard, uint64_t session, uint64_t sequence);
 // By age: for dropping the oldest.
 std::string DedupeAgeKey(ShardId shard, Timestamp commit_ts, uint64_t session, uint64_t sequence);
@@ -59,6 +60,11 @@ std::string WriteIntentKey(absl::string_view logical_key);
 std::string ReadIntentKey(absl::string_view logical_key, Timestamp start_ts);
 storage::KeyRange ReadIntentsOf(absl::string_view logical_key);
 std::string RangeIntentKey(const v1::KeyRange& range, Timestamp start_ts, uint32_t number);
+// From cluster version 3, the intent on a range within the edges of one node is found by that node.
+absl::string_view EdgePrefixOf(absl::string_view edge_key);
+bool IsWithinEdgesOfNode(const storage::KeyRange& range);
+std::string EdgeRangeIntentKey(absl::string_view begin, Timestamp start_ts, uint32_t number);
+storage::KeyRange EdgeRangeIntentsOf(absl::string_view edge_key);
 // From the key of a read intent.
 absl::StatusOr<Timestamp> StartOfReadIntent(absl::string_view engine_key);
 

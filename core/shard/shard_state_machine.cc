@@ -59,6 +59,7 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.schema_revision = record->indexes().schema_revision();
   view.needs_build_step = NeedsBuildStep(*record);
   view.journal_begun = record->indexes().journal_from() != 0;
+  if (record->has_prepared()) view.prepared = record->prepared();
   return view;
 }
 

@@ -94,21 +94,20 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
   return out;
 }
 
-absl::StatusOr<std::set<Timestamp>> BlockersOf(const env::KvReader& reader,
-                                               const storage::SlotSet& slots,
-                                               const StoredRead& read, Timestamp ts) {
+absl::StatusOr<std::set<Timestamp>> BlockersOf(const IntentFinder& intents, const StoredRead& read,
+                                               Timestamp ts) {
   GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> blockers,
-                           IntentsBefore(reader, ts, read.keys, read.ranges));
-  const auto earlier = [ts](Timestamp start_ts) { return start_ts < ts; };
+                           intents.Before(ts, read.keys, read.ranges));
+  const auto earlier = [ts](const v1::PreparedRecord& record) { return ConcernsRead(record, ts); };
   if (read.search.has_value() && !GRAPHDB_MUTANT("rule-X2.search-waits")) {
     NodeFilters filters;
     *filters.Add() = read.search->filter();
-    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(reader, slots, filters, earlier, &blockers));
+    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(intents, filters, earlier, &blockers));
   }
   for (const v1::CountElements& count : read.counts) {
     if (GRAPHDB_MUTANT("rule-X4.count-waits")) break;
     const storage::Tag tag = count.relationships() ? storage::Tag::kEdge : storage::Tag::kNode;
-    GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(reader, slots, tag, earlier, &blockers));
+    GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(intents, tag, earlier, &blockers));
   }
   return blockers;
 }

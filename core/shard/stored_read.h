@@ -21,6 +21,8 @@
 
 namespace graphdb::shard {
 
+class IntentFinder;
+
 // A ReadRequest that has been checked.
 struct StoredRead {
   std::vector<std::string> keys;
@@ -47,8 +49,7 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
 
 // Transactions that are undecided and may commit something at or below `ts` that `read` would see.
 // If there are any, it returns at least one, but not necessarily all.
-absl::StatusOr<std::set<Timestamp>> BlockersOf(const env::KvReader& reader,
-                                               const storage::SlotSet& slots,
-                                               const StoredRead& read, Timestamp ts);
+absl::StatusOr<std::set<Timestamp>> BlockersOf(const IntentFinder& intents, const StoredRead& read,
+                                               Timestamp ts);
 
 }  // namespace graphdb::shard

@@ -1,13 +1,18 @@
 #include "core/shard/validation.h"
 
-#include <map>
+#include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/index/version_reader.h"
 #include "core/shard/node_filter.h"
 #include "core/shard/records.h"
+#include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
@@ -16,6 +21,7 @@ namespace {
 using storage::KeyRange;
 using storage::LogicalKey;
 using storage::Tag;
+using storage::TagOfKey;
 
 constexpr size_t kRangeHeadBytes = storage::kKeyHeadBytes + 2;  // graph, tag, slot
 
@@ -24,94 +30,124 @@ bool IsLogicalTag(char tag) {
          tag == static_cast<char>(Tag::kRelationship);
 }
 
-// What the constraints of one write look at.
-void TouchConstraints(const v1::TxnWrite& write, const LogicalKey& key, Touched* touched) {
-  if (GRAPHDB_MUTANT("rule-T1.constraints-touch")) return;
-  if (key.tag == Tag::kEdge && !write.tombstone()) {
-    touched->reads.insert(storage::NodeKey(key.node));
-  }
-  if (key.tag == Tag::kNode && write.tombstone()) {
-    touched->ranges.push_back(storage::EdgeRange(key.node, graph::Direction::kBoth));
-  }
+// The key of the node at which an edge lies.
+std::string NodeKeyOfEdge(absl::string_view edge_key) {
+  std::string key(EdgePrefixOf(edge_key));
+  key[storage::kKeyHeadBytes - 1] = static_cast<char>(Tag::kNode);
+  return key;
 }
 
-absl::StatusOr<Timestamp> StartOfWriteIntent(absl::string_view bytes) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto record,
-                           DecodeRecord<v1::WriteIntentRecord>("write intent", bytes));
-  return Timestamp(record.start_ts());
-}
-
-absl::Status AddWriteIntentOn(const env::KvReader& reader, absl::string_view key, Timestamp self,
-                              std::set<Timestamp>* out) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, reader.Get(WriteIntentKey(key)));
-  if (!bytes.has_value()) return absl::OkStatus();
-  GRAPHDB_ASSIGN_OR_RETURN(const Timestamp start, StartOfWriteIntent(*bytes));
-  if (start != self) out->insert(start);
-  return absl::OkStatus();
-}
-
-absl::Status AddWriteIntentsIn(const env::KvReader& reader, const KeyRange& range, Timestamp self,
-                               std::set<Timestamp>* out) {
-  const KeyRange wrapped = storage::WrapRange(Tag::kWriteIntent, range);
-  std::unique_ptr<env::KvIterator> it = reader.Iterate(wrapped.begin, wrapped.end);
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp start, StartOfWriteIntent(it->value()));
-    if (start != self) out->insert(start);
-  }
-  return it->status();
-}
-
-absl::Status AddReadIntentsOn(const env::KvReader& reader, absl::string_view key, Timestamp self,
-                              std::set<Timestamp>* out) {
-  const KeyRange range = ReadIntentsOf(key);
-  std::unique_ptr<env::KvIterator> it = reader.Iterate(range.begin, range.end);
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp start, StartOfReadIntent(it->key()));
-    if (start != self) out->insert(start);
-  }
-  return it->status();
-}
-
-absl::Status AddRangeIntentsOver(const env::KvReader& reader, const storage::SlotSet& slots,
-                                 const std::set<std::string>& keys, Timestamp self,
-                                 std::set<Timestamp>* out) {
-  for (const storage::SlotRange& span : slots.ranges()) {
-    const KeyRange all = storage::SlotKeyRange(Tag::kRangeIntent, span);
-    std::unique_ptr<env::KvIterator> it = reader.Iterate(all.begin, all.end);
-    for (; it->Valid(); it->Next()) {
-      GRAPHDB_ASSIGN_OR_RETURN(const auto record,
-                               DecodeRecord<v1::RangeIntentRecord>("range intent", it->value()));
-      if (Timestamp(record.start_ts()) == self) continue;
-      const auto first = keys.lower_bound(record.range().begin());
-      if (first != keys.end() && *first < record.range().end()) {
-        out->insert(Timestamp(record.start_ts()));
-      }
+// Adds what the constraints of the writes look at. Returns the nodes at which edges are written.
+std::vector<std::string> TouchConstraints(Touched* touched) {
+  std::vector<std::string> nodes;
+  if (GRAPHDB_MUTANT("rule-T1.constraints-touch")) return nodes;
+  absl::string_view last;
+  for (const v1::TxnWrite* write : touched->writes) {
+    const Tag tag = TagOfKey(write->key());
+    if (tag == Tag::kEdge && !write->tombstone() && EdgePrefixOf(write->key()) != last) {
+      last = EdgePrefixOf(write->key());
+      nodes.push_back(NodeKeyOfEdge(write->key()));
     }
-    GRAPHDB_RETURN_IF_ERROR(it->status());
+    if (tag == Tag::kNode && write->tombstone() && !write->vacates()) {
+      touched->ranges.push_back(storage::EdgeRange(NodeAt(write->key()), graph::Direction::kBoth));
+    }
   }
-  return absl::OkStatus();
+  return nodes;
 }
 
-// The newest committed state with the writes of one part on top.
+// Finds the newest versions of keys with one tag, which are asked for in ascending order.
+class NewestVersions {
+ public:
+  struct Found {
+    Timestamp ts;  // 0: the key has no version
+    bool live = false;
+  };
+
+  // Deleted entries between distant keys can make one iterator slower than a few separate ones.
+  NewestVersions(const env::KvReader& reader, absl::string_view first, absl::string_view last,
+                 size_t keys)
+      : reader_(reader) {
+    constexpr size_t kKeysOfOneIteratorMin = 16;
+    if (keys < kKeysOfOneIteratorMin) return;
+    shared_ = reader.Iterate(first, storage::PrefixRange(std::string(last)).end);
+  }
+
+  absl::StatusOr<Found> Of(const std::string& key) {
+    if (shared_ == nullptr) {
+      GRAPHDB_ASSIGN_OR_RETURN(const auto version, storage::NewestVersion(reader_, key));
+      return version.has_value() ? Found{version->ts, !version->tombstone} : Found();
+    }
+    AdvanceTo(*shared_, key);
+    if (!shared_->Valid()) GRAPHDB_RETURN_IF_ERROR(shared_->status());
+    absl::string_view there;
+    Timestamp ts;
+    if (!shared_->Valid() || !absl::StartsWith(shared_->key(), key)) return Found();
+    if (!storage::SplitVersionedKey(shared_->key(), &there, &ts) || there != key) {
+      return absl::DataLossError(
+          absl::StrCat(storage::DescribeKey(shared_->key()), ": not a version of its key"));
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone,
+                             storage::IsTombstone(shared_->key(), shared_->value()));
+    return Found{ts, !tombstone};
+  }
+
+ private:
+  const env::KvReader& reader_;
+  std::unique_ptr<env::KvIterator> shared_;
+};
+
+const std::string& KeyOf(const std::string& key) { return key; }
+const std::string& KeyOf(const v1::TxnWrite* write) { return write->key(); }
+
+// Fills `live` and returns null, or returns the first key with a version above `ts`.
+template <typename Item>
+absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
+                                              const std::vector<Item>& items, Timestamp ts,
+                                              std::vector<bool>* live) {
+  for (auto it = items.begin(); it != items.end();) {
+    const Tag tag = TagOfKey(KeyOf(*it));
+    const auto end = std::partition_point(
+        it, items.end(), [tag](const Item& item) { return TagOfKey(KeyOf(item)) == tag; });
+    NewestVersions versions(reader, KeyOf(*it), KeyOf(*(end - 1)), static_cast<size_t>(end - it));
+    for (; it != end; ++it) {
+      GRAPHDB_ASSIGN_OR_RETURN(const NewestVersions::Found found, versions.Of(KeyOf(*it)));
+      if (found.ts > ts) return &KeyOf(*it);
+      live->push_back(found.live);
+    }
+  }
+  return nullptr;
+}
+
+// The newest committed state with the writes of one part, and its earlier pieces, on top.
 class Overlay {
  public:
-  Overlay(const env::KvReader& reader, const v1::TxnPart& part, uint32_t edge_page)
-      : reader_(reader), edge_page_(edge_page) {
-    for (const v1::TxnWrite& write : part.writes()) writes_[write.key()] = !write.tombstone();
-  }
-  absl::StatusOr<bool> Live(const std::string& key) const {
-    const auto it = writes_.find(key);
-    if (it != writes_.end()) return it->second;
-    return LiveCommitted(key);
-  }
-  absl::StatusOr<bool> LiveCommitted(const std::string& key) const {
+  Overlay(const env::KvReader& reader, const Touched& touched, const KeyVersions& versions,
+          bool own_nodes, uint32_t edge_page)
+      : reader_(reader),
+        touched_(touched),
+        versions_(versions),
+        own_nodes_(own_nodes),
+        edge_page_(edge_page) {}
+
+  absl::StatusOr<bool> NodeLive(const std::string& key) const {
+    if (const v1::TxnWrite* write = touched_.WriteOf(key)) return !write->tombstone();
+    if (own_nodes_ && !GRAPHDB_MUTANT("rule-T8.earlier-pieces")) {
+      GRAPHDB_ASSIGN_OR_RETURN(const auto own, GetRecord<v1::WriteIntentRecord>(
+                                                   reader_, "write intent", WriteIntentKey(key)));
+      if (own.has_value()) return !own->tombstone();
+    }
+    const auto read = std::lower_bound(touched_.reads.begin(), touched_.reads.end(), key);
+    if (read != touched_.reads.end() && *read == key) {
+      return versions_.reads_live[static_cast<size_t>(read - touched_.reads.begin())];
+    }
     GRAPHDB_ASSIGN_OR_RETURN(const auto version, storage::NewestVersion(reader_, key));
     return version.has_value() && !version->tombstone;
   }
+
   absl::StatusOr<bool> AnyLive(const KeyRange& range) const {
-    for (auto it = writes_.lower_bound(range.begin); it != writes_.end() && it->first < range.end;
-         ++it) {
-      if (it->second) return true;
+    for (auto it = touched_.FirstWriteFrom(range.begin);
+         it != touched_.writes.end() && (*it)->key() < range.end; ++it) {
+      if (!(*it)->tombstone()) return true;
     }
     storage::ScanOptions options;
     options.ts = kMaxTimestamp;
@@ -122,7 +158,7 @@ class Overlay {
       GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
                                storage::ScanAt(reader_, rest, options));
       for (const storage::ScanEntry& entry : page.entries) {
-        if (writes_.find(entry.logical_key) == writes_.end()) return true;
+        if (touched_.WriteOf(entry.logical_key) == nullptr) return true;
       }
       if (!page.next.has_value()) return false;
       rest.begin = *page.next;
@@ -131,40 +167,50 @@ class Overlay {
 
  private:
   const env::KvReader& reader_;
+  const Touched& touched_;
+  const KeyVersions& versions_;
+  const bool own_nodes_;
   const uint32_t edge_page_;
-  std::map<absl::string_view, bool> writes_;  // a key of the part -> live afterwards
 };
 
-absl::StatusOr<std::optional<std::string>> ViolationOf(const v1::TxnWrite& write,
-                                                       const Overlay& overlay) {
+using MaybeText = absl::StatusOr<std::optional<std::string>>;
+
+MaybeText RelationshipLeft(const Overlay& overlay, const KeyRange& edges) {
+  if (GRAPHDB_MUTANT("rule-T8.no-relationship-left")) return std::nullopt;
+  GRAPHDB_ASSIGN_OR_RETURN(const bool live, overlay.AnyLive(edges));
+  if (!live) return std::nullopt;
+  return absl::StrCat("node ", NodeAt(EdgePrefixOf(edges.begin)).value(),
+                      " still has relationships");
+}
+
+// `live_node` is the edge prefix of the last node that was found to exist.
+MaybeText ViolationOf(const v1::TxnWrite& write, bool was_live, const Overlay& overlay,
+                      absl::string_view* live_node) {
+  if (write.create() && was_live && !GRAPHDB_MUTANT("rule-T8.new-id-unused")) {
+    GRAPHDB_ASSIGN_OR_RETURN(const LogicalKey key, storage::ParseLogicalKey(write.key()));
+    if (key.tag == Tag::kNode) return absl::StrCat("node ", key.node.value(), " exists already");
+    return absl::StrCat("relationship ", key.relationship.value(), " exists already");
+  }
+  const Tag tag = TagOfKey(write.key());
+  if (tag == Tag::kNode && write.tombstone() && !write.vacates()) {
+    return RelationshipLeft(overlay,
+                            storage::EdgeRange(NodeAt(write.key()), graph::Direction::kBoth));
+  }
+  if (tag != Tag::kEdge || write.tombstone() || EdgePrefixOf(write.key()) == *live_node) {
+    return std::nullopt;
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const bool live, overlay.NodeLive(NodeKeyOfEdge(write.key())));
+  if (live) {
+    *live_node = EdgePrefixOf(write.key());
+    return std::nullopt;
+  }
   GRAPHDB_ASSIGN_OR_RETURN(const LogicalKey key, storage::ParseLogicalKey(write.key()));
-  if (write.create() && !GRAPHDB_MUTANT("rule-T8.new-id-unused")) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool live, overlay.LiveCommitted(write.key()));
-    if (live)
-      return std::optional<std::string>(absl::StrCat(
-          key.tag == Tag::kNode ? "node " : "relationship ",
-          key.tag == Tag::kNode ? key.node.value() : key.relationship.value(), " exists already"));
+  if (key.outgoing ? GRAPHDB_MUTANT("rule-T8.start-node-exists")
+                   : GRAPHDB_MUTANT("rule-T8.end-node-exists")) {
+    return std::nullopt;
   }
-  if (key.tag == Tag::kEdge && !write.tombstone()) {
-    const bool skip = key.outgoing ? GRAPHDB_MUTANT("rule-T8.start-node-exists")
-                                   : GRAPHDB_MUTANT("rule-T8.end-node-exists");
-    GRAPHDB_ASSIGN_OR_RETURN(const bool live, overlay.Live(storage::NodeKey(key.node)));
-    if (!live && !skip) {
-      return std::optional<std::string>(absl::StrCat("relationship ", key.relationship.value(),
-                                                     ": node ", key.node.value(),
-                                                     " does not exist"));
-    }
-  }
-  if (key.tag == Tag::kNode && write.tombstone() &&
-      !GRAPHDB_MUTANT("rule-T8.no-relationship-left")) {
-    GRAPHDB_ASSIGN_OR_RETURN(
-        const bool live, overlay.AnyLive(storage::EdgeRange(key.node, graph::Direction::kBoth)));
-    if (live) {
-      return std::optional<std::string>(
-          absl::StrCat("node ", key.node.value(), " still has relationships"));
-    }
-  }
-  return std::optional<std::string>();
+  return absl::StrCat("relationship ", key.relationship.value(), ": node ", key.node.value(),
+                      " does not exist");
 }
 
 }  // namespace
@@ -187,27 +233,56 @@ absl::StatusOr<KeyRange> CheckRange(const v1::KeyRange& range) {
   return out;
 }
 
+Touched::Writes::const_iterator Touched::FirstWriteFrom(absl::string_view key) const {
+  return std::partition_point(writes.begin(), writes.end(),
+                              [key](const v1::TxnWrite* write) { return write->key() < key; });
+}
+
+const v1::TxnWrite* Touched::WriteOf(absl::string_view key) const {
+  const auto found = FirstWriteFrom(key);
+  return found != writes.end() && (*found)->key() == key ? *found : nullptr;
+}
+
 absl::StatusOr<Touched> Touch(const v1::TxnPart& part) {
   Touched touched;
-  for (const std::string& key : part.read_keys()) {
-    GRAPHDB_RETURN_IF_ERROR(CheckKey(key));
-    touched.reads.insert(key);
-  }
   for (const v1::KeyRange& range : part.read_ranges()) {
     GRAPHDB_ASSIGN_OR_RETURN(KeyRange checked, CheckRange(range));
     touched.ranges.push_back(std::move(checked));
   }
+  for (const v1::KeyRange& range : part.vacated()) {
+    GRAPHDB_ASSIGN_OR_RETURN(KeyRange checked, CheckRange(range));
+    if (!IsWithinEdgesOfNode(checked)) {
+      return absl::InvalidArgumentError("a vacated range is not within the edges of one node");
+    }
+    if (!GRAPHDB_MUTANT("rule-T8.vacated-is-touched")) touched.ranges.push_back(std::move(checked));
+  }
   for (const v1::NodeFilter& filter : part.read_filters()) {
     GRAPHDB_RETURN_IF_ERROR(CheckFilter(filter));
   }
+  touched.writes.reserve(static_cast<size_t>(part.writes_size()));
   for (const v1::TxnWrite& write : part.writes()) {
-    const absl::StatusOr<LogicalKey> key = storage::ParseLogicalKey(write.key());
-    if (!key.ok()) return CheckKey(write.key());
-    if (!touched.writes.insert(write.key()).second) {
-      return absl::InvalidArgumentError("a key is written twice");
-    }
-    TouchConstraints(write, *key, &touched);
+    GRAPHDB_RETURN_IF_ERROR(CheckKey(write.key()));
+    touched.writes.push_back(&write);
   }
+  const auto before = [](const auto* a, const auto* b) { return a->key() < b->key(); };
+  const auto not_before = [](const auto* a, const auto* b) { return a->key() >= b->key(); };
+  const auto ascend = [&] {
+    return std::adjacent_find(touched.writes.begin(), touched.writes.end(), not_before) ==
+           touched.writes.end();
+  };
+  if (!ascend()) {
+    std::sort(touched.writes.begin(), touched.writes.end(), before);
+    if (!ascend()) return absl::InvalidArgumentError("a key is written twice");
+  }
+  std::vector<std::string>& reads = touched.reads;
+  reads = TouchConstraints(&touched);
+  for (const std::string& key : part.read_keys()) {
+    GRAPHDB_RETURN_IF_ERROR(CheckKey(key));
+    reads.push_back(key);
+  }
+  if (!std::is_sorted(reads.begin(), reads.end())) std::sort(reads.begin(), reads.end());
+  reads.erase(std::unique(reads.begin(), reads.end()), reads.end());
+  std::erase_if(reads, [&](const std::string& key) { return touched.WriteOf(key) != nullptr; });
   return touched;
 }
 
@@ -230,8 +305,8 @@ bool Owns(const storage::SlotSet& slots, const Touched& touched) {
   for (const std::string& key : touched.reads) {
     if (!OwnsKey(slots, key)) return false;
   }
-  for (const std::string& key : touched.writes) {
-    if (!OwnsKey(slots, key)) return false;
+  for (const v1::TxnWrite* write : touched.writes) {
+    if (!OwnsKey(slots, write->key())) return false;
   }
   for (const KeyRange& range : touched.ranges) {
     if (!OwnsRange(slots, range)) return false;
@@ -239,77 +314,39 @@ bool Owns(const storage::SlotSet& slots, const Touched& touched) {
   return true;
 }
 
-absl::StatusOr<std::optional<std::string>> NewerVersion(const env::KvReader& reader,
-                                                        Timestamp start_ts,
-                                                        const Touched& touched) {
-  const auto newer = [&](const std::string& key) -> absl::StatusOr<bool> {
-    GRAPHDB_ASSIGN_OR_RETURN(const auto version, storage::NewestVersion(reader, key));
-    return version.has_value() && version->ts > start_ts;
-  };
-  if (!GRAPHDB_MUTANT("rule-T1.validate-reads")) {
-    for (const std::string& key : touched.reads) {
-      GRAPHDB_ASSIGN_OR_RETURN(const bool found, newer(key));
-      if (found)
-        return std::optional<std::string>("changed since read: " + storage::DescribeKey(key));
-    }
+absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp start_ts,
+                                       const Touched& touched) {
+  KeyVersions out;
+  const Timestamp reads_at = GRAPHDB_MUTANT("rule-T1.validate-reads") ? kMaxTimestamp : start_ts;
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string* key,
+                           FirstNewer(reader, touched.reads, reads_at, &out.reads_live));
+  if (key != nullptr) {
+    out.newer = "changed since read: " + storage::DescribeKey(*key);
+    return out;
   }
-  if (!GRAPHDB_MUTANT("rule-T1.validate-writes")) {
-    for (const std::string& key : touched.writes) {
-      GRAPHDB_ASSIGN_OR_RETURN(const bool found, newer(key));
-      if (found)
-        return std::optional<std::string>("written since start: " + storage::DescribeKey(key));
-    }
-  }
-  return std::optional<std::string>();
-}
-
-absl::StatusOr<std::set<Timestamp>> ConflictingIntents(const env::KvReader& reader,
-                                                       const storage::SlotSet& slots,
-                                                       Timestamp self, const Touched& touched) {
-  std::set<Timestamp> out;
-  if (!GRAPHDB_MUTANT("rule-T1.foreign-write-intent")) {
-    for (const std::string& key : touched.reads) {
-      GRAPHDB_RETURN_IF_ERROR(AddWriteIntentOn(reader, key, self, &out));
-    }
-    for (const KeyRange& range : touched.ranges) {
-      GRAPHDB_RETURN_IF_ERROR(AddWriteIntentsIn(reader, range, self, &out));
-    }
-  }
-  for (const std::string& key : touched.writes) {
-    GRAPHDB_RETURN_IF_ERROR(AddWriteIntentOn(reader, key, self, &out));
-  }
-  if (GRAPHDB_MUTANT("rule-T1.foreign-read-intent")) return out;
-  for (const std::string& key : touched.writes) {
-    GRAPHDB_RETURN_IF_ERROR(AddReadIntentsOn(reader, key, self, &out));
-  }
-  if (!touched.writes.empty()) {
-    GRAPHDB_RETURN_IF_ERROR(AddRangeIntentsOver(reader, slots, touched.writes, self, &out));
-  }
+  const Timestamp writes_at = GRAPHDB_MUTANT("rule-T1.validate-writes") ? kMaxTimestamp : start_ts;
+  GRAPHDB_ASSIGN_OR_RETURN(key, FirstNewer(reader, touched.writes, writes_at, &out.writes_live));
+  if (key != nullptr) out.newer = "written since start: " + storage::DescribeKey(*key);
   return out;
 }
 
-absl::StatusOr<std::set<Timestamp>> IntentsBefore(const env::KvReader& reader, Timestamp read_ts,
-                                                  const std::vector<std::string>& keys,
-                                                  const std::vector<KeyRange>& ranges) {
-  std::set<Timestamp> all;
-  for (const std::string& key : keys) {
-    GRAPHDB_RETURN_IF_ERROR(AddWriteIntentOn(reader, key, Timestamp(), &all));
-  }
-  for (const KeyRange& range : ranges) {
-    GRAPHDB_RETURN_IF_ERROR(AddWriteIntentsIn(reader, range, Timestamp(), &all));
-  }
-  all.erase(all.lower_bound(read_ts), all.end());
-  return all;
-}
-
 absl::StatusOr<std::optional<std::string>> Violation(const env::KvReader& reader,
-                                                     const v1::TxnPart& part, uint32_t edge_page) {
-  const Overlay overlay(reader, part, edge_page);
-  for (const v1::TxnWrite& write : part.writes()) {
-    GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> violation, ViolationOf(write, overlay));
-    if (violation.has_value()) return violation;
+                                                     const v1::TxnPart& part,
+                                                     const Touched& touched,
+                                                     const KeyVersions& versions, bool own_nodes,
+                                                     uint32_t edge_page) {
+  const Overlay overlay(reader, touched, versions, own_nodes, edge_page);
+  absl::string_view live_node;
+  for (size_t i = 0; i < touched.writes.size(); ++i) {
+    MaybeText found = ViolationOf(*touched.writes[i], versions.writes_live[i], overlay, &live_node);
+    if (!found.ok() || found->has_value()) return found;
   }
-  return std::optional<std::string>();
+  for (const v1::KeyRange& range : part.vacated()) {
+    if (GRAPHDB_MUTANT("rule-T8.vacated-is-empty")) break;
+    MaybeText found = RelationshipLeft(overlay, {range.begin(), range.end()});
+    if (!found.ok() || found->has_value()) return found;
+  }
+  return std::nullopt;
 }
 
 }  // namespace graphdb::shard

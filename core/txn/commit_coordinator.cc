@@ -42,6 +42,8 @@ CommitCoordinator::CommitCoordinator(v1::TxnId txn, std::vector<CommitPart> part
       options_(options) {
   GRAPHDB_CHECK_LT(home_, parts_.size());
   GRAPHDB_CHECK(txn_.session() != 0) << "a gateway lends its own session";
+  if (!parts_[home_].pieces.empty()) progress_.resize(parts_.size());
+  next_part_ = home_;
 }
 
 void CommitCoordinator::Step(const CommitEvent& event, std::vector<CommitEffect>* effects) {
@@ -50,7 +52,7 @@ void CommitCoordinator::Step(const CommitEvent& event, std::vector<CommitEffect>
 
 void CommitCoordinator::On(const commit_event::Start&, Effects* effects) {
   GRAPHDB_CHECK(phase_ == Phase::kIdle) << "started twice";
-  if (parts_.size() == 1) {
+  if (one_request()) {
     phase_ = Phase::kOneShard;
     Send({Kind::kCommit, home_, 0}, effects);
     return;
@@ -60,7 +62,47 @@ void CommitCoordinator::On(const commit_event::Start&, Effects* effects) {
   if (GRAPHDB_MUTANT("rule-T2.commit-ts-after-prepares")) {
     effects->push_back(commit_effect::AskOracle{});
   }
+  if (in_pieces()) return SendPieces(effects);
   for (size_t i = 0; i < parts_.size(); ++i) Send({Kind::kPrepare, i, 0}, effects);
+}
+
+void CommitCoordinator::SendPieces(Effects* effects) {
+  const auto at_last = [this](size_t i) {
+    return progress_[i].applied + 1 >= parts_[i].pieces.size();
+  };
+  size_t in_flight = 0;
+  bool last_round = true;
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    in_flight += progress_[i].sent ? 1 : 0;
+    last_round = last_round && at_last(i);
+  }
+  for (size_t turn = 0; turn < parts_.size(); ++turn) {
+    if (!last_round && in_flight >= options_.pieces_in_flight_max) return;
+    const size_t i = std::exchange(next_part_, (next_part_ + 1) % parts_.size());
+    const bool complete = progress_[i].applied == parts_[i].pieces.size();
+    if (progress_[i].sent || complete || at_last(i) != last_round) continue;
+    progress_[i].sent = true;
+    ++in_flight;
+    Send({Kind::kPrepare, i, 0}, effects);
+  }
+}
+
+bool CommitCoordinator::OnPieceApplied(size_t part, Effects* effects) {
+  Progress& progress = progress_[part];
+  std::string().swap(parts_[part].pieces[progress.applied++]);
+  progress.sent = false;
+  const bool complete = progress.applied == parts_[part].pieces.size();
+  if (!complete && part != home_ && !std::exchange(keeping_alive_, true)) {
+    Send({Kind::kKeepAlive, home_, 0}, effects);
+  }
+  SendPieces(effects);
+  return complete;
+}
+
+void CommitCoordinator::On(const commit_event::Cancel&, Effects* effects) {
+  if (phase_ != Phase::kPrepare && phase_ != Phase::kTimestamp) return;
+  GRAPHDB_COVER("txn.commit_cancelled");
+  Abort(CommitState::kCancelled, "cancelled", effects);
 }
 
 void CommitCoordinator::Send(Sent what, Effects* effects) {
@@ -83,6 +125,12 @@ v1::ShardRequest CommitCoordinator::Build(const Sent& what) const {
       v1::Prepare* prepare = request.mutable_prepare();
       *prepare->mutable_txn() = txn_;
       *prepare->mutable_part() = parts_[what.part].part;
+      if (in_pieces()) {
+        const std::vector<std::string>& pieces = parts_[what.part].pieces;
+        prepare->set_piece(static_cast<uint32_t>(progress_[what.part].applied));
+        prepare->set_pieces(static_cast<uint32_t>(pieces.size()));
+        GRAPHDB_CHECK(prepare->mutable_part()->ParseFromString(pieces[prepare->piece()]));
+      }
       prepare->set_home(what.part == home_);
       if (what.part != home_) break;
       for (const CommitPart& part : parts_) prepare->add_participant_slots(part.slot.value());
@@ -105,6 +153,10 @@ v1::ShardRequest CommitCoordinator::Build(const Sent& what) const {
       break;
     case Kind::kFinish:
       *request.mutable_finish()->mutable_txn() = txn_;
+      break;
+    case Kind::kKeepAlive:
+      request.mutable_keep_alive()->set_start_ts(txn_.start_ts());
+      request.mutable_keep_alive()->set_progress(true);
       break;
   }
   return request;
@@ -130,6 +182,7 @@ void CommitCoordinator::On(const commit_event::Timer& event, Effects* effects) {
   }
   // What was to be prepared while the transaction is being aborted stays away.
   if (what.kind == Kind::kPrepare && phase_ != Phase::kPrepare) return;
+  if (what.kind == Kind::kDecide && outcome_ == v1::TXN_ABORTED) return;
   Send(what, effects);
 }
 
@@ -150,6 +203,9 @@ void CommitCoordinator::On(const commit_event::Reply& event, Effects* effects) {
     case Kind::kResolve:
     case Kind::kFinish:
       return OnResolveReply(sent, event, effects);
+    case Kind::kKeepAlive:
+      keeping_alive_ = false;
+      return;
   }
 }
 
@@ -205,6 +261,7 @@ void CommitCoordinator::OnPrepareReply(const Sent& sent, const commit_event::Rep
   if (verdict.verdict() != v1::VERDICT_DONE) {
     return Abort(StateOf(verdict.verdict()), verdict.message(), effects);
   }
+  if (in_pieces() && !OnPieceApplied(sent.part, effects)) return;
   if (++prepared_ < parts_.size()) return;
   if (GRAPHDB_MUTANT("rule-T2.commit-ts-after-prepares") && commit_ts_.value() != 0) {
     phase_ = Phase::kDecide;
@@ -287,7 +344,7 @@ void CommitCoordinator::OnQuestionReply(const Sent& sent, const commit_event::Re
     if (Retry(sent, effects)) return;
     CommitDecision decision;
     // Only a Decide of ours, or the one request of the fast path, commits.
-    const bool harmless = !decide_sent_ && parts_.size() > 1;
+    const bool harmless = !decide_sent_ && !one_request();
     if (harmless) decision = refusal_;
     if (!harmless) decision.message = "the home does not answer";
     return Finish(std::move(decision), effects);
@@ -308,7 +365,7 @@ void CommitCoordinator::OnQuestionReply(const Sent& sent, const commit_event::Re
     decision.message = "the home has forgotten the transaction";
   }
   Finish(std::move(decision), effects);
-  if (aborted_before || parts_.size() == 1) return;
+  if (aborted_before || one_request()) return;
   outcome_ = state;
   if (state == v1::TXN_COMMITTED || state == v1::TXN_ABORTED) ResolveAll(effects);
 }
@@ -323,6 +380,7 @@ void CommitCoordinator::Finish(CommitDecision decision, Effects* effects) {
 void CommitCoordinator::ResolveAll(Effects* effects) {
   if (outcome_ != v1::TXN_COMMITTED && outcome_ != v1::TXN_ABORTED) return;
   resolved_ = 0;
+  if (parts_.size() == 1) Send({Kind::kFinish, home_, 0}, effects);
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (i != home_) Send({Kind::kResolve, i, 0}, effects);
   }

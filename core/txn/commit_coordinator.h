@@ -2,7 +2,8 @@
 // the gateway. One shard touched: one request. Several: prepare everywhere,
 // then a timestamp, then the decision at the home, then the answer, then
 // resolution. An outcome it does not know it asks the home for before it
-// answers (rule T7).
+// answers (rule T7). Parts in pieces are always prepared, one piece per shard at a time. The last
+// pieces are sent when all others are applied, so readers wait no longer than for a small commit.
 //
 //   CommitCoordinator coordinator(std::move(parts), options);
 //   coordinator.Step(commit_event::Start{}, &effects);
@@ -22,7 +23,9 @@
 // Deterministic thread only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <string>
 #include <variant>
@@ -30,6 +33,8 @@
 
 #include "core/base/ids.h"
 #include "core/env/time.h"
+#include "core/shard/shard_map.h"
+#include "core/storage/keys.h"
 #include "core/txn/commit_options.h"
 #include "proto/shard.pb.h"
 
@@ -45,6 +50,7 @@ enum class CommitState : uint8_t {
   kTooOld,       // no effect; it has lived longer than its shards allow
   kFenced,       // no effect; a newer attempt of the request has taken over
   kUnavailable,  // no effect: the home has recorded ABORTED
+  kCancelled,    // no effect: by a Cancel event
   kUnknown,      // could not be settled in time
 };
 
@@ -70,10 +76,13 @@ struct OracleReply {
 struct Timer {
   uint64_t id = 0;
 };
+// Aborts the transaction unless a request that may commit it has been sent.
+struct Cancel {};
 }  // namespace commit_event
 
-using CommitEvent = std::variant<commit_event::Start, commit_event::Reply,
-                                 commit_event::OracleReply, commit_event::Timer>;
+using CommitEvent =
+    std::variant<commit_event::Start, commit_event::Reply, commit_event::OracleReply,
+                 commit_event::Timer, commit_event::Cancel>;
 
 namespace commit_effect {
 struct Send {
@@ -99,6 +108,7 @@ struct CommitPart {
   ShardId shard;
   Slot slot;  // one of the touched ones; stands for the shard in the home's record
   v1::TxnPart part;
+  std::vector<std::string> pieces = {};  // serialized, instead of `part`; in all parts or in none
 };
 
 class CommitCoordinator {
@@ -112,11 +122,23 @@ class CommitCoordinator {
 
  private:
   enum class Phase : uint8_t { kIdle, kOneShard, kPrepare, kTimestamp, kDecide, kAbort, kOver };
-  enum class Kind : uint8_t { kCommit, kPrepare, kDecide, kQuestion, kResolve, kFinish };
+  enum class Kind : uint8_t {
+    kCommit,
+    kPrepare,
+    kDecide,
+    kQuestion,
+    kResolve,
+    kFinish,
+    kKeepAlive
+  };
   struct Sent {
     Kind kind = Kind::kCommit;
     size_t part = 0;
     uint32_t attempt = 0;
+  };
+  struct Progress {  // of a part in pieces
+    size_t applied = 0;
+    bool sent = false;  // the next piece
   };
   using Effects = std::vector<CommitEffect>;
 
@@ -124,7 +146,13 @@ class CommitCoordinator {
   void On(const commit_event::Reply& event, Effects* effects);
   void On(const commit_event::OracleReply& event, Effects* effects);
   void On(const commit_event::Timer& event, Effects* effects);
+  void On(const commit_event::Cancel& event, Effects* effects);
 
+  bool in_pieces() const { return !progress_.empty(); }
+  bool one_request() const { return parts_.size() == 1 && !in_pieces(); }
+  void SendPieces(Effects* effects);
+  // Returns whether the part is complete.
+  bool OnPieceApplied(size_t part, Effects* effects);
   void Send(Sent what, Effects* effects);
   v1::ShardRequest Build(const Sent& what) const;
   // Sends again after a while; false where the attempts are used up.
@@ -140,7 +168,7 @@ class CommitCoordinator {
   void ResolveAll(Effects* effects);
 
   const v1::TxnId txn_;
-  const std::vector<CommitPart> parts_;
+  std::vector<CommitPart> parts_;
   const size_t home_;
   const std::string result_;
   const CommitOptions options_;
@@ -150,6 +178,9 @@ class CommitCoordinator {
   bool decide_sent_ = false;
   Timestamp commit_ts_;
   size_t prepared_ = 0;
+  std::vector<Progress> progress_;  // by part
+  size_t next_part_ = 0;            // whose turn it is to send a piece
+  bool keeping_alive_ = false;      // a KeepAlive is unanswered
   size_t resolved_ = 0;
   uint32_t oracle_asks_ = 0;
   v1::TxnState outcome_ = v1::TXN_UNSET;
@@ -157,6 +188,60 @@ class CommitCoordinator {
   uint64_t last_id_ = 0;
   std::map<uint64_t, Sent> sent_;
   std::map<uint64_t, Sent> timers_;
+};
+
+// PieceCutter: sorts what a large transaction touched by shard and cuts it into pieces, each of
+// which becomes one log entry (rule T8).
+//
+// The caller adds filters, ranges, then keys that were read, then nodes, edges and relationship
+// records, each kind in key order. A shard therefore knows the transaction's nodes when it checks
+// an edge.
+//
+// Invariants:
+//   1. A piece has at most piece_keys items. It exceeds piece_bytes only if it has a single item.
+//   2. The `vacated` ranges of a deleted node cover all of its edges, and each lies in the piece
+//      that has the transaction's writes to that range.
+//
+// Deterministic thread only.
+
+// Appends a range that begins at or after the part's other ranges. Returns false if it overlaps or
+// adjoins the last one, which is extended instead.
+bool AppendRange(const std::string& begin, const std::string& end, v1::TxnPart* part);
+
+class PieceCutter {
+ public:
+  PieceCutter(shard::ShardMap map, size_t piece_keys, size_t piece_bytes, uint64_t schema_revision);
+
+  // They go into the first piece of every shard.
+  void AddFilters(const std::vector<v1::NodeFilter>& filters);
+  void AddRange(const std::string& begin, const std::string& end);
+  void AddRead(std::string key);
+  void AddWrite(v1::TxnWrite write);
+
+  // The parts are whole if none of them had to be cut. Sets `home` to the part with `home_slot`.
+  std::vector<CommitPart> Finish(Slot home_slot, size_t* home) &&;
+
+ private:
+  struct Shard {
+    CommitPart out;  // `out.part` is the open piece
+    size_t keys = 0;
+    size_t bytes = 0;
+    std::deque<storage::KeyRange> vacating;  // of deleted nodes whose edges are yet to come
+    bool inside = false;                     // an edge of the first of them has come
+  };
+
+  Shard& ShardOf(absl::string_view key);
+  bool Fits(const Shard& shard, size_t bytes) const;
+  // Counts an item into the open piece, or into a new one if it does not fit.
+  void Reserve(size_t bytes, Shard* shard) const;
+  void Cut(Shard* shard) const;
+  void ReserveEdge(const std::string& key, size_t bytes, Shard* shard) const;
+
+  const shard::ShardMap map_;
+  const size_t piece_keys_;
+  const size_t piece_bytes_;
+  const uint64_t schema_revision_;
+  std::map<ShardId, Shard> shards_;
 };
 
 }  // namespace graphdb::txn

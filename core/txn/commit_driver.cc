@@ -14,8 +14,10 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
  public:
   // The coordinator is made in place: to move one would copy all that the transaction writes.
   template <typename... Arguments>
-  explicit CommitDriver(ShardClient& client, Arguments&&... arguments)
-      : client_(client), coordinator_(std::forward<Arguments>(arguments)...) {}
+  CommitDriver(ShardClient& client, CommitGuard guard, Arguments&&... arguments)
+      : client_(client),
+        guard_(std::move(guard)),
+        coordinator_(std::forward<Arguments>(arguments)...) {}
 
   Completion<CommitDecision> finished() const { return finished_; }
 
@@ -23,6 +25,11 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
     const std::shared_ptr<CommitDriver> self = shared_from_this();
     inbox_.Post(std::move(event), [this](const CommitEvent& next) {
       std::vector<CommitEffect> effects;
+      // The decision is sent in the step of an oracle reply, so it never follows a stop.
+      const bool started = !std::holds_alternative<commit_event::Start>(next);
+      if (started && !guard_.Check(client_.Now()).ok()) {
+        coordinator_.Step(commit_event::Cancel{}, &effects);
+      }
       coordinator_.Step(next, &effects);
       for (CommitEffect& effect : effects) {
         std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
@@ -35,7 +42,10 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
     // Where the gateway doesn't resolve, the shards do.
     if (effect.request.has_resolve() && GRAPHDB_BUGGIFY("txn.resolve_unsent")) return;
     const bool decides = effect.request.has_commit() || effect.request.has_decide();
-    if (decides && !std::exchange(decided_, true)) deaf_ = GRAPHDB_BUGGIFY("txn.outcome_unheard");
+    if (decides && !std::exchange(decided_, true)) {
+      if (guard_.control != nullptr) guard_.control->may_commit = true;
+      deaf_ = GRAPHDB_BUGGIFY("txn.outcome_unheard");
+    }
     Spawn(client_.Send(effect.shard, std::move(effect.request)),
           [self = shared_from_this(), id = effect.id](absl::StatusOr<v1::ShardResponse> response) {
             commit_event::Reply reply;
@@ -58,6 +68,7 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
   void Carry(commit_effect::Finished&& effect) { finished_.Resolve(std::move(effect.decision)); }
 
   ShardClient& client_;
+  const CommitGuard guard_;
   CommitCoordinator coordinator_;
   Inbox<CommitEvent> inbox_;
   bool decided_ = false;  // what may commit was sent
@@ -67,10 +78,19 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
 
 }  // namespace
 
+absl::Status CommitGuard::Check(Instant now) const {
+  if (control != nullptr && !control->stop.ok()) return control->stop;
+  if (!commit_by.has_value() || now <= *commit_by) return absl::OkStatus();
+  return absl::DeadlineExceededError(
+      "too little of the request's timeout is left to commit (txn.commit_reserve); "
+      "nothing was written");
+}
+
 Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<CommitPart> parts,
-                               size_t home, std::string result, CommitOptions options) {
-  const auto driver = std::make_shared<CommitDriver>(client, std::move(txn), std::move(parts), home,
-                                                     std::move(result), options);
+                               size_t home, std::string result, CommitOptions options,
+                               CommitGuard guard) {
+  const auto driver = std::make_shared<CommitDriver>(
+      client, std::move(guard), std::move(txn), std::move(parts), home, std::move(result), options);
   driver->Post(commit_event::Start{});
   Completion<CommitDecision> finished = driver->finished();
   CommitDecision decision = co_await finished;

@@ -19,6 +19,12 @@ using storage::KeyRange;
 
 constexpr size_t kTinyCacheBytes = 200;  // room for one small node
 
+// The limits of a transaction that must fit one log entry per shard.
+constexpr size_t kOneEntryWriteKeys = 20'000;
+constexpr size_t kOneEntryWriteBytes = 8u << 20;
+constexpr size_t kOneEntryReadKeys = 100'000;
+constexpr size_t kOneEntryReadRanges = 10'000;
+
 absl::Status Limit(absl::string_view name, size_t limit) {
   return absl::ResourceExhaustedError(
       absl::StrCat("limit ", name, " (", limit, ") is exceeded; use smaller transactions"));
@@ -52,7 +58,7 @@ DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::
 absl::Status DistributedTransaction::NoteRead(std::string key) {
   if (read_only_) return absl::OkStatus();
   read_keys_.insert(std::move(key));
-  const size_t limit = manager_.limits().read_keys_max;
+  const size_t limit = LimitOf(manager_.limits().read_keys_max, kOneEntryReadKeys);
   return read_keys_.size() <= limit ? absl::OkStatus() : Limit("txn.read_keys_max", limit);
 }
 
@@ -60,7 +66,7 @@ absl::Status DistributedTransaction::NoteRange(KeyRange range) {
   if (read_only_) return absl::OkStatus();
   std::string& end = read_ranges_[std::move(range.begin)];
   end = std::max(end, range.end);
-  const size_t limit = manager_.limits().read_ranges_max;
+  const size_t limit = LimitOf(manager_.limits().read_ranges_max, kOneEntryReadRanges);
   return read_ranges_.size() <= limit ? absl::OkStatus() : Limit("txn.read_ranges_max", limit);
 }
 
@@ -79,12 +85,10 @@ absl::Status DistributedTransaction::Put(std::string key, std::optional<std::str
   buffered.number = ++last_write_;
   NoteWriteForSearches(entry->first);
   if (GRAPHDB_MUTANT("rule-T8.write-limit")) return absl::OkStatus();
-  if (writes_.size() > limits.write_keys_max) {
-    return Limit("txn.write_keys_max", limits.write_keys_max);
-  }
-  if (write_bytes_ > limits.write_bytes_max) {
-    return Limit("txn.write_bytes_max", limits.write_bytes_max);
-  }
+  const size_t keys_max = LimitOf(limits.write_keys_max, kOneEntryWriteKeys);
+  if (writes_.size() > keys_max) return Limit("txn.write_keys_max", keys_max);
+  const size_t bytes_max = LimitOf(limits.write_bytes_max, kOneEntryWriteBytes);
+  if (write_bytes_ > bytes_max) return Limit("txn.write_bytes_max", bytes_max);
   return absl::OkStatus();
 }
 

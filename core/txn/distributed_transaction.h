@@ -19,6 +19,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,6 +29,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/env/task.h"
 #include "core/storage/keys.h"
 #include "core/txn/commit_coordinator.h"
 #include "core/txn/graph_transaction.h"
@@ -37,6 +40,15 @@
 namespace graphdb::txn {
 
 class NodeSearcher;
+class PieceCutter;
+
+// When a transaction may no longer decide to commit.
+struct CommitGuard {
+  std::shared_ptr<RunControl> control;  // may be null
+  std::optional<Instant> commit_by;
+
+  absl::Status Check(Instant now) const;
+};
 
 class DistributedTransaction final : public GraphTransaction {
  public:
@@ -69,12 +81,18 @@ class DistributedTransaction final : public GraphTransaction {
     return 2 * (write_bytes_ +
                 (writes_.size() + read_keys_.size() + read_ranges_.size()) * kEntryBytes);
   }
-  bool has_writes() const override { return !writes_.empty(); }
+  bool has_writes() const override { return last_write_ != 0; }
   AsyncOr<CommitOutcome> Commit() override;
   Timestamp start_ts() const override { return Timestamp(identity_.start_ts()); }
 
   // What a retry of the request will be told.
   void SetResult(std::string result) { result_ = std::move(result); }
+  void SetGuard(CommitGuard guard) { guard_ = std::move(guard); }
+  // Before Commit, if it has writes.
+  const std::string& first_written_key() const { return writes_.begin()->first; }
+  bool in_pieces() const { return in_pieces_; }
+  // Frees the buffers in bounded steps. The transaction cannot be used afterwards.
+  Task<bool> Discard();
   // After Commit.
   const CommitDecision& decision() const { return decision_; }
 
@@ -141,6 +159,20 @@ class DistributedTransaction final : public GraphTransaction {
   absl::Status Put(std::string key, std::optional<std::string> value, bool create);
   std::vector<CommitPart> Parts(size_t* home);
 
+  // distributed_transaction_pieces.cc
+  bool MayCut() const;
+  // A limit of this transaction: `full`, or at most `one_entry` if it may not be cut.
+  size_t LimitOf(size_t full, size_t one_entry) const;
+  bool NeedsPieces() const;
+  // As Parts, in bounded steps. Empties the buffers.
+  Task<std::vector<CommitPart>> PartsInPieces(size_t* home);
+  Task<bool> CutReads(PieceCutter* cutter);
+  Task<bool> CutWrites(storage::Tag tag, PieceCutter* cutter);
+  bool DeletesNodeOf(const std::string& begin, const std::string& end) const;
+  // Counts one unit of work; true if the caller should now let other events run.
+  bool StepIsOver();
+  Task<bool> Yield() { return manager_.client().Sleep(Duration()); }
+
   TransactionManager& manager_;
   v1::TxnId identity_;
   const bool read_only_;
@@ -157,6 +189,9 @@ class DistributedTransaction final : public GraphTransaction {
   uint64_t schema_revision_ = 0;
   std::string result_;
   CommitDecision decision_;
+  CommitGuard guard_;
+  size_t work_ = 0;  // since the last yield
+  bool in_pieces_ = false;
   bool committed_ = false;
   bool copied_ = false;
 };
@@ -164,10 +199,40 @@ class DistributedTransaction final : public GraphTransaction {
 // Carries one coordinator's effects out over a client; lives until the last
 // answer is in.
 Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<CommitPart> parts,
-                               size_t home, std::string result, CommitOptions options);
+                               size_t home, std::string result, CommitOptions options,
+                               CommitGuard guard = {});
 
 // Sends all at once; answers in the order of the requests.
 Task<std::vector<absl::StatusOr<v1::ShardResponse>>> SendAll(
     ShardClient& client, std::vector<std::pair<ShardId, v1::ShardRequest>> requests);
+
+// ConflictQueue: lets the transactions of one gateway that have conflicted take turns, so that they
+// no longer abort each other. Transactions queue by a key that they write.
+//
+// Invariants:
+//   1. At most one transaction has the turn for a key. Turns are given in the order of arrival.
+//   2. No result depends on it: the shards validate every commit.
+//
+// Deterministic thread only.
+
+class ConflictQueue {
+ public:
+  explicit ConflictQueue(ShardClient& client) : client_(client) {}
+
+  // Waits for the turn. Returns false without it once `gives_up`, which is polled, returns true.
+  Task<bool> Enter(std::string key, std::function<bool()> gives_up);
+  // Ends a turn that Enter has given.
+  void Leave(const std::string& key);
+  bool Taken(const std::string& key) const { return queues_.contains(key); }
+
+ private:
+  struct Waiter {
+    Completion<bool> woken;
+    bool has_turn = false;
+  };
+
+  ShardClient& client_;
+  std::map<std::string, std::list<Waiter*>> queues_;  // an entry exists while a turn lasts
+};
 
 }  // namespace graphdb::txn

@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/graph/codec.h"
 #include "core/storage/slots.h"
+#include "core/txn/commit_coordinator.h"
 #include "core/txn/distributed_transaction.h"
 #include "core/txn/moved.h"
 #include "core/txn/writes_disabled.h"
@@ -103,6 +104,7 @@ AsyncOr<bool> DistributedTransaction::OwnEndsExisted(graph::Relationship relatio
 }
 
 AsyncOr<bool> DistributedTransaction::DeleteRelationship(graph::Relationship relationship) {
+  if (StepIsOver()) co_await Yield();
   const auto own = writes_.find(storage::RelationshipKey(relationship.id));
   const bool made_here =
       own != writes_.end() && own->second.create && own->second.value.has_value();
@@ -118,24 +120,6 @@ AsyncOr<bool> DistributedTransaction::DeleteRelationship(graph::Relationship rel
   if (!put.ok()) co_return put;
   co_return true;
 }
-
-namespace {
-
-// Ranges come in the order of their keys. One that begins where the last of the part ends, or
-// before, makes that one longer: the pages of a scan are one range.
-void AddRange(const std::string& begin, const std::string& end, v1::TxnPart* part) {
-  const int count = part->read_ranges_size();
-  if (count > 0 && begin <= part->read_ranges(count - 1).end()) {
-    std::string* const last = part->mutable_read_ranges(count - 1)->mutable_end();
-    *last = std::max(*last, end);
-    return;
-  }
-  v1::KeyRange* const range = part->add_read_ranges();
-  range->set_begin(begin);
-  range->set_end(end);
-}
-
-}  // namespace
 
 std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
   const shard::ShardMap& map = manager_.client().map();
@@ -163,7 +147,7 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
   for (const std::string& key : read_keys_) {
     if (writes_.find(key) == writes_.end()) part_of(key).part.add_read_keys(key);
   }
-  for (const auto& [begin, end] : read_ranges_) AddRange(begin, end, &part_of(begin).part);
+  for (const auto& [begin, end] : read_ranges_) AppendRange(begin, end, &part_of(begin).part);
   for (const v1::NodeFilter& filter : ReadFilters()) {
     for (const shard::ShardEntry& entry : map.shards()) {
       const Slot first = entry.slots.front().first;
@@ -180,9 +164,14 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
 }
 
 AsyncOr<bool> DistributedTransaction::ChosenIdTaken() {
-  std::vector<std::string> keys = chosen_keys_;
+  constexpr size_t kChosenKeysPerRound = 4'000;
   KeyValues found;
-  while (!keys.empty()) {
+  std::vector<std::string> keys;
+  while (found.empty() && !(keys.empty() && chosen_keys_.empty())) {
+    while (!chosen_keys_.empty() && keys.size() < kChosenKeysPerRound) {
+      keys.push_back(std::move(chosen_keys_.back()));
+      chosen_keys_.pop_back();
+    }
     const absl::StatusOr<bool> done = co_await FetchRound(&keys, &found);
     if (!done.ok()) co_return done.status();
   }
@@ -191,7 +180,7 @@ AsyncOr<bool> DistributedTransaction::ChosenIdTaken() {
 
 // Another run would take as long, but where the start timestamp was late in coming.
 absl::Status DistributedTransaction::TooOld() const {
-  const Duration life = manager_.limits().life;
+  const Duration life = MayCut() ? manager_.limits().kept_life : manager_.limits().life;
   const Duration took = manager_.client().Now() - begun_;
   if (took < life) return absl::AbortedError(absl::StrCat("conflict: ", decision_.message));
   return absl::ResourceExhaustedError(
@@ -206,7 +195,9 @@ namespace {
 absl::Status CheckSizes(const std::vector<CommitPart>& parts, size_t result_bytes,
                         size_t commit_bytes_max) {
   for (const CommitPart& part : parts) {
-    const size_t bytes = part.part.ByteSizeLong() + result_bytes;
+    size_t bytes = part.part.ByteSizeLong();
+    for (const std::string& piece : part.pieces) bytes = std::max(bytes, piece.size());
+    bytes += result_bytes;
     if (bytes <= commit_bytes_max) continue;
     return absl::ResourceExhaustedError(
         absl::StrCat("limit txn.commit_bytes_max (", commit_bytes_max, ") is exceeded: ", bytes,
@@ -228,11 +219,19 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
   const absl::StatusOr<bool> allowed = co_await CheckConstraints();
   if (!allowed.ok()) co_return allowed.status();
   size_t home = 0;
-  std::vector<CommitPart> parts = Parts(&home);
+  std::vector<CommitPart> parts;
+  if (NeedsPieces()) {
+    parts = co_await PartsInPieces(&home);
+  } else {
+    parts = Parts(&home);
+  }
+  in_pieces_ = !parts[home].pieces.empty();
   const absl::Status sized = CheckSizes(parts, result_.size(), manager_.limits().commit_bytes_max);
   if (!sized.ok()) co_return sized;
+  const absl::Status wanted = guard_.Check(manager_.client().Now());
+  if (!wanted.ok()) co_return wanted;
   CommitDecision decided = co_await RunCommit(manager_.client(), identity_, std::move(parts), home,
-                                              result_, manager_.commit_options());
+                                              result_, manager_.commit_options(), guard_);
   decision_ = std::move(decided);
   switch (decision_.state) {
     case CommitState::kCommitted:
@@ -259,6 +258,8 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
       co_return MovedError();
     case CommitState::kUnavailable:
       co_return absl::UnavailableError(decision_.message);
+    case CommitState::kCancelled:
+      co_return guard_.Check(manager_.client().Now());
     case CommitState::kFenced:
       co_return absl::UnknownError("a newer attempt of this request has taken over");
     case CommitState::kUnknown:

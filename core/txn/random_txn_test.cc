@@ -101,6 +101,21 @@ TEST(RandomTxnTest, WhateverCommitsIsSerializable) {
   for (const auto& [name, count] : CoverCounts()) std::cout << "  " << name << " " << count << "\n";
 }
 
+TEST(RandomTxnTest, WhateverCommitsInPiecesIsSerializable) {
+  PlantMutant("");
+  CoverCounts().clear();
+  const auto [first, last] = Seeds(1, 40);
+  for (uint64_t seed = first; seed <= last; ++seed) {
+    WorkloadOptions options = Options(seed);
+    options.cluster.version = shard::kIndexClusterVersion;
+    options.cluster.limits.piece_keys = 1 + seed % 3;
+    options.cluster.limits.one_shard_keys = 1 + seed % 5;
+    ASSERT_EQ(RandomWorkload(options).Run(), "")
+        << "replay: GRAPHDB_SEEDS=" << seed << ".." << seed;
+  }
+  EXPECT_GT(CoverCounts()["txn.resolution_step"], 0u);
+}
+
 // The first seed whose run with `mutant` planted is not clean; 0: none.
 uint64_t FoundAt(const std::string& mutant, uint64_t first, uint64_t last) {
   PlantMutant(mutant);

@@ -571,7 +571,7 @@ std::string RandomWorkload::CheckNothingLeft() const {
     if (!cluster_.ReplicasEqual(s)) return absl::StrCat("replicas of shard ", s, " differ");
     for (const auto& [key, value] : cluster_.engine(s).map()) {
       const char tag = key[storage::kKeyHeadBytes - 1];
-      if (tag == 'W' || tag == 'P' || tag == 'Q') {
+      if (tag == 'W' || tag == 'P' || tag == 'Q' || tag == 'X') {
         return "an intent is left: " + storage::DescribeKey(key);
       }
     }

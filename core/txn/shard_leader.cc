@@ -48,6 +48,7 @@ void ShardLeader::Impl::On(const shard_event::BecameLeader& event) {
   }
   AskFloor();
   ArmJanitor();
+  ContinueResolutions();
 }
 
 void ShardLeader::Impl::Found() {
@@ -95,6 +96,8 @@ void ShardLeader::Impl::On(const shard_event::LostLeadership&) {
   samples_.clear();
   open_prepared_.clear();
   open_home_.clear();
+  kept_until_.clear();
+  steps_.clear();
 }
 
 void ShardLeader::Impl::On(const shard_event::ClusterVersion& event) {
@@ -132,6 +135,7 @@ void ShardLeader::Impl::On(const shard_event::Applied& event) {
   if (more_to_drop_) DropMore();
   if (result.collected * 4 >= options_.collect_entries_max) ProposeCollect();
   for (const Timestamp start_ts : result.resolved) OnResolved(start_ts);
+  ContinueResolutions();
   TryReads();
 }
 

@@ -82,7 +82,7 @@ class ShardLeader::Impl {
     v1::TxnId txn;
     std::set<uint64_t> readers;
     std::set<uint64_t> clearers;  // writes
-    bool janitor = false;
+    bool in_pieces = false;
     bool asking = false;
     bool resolving = false;
     bool timer = false;
@@ -162,6 +162,18 @@ class ShardLeader::Impl {
   void OnWatchTimer(Timestamp start_ts);
   void DropIdleWatch(Timestamp start_ts);
 
+  // pieces.cc
+  shard::IntentFinder Intents() const;
+  // The record of a transaction that is prepared here in pieces.
+  std::optional<v1::PreparedRecord> InPieces(Timestamp start_ts) const;
+  bool IsResolving(Timestamp start_ts) const;
+  uint32_t PatienceWith(Timestamp start_ts) const;  // in janitor periods
+  void ContinueResolutions();
+  void KeepAlive(uint64_t id, const v1::KeepAlive& request);
+  void NoteProgress(Timestamp start_ts);
+  v1::StatusMode ModeOf(const v1::TxnStatusQuestion& question) const;
+  void LookAfterResolving();
+
   // janitor.cc
   absl::Status LoadOpen();
   void NoteApplied(const shard::ApplyResult& result);
@@ -229,6 +241,8 @@ class ShardLeader::Impl {
   std::deque<Timestamp> samples_;                // seen_ at each period, newest last
   std::map<Timestamp, uint32_t> open_prepared_;  // start_ts -> periods
   std::map<Timestamp, OpenHome> open_home_;
+  std::map<Timestamp, uint32_t> kept_until_;  // start_ts -> period; by KeepAlive
+  std::map<Timestamp, uint64_t> steps_;       // start_ts -> proposal of its next resolution step
 };
 
 }  // namespace graphdb::txn

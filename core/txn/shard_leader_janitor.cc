@@ -5,6 +5,7 @@
 
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/records.h"
 #include "core/txn/shard_leader_impl.h"
@@ -44,7 +45,9 @@ void ShardLeader::Impl::NoteApplied(const shard::ApplyResult& result) {
     if (prepared.ok() && prepared->has_value()) {
       const v1::PreparedRecord& record = **prepared;
       if (record.home()) {
-        open_home_[result.start_ts].home = Slot(static_cast<uint16_t>(record.txn().home_slot()));
+        OpenHome& open = open_home_[result.start_ts];
+        open.home = Slot(static_cast<uint16_t>(record.txn().home_slot()));
+        if (record.has_pieces()) NoteProgress(result.start_ts);
       } else {
         open_prepared_.emplace(result.start_ts, 0);
       }
@@ -67,7 +70,8 @@ void ShardLeader::Impl::ArmJanitor() {
   // An idle shard costs nothing once what it left has been dropped.
   const bool idle = periods_ > active_period_ + LongestRetention() + 2 * kFloorPeriods;
   const bool collects = state_.collect_due != Timestamp() || !state_.collect_after.empty();
-  if (idle && !collects && open_prepared_.empty() && open_home_.empty()) return;
+  const bool steps = state_.prepared.has_value() && !state_.prepared->in_pieces().empty();
+  if (idle && !collects && !steps && open_prepared_.empty() && open_home_.empty()) return;
   janitor_timer_ = NextId();
   Emit(shard_effect::SetTimer{janitor_timer_, options_.janitor_period});
 }
@@ -81,6 +85,7 @@ void ShardLeader::Impl::OnJanitor() {
   ++periods_;
   samples_.push_back(seen_);
   while (samples_.size() > LongestRetention() + 1u) samples_.pop_front();
+  LookAfterResolving();
   LookAfterReads();
   LookAfterPrepared();
   LookAfterHomes();
@@ -119,7 +124,7 @@ void ShardLeader::Impl::LookAfterPrepared() {
 
 void ShardLeader::Impl::LookAfterHomes() {
   for (auto& [start_ts, open] : open_home_) {
-    const bool waits = ++open.periods < options_.janitor_patience;
+    const bool waits = ++open.periods < PatienceWith(start_ts);
     if (waits && !GRAPHDB_BUGGIFY("txn.janitor_decides_early")) continue;
     const auto record = shard::GetRecord<v1::TxnRecord>(engine_, "transaction record",
                                                         shard::TxnRecordKey(open.home, start_ts));
@@ -176,7 +181,10 @@ void ShardLeader::Impl::ProposeFloors() {
     return samples_.size() > periods_ago ? samples_[samples_.size() - 1 - periods_ago]
                                          : Timestamp();
   };
-  const Timestamp start = sample(options_.txn_life_periods);
+  Timestamp start = sample(options_.txn_life_periods);
+  if (!kept_until_.empty() && !GRAPHDB_MUTANT("rule-T8.kept-alive")) {
+    start = std::min(start, kept_until_.begin()->first);
+  }
   const Timestamp dedupe = sample(options_.dedupe_retention_periods);
   // Below the start_ts floor in any case.
   const Timestamp read =

@@ -127,8 +127,7 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
     GRAPHDB_COVER("txn.read_waits_for_pipeline");
     return;
   }
-  absl::StatusOr<std::set<Timestamp>> blockers =
-      shard::BlockersOf(engine_, state_.slots, read, read.ts);
+  absl::StatusOr<std::set<Timestamp>> blockers = shard::BlockersOf(Intents(), read, read.ts);
   if (blockers.ok() && !blockers->empty() && !GRAPHDB_MUTANT("rule-T2.reader-waits")) {
     GRAPHDB_COVER("txn.read_waits_for_intent");
     BlockRead(id, *std::move(blockers));

@@ -20,6 +20,11 @@ const v1::TxnPart& PartOf(const v1::ShardRequest& request) {
   return request.has_commit() ? request.commit().part() : request.prepare().part();
 }
 
+// A program below cluster version 3 would ignore the fields that these requests depend on.
+bool NeedsPieces(const v1::ShardRequest& request) {
+  return request.prepare().pieces() > 0 || !PartOf(request).vacated().empty();
+}
+
 bool Decided(v1::TxnState state) {
   return state == v1::TXN_COMMITTED || state == v1::TXN_ABORTED || state == v1::TXN_RESOLVED;
 }
@@ -47,6 +52,9 @@ bool SoundBody(const v1::ShardRequest& request) {
   if (txn != nullptr) {
     const bool named = txn->start_ts() != 0 && txn->session() != 0 && txn->sequence() != 0;
     if (!named || txn->home_slot() >= kSlotCount) return false;
+  }
+  if (request.has_prepare()) {
+    return request.prepare().piece() < std::max(request.prepare().pieces(), 1u);
   }
   if (request.has_decide()) return request.decide().commit_ts() > txn->start_ts();
   if (request.has_fence()) {
@@ -82,7 +90,7 @@ std::optional<v1::ShardResponse> ShardLeader::Impl::Precheck(
   const size_t waiting = reads_.size() + writes_.size() + proposals_.size();
   // What settles transactions sets those free that wait in the queue.
   const bool settles = request.has_question() || request.has_decide() || request.has_resolve() ||
-                       request.has_finish();
+                       request.has_finish() || request.has_keep_alive();
   if (!leading_) {
     response.set_status(v1::SHARD_NOT_LEADER);
   } else if ((waiting >= options_.queue_max && !settles) || GRAPHDB_BUGGIFY("txn.busy")) {
@@ -94,6 +102,9 @@ std::optional<v1::ShardResponse> ShardLeader::Impl::Precheck(
     response.set_message("the shard is not founded yet");
   } else if (request.epoch() != state_.epoch.value()) {
     response.set_status(v1::SHARD_STALE_EPOCH);
+  } else if (NeedsPieces(request) && !state_.prepared.has_value()) {
+    response.set_status(v1::SHARD_BUSY);
+    response.set_message("the shard has not switched to cluster version 3 yet");
   } else if (!SoundBody(request)) {
     response.set_status(v1::SHARD_INVALID);
     response.set_message("malformed request");
@@ -141,6 +152,7 @@ void ShardLeader::Impl::On(const shard_event::Request& event) {
     case v1::ShardRequest::kChanges:
       return ServeChanges(event.id, event.request.changes());
     case v1::ShardRequest::kKeepAlive:
+      return KeepAlive(event.id, event.request.keep_alive());
     case v1::ShardRequest::BODY_NOT_SET:
       return Reply(event.id, v1::SHARD_INVALID, "empty request");
   }
@@ -167,11 +179,12 @@ void ShardLeader::Impl::StartWrite(uint64_t id, const v1::ShardRequest& request)
   }
   if (!shard::Owns(state_.slots, *touched)) return Reply(id, v1::SHARD_STALE_EPOCH);
   const Timestamp start_ts(TxnOf(request).start_ts());
+  const std::optional<v1::PreparedRecord> earlier = InPieces(start_ts);
   absl::StatusOr<std::set<Timestamp>> blockers =
-      shard::ConflictingIntents(engine_, state_.slots, start_ts, *touched);
+      Intents().Conflicting(start_ts, earlier.has_value() ? earlier->kinds() : 0, *touched);
   if (blockers.ok()) {
-    const absl::Status added = shard::AddFilterConflicts(engine_, options_.shard, state_.slots,
-                                                         start_ts, PartOf(request), &*blockers);
+    const absl::Status added =
+        shard::AddFilterConflicts(Intents(), start_ts, PartOf(request), &*blockers);
     if (!added.ok()) blockers = added;
   }
   if (!blockers.ok()) {
@@ -260,10 +273,12 @@ void ShardLeader::Impl::StartQuestion(uint64_t id, const v1::TxnStatusQuestion& 
   const bool decided = record->has_value() && Decided((*record)->state());
   const bool pending = record->has_value() && !decided;
   if (decided) return ReplyState(id, (*record)->state(), Timestamp((*record)->commit_ts()));
-  if (pending && question.mode() != v1::ABORT) return ReplyState(id, v1::TXN_PENDING, Timestamp());
-  if (question.mode() == v1::PEEK) return ReplyState(id, v1::TXN_NONE, Timestamp());
+  const v1::StatusMode mode = ModeOf(question);
+  if (pending && mode != v1::ABORT) return ReplyState(id, v1::TXN_PENDING, Timestamp());
+  if (mode == v1::PEEK) return ReplyState(id, v1::TXN_NONE, Timestamp());
   v1::ShardCommand command;
   *command.mutable_question() = question;
+  command.mutable_question()->set_mode(mode);
   Proposal proposal;
   proposal.request = id;
   Propose(std::move(command), std::move(proposal));

@@ -27,6 +27,7 @@ ShardLeader::Impl::Watch* ShardLeader::Impl::WatchOn(Timestamp start_ts) {
   if (!prepared.ok() || !prepared->has_value()) return nullptr;
   Watch& watch = watches_[start_ts];
   watch.txn = (*prepared)->txn();
+  watch.in_pieces = (*prepared)->has_pieces();
   watch.period = options_.ask_after;
   return &watch;
 }
@@ -54,17 +55,19 @@ void ShardLeader::Impl::BlockRead(uint64_t id, std::set<Timestamp> blockers) {
 void ShardLeader::Impl::BlockWrite(uint64_t id, const std::set<Timestamp>& blockers) {
   for (const Timestamp start_ts : blockers) {
     Watch* watch = WatchOn(start_ts);
-    // A Resolve that is proposed already goes before us in the log.
-    if (watch == nullptr || watch->resolving) continue;
+    // A Resolve that is proposed already goes before us in the log, unless it takes several steps.
+    if (watch == nullptr || (watch->resolving && !watch->in_pieces)) continue;
     writes_[id].blockers.insert(start_ts);
     watch->clearers.insert(id);
-    if (!watch->asking) Ask(start_ts, watch, v1::PEEK);
+    if (!watch->asking && !watch->resolving) Ask(start_ts, watch, v1::PEEK);
   }
   if (writes_[id].blockers.empty()) Proceed(id);
 }
 
 void ShardLeader::Impl::Ask(Timestamp start_ts, Watch* watch, v1::StatusMode mode) {
   if (GRAPHDB_MUTANT("rule-T2.asks-home") && mode != v1::PEEK) return;
+  if (watch->in_pieces && IsResolving(start_ts)) return;
+  if (watch->in_pieces && mode == v1::ABORT) mode = v1::ABORT_IF_IDLE;
   watch->asking = true;
   const uint64_t ask = NextId();
   asks_[ask] = start_ts;
@@ -81,10 +84,10 @@ void ShardLeader::Impl::OnAnswer(Timestamp start_ts, bool ok, const v1::ShardRes
   Watch& watch = found->second;
   watch.asking = false;
   const v1::TxnState state = ok ? response.state().state() : v1::TXN_UNSET;
-  if (Decided(state) && !watch.resolving) {
+  if (Decided(state) && !watch.resolving && !IsResolving(start_ts)) {
     ProposeResolve(start_ts, state, Timestamp(response.state().commit_ts()));
   }
-  ReleaseClearers(start_ts, &watch);
+  if (!watch.in_pieces || !Decided(state)) ReleaseClearers(start_ts, &watch);
   DropIdleWatch(start_ts);
 }
 

@@ -22,7 +22,8 @@ constexpr int64_t kLateCopyUs = 3'000'000;
 
 ToyGateway::ToyGateway(ToyCluster& cluster, uint64_t number)
     : cluster_(cluster),
-      manager_(*this, Random(cluster.Draw() + number), {}, {.attempts_max = 2}) {}
+      manager_(*this, Random(cluster.Draw() + number), cluster.options().limits,
+               {.attempts_max = 2}) {}
 
 Task<absl::StatusOr<v1::ShardResponse>> ToyGateway::Send(ShardId shard, v1::ShardRequest request) {
   Completion<absl::StatusOr<v1::ShardResponse>> done;
@@ -50,6 +51,8 @@ Task<absl::StatusOr<IdBlock>> ToyGateway::AllocateIds(uint32_t count) {
 }
 
 Instant ToyGateway::Now() const { return cluster_.Now(); }
+
+uint32_t ToyGateway::ClusterVersion() const { return cluster_.options().version; }
 
 Task<bool> ToyGateway::Sleep(Duration duration) {
   Completion<bool> done;
@@ -245,6 +248,7 @@ void ToyCluster::ApplyNext(uint32_t shard, uint32_t replica) {
       r.announced = true;
       Step(shard, replica, shard_event::BecameLeader{r.leads});
     }
+    Step(shard, replica, shard_event::ClusterVersion{options_.version});
   }
 }
 
@@ -330,6 +334,7 @@ void ToyCluster::Try(std::shared_ptr<Call> call) {
     return;
   }
   const uint32_t shard = call->shard.value();
+  Step(shard, shards_[shard].leader, shard_event::ClusterVersion{options_.version});
   const auto again = std::make_shared<bool>(true);  // one successor per attempt
   const auto retry = [this, call, again](Duration delay) {
     After(delay, [this, call, again] {
@@ -348,10 +353,12 @@ void ToyCluster::Try(std::shared_ptr<Call> call) {
       const bool reply_lost = Chance(options_.drop_percent) || muted;
       replies_[id] = [this, call, retry, reply_lost](v1::ShardResponse response) {
         if (reply_lost) return;
-        After(Delay(kNetworkUs), [call, retry, response] {
+        After(Delay(kNetworkUs), [this, call, retry, response] {
           if (!call->open) return;
-          const bool refused =
-              response.status() == v1::SHARD_NOT_LEADER || response.status() == v1::SHARD_BUSY;
+          const bool refused = response.status() == v1::SHARD_NOT_LEADER ||
+                               response.status() == v1::SHARD_BUSY ||
+                               response.status() == v1::SHARD_RESOLVING;
+          if (response.status() == v1::SHARD_RESOLVING) call->deadline = now_us_ + kSendUs;
           if (refused) return retry(Duration::Milliseconds(10));
           call->open = false;
           call->answer(response);

@@ -41,6 +41,8 @@ struct ToyOptions {
   Duration leader_change;          // mean time between two; 0: never
   Duration mute;                   // mean time between two times a shard is heard by nobody
   ShardLeaderOptions leader;
+  uint32_t version = shard::kFirstClusterVersion;
+  TransactionLimits limits;
 };
 
 class ToyCluster;
@@ -53,6 +55,7 @@ class ToyGateway final : public ShardClient {
   Task<absl::StatusOr<IdBlock>> AllocateIds(uint32_t count) override;
   Task<bool> Sleep(Duration duration) override;
   Instant Now() const override;
+  uint32_t ClusterVersion() const override;
   const shard::ShardMap& map() const override;
 
   TransactionManager& manager() { return manager_; }
@@ -87,6 +90,7 @@ class ToyCluster {
   void ChangeLeader(uint32_t shard);
 
   const shard::ShardMap& map() const { return map_; }
+  const ToyOptions& options() const { return options_; }
   uint64_t Draw() { return rng_.Next(); }
   const storage::MemoryKv& engine(uint32_t shard) const;  // of the leader
   bool ReplicasEqual(uint32_t shard) const;

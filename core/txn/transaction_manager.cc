@@ -1,6 +1,7 @@
 #include "core/txn/transaction_manager.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,12 @@ namespace {
 constexpr Duration kBackoffFirst = Duration::Milliseconds(5);
 constexpr Duration kBackoffMax = Duration::Milliseconds(200);
 constexpr uint32_t kLongBackoff = 6;  // an attempt whose pause is the longest
+constexpr uint32_t kAttemptsPerTurn = 4;
+// txn.commit_reserve: the end of a timeout in which no commit starts.
+constexpr Duration kReserveMin = Duration::Milliseconds(100);
+constexpr int64_t kReserveCommits = 4;    // times the recent duration of a commit
+constexpr int64_t kReserveShareMax = 4;   // at most this fraction of the timeout
+constexpr int64_t kCommitTimeDecay = 16;  // commits
 
 uint64_t DrawSession(Random* random) {
   uint64_t session = 0;
@@ -28,9 +35,30 @@ uint64_t DrawSession(Random* random) {
 struct TransactionManager::Attempts {
   bool read_only = false;
   Body body;
+  CommitGuard guard;
+  bool queues = false;   // conflicts are retried in turns until the deadline
+  std::string key = {};  // the first that the last attempt wrote
+  bool has_turn = false;
 };
 
-struct TransactionManager::Running {};
+struct TransactionManager::Running {
+  explicit Running(ShardClient& client) : queue(client) {}
+
+  // Follows a rise at once and a fall slowly.
+  void NoteCommit(Duration took) {
+    commit_time = std::max(took, commit_time - (commit_time - took) / kCommitTimeDecay);
+  }
+  Instant CommitBy(Instant now, Instant deadline) const {
+    const Duration wanted = kReserveMin + commit_time * kReserveCommits;
+    const Duration left = deadline - now;
+    return now + (left - std::min(wanted, left / kReserveShareMax));
+  }
+
+  ConflictQueue queue;
+  std::map<uint64_t, Instant> writers;  // when each running attempt began, by its start_ts
+  Instant kept_alive;
+  Duration commit_time;
+};
 
 TransactionManager::~TransactionManager() = default;
 
@@ -40,7 +68,27 @@ TransactionManager::TransactionManager(ShardClient& client, Random random, Trans
       random_(random),
       limits_(limits),
       commit_(commit),
-      own_session_(DrawSession(&random_)) {}
+      own_session_(DrawSession(&random_)),
+      running_(std::make_unique<Running>(client)) {}
+
+// Holding the floors down for the oldest transaction protects the younger ones too.
+void TransactionManager::Tick() {
+  const Instant now = client_.Now();
+  const Duration period = limits_.life / 4;
+  const auto oldest =
+      std::find_if(running_->writers.begin(), running_->writers.end(),
+                   [&](const auto& writer) { return now - writer.second < limits_.kept_life; });
+  if (oldest == running_->writers.end() || now - oldest->second < period) return;
+  if (now - running_->kept_alive < period) return;
+  if (client_.ClusterVersion() < shard::kIndexClusterVersion) return;
+  GRAPHDB_COVER("txn.kept_alive");
+  running_->kept_alive = now;
+  v1::ShardRequest request;
+  request.mutable_keep_alive()->set_start_ts(oldest->first);
+  for (const shard::ShardEntry& entry : client_.map().shards()) {
+    Spawn(client_.Send(entry.shard, request), [](const absl::StatusOr<v1::ShardResponse>&) {});
+  }
+}
 
 AsyncOr<uint64_t> TransactionManager::NextIdCounter() {
   while (ids_.count == 0 || ids_.first <= client_.IdFloor()) {  // a new block is above the floor
@@ -87,6 +135,7 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
   if (!fence || GRAPHDB_MUTANT("rule-T7.fence-first")) {
     co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
   }
+  if (request.control != nullptr) request.control->may_commit = true;
   const absl::StatusOr<Timestamp> fence_ts = co_await client_.GetTimestamp();
   if (!fence_ts.ok()) co_return absl::UnknownError("no timestamp to settle the earlier attempt");
   const absl::StatusOr<v1::FenceResponse> fenced = co_await FenceEverywhere(request, *fence_ts);
@@ -110,6 +159,7 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
     default:
       co_return absl::UnknownError("a newer attempt of this request has taken over");
   }
+  if (request.control != nullptr) request.control->may_commit = false;
   identity.set_attempt_ts(fence_ts->value());
   identity.set_attempt(request.attempt);
   co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
@@ -149,24 +199,48 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
 
 AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunRequest request,
                                                     Body body) {
-  Attempts attempts{request.read_only, std::move(body)};
-  absl::Status last;
-  for (uint32_t attempt = 0; attempt < limits_.conflict_attempts_max; ++attempt) {
-    if (attempt > 0) co_await client_.Sleep(Backoff(attempt - 1));
-    const absl::StatusOr<Timestamp> start = co_await client_.GetTimestamp();
-    if (!start.ok()) co_return absl::UnavailableError(start.status().message());
-    identity.set_start_ts(start->value());
-    if (GRAPHDB_MUTANT("rule-T7.first-attempt-is-oldest") && identity.attempt_ts() == 0) {
-      identity.set_attempt_ts(start->value());
-      identity.set_attempt(~uint32_t{0});
-    }
-    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, &attempts);
-    if (outcome.ok() || !absl::IsAborted(outcome.status())) co_return outcome;
-    GRAPHDB_COVER("txn.conflict_retried");
-    last = outcome.status();
+  Attempts attempts{request.read_only, std::move(body), {request.control, std::nullopt}};
+  attempts.queues =
+      !request.read_only && request.control != nullptr && request.control->deadline.has_value();
+  if (attempts.queues) {
+    attempts.guard.commit_by = running_->CommitBy(client_.Now(), *request.control->deadline);
   }
-  co_return absl::AbortedError(
-      absl::StrCat("txn.conflict_attempts_max reached; last: ", last.message()));
+  const std::function<bool()> over = [&] { return !attempts.guard.Check(client_.Now()).ok(); };
+  absl::Status last;
+  std::string turn;  // the key for which it has the turn
+  for (uint32_t attempt = 1;; ++attempt) {
+    const Instant begun = client_.Now();
+    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, &attempts);
+    const bool again = absl::IsAborted(outcome.status());
+    if (attempts.has_turn && (!again || attempt % kAttemptsPerTurn == 0)) {
+      attempts.has_turn = false;
+      running_->queue.Leave(turn);
+    }
+    const bool late = absl::IsDeadlineExceeded(outcome.status()) && !last.ok() && over();
+    if (!again && !late) co_return outcome;
+    GRAPHDB_COVER("txn.conflict_retried");
+    if (again) last = outcome.status();
+    if (!attempts.queues && attempt >= limits_.conflict_attempts_max) {
+      co_return absl::AbortedError(
+          absl::StrCat("txn.conflict_attempts_max reached; last: ", last.message()));
+    }
+    Duration pause = Backoff(attempts.queues ? attempt / kAttemptsPerTurn : attempt - 1);
+    if (attempts.queues && !attempts.has_turn && !attempts.key.empty()) {
+      // A pause as long as an attempt leaves a gap for the transactions of other gateways.
+      pause = std::max(pause, std::min(client_.Now() - begun, kBackoffMax));
+      pause = random_.UniformDuration(pause);
+      turn = attempts.key;
+      attempts.has_turn = co_await running_->queue.Enter(turn, over);
+    }
+    co_await client_.Sleep(pause);
+    if (!over()) continue;
+    if (attempts.has_turn) running_->queue.Leave(turn);
+    if (!request.control->stop.ok()) co_return request.control->stop;
+    co_return absl::AbortedError(absl::StrCat(
+        "conflicts lasted until the request's timeout (txn.commit_reserve); nothing was written "
+        "in ",
+        attempt, " attempts; last: ", last.message()));
+  }
 }
 
 AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) {
@@ -181,23 +255,47 @@ AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) 
 }
 
 AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
+  const absl::StatusOr<Timestamp> start = co_await client_.GetTimestamp();
+  if (!start.ok()) co_return absl::UnavailableError(start.status().message());
+  identity.set_start_ts(start->value());
+  if (GRAPHDB_MUTANT("rule-T7.first-attempt-is-oldest") && identity.attempt_ts() == 0) {
+    identity.set_attempt_ts(start->value());
+    identity.set_attempt(~uint32_t{0});
+  }
   DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
+  txn.SetGuard(attempts->guard);
+  if (!attempts->read_only) running_->writers.emplace(start->value(), client_.Now());
   // What others commit meanwhile is newer than all that it may see.
   if (GRAPHDB_BUGGIFY("txn.reads_late")) co_await client_.Sleep(Backoff(kLongBackoff));
   absl::StatusOr<std::string> result = co_await attempts->body(txn);
-  if (!result.ok()) co_return result.status();
-  if (txn.has_writes() && result->size() > limits_.result_bytes_max) {
-    co_return absl::ResourceExhaustedError(
-        absl::StrCat("limit txn.result_bytes_max (", limits_.result_bytes_max,
-                     ") is exceeded by the results of a request that writes"));
+  absl::Status status = result.status();
+  if (status.ok() && txn.has_writes()) {
+    attempts->key = txn.first_written_key();
+    if (result->size() > limits_.result_bytes_max) {
+      status = absl::ResourceExhaustedError(
+          absl::StrCat("limit txn.result_bytes_max (", limits_.result_bytes_max,
+                       ") is exceeded by the results of a request that writes"));
+    } else if (attempts->queues && !attempts->has_turn && running_->queue.Taken(attempts->key)) {
+      status = absl::AbortedError("conflict: earlier requests are waiting to write the same key");
+    }
   }
-  txn.SetResult(*result);
-  const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();
-  if (!committed.ok()) co_return committed.status();
   RunOutcome outcome;
-  outcome.commit_ts = committed->commit_ts;
-  outcome.duplicate = txn.decision().duplicate;
-  outcome.result = outcome.duplicate ? txn.decision().result : *std::move(result);
+  if (status.ok()) {
+    txn.SetResult(*result);
+    const Instant begun = client_.Now();
+    const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();
+    if (txn.has_writes() && !txn.in_pieces()) running_->NoteCommit(client_.Now() - begun);
+    status = committed.status();
+    if (committed.ok()) outcome.commit_ts = committed->commit_ts;
+    outcome.duplicate = txn.decision().duplicate;
+    outcome.result = outcome.duplicate ? txn.decision().result : *std::move(result);
+  }
+  if (attempts->guard.control != nullptr) {
+    attempts->guard.control->may_commit = status.ok() ? txn.has_writes() : absl::IsUnknown(status);
+  }
+  running_->writers.erase(start->value());
+  if (!attempts->read_only) co_await txn.Discard();
+  if (!status.ok()) co_return status;
   co_return outcome;
 }
 

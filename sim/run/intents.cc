@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
+#include "core/shard/validation.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::sim {
@@ -18,24 +19,52 @@ using storage::Tag;
 bool IsIntent(absl::string_view key) {
   if (key.size() < storage::kKeyHeadBytes) return false;
   const auto tag = static_cast<Tag>(key[storage::kKeyHeadBytes - 1]);
-  return tag == Tag::kWriteIntent || tag == Tag::kReadIntent || tag == Tag::kRangeIntent;
+  return tag == Tag::kWriteIntent || tag == Tag::kReadIntent || tag == Tag::kRangeIntent ||
+         tag == Tag::kSlotMeta;
 }
 
-// The keys of all intents that the shard's prepared transactions should have.
-absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, std::set<std::string>* keys) {
-  const storage::KeyRange range = shard::PreparedRange(shard);
-  const auto it = engine.Iterate(range.begin, range.end);
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const auto prepared,
-                             shard::DecodeRecord<v1::PreparedRecord>("prepared", it->value()));
-    const Timestamp start(prepared.txn().start_ts());
-    for (const std::string& key : prepared.write_keys()) keys->insert(shard::WriteIntentKey(key));
-    for (const std::string& key : prepared.read_keys()) {
-      keys->insert(shard::ReadIntentKey(key, start));
+struct Expected {
+  std::set<std::string> due;
+  std::set<std::string> optional;  // read intents that a resolved piece may have shared
+};
+
+void AddListed(const v1::PreparedRecord& head, const v1::PreparedRecord& keys, Expected* expected) {
+  const Timestamp start(head.txn().start_ts());
+  for (const std::string& key : keys.write_keys()) expected->due.insert(shard::WriteIntentKey(key));
+  auto& reads = head.pieces().resolved() > 0 ? expected->optional : expected->due;
+  for (const std::string& key : keys.read_keys()) reads.insert(shard::ReadIntentKey(key, start));
+  expected->due.insert(keys.range_keys().begin(), keys.range_keys().end());
+}
+
+// Adds the intents that the shard's prepared transactions should have, and checks their summary.
+absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, Expected* expected) {
+  v1::PreparedSummary summary;
+  shard::CountHolders(0, 0, &summary);
+  const auto add = [&](const v1::PreparedRecord& head) -> absl::Status {
+    const Timestamp start(head.txn().start_ts());
+    shard::CountHolders(shard::KindsOf(head), 1, &summary);
+    if (head.has_pieces()) summary.add_in_pieces(start.value());
+    AddListed(head, head, expected);
+    for (uint32_t piece = 0; piece + head.pieces().resolved() < head.pieces().applied(); ++piece) {
+      GRAPHDB_ASSIGN_OR_RETURN(const auto keys,
+                               shard::GetRecord<v1::PreparedRecord>(
+                                   engine, "piece", shard::PieceKey(shard, start, piece)));
+      if (!keys.has_value()) {
+        return absl::DataLossError(absl::StrCat("transaction ", start.value(), " lacks a piece"));
+      }
+      AddListed(head, *keys, expected);
     }
-    keys->insert(prepared.range_keys().begin(), prepared.range_keys().end());
+    return absl::OkStatus();
+  };
+  GRAPHDB_RETURN_IF_ERROR(shard::VisitPrepared(engine, shard, add));
+  GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::GetRecord<v1::ShardStateRecord>(
+                                                 engine, "shard state", shard::StateKey(shard)));
+  if (state.has_value() && state->has_prepared() &&
+      state->prepared().SerializeAsString() != summary.SerializeAsString()) {
+    return absl::DataLossError(
+        absl::StrCat("shard ", shard.value(), " has a wrong summary of its prepared transactions"));
   }
-  return it->status();
+  return absl::OkStatus();
 }
 
 Violation Of(ShardId shard, const v1::TxnId& txn, absl::string_view what) {
@@ -60,13 +89,23 @@ absl::StatusOr<MaybeViolation> CheckOne(ShardId shard, const v1::PreparedRecord&
       shard::TxnRecordKey(Slot(static_cast<uint16_t>(txn.home_slot())), Timestamp(txn.start_ts()));
   GRAPHDB_ASSIGN_OR_RETURN(const auto record,
                            shard::GetRecord<v1::TxnRecord>(*home, "transaction record", key));
+  if (shard::IsResolving(prepared)) {
+    const bool committed = prepared.pieces().outcome() == v1::TXN_COMMITTED;
+    // Late copies of pieces may be dropped after a commit, but they have no writes.
+    const bool writes = !prepared.pieces().last_write().empty();
+    if (!record.has_value() || !writes || (record->state() == v1::TXN_COMMITTED) == committed) {
+      return std::nullopt;
+    }
+    return Of(shard, txn, " and is being resolved contrary to its record");
+  }
   const bool pending = record.has_value() && record->state() == v1::TXN_PENDING;
   if (prepared.home() && !pending)
     return Of(shard, txn, " on its home shard, but its record is not pending");
   // A late copy of a prepare may come again, but no write behind its own commit.
   const bool all_done =
       record.has_value() && record->finished() && record->state() == v1::TXN_COMMITTED;
-  if (!all_done || prepared.write_keys().empty()) return std::nullopt;
+  if (!all_done || (prepared.write_keys().empty() && prepared.pieces().last_write().empty()))
+    return std::nullopt;
   return Of(shard, txn, " with writes, but its home shard records it as resolved everywhere");
 }
 
@@ -77,14 +116,17 @@ Violation About(absl::string_view key, absl::string_view what) {
 }  // namespace
 
 MaybeViolation CheckIntents(const env::KvReader& engine, uint32_t shards) {
-  std::set<std::string> due;
+  Expected expected;
+  std::set<std::string>& due = expected.due;
   for (uint32_t shard = 0; shard < shards; ++shard) {
-    const absl::Status status = AddPrepared(engine, ShardId(static_cast<uint16_t>(shard)), &due);
+    const absl::Status status =
+        AddPrepared(engine, ShardId(static_cast<uint16_t>(shard)), &expected);
     if (!status.ok()) return Violation{"intents", std::string(status.message())};
   }
   for (const auto it = engine.Iterate("", "\xff"); it->Valid(); it->Next()) {
     if (!IsIntent(it->key())) continue;
-    if (due.erase(std::string(it->key())) == 0) {
+    const std::string key(it->key());
+    if (due.erase(key) == 0 && !expected.optional.contains(key)) {
       return About(it->key(), " belongs to no prepared transaction");
     }
   }

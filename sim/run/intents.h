@@ -5,7 +5,8 @@
 //
 // CheckPrepared says whether a transaction may be prepared still, of states of all
 // shards at one moment (rule T6): the one at its home is undecided, no writes of one are
-// left that all have resolved as committed, and none began below the start_ts floor.
+// left that all have resolved as committed, and none began below the start_ts floor. One that
+// is being resolved in steps has the outcome of its record.
 //
 // Not seen: what is wrong between two looks and right again at the next.
 //

@@ -48,6 +48,26 @@ TEST(IntentsTest, EachBelongsToAPreparedTransactionWhichHasThemAll) {
   EXPECT_FALSE(CheckIntents(kv, 2));
 }
 
+TEST(IntentsTest, ATransactionHasItsPiecesAndIsInTheSummary) {
+  const Timestamp start(10);
+  v1::PreparedRecord head;
+  head.mutable_txn()->set_start_ts(start.value());
+  head.mutable_pieces()->set_applied(1);
+  storage::MemoryKv kv;
+  Put(&kv, shard::PreparedKey(ShardId(0), start), shard::EncodeRecord(head));
+  EXPECT_TRUE(CheckIntents(kv, 1)) << "the piece is missing";
+  v1::PreparedRecord piece;
+  piece.add_write_keys(storage::NodeKey(ElementId(2)));
+  Put(&kv, shard::PieceKey(ShardId(0), start, 0), shard::EncodeRecord(piece));
+  EXPECT_TRUE(CheckIntents(kv, 1)) << "its intent is missing";
+  Put(&kv, shard::WriteIntentKey(piece.write_keys(0)), "x");
+  EXPECT_FALSE(CheckIntents(kv, 1));
+  v1::ShardStateRecord state;
+  state.mutable_prepared();
+  Put(&kv, shard::StateKey(ShardId(0)), shard::EncodeRecord(state));
+  EXPECT_TRUE(CheckIntents(kv, 1)) << "the summary is empty";
+}
+
 // Two shards; the home lies on the second one.
 class PreparedTest : public testing::Test {
  protected:
@@ -89,6 +109,18 @@ TEST_F(PreparedTest, AtItsHomeATransactionIsUndecided) {
   EXPECT_TRUE(AnyUnresolved(kv_, 2));
   EXPECT_TRUE(Wrong()) << "no record";
   Record(v1::TXN_PENDING, false);
+  EXPECT_FALSE(Wrong());
+  Record(v1::TXN_ABORTED, false);
+  EXPECT_TRUE(Wrong());
+}
+
+TEST_F(PreparedTest, StepsFollowTheOutcomeOfTheRecord) {
+  v1::PreparedRecord prepared;
+  *prepared.mutable_txn() = txn_;
+  prepared.mutable_pieces()->set_last_write(storage::NodeKey(ElementId(1)));
+  prepared.mutable_pieces()->set_outcome(v1::TXN_COMMITTED);
+  Put(&kv_, shard::PreparedKey(ShardId(0), Timestamp(10)), shard::EncodeRecord(prepared));
+  Record(v1::TXN_COMMITTED, true);
   EXPECT_FALSE(Wrong());
   Record(v1::TXN_ABORTED, false);
   EXPECT_TRUE(Wrong());

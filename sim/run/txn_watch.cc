@@ -149,7 +149,8 @@ void TxnWatch::OnCommitted(ShardId group, const DecisionView& decision) {
   if (start == Timestamp()) return;
   Txn& txn = txns_[start];
   if (!resolves) txn.request = {decision.session, decision.sequence};
-  if (decision.part != nullptr) txn.parts.emplace(group, decision.part);
+  if (decision.part != nullptr) txn.parts.emplace(std::pair(group, decision.piece), decision.part);
+  if (decision.pieces > 0) txn.pieces[group] = decision.pieces;
   if (decision.commit_ts == Timestamp()) return;
   txn.commits.insert(decision.commit_ts);
   if (decision.one_shard && txn.first_alone == Timestamp()) txn.first_alone = decision.commit_ts;
@@ -225,6 +226,21 @@ std::string TxnWatch::CheckLimit(const Txn& txn) const {
   return "";
 }
 
+std::string TxnWatch::CheckPieces(const Txn& txn) const {
+  for (const auto& [shard, pieces] : txn.pieces) {
+    for (uint32_t piece = 0; piece < pieces; ++piece) {
+      const std::string name = absl::StrCat("piece ", piece, " on shard ", shard.value());
+      const auto found = txn.parts.find({shard, piece});
+      if (found == txn.parts.end()) return absl::StrCat("took effect without its ", name);
+      const v1::TxnPart& part = *found->second;
+      const int items = part.writes_size() + part.read_keys_size() + part.read_ranges_size();
+      if (static_cast<uint64_t>(items) <= limits_.piece_keys) continue;
+      return absl::StrCat("took effect with ", items, " keys and ranges in its ", name);
+    }
+  }
+  return "";
+}
+
 std::string TxnWatch::WriterOf(const std::string& key, Timestamp ts, const Names& names) const {
   for (const auto& [start, txn] : txns_) {
     if (txn.commits.count(ts) == 0) continue;
@@ -259,6 +275,9 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
     for (const v1::KeyRange& range : part->read_ranges()) {
       if (wrong.empty()) wrong = changed(range.begin(), range.end());
     }
+    for (const v1::KeyRange& range : part->vacated()) {
+      if (wrong.empty()) wrong = changed(range.begin(), range.end());
+    }
   }
   return wrong;
 }
@@ -276,6 +295,7 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
     std::string wrong = FindEffect(txn, &versions, &commit);
     if (wrong.empty() && commit == Timestamp()) continue;
     if (wrong.empty()) wrong = CheckLimit(txn);
+    if (wrong.empty()) wrong = CheckPieces(txn);
     if (wrong.empty()) wrong = CheckTouched(start, commit, txn, versions, names);
     const auto [before, first] = carried_out.emplace(txn.request, start);
     if (wrong.empty() && !first) {

@@ -7,7 +7,8 @@
 //     refused, no later copy takes effect.
 //   - Of a request at most one transaction took effect, whenever its retries came (rule T7).
 //   - Every version was written by a transaction that took effect.
-//   - None wrote or read more than the run's limits (rule T8).
+//   - None wrote or read more than the run's limits (rule T8), and every piece of one that
+//     took effect is in its shard's log and within the size of a piece.
 //   - Whoever was told how much the graph holds at a timestamp was told of each version that
 //     is to be seen there, and of no other.
 //   - What a transaction read or wrote nobody else has changed between its start and its
@@ -54,10 +55,11 @@ class TxnWatch {
   using Request = std::pair<uint64_t, uint64_t>;  // session, sequence
   struct Txn {
     Request request;
-    std::map<ShardId, std::shared_ptr<const v1::TxnPart>> parts;
-    std::set<Timestamp> commits;  // proposed; at most one of them took effect
-    Timestamp first_alone;        // of the first copy, where one shard commits it; 0: none
-    bool resolved = false;        // as committed
+    std::map<std::pair<ShardId, uint32_t>, std::shared_ptr<const v1::TxnPart>> parts;  // by piece
+    std::map<ShardId, uint32_t> pieces;  // that each shard was to get; 0: its part is whole
+    std::set<Timestamp> commits;         // proposed; at most one of them took effect
+    Timestamp first_alone;               // of the first copy, where one shard commits it; 0: none
+    bool resolved = false;               // as committed
   };
   class Versions;
   class Names;
@@ -66,6 +68,7 @@ class TxnWatch {
   static std::vector<v1::TxnWrite> WritesOf(const Txn& txn);
   // As FindEffect.
   std::string CheckLimit(const Txn& txn) const;
+  std::string CheckPieces(const Txn& txn) const;
   // What is wrong, to follow the transaction's name; empty: nothing. Leaves the timestamp
   // at which it took effect; 0: never.
   static std::string FindEffect(const Txn& txn, Versions* versions, Timestamp* commit);

@@ -24,6 +24,7 @@ NodeKnobs Limits() {
   knobs.read_keys_max = 2;
   knobs.read_ranges_max = 2;
   knobs.commit_bytes_max = 400;
+  knobs.piece_keys = 1;
   return knobs;
 }
 
@@ -51,6 +52,8 @@ class TxnWatchTest : public testing::Test {
     decision.session = 7;
     decision.sequence = request_ == 0 ? start : request_;
     decision.part = std::make_shared<v1::TxnPart>(std::move(part));
+    decision.piece = piece_;
+    decision.pieces = pieces_;
     watch_.OnCommitted(ShardId(shard), decision);
   }
   void Decided(uint64_t start, uint64_t commit) {
@@ -78,6 +81,8 @@ class TxnWatchTest : public testing::Test {
   std::vector<WriteOutcome> writes_;
   std::vector<GraphCount> counts_;
   uint64_t request_ = 0;  // of what begins now; 0: each is one of its own
+  uint32_t piece_ = 0;
+  uint32_t pieces_ = 0;
 };
 
 TEST_F(TxnWatchTest, TakesEffectWholeOrNotAtAll) {
@@ -138,6 +143,19 @@ TEST_F(TxnWatchTest, ARequestIsCarriedOutOnce) {
   EXPECT_EQ(Wrong(), "");
   Version(2, 40);
   EXPECT_THAT(Wrong(), testing::HasSubstr("both belong to request 3 of session 7"));
+}
+
+TEST_F(TxnWatchTest, TakesEffectOnlyWithAllOfItsPiecesAndNoneIsTooLarge) {
+  pieces_ = 2;
+  Begins(0, 10, Writes({1}));
+  Decided(10, 20);
+  Version(1, 20);
+  EXPECT_THAT(Wrong(), testing::HasSubstr("without its piece 1 on shard 0"));
+  piece_ = 1;
+  Begins(0, 10, Writes({2, 3}));
+  EXPECT_THAT(Wrong(), testing::HasSubstr("is missing or altered"));
+  for (const uint64_t node : {2, 3}) Version(node, 20);
+  EXPECT_THAT(Wrong(), testing::HasSubstr("2 keys and ranges in its piece 1"));
 }
 
 TEST_F(TxnWatchTest, WritesNoMoreKeysThanTheLimit) {

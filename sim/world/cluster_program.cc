@@ -140,6 +140,8 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
     keep(command.commit().txn(), command.mutable_commit()->mutable_part());
   } else if (command.has_prepare()) {
     keep(command.prepare().txn(), command.mutable_prepare()->mutable_part());
+    decision.piece = command.prepare().piece();
+    decision.pieces = command.prepare().pieces();
   } else if (command.has_decide()) {
     decision.commit_ts = Timestamp(command.decide().commit_ts());
     keep(command.decide().txn(), nullptr);

@@ -195,6 +195,12 @@ void DrawTuning(uint64_t seed, NodeKnobs* knobs) {
   // Few nodes have so many relationships that a look for what is left of them takes two.
   const uint64_t entries = 1 + rng.Below(3);
   if (rng.Chance(2, 3)) knobs->edge_entries_per_look = static_cast<uint32_t>(entries);
+  // Ordinary transactions are prepared in pieces and resolved in steps.
+  Random pieces(StreamSeed(seed, "swarm.pieces", 0));
+  if (pieces.Chance(1, 2)) return;
+  knobs->piece_keys = static_cast<uint64_t>(pieces.Chance(1, 2) ? 1 : pieces.Between(2, 6));
+  knobs->one_shard_keys = knobs->piece_keys + pieces.Below(3);
+  if (pieces.Chance(1, 4)) knobs->piece_bytes = uint64_t{1} << pieces.Between(5, 12);
 }
 
 namespace {

@@ -18,8 +18,6 @@ namespace {
 
 using storage::Tag;
 
-constexpr size_t kIntentsTestedMax = 1'000;
-
 // One key lists the transactions that have an intent, so that a write needs no iterator.
 std::string ListKey(ShardId shard) { return storage::ShardKey(Tag::kFilterIntent, shard, {}); }
 
@@ -60,29 +58,6 @@ absl::StatusOr<bool> WriteMatches(const NodeFilters& filters, const std::string&
   return before.has_value() ? RecordMatches(filters, before->record) : false;
 }
 
-using Test =
-    absl::FunctionRef<absl::StatusOr<bool>(absl::string_view, const v1::WriteIntentRecord&)>;
-
-absl::Status AddFirstWriter(const env::KvReader& reader, const storage::SlotSet& slots, Tag tag,
-                            Concerns concerns, Test test, std::set<Timestamp>* out) {
-  v1::WriteIntentRecord intent;
-  for (const storage::SlotRange& span : slots.ranges()) {
-    const storage::KeyRange range =
-        storage::WrapRange(Tag::kWriteIntent, storage::LogicalRange(tag, span));
-    const std::unique_ptr<env::KvIterator> it = reader.Iterate(range.begin, range.end);
-    for (; it->Valid(); it->Next()) {
-      GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it->value(), &intent));
-      if (!concerns(Timestamp(intent.start_ts()))) continue;
-      GRAPHDB_ASSIGN_OR_RETURN(const bool found, test(it->key(), intent));
-      if (!found) continue;
-      out->insert(Timestamp(intent.start_ts()));
-      return absl::OkStatus();
-    }
-    GRAPHDB_RETURN_IF_ERROR(it->status());
-  }
-  return absl::OkStatus();
-}
-
 bool WritesNode(const v1::TxnWrite& write) { return storage::TagOfKey(write.key()) == Tag::kNode; }
 
 absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp self,
@@ -110,37 +85,33 @@ absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp 
 
 }  // namespace
 
-absl::Status AddMatchingWriter(const env::KvReader& reader, const storage::SlotSet& slots,
-                               const NodeFilters& filters, Concerns concerns,
-                               std::set<Timestamp>* out) {
-  VersionReader nodes(reader, Tag::kNode);
-  size_t tested = 0;
-  const auto test = [&](absl::string_view key,
-                        const v1::WriteIntentRecord& intent) -> absl::StatusOr<bool> {
-    if (++tested > kIntentsTestedMax) return true;
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::Unwrapped node, storage::UnwrapKey(key));
-    return WriteMatches(filters, node.logical_key, intent, nodes);
+absl::Status AddMatchingWriter(const IntentFinder& intents, const NodeFilters& filters,
+                               Concerns concerns, std::set<Timestamp>* out) {
+  VersionReader nodes(intents.reader(), Tag::kNode);
+  const auto test = [&](const std::string& key, const v1::WriteIntentRecord& intent) {
+    return WriteMatches(filters, key, intent, nodes);
   };
-  return AddFirstWriter(reader, slots, Tag::kNode, concerns, test, out);
+  return intents.AddFirstWriter(Tag::kNode, concerns, test, out);
 }
 
-absl::Status AddAnyWriter(const env::KvReader& reader, const storage::SlotSet& slots, Tag tag,
-                          Concerns concerns, std::set<Timestamp>* out) {
-  const auto any = [](absl::string_view, const v1::WriteIntentRecord&) {
+absl::Status AddAnyWriter(const IntentFinder& intents, Tag tag, Concerns concerns,
+                          std::set<Timestamp>* out) {
+  const auto any = [](const std::string&, const v1::WriteIntentRecord&) {
     return absl::StatusOr<bool>(true);
   };
-  return AddFirstWriter(reader, slots, tag, concerns, any, out);
+  return intents.AddFirstWriter(tag, concerns, any, out);
 }
 
-absl::Status AddFilterConflicts(const env::KvReader& reader, ShardId shard,
-                                const storage::SlotSet& slots, Timestamp self,
+absl::Status AddFilterConflicts(const IntentFinder& intents, Timestamp self,
                                 const v1::TxnPart& part, std::set<Timestamp>* out) {
   if (!part.read_filters().empty() && !GRAPHDB_MUTANT("rule-X2.foreign-write-intent")) {
-    const auto foreign = [self](Timestamp start_ts) { return start_ts != self; };
-    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(reader, slots, part.read_filters(), foreign, out));
+    const auto foreign = [self](const v1::PreparedRecord& record) {
+      return record.txn().start_ts() != self.value();
+    };
+    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(intents, part.read_filters(), foreign, out));
   }
   if (GRAPHDB_MUTANT("rule-X2.foreign-filter-intent")) return absl::OkStatus();
-  return AddReadersOf(reader, shard, self, part, out);
+  return AddReadersOf(intents.reader(), intents.shard(), self, part, out);
 }
 
 absl::Status PutFilterIntent(const env::KvReader& reader, ShardId shard, Timestamp start_ts,

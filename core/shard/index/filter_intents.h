@@ -7,30 +7,25 @@
 #include <set>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "core/env/kv_engine.h"
 #include "core/shard/node_filter.h"
+#include "core/shard/validation.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::shard {
 
-// Selects transactions by their start timestamps.
-using Concerns = absl::FunctionRef<bool(Timestamp)>;
-
 // Adds the first transaction that has a write intent on a node that matches one of `filters`. Among
 // very many intents it takes one that may not match, so that the time stays bounded.
-absl::Status AddMatchingWriter(const env::KvReader& reader, const storage::SlotSet& slots,
-                               const NodeFilters& filters, Concerns concerns,
-                               std::set<Timestamp>* out);
+absl::Status AddMatchingWriter(const IntentFinder& intents, const NodeFilters& filters,
+                               Concerns concerns, std::set<Timestamp>* out);
 // Adds the first transaction that has a write intent on any key with `tag`.
-absl::Status AddAnyWriter(const env::KvReader& reader, const storage::SlotSet& slots,
-                          storage::Tag tag, Concerns concerns, std::set<Timestamp>* out);
+absl::Status AddAnyWriter(const IntentFinder& intents, storage::Tag tag, Concerns concerns,
+                          std::set<Timestamp>* out);
 
 // Adds transactions other than `self` whose writes meet the filters of `part`, or whose filters
 // meet its writes. If there are any, it adds at least one.
-absl::Status AddFilterConflicts(const env::KvReader& reader, ShardId shard,
-                                const storage::SlotSet& slots, Timestamp self,
+absl::Status AddFilterConflicts(const IntentFinder& intents, Timestamp self,
                                 const v1::TxnPart& part, std::set<Timestamp>* out);
 
 // A log entry calls at most one of these two, once.

@@ -125,7 +125,7 @@ class Machine {
     for (const auto& [key, value] : engine_.map()) {
       const auto tag = static_cast<storage::Tag>(key[storage::kKeyHeadBytes - 1]);
       if (tag == storage::Tag::kWriteIntent || tag == storage::Tag::kReadIntent ||
-          tag == storage::Tag::kRangeIntent) {
+          tag == storage::Tag::kRangeIntent || tag == storage::Tag::kSlotMeta) {
         return true;
       }
     }

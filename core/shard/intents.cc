@@ -1,0 +1,294 @@
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/records.h"
+#include "core/shard/validation.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::shard {
+namespace {
+
+using storage::KeyRange;
+using storage::Tag;
+
+constexpr size_t kIntentsTestedMax = 1'000;
+
+IntentKind WriteKindOf(Tag tag) {
+  if (tag == Tag::kNode) return kNodeWrite;
+  return tag == Tag::kEdge ? kEdgeWrite : kRelationshipWrite;
+}
+
+bool WritesInto(const v1::PreparedRecord& record, const KeyRange& range) {
+  const auto first =
+      std::lower_bound(record.write_keys().begin(), record.write_keys().end(), range.begin);
+  return first != record.write_keys().end() && *first < range.end;
+}
+
+}  // namespace
+
+IntentKind WriteKind(absl::string_view logical_key) {
+  return WriteKindOf(storage::TagOfKey(logical_key));
+}
+
+IntentKind ReadKind(absl::string_view logical_key) {
+  return static_cast<IntentKind>(WriteKind(logical_key) + kNodeRead);
+}
+
+void CountHolders(uint32_t kinds, int step, v1::PreparedSummary* summary) {
+  summary->mutable_holders()->Resize(kIntentKinds, 0);
+  for (int kind = 0; kind < kIntentKinds; ++kind) {
+    if ((kinds & BitOf(static_cast<IntentKind>(kind))) == 0) continue;
+    summary->set_holders(kind, summary->holders(kind) + static_cast<uint32_t>(step));
+  }
+}
+
+bool ConcernsRead(const v1::PreparedRecord& record, Timestamp read_ts) {
+  if (record.txn().start_ts() >= read_ts.value() || LacksPieces(record)) return false;
+  if (!IsResolving(record)) {
+    return !record.has_pieces() || !GRAPHDB_MUTANT("rule-T8.reader-waits-for-decision");
+  }
+  if (GRAPHDB_MUTANT("rule-T8.reader-waits-for-steps")) return false;
+  return record.pieces().outcome() == v1::TXN_COMMITTED &&
+         record.pieces().commit_ts() <= read_ts.value();
+}
+
+absl::Status VisitPrepared(const env::KvReader& reader, ShardId shard, PreparedVisitor visit) {
+  const KeyRange prepared = PreparedRange(shard);
+  const std::unique_ptr<env::KvIterator> it = reader.Iterate(prepared.begin, prepared.end);
+  v1::PreparedRecord record;
+  for (; it->Valid(); it->Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("prepared", it->value(), &record));
+    GRAPHDB_RETURN_IF_ERROR(visit(record));
+  }
+  return it->status();
+}
+
+bool AnyResolving(const env::KvReader& reader, ShardId shard, Timestamp read_ts) {
+  bool found = false;
+  const absl::Status visited = VisitPrepared(reader, shard, [&](const v1::PreparedRecord& record) {
+    found = found || (IsResolving(record) && ConcernsRead(record, read_ts));
+    return absl::OkStatus();
+  });
+  return visited.ok() && found;
+}
+
+uint32_t IntentFinder::ForeignKinds(uint32_t own_kinds) const {
+  if (summary_ == nullptr) return (BitOf(kIntentKinds) - 1) & ~BitOf(kEdgeRange);
+  uint32_t kinds = 0;
+  for (int kind = 0; kind < std::min<int>(summary_->holders_size(), kIntentKinds); ++kind) {
+    const uint32_t bit = BitOf(static_cast<IntentKind>(kind));
+    if (summary_->holders(kind) > ((own_kinds & bit) != 0 ? 1u : 0u)) kinds |= bit;
+  }
+  return kinds;
+}
+
+bool IntentFinder::HasPieces(Timestamp start_ts) const {
+  return summary_ != nullptr && std::binary_search(summary_->in_pieces().begin(),
+                                                   summary_->in_pieces().end(), start_ts.value());
+}
+
+absl::Status IntentFinder::AddWriterOf(absl::string_view key, std::set<Timestamp>* out) const {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto intent, GetRecord<v1::WriteIntentRecord>(
+                                                  reader_, "write intent", WriteIntentKey(key)));
+  if (intent.has_value()) out->insert(Timestamp(intent->start_ts()));
+  return absl::OkStatus();
+}
+
+// A transaction has no intents in the ranges of its own piece, so one with pieces is foreign.
+absl::Status IntentFinder::AddWritersIn(const KeyRange& range, std::set<Timestamp>* out) const {
+  const KeyRange wrapped = storage::WrapRange(Tag::kWriteIntent, range);
+  const std::unique_ptr<env::KvIterator> it = reader_.Iterate(wrapped.begin, wrapped.end);
+  v1::WriteIntentRecord intent;
+  for (; it->Valid(); it->Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it->value(), &intent));
+    out->insert(Timestamp(intent.start_ts()));
+    if (HasPieces(Timestamp(intent.start_ts()))) break;
+  }
+  return it->status();
+}
+
+absl::Status IntentFinder::AddReadersOf(absl::string_view key, std::set<Timestamp>* out) const {
+  const KeyRange range = ReadIntentsOf(key);
+  const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
+  for (; it->Valid(); it->Next()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp start, StartOfReadIntent(it->key()));
+    out->insert(start);
+  }
+  return it->status();
+}
+
+absl::Status IntentFinder::AddRangesOver(const KeyRange& intents, const Touched& touched,
+                                         std::set<Timestamp>* out) const {
+  const std::unique_ptr<env::KvIterator> it = reader_.Iterate(intents.begin, intents.end);
+  v1::RangeIntentRecord intent;
+  for (; it->Valid(); it->Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("range intent", it->value(), &intent));
+    const auto first = touched.FirstWriteFrom(intent.range().begin());
+    if (first != touched.writes.end() && (*first)->key() < intent.range().end()) {
+      out->insert(Timestamp(intent.start_ts()));
+    }
+  }
+  return it->status();
+}
+
+absl::Status IntentFinder::AddRangeReaders(uint32_t kinds, const Touched& touched,
+                                           std::set<Timestamp>* out) const {
+  if ((kinds & BitOf(kWideRange)) != 0 && !touched.writes.empty()) {
+    for (const storage::SlotRange& span : slots_.ranges()) {
+      GRAPHDB_RETURN_IF_ERROR(
+          AddRangesOver(storage::SlotKeyRange(Tag::kRangeIntent, span), touched, out));
+    }
+  }
+  if ((kinds & BitOf(kEdgeRange)) == 0 || GRAPHDB_MUTANT("rule-T1.foreign-edge-range")) {
+    return absl::OkStatus();
+  }
+  absl::string_view last;
+  for (const v1::TxnWrite* write : touched.writes) {
+    if (WriteKind(write->key()) != kEdgeWrite) break;  // edges sort first
+    const absl::string_view node = EdgePrefixOf(write->key());
+    if (node == last) continue;
+    last = node;
+    GRAPHDB_RETURN_IF_ERROR(AddRangesOver(EdgeRangeIntentsOf(node), touched, out));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::set<Timestamp>> IntentFinder::Conflicting(Timestamp self, uint32_t own_kinds,
+                                                              const Touched& touched) const {
+  std::set<Timestamp> out;
+  const uint32_t kinds = ForeignKinds(own_kinds);
+  if (kinds == 0) return out;
+  const auto held = [kinds](IntentKind kind) { return (kinds & BitOf(kind)) != 0; };
+  if (!GRAPHDB_MUTANT("rule-T1.foreign-write-intent")) {
+    for (const std::string& key : touched.reads) {
+      if (held(WriteKind(key))) GRAPHDB_RETURN_IF_ERROR(AddWriterOf(key, &out));
+    }
+    for (const KeyRange& range : touched.ranges) {
+      if (held(WriteKind(range.begin))) GRAPHDB_RETURN_IF_ERROR(AddWritersIn(range, &out));
+    }
+  }
+  for (const v1::TxnWrite* write : touched.writes) {
+    if (held(WriteKind(write->key()))) GRAPHDB_RETURN_IF_ERROR(AddWriterOf(write->key(), &out));
+  }
+  if (!GRAPHDB_MUTANT("rule-T1.foreign-read-intent")) {
+    for (const v1::TxnWrite* write : touched.writes) {
+      if (held(ReadKind(write->key()))) GRAPHDB_RETURN_IF_ERROR(AddReadersOf(write->key(), &out));
+    }
+    GRAPHDB_RETURN_IF_ERROR(AddRangeReaders(kinds, touched, &out));
+  }
+  out.erase(self);
+  return out;
+}
+
+absl::StatusOr<bool> IntentFinder::AnyListedPasses(const v1::PreparedRecord& record, Tag tag,
+                                                   IntentTest test, size_t* budget) const {
+  for (const std::string& key : record.write_keys()) {
+    if (storage::TagOfKey(key) != tag) continue;
+    if (--*budget == 0) return true;
+    GRAPHDB_ASSIGN_OR_RETURN(const auto intent, GetRecord<v1::WriteIntentRecord>(
+                                                    reader_, "write intent", WriteIntentKey(key)));
+    if (!intent.has_value()) return absl::DataLossError("a write intent is missing");
+    GRAPHDB_ASSIGN_OR_RETURN(const bool passes, test(key, *intent));
+    if (passes) return true;
+  }
+  return false;
+}
+
+absl::StatusOr<bool> IntentFinder::AnyStoredPasses(Timestamp start_ts, Tag tag, IntentTest test,
+                                                   size_t* budget) const {
+  v1::WriteIntentRecord intent;
+  for (const storage::SlotRange& span : slots_.ranges()) {
+    const KeyRange range = storage::WrapRange(Tag::kWriteIntent, storage::LogicalRange(tag, span));
+    const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
+    for (; it->Valid(); it->Next()) {
+      if (--*budget == 0) return true;
+      GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it->value(), &intent));
+      if (intent.start_ts() != start_ts.value()) continue;
+      GRAPHDB_ASSIGN_OR_RETURN(const storage::Unwrapped key, storage::UnwrapKey(it->key()));
+      GRAPHDB_ASSIGN_OR_RETURN(const bool passes, test(key.logical_key, intent));
+      if (passes) return true;
+    }
+    GRAPHDB_RETURN_IF_ERROR(it->status());
+  }
+  return false;
+}
+
+absl::Status IntentFinder::AddFirstWriter(Tag tag, Concerns concerns, IntentTest test,
+                                          std::set<Timestamp>* out) const {
+  const uint32_t kind = BitOf(WriteKindOf(tag));
+  if ((ForeignKinds(0) & kind) == 0) return absl::OkStatus();
+  size_t budget = kIntentsTestedMax;
+  bool found = false;
+  return VisitPrepared(reader_, shard_, [&](const v1::PreparedRecord& record) -> absl::Status {
+    if (found || (KindsOf(record) & kind) == 0 || !concerns(record)) return absl::OkStatus();
+    const Timestamp start_ts(record.txn().start_ts());
+    GRAPHDB_ASSIGN_OR_RETURN(found, record.has_pieces()
+                                        ? AnyStoredPasses(start_ts, tag, test, &budget)
+                                        : AnyListedPasses(record, tag, test, &budget));
+    if (found) out->insert(start_ts);
+    return absl::OkStatus();
+  });
+}
+
+// Uses the prepared records instead of the intents, of which a range may hold very many.
+absl::Status IntentFinder::AddListedWriters(Timestamp read_ts, const std::vector<KeyRange>& ranges,
+                                            std::set<Timestamp>* out) const {
+  return VisitPrepared(reader_, shard_, [&](const v1::PreparedRecord& record) {
+    if (!ConcernsRead(record, read_ts)) return absl::OkStatus();
+    for (const KeyRange& range : ranges) {
+      bool writes = WritesInto(record, range);
+      if (record.has_pieces() && (record.kinds() & BitOf(WriteKind(range.begin))) != 0) {
+        const KeyRange wrapped = storage::WrapRange(Tag::kWriteIntent, range);
+        const std::unique_ptr<env::KvIterator> it = reader_.Iterate(wrapped.begin, wrapped.end);
+        writes = it->Valid();
+        GRAPHDB_RETURN_IF_ERROR(it->status());
+      }
+      if (!writes) continue;
+      out->insert(Timestamp(record.txn().start_ts()));
+      break;
+    }
+    return absl::OkStatus();
+  });
+}
+
+absl::StatusOr<std::set<Timestamp>> IntentFinder::Before(
+    Timestamp read_ts, const std::vector<std::string>& keys,
+    const std::vector<KeyRange>& ranges) const {
+  std::set<Timestamp> found;
+  const uint32_t kinds = ForeignKinds(0);
+  for (const std::string& key : keys) {
+    if ((kinds & BitOf(WriteKind(key))) != 0) GRAPHDB_RETURN_IF_ERROR(AddWriterOf(key, &found));
+  }
+  std::vector<KeyRange> listed;
+  for (const KeyRange& range : ranges) {
+    if ((kinds & BitOf(WriteKind(range.begin))) == 0) continue;
+    if (summary_ == nullptr || (summary_->in_pieces().empty() && IsWithinEdgesOfNode(range))) {
+      GRAPHDB_RETURN_IF_ERROR(AddWritersIn(range, &found));
+    } else {
+      listed.push_back(range);
+    }
+  }
+  // A transaction that started at read_ts or later commits above it.
+  found.erase(found.lower_bound(read_ts), found.end());
+  std::set<Timestamp> out;
+  for (const Timestamp start_ts : found) {
+    if (HasPieces(start_ts)) {
+      GRAPHDB_ASSIGN_OR_RETURN(
+          const auto record,
+          GetRecord<v1::PreparedRecord>(reader_, "prepared", PreparedKey(shard_, start_ts)));
+      if (record.has_value() && !ConcernsRead(*record, read_ts)) {
+        GRAPHDB_COVER("shard.read_passes_pieces");
+        continue;
+      }
+    }
+    out.insert(start_ts);
+  }
+  if (!listed.empty()) GRAPHDB_RETURN_IF_ERROR(AddListedWriters(read_ts, listed, &out));
+  return out;
+}
+
+}  // namespace graphdb::shard
