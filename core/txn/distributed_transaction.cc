@@ -43,6 +43,50 @@ void AskFor(const ReadCache::PageRequest& page, v1::ShardRequest* request) {
 
 KeyRange AllNodes() { return storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}); }
 
+// Without its properties.
+graph::Relationship RelationshipOf(storage::LogicalKey key) {
+  return {key.relationship,
+          std::move(key.type),
+          key.outgoing ? key.node : key.other,
+          key.outgoing ? key.other : key.node,
+          {}};
+}
+
+bool IsSecondHalfOfLoop(const storage::LogicalKey& key) {
+  return key.node == key.other && !key.outgoing;
+}
+
+// Gives at most `*left` relationships, which the sink counts down.
+template <typename Job>
+absl::Status GiveWithoutProperties(const Job& job, bool loops_come_out, const size_t* left,
+                                   const RelationshipSink& sink) {
+  for (const auto& [key, value] : job.page) {
+    if (*left == 0) break;
+    GRAPHDB_ASSIGN_OR_RETURN(storage::LogicalKey parsed, storage::ParseLogicalKey(key));
+    if (loops_come_out && IsSecondHalfOfLoop(parsed)) continue;
+    GRAPHDB_RETURN_IF_ERROR(sink(job.from, RelationshipOf(std::move(parsed))));
+  }
+  return absl::OkStatus();
+}
+
+template <typename Job>
+void RestoreJobs(const ExpandCursor& cursor, std::vector<Job>* jobs) {
+  if (!cursor.more) return;
+  GRAPHDB_CHECK_EQ(cursor.rest.size(), jobs->size()) << "the cursor of another Expand";
+  for (size_t i = 0; i < jobs->size(); ++i) {
+    (*jobs)[i].rest = cursor.rest[i];
+    (*jobs)[i].done = cursor.rest[i].empty();
+  }
+}
+
+template <typename Job>
+void SaveJobs(std::vector<Job> jobs, bool open, ExpandCursor* cursor) {
+  cursor->more = open;
+  cursor->rest.clear();
+  if (!open) return;
+  for (Job& job : jobs) cursor->rest.push_back(std::move(job.rest));
+}
+
 }  // namespace
 
 DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::TxnId identity,
@@ -182,7 +226,9 @@ void DistributedTransaction::Overlay(const KeyRange& range, Found* found) const 
 }
 
 absl::Status DistributedTransaction::Advance(const v1::ReadRangeResult& result, EdgeJob* job) {
-  for (const v1::ReadEntry& entry : result.entries()) job->page[entry.key()] = entry.value();
+  for (const v1::ReadEntry& entry : result.entries()) {
+    job->page.emplace_hint(job->page.end(), entry.key(), entry.value());
+  }
   job->done = result.resume().empty();
   const std::string& read_to = job->done ? job->range.end : result.resume();
   if (job->rest < read_to) {  // else the answer had no room for it
@@ -372,26 +418,32 @@ AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink s
       }
     }
   }
-  size_t left = spec.enough;
+  const bool paged = spec.cursor != nullptr;
+  if (paged) RestoreJobs(*spec.cursor, &jobs);
+  const bool both = spec.direction == Direction::kBoth;
+  size_t left = paged ? SIZE_MAX : spec.enough;
   const RelationshipSink take = [&](size_t i, graph::Relationship relationship) {
     if (left > 0) --left;
     return sink(i, std::move(relationship));
   };
   bool open = !jobs.empty();
   while (open && left > 0) {
-    const absl::StatusOr<bool> more = co_await ScanRound(&jobs, left);
+    const absl::StatusOr<bool> more = co_await ScanRound(&jobs, paged ? spec.enough : left);
     if (!more.ok()) co_return more.status();
     open = *more;
     std::vector<FoundEdge> in_edges;
     for (const EdgeJob& job : jobs) {
-      const absl::Status taken = TakePage(job, spec.direction == Direction::kBoth, take, &in_edges);
+      const absl::Status taken = spec.properties ? TakePage(job, both, take, &in_edges)
+                                                 : GiveWithoutProperties(job, both, &left, take);
       if (!taken.ok()) co_return taken;
     }
     // Each of them is a key to read, and to remember.
     if (in_edges.size() > left) in_edges.resize(left);
     const absl::StatusOr<bool> fetched = co_await FetchProperties(std::move(in_edges), take);
     if (!fetched.ok()) co_return fetched.status();
+    if (paged) break;
   }
+  if (paged) SaveJobs(std::move(jobs), open, spec.cursor.get());
   co_return true;
 }
 
@@ -400,13 +452,8 @@ absl::Status DistributedTransaction::TakePage(const EdgeJob& job, bool loops_com
                                               std::vector<FoundEdge>* in_edges) const {
   for (const auto& [key, value] : job.page) {
     GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(key));
-    const bool loop = parsed.node == parsed.other;
-    if (loop && !parsed.outgoing && loops_come_out) continue;
-    graph::Relationship relationship;
-    relationship.id = parsed.relationship;
-    relationship.type = parsed.type;
-    relationship.start = parsed.outgoing ? parsed.node : parsed.other;
-    relationship.end = parsed.outgoing ? parsed.other : parsed.node;
+    if (loops_come_out && IsSecondHalfOfLoop(parsed)) continue;
+    graph::Relationship relationship = RelationshipOf(parsed);
     if (!parsed.outgoing) {
       in_edges->push_back({job.from, std::move(relationship)});
       continue;
