@@ -7,6 +7,7 @@
 #include "core/base/buggify.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
+#include "core/cypher/fragment.h"
 
 namespace graphdb::cluster {
 
@@ -243,7 +244,7 @@ Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
 
 absl::StatusOr<std::string> Router::RunProgram(absl::string_view program,
                                                std::vector<graph::Node> nodes) {
-  return ShardClient::RunProgram(program, std::move(nodes));
+  return cypher::RunFragment(program, std::move(nodes));
 }
 
 Task<absl::StatusOr<txn::IdBlock>> Router::AllocateIds(uint32_t count) {

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/start_checks.h"
+#include "core/cypher/fragment.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
 #include "core/txn/transaction_manager.h"
@@ -33,6 +34,7 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, ShardId shard)
   out.commit_ts_attempts_max = options.tuning.commit_ts_attempts_max;
   out.read_entries_max = options.tuning.read_entries_max;
   out.read_bytes_max = options.tuning.read_bytes_max;
+  out.run_program = cypher::RunFragment;
   return out;
 }
 

@@ -129,18 +129,21 @@ Task<absl::Status> ExecutionContext::FetchNodes(std::vector<NodeRef> wanted) {
   for (const NodeRef& node : wanted) {
     if (ids.empty() || ids.back() != node->node.id) ids.push_back(node->node.id);
   }
-  auto nodes = co_await transaction_.GetNodes(ids);
+  auto nodes = co_await transaction().GetNodes(ids);
   if (!nodes.ok()) co_return nodes.status();
   if (nodes->size() != ids.size()) co_return absl::InternalError("GetNodes: one answer per id");
   size_t at = 0;
-  for (const NodeRef& node : wanted) {
-    while (ids[at] != node->node.id) ++at;
-    const std::optional<graph::Node>& found = (*nodes)[at];
-    node->fetched = true;
-    if (found.has_value()) {
-      node->node = *found;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    NodeRecord& record = *wanted[i];
+    while (ids[at] != record.node.id) ++at;
+    std::optional<graph::Node>& found = (*nodes)[at];
+    record.fetched = true;
+    if (!found.has_value()) {
+      record.deleted = true;
+    } else if (i + 1 < wanted.size() && wanted[i + 1]->node.id == ids[at]) {
+      record.node = *found;
     } else {
-      node->deleted = true;
+      record.node = *std::move(found);
     }
   }
   co_return absl::OkStatus();
@@ -180,6 +183,13 @@ Task<absl::Status> ExecutionContext::Work(size_t rows) {
   if (!options_.yield) co_return absl::OkStatus();
   absl::Status status = co_await options_.yield();
   co_return status;
+}
+
+size_t ExecutionContext::SwitchTo(size_t profiled) {
+  const int64_t now = options_.clock ? options_.clock() : 0;
+  profile[running_].time_ns += static_cast<uint64_t>(now - switched_at_.value_or(now));
+  switched_at_ = now;
+  return std::exchange(running_, profiled);
 }
 
 absl::Status ExecutionContext::OutOfMemory() const {

@@ -17,6 +17,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -70,7 +71,12 @@ class ExecutionContext {
   ExecutionContext(const ExecutionContext&) = delete;
   ExecutionContext& operator=(const ExecutionContext&) = delete;
 
-  txn::GraphTransaction& transaction() { return transaction_; }
+  // For one call, which PROFILE counts.
+  txn::GraphTransaction& transaction() {
+    if (!profile.empty()) ++profile[running_].calls;
+    return transaction_;
+  }
+  bool has_buffered_writes() const { return transaction_.has_writes(); }
   EvalContext& eval() { return eval_; }
   const Limits& limits() const { return options_.limits; }
   const ExecuteOptions& options() const { return options_; }
@@ -103,12 +109,22 @@ class ExecutionContext {
   size_t BytesOf(const RelationshipRef& record) const;
   absl::Status Charge(size_t bytes);
   void Release(size_t bytes);
+  // What an operator may keep in order to read less often.
+  size_t buffer_bytes() const {
+    return std::min(limits().adjacency_bytes_max, limits().memory_bytes_max / 8);
+  }
   size_t memory_peak() const { return memory_peak_; }
 
   // The rows an Apply gives to the leaf of its inner plan.
   void SetArgument(int id, const Batch* batch) { arguments_[id] = batch; }
   const Batch* argument(int id) const { return arguments_.at(id); }
 
+  // Charges the time since the last call to the operator that ran, and returns that operator.
+  size_t SwitchTo(size_t profiled);
+
+  std::vector<OperatorProfile> profile;  // by PlanNode::number; empty without PROFILE
+  // If set, the next search that is opened takes these nodes and does not read the graph.
+  std::optional<std::vector<graph::Node>> given_nodes;
   Counters counters;
   // Relationships that a DELETE without DETACH left at a deleted node: at the
   // end of the statement all of them must be gone.
@@ -136,6 +152,8 @@ class ExecutionContext {
   size_t memory_used_ = 0;
   size_t memory_peak_ = 0;
   size_t work_ = 0;
+  size_t running_ = 0;
+  std::optional<int64_t> switched_at_;
 };
 
 // Memory that is given back when the holder goes.
@@ -150,6 +168,7 @@ class MemoryCharge {
     if (status.ok()) bytes_ += bytes;
     return status;
   }
+  size_t bytes() const { return bytes_; }
   void Clear() {
     context_.Release(bytes_);
     bytes_ = 0;

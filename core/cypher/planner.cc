@@ -1,14 +1,21 @@
 #include "core/cypher/planner.h"
 
+#include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/cypher/error.h"
 #include "core/cypher/operators/writer.h"
 #include "core/cypher/planner_internal.h"
+#include "core/cypher/planner_passes.h"
 
 namespace graphdb::cypher {
 namespace {
+
+// Estimates for what the catalog says nothing about.
+constexpr double kListItems = 10;
+constexpr double kFilterShare = 0.5;
 
 // Patterns and subqueries inside an expression, innermost not included: they
 // are planned with the one that holds them.
@@ -41,10 +48,13 @@ ExprPtr SlotExpr(int slot) {
 }  // namespace
 
 absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& analysis,
-                                 const ProcedureRegistry* procedures) {
-  Planner planner(analysis, procedures);
+                                 const PrepareOptions& options) {
+  Planner planner(analysis, options);
   PlanPtr plan = planner.PlanQuery(statement.query, -1);
   if (!planner.status().ok()) return RenderError(planner.status(), statement.text);
+  if (!options.optimize) return plan;
+  RewriteStart(plan, Statistics(options.catalog), analysis.writes);
+  NarrowHops(*plan, analysis.writes);
   return plan;
 }
 
@@ -53,16 +63,22 @@ PlanPtr Planner::PlanQuery(const Query& query, int argument) {
   auto all = std::make_unique<UnionNode>();
   all->columns = analysis_.columns.size();
   const std::set<int> bound = bound_;
+  const double rows_before = rows_;
+  double rows = 0;
   for (const SingleQuery& part : query.parts) {
     bound_ = bound;
+    rows_ = rows_before;
     all->children.push_back(PlanSingle(part, argument));
+    rows += rows_;
   }
+  if (statistics_.known()) all->estimate = rows;
   // Of a subquery only whether there is a row matters.
   if (argument != kNoArgument) all->columns = 0;
   all->width = all->columns;
   if (query.union_all || argument != kNoArgument) return all;
   auto distinct = std::make_unique<DistinctNode>();
   distinct->columns = distinct->width = all->columns;
+  distinct->estimate = all->estimate;
   distinct->children.push_back(std::move(all));
   return distinct;
 }
@@ -111,7 +127,10 @@ PlanPtr Planner::Plan(PlanPtr plan, const MatchClause& match) {
   apply->mode = ApplyNode::Mode::kOptional;
   apply->row_slot = match.row_slot;
   PlanPtr inner = ArgumentPlan(&apply->argument);
+  const double rows = rows_;
   apply->children.push_back(PlanPattern(std::move(inner), paths, match.where.get()));
+  rows_ = std::max(rows_, rows);
+  if (statistics_.known()) apply->estimate = rows_;
   return apply;
 }
 
@@ -132,6 +151,7 @@ PlanPtr Planner::PlanSubqueries(PlanPtr plan, const std::vector<const Expr*>& ex
 PlanPtr Planner::PlanSubquery(PlanPtr plan, const Expr& expr) {
   const std::set<int> bound = bound_;
   const int layout = layout_;
+  const double rows = rows_;
   if (expr.planned) plan = PlanSubqueries(std::move(plan), {expr.args[0].get()});
   auto apply = Make<ApplyNode>(std::move(plan));
   apply->row_slot = expr.slot2;
@@ -159,6 +179,7 @@ PlanPtr Planner::PlanSubquery(PlanPtr plan, const Expr& expr) {
   apply->children.push_back(std::move(inner));
   bound_ = bound;
   layout_ = layout;
+  rows_ = rows;
   return apply;
 }
 
@@ -186,6 +207,7 @@ PlanPtr Planner::PlanComprehension(ApplyNode& apply, const Expr& expr) {
 PlanPtr Planner::PlanWhere(PlanPtr plan, const Expr* where) {
   if (where == nullptr) return plan;
   plan = PlanSubqueries(std::move(plan), {where});
+  rows_ = std::max(1.0, rows_ * kFilterShare);
   auto filter = Make<FilterNode>(std::move(plan));
   filter->predicates.push_back(where);
   return filter;
@@ -193,6 +215,8 @@ PlanPtr Planner::PlanWhere(PlanPtr plan, const Expr* where) {
 
 PlanPtr Planner::Plan(PlanPtr plan, const UnwindClause& unwind) {
   plan = PlanSubqueries(std::move(plan), {unwind.list.get()});
+  const size_t items = unwind.list->kind == ExprKind::kList ? unwind.list->args.size() : 0;
+  rows_ = std::min(rows_ * (items > 0 ? static_cast<double>(items) : kListItems), kRowsMax);
   auto node = Make<UnwindNode>(std::move(plan));
   node->list = unwind.list.get();
   node->slot = unwind.slot;
@@ -239,8 +263,13 @@ PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {
   plan = PlanSubqueries(std::move(plan), exprs);
   auto node = Make<MergeNode>(std::move(plan));
   node->merge = &merge;
+  const Expr* properties = merge.path.nodes[0].properties.get();
+  node->batched = options_.optimize && merge.path.nodes.size() == 1 && merge.path.slot == kNoSlot &&
+                  properties != nullptr && !Draws(*properties);
+  const double rows = rows_;
   PlanPtr inner = ArgumentPlan(&node->argument);
   node->children.push_back(PlanPattern(std::move(inner), {&merge.path}, nullptr));
+  rows_ = rows;
   BindPath(merge.path);
   return node;
 }
@@ -261,7 +290,7 @@ PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
   for (const ExprPtr& argument : call.arguments) exprs.push_back(argument.get());
   plan = PlanSubqueries(std::move(plan), exprs);
   auto node = Make<CallNode>(std::move(plan));
-  node->procedure = procedures_->Find(call.procedure);
+  node->procedure = options_.procedures->Find(call.procedure);
   node->call = &call;
   for (const CallClause::Yield& yield : call.yields) bound_.insert(yield.slot);
   return PlanWhere(std::move(node), call.where.get());
@@ -287,6 +316,7 @@ PlanPtr Planner::PlanProjected(PlanPtr plan, const ProjectionClause& projection)
   plan = PlanSubqueries(std::move(plan), before);
   if (projection.aggregates) {
     layout_ = projection.layout_groups;
+    rows_ = projection.keys.empty() ? 1 : std::sqrt(rows_);
     auto aggregate = Make<AggregateNode>(std::move(plan));
     for (const ExprPtr& key : projection.keys) aggregate->keys.push_back(key.get());
     for (const ExprPtr& call : projection.aggregations) aggregate->calls.push_back(call.get());
@@ -324,6 +354,9 @@ PlanPtr Planner::Plan(PlanPtr plan, const ProjectionClause& projection) {
     plan = std::move(sort);
   }
   if (projection.skip != nullptr || projection.limit != nullptr) {
+    if (projection.limit != nullptr && projection.limit->literal.is_integer()) {
+      rows_ = std::clamp(projection.limit->literal.number(), 1.0, std::max(rows_, 1.0));
+    }
     auto paginate = Make<PaginateNode>(std::move(plan));
     paginate->skip = projection.skip.get();
     paginate->limit = projection.limit.get();

@@ -1,10 +1,8 @@
 // MakePlan: from an analyzed statement to a tree of plan nodes.
 //
-// A MATCH is planned greedily: begin at the most selective node (bound already,
-// then by id, by label, all), then hop by hop along relationships that touch
-// what is bound; each predicate is tested as soon as its variables are bound. A
-// hop of variable length compares the properties as it walks, and is taken only
-// once they can be computed.
+// Clauses become operators in the order in which they are written. Within a pattern, the start
+// points and hops are ordered by estimated cost (planner_pattern.h), and each condition is tested
+// as soon as its variables are bound. The passes of planner_passes.h then improve the plan.
 //
 // Pure function; thread-safe.
 #pragma once
@@ -21,6 +19,6 @@ namespace graphdb::cypher {
 
 // The plan borrows from `statement`. SyntaxError where hops wait for each other.
 absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& analysis,
-                                 const ProcedureRegistry* procedures);
+                                 const PrepareOptions& options);
 
 }  // namespace graphdb::cypher

@@ -1,5 +1,5 @@
 // The state of one planning. planner.cc holds clauses, planner_match.cc
-// patterns and their predicates.
+// patterns and their conditions.
 //
 // One object per statement; not thread-safe.
 #pragma once
@@ -14,31 +14,14 @@
 #include "core/cypher/ast.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/planner.h"
+#include "core/cypher/planner_pattern.h"
 
 namespace graphdb::cypher {
 
-// One condition of a MATCH, tested once all it needs is bound.
-struct Conjunct {
-  const Expr* expr = nullptr;
-  ExprPtr owned;           // where the planner made it
-  std::set<int> needs;     // slots
-  bool needs_all = false;  // tested last
-  bool done = false;
-};
-
-// A condition that says what the id of a node is.
-struct IdTest {
-  size_t conjunct = 0;
-  const Expr* ids = nullptr;
-  bool list = false;         // `ids` are several
-  bool text = false;         // as elementId() gives them
-  std::set<int> needs = {};  // slots that `ids` is computed from
-};
-
 class Planner {
  public:
-  Planner(const Analysis& analysis, const ProcedureRegistry* procedures)
-      : analysis_(analysis), procedures_(procedures) {}
+  Planner(const Analysis& analysis, const PrepareOptions& options)
+      : analysis_(analysis), options_(options), statistics_(options.catalog) {}
 
   // All parts of a query, each beginning with the rows of `argument`, or with a
   // single row where that is -1.
@@ -78,36 +61,37 @@ class Planner {
   struct Match;
   PlanPtr PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>& paths,
                       const Expr* where);
-  void CollectConjuncts(Match& match, const std::vector<const PathPattern*>& paths,
-                        const Expr* where);
+  PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
   PlanPtr TestReady(PlanPtr plan, Match& match, bool all);
-  bool PlanBoundRelationship(PlanPtr& plan, Match& match);
-  bool PlanHop(PlanPtr& plan, Match& match);
-  void PlanExpand(PlanPtr& plan, Match& match, size_t i, bool from_left);
-  void PlanVarExpand(PlanPtr& plan, Match& match, size_t i, bool from_left);
-  void PlanStart(PlanPtr& plan, Match& match);
-  void RefuseCircle(Match& match);
-  const IdTest* IdLookup(const Match& match, int slot) const;
-  int StartCost(const Match& match, const NodePattern& node) const;
+  PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);
+  PlanPtr PlanStart(PlanPtr plan, Match& match, const Step& step);
+  PlanPtr PlanEndpoints(PlanPtr plan, Match& match, const PatternHop& hop);
+  PlanPtr PlanHop(PlanPtr plan, Match& match, const PatternHop& hop, bool from_left);
+  std::vector<int> Walk(Match& match, const PatternHop& hop);
+  PlanPtr PlanPathValue(PlanPtr plan, const PathPattern& path);
+  PlanPtr PlanShortest(PlanPtr plan, Match& match, absl::Span<const PathPattern* const> paths);
+  static bool SearchAnswers(ShortestPathNode& node, const PathPattern& path,
+                            const std::vector<Conjunct*>& conditions);
+  void RefuseCircle(const RelationshipPattern& relationship);
+  bool AreBound(const std::set<int>& slots) const;
   bool IsBound(int slot) const { return bound_.count(slot) > 0; }
   void BindPath(const PathPattern& path);
 
   const Analysis& analysis_;
-  const ProcedureRegistry* const procedures_;
+  const PrepareOptions& options_;
+  const Statistics statistics_;
+  double rows_ = 1;  // estimated, of the plan so far
   int layout_ = 0;
   int arguments_ = 0;
   std::set<int> bound_;  // slots of the current layout
   absl::Status status_;
 };
 
-// The slots an expression reads; false where only the planner of a subquery
-// would know them.
-bool AppendNeeds(const Expr& expr, std::set<int>& needs);
-
 template <typename Node>
 std::unique_ptr<Node> Planner::Make(PlanPtr input) {
   auto node = std::make_unique<Node>();
   node->width = static_cast<size_t>(Width());
+  if (statistics_.known()) node->estimate = rows_;
   if (input != nullptr) node->children.push_back(std::move(input));
   return node;
 }

@@ -1,9 +1,11 @@
 #include "core/cypher/query.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/ast.h"
 #include "core/cypher/co_status.h"
@@ -19,9 +21,33 @@ namespace {
 // Deeper steps stand below each other: the text of a long plan isn't the square of its steps.
 constexpr size_t kIndentedMax = 100;
 
+uint64_t EstimateOf(const PlanNode& node) {
+  return static_cast<uint64_t>(std::clamp(std::ceil(node.estimate), 0.0, 1e18));
+}
+
 void DescribeInto(const PlanNode& node, size_t depth, std::string& out) {
-  absl::StrAppend(&out, std::string(std::min(depth, kIndentedMax) * 2, ' '), node.Describe(), "\n");
+  absl::StrAppend(&out, std::string(std::min(depth, kIndentedMax) * 2, ' '),
+                  absl::StrReplaceAll(node.Describe(), {{"\n", "\\n"}}));
+  if (node.estimate >= 0) absl::StrAppend(&out, " ~", EstimateOf(node));
+  out += '\n';
   for (const PlanPtr& child : node.children) DescribeInto(*child, depth + 1, out);
+}
+
+void Number(PlanNode& node, int* next) {
+  node.number = (*next)++;
+  for (const PlanPtr& child : node.children) Number(*child, next);
+}
+
+void AppendProfile(const PlanNode& node, uint32_t depth, std::vector<OperatorProfile>& out) {
+  OperatorProfile& line = out.emplace_back();
+  line.name = node.Describe();
+  if (const size_t space = line.name.find(' '); space != std::string::npos) {
+    line.details = line.name.substr(space + 1);
+    line.name.resize(space);
+  }
+  line.depth = depth;
+  line.estimated_rows = EstimateOf(node);
+  for (const PlanPtr& child : node.children) AppendProfile(*child, depth + 1, out);
 }
 
 }  // namespace
@@ -44,10 +70,11 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
                                                     const PrepareOptions& options) {
   auto plan = std::make_shared<Plan>();
   GRAPHDB_ASSIGN_OR_RETURN(plan->statement_, Parse(text, options.limits));
-  if (plan->statement_->profile) return RenderError(NotSupported(0, "PROFILE"), text);
   GRAPHDB_ASSIGN_OR_RETURN(const Analysis analysis,
                            Analyze(*plan->statement_, options.limits, options.procedures));
-  GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, analysis, options.procedures));
+  GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, analysis, options));
+  int lines = 0;
+  Number(*plan->root_, &lines);
   plan->columns_ = analysis.columns;
   plan->is_write_ = analysis.writes;
   if (plan->statement_->explain) {
@@ -71,7 +98,8 @@ class PlanRunner {
       GRAPHDB_CO_RETURN_IF_ERROR(Explain());
     } else {
       GRAPHDB_CO_RETURN_IF_ERROR(CheckParameters());
-      const std::unique_ptr<Operator> root = plan_.root_->Open(context_);
+      if (plan_.profile()) AppendProfile(*plan_.root_, 0, context_.profile);
+      const std::unique_ptr<Operator> root = plan_.root_->OpenMeasured(context_);
       Batch batch;
       while (true) {
         GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await root->Next(&batch));
@@ -83,6 +111,8 @@ class PlanRunner {
       GRAPHDB_CO_RETURN_IF_ERROR(
           co_await context_.Work(context_.memory_peak() / kBytesFreedPerRow));
     }
+    if (!context_.profile.empty()) context_.SwitchTo(0);
+    summary_.profile = std::move(context_.profile);
     summary_.counters = context_.counters;
     summary_.memory_bytes_peak = context_.memory_peak();
     co_return summary_;

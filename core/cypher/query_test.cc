@@ -211,8 +211,12 @@ TEST(QueryTest, MemoryIsBoundedByItsLimit) {
   const auto too_much =
       RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN collect(x) AS c", options);
   EXPECT_EQ(DetailOf(too_much.status()), "memory_bytes_max");
+  const auto top =
+      RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN x ORDER BY x DESC LIMIT 1", options);
+  ASSERT_TRUE(top.ok()) << top.status();
+  EXPECT_EQ(top->rows[0][0].integer(), 100'000);
   const auto sorted =
-      RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN x ORDER BY x LIMIT 1", options);
+      RunQuery(graph, "UNWIND range(1, 100000) AS x WITH x ORDER BY x RETURN count(x)", options);
   EXPECT_EQ(DetailOf(sorted.status()), "memory_bytes_max");
   const auto counted =
       RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN count(x) AS c", options);
@@ -359,9 +363,10 @@ TEST(QueryTest, RelationshipsAreChargedAsTheyComeIn) {
   }
   ExecuteOptions options;
   options.limits.memory_bytes_max = 256 << 10;
-  for (const char* text : {"MATCH (h:Hub)-[r]->() RETURN count(*)", "MATCH (h:Hub)-[r]-() DELETE r",
-                           "MATCH (h:Hub)-[*1..2]->() RETURN count(*)",
-                           "MATCH (h:Hub) DETACH DELETE h", "MATCH (h:Hub) DELETE h"}) {
+  for (const char* text :
+       {"MATCH (h:Hub)-[r]->() RETURN collect(r)", "MATCH (h:Hub)-[r]-() DELETE r",
+        "MATCH (h:Hub)-[r*1..2]->() RETURN collect(r)", "MATCH (h:Hub) DETACH DELETE h",
+        "MATCH (h:Hub) DELETE h"}) {
     MemoryTransaction transaction(graph);
     CollectRows rows;
     absl::Status got;
@@ -452,7 +457,7 @@ TEST(QueryTest, ErrorsOfTheTransactionPassUnchanged) {
   class Conflicted : public MemoryTransaction {
    public:
     using MemoryTransaction::MemoryTransaction;
-    txn::AsyncOr<txn::NodePage> ScanNodes(std::string, std::optional<std::string>) override {
+    txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch, std::optional<std::string>) override {
       co_return absl::AbortedError("conflict");
     }
   };
@@ -480,6 +485,23 @@ TEST(PlanCacheTest, TheOldestPlanGoesFirst) {
   PlanCache small(100, 10);
   ASSERT_TRUE(small.Get("RETURN 12345678", {}).ok());
   EXPECT_EQ(small.size(), 0u) << "longer than all texts may be together";
+}
+
+TEST(PlanCacheTest, ANewCatalogVersionPlansAgain) {
+  PlanCache cache(2);
+  graph::Catalog catalog;
+  PrepareOptions options;
+  options.catalog = &catalog;
+  const auto seeks = [&] {
+    const auto plan = cache.Get("MATCH (n:P {id: 1}) RETURN n", options);
+    return absl::StrContains((*plan)->Describe(), "IndexSeek");
+  };
+  EXPECT_FALSE(seeks());
+  catalog.indexes.push_back({"i", "P", {"id"}, false});
+  EXPECT_FALSE(seeks());
+  ++catalog.version;
+  EXPECT_TRUE(seeks());
+  EXPECT_EQ(cache.size(), 1u);
 }
 
 TEST(CompareTest, IntegersAndFloatsCompareExactly) {

@@ -1,5 +1,6 @@
 // Grouping, DISTINCT and sorting: what has to see all rows.
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -46,17 +47,21 @@ class Aggregate : public Operator {
     // Without keys there is one group, even of no rows.
     if (plan_.keys.empty()) NewGroup({});
     Batch rows;
+    std::vector<DatumList> values;
     while (true) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&rows));
       if (!more) co_return absl::OkStatus();
       // All values first, then the groups: a row that has to wait for a fetch
       // must not change the order in which values arrive.
       MemoryCharge batch_charge(context_);
-      std::vector<DatumList> values(rows.rows());
+      if (values.size() < rows.rows()) values.resize(rows.rows());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, rows.rows(), [&](size_t i) {
         return Values(rows.row(i), values[i], batch_charge);
       }));
-      for (DatumList& row : values) GRAPHDB_CO_RETURN_IF_ERROR(AddRow(row));
+      for (size_t i = 0; i < rows.rows(); ++i) {
+        GRAPHDB_CO_RETURN_IF_ERROR(AddRow(values[i]));
+        values[i].clear();
+      }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(rows.rows()));
     }
   }
@@ -76,7 +81,7 @@ class Aggregate : public Operator {
     }
     size_t bytes = 0;
     for (const Datum& value : values) bytes += value.MemoryBytes();
-    return charge.Add(bytes);
+    return bytes == 0 ? absl::OkStatus() : charge.Add(bytes);
   }
 
   absl::Status AddRow(DatumList& values) {
@@ -107,7 +112,9 @@ class Aggregate : public Operator {
   void NewGroup(DatumList keys) {
     Group group;
     group.keys = std::move(keys);
-    for (const Expr* call : plan_.calls) group.calls.push_back(NewAggregator(*call));
+    for (const Expr* call : plan_.calls) {
+      group.calls.push_back(plan_.merges ? NewMerger(*call) : NewAggregator(*call));
+    }
     groups_.push_back(std::move(group));
   }
 
@@ -172,6 +179,8 @@ class Sort : public Operator {
     co_return !out->empty();
   }
 
+  void TakeAtMost(uint64_t rows) override { wanted_ = rows; }
+
  private:
   // A part of order_, the rest of a batch.
   struct Run {
@@ -193,8 +202,35 @@ class Sort : public Operator {
       std::sort(order_.begin() + static_cast<int64_t>(run.at), order_.end(),
                 [&](size_t a, size_t b) { return Before(a, b); });
       Put(run);
+      if (rows_.rows() / 2 > wanted_) GRAPHDB_CO_RETURN_IF_ERROR(co_await KeepFirst());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
     }
+  }
+
+  // Drops all but the first wanted_ rows, which become one run.
+  Task<absl::Status> KeepFirst() {
+    Batch rows(plan_.width);
+    DatumList keys;
+    size_t key_bytes = 0;
+    while (rows.rows() < wanted_) {
+      Run run = TakeFirst();
+      rows.Add(rows_.row(order_[run.at]));
+      for (size_t k = 0; k < plan_.keys.size(); ++k) {
+        keys.push_back(keys_[order_[run.at] * plan_.keys.size() + k]);
+        key_bytes += sizeof(Datum) + keys.back().MemoryBytes();
+      }
+      if (++run.at < run.end) Put(run);
+      if (rows.rows() % context_.limits().batch_rows != 0) continue;
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(context_.limits().batch_rows));
+    }
+    rows_ = std::move(rows);
+    keys_ = std::move(keys);
+    order_.resize(rows_.rows());
+    std::iota(order_.begin(), order_.end(), size_t{0});
+    runs_.clear();
+    if (!rows_.empty()) Put({0, rows_.rows()});
+    charge_.Clear();
+    co_return charge_.Add(rows_.MemoryBytes() + key_bytes);
   }
 
   Task<absl::Status> ReadKeys(Run run) {
@@ -242,6 +278,7 @@ class Sort : public Operator {
   DatumList keys_;
   std::vector<size_t> order_;
   std::vector<Run> runs_;
+  uint64_t wanted_ = UINT64_MAX;
   bool started_ = false;
 };
 
@@ -251,7 +288,8 @@ std::unique_ptr<Operator> AggregateNode::Open(ExecutionContext& context) const {
   return std::make_unique<Aggregate>(context, *this);
 }
 std::string AggregateNode::Describe() const {
-  return absl::StrCat("Aggregate (", keys.size(), " keys, ", calls.size(), " calls)");
+  return absl::StrCat(merges ? "MergeAggregates (" : "Aggregate (", keys.size(), " keys, ",
+                      calls.size(), " calls)");
 }
 
 std::unique_ptr<Operator> DistinctNode::Open(ExecutionContext& context) const {

@@ -79,6 +79,24 @@ class Sum : public Aggregator {
   int64_t count_ = 0;
 };
 
+class AverageOfParts : public Aggregator {
+ public:
+  absl::Status Add(const Datum* args, MemoryCharge&) override {
+    GRAPHDB_RETURN_IF_ERROR(CheckNumber("avg()", args[0]));
+    GRAPHDB_RETURN_IF_ERROR(CheckNumber("avg()", args[1]));
+    sum_ += args[0].number();
+    count_ += args[1].number();
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Finish() override {
+    return count_ == 0 ? Datum() : Datum::Float(sum_ / count_);
+  }
+
+ private:
+  double sum_ = 0;
+  double count_ = 0;
+};
+
 class Extreme : public Aggregator {
  public:
   explicit Extreme(bool largest) : largest_(largest) {}
@@ -204,6 +222,13 @@ std::unique_ptr<Aggregator> NewPlain(absl::string_view name) {
 }
 
 }  // namespace
+
+std::unique_ptr<Aggregator> NewMerger(const Expr& call) {
+  const absl::string_view name =
+      call.kind == ExprKind::kCountStar ? "count" : FunctionAt(call.function).name;
+  if (name == "avg") return std::make_unique<AverageOfParts>();
+  return NewPlain(name == "count" ? "sum" : name);
+}
 
 std::unique_ptr<Aggregator> NewAggregator(const Expr& call) {
   if (call.kind == ExprKind::kCountStar) return std::make_unique<CountStar>();

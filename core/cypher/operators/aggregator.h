@@ -23,5 +23,7 @@ class Aggregator {
 };
 
 std::unique_ptr<Aggregator> NewAggregator(const Expr& call);
+// Combines partial results of count, sum, min, max or avg. Those of avg are a sum and a count.
+std::unique_ptr<Aggregator> NewMerger(const Expr& call);
 
 }  // namespace graphdb::cypher

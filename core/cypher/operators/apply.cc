@@ -28,40 +28,64 @@ class Apply : public Operator {
       results_.clear();
       at_ = 0;
       charge_.Clear();
-      Batch outer;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&outer));
-      if (!more) co_return false;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await Run(outer));
+      if (inner_ == nullptr) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&outer_));
+        if (!more) co_return false;
+      }
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Run());
     }
   }
 
  private:
-  Task<absl::Status> Run(Batch& outer) {
-    if (plan_.row_by_row) co_return co_await RunRows(outer);
-    for (size_t i = 0; i < outer.rows(); ++i) {
-      outer.row(i)[plan_.row_slot] = Datum::Integer(static_cast<int64_t>(i));
+  Task<absl::Status> Run() {
+    if (plan_.row_by_row) return RunRows(outer_);
+    if (inner_ == nullptr) {
+      for (size_t i = 0; i < outer_.rows(); ++i) {
+        outer_.row(i)[plan_.row_slot] = Datum::Integer(static_cast<int64_t>(i));
+      }
+      context_.SetArgument(plan_.argument, &outer_);
+      inner_ = plan_.OpenChild(context_, 1);
+      counts_.assign(outer_.rows(), 0);
+      matched_ = 0;
     }
-    context_.SetArgument(plan_.argument, &outer);
-    const std::unique_ptr<Operator> inner = plan_.OpenChild(context_, 1);
+    return plan_.mode == ApplyNode::Mode::kOptional ? RunOptional() : RunToResults();
+  }
+
+  // Takes as many inner rows as fit into the buffer.
+  Task<absl::Status> RunOptional() {
     std::vector<Batch> found;
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await Drain(context_, *inner, charge_, found));
-    if (plan_.mode == ApplyNode::Mode::kOptional) {
-      JoinOptional(outer, found);
-      co_return absl::OkStatus();
+    while (inner_ != nullptr && charge_.bytes() <= context_.buffer_bytes()) {
+      Batch batch;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await inner_->Next(&batch));
+      if (!more) {
+        inner_.reset();
+        break;
+      }
+      GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(batch.MemoryBytes()));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
+      found.push_back(std::move(batch));
     }
-    std::vector<DatumList> lists(outer.rows());
-    std::vector<int64_t> counts(outer.rows(), 0);
-    for (Batch& batch : found) {
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await Collect(batch, lists, counts));
+    JoinOptional(found);
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> RunToResults() {
+    std::vector<DatumList> lists(outer_.rows());
+    Batch batch;
+    while (plan_.mode != ApplyNode::Mode::kExists || matched_ < outer_.rows()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await inner_->Next(&batch));
+      if (!more) break;
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Collect(batch, lists));
     }
-    for (size_t i = 0; i < outer.rows(); ++i) {
-      Datum& result = outer.row(i)[plan_.result_slot];
+    inner_.reset();
+    for (size_t i = 0; i < outer_.rows(); ++i) {
+      Datum& result = outer_.row(i)[plan_.result_slot];
       result = plan_.mode == ApplyNode::Mode::kCollect ? Datum::List(std::move(lists[i]))
-                                                       : ResultOf(counts[i]);
+                                                       : ResultOf(counts_[i]);
       GRAPHDB_CO_RETURN_IF_ERROR(CheckValue(result, context_.eval()));
     }
-    if (plan_.list != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckLists(outer));
-    results_.push_back(std::move(outer));
+    if (plan_.list != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckLists(outer_));
+    results_.push_back(std::move(outer_));
     co_return absl::OkStatus();
   }
 
@@ -79,8 +103,7 @@ class Apply : public Operator {
     });
   }
 
-  Task<absl::Status> Collect(Batch& batch, std::vector<DatumList>& lists,
-                             std::vector<int64_t>& counts) {
+  Task<absl::Status> Collect(Batch& batch, std::vector<DatumList>& lists) {
     DatumList items(batch.rows());
     if (plan_.item != nullptr) {
       GRAPHDB_CO_RETURN_IF_ERROR(
@@ -90,26 +113,36 @@ class Apply : public Operator {
             return absl::OkStatus();
           }));
     }
+    size_t bytes = 0;
     for (size_t i = 0; i < batch.rows(); ++i) {
-      const auto row = static_cast<size_t>(batch.row(i)[plan_.row_slot].integer());
-      ++counts[row];
-      if (plan_.item != nullptr) lists[row].push_back(std::move(items[i]));
+      const size_t row = NoteMatch(batch.row(i));
+      if (plan_.item == nullptr) continue;
+      bytes += sizeof(Datum) + items[i].MemoryBytes();
+      lists[row].push_back(std::move(items[i]));
     }
+    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(bytes));
     co_return co_await context_.Work(batch.rows());
   }
 
-  // Per outer row its matches, or the row itself, in the order of outer rows.
-  void JoinOptional(const Batch& outer, const std::vector<Batch>& found) {
-    std::vector<std::vector<const Datum*>> matches(outer.rows());
+  // Returns the number of its outer row.
+  size_t NoteMatch(const Datum* inner_row) {
+    const auto row = static_cast<size_t>(inner_row[plan_.row_slot].integer());
+    if (counts_[row]++ == 0) ++matched_;
+    return row;
+  }
+
+  // The matches in the order of their outer rows. Once the inner plan has ended, a row without any
+  // match stands for itself.
+  void JoinOptional(const std::vector<Batch>& found) {
+    std::vector<std::vector<const Datum*>> matches(outer_.rows());
     for (const Batch& batch : found) {
       for (size_t i = 0; i < batch.rows(); ++i) {
-        matches[static_cast<size_t>(batch.row(i)[plan_.row_slot].integer())].push_back(
-            batch.row(i));
+        matches[NoteMatch(batch.row(i))].push_back(batch.row(i));
       }
     }
     const size_t most = context_.limits().batch_rows;
-    for (size_t i = 0; i < outer.rows(); ++i) {
-      if (matches[i].empty()) matches[i].push_back(outer.row(i));
+    for (size_t i = 0; i < outer_.rows(); ++i) {
+      if (inner_ == nullptr && counts_[i] == 0) matches[i].push_back(outer_.row(i));
       for (const Datum* row : matches[i]) {
         if (results_.empty() || results_.back().rows() >= most) {
           results_.emplace_back(plan_.width);
@@ -142,6 +175,10 @@ class Apply : public Operator {
   const ApplyNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge charge_;
+  Batch outer_;
+  std::unique_ptr<Operator> inner_;  // while it has further rows for outer_
+  std::vector<int64_t> counts_;      // of the inner rows of each outer row
+  size_t matched_ = 0;               // outer rows with at least one
   std::vector<Batch> results_;
   size_t at_ = 0;
 };

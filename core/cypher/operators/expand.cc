@@ -1,6 +1,6 @@
 // One hop of a pattern: relationships of the nodes of a whole batch, in one call.
 #include <algorithm>
-#include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -19,12 +19,14 @@ absl::Status CheckNodeOrNull(const Datum& value) {
 }
 
 bool UsedBefore(const Datum* row, const std::vector<int>& slots, RelationshipId id) {
+  const auto is = [id](const Datum& value) {
+    if (value.is_integer()) return static_cast<uint64_t>(value.integer()) == id.value();
+    return value.is_relationship() && value.relationship()->relationship.id == id;
+  };
   for (const int slot : slots) {
     const Datum& value = row[slot];
-    if (value.is_relationship() && value.relationship()->relationship.id == id) return true;
-    if (!value.is_list()) continue;
-    for (const Datum& item : value.list()) {
-      if (item.is_relationship() && item.relationship()->relationship.id == id) return true;
+    if (value.is_list() ? std::any_of(value.list().begin(), value.list().end(), is) : is(value)) {
+      return true;
     }
   }
   return false;
@@ -37,38 +39,6 @@ std::string DescribeHop(graph::Direction direction, const std::vector<std::strin
                       direction == graph::Direction::kOutgoing ? "->" : "-");
 }
 
-Task<absl::Status> Hop::Load(ExecutionContext& context, const std::vector<ElementId>& from,
-                             graph::Direction direction, const std::vector<std::string>& types,
-                             size_t enough) {
-  charge_.Clear();
-  lists_.clear();
-  index_.clear();
-  txn::ExpandSpec spec;
-  spec.direction = direction;
-  spec.types = types;
-  spec.enough = enough;
-  for (const ElementId id : from) {
-    if (index_.emplace(id, spec.from.size()).second) spec.from.push_back(id);
-  }
-  if (spec.from.empty()) co_return absl::OkStatus();
-  lists_.resize(spec.from.size());
-  size_t total = 0;
-  const txn::RelationshipSink take = [&](size_t i, graph::Relationship relationship) {
-    if (i >= lists_.size()) return absl::InternalError("Expand: a relationship of no node");
-    ++total;
-    RelationshipRef record = context.Adopt(std::move(relationship));
-    absl::Status charged = charge_.Add(context.BytesOf(record));
-    lists_[i].push_back(std::move(record));
-    return charged;
-  };
-  GRAPHDB_CO_RETURN_IF_ERROR(
-      (co_await context.transaction().Expand(std::move(spec), take)).status());
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await context.Work(total));
-  co_return absl::OkStatus();
-}
-
-const std::vector<RelationshipRef>& Hop::Of(ElementId id) const { return lists_[index_.at(id)]; }
-
 namespace {
 
 class Expand : public Operator {
@@ -78,83 +48,80 @@ class Expand : public Operator {
         plan_(plan),
         input_(plan.OpenChild(context)),
         held_(context),
-        hop_(context) {}
+        seen_charge_(context),
+        adjacency_(context, plan.direction, plan.types, plan.use) {}
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     out->Reset(plan_.width);
     while (out->rows() < context_.limits().batch_rows) {
-      if (row_ == rows_.rows()) {
-        // Rows that are ready go on before more are read.
-        if (!out->empty()) break;
-        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Load());
-        if (!more) co_return false;
+      if (const Edge* edge = walk_.has_value() ? walk_->Next() : nullptr) {
+        Emit(rows_.row(walked_rows_[walk_->index()]), *edge, out);
         continue;
       }
-      const Datum& from = rows_.row(row_)[plan_.from_slot];
-      if (from.is_null()) {
-        ++row_;
-        continue;
-      }
-      const ElementId from_id = from.node()->node.id;
-      const std::vector<RelationshipRef>& hop = hop_.Of(from_id);
-      while (at_ < hop.size() && out->rows() < context_.limits().batch_rows) {
-        Emit(from_id, hop[at_++], out);
-      }
-      if (at_ == hop.size()) {
-        at_ = 0;
-        ++row_;
-      }
+      // Rows that are ready go on before more are read.
+      if (!out->empty() && !walk_->paused()) break;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Advance());
+      if (!more) co_return false;
     }
+    if (plan_.distinct_ends) GRAPHDB_CO_RETURN_IF_ERROR(seen_charge_.Add(out->rows() * kSeenBytes));
     co_return true;
   }
 
   // Where every relationship is a row.
   void TakeAtMost(uint64_t rows) override {
-    if (!plan_.into && plan_.unlike.empty()) enough_ = rows;
+    if (!plan_.into && plan_.unlike.empty()) adjacency_.ReadAtMost(rows);
   }
 
  private:
-  txn::AsyncOr<bool> Load() {
-    row_ = 0;
-    at_ = 0;
+  static constexpr size_t kSeenBytes = 32;
+
+  txn::AsyncOr<bool> Advance() {
+    if (walk_.has_value()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool filled, co_await walk_->Fill());
+      if (filled) co_return true;
+    }
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
-    if (!more) {
-      rows_.Reset(plan_.width);
-      co_return false;
-    }
-    std::vector<ElementId> from;
-    for (size_t i = 0; i < rows_.rows(); ++i) {
-      const Datum& value = rows_.row(i)[plan_.from_slot];
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckNodeOrNull(value));
-      if (value.is_node()) from.push_back(value.node()->node.id);
-    }
-    GRAPHDB_CO_RETURN_IF_ERROR(
-        co_await hop_.Load(context_, from, plan_.direction, plan_.types, enough_));
+    if (!more) co_return false;
+    GRAPHDB_CO_RETURN_IF_ERROR(StartWalk());
     co_return true;
   }
 
-  void Emit(ElementId from, const RelationshipRef& record, Batch* out) {
-    const graph::Relationship& relationship = record->relationship;
-    const Datum* row = rows_.row(row_);
-    const ElementId to = relationship.start == from ? relationship.end : relationship.start;
-    if (plan_.into) {
-      const Datum& bound = row[plan_.to_slot];
-      if (!bound.is_node() || bound.node()->node.id != to) return;
+  absl::Status StartWalk() {
+    std::vector<ElementId> from;
+    std::vector<ElementId> to;
+    walked_rows_.clear();
+    for (size_t i = 0; i < rows_.rows(); ++i) {
+      const Datum* row = rows_.row(i);
+      GRAPHDB_RETURN_IF_ERROR(CheckNodeOrNull(row[plan_.from_slot]));
+      if (row[plan_.from_slot].is_null() || (plan_.into && !row[plan_.to_slot].is_node())) continue;
+      walked_rows_.push_back(i);
+      from.push_back(row[plan_.from_slot].node()->node.id);
+      if (plan_.into) to.push_back(row[plan_.to_slot].node()->node.id);
     }
-    if (UsedBefore(row, plan_.unlike, relationship.id)) return;
+    walk_.emplace(adjacency_, std::move(from));
+    if (plan_.into) walk_->EndAt(std::move(to));
+    return absl::OkStatus();
+  }
+
+  void Emit(const Datum* row, const Edge& edge, Batch* out) {
+    if (UsedBefore(row, plan_.unlike, edge.id)) return;
+    if (plan_.distinct_ends && !seen_.Insert(edge.other, true)) return;
     Datum* made = out->Add(row);
-    made[plan_.relationship_slot] = Datum::Relationship(record);
-    if (!plan_.into) made[plan_.to_slot] = Datum::Node(context_.NodeById(to));
+    made[plan_.relationship_slot] = ValueOf(edge, plan_.use);
+    if (!plan_.into && plan_.binds_end) {
+      made[plan_.to_slot] = Datum::Node(context_.NodeById(edge.other));
+    }
   }
 
   const ExpandNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge held_;  // of rows_
+  MemoryCharge seen_charge_;
   Batch rows_;
-  Hop hop_;
-  size_t enough_ = SIZE_MAX;
-  size_t row_ = 0;
-  size_t at_ = 0;
+  std::vector<size_t> walked_rows_;
+  Adjacency adjacency_;
+  std::optional<EdgeWalk> walk_;
+  LookupMap<ElementId, bool> seen_;
 };
 
 // Which way round the ends may be.
@@ -222,7 +189,8 @@ std::unique_ptr<Operator> ExpandNode::Open(ExecutionContext& context) const {
   return std::make_unique<Expand>(context, *this);
 }
 std::string ExpandNode::Describe() const {
-  return absl::StrCat(into ? "ExpandInto " : "Expand ", DescribeHop(direction, types));
+  return absl::StrCat(into ? "ExpandInto " : "Expand ", DescribeHop(direction, types),
+                      distinct_ends ? " distinct ends" : "");
 }
 
 std::unique_ptr<Operator> EndpointsNode::Open(ExecutionContext& context) const {

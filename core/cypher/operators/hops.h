@@ -1,36 +1,122 @@
-// What Expand and VarExpand share: the relationships of many nodes, read at once.
+// What the operators that follow relationships share: Adjacency reads and caches the relationships
+// of many nodes at once, and EdgeWalk visits them.
 //
-// Deterministic thread only.
+//   EdgeWalk walk(adjacency, nodes);
+//   do {
+//     while (const Edge* edge = walk.Next()) Visit(nodes[walk.index()], *edge);
+//   } while (*co_await walk.Fill());
+//
+// Invariants:
+//   1. An Adjacency holds about twice ExecutionContext::buffer_bytes. A longer list is read page
+//      by page and is not kept.
+//   2. The graph does not change while an Adjacency is in use, because writing clauses are eager.
+//
+// One thread at a time.
 #pragma once
 
-#include <map>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/lookup_map.h"
 #include "core/cypher/execution.h"
+#include "core/cypher/operators/nodes.h"
 #include "core/env/task.h"
 
 namespace graphdb::cypher {
 
-class Hop {
+// A relationship as seen from one of its nodes.
+struct Edge {
+  RelationshipId id;
+  ElementId other;
+  RelationshipRef record;  // null below Use::kShape
+};
+using EdgeList = std::shared_ptr<std::vector<Edge>>;
+
+class Adjacency {
  public:
-  explicit Hop(ExecutionContext& context) : charge_(context) {}
-  // One Expand for all of `from`, each node asked once. What it gives is charged
-  // as it comes: a list that is too long is never there as a whole. No more are read
-  // once there are `enough`.
-  Task<absl::Status> Load(ExecutionContext& context, const std::vector<ElementId>& from,
-                          graph::Direction direction, const std::vector<std::string>& types,
-                          size_t enough = SIZE_MAX);
-  // Of a node that was in `from`.
-  const std::vector<RelationshipRef>& Of(ElementId id) const;
+  Adjacency(ExecutionContext& context, graph::Direction direction,
+            const std::vector<std::string>& types, Use use);
+
+  // A read ends after so many relationships, and leaves the lists incomplete.
+  void ReadAtMost(uint64_t relationships);
 
  private:
-  MemoryCharge charge_;
-  std::map<ElementId, size_t> index_;
-  std::vector<std::vector<RelationshipRef>> lists_;
+  friend class EdgeWalk;
+  using Cursor = std::shared_ptr<txn::ExpandCursor>;
+  struct Block;
+
+  // Caches the lists of from[first] and of the following nodes that fit. If the first list is too
+  // long, it returns only its beginning and sets `rest`.
+  txn::AsyncOr<EdgeList> Load(const std::vector<ElementId>& from, size_t first, Cursor* rest);
+  // The next page of a long list. It resets `rest` after the last one.
+  txn::AsyncOr<EdgeList> ReadOn(ElementId id, Cursor* rest);
+  std::vector<ElementId> Missing(const std::vector<ElementId>& from, size_t first) const;
+  // One call. False if the lists of several nodes do not fit into the buffer.
+  txn::AsyncOr<bool> Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block);
+
+  ExecutionContext& context_;
+  const graph::Direction direction_;
+  const std::vector<std::string>& types_;
+  const Use use_;
+  size_t enough_ = SIZE_MAX;
+  size_t window_;        // nodes in one read
+  bool sorted_ = false;  // the lists are kept in the order of Edge::other
+  LookupMap<ElementId, EdgeList> cache_;
+  size_t cached_bytes_ = 0;
+  LookupMap<ElementId, bool> streamed_;
 };
 
+class EdgeWalk {
+ public:
+  // Visiting one relationship counts as `weight` rows of work.
+  EdgeWalk(Adjacency& adjacency, std::vector<ElementId> from, size_t weight = 1)
+      : adjacency_(adjacency), from_(std::move(from)), weight_(weight) {}
+
+  // Visits only the relationships of from[i] that lead to to[i]. Either every walk of an Adjacency
+  // calls this before it begins, or none does.
+  void EndAt(std::vector<ElementId> to);
+
+  // Valid until the next call. Null: Fill is due.
+  const Edge* Next() {
+    if (paused() || (edge_ == end_ && !NextList())) return nullptr;
+    work_ += weight_;
+    return edge_++;
+  }
+  size_t index() const { return next_ - 1; }  // in `from`, of the last edge
+  // Next has stopped only so that the statement can yield.
+  bool paused() const { return work_ >= kWorkPerPause; }
+  // Yields if that is due, and reads what is missing. False at the end of the walk.
+  txn::AsyncOr<bool> Fill();
+
+ private:
+  static constexpr size_t kWorkPerPause = 1024;
+
+  bool NextList();
+  void Enter(EdgeList list);
+
+  Adjacency& adjacency_;
+  const std::vector<ElementId> from_;
+  std::vector<ElementId> to_;
+  const size_t weight_;
+  size_t next_ = 0;
+  size_t work_ = 0;
+  EdgeList list_;
+  const Edge* edge_ = nullptr;
+  const Edge* end_ = nullptr;
+  Adjacency::Cursor rest_;
+};
+
+// What a slot holds of a relationship.
+inline Datum ValueOf(const Edge& edge, Use use) {
+  if (use == Use::kNone) return Datum();
+  if (use == Use::kIdentity) return Datum::Integer(static_cast<int64_t>(edge.id.value()));
+  return Datum::Relationship(edge.record);
+}
+
+graph::Direction Opposite(graph::Direction direction);
 // TypeError unless it is a node or null.
 absl::Status CheckNodeOrNull(const Datum& value);
 // Is the relationship in one of these slots, alone or in a list?

@@ -30,11 +30,58 @@ struct ArgumentNode : PlanNode {
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
-// For each input row, every node (with `label`, unless it is empty) in `slot`.
-struct NodeScanNode : PlanNode {
+// For each input row, the nodes (with `label`, unless it is empty) in `slot`. With `properties`,
+// only nodes that have all of them and may satisfy the conditions. A filter behind it tests the
+// conditions again, except for the list.
+struct NodeSearchNode : PlanNode {
+  struct Bound {
+    const Expr* value = nullptr;
+    bool inclusive = false;
+  };
   int slot = 0;
   std::string label;
+  std::vector<std::string> properties;
+  std::vector<const Expr*> equal;  // the values of the first properties
+  std::optional<size_t> list_at;   // this one of `equal` is a list of values, as for IN
+  Bound lower;                     // of the next property
+  Bound upper;
+  const Expr* prefix = nullptr;
+  bool correlated = false;    // the values depend on the row
+  bool indexed = false;       // the catalog has an index on the label and the properties
+  bool ordered = false;       // ascending by the properties; the input is a single row
+  bool then_missing = false;  // the nodes without the property follow, as null does in ORDER BY
   GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// One row with the counts that the shards maintain, or the rows of `fallback` if they have none.
+struct CountNode : PlanNode {
+  std::vector<txn::CountSpec> specs;  // their counts are added up
+  std::vector<int> slots;
+  PlanPtr fallback;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// The rows of `local`, a search and operators on its nodes, computed by the shards page by page.
+// Where they cannot compute them, `local` runs here.
+struct FragmentNode : PlanNode {
+  PlanPtr local;
+  const NodeSearchNode* search = nullptr;  // in `local`
+  std::string program;                     // core/cypher/fragment_format.h
+  std::vector<const Expr*> values;         // of its parameters $0, $1 and so on
+  std::vector<int> slots;                  // of its columns
+  // If there is a limit, a page needs to give only its first skip + limit rows.
+  const Expr* skip = nullptr;
+  const Expr* limit = nullptr;
+  bool sorts = false;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// How much of a relationship, a list of relationships or a path the later operators read.
+enum class Use : uint8_t {
+  kNone,      // the slot stays null
+  kIdentity,  // only to exclude it from other hops: the slot holds ids as integers
+  kShape,     // everything but the properties of relationships
+  kFull,
 };
 
 // For each input row, the nodes whose id is equal to the value of `ids`, or to
@@ -57,6 +104,9 @@ struct ExpandNode : PlanNode {
   std::vector<std::string> types;
   bool into = false;
   std::vector<int> unlike;  // relationships of the same MATCH, or lists of them
+  Use use = Use::kFull;
+  bool binds_end = true;
+  bool distinct_ends = false;  // only the set of end nodes matters
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -74,6 +124,26 @@ struct VarExpandNode : PlanNode {
   bool same_list = false;  // `relationships_slot` is bound: the trail has to be that list
   std::vector<int> unlike;
   const Expr* properties = nullptr;  // a map that each relationship has to match
+  Use use = Use::kFull;
+  bool binds_end = true;
+  bool both_ends = false;   // with `into`: prunes by the distances from the far end
+  bool reach_only = false;  // each end node once per row is enough
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// The shortest paths between two bound nodes. If there is a second child, it filters the
+// candidates, and the result is the shortest of those that pass.
+struct ShortestPathNode : VarExpandNode {
+  // all() or none() over the nodes or relationships of the path, tested during the search.
+  struct StepTest {
+    const Expr* quantifier = nullptr;
+    bool of_nodes = false;
+  };
+  bool all = false;
+  bool exhaustive = false;  // tries the trails of each length in turn, without a search first
+  int path_slot = kNoSlot;
+  int argument = 0;
+  std::vector<StepTest> tests;
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -95,6 +165,7 @@ struct PathBuildNode : PlanNode {
   int slot = 0;
   std::vector<int> nodes;
   std::vector<int> relationships;
+  bool unused = false;
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -116,6 +187,8 @@ struct ProjectNode : PlanNode {
 struct AggregateNode : PlanNode {
   std::vector<const Expr*> keys;
   std::vector<const Expr*> calls;  // Expr::slot is where the result goes
+  bool merges = false;             // the arguments are partial results (NewMerger)
+  std::vector<ExprPtr> owned;
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -185,6 +258,7 @@ struct DeleteNode : PlanNode {
 struct MergeNode : PlanNode {
   int argument = 0;
   const MergeClause* merge = nullptr;
+  bool batched = false;  // the pattern is one node with properties: a batch is searched at once
   GRAPHDB_PLAN_NODE_METHODS;
 };
 

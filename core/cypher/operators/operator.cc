@@ -5,6 +5,34 @@
 #include "core/cypher/co_status.h"
 
 namespace graphdb::cypher {
+namespace {
+
+class Measured : public Operator {
+ public:
+  Measured(ExecutionContext& context, std::unique_ptr<Operator> inner, size_t number)
+      : Operator(context), inner_(std::move(inner)), number_(number) {}
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    const size_t caller = context_.SwitchTo(number_);
+    const absl::StatusOr<bool> more = co_await inner_->Next(out);
+    context_.SwitchTo(caller);
+    if (more.ok() && *more) context_.profile[number_].rows += out->rows();
+    co_return more;
+  }
+  void TakeAtMost(uint64_t rows) override { inner_->TakeAtMost(rows); }
+  void Expect(uint64_t rows) override { inner_->Expect(rows); }
+
+ private:
+  const std::unique_ptr<Operator> inner_;
+  const size_t number_;
+};
+
+}  // namespace
+
+std::unique_ptr<Operator> PlanNode::OpenMeasured(ExecutionContext& context) const {
+  if (context.profile.empty() || number < 0) return Open(context);
+  return std::make_unique<Measured>(context, Open(context), static_cast<size_t>(number));
+}
 
 Task<absl::Status> Drain(ExecutionContext& context, Operator& from, MemoryCharge& charge,
                          std::vector<Batch>& to) {

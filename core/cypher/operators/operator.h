@@ -31,6 +31,8 @@ class Operator {
   // Said before the first Next: rows behind the first `rows` are not wanted, and
   // may be wrong or missing.
   virtual void TakeAtMost(uint64_t rows) {}
+  // Said before the first Next: so many rows may be enough. It changes no result.
+  virtual void Expect(uint64_t rows) {}
 
  protected:
   ExecutionContext& context_;
@@ -44,9 +46,13 @@ class PlanNode {
 
   size_t width = 0;                                 // of the rows it gives
   std::vector<std::unique_ptr<PlanNode>> children;  // the first gives the input rows
+  double estimate = -1;                             // of its rows; negative without statistics
+  int number = -1;                                  // its line in Plan::Describe, if it has one
 
+  // Open, with the measurements of PROFILE if the statement asks for them.
+  std::unique_ptr<Operator> OpenMeasured(ExecutionContext& context) const;
   std::unique_ptr<Operator> OpenChild(ExecutionContext& context, size_t i = 0) const {
-    return children[i]->Open(context);
+    return children[i]->OpenMeasured(context);
   }
 };
 

@@ -29,6 +29,9 @@ class Filter : public Operator {
     }
   }
 
+  void TakeAtMost(uint64_t rows) override { input_->Expect(rows); }
+  void Expect(uint64_t rows) override { input_->Expect(rows); }
+
  private:
   absl::Status Test(Datum* row, size_t i) {
     for (const Expr* predicate : plan_.predicates) {
@@ -75,6 +78,7 @@ class Project : public Operator {
   }
 
   void TakeAtMost(uint64_t rows) override { input_->TakeAtMost(rows); }
+  void Expect(uint64_t rows) override { input_->Expect(rows); }
 
  private:
   const ProjectNode& plan_;
@@ -228,7 +232,7 @@ class PathBuild : public Operator {
   txn::AsyncOr<bool> Next(Batch* out) override {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(out));
     if (!more) co_return false;
-    for (size_t i = 0; i < out->rows(); ++i) {
+    for (size_t i = 0; i < out->rows() && !plan_.unused; ++i) {
       Datum* row = out->row(i);
       row[plan_.slot] = Build(row);
     }

@@ -1,4 +1,4 @@
-// Where rows come from: the single row, arguments, scans, nodes by id.
+// Where rows come from: the single row, arguments, nodes by id.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -39,113 +39,6 @@ class Argument : public Operator {
  private:
   const int id_;
   bool done_ = false;
-};
-
-// The scan is read once; where the input has many rows it is kept and joined
-// with each of them.
-class NodeScan : public Operator {
- public:
-  NodeScan(ExecutionContext& context, const NodeScanNode& plan)
-      : Operator(context),
-        plan_(plan),
-        input_(plan.OpenChild(context)),
-        held_(context),
-        charge_(context) {}
-
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    out->Reset(plan_.width);
-    const size_t most = context_.limits().batch_rows;
-    while (out->rows() < most) {
-      if (at_ == nodes_.size() && !NextRow()) {
-        // Rows that are ready go on before more are read.
-        if (!out->empty()) break;
-        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Advance());
-        if (!more) co_return false;
-      }
-      for (; at_ < nodes_.size() && out->rows() < most; ++at_) {
-        if (nodes_[at_]->deleted) continue;
-        out->Add(rows_.row(row_))[plan_.slot] = Datum::Node(nodes_[at_]);
-      }
-    }
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(out->rows()));
-    co_return true;
-  }
-
- private:
-  // To the next row of the batch at hand, all nodes again.
-  bool NextRow() {
-    if (paged_ || nodes_.empty() || row_ + 1 >= rows_.rows()) return false;
-    ++row_;
-    at_ = 0;
-    return true;
-  }
-
-  // To the next batch of the input, or the next page of the scan.
-  txn::AsyncOr<bool> Advance() {
-    if (rows_.empty() && !input_done_) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool first, co_await NextHeld(*input_, held_, &rows_));
-      if (!first) co_return false;
-      Batch next;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&next));
-      if (more) ahead_.push_back(std::move(next));
-      input_done_ = !more;
-      paged_ = input_done_ && rows_.rows() == 1;
-      if (!paged_) GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadAll());
-      if (!paged_) co_return !nodes_.empty();
-    }
-    if (paged_) {
-      if (scan_done_) co_return false;
-      nodes_.clear();
-      at_ = 0;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
-      co_return true;
-    }
-    at_ = 0;
-    row_ = 0;
-    if (!ahead_.empty()) {
-      rows_ = std::move(ahead_.back());
-      ahead_.pop_back();
-      co_return true;
-    }
-    if (input_done_) co_return false;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
-    input_done_ = !more;
-    co_return more;
-  }
-
-  Task<absl::Status> ReadAll() {
-    while (!scan_done_) GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
-    co_return absl::OkStatus();
-  }
-
-  Task<absl::Status> ReadPage() {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::NodePage page,
-                                co_await context_.transaction().ScanNodes(plan_.label, cursor_));
-    for (graph::Node& node : page.nodes) {
-      nodes_.push_back(context_.Adopt(std::move(node)));
-      if (!paged_) {
-        GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(Datum::Node(nodes_.back()).MemoryBytes()));
-      }
-    }
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(page.nodes.size()));
-    scan_done_ = !page.next.has_value();
-    cursor_ = std::move(page.next);
-    co_return absl::OkStatus();
-  }
-
-  const NodeScanNode& plan_;
-  const std::unique_ptr<Operator> input_;
-  MemoryCharge held_;    // of rows_
-  MemoryCharge charge_;  // of nodes_
-  Batch rows_;
-  std::vector<Batch> ahead_;  // at most one batch, read to see whether there is more
-  size_t row_ = 0;
-  std::vector<NodeRef> nodes_;
-  size_t at_ = 0;
-  std::optional<std::string> cursor_;
-  bool paged_ = false;
-  bool scan_done_ = false;
-  bool input_done_ = false;
 };
 
 class NodeById : public Operator {
@@ -261,13 +154,6 @@ std::unique_ptr<Operator> ArgumentNode::Open(ExecutionContext& context) const {
   return std::make_unique<Argument>(context, id);
 }
 std::string ArgumentNode::Describe() const { return "Argument"; }
-
-std::unique_ptr<Operator> NodeScanNode::Open(ExecutionContext& context) const {
-  return std::make_unique<NodeScan>(context, *this);
-}
-std::string NodeScanNode::Describe() const {
-  return label.empty() ? "AllNodesScan" : absl::StrCat("LabelScan :", label);
-}
 
 std::unique_ptr<Operator> NodeByIdNode::Open(ExecutionContext& context) const {
   return std::make_unique<NodeById>(context, *this);

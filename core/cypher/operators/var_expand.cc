@@ -1,176 +1,239 @@
-// Patterns of variable length: all trails of a batch of rows, one call per step.
+// Patterns of variable length: a row for every trail, or for every node that can be reached.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/cypher/co_status.h"
 #include "core/cypher/compare.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/operators/hops.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/operators/trails.h"
 
 namespace graphdb::cypher {
 namespace {
 
-// The last step of a trail; the earlier ones are reached through `before`.
-struct Step {
-  std::shared_ptr<Step> before;
-  RelationshipRef relationship;
-
-  Step(std::shared_ptr<Step> b, RelationshipRef r)
-      : before(std::move(b)), relationship(std::move(r)) {}
-  // Trails are as long as the graph is wide: no recursion.
-  ~Step() {
-    std::shared_ptr<Step> next = std::move(before);
-    while (next != nullptr && next.use_count() == 1) {
-      std::shared_ptr<Step> after = std::move(next->before);
-      next = std::move(after);
-    }
-  }
-};
-using StepRef = std::shared_ptr<Step>;
-
-struct Trail {
-  size_t row = 0;
-  ElementId end;
-  StepRef last;
-};
-
-class VarExpand : public Operator {
+// What both operators share: the input rows and the output of one.
+class VarHop : public Operator {
  public:
-  VarExpand(ExecutionContext& context, const VarExpandNode& plan)
+  VarHop(ExecutionContext& context, const VarExpandNode& plan)
       : Operator(context),
         plan_(plan),
         input_(plan.OpenChild(context)),
         held_(context),
-        charge_(context),
-        hop_(context) {}
+        ways_(context, plan, Use::kNone) {}
 
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    out->Reset(plan_.width);
-    while (true) {
-      const size_t most = context_.limits().batch_rows;
-      while (ready_at_ < ready_.size() && out->rows() < most) Emit(ready_[ready_at_++], out);
-      if (!out->empty()) co_return true;
-      ready_.clear();
-      ready_at_ = 0;
-      if (frontier_.empty()) {
-        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Load());
-        if (!more) co_return false;
-      } else {
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await Walk());
-      }
-    }
-  }
-
- private:
-  txn::AsyncOr<bool> Load() {
-    charge_.Clear();
+ protected:
+  txn::AsyncOr<bool> LoadStarts() {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
     if (!more) co_return false;
-    depth_ = 0;
-    wanted_.assign(rows_.rows(), Datum());
-    if (plan_.properties != nullptr) {
-      GRAPHDB_CO_RETURN_IF_ERROR(
-          co_await ForEachRow(context_, rows_.rows(), [&](size_t i) -> absl::Status {
-            GRAPHDB_ASSIGN_OR_RETURN(wanted_[i],
-                                     Evaluate(*plan_.properties, rows_.row(i), context_.eval()));
-            return absl::OkStatus();
-          }));
-    }
-    for (size_t i = 0; i < rows_.rows(); ++i) {
-      const Datum& from = rows_.row(i)[plan_.from_slot];
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckNodeOrNull(from));
-      if (from.is_null()) continue;
-      frontier_.push_back({i, from.node()->node.id, nullptr});
-      if (plan_.min == 0) ready_.push_back(frontier_.back());
-    }
-    if (plan_.max.has_value() && *plan_.max == 0) frontier_.clear();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(starts_, co_await StartsOf(context_, plan_, rows_));
     co_return true;
   }
 
-  // All trails of the frontier, one relationship further.
-  Task<absl::Status> Walk() {
-    std::vector<ElementId> from;
-    for (const Trail& trail : frontier_) from.push_back(trail.end);
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await hop_.Load(context_, from, plan_.direction, plan_.types));
-    ++depth_;
-    std::vector<Trail> next;
-    for (const Trail& trail : frontier_) {
-      // Each relationship is compared with every step of the trail.
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(hop_.Of(trail.end).size() * depth_));
-      for (const RelationshipRef& record : hop_.Of(trail.end)) {
-        if (!Fits(trail, record)) continue;
-        GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(sizeof(Trail) + sizeof(Step) + 32));
-        const graph::Relationship& relationship = record->relationship;
-        const ElementId end =
-            relationship.start == trail.end ? relationship.end : relationship.start;
-        next.push_back({trail.row, end, std::make_shared<Step>(trail.last, record)});
-        if (depth_ >= plan_.min) ready_.push_back(next.back());
-      }
-    }
-    if (plan_.max.has_value() && depth_ >= *plan_.max) next.clear();
-    frontier_ = std::move(next);
-    co_return absl::OkStatus();
-  }
-
-  bool Fits(const Trail& trail, const RelationshipRef& record) const {
-    const RelationshipId id = record->relationship.id;
-    for (const Step* step = trail.last.get(); step != nullptr; step = step->before.get()) {
-      if (step->relationship->relationship.id == id) return false;
-    }
-    if (UsedBefore(rows_.row(trail.row), plan_.unlike, id)) return false;
-    if (plan_.properties == nullptr) return true;
-    for (const auto& [key, value] : wanted_[trail.row].map()) {
-      const auto it = record->relationship.properties.find(key);
-      if (it == record->relationship.properties.end()) return false;
-      if (Equals(FromGraphValue(it->second), value) != Ternary::kTrue) return false;
-    }
-    return true;
-  }
-
-  void Emit(const Trail& trail, Batch* out) {
-    const Datum* row = rows_.row(trail.row);
-    if (plan_.into) {
-      const Datum& bound = row[plan_.to_slot];
-      if (!bound.is_node() || bound.node()->node.id != trail.end) return;
-    }
-    DatumList relationships;
-    for (const Step* step = trail.last.get(); step != nullptr; step = step->before.get()) {
-      relationships.push_back(Datum::Relationship(step->relationship));
-    }
-    if (!plan_.reversed) std::reverse(relationships.begin(), relationships.end());
-    Datum list = Datum::List(std::move(relationships));
-    if (plan_.same_list && Equals(row[plan_.relationships_slot], list) != Ternary::kTrue) return;
-    Datum* made = out->Add(row);
-    made[plan_.relationships_slot] = std::move(list);
-    if (plan_.into) return;
+  Datum* AddRow(const TrailStart& start, ElementId end, Batch* out) {
+    Datum* made = out->Add(start.row);
+    if (plan_.into || !plan_.binds_end) return made;
     made[plan_.to_slot] =
-        trail.last == nullptr ? row[plan_.from_slot] : Datum::Node(context_.NodeById(trail.end));
+        end == start.from ? start.row[plan_.from_slot] : Datum::Node(context_.NodeById(end));
+    return made;
   }
+
+  uint64_t length_max() const { return plan_.max.value_or(UINT64_MAX); }
 
   const VarExpandNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge held_;  // of rows_
-  MemoryCharge charge_;
   Batch rows_;
-  std::vector<Datum> wanted_;  // per row, the properties each relationship needs
-  Hop hop_;
-  uint64_t depth_ = 0;
-  std::vector<Trail> frontier_;
-  std::vector<Trail> ready_;
-  size_t ready_at_ = 0;
+  std::vector<TrailStart> starts_;
+  TwoWays ways_;
+};
+
+class VarExpand : public VarHop {
+ public:
+  using VarHop::VarHop;
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    out->Reset(plan_.width);
+    while (out->empty()) {
+      if (!search_.has_value()) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await LoadStarts());
+        if (!more) co_return false;
+        search_.emplace(context_, plan_, ways_, starts_, length_max());
+      }
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool found, co_await search_->Advance());
+      if (!found) {
+        search_.reset();
+      } else if (search_->length() >= plan_.min) {
+        for (size_t i = 0; i < search_->size(); ++i) Emit(i, out);
+      }
+    }
+    const size_t row_work = plan_.use == Use::kNone ? 1 : 1 + search_->length();
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(out->rows() * row_work));
+    co_return true;
+  }
+
+ private:
+  void Emit(size_t trail, Batch* out) {
+    const TrailStart& start = search_->start(trail);
+    if (plan_.into && search_->end(trail) != start.to) return;
+    Datum list;
+    if (plan_.use != Use::kNone) {
+      DatumList relationships;
+      relationships.reserve(search_->length());
+      for (const Edge* edge : search_->edges(trail)) {
+        relationships.push_back(ValueOf(*edge, plan_.use));
+      }
+      if (plan_.reversed) std::reverse(relationships.begin(), relationships.end());
+      list = Datum::List(std::move(relationships));
+    }
+    if (plan_.same_list && Equals(start.row[plan_.relationships_slot], list) != Ternary::kTrue) {
+      return;
+    }
+    AddRow(start, search_->end(trail), out)[plan_.relationships_slot] = std::move(list);
+  }
+
+  std::optional<TrailSearch> search_;
+};
+
+// Breadth first with a visited set, for a group of rows at once. A group that outgrows the buffer
+// begins again in smaller groups; the rows that this repeats do not matter to the plan.
+class Reach : public VarHop {
+ public:
+  Reach(ExecutionContext& context, const VarExpandNode& plan)
+      : VarHop(context, plan), charge_(context), group_max_(context.limits().batch_rows) {}
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    out->Reset(plan_.width);
+    while (out->rows() < context_.limits().batch_rows) {
+      if (const Edge* edge = walk_.has_value() ? walk_->Next() : nullptr) {
+        Follow(frontier_[walk_->index()], *edge, out);
+        continue;
+      }
+      if (!out->empty()) break;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Advance(out));
+      if (!more) co_return false;
+    }
+    co_return true;
+  }
+
+ private:
+  static constexpr size_t kVisitBytes = 96;
+  static constexpr size_t kGroupDivisor = 8;
+
+  struct Visit {
+    size_t start = 0;
+    ElementId node;
+    uint64_t depth = 0;
+    RelationshipId first;  // of the path that reached it
+    RelationshipId last;
+  };
+  using StartAndNode = std::pair<size_t, ElementId>;
+
+  txn::AsyncOr<bool> Advance(Batch* out) {
+    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(visited_.size() * kVisitBytes - charge_.bytes()));
+    if (charge_.bytes() > context_.buffer_bytes() && group_end_ - group_begin_ > 1) {
+      group_max_ = std::max<size_t>(1, (group_end_ - group_begin_) / kGroupDivisor);
+      group_end_ = group_begin_;
+      walk_.reset();
+      next_.clear();
+    }
+    if (walk_.has_value()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool filled, co_await walk_->Fill());
+      if (filled) co_return true;
+    }
+    if (next_.empty()) {
+      if (group_end_ == starts_.size()) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await LoadStarts());
+        if (!more) co_return false;
+        group_end_ = 0;
+      }
+      StartGroup(out);
+    }
+    StartLevel();
+    co_return true;
+  }
+
+  void StartGroup(Batch* out) {
+    if (charge_.bytes() < context_.buffer_bytes() / 4) {
+      group_max_ = std::min<size_t>(2 * group_max_, context_.limits().batch_rows);
+    }
+    visited_.Clear();
+    charge_.Clear();
+    group_begin_ = group_end_;
+    group_end_ = std::min(starts_.size(), group_begin_ + group_max_);
+    returned_.assign(starts_.size(), false);
+    arrived_.assign(starts_.size(), false);
+    for (size_t i = group_begin_; i < group_end_; ++i) {
+      next_.push_back({i, starts_[i].from, 0, RelationshipId(), RelationshipId()});
+      visited_.Insert(StartAndNode(i, starts_[i].from), next_.back());
+      if (plan_.min == 0) EmitStart(i, out);
+    }
+  }
+
+  void StartLevel() {
+    frontier_ = std::exchange(next_, {});
+    std::erase_if(frontier_, [this](const Visit& visit) {
+      return visit.depth >= length_max() || arrived_[visit.start];
+    });
+    std::vector<ElementId> nodes;
+    nodes.reserve(frontier_.size());
+    for (const Visit& visit : frontier_) nodes.push_back(visit.node);
+    walk_.emplace(ways_.forward, std::move(nodes));
+  }
+
+  void Follow(const Visit& from, const Edge& edge, Batch* out) {
+    const TrailStart& start = starts_[from.start];
+    if ((from.depth > 0 && edge.id == from.last) || !Admits(plan_, start, edge)) return;
+    const Visit to{from.start, edge.other, from.depth + 1, from.depth == 0 ? edge.id : from.first,
+                   edge.id};
+    const Visit* known = visited_.Find(StartAndNode(to.start, to.node));
+    if (known == nullptr) {
+      visited_.Insert(StartAndNode(to.start, to.node), to);
+      next_.push_back(to);
+      return Emit(to.start, to.node, out);
+    }
+    // Without a direction, two paths that began differently and meet are a cycle, too.
+    const bool meet = plan_.direction == graph::Direction::kBoth && known->first != to.first &&
+                      known->depth + to.depth <= length_max();
+    if (to.node == start.from || meet) EmitStart(to.start, out);
+  }
+
+  void EmitStart(size_t start, Batch* out) {
+    if (returned_[start]) return;
+    returned_[start] = true;
+    Emit(start, starts_[start].from, out);
+  }
+
+  void Emit(size_t start, ElementId end, Batch* out) {
+    if (plan_.into && end != starts_[start].to) return;
+    arrived_[start] = plan_.into;
+    AddRow(starts_[start], end, out);
+  }
+
+  MemoryCharge charge_;
+  size_t group_max_;
+  size_t group_begin_ = 0;  // in starts_
+  size_t group_end_ = 0;
+  LookupMap<StartAndNode, Visit> visited_;
+  std::vector<Visit> frontier_;
+  std::vector<Visit> next_;
+  std::vector<bool> returned_;  // by start: its own node has been given as an end
+  std::vector<bool> arrived_;   // by start: its bound end has been found
+  std::optional<EdgeWalk> walk_;
 };
 
 }  // namespace
 
 std::unique_ptr<Operator> VarExpandNode::Open(ExecutionContext& context) const {
+  if (reach_only) return std::make_unique<Reach>(context, *this);
   return std::make_unique<VarExpand>(context, *this);
 }
 std::string VarExpandNode::Describe() const {
-  return absl::StrCat(into ? "VarExpandInto " : "VarExpand ", DescribeHop(direction, types), " ",
-                      min, "..", max.has_value() ? absl::StrCat(*max) : "");
+  return absl::StrCat(reach_only ? "Reach" : "VarExpand", into ? "Into " : " ",
+                      DescribeHop(direction, types), " ", min, "..",
+                      max.has_value() ? absl::StrCat(*max) : "",
+                      both_ends && !reach_only ? " from both ends" : "");
 }
 
 }  // namespace graphdb::cypher

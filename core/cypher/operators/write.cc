@@ -1,11 +1,14 @@
 // CREATE, SET, REMOVE, DELETE and MERGE.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/cypher/co_status.h"
+#include "core/cypher/compare.h"
 #include "core/cypher/error.h"
+#include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/writer.h"
 #include "core/txn/delete_in_parts.h"
@@ -174,16 +177,78 @@ class Delete : public EagerOperator {
   std::map<RelationshipId, RelationshipRef> relationships_;
 };
 
+// The nodes that the rows of one batch of a MERGE match, by the values that they ask for. They are
+// searched for at once, and what the MERGE itself writes is noted afterwards.
+class MergeMatches {
+ public:
+  explicit MergeMatches(const NodePattern& pattern) : pattern_(pattern) {}
+
+  void Clear() { nodes_.Clear(); }
+  // Returns false if an earlier row has asked for the same values.
+  bool Ask(const DatumMap& values) { return nodes_.Insert(KeyOf(values), Nodes()); }
+
+  void Note(const NodeRef& node) {
+    const std::optional<DatumMap> values = ValuesOf(node->node);
+    Nodes* nodes = values.has_value() ? nodes_.Find(KeyOf(*values)) : nullptr;
+    if (nodes != nullptr) nodes->emplace(node->node.id, node);
+  }
+
+  // Unset if no row has asked for these values.
+  std::optional<std::vector<NodeRef>> Find(const Datum& values) const {
+    const Nodes* nodes = nodes_.Find(KeyOf(values.map()));
+    if (nodes == nullptr) return std::nullopt;
+    std::vector<NodeRef> found;
+    for (const auto& [id, node] : *nodes) {
+      std::optional<DatumMap> now = ValuesOf(node->node);
+      if (now.has_value() && Equals(Datum::Map(*std::move(now)), values) == Ternary::kTrue) {
+        found.push_back(node);
+      }
+    }
+    return found;
+  }
+
+ private:
+  using Nodes = std::map<ElementId, NodeRef>;
+
+  static std::string KeyOf(const DatumMap& values) {
+    std::string key;
+    for (const auto& [name, value] : values) AppendGroupKey(value, key);
+    return key;
+  }
+
+  // Unset if it lacks a label or a property of the pattern.
+  std::optional<DatumMap> ValuesOf(const graph::Node& node) const {
+    for (const std::string& label : pattern_.labels) {
+      if (!node.HasLabel(label)) return std::nullopt;
+    }
+    DatumMap values;
+    for (const std::string& name : pattern_.properties->names) {
+      const auto found = node.properties.find(name);
+      if (found == node.properties.end()) return std::nullopt;
+      values[name] = FromGraphValue(found->second);
+    }
+    return values;
+  }
+
+  const NodePattern& pattern_;
+  LookupMap<std::string, Nodes> nodes_;
+};
+
 // Row by row: what one row creates the next one matches.
 class Merge : public EagerOperator {
  public:
   Merge(ExecutionContext& context, const MergeNode& plan)
-      : EagerOperator(context, plan.OpenChild(context)), plan_(plan), charge_(context) {}
+      : EagerOperator(context, plan.OpenChild(context)),
+        plan_(plan),
+        node_(plan.merge->path.nodes[0]),
+        charge_(context),
+        matches_(node_) {}
 
  protected:
   Task<absl::Status> Apply(std::vector<Batch>& batches) override {
     std::vector<Batch> results;
     for (Batch& batch : batches) {
+      if (plan_.batched) GRAPHDB_CO_RETURN_IF_ERROR(co_await SearchFor(batch));
       for (size_t i = 0; i < batch.rows(); ++i) {
         GRAPHDB_CO_RETURN_IF_ERROR(co_await MergeRow(batch.row(i), results));
         GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1));
@@ -194,18 +259,55 @@ class Merge : public EagerOperator {
   }
 
  private:
+  Task<absl::Status> SearchFor(Batch& batch) {
+    matches_.Clear();
+    Batch asking(plan_.width);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, batch.rows(), [&](size_t i) {
+      const auto values = Evaluate(*node_.properties, batch.row(i), context_.eval());
+      if (values.ok() && matches_.Ask(values->map())) asking.Add(batch.row(i));
+      // An error comes up again when its row is merged.
+      return IsNeedsFetch(values.status()) ? values.status() : absl::OkStatus();
+    }));
+    MemoryCharge charge(context_);
+    std::vector<Batch> found;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Match(asking, charge, found));
+    for (const Batch& rows : found) {
+      for (size_t i = 0; i < rows.rows(); ++i) matches_.Note(rows.row(i)[node_.slot].node());
+    }
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> Match(const Batch& rows, MemoryCharge& charge, std::vector<Batch>& found) {
+    context_.SetArgument(plan_.argument, &rows);
+    const std::unique_ptr<Operator> match = plan_.OpenChild(context_, 1);
+    co_return co_await Drain(context_, *match, charge, found);
+  }
+
+  Task<absl::Status> MatchRow(Writer& writer, Batch& one, std::vector<Batch>& found) {
+    std::optional<std::vector<NodeRef>> nodes;
+    if (plan_.batched) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum values,
+                                  co_await writer.Value(*node_.properties, one.row(0)));
+      nodes = matches_.Find(values);
+    }
+    if (!nodes.has_value()) co_return co_await Match(one, charge_, found);
+    if (nodes->empty()) co_return absl::OkStatus();
+    Batch& rows = found.emplace_back(plan_.width);
+    for (const NodeRef& node : *nodes) rows.Add(one.row(0))[node_.slot] = Datum::Node(node);
+    co_return charge_.Add(rows.MemoryBytes());
+  }
+
   Task<absl::Status> MergeRow(const Datum* row, std::vector<Batch>& results) {
     Writer writer(context_);
     const MergeClause& merge = *plan_.merge;
     Batch one(plan_.width);
     one.Add(row);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckProperties(writer, one.row(0)));
-    context_.SetArgument(plan_.argument, &one);
     std::vector<Batch> found;
-    const std::unique_ptr<Operator> match = plan_.OpenChild(context_, 1);
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await Drain(context_, *match, charge_, found));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await MatchRow(writer, one, found));
     if (found.empty()) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.CreatePath(merge.path, one.row(0)));
+      if (plan_.batched) matches_.Note(one.row(0)[node_.slot].node());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(merge.on_create, false, one.row(0)));
       found.push_back(std::move(one));
     } else {
@@ -222,6 +324,9 @@ class Merge : public EagerOperator {
         }
         results.back().Add(batch.row(i));
       }
+    }
+    for (const auto& [id, node] : writer.changed_nodes()) {
+      if (plan_.batched) matches_.Note(node);
     }
     co_return co_await writer.Flush();
   }
@@ -243,7 +348,9 @@ class Merge : public EagerOperator {
   }
 
   const MergeNode& plan_;
+  const NodePattern& node_;
   MemoryCharge charge_;
+  MergeMatches matches_;
 };
 
 }  // namespace

@@ -31,6 +31,7 @@ class Writer {
   Task<absl::Status> Set(const std::vector<SetItem>& items, bool remove, Datum* row);
   // Sends the elements that Set changed.
   Task<absl::Status> Flush();
+  const std::map<ElementId, NodeRef>& changed_nodes() const { return dirty_nodes_; }
 
  private:
   Task<absl::Status> CreateNode(const NodePattern& pattern, Datum* row);

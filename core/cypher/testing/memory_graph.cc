@@ -6,8 +6,74 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/cypher/fragment.h"
 
 namespace graphdb::cypher {
+namespace {
+
+// Where the node comes in the search; unset if it is not found.
+std::optional<std::string> PositionIn(const txn::NodeSearch& search, const graph::Node& node) {
+  if (!search.label.empty() && !node.HasLabel(search.label)) return std::nullopt;
+  const std::optional<graph::IndexKey> key = graph::IndexKeyOf(node.properties, search.properties);
+  const auto holds = [&key](const graph::IndexRange& range) {
+    return range.begin <= key->bytes && key->bytes < range.end;
+  };
+  if (!key.has_value() || (!search.properties.empty() &&
+                           std::none_of(search.ranges.begin(), search.ranges.end(), holds))) {
+    return std::nullopt;
+  }
+  return absl::StrCat(search.ordered ? *graph::ExactKeyOf(node.properties, search.properties) : "",
+                      absl::Hex(node.id.value(), absl::kZeroPad16));
+}
+
+bool Follows(const txn::ExpandSpec& spec, ElementId from, const graph::Relationship& relationship) {
+  const bool out = relationship.start == from && spec.direction != graph::Direction::kIncoming;
+  const bool in = relationship.end == from && spec.direction != graph::Direction::kOutgoing;
+  return (out || in) && (spec.types.empty() || std::find(spec.types.begin(), spec.types.end(),
+                                                         relationship.type) != spec.types.end());
+}
+
+}  // namespace
+
+graph::Catalog MemoryGraph::Catalog() const {
+  graph::Catalog catalog;
+  catalog.indexes = indexes;
+  catalog.nodes = state.nodes.size();
+  catalog.relationships = state.relationships.size();
+  for (const auto& [id, node] : state.nodes) {
+    for (const std::string& label : node.labels) ++catalog.labels[label];
+  }
+  for (const auto& [id, relationship] : state.relationships) ++catalog.types[relationship.type];
+  return catalog;
+}
+
+txn::AsyncOr<bool> MemorySchema::Create(graph::IndexDefinition definition, bool if_not_exists) {
+  if (definition.name.empty()) definition.name = absl::StrCat("index_", indexes_.size() + 1);
+  const auto at = std::find_if(indexes_.begin(), indexes_.end(),
+                               [&](const auto& index) { return index.name >= definition.name; });
+  if (at != indexes_.end() && at->name == definition.name) {
+    if (if_not_exists) co_return false;
+    co_return absl::FailedPreconditionError("the name is taken");
+  }
+  indexes_.insert(at, std::move(definition));
+  co_return true;
+}
+
+txn::AsyncOr<bool> MemorySchema::Drop(std::string name, bool constraint, bool if_exists) {
+  const bool dropped = std::erase_if(indexes_, [&](const graph::IndexDefinition& index) {
+                         return index.name == name && index.unique == constraint;
+                       }) > 0;
+  if (!dropped && !if_exists) co_return absl::FailedPreconditionError("there is no such name");
+  co_return dropped;
+}
+
+txn::AsyncOr<std::vector<IndexInfo>> MemorySchema::List() {
+  std::vector<IndexInfo> list(1);
+  list[0].definition.name = "_labels";
+  for (const graph::IndexDefinition& index : indexes_) list.emplace_back().definition = index;
+  for (size_t i = 0; i < list.size(); ++i) list[i] = {list[i].definition, i, true, 100};
+  co_return list;
+}
 
 void MemoryGraph::RunPending() {
   while (!pending_.empty()) {
@@ -48,60 +114,105 @@ txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> MemoryTransaction:
   co_return relationships;
 }
 
+absl::StatusOr<txn::NodePage> MemoryTransaction::Search(const txn::NodeSearch& search,
+                                                        const std::optional<std::string>& cursor) {
+  ++counts.scan_pages;
+  const auto serves = [&search](const graph::IndexDefinition& index) {
+    return index.label == search.label && index.properties == search.properties;
+  };
+  if (search.ordered && std::none_of(graph_.indexes.begin(), graph_.indexes.end(), serves)) {
+    return absl::AbortedError("there is no index");
+  }
+  auto from = state_.nodes.begin();
+  if (uint64_t id = 0; cursor.has_value() && !search.ordered) {
+    GRAPHDB_CHECK(absl::SimpleHexAtoi(*cursor, &id)) << *cursor;
+    from = state_.nodes.lower_bound(ElementId(id));
+  }
+  std::map<std::string, const graph::Node*> found;
+  for (; from != state_.nodes.end() && (search.ordered || found.size() <= graph_.page_size);
+       ++from) {
+    const std::optional<std::string> position = PositionIn(search, from->second);
+    if (position.has_value() && position >= cursor) found[*position] = &from->second;
+  }
+  txn::NodePage page;
+  for (const auto& [position, node] : found) {
+    if (page.nodes.size() == graph_.page_size) {
+      page.next = position;
+      break;
+    }
+    page.nodes.push_back(*node);
+  }
+  return page;
+}
+
 txn::AsyncOr<txn::NodePage> MemoryTransaction::FindNodes(txn::NodeSearch search,
                                                          std::optional<std::string> cursor) {
-  if (search.ordered) co_return absl::AbortedError("there is no index");
-  co_return co_await ScanNodes(std::move(search.label), std::move(cursor));
+  co_await Turn();
+  absl::StatusOr<txn::NodePage> page = Search(search, cursor);
+  if (page.ok()) counts.nodes_found += static_cast<int>(page->nodes.size());
+  co_return page;
 }
 
-txn::AsyncOr<txn::ReducedPage> MemoryTransaction::ReduceNodes(txn::NodeSearch, std::string,
-                                                              std::optional<std::string>) {
-  co_return absl::UnimplementedError("this transaction cannot run programs");
+txn::AsyncOr<txn::ReducedPage> MemoryTransaction::ReduceNodes(txn::NodeSearch search,
+                                                              std::string program,
+                                                              std::optional<std::string> cursor) {
+  co_await Turn();
+  GRAPHDB_CHECK(!has_writes() && !search.ordered);
+  ++counts.reduced_pages;
+  txn::NodePage page = *Search(search, cursor);
+  absl::StatusOr<std::string> output = RunFragment(program, std::move(page.nodes));
+  if (!output.ok()) co_return output.status();
+  txn::ReducedPage reduced;
+  reduced.outputs.push_back(*std::move(output));
+  reduced.next = std::move(page.next);
+  co_return reduced;
 }
 
-txn::AsyncOr<std::optional<uint64_t>> MemoryTransaction::Count(txn::CountSpec) {
-  co_return std::nullopt;
+txn::AsyncOr<std::optional<uint64_t>> MemoryTransaction::Count(txn::CountSpec spec) {
+  co_await Turn();
+  ++counts.counts;
+  if (has_writes() || !graph_.keeps_counts) co_return std::nullopt;
+  graph::Catalog catalog = graph_.Catalog();
+  if (spec.name.empty()) co_return spec.relationships ? catalog.relationships : catalog.nodes;
+  co_return (spec.relationships ? catalog.types : catalog.labels)[spec.name];
 }
 
 txn::AsyncOr<txn::NodePage> MemoryTransaction::ScanNodes(std::string label,
                                                          std::optional<std::string> cursor) {
-  co_await Turn();
-  ++counts.scan_pages;
-  uint64_t from = 0;
-  if (cursor.has_value()) GRAPHDB_CHECK(absl::SimpleAtoi(*cursor, &from)) << *cursor;
-  txn::NodePage page;
-  for (auto it = state_.nodes.lower_bound(ElementId(from)); it != state_.nodes.end(); ++it) {
-    if (page.nodes.size() == graph_.page_size) {
-      page.next = absl::StrCat(it->first.value());
-      break;
-    }
-    if (label.empty() || it->second.HasLabel(label)) page.nodes.push_back(it->second);
-  }
-  co_return page;
+  txn::NodeSearch search;
+  search.label = std::move(label);
+  return FindNodes(std::move(search), std::move(cursor));
 }
 
 txn::AsyncOr<bool> MemoryTransaction::Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) {
   co_await Turn();
   ++counts.expands;
-  counts.expanded_nodes += static_cast<int>(spec.from.size());
-  size_t in_page = 0;
+  size_t first = 0;
+  uint64_t first_id = 0;
+  if (spec.cursor != nullptr && std::exchange(spec.cursor->more, false)) {
+    GRAPHDB_CHECK(absl::SimpleAtoi(spec.cursor->rest[0], &first) &&
+                  absl::SimpleAtoi(spec.cursor->rest[1], &first_id));
+  } else {
+    counts.expanded_nodes += static_cast<int>(spec.from.size());
+  }
+  const size_t most = spec.cursor != nullptr ? graph_.expand_page_size : spec.enough;
   size_t given = 0;
-  for (size_t i = 0; i < spec.from.size(); ++i) {
-    for (const auto& [id, relationship] : state_.relationships) {
-      const bool out =
-          relationship.start == spec.from[i] && spec.direction != graph::Direction::kIncoming;
-      const bool in =
-          relationship.end == spec.from[i] && spec.direction != graph::Direction::kOutgoing;
-      const bool type = spec.types.empty() || std::find(spec.types.begin(), spec.types.end(),
-                                                        relationship.type) != spec.types.end();
-      if (!(out || in) || !type) continue;
-      if (given++ == spec.enough) co_return true;
-      if (in_page++ == graph_.page_size) {
-        in_page = 0;
-        co_await Turn();
+  for (size_t i = first; i < spec.from.size(); ++i) {
+    for (auto it = state_.relationships.lower_bound(RelationshipId(i == first ? first_id : 0));
+         it != state_.relationships.end(); ++it) {
+      if (!Follows(spec, spec.from[i], it->second)) continue;
+      if (given++ == most) {
+        if (spec.cursor != nullptr) {
+          *spec.cursor = {true, {absl::StrCat(i), absl::StrCat(it->first.value())}};
+        }
+        co_return true;
       }
+      if (given % (graph_.page_size + 1) == 0) co_await Turn();
       ++counts.relationships;
-      const absl::Status taken = sink(i, relationship);
+      counts.with_properties += spec.properties ? 1 : 0;
+      graph::Relationship relationship = it->second;
+      if (!spec.properties) relationship.properties.clear();
+      const absl::Status taken = sink(i, std::move(relationship));
       if (!taken.ok()) co_return taken;
     }
   }

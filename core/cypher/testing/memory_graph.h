@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cypher/system_commands.h"
 #include "core/txn/graph_transaction.h"
 
 namespace graphdb::cypher {
@@ -39,7 +40,12 @@ class MemoryGraph {
   uint64_t next_id = 1;
   uint64_t commits = 0;
   bool suspend = false;
-  size_t page_size = 3;  // small: scans of tests have several pages
+  size_t page_size = 3;            // small: scans of tests have several pages
+  size_t expand_page_size = 1000;  // of an Expand with a cursor
+  bool keeps_counts = true;
+  std::vector<graph::IndexDefinition> indexes;  // sorted by name
+
+  graph::Catalog Catalog() const;
 
   // Resumes what waits, in order, until nothing does.
   void RunPending();
@@ -53,10 +59,27 @@ class MemoryGraph {
 struct CallCounts {
   int get_nodes = 0;
   int scan_pages = 0;
+  int nodes_found = 0;    // that searches gave to the caller
+  int reduced_pages = 0;  // among scan_pages
+  int counts = 0;
   int expands = 0;
   int expanded_nodes = 0;
-  int relationships = 0;  // that expands gave
+  int relationships = 0;    // that expands gave
+  int with_properties = 0;  // among those
   int writes = 0;
+};
+
+// Only keeps the definitions; it does not enforce constraints.
+class MemorySchema : public SchemaCommands {
+ public:
+  explicit MemorySchema(MemoryGraph& graph) : indexes_(graph.indexes) {}
+
+  txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override;
+  txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override;
+  txn::AsyncOr<std::vector<IndexInfo>> List() override;
+
+ private:
+  std::vector<graph::IndexDefinition>& indexes_;
 };
 
 class MemoryTransaction : public txn::GraphTransaction {
@@ -89,6 +112,8 @@ class MemoryTransaction : public txn::GraphTransaction {
 
  private:
   Task<bool> Turn();  // suspends once where the graph wants that
+  absl::StatusOr<txn::NodePage> Search(const txn::NodeSearch& search,
+                                       const std::optional<std::string>& cursor);
 
   MemoryGraph& graph_;
   GraphState state_;

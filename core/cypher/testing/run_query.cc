@@ -32,11 +32,17 @@ size_t WidthOf(const std::string& text) {
 
 absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
                                      const RunOptions& options) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan, Prepare(text, options.prepare));
+  PrepareOptions prepare = options.prepare;
+  const graph::Catalog catalog = graph.indexes.empty() ? graph::Catalog() : graph.Catalog();
+  if (prepare.catalog == nullptr) prepare.catalog = &catalog;
+  GRAPHDB_ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan, Prepare(text, prepare));
+  MemorySchema schema(graph);
+  ExecuteOptions execute = options.execute;
+  execute.schema = &schema;
   MemoryTransaction transaction(graph);
   CollectRows sink;
   std::optional<absl::StatusOr<QuerySummary>> summary;
-  Spawn(ExecuteAndCommit(plan, options.parameters, transaction, sink, options.execute),
+  Spawn(ExecuteAndCommit(plan, options.parameters, transaction, sink, execute),
         [&summary](absl::StatusOr<QuerySummary> done) { summary = std::move(done); });
   graph.RunPending();
   if (!summary.has_value()) return absl::InternalError("the statement never ended");
@@ -74,7 +80,11 @@ std::string ToTable(const QueryResult& result) {
       {c.relationships_deleted, "relationships deleted"},
       {c.properties_set, "properties set"},
       {c.labels_added, "labels added"},
-      {c.labels_removed, "labels removed"}};
+      {c.labels_removed, "labels removed"},
+      {c.indexes_added, "indexes added"},
+      {c.indexes_removed, "indexes removed"},
+      {c.constraints_added, "constraints added"},
+      {c.constraints_removed, "constraints removed"}};
   for (const auto& [count, name] : counts) {
     if (count > 0) absl::StrAppend(&out, "+ ", count, " ", name, "\n");
   }

@@ -26,7 +26,8 @@ struct RunOptions {
   DatumMap parameters;
 };
 
-// Commits where the statement wrote; on an error the graph is as before.
+// Commits where the statement wrote; on an error the graph is as before. Unless the options
+// name a catalog, a graph with indexes is planned with its own, and any other without statistics.
 absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
                                      const RunOptions& options = {});
 

@@ -1,0 +1,231 @@
+// Random statements on random graphs give the same rows with every catalog, and the same as a plan
+// of plain scans and expansions.
+#include <algorithm>
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cypher/testing/run_query.h"
+#include "core/env/random.h"
+#include "gtest/gtest.h"
+
+namespace graphdb::cypher {
+namespace {
+
+// The order in which the arguments of a call are evaluated differs between compilers, so each
+// choice is made by expanding a template from left to right. "@name;" stands for one of the
+// alternatives of that rule, and "%" for the variable that the last "@v;" chose.
+const std::map<std::string, std::vector<std::string>>& Grammar() {
+  static const std::string kLong(100, 'x');
+  static const std::map<std::string, std::vector<std::string>> kRules = {
+      {"small", {"0", "1", "2", "3"}},
+      {"stored",
+       {"@small;", "@small;", "@small;", "1.0", "2.5", "-0.0", "0.0 / 0.0", "'a'", "'ab'", "'b'",
+        "''", "true", "[1]", "[1, 2]", "'" + kLong + "a'", "'" + kLong + "b'", "null"}},
+      {"value", {"@stored;", "@small;", "$two", "x", "[1, null]", "{k: 1}"}},
+      {"key", {"p", "p", "q", "i"}},
+      {"label", {"", ":A", ":A", ":B", ":A:B"}},
+      {"node", {"@label;", "@label;", "@label; {@key;: @value;}", "@label; {i: @small;}"}},
+      {"type", {"", ":R", ":S", ":R|S"}},
+      {"length", {"*1..2", "*0..2", "*2..3", "*1..3", "*0..1", "*1..4"}},
+      {"detail", {"@type;", "@type;", "@type;@length;", "@type;@length; {w: 1}", "@type; {w: 0}"}},
+      {"hop", {"-[@detail;]->", "<-[@detail;]-", "-[@detail;]-"}},
+      {"open", {"-[@type;*]->", "-[:R*]-", "<-[:S*0..]-", "-[@type;*1..@small;]-"}},
+      {"op", {"=", "=", "<", "<=", ">", ">=", "<>"}},
+      {"test",
+       {"%.@key; @op; @value;", "@value; @op; %.@key;", "@small; <= %.@key; < @value;",
+        "%.@key; IN [@value;, @value;, @value;]", "%.@key; STARTS WITH @prefix;",
+        "%.@key; IS NOT NULL", "%.@key; IS NULL", "%:A", "(%.p = 1 OR %.q > 1)",
+        "%.p = @value; AND %.q @op; @value;", "%.p IN [0, 1, 1.0, x] AND %.q IS NOT NULL",
+        "%.@key; @op; a.@key;", "(%)@hop;()", "NOT exists { (%)@open;(:B) }"}},
+      {"prefix", {"'a'", "''", "'" + kLong + "'", "1"}},
+      {"where", {"", " WHERE @v;@test;", " WHERE @v;@test; AND @v;@test;"}},
+      {"where_a", {"", " WHERE @a;@test;", " WHERE @a;@test; AND @test;"}},
+      {"input", {"WITH 1 AS x ", "UNWIND [0, 1, 1, 'a', null, 2.5] AS x "}},
+      {"match",
+       {"MATCH (a@node;)@hop;(b@node;)", "MATCH (a@node;), (b@node;)",
+        "MATCH (a@node;)@hop;(@node;)@hop;(b@node;)", "MATCH (a@node;)@hop;(b)@hop;(a)",
+        "MATCH (a@node;), (b@node;) MATCH (a)@hop;(b)", "MATCH (a@node;) OPTIONAL MATCH (b@node;)",
+        "MATCH (a@node;) OPTIONAL MATCH (a)@hop;(b@node;)"}},
+      {"result",
+       {"RETURN a.i, b.i", "RETURN DISTINCT b.i", "RETURN count(*)", "RETURN count(DISTINCT b)",
+        "RETURN a.i, count(b), max(b.i)", "WITH DISTINCT a, b RETURN a.i, b.i",
+        "RETURN a.i, b.i ORDER BY a.i DESC, b.i SKIP 1 LIMIT 3",
+        "RETURN b.i, count { (b)@hop;() }"}},
+      {"single",
+       {"RETURN a", "RETURN a.i, a.p", "RETURN count(*)", "RETURN count(a), count(a.p)",
+        "RETURN a.i % 3, sum(a.i), avg(a.i), min(a.i)", "RETURN count(DISTINCT a.q)",
+        "RETURN DISTINCT labels(a)", "RETURN a ORDER BY a.i @down; LIMIT @small;",
+        "WITH a ORDER BY a.p LIMIT 4 RETURN @same;",
+        "WITH a ORDER BY a.p, a.q LIMIT 3 RETURN @same;",
+        "WITH a ORDER BY a.p SKIP 2 LIMIT 20 RETURN @same;",
+        "RETURN CASE WHEN a.p IN [1, 'a'] THEN -a.i ELSE a['i'] END"}},
+      // Values that sort as equal are shown as equal.
+      {"same", {"CASE WHEN a.p = 1 THEN 1 WHEN a.p = 0 THEN 0 ELSE a.p END"}},
+      {"down", {"", "DESC"}},
+      {"ends", {"MATCH (a@label;), (b {i: @small;}) ", "MATCH (a {i: @small;}), (b@label;) "}},
+      {"short", {"-[r@type;*..4]->", "-[r@type;*0..4]-", "<-[r*..3 {w: 1}]-", "-[r:R*]-"}},
+      {"on_path",
+       {"", "", " WHERE all(e IN r WHERE e.w = 1)", " WHERE none(n IN nodes(p) WHERE n.i = 4)",
+        " WHERE length(p) > 1", " WHERE length(p) < 3", " WHERE length(p) = 2",
+        " WHERE any(n IN nodes(p) WHERE n:B) AND all(e IN relationships(p) WHERE e.w >= 0)"}},
+      {"write",
+       {"MERGE (a:A {p: coalesce(x, 7)})", "MERGE (a:A {p: 1}) ON MATCH SET a.p = x",
+        "MERGE (a {q: coalesce(x, 1)}) ON CREATE SET a.q = 1, a:B",
+        "MERGE (a:B {p: coalesce(x, 0), q: 1}) ON MATCH SET a.q = 2",
+        "MATCH (a@node;)@hop;(b) SET b.seen = true", "MATCH (a@node;)-[r]->() DELETE r"}},
+      {"statement",
+       {"@input;@match;@where; @result;", "@input;@match;@where; @result;",
+        "@no_x;MATCH (a@node;)@where_a; @single;", "@no_x;MATCH (a:A) @single;",
+        "@input;MATCH (a@node;)@open;(b@node;) RETURN DISTINCT a.i, b.i",
+        "@input;MATCH p = (a@node;)@hop;(b@node;)@where; RETURN @of_path;",
+        "@ends;MATCH p = allShortestPaths((a)@short;(b))@on_path; RETURN @of_path;",
+        "@ends;OPTIONAL MATCH p = shortestPath((a)@short;(b))@on_path; RETURN a.i, b.i, length(p)",
+        "MATCH ()-[r@type;]->() RETURN count(r)", "@input;@write; RETURN count(*)"}},
+      {"of_path", {"p", "length(p)", "[n IN nodes(p) | n.i]", "[e IN relationships(p) | e.w]"}},
+  };
+  return kRules;
+}
+
+class Generator {
+ public:
+  explicit Generator(uint64_t seed) : random_(seed) {}
+
+  size_t Below(size_t count) { return random_.Next() % count; }
+
+  std::string Statement() {
+    has_x_ = true;
+    return Expand("@statement;");
+  }
+
+  std::string Expand(const std::string& text) {
+    std::string out;
+    for (size_t i = 0; i < text.size(); ++i) {
+      if (text[i] == '%' && text[i + 1] != ' ') {
+        out += variable_;
+      } else if (text[i] != '@') {
+        out += text[i];
+      } else {
+        const size_t end = text.find(';', i);
+        out += Rule(text.substr(i + 1, end - i - 1));
+        i = end;
+      }
+    }
+    return out;
+  }
+
+ private:
+  std::string Rule(const std::string& name) {
+    if (name == "v" || name == "a") variable_ = name == "a" || Below(2) == 0 ? 'a' : 'b';
+    if (name == "no_x") has_x_ = false;
+    const auto rule = Grammar().find(name);
+    if (rule == Grammar().end()) return "";
+    while (true) {
+      const std::string& choice = rule->second[Below(rule->second.size())];
+      if (has_x_ || (choice != "x" && !absl::StrContains(choice, ", x]"))) return Expand(choice);
+    }
+  }
+
+  Random random_;
+  char variable_ = 'a';
+  bool has_x_ = true;
+};
+
+MemoryGraph RandomGraph(Generator& generator) {
+  constexpr size_t kNodes = 8;
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < kNodes; ++i) {
+    parts.push_back(
+        generator.Expand(absl::StrCat("(n", i, "@label; {i: ", i, ", p: @stored;, q: @stored;})")));
+  }
+  for (size_t left = 4 + generator.Below(8); left > 0; --left) {
+    const size_t from = generator.Below(kNodes);
+    const size_t to = generator.Below(kNodes);
+    const size_t kind = generator.Below(4);
+    parts.push_back(absl::StrCat("(n", from, ")-[:", kind < 2 ? "R" : "S", " {w: ", kind % 2,
+                                 "}]->(n", to, ")"));
+  }
+  MemoryGraph graph;
+  EXPECT_TRUE(RunQuery(graph, "CREATE " + absl::StrJoin(parts, ", ")).ok());
+  return graph;
+}
+
+// The counts are wrong on purpose.
+graph::Catalog RandomCatalog(Generator& generator) {
+  graph::Catalog catalog;
+  for (const char* label : {"", "A", "B"}) {
+    for (const std::vector<std::string>& properties :
+         std::vector<std::vector<std::string>>{{"p"}, {"q"}, {"i"}, {"p", "q"}, {"q", "p"}}) {
+      if (generator.Below(2) == 0) catalog.indexes.push_back({"", label, properties, false});
+    }
+  }
+  for (uint64_t* count : {&catalog.nodes, &catalog.relationships, &catalog.labels["A"],
+                          &catalog.labels["B"], &catalog.types["R"], &catalog.types["S"]}) {
+    *count = uint64_t{1} << generator.Below(20);
+  }
+  return catalog;
+}
+
+// The rows, and then the graph, each as sorted lines.
+std::string Outcome(MemoryGraph graph, const std::string& text, const RunOptions& options) {
+  std::string outcome;
+  for (const std::string& statement :
+       {text, std::string("MATCH (n) RETURN n, count { (n)--() }")}) {
+    const absl::StatusOr<QueryResult> result = RunQuery(graph, statement, options);
+    if (!result.ok()) return absl::StrCat("error: ", result.status().message());
+    std::vector<std::string> lines;
+    for (const DatumList& row : result->rows) lines.push_back(Datum::List(row).ToString());
+    std::sort(lines.begin(), lines.end());
+    absl::StrAppend(&outcome, absl::StrJoin(lines, "\n"), "\n--\n");
+    if (graph.commits == 1) break;  // it has not written
+  }
+  return outcome;
+}
+
+TEST(EquivalenceTest, ResultsDoNotDependOnThePlan) {
+  constexpr uint64_t kGraphs = 150;
+  constexpr int kStatements = 40;
+  std::string plans;
+  for (uint64_t seed = 1; seed <= kGraphs; ++seed) {
+    Generator generator(seed);
+    MemoryGraph graph = RandomGraph(generator);
+    for (int i = 0; i < kStatements; ++i) {
+      const std::string text = generator.Statement();
+      RunOptions plain;
+      plain.parameters["two"] = Datum::Integer(2);
+      RunOptions options = plain;
+      plain.prepare.optimize = false;
+      graph.indexes.clear();
+      graph.expand_page_size = 1000;
+      const std::string expected = Outcome(graph, text, plain);
+      ASSERT_FALSE(absl::StartsWith(expected, "error")) << text << "\n" << expected;
+      ASSERT_EQ(Outcome(graph, text, options), expected) << "seed " << seed << ": " << text;
+
+      const graph::Catalog catalog = RandomCatalog(generator);
+      graph.indexes = catalog.indexes;
+      graph.suspend = generator.Below(2) == 0;
+      graph.keeps_counts = generator.Below(2) == 0;
+      graph.expand_page_size = 1 + generator.Below(4);
+      options.prepare.catalog = &catalog;
+      options.execute.limits.batch_rows = generator.Below(2) == 0 ? 3 : 1024;
+      options.execute.limits.adjacency_bytes_max = uint64_t{1} << (5 + generator.Below(9));
+      const std::string plan = (*Prepare(text, options.prepare))->Describe();
+      ASSERT_EQ(Outcome(graph, text, options), expected) << "seed " << seed << ": " << text << "\n"
+                                                         << plan;
+      plans += plan;
+    }
+  }
+  for (const char* feature :
+       {"IndexSeek", "IndexScan", " IN", "STARTS WITH", "ordered", "NodeCount", "RelationshipCount",
+        "MergeAggregates", "> Top", "Reach ", "ReachInto", "from both ends", "distinct ends",
+        "AllShortestPaths", "by increasing length"}) {
+    EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
+  }
+}
+
+}  // namespace
+}  // namespace graphdb::cypher

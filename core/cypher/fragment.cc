@@ -1,0 +1,143 @@
+#include "core/cypher/fragment.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/cypher/datum_proto.h"
+#include "core/cypher/fragment_format.h"
+#include "core/cypher/query.h"
+
+namespace graphdb::cypher {
+namespace {
+
+constexpr uint64_t kMemoryBytesMax = 64u << 20;
+constexpr uint64_t kExpressionWorkMax = 10'000'000;
+constexpr size_t kRowsOfWorkPerNode = 64;
+constexpr size_t kSpareYields = 32;
+
+absl::Status Malformed(absl::string_view why) {
+  return absl::InvalidArgumentError(absl::StrCat("malformed plan fragment: ", why));
+}
+
+class NoGraph : public txn::GraphTransaction {
+ public:
+  txn::AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId>) override {
+    co_return Refuse();
+  }
+  txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
+      std::vector<RelationshipId>) override {
+    co_return Refuse();
+  }
+  txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch, std::optional<std::string>) override {
+    co_return Refuse();
+  }
+  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch, std::string,
+                                             std::optional<std::string>) override {
+    co_return Refuse();
+  }
+  txn::AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec) override { co_return Refuse(); }
+  txn::AsyncOr<txn::NodePage> ScanNodes(std::string, std::optional<std::string>) override {
+    co_return Refuse();
+  }
+  txn::AsyncOr<bool> Expand(txn::ExpandSpec, txn::RelationshipSink) override { co_return Refuse(); }
+  txn::AsyncOr<ElementId> CreateNode(graph::Node) override { co_return Refuse(); }
+  txn::AsyncOr<RelationshipId> CreateRelationship(graph::Relationship) override {
+    co_return Refuse();
+  }
+  txn::AsyncOr<bool> UpdateNode(graph::Node) override { co_return Refuse(); }
+  txn::AsyncOr<bool> UpdateRelationship(graph::Relationship) override { co_return Refuse(); }
+  txn::AsyncOr<bool> DeleteNode(ElementId) override { co_return Refuse(); }
+  txn::AsyncOr<bool> DeleteRelationship(graph::Relationship) override { co_return Refuse(); }
+  txn::AsyncOr<txn::CommitOutcome> Commit() override { co_return Refuse(); }
+  bool has_writes() const override { return false; }
+  Timestamp start_ts() const override { return Timestamp(); }
+
+  bool used() const { return used_; }
+
+ private:
+  absl::Status Refuse() {
+    used_ = true;
+    return Malformed("it uses the graph");
+  }
+
+  bool used_ = false;
+};
+
+class EncodeRows : public RowSink {
+ public:
+  absl::Status OnRow(DatumList row) override {
+    v1::Row* encoded = rows.add_rows();
+    for (const Datum& value : row) {
+      if (value.depth() > kFragmentDepthMax) return absl::ResourceExhaustedError("too deep");
+      ToProto(value, encoded->add_values());
+    }
+    bytes_ += encoded->ByteSizeLong();
+    if (bytes_ > kFragmentOutputBytesMax) return absl::ResourceExhaustedError("too large");
+    return absl::OkStatus();
+  }
+
+  v1::QueryRows rows;
+
+ private:
+  size_t bytes_ = 0;
+};
+
+Task<absl::Status> Ready(absl::Status status) { co_return status; }
+
+ExecuteOptions OptionsFor(size_t nodes) {
+  ExecuteOptions options;
+  options.limits.memory_bytes_max = kMemoryBytesMax;
+  options.limits.expression_work_max = kExpressionWorkMax;
+  const size_t yields = kSpareYields + nodes * kRowsOfWorkPerNode / options.limits.yield_rows;
+  options.yield = [left = yields]() mutable {
+    return Ready(left-- > 0 ? absl::OkStatus() : absl::ResourceExhaustedError("too much work"));
+  };
+  return options;
+}
+
+std::string Unprocessed(const DatumList& nodes) {
+  v1::QueryRows rows;
+  rows.add_columns(std::string(kFragmentNodes));
+  for (const Datum& node : nodes) ToProto(node, rows.add_rows()->add_values());
+  return rows.SerializeAsString();
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<graph::Node> nodes) {
+  v1::QueryRequest request;
+  if (program.size() > kFragmentProgramBytesMax ||
+      !request.ParseFromArray(program.data(), static_cast<int>(program.size())) ||
+      !absl::StartsWith(request.text(), kFragmentPrologue)) {
+    return Malformed("it is not a program");
+  }
+  PrepareOptions prepare;
+  prepare.optimize = false;
+  const absl::StatusOr<std::shared_ptr<const Plan>> plan = Prepare(request.text(), prepare);
+  if (!plan.ok()) return Malformed(plan.status().message());
+  if ((*plan)->is_write()) return Malformed("it writes");
+  absl::StatusOr<DatumMap> parameters =
+      ParametersFromProto(request.parameters(), prepare.limits.nesting_depth_max);
+  if (!parameters.ok()) return Malformed(parameters.status().message());
+
+  DatumList records;
+  records.reserve(nodes.size());
+  for (graph::Node& node : nodes) {
+    records.push_back(Datum::Node(std::make_shared<NodeRecord>(NodeRecord{std::move(node)})));
+  }
+  const Datum page = Datum::List(std::move(records));
+  (*parameters)[std::string(kFragmentNodes)] = page;
+  NoGraph no_graph;
+  EncodeRows sink;
+  bool succeeded = false;
+  // Nothing that it awaits suspends, so it has ended when Spawn returns.
+  Spawn(Execute(*plan, *std::move(parameters), no_graph, sink, OptionsFor(nodes.size())),
+        [&succeeded](const absl::StatusOr<QuerySummary>& summary) { succeeded = summary.ok(); });
+  if (no_graph.used()) return Malformed("it uses the graph");
+  return succeeded ? sink.rows.SerializeAsString() : Unprocessed(page.list());
+}
+
+}  // namespace graphdb::cypher

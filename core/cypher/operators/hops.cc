@@ -1,0 +1,186 @@
+#include "core/cypher/operators/hops.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/cypher/co_status.h"
+
+namespace graphdb::cypher {
+namespace {
+
+constexpr size_t kBatchesPerRead = 4;
+constexpr size_t kWindowDivisor = 8;
+constexpr size_t kListBytes = 64;
+constexpr size_t kChargeStepBytes = 16u << 10;
+// Above it, a LIMIT is served by reading page by page.
+constexpr uint64_t kReadAtOnceMax = 16'384;
+
+bool ByOther(const Edge& a, const Edge& b) { return a.other < b.other; }
+
+}  // namespace
+
+graph::Direction Opposite(graph::Direction direction) {
+  if (direction == graph::Direction::kBoth) return direction;
+  return direction == graph::Direction::kOutgoing ? graph::Direction::kIncoming
+                                                  : graph::Direction::kOutgoing;
+}
+
+// The lists of one read. They stay in memory while any of them is cached or being visited.
+struct Adjacency::Block {
+  Block(ExecutionContext& context, size_t nodes) : lists(nodes), charge(context) {}
+
+  static EdgeList Share(const std::shared_ptr<Block>& block, size_t i, bool sorted) {
+    std::vector<Edge>& list = block->lists[i];
+    if (sorted) std::stable_sort(list.begin(), list.end(), ByOther);
+    return EdgeList(block, &list);
+  }
+
+  std::vector<std::vector<Edge>> lists;
+  MemoryCharge charge;
+};
+
+Adjacency::Adjacency(ExecutionContext& context, graph::Direction direction,
+                     const std::vector<std::string>& types, Use use)
+    : context_(context),
+      direction_(direction),
+      types_(types),
+      use_(use),
+      window_(kBatchesPerRead * context.limits().batch_rows) {}
+
+void Adjacency::ReadAtMost(uint64_t relationships) {
+  if (relationships <= kReadAtOnceMax) enough_ = relationships;
+}
+
+std::vector<ElementId> Adjacency::Missing(const std::vector<ElementId>& from, size_t first) const {
+  std::vector<ElementId> ids;
+  LookupMap<ElementId, bool> taken;
+  for (size_t i = first; i < from.size() && ids.size() < window_; ++i) {
+    if (cache_.Contains(from[i])) continue;
+    // A node that is known to have many relationships is read alone.
+    const bool alone = streamed_.Contains(from[i]);
+    if (alone && ids.empty()) return {from[i]};
+    if (!alone && taken.Insert(from[i], true)) ids.push_back(from[i]);
+  }
+  return ids;
+}
+
+txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block) {
+  txn::ExpandSpec spec;
+  spec.from = ids;
+  spec.direction = direction_;
+  spec.types = types_;
+  spec.enough = enough_;
+  spec.properties = use_ == Use::kFull;
+  if (enough_ == SIZE_MAX) spec.cursor = std::move(cursor);
+  size_t total = 0;
+  size_t bytes = block.charge.bytes() == 0 ? ids.size() * kListBytes : 0;  // not charged yet
+  bool fits = true;
+  const txn::RelationshipSink take = [&](size_t i, graph::Relationship relationship) {
+    if (i >= ids.size()) return absl::InternalError("Expand: a relationship of no node");
+    ++total;
+    Edge& edge = block.lists[i].emplace_back();
+    edge.id = relationship.id;
+    edge.other = relationship.start == ids[i] ? relationship.end : relationship.start;
+    bytes += sizeof(Edge);
+    if (use_ >= Use::kShape) {
+      edge.record = context_.Adopt(std::move(relationship));
+      bytes += context_.BytesOf(edge.record);
+    }
+    fits = ids.size() == 1 || block.charge.bytes() + bytes <= context_.buffer_bytes();
+    if (!fits) return absl::CancelledError("");
+    return bytes < kChargeStepBytes ? absl::OkStatus() : block.charge.Add(std::exchange(bytes, 0));
+  };
+  const absl::StatusOr<bool> read = co_await context_.transaction().Expand(std::move(spec), take);
+  if (fits) {
+    GRAPHDB_CO_RETURN_IF_ERROR(read.status());
+    GRAPHDB_CO_RETURN_IF_ERROR(block.charge.Add(bytes));
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(total));
+  co_return fits;
+}
+
+txn::AsyncOr<EdgeList> Adjacency::Load(const std::vector<ElementId>& from, size_t first,
+                                       Cursor* rest) {
+  if (cached_bytes_ > context_.buffer_bytes()) {
+    cache_.Clear();
+    cached_bytes_ = 0;
+  }
+  while (true) {
+    const std::vector<ElementId> ids = Missing(from, first);
+    const auto block = std::make_shared<Block>(context_, ids.size());
+    const auto cursor = std::make_shared<txn::ExpandCursor>();
+    bool fits = true;
+    do {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(fits, co_await Read(ids, cursor, *block));
+      if (ids.size() > 1 || !cursor->more) continue;
+      // A long list is collected only when it is asked for a second time.
+      if (streamed_.Insert(ids[0], true) || block->charge.bytes() > context_.buffer_bytes()) {
+        *rest = cursor;
+        co_return Block::Share(block, 0, sorted_);
+      }
+    } while (fits && cursor->more);
+    if (!fits) {
+      window_ = std::max<size_t>(1, ids.size() / kWindowDivisor);
+      continue;
+    }
+    if (block->charge.bytes() < context_.buffer_bytes() / 4) {
+      window_ = std::min(2 * window_, kBatchesPerRead * context_.limits().batch_rows);
+    }
+    for (size_t i = 0; i < ids.size(); ++i) cache_.Insert(ids[i], Block::Share(block, i, sorted_));
+    cached_bytes_ += block->charge.bytes();
+    co_return *cache_.Find(ids[0]);
+  }
+}
+
+txn::AsyncOr<EdgeList> Adjacency::ReadOn(ElementId id, Cursor* rest) {
+  const std::vector<ElementId> ids(1, id);
+  const auto block = std::make_shared<Block>(context_, 1);
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await Read(ids, *rest, *block)).status());
+  if (!(*rest)->more) rest->reset();
+  co_return Block::Share(block, 0, sorted_);
+}
+
+void EdgeWalk::EndAt(std::vector<ElementId> to) {
+  to_ = std::move(to);
+  adjacency_.sorted_ = true;
+}
+
+void EdgeWalk::Enter(EdgeList list) {
+  list_ = std::move(list);
+  edge_ = list_->data();
+  end_ = edge_ + list_->size();
+  ++work_;
+  if (to_.empty()) return;
+  const Edge wanted{RelationshipId(), to_[index()], nullptr};
+  std::tie(edge_, end_) = std::equal_range(edge_, end_, wanted, ByOther);
+}
+
+bool EdgeWalk::NextList() {
+  while (edge_ == end_) {
+    if (rest_ != nullptr || next_ == from_.size() || paused()) return false;
+    const EdgeList* list = adjacency_.cache_.Find(from_[next_]);
+    if (list == nullptr) return false;
+    ++next_;
+    Enter(*list);
+  }
+  return true;
+}
+
+txn::AsyncOr<bool> EdgeWalk::Fill() {
+  const bool was_paused = paused();
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await adjacency_.context_.Work(std::exchange(work_, 0)));
+  if (was_paused || NextList() || paused()) co_return true;
+  list_.reset();
+  EdgeList list;
+  if (rest_ != nullptr) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(list, co_await adjacency_.ReadOn(from_[index()], &rest_));
+  } else if (next_ < from_.size()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(list, co_await adjacency_.Load(from_, next_++, &rest_));
+  } else {
+    co_return false;
+  }
+  Enter(std::move(list));
+  co_return true;
+}
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,379 @@
+// Scans, index seeks and counts.
+#include "core/cypher/operators/search.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cypher/co_status.h"
+#include "core/cypher/compare.h"
+#include "core/cypher/error.h"
+#include "core/cypher/evaluate.h"
+
+namespace graphdb::cypher {
+namespace {
+
+constexpr size_t kRangeBytes = 192;
+constexpr size_t kPageGrowth = 4;
+
+// Unset if no property can be equal to it or compare with it.
+std::optional<graph::Value> Comparable(const Datum& datum) {
+  graph::Value value;
+  if (datum.is_null() || !ToGraphValue(datum, &value)) return std::nullopt;
+  return value;
+}
+
+// The conditions on the property after the equal ones.
+struct Tail {
+  std::optional<graph::IndexBound> lower;
+  std::optional<graph::IndexBound> upper;
+  std::optional<std::string> prefix;
+  bool impossible = false;
+
+  graph::IndexRange After(const graph::ValueList& equal) const {
+    return prefix.has_value() ? graph::PrefixRange(equal, *prefix)
+                              : graph::BoundedRange(equal, lower, upper);
+  }
+};
+
+absl::StatusOr<Tail> TailOf(const NodeSearchNode& plan, Datum* row, EvalContext& context) {
+  Tail tail;
+  if (plan.prefix != nullptr) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Datum prefix, Evaluate(*plan.prefix, row, context));
+    tail.impossible = !prefix.is_string();
+    if (prefix.is_string()) tail.prefix = prefix.string();
+  }
+  for (const auto& [bound, to] :
+       {std::pair(&plan.lower, &tail.lower), std::pair(&plan.upper, &tail.upper)}) {
+    if (bound->value == nullptr) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const Datum datum, Evaluate(*bound->value, row, context));
+    // Lists compare item by item, so one that cannot be stored may still be a bound.
+    std::optional<graph::Value> value = Comparable(datum);
+    if (value.has_value()) *to = graph::IndexBound{*std::move(value), bound->inclusive};
+    tail.impossible = tail.impossible || (!to->has_value() && !datum.is_list());
+  }
+  return tail;
+}
+
+size_t ValueBytes(const graph::Value& value) {
+  if (value.is_string()) return value.string().size();
+  if (value.is_bytes()) return value.bytes().size();
+  size_t bytes = 0;
+  if (!value.is_list()) return bytes;
+  for (const graph::Value& item : value.list()) bytes += sizeof(item) + ValueBytes(item);
+  return bytes;
+}
+
+// One search serves a whole batch of rows. Its nodes are read in parts that fit into the buffer,
+// and each part is joined with all of the rows.
+class NodeSearch : public Operator {
+ public:
+  NodeSearch(ExecutionContext& context, const NodeSearchNode& plan)
+      : Operator(context),
+        plan_(plan),
+        input_(plan.OpenChild(context)),
+        given_(std::exchange(context.given_nodes, std::nullopt)),
+        held_(context),
+        terms_charge_(context),
+        found_charge_(context) {}
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    out->Reset(plan_.width);
+    size_t work = 0;
+    while (out->rows() < context_.limits().batch_rows) {
+      ++work;
+      if (at_ < end_) {
+        GRAPHDB_CO_RETURN_IF_ERROR(Emit(found_[at_++].node, out));
+      } else if (!NextSpan()) {
+        // Rows that are ready go on before more are read.
+        if (!out->empty()) break;
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Advance());
+        if (!more) co_return false;
+      }
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(work));
+    co_return true;
+  }
+
+  void TakeAtMost(uint64_t rows) override { Expect(rows); }
+  void Expect(uint64_t rows) override { search_.enough = std::max<uint64_t>(rows, 1); }
+
+ private:
+  struct Found {
+    std::string key;  // only if the rows have different terms
+    NodeRef node;
+  };
+
+  bool keyed() const { return terms_.size() > 1; }
+
+  // Moves to the next nodes of found_ that a row asks for.
+  bool NextSpan() {
+    if (found_.empty() || next_row_ == rows_.rows()) return false;
+    row_ = next_row_;
+    at_ = 0;
+    end_ = found_.size();
+    if (!keyed() || !terms_[row_].ok()) {
+      ++next_row_;
+      return true;
+    }
+    const std::vector<graph::IndexRange>& ranges = terms_[row_]->ranges;
+    end_ = 0;
+    if (next_range_ < ranges.size()) {
+      at_ = FirstFrom(ranges[next_range_].begin);
+      end_ = FirstFrom(ranges[next_range_].end);
+    }
+    if (++next_range_ >= ranges.size()) {
+      next_range_ = 0;
+      ++next_row_;
+    }
+    return true;
+  }
+
+  size_t FirstFrom(const std::string& key) const {
+    const auto first = std::partition_point(found_.begin(), found_.end(),
+                                            [&key](const Found& found) { return found.key < key; });
+    return static_cast<size_t>(first - found_.begin());
+  }
+
+  absl::Status Emit(const NodeRef& node, Batch* out) {
+    if (node->deleted) return absl::OkStatus();
+    // As in a filter, an error is raised only if there is a node to test.
+    const absl::StatusOr<SearchTerms>& terms = terms_[keyed() ? row_ : 0];
+    if (!terms.ok()) return terms.status();
+    if (plan_.list_at.has_value()) {
+      const auto value = node->node.properties.find(plan_.properties[*plan_.list_at]);
+      if (value == node->node.properties.end()) return absl::OkStatus();
+      std::string key;
+      AppendGroupKey(FromGraphValue(value->second), key);
+      if (!terms->items.Contains(key)) return absl::OkStatus();
+    }
+    out->Add(rows_.row(row_))[plan_.slot] = Datum::Node(node);
+    return absl::OkStatus();
+  }
+
+  // To the next part of the search, or to the next batch of the input.
+  txn::AsyncOr<bool> Advance() {
+    next_row_ = 0;
+    if (complete_) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
+      if (!more) co_return false;
+      ++batches_;
+      if (!plan_.correlated && parts_ == 1) co_return true;  // found_ has all nodes
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await BeginSearch());
+    }
+    found_.clear();
+    found_charge_.Clear();
+    ++parts_;
+    // One row takes the pages as they come, unless it is worth keeping them for further batches.
+    const bool paged = rows_.rows() == 1 && (plan_.correlated || batches_ == 1);
+    while (!complete_) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
+      if (paged || found_charge_.bytes() > context_.buffer_bytes()) break;
+    }
+    if (keyed()) {
+      std::stable_sort(found_.begin(), found_.end(),
+                       [](const Found& a, const Found& b) { return a.key < b.key; });
+    }
+    co_return true;
+  }
+
+  Task<absl::Status> BeginSearch() {
+    terms_.clear();
+    terms_.resize(plan_.correlated ? rows_.rows() : 1);
+    terms_charge_.Clear();
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, terms_.size(), [&](size_t i) {
+      terms_[i] = TermsOf(plan_, rows_.row(i), context_.eval());
+      if (terms_[i].ok()) return terms_charge_.Add(terms_[i]->ranges.size() * kRangeBytes);
+      return IsNeedsFetch(terms_[i].status()) ? terms_[i].status() : absl::OkStatus();
+    }));
+    std::vector<graph::IndexRange> ranges;
+    for (const absl::StatusOr<SearchTerms>& terms : terms_) {
+      if (!terms.ok()) {
+        ranges.push_back(graph::EqualRange({}));
+        continue;
+      }
+      ranges.insert(ranges.end(), terms->ranges.begin(), terms->ranges.end());
+    }
+    search_.label = plan_.label;
+    search_.properties = plan_.properties;
+    search_.ranges = graph::Normalize(std::move(ranges));
+    search_.ordered = plan_.ordered;
+    complete_ = !plan_.properties.empty() && search_.ranges.empty();
+    parts_ = 0;
+    co_return co_await context_.Work(terms_charge_.bytes() / kRangeBytes);
+  }
+
+  Task<absl::Status> ReadPage() {
+    txn::NodePage page;
+    if (given_.has_value()) {
+      page.nodes = std::move(*given_);
+    } else {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(page,
+                                  co_await context_.transaction().FindNodes(search_, cursor_));
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(Keep(page.nodes));
+    cursor_ = std::move(page.next);
+    complete_ = !cursor_.has_value();
+    if (search_.enough <= SIZE_MAX / kPageGrowth) search_.enough *= kPageGrowth;
+    if (complete_ && plan_.then_missing && search_.ordered) {
+      search_ = txn::NodeSearch();
+      search_.label = plan_.label;
+      complete_ = false;
+    }
+    co_return co_await context_.Work(1 + page.nodes.size());
+  }
+
+  absl::Status Keep(std::vector<graph::Node>& nodes) {
+    const bool missing_only = plan_.then_missing && !search_.ordered;
+    size_t bytes = 0;
+    for (graph::Node& node : nodes) {
+      if (missing_only && node.properties.count(plan_.properties[0]) > 0) continue;
+      Found found;
+      if (keyed()) {
+        std::optional<graph::IndexKey> key = graph::IndexKeyOf(node.properties, plan_.properties);
+        if (!key.has_value()) continue;
+        found.key = std::move(key->bytes);
+      }
+      for (const auto& [name, value] : node.properties) bytes += ValueBytes(value);
+      found.node = context_.Adopt(std::move(node));
+      bytes += sizeof(Found) + Datum::Node(found.node).MemoryBytes();
+      found_.push_back(std::move(found));
+    }
+    return found_charge_.Add(bytes);
+  }
+
+  const NodeSearchNode& plan_;
+  const std::unique_ptr<Operator> input_;
+  std::optional<std::vector<graph::Node>> given_;
+  MemoryCharge held_;  // of rows_
+  MemoryCharge terms_charge_;
+  MemoryCharge found_charge_;
+  Batch rows_;
+  size_t batches_ = 0;
+  std::vector<absl::StatusOr<SearchTerms>> terms_;  // of each row, or one for all
+  txn::NodeSearch search_;
+  std::optional<std::string> cursor_;
+  bool complete_ = true;
+  size_t parts_ = 0;  // of the current search
+  std::vector<Found> found_;
+  size_t next_row_ = 0;
+  size_t next_range_ = 0;
+  size_t row_ = 0;  // it is joined with found_[at_, end_)
+  size_t at_ = 0;
+  size_t end_ = 0;
+};
+
+class Count : public Operator {
+ public:
+  Count(ExecutionContext& context, const CountNode& plan) : Operator(context), plan_(plan) {}
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    if (fallback_ != nullptr) co_return co_await fallback_->Next(out);
+    if (std::exchange(done_, true)) co_return false;
+    uint64_t total = 0;
+    for (const txn::CountSpec& spec : plan_.specs) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> count,
+                                  co_await context_.transaction().Count(spec));
+      if (!count.has_value()) {
+        fallback_ = plan_.fallback->Open(context_);
+        co_return co_await fallback_->Next(out);
+      }
+      total += *count;
+    }
+    out->Reset(plan_.width);
+    Datum* row = out->Add();
+    for (const int slot : plan_.slots) row[slot] = Datum::Integer(static_cast<int64_t>(total));
+    co_return true;
+  }
+
+ private:
+  const CountNode& plan_;
+  std::unique_ptr<Operator> fallback_;
+  bool done_ = false;
+};
+
+// "id =", "age > <" and so on.
+std::string DescribeCondition(const NodeSearchNode& plan, size_t i) {
+  std::string text = plan.properties[i];
+  if (i < plan.equal.size()) return text + (plan.list_at == i ? " IN" : " =");
+  if (i > plan.equal.size()) return text;
+  if (plan.prefix != nullptr) text += " STARTS WITH";
+  if (plan.lower.value != nullptr) text += plan.lower.inclusive ? " >=" : " >";
+  if (plan.upper.value != nullptr) text += plan.upper.inclusive ? " <=" : " <";
+  return text;
+}
+
+}  // namespace
+
+absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, EvalContext& context) {
+  SearchTerms terms;
+  if (plan.properties.empty()) return terms;
+  graph::ValueList equal(plan.equal.size());
+  Datum list;
+  for (size_t i = 0; i < equal.size(); ++i) {
+    GRAPHDB_ASSIGN_OR_RETURN(Datum datum, Evaluate(*plan.equal[i], row, context));
+    if (plan.list_at == i) {
+      list = std::move(datum);
+      continue;
+    }
+    GRAPHDB_RETURN_IF_ERROR(CountCopy(context, datum));
+    std::optional<graph::Value> value = Comparable(datum);
+    if (!value.has_value()) return terms;
+    equal[i] = *std::move(value);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const Tail tail, TailOf(plan, row, context));
+  if (tail.impossible) return terms;
+  if (!plan.list_at.has_value()) {
+    terms.ranges.push_back(tail.After(equal));
+  } else if (list.is_list()) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.MemoryBytes() / sizeof(Datum)));
+    for (const Datum& item : list.list()) {
+      std::optional<graph::Value> value = Comparable(item);
+      if (!value.has_value() || Equals(item, item) != Ternary::kTrue) continue;
+      std::string key;
+      AppendGroupKey(item, key);
+      if (!terms.items.Insert(key, true)) continue;
+      equal[*plan.list_at] = *std::move(value);
+      terms.ranges.push_back(tail.After(equal));
+    }
+  } else if (!list.is_null()) {
+    return RuntimeError("TypeError", "InvalidArgumentType",
+                        absl::StrCat("IN takes a list, got ", WithArticle(list.kind())),
+                        plan.equal[*plan.list_at]->begin);
+  }
+  terms.ranges = graph::Normalize(std::move(terms.ranges));
+  return terms;
+}
+
+std::unique_ptr<Operator> NodeSearchNode::Open(ExecutionContext& context) const {
+  return std::make_unique<NodeSearch>(context, *this);
+}
+
+std::string NodeSearchNode::Describe() const {
+  std::string text = label.empty() ? "AllNodesScan" : "LabelScan";
+  const bool seeks =
+      !equal.empty() || prefix != nullptr || lower.value != nullptr || upper.value != nullptr;
+  if (indexed) text = seeks ? "IndexSeek" : "IndexScan";
+  if (!label.empty()) absl::StrAppend(&text, " :", label);
+  if (properties.empty()) return text;
+  std::vector<std::string> conditions;
+  for (size_t i = 0; i < properties.size(); ++i) conditions.push_back(DescribeCondition(*this, i));
+  return absl::StrCat(text, label.empty() ? " (" : "(", absl::StrJoin(conditions, ", "), ")",
+                      ordered ? " ordered" : "");
+}
+
+std::unique_ptr<Operator> CountNode::Open(ExecutionContext& context) const {
+  return std::make_unique<Count>(context, *this);
+}
+
+std::string CountNode::Describe() const {
+  std::string text = specs[0].relationships ? "RelationshipCount" : "NodeCount";
+  for (const txn::CountSpec& spec : specs) {
+    if (!spec.name.empty()) absl::StrAppend(&text, " :", spec.name);
+  }
+  return text;
+}
+
+}  // namespace graphdb::cypher

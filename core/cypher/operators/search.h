@@ -1,0 +1,24 @@
+// The index ranges that a search asks for, given one input row.
+//
+// One thread at a time.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/base/lookup_map.h"
+#include "core/cypher/operators/nodes.h"
+#include "core/graph/index_key.h"
+
+namespace graphdb::cypher {
+
+struct SearchTerms {
+  std::vector<graph::IndexRange> ranges;  // sorted and disjoint
+  LookupMap<std::string, bool> items;     // the group keys of the list's values
+};
+
+// It may need a fetch, as Evaluate does.
+absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, EvalContext& context);
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,251 @@
+// How much the operators read and hold, PROFILE, fragments, and the transaction commands.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/cypher/fragment.h"
+#include "core/cypher/testing/run_query.h"
+#include "gtest/gtest.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::cypher {
+namespace {
+
+class OperatorsTest : public testing::Test {
+ protected:
+  OperatorsTest() { graph_.page_size = 1000; }
+
+  QueryResult Run(absl::string_view text) {
+    absl::StatusOr<QueryResult> result = RunQuery(graph_, text, options_);
+    EXPECT_TRUE(result.ok()) << text << ": " << result.status();
+    return result.ok() ? *std::move(result) : QueryResult{{}, {{Datum()}}, {}, {}};
+  }
+  std::string Value(absl::string_view text) { return Run(text).rows.at(0).at(0).ToString(); }
+
+  void MakePeople() {
+    Run("UNWIND range(1, 2000) AS i CREATE (:P {id: i, age: i % 50})");
+    Run("CREATE INDEX FOR (n:P) ON (n.id)");
+  }
+  void MakeCompleteGraph(int nodes) {
+    Run(absl::StrCat("UNWIND range(1, ", nodes, ") AS i CREATE (:K {i: i})"));
+    Run("MATCH (a:K), (b:K) WHERE a <> b CREATE (a)-[:T {w: 1}]->(b)");
+  }
+
+  MemoryGraph graph_;
+  RunOptions options_;
+};
+
+TEST_F(OperatorsTest, ABatchOfRowsIsOneSearch) {
+  MakePeople();
+  const QueryResult matched = Run("UNWIND range(1, 500) AS i MATCH (n:P {id: 2 * i}) RETURN n.id");
+  EXPECT_EQ(matched.rows.size(), 500u);
+  EXPECT_EQ(matched.calls.scan_pages, 1);
+  EXPECT_EQ(matched.calls.nodes_found, 500);
+  const QueryResult optional =
+      Run("UNWIND range(1901, 2100) AS i OPTIONAL MATCH (n:P {id: i}) RETURN count(n), count(*)");
+  EXPECT_EQ(Datum::List(optional.rows[0]).ToString(), "[100, 200]");
+  EXPECT_EQ(optional.calls.scan_pages, 1);
+  const QueryResult merged = Run("UNWIND range(3800, 4199) AS i MERGE (n:P {id: i / 2})");
+  EXPECT_EQ(merged.summary.counters.nodes_created, 99u);
+  EXPECT_EQ(merged.calls.scan_pages, 1);
+}
+
+TEST_F(OperatorsTest, ALongListIsNotTestedAgainForEachNode) {
+  MakePeople();
+  options_.execute.limits.expression_work_max = 100'000;
+  EXPECT_EQ(Value("MATCH (n:P) WHERE n.id IN range(1001, 3000) RETURN count(n)"), "1000");
+}
+
+TEST_F(OperatorsTest, AnIndexGivesTheFirstRowsOfAnOrder) {
+  MakePeople();
+  graph_.page_size = 10;
+  const QueryResult result = Run("MATCH (n:P) RETURN n.id ORDER BY n.id SKIP 2 LIMIT 3");
+  EXPECT_EQ(result.rows[0][0].integer(), 3);
+  EXPECT_EQ(result.calls.nodes_found, 10);
+}
+
+TEST_F(OperatorsTest, PlainCountsDoNotScanUnlessTheyMust) {
+  MakeCompleteGraph(5);
+  for (const bool kept : {true, false}) {
+    graph_.keeps_counts = kept;
+    for (const auto& [text, count] : {std::pair("MATCH (n:K) RETURN count(n)", 5),
+                                      std::pair("MATCH ()-[r:T|T|U]->() RETURN count(r)", 20)}) {
+      const QueryResult result = Run(text);
+      EXPECT_EQ(result.rows[0][0].integer(), count) << text;
+      EXPECT_EQ(result.calls.scan_pages, kept ? 0 : 1) << text;
+    }
+  }
+}
+
+TEST_F(OperatorsTest, ShardsFilterProjectAndAggregate) {
+  MakePeople();
+  for (const auto& [text, value] :
+       {std::pair("MATCH (n:P) WHERE n.age % 10 = 1 RETURN avg(n.age)", "21.0"),
+        std::pair("MATCH (n:P) RETURN n.id ORDER BY n.age DESC, n.id LIMIT 1", "49"),
+        std::pair("MATCH (n:P) RETURN count(DISTINCT n.age)", "50")}) {
+    const QueryResult result = Run(text);
+    EXPECT_EQ(result.rows[0][0].ToString(), value) << text;
+    EXPECT_EQ(result.calls.reduced_pages, 2) << text;
+    EXPECT_EQ(result.calls.nodes_found, 0) << text;
+  }
+}
+
+TEST_F(OperatorsTest, TheGatewayComputesWhatExceedsAFragment) {
+  MakePeople();
+  options_.parameters["short"] = Datum::String(std::string(10'000, 'x'));
+  options_.parameters["long"] = Datum::String(std::string(100'000, 'x'));
+  const QueryResult output = Run("MATCH (n:P) RETURN $short + toString(n.id)");
+  EXPECT_EQ(output.rows.size(), 2000u);
+  EXPECT_EQ(output.calls.reduced_pages, 2);
+  const QueryResult program = Run("MATCH (n:P) RETURN max(n.id + size($long))");
+  EXPECT_EQ(program.rows[0][0].integer(), 102'000);
+  EXPECT_EQ(program.calls.reduced_pages, 0);
+  std::string deep = "n.id";
+  for (int i = 0; i < 25; ++i) deep = absl::StrCat("abs(", deep, ")");
+  EXPECT_EQ(Run(absl::StrCat("MATCH (n:P) RETURN max(", deep, ")")).calls.reduced_pages, 0);
+  const absl::Status error = RunQuery(graph_, "MATCH (n:P) RETURN sum(1 / n.age)").status();
+  EXPECT_TRUE(absl::StartsWith(error.message(), "line 1, column 24: ")) << error;
+}
+
+TEST(FragmentTest, MalformedProgramsAreRefused) {
+  const auto run = [](absl::string_view text) {
+    v1::QueryRequest request;
+    request.set_text(std::string(text));
+    return RunFragment(request.SerializeAsString(), std::vector<graph::Node>(1)).status().code();
+  };
+  EXPECT_EQ(RunFragment("\xff\xff", {}).status().code(), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(run("RETURN 1"), absl::StatusCode::kInvalidArgument);
+  const std::string begin = "UNWIND $nodes AS n WITH n ";
+  for (const char* rest : {"RETURN", "RETURN m", "CREATE ()", "MATCH (m) RETURN m"}) {
+    EXPECT_EQ(run(begin + rest), absl::StatusCode::kInvalidArgument) << rest;
+  }
+  EXPECT_EQ(run(begin + "RETURN n.x"), absl::StatusCode::kOk);
+  // It gives up, and returns the nodes.
+  EXPECT_EQ(run(begin + "UNWIND range(1, 100000) AS a UNWIND range(1, 100000) AS b RETURN sum(b)"),
+            absl::StatusCode::kOk);
+}
+
+TEST_F(OperatorsTest, HopsReadOnlyWhatIsUsed) {
+  MakeCompleteGraph(5);
+  const QueryResult bare = Run("MATCH p = (a:K {i: 1})-->()-[r]->(b) RETURN length(p), type(r)");
+  EXPECT_EQ(bare.rows.size(), 16u);
+  EXPECT_EQ(bare.calls.with_properties, 0);
+  EXPECT_EQ(bare.calls.get_nodes, 0);
+  EXPECT_EQ(Run("MATCH (a:K {i: 1})-->()-[r]->(b) RETURN r.w").calls.with_properties, 16);
+}
+
+TEST_F(OperatorsTest, ReachabilityVisitsEachNodeOnce) {
+  MakeCompleteGraph(14);
+  const QueryResult result = Run("MATCH (a:K {i: 1})-[*]->(b) RETURN count(DISTINCT b)");
+  EXPECT_EQ(result.rows[0][0].integer(), 14);
+  EXPECT_EQ(result.calls.relationships, 14 * 13);
+  EXPECT_EQ(Value("MATCH (a:K) WHERE NOT (a)-[*]-(:None) RETURN count(a)"), "14");
+}
+
+TEST_F(OperatorsTest, EndlessStatementsYieldInBoundedMemory) {
+  MakeCompleteGraph(14);
+  options_.execute.limits.memory_bytes_max = 24 << 20;
+  for (const char* text :
+       {"MATCH (a:K {i: 1})-[*]->(b) RETURN count(*)",
+        "MATCH p = (a:K {i: 1})-[*]->(b) RETURN sum(length(p))",
+        "MATCH (a:K {i: 1})-[*200..]->(b) RETURN b",
+        "MATCH (a:K {i: 1}) OPTIONAL MATCH (a)-[*]->(b) RETURN count(b)",
+        "MATCH (a:K {i: 1}) RETURN count { (a)-[*]->() }",
+        "MATCH p = shortestPath((:K {i: 1})-[*]->(:K {i: 2})) WHERE length(p) > 500 RETURN p",
+        "MATCH (a), (b), (c), (d), (e), (f), (g), (h), (i) RETURN count(*)"}) {
+    int yields = 0;
+    options_.execute.yield = [&yields]() -> Task<absl::Status> {
+      co_return ++yields < 500 ? absl::OkStatus() : absl::CancelledError("timeout");
+    };
+    EXPECT_EQ(RunQuery(graph_, text, options_).status(), absl::CancelledError("timeout")) << text;
+  }
+}
+
+TEST_F(OperatorsTest, TheRelationshipsOfAHubAreStreamed) {
+  Run("CREATE (h:Hub) WITH h UNWIND range(1, 20000) AS i CREATE (h)-[:T {i: i}]->(h)");
+  options_.execute.limits.memory_bytes_max = 1 << 20;
+  EXPECT_EQ(Value("MATCH (:Hub)-[r]->() RETURN sum(r.i)"), "200010000");
+  EXPECT_EQ(Value("UNWIND [1, 2] AS x MATCH (:Hub)-[*1..1]->() RETURN count(*)"), "40000");
+  EXPECT_LE(Run("MATCH (:Hub)-[r]->() WHERE r.i > 5 RETURN r LIMIT 1").calls.relationships, 1000);
+}
+
+TEST_F(OperatorsTest, PathsAreSearchedFromBothEnds) {
+  // A tree with eight children for each node, of depth three.
+  Run("UNWIND range(0, 584) AS i CREATE (:N {i: i})");
+  Run("MATCH (b:N) MATCH (a:N {i: (b.i - 1) / 8}) WHERE b.i > 0 CREATE (a)-[:T]->(b)");
+  for (const char* pattern :
+       {"(:N {i: 0})-[:T*1..3]->(:N {i: 584})", "shortestPath((:N {i: 0})-[:T*]->(:N {i: 584}))"}) {
+    const QueryResult result = Run(absl::StrCat("MATCH p = ", pattern, " RETURN length(p)"));
+    ASSERT_EQ(result.rows.size(), 1u);
+    EXPECT_EQ(result.rows[0][0].integer(), 3);
+    EXPECT_LT(result.calls.relationships, 40) << pattern;
+  }
+}
+
+TEST_F(OperatorsTest, ProfileMeasuresEachOperator) {
+  MakePeople();
+  Run("MATCH (a:P {id: 1}), (b:P) WHERE b.id > 1995 CREATE (a)-[:T]->(b)");
+  int64_t now = 0;
+  options_.execute.clock = [&now] { return now += 10; };
+  const std::string text = "MATCH (a:P {id: 1})-[:T]->(b) WHERE b.age > 47 RETURN b.id";
+  EXPECT_TRUE(Run(text).summary.profile.empty());
+  EXPECT_EQ(now, 0);
+  const QueryResult result = Run("PROFILE " + text);
+  EXPECT_EQ(result.rows.size(), 2u);
+  std::string lines;
+  uint64_t time = 0;
+  for (const OperatorProfile& line : result.summary.profile) {
+    absl::StrAppend(&lines, line.depth, " ", line.name, "|", line.details, "|", line.rows, " ",
+                    line.calls, "\n");
+    EXPECT_GT(line.time_ns, 0u) << line.name;
+    EXPECT_GT(line.estimated_rows, 0u) << line.name;
+    time += line.time_ns;
+  }
+  EXPECT_EQ(lines,
+            "0 Project|(1)|2 0\n1 Filter|(1)|2 1\n2 Expand|-[:T]->|5 1\n3 Filter|(1)|1 0\n"
+            "4 IndexSeek|:P(id =)|1 1\n5 SingleRow||1 0\n");
+  EXPECT_EQ(time, static_cast<uint64_t>(now - 10));
+}
+
+TEST(CommandTest, PlansTellCommandsFromQueries) {
+  for (const auto& [text, system, write] :
+       {std::tuple("CREATE INDEX FOR (n:P) ON (n.x)", true, true),
+        std::tuple("DROP CONSTRAINT c", true, true), std::tuple("SHOW INDEXES", true, false),
+        std::tuple("TERMINATE TRANSACTION 'a'", true, false),
+        std::tuple("CREATE index = ()-[:T]->()", false, true)}) {
+    const auto plan = Prepare(text, {});
+    ASSERT_TRUE(plan.ok()) << plan.status();
+    EXPECT_EQ((*plan)->is_system(), system) << text;
+    EXPECT_EQ((*plan)->is_write(), write) << text;
+  }
+}
+
+class TwoStatements : public TransactionCommands {
+ public:
+  txn::AsyncOr<std::vector<StatementInfo>> List() override { co_return statements_; }
+  txn::AsyncOr<std::string> Terminate(std::string id) override { co_return "ended " + id; }
+
+ private:
+  const std::vector<StatementInfo> statements_ = {
+      {"a-1", "a", "RETURN 1", "Running", 1'700'000'000'123, 5, 64},
+      {"b-1", "b", "RETURN 2", "Running", 0, 7000, 0}};
+};
+
+TEST_F(OperatorsTest, TransactionsAreListedAndTerminated) {
+  EXPECT_EQ(RunQuery(graph_, "SHOW TRANSACTIONS").status().code(),
+            absl::StatusCode::kUnimplemented);
+  TwoStatements statements;
+  options_.execute.transactions = &statements;
+  options_.parameters["ids"] = Datum::List({Datum::String("a-1"), Datum::String("b-1")});
+  EXPECT_EQ(Datum::List(Run("SHOW TRANSACTIONS").rows[0]).ToString(),
+            "['a-1', 'a', 'RETURN 1', 'Running', '2023-11-14T22:13:20.123Z', 5, 64]");
+  EXPECT_EQ(Value("SHOW TRANSACTIONS WHERE elapsedTime > 1000"), "'b-1'");
+  EXPECT_EQ(Value("SHOW TRANSACTION 'b-1' YIELD node"), "'b'");
+  EXPECT_EQ(Value("TERMINATE TRANSACTIONS $ids, 'c' YIELD message RETURN collect(message)"),
+            "['ended a-1', 'ended b-1', 'ended c']");
+}
+
+}  // namespace
+}  // namespace graphdb::cypher

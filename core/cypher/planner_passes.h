@@ -1,0 +1,37 @@
+// Passes over a finished plan. None of them changes the result of the statement.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include "core/cypher/operators/nodes.h"
+#include "core/cypher/planner_pattern.h"
+
+namespace graphdb::cypher {
+
+// Rewrites the operators around a search that begins a query: the order of an index replaces a
+// sort, maintained counts replace a scan, and the shards filter, project and aggregate. The last
+// is only for statements that do not write.
+void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes);
+
+// Replaces `plan` by a FragmentNode, if the shards can compute it. It is a search with at most a
+// filter and then a projection or an aggregation; `distinct`, `sort` and `page` are null or follow
+// it, and stay in the plan. Returns whether it did.
+struct FragmentContext {
+  const DistinctNode* distinct = nullptr;
+  const SortNode* sort = nullptr;
+  const PaginateNode* page = nullptr;
+};
+bool MoveToShards(PlanPtr& plan, const FragmentContext& context);
+// Whether the shards can compute an expression of the node in `slot`.
+bool RunsOnShards(const Expr& expr, int slot);
+
+// Tells each hop what the later operators read of it, and whether they count equal rows.
+void NarrowHops(PlanNode& root, bool writes);
+
+// Null if it is of another kind.
+template <typename Node>
+Node* As(PlanNode* node) {
+  return dynamic_cast<Node*>(node);
+}
+
+}  // namespace graphdb::cypher

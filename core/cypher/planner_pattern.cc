@@ -1,0 +1,288 @@
+#include "core/cypher/planner_pattern.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/cypher/functions.h"
+#include "core/graph/codec.h"
+
+namespace graphdb::cypher {
+namespace {
+
+using Kind = NodeTest::Kind;
+
+bool AppendPatternNeeds(const PathPattern& pattern, std::set<int>& needs, std::set<int>& own) {
+  for (const NodePattern& node : pattern.nodes) (node.bound ? needs : own).insert(node.slot);
+  for (const RelationshipPattern& relationship : pattern.relationships) {
+    (relationship.bound ? needs : own).insert(relationship.slot);
+  }
+  if (pattern.slot != kNoSlot) own.insert(pattern.slot);
+  bool known = true;
+  ForEachExpr(pattern, [&](const Expr& expr) { known = AppendNeeds(expr, needs) && known; });
+  return known;
+}
+
+void AppendAnd(const Expr* where, std::vector<const Expr*>& to) {
+  if (where == nullptr) return;
+  if (where->kind != ExprKind::kAnd) {
+    to.push_back(where);
+    return;
+  }
+  for (const ExprPtr& arg : where->args) AppendAnd(arg.get(), to);
+}
+
+// An expression of `kind` whose first argument is the variable in `slot`.
+ExprPtr OfVariable(ExprKind kind, int slot, uint32_t begin) {
+  auto variable = std::make_unique<Expr>();
+  variable->kind = ExprKind::kVariable;
+  variable->slot = slot;
+  variable->begin = variable->end = begin;
+  auto expr = std::make_unique<Expr>();
+  expr->kind = kind;
+  expr->begin = expr->end = begin;
+  expr->args.push_back(std::move(variable));
+  return expr;
+}
+
+ExprPtr LabelTest(const NodePattern& node) {
+  ExprPtr expr = OfVariable(ExprKind::kHasLabels, node.slot, node.begin);
+  expr->names = node.labels;
+  for (const ExprPtr& test : node.label_tests) expr->args.push_back(Clone(*test));
+  return expr;
+}
+
+// element.key = value.
+ExprPtr PropertyTest(int slot, const Expr& map, size_t i) {
+  auto expr = std::make_unique<Expr>();
+  expr->kind = ExprKind::kComparison;
+  expr->begin = map.begin;
+  expr->ops.push_back(Op::kEqual);
+  expr->args.push_back(OfVariable(ExprKind::kProperty, slot, map.begin));
+  expr->args[0]->name = map.names[i];
+  expr->args.push_back(Clone(*map.args[i]));
+  return expr;
+}
+
+bool CanBeStored(const std::string& name) {
+  return !name.empty() && name.size() <= graph::kNameBytesMax;
+}
+
+class Collector {
+ public:
+  Pattern Collect(const std::vector<const PathPattern*>& paths, const Expr* where) {
+    for (const PathPattern* path : paths) AddElements(*path);
+    std::vector<const Expr*> terms;
+    for (const PathPattern* path : paths) AddConditions(*path, terms);
+    AppendAnd(where, terms);
+    for (const Expr* term : terms) Add(nullptr, term);
+    return std::move(pattern_);
+  }
+
+ private:
+  void AddElements(const PathPattern& path) {
+    for (const NodePattern& node : path.nodes) {
+      if (places_.emplace(node.slot, pattern_.nodes.size()).second) {
+        pattern_.nodes.emplace_back().slot = node.slot;
+      }
+    }
+    for (size_t i = 0; i < path.relationships.size() && path.shortest == Shortest::kNo; ++i) {
+      PatternHop& hop = pattern_.hops.emplace_back();
+      hop.relationship = &path.relationships[i];
+      hop.left = places_[path.nodes[i].slot];
+      hop.right = places_[path.nodes[i + 1].slot];
+      // A hop of variable length compares the properties with each relationship that it meets;
+      // those of a single one are tested behind it.
+      if (hop.relationship->variable_length && hop.relationship->properties != nullptr) {
+        hop.known = AppendNeeds(*hop.relationship->properties, hop.needs);
+      }
+    }
+  }
+
+  void AddConditions(const PathPattern& path, std::vector<const Expr*>& terms) {
+    const auto add_properties = [this](int slot, const Expr* map) {
+      for (size_t i = 0; map != nullptr && i < map->names.size(); ++i) {
+        Add(PropertyTest(slot, *map, i));
+      }
+    };
+    // Null matches no pattern; a hop or a label sees to that, a node alone does not.
+    if (path.relationships.empty() && path.nodes[0].bound && path.nodes[0].labels.empty()) {
+      Add(OfVariable(ExprKind::kIsNotNull, path.nodes[0].slot, path.nodes[0].begin));
+    }
+    for (const NodePattern& node : path.nodes) {
+      if (!node.labels.empty() || !node.label_tests.empty()) Add(LabelTest(node));
+      add_properties(node.slot, node.properties.get());
+      AppendAnd(node.where.get(), terms);
+    }
+    for (const RelationshipPattern& relationship : path.relationships) {
+      if (relationship.variable_length) continue;
+      add_properties(relationship.slot, relationship.properties.get());
+      AppendAnd(relationship.where.get(), terms);
+    }
+  }
+
+  void Add(ExprPtr owned, const Expr* borrowed = nullptr) {
+    Conjunct conjunct;
+    conjunct.expr = owned != nullptr ? owned.get() : borrowed;
+    conjunct.owned = std::move(owned);
+    const bool known = AppendNeeds(*conjunct.expr, conjunct.needs);
+    // Such a condition is asked once for each row of the whole pattern.
+    const bool draws = Draws(*conjunct.expr);
+    conjunct.needs_all = !known || draws;
+    if (!draws) Note(*conjunct.expr);
+    pattern_.conjuncts.push_back(std::move(conjunct));
+  }
+
+  PatternNode* NodeOf(const Expr& variable) {
+    const auto place = IsVariable(variable) ? places_.find(variable.slot) : places_.end();
+    return place == places_.end() ? nullptr : &pattern_.nodes[place->second];
+  }
+
+  // Of the conjunct that is added next.
+  void Note(const Expr& test) {
+    switch (test.kind) {
+      case ExprKind::kHasLabels:
+        return NoteLabels(test);
+      case ExprKind::kComparison:
+        for (size_t i = 0; i < test.ops.size(); ++i) NoteComparison(test, i);
+        return;
+      case ExprKind::kIn:
+        NoteId(*test.args[0], Kind::kIn, *test.args[1]);
+        return NoteProperty(*test.args[0], Kind::kIn, test.args[1].get());
+      case ExprKind::kStartsWith:
+        return NoteProperty(*test.args[0], Kind::kPrefix, test.args[1].get());
+      case ExprKind::kFunction:
+        if (FunctionAt(test.function).name != "exists") return;
+        [[fallthrough]];
+      case ExprKind::kEndsWith:
+      case ExprKind::kContains:
+      case ExprKind::kIsNotNull:
+        return NoteProperty(*test.args[0], Kind::kExists, nullptr);
+      default:
+        return;
+    }
+  }
+
+  void NoteLabels(const Expr& test) {
+    PatternNode* node = NodeOf(*test.args[0]);
+    if (node == nullptr) return;
+    std::copy_if(test.names.begin(), test.names.end(), std::back_inserter(node->labels),
+                 CanBeStored);
+    if (test.names.size() == 1 && test.args.size() == 1 && CanBeStored(test.names[0])) {
+      node->label_conjuncts.push_back(pattern_.conjuncts.size());
+    }
+  }
+
+  void NoteComparison(const Expr& test, size_t i) {
+    const Op op = test.ops[i];
+    const bool inclusive = op == Op::kLessEqual || op == Op::kGreaterEqual;
+    const bool less = op == Op::kLess || op == Op::kLessEqual;
+    for (const bool on_left : {true, false}) {
+      const Expr& side = *test.args[on_left ? i : i + 1];
+      const Expr& value = *test.args[on_left ? i + 1 : i];
+      Kind kind = less == on_left ? Kind::kUpper : Kind::kLower;
+      if (op == Op::kEqual) kind = Kind::kEqual;
+      if (op == Op::kNotEqual) kind = Kind::kExists;
+      if (op == Op::kEqual && test.ops.size() == 1) NoteId(side, kind, value);
+      NoteProperty(side, kind, &value, inclusive);
+    }
+  }
+
+  void NoteId(const Expr& id, Kind kind, const Expr& value) {
+    if (id.kind != ExprKind::kFunction) return;
+    const absl::string_view function = FunctionAt(id.function).name;
+    PatternNode* node = function == "id" || function == "elementid" ? NodeOf(*id.args[0]) : nullptr;
+    if (node == nullptr) return;
+    NodeTest test;
+    test.kind = kind;
+    test.value = &value;
+    test.text = function == "elementid";
+    test.conjunct = pattern_.conjuncts.size();
+    if (AppendNeeds(value, test.needs)) node->ids.push_back(std::move(test));
+  }
+
+  void NoteProperty(const Expr& property, Kind kind, const Expr* value, bool inclusive = false) {
+    if (property.kind != ExprKind::kProperty || !CanBeStored(property.name)) return;
+    PatternNode* node = NodeOf(*property.args[0]);
+    if (node == nullptr) return;
+    NodeTest& test = node->tests.emplace_back();
+    test.property = property.name;
+    test.conjunct = pattern_.conjuncts.size();
+    if (kind == Kind::kExists || NeedsPlan(*value)) return;
+    test.kind = kind;
+    test.value = value;
+    test.inclusive = inclusive;
+    AppendNeeds(*value, test.needs);
+  }
+
+  Pattern pattern_;
+  std::map<int, size_t> places_;  // in pattern_.nodes, by slot
+};
+
+bool PatternMayRead(const PathPattern& path, int slot) {
+  bool reads = std::any_of(path.relationships.begin(), path.relationships.end(),
+                           [slot](const RelationshipPattern& hop) { return hop.slot == slot; });
+  ForEachExpr(path, [&](const Expr& expr) { reads = reads || MayRead(expr, slot); });
+  return reads;
+}
+
+bool ClauseMayRead(const Clause& clause, int slot) {
+  const auto* match = std::get_if<MatchClause>(&clause.body);
+  if (match == nullptr) return true;
+  return (match->where != nullptr && MayRead(*match->where, slot)) ||
+         std::any_of(match->paths.begin(), match->paths.end(),
+                     [slot](const PathPattern& path) { return PatternMayRead(path, slot); });
+}
+
+}  // namespace
+
+bool IsVariable(const Expr& expr) {
+  return expr.kind == ExprKind::kVariable || expr.kind == ExprKind::kSlot;
+}
+
+bool NeedsPlan(const Expr& expr) {
+  return expr.pattern != nullptr || expr.subquery != nullptr ||
+         std::any_of(expr.args.begin(), expr.args.end(),
+                     [](const ExprPtr& arg) { return arg != nullptr && NeedsPlan(*arg); });
+}
+
+bool Draws(const Expr& expr) {
+  if (expr.kind == ExprKind::kFunction && FunctionAt(expr.function).random) return true;
+  return std::any_of(expr.args.begin(), expr.args.end(),
+                     [](const ExprPtr& arg) { return arg != nullptr && Draws(*arg); });
+}
+
+bool MayRead(const Expr& expr, int slot) {
+  if (slot == kNoSlot) return false;
+  if (IsVariable(expr)) return expr.slot == slot;
+  if (expr.pattern != nullptr && PatternMayRead(*expr.pattern, slot)) return true;
+  for (size_t i = 0; expr.subquery != nullptr && i < expr.subquery->parts.size(); ++i) {
+    for (const Clause& clause : expr.subquery->parts[i].clauses) {
+      if (ClauseMayRead(clause, slot)) return true;
+    }
+  }
+  return std::any_of(expr.args.begin(), expr.args.end(),
+                     [slot](const ExprPtr& arg) { return arg != nullptr && MayRead(*arg, slot); });
+}
+
+bool AppendNeeds(const Expr& expr, std::set<int>& needs) {
+  if (expr.kind == ExprKind::kSubquery) return false;
+  if (expr.kind == ExprKind::kSlot || (expr.kind == ExprKind::kVariable && !expr.local)) {
+    needs.insert(expr.slot);
+  }
+  std::set<int> inner;
+  std::set<int> own;
+  bool known = expr.pattern == nullptr || AppendPatternNeeds(*expr.pattern, inner, own);
+  for (const ExprPtr& arg : expr.args) {
+    if (arg != nullptr) known = AppendNeeds(*arg, inner) && known;
+  }
+  for (const int slot : inner) {
+    if (own.count(slot) == 0) needs.insert(slot);
+  }
+  return known;
+}
+
+Pattern DescribePattern(const std::vector<const PathPattern*>& paths, const Expr* where) {
+  return Collector().Collect(paths, where);
+}
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,284 @@
+// RewriteStart: the operators around the search that begins a query.
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "core/cypher/functions.h"
+#include "core/cypher/planner_passes.h"
+
+namespace graphdb::cypher {
+namespace {
+
+// The operators from the search upwards. Those that the plan does not have there are null.
+struct Chain {
+  NodeSearchNode* search = nullptr;
+  PlanPtr* filter = nullptr;
+  ExpandNode* expand = nullptr;
+  PlanPtr* aggregate = nullptr;
+  PlanPtr* project = nullptr;
+  PlanPtr* distinct = nullptr;
+  PlanPtr* sort = nullptr;
+  PlanPtr* page = nullptr;
+};
+
+template <typename Node>
+Node* At(const PlanPtr* link) {
+  return link == nullptr ? nullptr : As<Node>(link->get());
+}
+
+// Removes the last link if it is such a node.
+template <typename Node>
+PlanPtr* TakeLink(std::vector<PlanPtr*>& links) {
+  if (links.empty() || At<Node>(links.back()) == nullptr) return nullptr;
+  PlanPtr* link = links.back();
+  links.pop_back();
+  return link;
+}
+
+Chain ChainOf(std::vector<PlanPtr*> links) {
+  Chain chain;
+  if (TakeLink<SingleRowNode>(links) == nullptr) return chain;
+  chain.search = At<NodeSearchNode>(TakeLink<NodeSearchNode>(links));
+  chain.filter = TakeLink<FilterNode>(links);
+  chain.expand = At<ExpandNode>(TakeLink<ExpandNode>(links));
+  chain.aggregate = TakeLink<AggregateNode>(links);
+  if (chain.expand != nullptr || chain.aggregate != nullptr) return chain;
+  chain.project = TakeLink<ProjectNode>(links);
+  chain.distinct = TakeLink<DistinctNode>(links);
+  chain.sort = TakeLink<SortNode>(links);
+  chain.page = TakeLink<PaginateNode>(links);
+  return chain;
+}
+
+const Expr* ColumnOf(const ProjectNode& project, const Expr& variable) {
+  const auto slot = std::find(project.slots.begin(), project.slots.end(), variable.slot);
+  if (!IsVariable(variable) || slot == project.slots.end()) return nullptr;
+  return project.exprs[static_cast<size_t>(slot - project.slots.begin())];
+}
+
+// The properties of the searched node that the sort is by. Empty unless all keys are such
+// properties in ascending order.
+std::vector<std::string> SortedBy(const Chain& chain) {
+  const ProjectNode& project = *At<ProjectNode>(chain.project);
+  const SortNode& sort = *At<SortNode>(chain.sort);
+  std::vector<std::string> properties;
+  for (size_t i = 0; i < sort.keys.size(); ++i) {
+    const Expr* column = ColumnOf(project, *sort.keys[i]);
+    const Expr& key = column != nullptr ? *column : *sort.keys[i];
+    if (sort.descending[i] || key.kind != ExprKind::kProperty) return {};
+    const Expr* node = column != nullptr ? key.args[0].get() : ColumnOf(project, *key.args[0]);
+    if (node == nullptr || !IsVariable(*node) || node->slot != chain.search->slot) return {};
+    properties.push_back(key.name);
+  }
+  return properties;
+}
+
+// Properties that have a single value may be left out at the beginning.
+bool GivesOrder(const NodeSearchNode& search, const std::vector<std::string>& keys) {
+  const size_t fixed = search.list_at.value_or(search.equal.size());
+  for (size_t first = 0; first <= fixed && first + keys.size() <= search.properties.size();
+       ++first) {
+    const auto from = search.properties.begin() + static_cast<ptrdiff_t>(first);
+    if (std::equal(keys.begin(), keys.end(), from)) return true;
+  }
+  return false;
+}
+
+bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
+  if (chain.project == nullptr || chain.sort == nullptr || chain.page == nullptr ||
+      At<PaginateNode>(chain.page)->limit == nullptr) {
+    return false;
+  }
+  NodeSearchNode& search = *chain.search;
+  const std::vector<std::string> keys = SortedBy(chain);
+  if (keys.empty()) return false;
+  if (!search.indexed) {
+    const auto fits = [&](const graph::IndexDefinition& index) {
+      return index.label == search.label && index.properties == keys;
+    };
+    // An equality is likely to leave few nodes, which would be far apart in the index.
+    if (keys.size() > 1 || !search.equal.empty() ||
+        std::none_of(statistics.indexes().begin(), statistics.indexes().end(), fits)) {
+      return false;
+    }
+    search.properties = keys;
+    search.lower = search.upper = {};
+    search.prefix = nullptr;
+    search.indexed = search.then_missing = true;
+  }
+  if (!GivesOrder(search, keys)) return false;
+  search.ordered = true;
+  PlanPtr input = std::move((*chain.sort)->children[0]);
+  *chain.sort = std::move(input);
+  return true;
+}
+
+// What the aggregation counts, if it counts all nodes of a label or relationships of some types.
+std::vector<txn::CountSpec> CountedBy(const Chain& chain) {
+  const AggregateNode* aggregate = At<AggregateNode>(chain.aggregate);
+  if (aggregate == nullptr || !aggregate->keys.empty() || chain.filter != nullptr ||
+      !chain.search->properties.empty()) {
+    return {};
+  }
+  const ExpandNode* expand = chain.expand;
+  const int counted = expand != nullptr ? expand->relationship_slot : chain.search->slot;
+  for (const Expr* call : aggregate->calls) {
+    if (call->kind == ExprKind::kCountStar) continue;
+    const Expr& argument = *call->args[0];
+    if (FunctionAt(call->function).name != "count" || !IsVariable(argument) ||
+        argument.slot != counted) {
+      return {};
+    }
+  }
+  if (expand == nullptr) return {{false, chain.search->label}};
+  const std::set<std::string> types(expand->types.begin(), expand->types.end());
+  if (expand->into || expand->direction == graph::Direction::kBoth ||
+      !chain.search->label.empty() || types.count("") > 0) {
+    return {};
+  }
+  std::vector<txn::CountSpec> specs;
+  specs.reserve(types.size());
+  for (const std::string& type : types) specs.push_back({true, type});
+  if (specs.empty()) specs.push_back({true, ""});
+  return specs;
+}
+
+// Adds a column to `lower`, and returns the expression that reads it.
+template <typename Lower>
+ExprPtr AddColumn(Lower& lower, std::vector<const Expr*>& columns, ExprPtr expr) {
+  auto slot = std::make_unique<Expr>();
+  slot->kind = ExprKind::kSlot;
+  slot->slot = static_cast<int>(lower.width++);
+  slot->begin = expr->begin;
+  columns.push_back(lower.owned.emplace_back(std::move(expr)).get());
+  return slot;
+}
+
+ExprPtr CallOf(absl::string_view function, ExprPtr argument, const Expr& at) {
+  ExprPtr call = Clone(at);
+  call->name = std::string(function);
+  call->function = FindFunction(function);
+  call->args[0] = std::move(argument);
+  return call;
+}
+
+// The calls whose results NewMerger combines to that of `call`; none if that is not possible.
+std::vector<ExprPtr> PartsOf(const Expr& call) {
+  std::vector<ExprPtr> parts;
+  const absl::string_view name =
+      call.kind == ExprKind::kCountStar ? "count" : FunctionAt(call.function).name;
+  if (call.distinct) return parts;
+  if (name == "count" || name == "sum" || name == "min" || name == "max") {
+    parts.push_back(Clone(call));
+  } else if (name == "avg") {
+    auto as_float = std::make_unique<Expr>();
+    as_float->kind = ExprKind::kArithmetic;
+    as_float->begin = call.begin;
+    as_float->ops.push_back(Op::kMultiply);
+    as_float->args.push_back(Clone(*call.args[0]));
+    as_float->args.emplace_back(std::make_unique<Expr>())->literal = Datum::Float(1);
+    parts.push_back(CallOf("sum", std::move(as_float), call));
+    parts.push_back(CallOf("count", Clone(*call.args[0]), call));
+  }
+  return parts;
+}
+
+// Makes `upper` read its keys and arguments from the columns of the operator that it returns.
+PlanPtr SplitIntoParts(AggregateNode& upper) {
+  auto lower = std::make_unique<AggregateNode>();
+  for (const Expr*& key : upper.keys) {
+    key = upper.owned.emplace_back(AddColumn(*lower, lower->keys, Clone(*key))).get();
+  }
+  for (const Expr*& call : upper.calls) {
+    ExprPtr merger = Clone(*call);
+    merger->args.clear();
+    for (ExprPtr& part : PartsOf(*call)) {
+      part->slot = static_cast<int>(lower->width);
+      merger->args.push_back(AddColumn(*lower, lower->calls, std::move(part)));
+    }
+    call = upper.owned.emplace_back(std::move(merger)).get();
+  }
+  upper.merges = true;
+  return lower;
+}
+
+PlanPtr SplitIntoArguments(AggregateNode& upper) {
+  auto lower = std::make_unique<ProjectNode>();
+  for (const Expr*& key : upper.keys) {
+    key = upper.owned.emplace_back(AddColumn(*lower, lower->exprs, Clone(*key))).get();
+  }
+  for (const Expr*& call : upper.calls) {
+    ExprPtr reader = Clone(*call);
+    for (ExprPtr& arg : reader->args) arg = AddColumn(*lower, lower->exprs, std::move(arg));
+    call = upper.owned.emplace_back(std::move(reader)).get();
+  }
+  for (size_t i = 0; i < lower->width; ++i) lower->slots.push_back(static_cast<int>(i));
+  return lower;
+}
+
+bool AggregateOnShards(AggregateNode& aggregate, int slot) {
+  const auto runs = [slot](const Expr* expr) { return RunsOnShards(*expr, slot); };
+  if (!std::all_of(aggregate.keys.begin(), aggregate.keys.end(), runs) ||
+      !std::all_of(aggregate.calls.begin(), aggregate.calls.end(), runs)) {
+    return false;
+  }
+  const bool in_parts = std::none_of(aggregate.calls.begin(), aggregate.calls.end(),
+                                     [](const Expr* call) { return PartsOf(*call).empty(); });
+  PlanPtr lower = in_parts ? SplitIntoParts(aggregate) : SplitIntoArguments(aggregate);
+  lower->estimate = in_parts ? aggregate.estimate : aggregate.children[0]->estimate;
+  lower->children.push_back(std::move(aggregate.children[0]));
+  aggregate.children[0] = std::move(lower);
+  MoveToShards(aggregate.children[0], {});
+  return true;
+}
+
+void UseShards(const Chain& chain) {
+  const NodeSearchNode& search = *chain.search;
+  // A seek by equality finds few nodes, and only the operator itself tests a list.
+  if ((search.indexed && !search.equal.empty()) || search.list_at.has_value()) return;
+  if (const FilterNode* filter = At<FilterNode>(chain.filter)) {
+    for (const Expr* predicate : filter->predicates) {
+      if (!RunsOnShards(*predicate, search.slot)) return;
+    }
+  }
+  if (chain.expand == nullptr && chain.aggregate != nullptr &&
+      AggregateOnShards(*At<AggregateNode>(chain.aggregate), search.slot)) {
+    return;
+  }
+  const FragmentContext context{At<DistinctNode>(chain.distinct), At<SortNode>(chain.sort),
+                                At<PaginateNode>(chain.page)};
+  if (chain.project != nullptr && MoveToShards(*chain.project, context)) return;
+  // It is worth a program only if the filter tests more than the search does.
+  if (chain.filter != nullptr &&
+      At<FilterNode>(chain.filter)->predicates.size() > search.properties.size()) {
+    MoveToShards(*chain.filter, {});
+  }
+}
+
+}  // namespace
+
+void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes) {
+  std::vector<PlanPtr*> links = {&root};
+  while (!(*links.back())->children.empty()) {
+    if (auto* all = At<UnionNode>(links.back())) {
+      for (PlanPtr& part : all->children) RewriteStart(part, statistics, writes);
+      return;
+    }
+    links.push_back((*links.back())->children.data());
+  }
+  const Chain chain = ChainOf(std::move(links));
+  if (chain.search == nullptr || UseIndexOrder(chain, statistics) || writes) return;
+  auto count = std::make_unique<CountNode>();
+  count->specs = CountedBy(chain);
+  UseShards(chain);
+  if (count->specs.empty()) return;
+  const AggregateNode& aggregate = *At<AggregateNode>(chain.aggregate);
+  for (const Expr* call : aggregate.calls) count->slots.push_back(call->slot);
+  count->width = aggregate.width;
+  count->estimate = aggregate.estimate;
+  count->fallback = std::move(*chain.aggregate);
+  *chain.aggregate = std::move(count);
+}
+
+}  // namespace graphdb::cypher
