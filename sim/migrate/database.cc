@@ -11,6 +11,7 @@
 #include "sim/check/time_order.h"
 #include "sim/run/collect_watch.h"
 #include "sim/run/engine_equality.h"
+#include "sim/run/index_check.h"
 #include "sim/run/intents.h"
 #include "sim/run/requests.h"
 #include "sim/workload/batches.h"
@@ -280,6 +281,7 @@ bool Database::CheckReplicas() {
   const bool all_kept =
       options.knobs.dedupe_retention_periods >= NodeKnobs().dedupe_retention_periods;
   return stage_.Check(CheckIntents(engine, options.shards)) &&
+         stage_.Check(CheckIndexes(engine, options.shards)) &&
          stage_.Check(CheckCollectDue(engine, options.shards)) &&
          stage_.Check(CheckRequests(engine, options.shards, clients_.writes(), all_kept)) &&
          stage_.Check(CheckTimeOrder(clients_.answers()));

@@ -13,6 +13,7 @@
 #include "core/base/cover.h"
 #include "sim/env/mutants_on.h"
 #include "sim/run/engine_equality.h"
+#include "sim/run/index_check.h"
 #include "sim/run/intents.h"
 #include "sim/run/liveness.h"
 #include "sim/run/observer.h"
@@ -304,6 +305,7 @@ class Run final : public PresentRun {
     if (auto violation = CheckCollectDue(engine, options_.shards)) {
       return Fail(*violation);
     }
+    if (auto violation = CheckIndexes(engine, options_.shards)) return Fail(*violation);
     const uint64_t versions = options_.versions_max == 0 ? 0 : CountVersions(engine);
     if (versions > options_.versions_max) {
       return Fail("collection", absl::StrCat("an engine holds ", versions,

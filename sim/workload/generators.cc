@@ -12,6 +12,7 @@
 #include "sim/workload/bulk.h"
 #include "sim/workload/edges.h"
 #include "sim/workload/elements.h"
+#include "sim/workload/indexes.h"
 #include "sim/workload/leaves.h"
 #include "sim/workload/operator.h"
 #include "sim/workload/queries.h"
@@ -254,6 +255,7 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index) {
   if (name == "bulk") return std::make_unique<BulkWorkload>(FirstIdOf(index));
   if (name == "edges") return std::make_unique<EdgesWorkload>(FirstIdOf(index));
   if (name == "elements") return std::make_unique<ElementsWorkload>(FirstIdOf(index));
+  if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
   if (name == "leaves") return std::make_unique<LeavesWorkload>(FirstIdOf(index));
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));
   if (name == "queries") return std::make_unique<QueriesWorkload>(FirstIdOf(index));

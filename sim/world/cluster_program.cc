@@ -57,7 +57,9 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.commit_ts_attempts_max = knobs.commit_ts_attempts_max;
   tuning.count_step_entries = knobs.count_step_entries;
   tuning.plans_kept = knobs.plans_kept;
-  tuning.shard_pages = {knobs.edge_entries_per_look, knobs.records_dropped_max};
+  tuning.build_step_entries = std::min(tuning.build_step_entries, knobs.count_step_entries);
+  tuning.shard_pages = {knobs.edge_entries_per_look, knobs.records_dropped_max,
+                        std::min(tuning.shard_pages.range_entries, knobs.edge_entries_per_look)};
   return tuning;
 }
 

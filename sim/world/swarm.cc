@@ -250,7 +250,7 @@ void DrawCrowd(uint64_t seed, RunOptions* options) {
   }
 }
 
-constexpr const char* kStatementKinds[] = {"queries", "ring", "unique"};
+constexpr const char* kStatementKinds[] = {"queries", "ring", "unique", "indexes"};
 
 // Statements cost more than batches, so each run has one kind of them at most.
 void DrawStatements(uint64_t seed, RunOptions* options) {
@@ -260,6 +260,7 @@ void DrawStatements(uint64_t seed, RunOptions* options) {
   if (kind < 2 || kind == 6) options->workloads.push_back({kStatementKinds[0], clients});
   if (kind == 4 || kind == 5) options->workloads.push_back({"operator", 1u});
   if (kind == 2 || kind == 3) options->workloads.push_back({kStatementKinds[kind - 1], 2u});
+  if (kind == 7) options->workloads.push_back({kStatementKinds[3], clients + 2});
 }
 
 // Limits that whole transactions of one client lie beyond, and now and then a DETACH

@@ -61,8 +61,11 @@ void DrawUpgrades(uint64_t seed, RunOptions* options) {
   const Duration late = at + Milliseconds(rng, 500, 8'000);
   const NodeId node = order[rng.Below(order.size())];
   if (too_late) Restart(draw, FaultKind::kDowngrade, node, late);
-  // Half of the upgrades start from the last release; the others end at the test-only version.
-  if (rng.Chance(1, 2)) options->version = shard::kNewestClusterVersion - 1;
+  // Half of the upgrades start from an earlier version; the others end at the test-only version.
+  if (rng.Chance(1, 2)) {
+    options->version = static_cast<uint32_t>(
+        rng.Between(shard::kFirstClusterVersion, shard::kNewestClusterVersion - 1));
+  }
   SortPlan(&options->plan);
 }
 

@@ -12,9 +12,10 @@
 namespace graphdb::sim {
 namespace {
 
-// No program knows a version after the test-only one.
+// An older program is replaced by the present one. No program knows a version after the test-only
+// one.
 uint32_t UpgradedVersion(const RunOptions& options) {
-  return std::min(options.version + 1, shard::kTestClusterVersion);
+  return std::clamp(options.version + 1, shard::kNewestClusterVersion, shard::kTestClusterVersion);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "sim/migrate/migration_file.h"
 #include "sim/run/collect_watch.h"
 #include "sim/run/engine_equality.h"
+#include "sim/run/index_check.h"
 #include "sim/run/intents.h"
 
 namespace graphdb::sim {
@@ -267,6 +268,7 @@ bool Ending::CheckReplicas(Side side) {
   }
   const env::KvReader& engine = *world.engine(NodeId(0));
   return sides_.Check(side, CheckIntents(engine, world.options().shards)) &&
+         sides_.Check(side, CheckIndexes(engine, world.options().shards)) &&
          sides_.Check(side, CheckCollectDue(engine, world.options().shards));
 }
 
