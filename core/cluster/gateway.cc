@@ -1,10 +1,12 @@
 #include "core/cluster/gateway.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/query_runner.h"
+#include "core/cluster/schema/catalog.h"
+#include "core/cluster/schema/commands.h"
+#include "core/cluster/statement/registry.h"
 #include "core/txn/shard_leader.h"
 
 namespace graphdb::cluster {
@@ -30,40 +32,21 @@ txn::TransactionLimits LimitsOf(const NodeOptions& options) {
   return limits;
 }
 
-}  // namespace
-
-// One client request under way. Outlived by the transaction it runs, which may
-// go on settling its outcome after the client was told that time is over.
-struct Gateway::Call {
-  Node::Reply reply;
-  env::TimerId timer = env::kNoTimer;
-  bool may_write = false;
-
-  void Answer(v1::ClientResponse response) {
-    if (reply == nullptr) return;
-    response.set_last(true);
-    Node::Reply once = std::move(reply);
-    reply = nullptr;
-    once(std::move(response));
-  }
-};
-
-namespace {
-
 // Only the primary of a live migration can settle the earlier attempts of a retry.
 v1::ErrorReason RedirectReason(bool may_write, bool retry) {
   if (!may_write) return v1::NOT_LEADER;
   return retry ? v1::OUTCOME_UNKNOWN : v1::WRITES_DISABLED;
 }
 
-v1::ClientResponse TimeIsOver(uint32_t timeout_ms, bool may_write) {
-  if (!may_write) {
-    return ErrorResponse(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT,
-                         absl::StrCat("the read timed out after ", timeout_ms, " ms"));
-  }
-  return ErrorResponse(
-      absl::StatusCode::kDeadlineExceeded, v1::OUTCOME_UNKNOWN,
-      absl::StrCat("the write timed out after ", timeout_ms, " ms and may still commit"));
+statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may_write,
+                                      Node::Reply reply, Node::Backlog backlog) {
+  const v1::ErrorReason redirected = RedirectReason(may_write, request.retry());
+  Node::Reply explained = [reply = std::move(reply),
+                           redirected](v1::ClientResponse response) mutable {
+    if (response.error().has_redirect()) response.mutable_error()->set_reason(redirected);
+    reply(std::move(response));
+  };
+  return {std::move(explained), std::move(backlog), may_write, request.retry()};
 }
 
 }  // namespace
@@ -84,68 +67,85 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
       env_(env),
       transactions_(shards, env.random.Stream("txn.gateway", 0), LimitsOf(options),
                     txn::CommitOptions{.attempts_max = options.tuning.commit_attempts_max}),
-      plans_(options.tuning.plans_kept) {}
+      plans_(options.tuning.plans_kept),
+      registry_(std::make_unique<statement::Registry>(options, env)) {}
 
-Task<absl::Status> Gateway::Yield(std::shared_ptr<Call> call) {
-  Completion<bool> resumed;
-  env_.scheduler.Post("query.yield", [resumed]() mutable { resumed.Resolve(true); });
-  (void)co_await resumed;
-  if (call->reply == nullptr) co_return absl::DeadlineExceededError("the client's time is over");
-  co_return absl::OkStatus();
+Gateway::~Gateway() = default;
+
+void Gateway::Attach(const admin::Context& cluster) {
+  cluster_ = &cluster;
+  catalog_ = std::make_unique<schema::CatalogCache>(cluster);
+}
+
+PlanOr Gateway::PlanOf(const std::string& text) {
+  cypher::PrepareOptions options;
+  if (catalog_ != nullptr) options.catalog = &catalog_->Get();
+  return plans_.Get(text, options);
+}
+
+size_t Gateway::running() const { return registry_->running(); }
+WorkStats Gateway::work() const { return registry_->Stats(); }
+
+v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
+  v1::NodeResponse response;
+  *response.mutable_statements() = registry_->Serve(request);
+  return response;
 }
 
 bool Gateway::OnlyReads(const v1::ClientRequest& request) {
   if (request.has_batch()) return txn::OnlyReads(request.batch());
   if (!request.has_query()) return false;
-  const PlanOr plan = plans_.Get(request.query().text(), cypher::PrepareOptions());
+  const PlanOr plan = PlanOf(request.query().text());
   return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system();
 }
 
-void Gateway::Run(v1::ClientRequest request, Node::Reply reply) {
-  if (running_ >= kRequestsInFlightMax) {
+void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  if (running() >= kRequestsInFlightMax) {
     // Not a limit of the request's own: a retry has to go on until a node settles it.
     reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
                         absl::StrCat("requests_in_flight_max: ", kRequestsInFlightMax,
                                      " requests are being worked on; try again")));
     return;
   }
-  auto call = std::make_shared<Call>();
-  call->reply = std::move(reply);
-  const uint32_t timeout_ms =
-      request.timeout_ms() == 0 ? kDefaultTimeoutMs : std::min(request.timeout_ms(), kTimeoutMsMax);
-  call->timer = env_.scheduler.After(
-      Duration::Milliseconds(timeout_ms), "client.timeout",
-      [call, timeout_ms] { call->Answer(TimeIsOver(timeout_ms, call->may_write)); });
-  ++running_;
-  auto done = [this, call, retry = request.retry()](v1::ClientResponse response) {
-    if (response.error().has_redirect()) {
-      response.mutable_error()->set_reason(RedirectReason(call->may_write, retry));
-    }
-    --running_;
-    env_.scheduler.Cancel(call->timer);
-    call->Answer(std::move(response));
-  };
-  if (request.has_batch()) {
-    call->may_write = !txn::OnlyReads(request.batch());
-    Spawn(txn::ExecuteBatch(transactions_, std::move(request),
-                            [call] { return call->reply != nullptr; }),
-          std::move(done));
-    return;
-  }
+  if (request.has_batch())
+    return RunBatch(std::move(request), std::move(reply), std::move(backlog));
   if (request.has_query()) {
-    PlanOr plan = plans_.Get(request.query().text(), cypher::PrepareOptions());
-    call->may_write = plan.ok() && (*plan)->is_write();
-    QueryHooks hooks{[call](v1::ClientResponse piece) {
-                       if (call->reply != nullptr) call->reply(std::move(piece));
-                     },
-                     [this, call] { return Yield(call); },
-                     env_.random.Stream("cypher.rand", ++statements_), options_.tuning};
-    Spawn(RunQuery(transactions_, std::move(plan), std::move(request), std::move(hooks)),
-          std::move(done));
-    return;
+    return RunStatement(std::move(request), std::move(reply), std::move(backlog));
   }
-  done(ErrorResponse(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
-                     "a request holds a query, a batch or an admin request"));
+  reply(ErrorResponse(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
+                      "a request holds a query, a batch or an admin request"));
+}
+
+void Gateway::RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  auto client =
+      ClientOf(request, !txn::OnlyReads(request.batch()), std::move(reply), std::move(backlog));
+  registry_->Start(std::move(request), std::move(client),
+                   [this](statement::Statement& statement, v1::ClientRequest admitted) {
+                     return txn::ExecuteBatch(
+                         transactions_, std::move(admitted),
+                         [&statement] {
+                           (void)statement.Unread();
+                           return statement.stopped().ok();
+                         },
+                         statement.control());
+                   });
+}
+
+void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  PlanOr plan = PlanOf(request.query().text());
+  auto client =
+      ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));
+  auto run = [this, plan = std::move(plan)](statement::Statement& statement,
+                                            v1::ClientRequest admitted) mutable {
+    QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
+    if (cluster_ != nullptr) {
+      hooks.schema = schema::MakeCommands(*cluster_, RunRequestOf(admitted, statement));
+      hooks.transactions = statement::ClusterCommands(*cluster_);
+    }
+    return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
+                    std::move(hooks));
+  };
+  registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 
 }  // namespace graphdb::cluster

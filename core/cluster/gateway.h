@@ -8,6 +8,7 @@
 //      effect; what a retry (rule T7) is told is what was committed.
 //   3. At most kRequestsInFlightMax requests are worked on. One counts until its
 //      work has ended, whether its client still waits for it or not.
+//   4. Their memory stays within NodeOptions::memory_budget_bytes.
 //
 // Deterministic thread only.
 #pragma once
@@ -20,6 +21,7 @@
 #include "core/env/env.h"
 #include "core/txn/batch_executor.h"
 #include "core/txn/transaction_manager.h"
+#include "proto/peer.pb.h"
 
 namespace graphdb::cluster {
 
@@ -30,25 +32,43 @@ inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
 v1::ClientResponse ErrorResponse(absl::StatusCode code, v1::ErrorReason reason,
                                  std::string message);
 
+namespace admin {
+struct Context;
+}
+namespace schema {
+class CatalogCache;
+}
+namespace statement {
+class Registry;
+}
+
 class Gateway {
  public:
   Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
+  ~Gateway();
+  // Gives statements the schema and the other nodes. `cluster` outlives every request.
+  void Attach(const admin::Context& cluster);
 
-  void Run(v1::ClientRequest request, Node::Reply reply);
+  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog = nullptr);
+  v1::NodeResponse Serve(const v1::StatementsRequest& request);
   // False also for a statement that cannot be planned.
   bool OnlyReads(const v1::ClientRequest& request);
-  size_t running() const { return running_; }
+  size_t running() const;
+  WorkStats work() const;
   txn::TransactionManager& transactions() { return transactions_; }
 
  private:
-  struct Call;
-  Task<absl::Status> Yield(std::shared_ptr<Call> call);
+  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const std::string& text);
+  void RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
 
   const NodeOptions& options_;
   env::Env& env_;
   txn::TransactionManager transactions_;
   cypher::PlanCache plans_;
-  size_t running_ = 0;
+  const std::unique_ptr<statement::Registry> registry_;
+  const admin::Context* cluster_ = nullptr;
+  std::unique_ptr<schema::CatalogCache> catalog_;
   uint64_t statements_ = 0;
 };
 

@@ -14,6 +14,17 @@
 #include "core/raft/codec.h"
 
 namespace graphdb::cluster {
+namespace {
+
+constexpr Duration kStallPoll = Duration::Milliseconds(10);
+
+bool IsElection(raft::MessageType type) {
+  return type == raft::MessageType::kPreVote || type == raft::MessageType::kPreVoteReply ||
+         type == raft::MessageType::kVote || type == raft::MessageType::kVoteReply;
+}
+
+}  // namespace
+
 GroupHost::GroupHost(const NodeOptions& options, env::Env& env, PeerLink& link, raft::NodeLog& log,
                      raft::Liveness& liveness, ShardId group, ReplicaId self)
     : options_(options),
@@ -149,6 +160,9 @@ absl::StatusOr<LogIndex> GroupHost::Propose(std::string data) {
   if (group_ != kMetaGroup && GRAPHDB_BUGGIFY("cluster.proposal_refused")) {
     return absl::UnavailableError("no proposals for now");
   }
+  if (group_ != kMetaGroup && env_.kv.Stalled()) {
+    return absl::UnavailableError("the engine is stalled");
+  }
   absl::StatusOr<LogIndex> index = raft_->Propose(std::move(data));
   Pump();
   return index;
@@ -190,7 +204,7 @@ void GroupHost::Pump() {
   NoteStep();
   if (pumping_) return;
   pumping_ = true;
-  while (!halted_ && raft_->HasReady()) {
+  for (FollowEngineStall(); !halted_ && raft_->HasReady(); FollowEngineStall()) {
     raft::Ready ready = raft_->TakeReady();
     NoticeRole();
     if (ready.NeedsWrite()) Write(&ready);
@@ -206,6 +220,20 @@ void GroupHost::Pump() {
   if (!halted_) NoticeRole();
   pumping_ = false;
   link_.FlushRaft();
+}
+
+// The meta group writes little and issues the timestamps of the whole cluster, so it never pauses.
+void GroupHost::FollowEngineStall() {
+  const bool stalled = group_ != kMetaGroup && env_.kv.Stalled();
+  raft_->PauseApplying(stalled && !GRAPHDB_MUTANT("cluster.stall-pauses-apply"));
+  if (!stalled || std::exchange(polling_stall_, true)) return;
+  GRAPHDB_COVER("cluster.apply_paused");
+  env_.scheduler.After(kStallPoll, "group.stall_poll", [this] {
+    polling_stall_ = false;
+    if (halted_) return;
+    raft_->Tick(env_.clock.Monotonic());
+    Pump();
+  });
 }
 
 void GroupHost::NoticeRole() {
@@ -294,7 +322,7 @@ void GroupHost::SendMessages(std::vector<raft::Message> messages) {
     if (to == kNoNode || to == options_.self) continue;
     std::string bytes;
     raft::EncodeMessage(message, &bytes);
-    link_.QueueRaft(to, std::move(bytes));
+    link_.QueueRaft(to, std::move(bytes), IsElection(message.type));
   }
 }
 

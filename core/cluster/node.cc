@@ -55,6 +55,7 @@ class Node::Impl final : public PeerHandler,
   absl::Status Start();
   void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog);
   Drainer& drainer() { return drainer_; }
+  const Gateway& gateway() const { return gateway_; }
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
@@ -168,7 +169,9 @@ Node::Impl::Impl(NodeOptions options, env::Env& env)
       gateway_(options_, env_, router_),
       admin_(options_, env_, identity_, router_, *this),
       clients_(admin_.context(), gateway_),
-      adjacency_(options_.adjacency_cache_lists, options_.tuning.adjacency_list_edges_max) {}
+      adjacency_(options_.adjacency_cache_lists, options_.tuning.adjacency_list_edges_max) {
+  gateway_.Attach(admin_.context());
+}
 
 // ---- start -----------------------------------------------------------------
 
@@ -428,7 +431,9 @@ void Node::Impl::ServeLocally(ShardId group, std::string body,
   const bool hosted = it != replicas_.end() && it->second.group->running();
   if (group == kNodeGroup) {
     v1::NodeRequest request;
-    if (request.ParseFromString(body)) return admin_.Serve(std::move(request), std::move(finish));
+    const bool parsed = request.ParseFromString(body);
+    if (parsed && request.has_statements()) return finish(gateway_.Serve(request.statements()));
+    if (parsed) return admin_.Serve(std::move(request), std::move(finish));
   } else if (group == kMetaGroup && hosted) {
     v1::MetaRequest request;
     if (request.ParseFromString(body)) {
@@ -531,7 +536,7 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
     return;
   }
   if (!member_ || !Group(kMetaGroup) || forming || Map().empty()) return reply(Forming());
-  clients_.Run(std::move(request), std::move(reply));
+  clients_.Run(std::move(request), std::move(reply), std::move(backlog));
 }
 
 bool Node::Impl::HandOver() {
@@ -568,6 +573,7 @@ void Node::Drain(Duration limit, absl::AnyInvocable<void()> done) {
 void Node::HandLeadership(ShardId group, NodeId to) { impl_->HandLeadership(group, to); }
 StoreId Node::member_store() const { return impl_->member_store(); }
 bool Node::ready() const { return impl_->ready(); }
+WorkStats Node::work() const { return impl_->gateway().work(); }
 
 AdjacencyStats Node::adjacency() const {
   const storage::AdjacencyCache& cache = impl_->Adjacency();

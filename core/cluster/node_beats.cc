@@ -94,16 +94,16 @@ void NodeBeats::BeatAll() {
       continue;
     }
     beat.groups = std::move(peer.claims);
-    Send(peer.node, std::move(beat));
+    Send(peer.node, std::move(beat), /*urgent=*/true);
   }
   // Only now: what the hosts do may begin rounds of its own.
   for (const auto& [shard, group] : groups_) group->PumpRound();
 }
 
-void NodeBeats::Send(NodeId to, raft::Beat beat) {
+void NodeBeats::Send(NodeId to, raft::Beat beat, bool urgent) {
   std::string bytes;
   raft::EncodeBeat(beat, &bytes);
-  link_.QueueRaft(to, std::move(bytes));
+  link_.QueueRaft(to, std::move(bytes), urgent);
 }
 
 // --- Hearing ------------------------------------------------------------------
@@ -136,7 +136,7 @@ void NodeBeats::OnClaims(NodeId from, const raft::Beat& beat) {
     if (group != nullptr) group->OnRaftMessage(from, MessageOf(beat, claim));
   }
   answers_ = nullptr;
-  if (!reply.groups.empty()) Send(from, std::move(reply));
+  if (!reply.groups.empty()) Send(from, std::move(reply), beat.kind == raft::Beat::Kind::kAll);
   if (beat.kind != raft::Beat::Kind::kAll) return;
   auto claim = beat.groups.begin();
   for (const auto& [shard, group] : groups_) {

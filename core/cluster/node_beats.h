@@ -67,7 +67,8 @@ class NodeBeats final : public raft::Liveness {
   };
 
   void AddPeers(const raft::MemberSet& members);
-  void Send(NodeId to, raft::Beat beat);
+  // The periodic beats and their replies are urgent; those of reads travel with the appends.
+  void Send(NodeId to, raft::Beat beat, bool urgent = false);
   void OnClaims(NodeId from, const raft::Beat& beat);
   void OnReply(NodeId from, const raft::Beat& reply);
 

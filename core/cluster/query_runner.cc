@@ -2,11 +2,15 @@
 
 #include <google/protobuf/io/coded_stream.h>
 
-#include <algorithm>
-#include <functional>
+#include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/cluster/gateway.h"
+#include "core/cluster/statement/result_stream.h"
+#include "core/cluster/statement/worker_transaction.h"
+#include "core/cypher/co_status.h"
 #include "core/cypher/datum_proto.h"
 #include "core/cypher/error.h"
 #include "core/cypher/query.h"
@@ -14,6 +18,9 @@
 
 namespace graphdb::cluster {
 namespace {
+
+// The parameters of a larger request are converted on a worker.
+constexpr uint64_t kInlineRequestBytesMax = 256u << 10;
 
 v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text) {
   const absl::Status rendered = cypher::RenderError(status, text);
@@ -27,24 +34,6 @@ v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text
   return response;
 }
 
-// What one run of the statement made; a run that did not commit is thrown away.
-struct Run {
-  Random random;
-  cypher::CollectRows rows;
-  cypher::Counters counters;
-};
-
-v1::QueryRows ToRows(const std::vector<std::string>& columns, const Run& run) {
-  v1::QueryRows out;
-  for (const std::string& column : columns) out.add_columns(column);
-  for (const cypher::DatumList& row : run.rows.rows) {
-    v1::Row* to = out.add_rows();
-    for (const cypher::Datum& value : row) cypher::ToProto(value, to->add_values());
-  }
-  cypher::ToProto(run.counters, out.mutable_counters());
-  return out;
-}
-
 // Protobuf's default limit of 100 levels is too low for the values that a statement may return:
 // each map takes three, and a node adds the nesting of its properties.
 bool ParseStoredRows(const std::string& bytes, v1::QueryRows* rows) {
@@ -54,105 +43,162 @@ bool ParseStoredRows(const std::string& bytes, v1::QueryRows* rows) {
   return rows->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
 }
 
-// How many rows from `first` on go into one message.
-int RowsOfPiece(const v1::QueryRows& rows, int first, int rows_max) {
-  size_t bytes = 0;
-  int count = 0;
-  while (first + count < rows.rows_size() && count < rows_max) {
-    bytes += rows.rows(first + count).ByteSizeLong();
-    if (count > 0 && bytes > kRowBytesPerResponse) break;
-    ++count;
-  }
-  return count;
+class QueryRun {
+ public:
+  QueryRun(statement::Statement& statement, std::shared_ptr<const cypher::Plan> plan,
+           QueryHooks hooks)
+      : statement_(statement),
+        plan_(std::move(plan)),
+        hooks_(std::move(hooks)),
+        results_(statement, hooks_.tuning) {}
+
+  txn::AsyncOr<v1::ClientResponse> Run(txn::TransactionManager& manager,
+                                       v1::ClientRequest* request);
+
+ private:
+  Task<absl::Status> TakeParameters(v1::QueryRequest* query);
+  // One attempt. Returns what is stored with the commit.
+  txn::AsyncOr<std::string> Attempt(txn::GraphTransaction& transaction);
+  // May end on a worker.
+  txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction);
+  cypher::ExecuteOptions Options();
+  bool MustSend() const { return streams_ && results_.full(); }
+  Task<absl::Status> Yield();
+
+  statement::Statement& statement_;
+  const std::shared_ptr<const cypher::Plan> plan_;
+  QueryHooks hooks_;
+  statement::ResultStream results_;
+  cypher::DatumMap parameters_;
+  bool streams_ = false;
+  absl::Status last_error_;  // of the attempt before
+};
+
+Task<absl::Status> QueryRun::TakeParameters(v1::QueryRequest* query) {
+  if (statement_.memory().bytes() > kInlineRequestBytesMax) co_await statement_.ToWorker();
+  absl::StatusOr<cypher::DatumMap> parameters =
+      cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
+  query->clear_parameters();
+  co_await statement_.ToLoop();
+  if (!parameters.ok()) co_return parameters.status();
+  parameters_ = *std::move(parameters);
+  co_return absl::OkStatus();
 }
 
-// Sends all but the last piece ahead and returns that.
-v1::ClientResponse SendPieces(std::vector<v1::QueryRows> pieces, Timestamp ts,
-                              const EmitPiece& emit) {
-  for (size_t i = 0; i + 1 < pieces.size(); ++i) {
-    v1::ClientResponse piece;
-    *piece.mutable_rows() = std::move(pieces[i]);
-    emit(std::move(piece));
+// Ends on a worker even with an error, because freeing what the statement holds may take long.
+Task<absl::Status> QueryRun::Yield() {
+  if (statement_.on_worker() && !MustSend() && !statement_.SliceIsOver()) {
+    co_return absl::OkStatus();
+  }
+  co_await statement_.ToLoop();
+  if (!statement_.has_workers()) (void)co_await statement_.Pause(Duration());
+  absl::Status status = statement_.stopped();
+  if (MustSend()) {
+    GRAPHDB_COVER("statement.streams");
+    status = co_await results_.Flush();
+  }
+  co_await statement_.ToWorker();
+  co_return status;
+}
+
+cypher::ExecuteOptions QueryRun::Options() {
+  cypher::ExecuteOptions options;
+  options.random = &hooks_.random;
+  options.limits.batch_rows = hooks_.tuning.batch_rows;
+  options.limits.yield_rows = hooks_.tuning.yield_rows;
+  options.yield = [this] { return Yield(); };
+  options.yield_now = [this] { return MustSend() || statement_.SliceIsOver(); };
+  options.hold_memory = [this](size_t bytes) {
+    return statement_.memory().Hold(statement::Reservation::Part::kOperators, bytes);
+  };
+  if (statement_.has_workers()) {
+    options.work_allowance = [this] {
+      return statement_.on_worker() ? UINT64_MAX : hooks_.tuning.inline_expression_work;
+    };
+  }
+  return options;
+}
+
+txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) {
+  const auto graph = statement::Adapt(statement_, transaction, hooks_.tuning.inline_read_steps);
+  const auto schema = statement::Adapt(statement_, hooks_.schema.get());
+  const auto transactions = statement::Adapt(statement_, hooks_.transactions.get());
+  cypher::ExecuteOptions options = Options();
+  options.schema = schema.get();
+  options.transactions = transactions.get();
+  results_.Restart(plan_->columns());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const cypher::QuerySummary summary,
+      co_await cypher::Execute(plan_, parameters_, *graph, results_, std::move(options)));
+  cypher::ToProto(summary.counters, results_.tail().mutable_counters());
+  co_return transaction.has_writes() ? results_.Serialize() : std::string();
+}
+
+txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) {
+  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
+  if (results_.sent_any()) {
+    co_return absl::UnavailableError(
+        absl::StrCat("the read failed after a part of its result was sent; run it again (",
+                     last_error_.message(), ")"));
+  }
+  absl::StatusOr<std::string> stored = co_await Execute(transaction);
+  co_await statement_.ToLoop();
+  (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
+  last_error_ = stored.status();
+  (void)statement_.Unread();  // nothing is committed for a client that has gone
+  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
+  co_return stored;
+}
+
+txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
+                                               v1::ClientRequest* request) {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeParameters(request->mutable_query()));
+  const txn::RunRequest how = RunRequestOf(*request, statement_);
+  // If a shifted read fails, the primary answers it instead; so it must not have sent anything.
+  streams_ = how.read_only && how.read_at == Timestamp();
+  const txn::TransactionManager::Body body = [this](txn::GraphTransaction& transaction) {
+    return Attempt(transaction);
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const txn::RunOutcome outcome, co_await manager.Run(how, body));
+  (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
+  if (outcome.duplicate) {
+    v1::QueryRows rows;
+    if (!ParseStoredRows(outcome.result, &rows)) {
+      co_return absl::DataLossError("the stored result of the first attempt cannot be decoded");
+    }
+    results_.Replace(std::move(rows));
   }
   v1::ClientResponse last;
-  last.set_last(true);
-  last.set_commit_timestamp(ts.value());
-  *last.mutable_rows() = std::move(pieces.back());
-  return last;
-}
-
-Task<absl::StatusOr<std::string>> RunOnce(std::shared_ptr<const cypher::Plan> plan,
-                                          cypher::DatumMap parameters, YieldHook yield,
-                                          Tuning tuning, std::shared_ptr<Run> run,
-                                          txn::GraphTransaction& transaction) {
-  run->rows = cypher::CollectRows();
-  run->counters = cypher::Counters();
-  cypher::ExecuteOptions options;
-  options.yield = std::move(yield);
-  options.random = &run->random;
-  options.limits.batch_rows = tuning.batch_rows;
-  options.limits.yield_rows = tuning.yield_rows;
-  const absl::StatusOr<cypher::QuerySummary> summary = co_await cypher::Execute(
-      plan, std::move(parameters), transaction, run->rows, std::move(options));
-  if (!summary.ok()) co_return summary.status();
-  run->counters = summary->counters;
-  if (!plan->is_write()) co_return std::string();
-  co_return ToRows(plan->columns(), *run).SerializeAsString();
+  last.set_commit_timestamp(outcome.commit_ts.value());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*last.mutable_rows(), co_await results_.Finish());
+  co_return last;
 }
 
 }  // namespace
 
-std::vector<v1::QueryRows> InPieces(v1::QueryRows rows, int rows_max) {
-  std::vector<v1::QueryRows> pieces(1);
-  *pieces.back().mutable_columns() = std::move(*rows.mutable_columns());
-  for (int sent = 0; sent < rows.rows_size();) {
-    const int end = sent + RowsOfPiece(rows, sent, rows_max);
-    if (sent > 0) pieces.emplace_back();
-    while (sent < end) pieces.back().add_rows()->Swap(rows.mutable_rows(sent++));
-  }
-  *pieces.back().mutable_counters() = std::move(*rows.mutable_counters());
-  return pieces;
-}
-
-Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, PlanOr plan,
-                                  v1::ClientRequest request, QueryHooks hooks) {
-  const std::string text = request.query().text();
-  if (!plan.ok()) co_return QueryError(plan.status(), text);
-  const std::shared_ptr<const cypher::Plan> prepared = *plan;
-  if (request.query().read_only() && prepared->is_write()) {
-    co_return ErrorResponse(absl::StatusCode::kPermissionDenied, v1::READ_ONLY,
-                            "the statement writes, and only reads are allowed here");
-  }
-  const cypher::Limits limits;
-  absl::StatusOr<cypher::DatumMap> parameters =
-      cypher::ParametersFromProto(request.query().parameters(), limits.nesting_depth_max);
-  if (!parameters.ok()) co_return QueryError(parameters.status(), text);
-
-  auto run = std::make_shared<Run>(Run{hooks.random, {}, {}});
-  txn::TransactionManager::Body body = [prepared, given = *std::move(parameters),
-                                        yield = hooks.yield, tuning = hooks.tuning,
-                                        run](txn::GraphTransaction& transaction) {
-    return RunOnce(prepared, given, yield, tuning, run, transaction);
-  };
+txn::RunRequest RunRequestOf(const v1::ClientRequest& request,
+                             const statement::Statement& statement) {
   txn::RunRequest how;
   how.session = request.session();
   how.sequence = request.sequence();
   how.retry = request.retry();
   how.attempt = request.attempt();
-  how.read_only = !prepared->is_write();
+  how.read_only = !statement.may_write();
   how.read_at = Timestamp(request.routing().read_at());
-  const absl::StatusOr<txn::RunOutcome> outcome = co_await manager.Run(how, std::move(body));
-  if (!outcome.ok()) co_return QueryError(outcome.status(), text);
-  v1::QueryRows rows;
-  if (!outcome->duplicate) {
-    rows = ToRows(prepared->columns(), *run);
-  } else if (!ParseStoredRows(outcome->result, &rows)) {
-    co_return QueryError(
-        absl::DataLossError("what is stored of the first attempt is no answer to a statement"),
-        text);
+  how.control = statement.control();
+  return how;
+}
+
+Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, statement::Statement& statement,
+                                  PlanOr plan, v1::ClientRequest request, QueryHooks hooks) {
+  if (!plan.ok()) co_return QueryError(plan.status(), request.query().text());
+  if (request.query().read_only() && (*plan)->is_write()) {
+    co_return ErrorResponse(absl::StatusCode::kPermissionDenied, v1::READ_ONLY,
+                            "the statement writes, and only reads are allowed here");
   }
-  const auto rows_max = static_cast<int>(hooks.tuning.rows_per_response);
-  co_return SendPieces(InPieces(std::move(rows), rows_max), outcome->commit_ts, hooks.emit);
+  QueryRun run(statement, *std::move(plan), std::move(hooks));
+  absl::StatusOr<v1::ClientResponse> last = co_await run.Run(manager, &request);
+  co_return last.ok() ? *std::move(last) : QueryError(last.status(), request.query().text());
 }
 
 }  // namespace graphdb::cluster

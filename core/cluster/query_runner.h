@@ -1,19 +1,18 @@
-// QueryRunner: runs one Cypher statement as one transaction, exactly once, and
-// gives its rows in pieces.
+// QueryRunner: runs one Cypher statement as one transaction, exactly once.
 //
-//   v1::ClientResponse last = co_await RunQuery(manager, plan, request, hooks);
+// Invariants:
+//   1. A statement that writes sends rows only after it has committed. Its whole answer is stored
+//      with the commit, so that a retry (rule T7) receives the same.
+//   2. A read sends rows while it runs. Once it has sent any, it is not run again.
+//   3. An error is always in the last response, so a client never takes a part for the whole.
 //
-// A statement that writes answers only after it is committed; the whole answer
-// is kept with the commit, so that a retry (rule T7) is told the same.
-//
-// Deterministic thread only.
+// The task starts and ends on the deterministic thread, and moves to workers in between.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/cluster/statement/statement.h"
 #include "core/cluster/tuning.h"
 #include "core/cypher/query.h"
 #include "core/env/random.h"
@@ -23,31 +22,22 @@
 
 namespace graphdb::cluster {
 
-// Of one piece. A client of gRPC takes messages of 4 MB unless it asks for more.
-inline constexpr int kRowsPerResponse = 256;
-inline constexpr size_t kRowBytesPerResponse = 1u << 20;
-
-// Pieces before the last one, in order.
-using EmitPiece = std::function<void(v1::ClientResponse)>;
-// Lets other events run between two batches of rows; an error ends the statement.
-using YieldHook = std::function<Task<absl::Status>()>;
-
 struct QueryHooks {
-  EmitPiece emit;
-  YieldHook yield;
   Random random;  // of rand()
-  Tuning tuning;
+  const Tuning& tuning;
+  // Either may be null. Both are called on the deterministic thread.
+  std::unique_ptr<cypher::SchemaCommands> schema;
+  std::unique_ptr<cypher::TransactionCommands> transactions;
 };
 
-// The answer as messages, in order: the columns in the first, the counters in
-// the last, a row that is longer than a piece alone in its own.
-std::vector<v1::QueryRows> InPieces(v1::QueryRows rows, int rows_max = kRowsPerResponse);
-
-// Of the request's text, or why there is none.
+// The plan of the request's text, or why there is none.
 using PlanOr = absl::StatusOr<std::shared_ptr<const cypher::Plan>>;
 
-// `manager` outlives the task.
-Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, PlanOr plan,
-                                  v1::ClientRequest request, QueryHooks hooks);
+txn::RunRequest RunRequestOf(const v1::ClientRequest& request,
+                             const statement::Statement& statement);
+
+// Returns the last response. `manager` and `statement` outlive the task.
+Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, statement::Statement& statement,
+                                  PlanOr plan, v1::ClientRequest request, QueryHooks hooks);
 
 }  // namespace graphdb::cluster

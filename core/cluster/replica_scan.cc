@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/applied_record.h"
 #include "core/cypher/co_status.h"
+#include "core/env/workers.h"
 #include "core/graph/element_digest.h"
 #include "core/shard/shard_map.h"
 #include "core/shard/shard_state_machine.h"
@@ -19,6 +20,18 @@
 #include "core/storage/digest.h"
 
 namespace graphdb::cluster {
+namespace {
+
+// Runs one step of a scan on a worker. Without workers, other events run before it.
+template <typename Step>
+Task<std::invoke_result_t<Step&>> InBackground(env::Env& env, Router& router, Step& step) {
+  if (env.workers == nullptr) (void)co_await router.Sleep(Duration());
+  auto stepped =
+      OnWorker(env.workers, env::Workers::Lane::kBackground, "replica.scan", std::ref(step));
+  co_return co_await stepped;
+}
+
+}  // namespace
 
 bool ParseHash128(absl::string_view hex, Hash128* out) {
   return hex.size() == 32 && absl::SimpleHexAtoi(hex.substr(0, 16), &out->high) &&
@@ -112,21 +125,24 @@ Task<absl::StatusOr<uint64_t>> ReplicaScan::CountDangling(const env::KvReader& r
   bool exists = false;
   for (const storage::SlotRange& slots : slots_.ranges()) {
     storage::KeyRange range = storage::LogicalRange(storage::Tag::kEdge, slots);
-    while (range.begin < range.end) {
-      if (!awaited()) co_return absl::CancelledError("nobody waits for the count any more");
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const storage::ScanPage page, ScanAt(reader, range, options));
+    const auto step = [&]() -> absl::Status {
+      GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page, ScanAt(reader, range, options));
       for (const storage::ScanEntry& entry : page.entries) {
-        GRAPHDB_CO_ASSIGN_OR_RETURN(const auto key, storage::ParseLogicalKey(entry.logical_key));
+        GRAPHDB_ASSIGN_OR_RETURN(const auto key, storage::ParseLogicalKey(entry.logical_key));
         if (key.node != node) {
           node = key.node;
-          GRAPHDB_CO_ASSIGN_OR_RETURN(const auto found,
-                                      storage::ReadAt(reader, storage::NodeKey(node), ts));
+          GRAPHDB_ASSIGN_OR_RETURN(const auto found,
+                                   storage::ReadAt(reader, storage::NodeKey(node), ts));
           exists = found.has_value() && !found->tombstone;
         }
         if (!exists) ++dangling;
       }
       range.begin = page.next.value_or(range.end);
-      (void)co_await router_.Sleep(Duration());
+      return absl::OkStatus();
+    };
+    while (range.begin < range.end) {
+      if (!awaited()) co_return absl::CancelledError("nobody waits for the count any more");
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await InBackground(env_, router_, step));
     }
   }
   co_return dangling;
@@ -141,12 +157,12 @@ Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awai
   if (!applied->has_value()) co_return absl::UnavailableError("the replica installs a snapshot");
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp ts, VisibleAt(*reader));
   storage::DigestScan scan(*reader, slots_, ts, graph::kDefaultDigestKey);
+  const auto step = [&] { return scan.Step(step_entries_); };
   for (;;) {  // ends with the shard's keys
     if (!awaited()) co_return absl::CancelledError("nobody waits for the count any more");
-    const absl::StatusOr<bool> done = scan.Step(step_entries_);
+    const absl::StatusOr<bool> done = co_await InBackground(env_, router_, step);
     if (!done.ok()) co_return done.status();
     if (*done) break;
-    (void)co_await router_.Sleep(Duration());
   }
   v1::ShardStats stats;
   stats.set_shard(group_.group().value());

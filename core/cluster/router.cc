@@ -163,6 +163,9 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
   do {  // ends with the resolution, which depends on this shard alone
     body = co_await CallLeader(shard, request.SerializeAsString(), again);
   } while (body.ok() && response->status() == v1::SHARD_RESOLVING);
+  if (!body.ok() && response->status() == v1::SHARD_BUSY && !response->message().empty()) {
+    co_return absl::UnavailableError(absl::StrCat(GroupText(shard), ": ", response->message()));
+  }
   co_return body.status();
 }
 

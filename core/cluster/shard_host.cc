@@ -22,7 +22,7 @@ static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <
                   raft::Options{}.max_proposal_bytes,
               "txn.commit_bytes_max: a commit has to fit a proposal");
 
-txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, ShardId shard) {
+txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard) {
   txn::ShardLeaderOptions out;
   out.shard = shard;
   out.founding_slots = shard::ShardMap::Equal(options.num_shards).Entry(shard).slots;
@@ -35,6 +35,8 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, ShardId shard)
   out.read_entries_max = options.tuning.read_entries_max;
   out.read_bytes_max = options.tuning.read_bytes_max;
   out.run_program = cypher::RunFragment;
+  out.inline_read_steps = options.tuning.inline_read_steps;
+  if (env.workers != nullptr) out.take_snapshot = [&kv = env.kv] { return kv.Snapshot(); };
   return out;
 }
 
@@ -58,7 +60,7 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       router_(router),
       cache_(cache),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
-      leader_(LeaderOptions(options, group.group()), env.kv, cache) {}
+      leader_(LeaderOptions(options, env, group.group()), env.kv, cache) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
   const bool forming = group_.raft() != nullptr &&
@@ -148,6 +150,10 @@ void ShardHost::Carry(txn::shard_effect::Reply&& effect) {
   GRAPHDB_CHECK(found != nullptr) << "a request is answered once, request " << effect.id;
   Reply reply = std::move(*found);
   replies_.Erase(effect.id);
+  if (effect.response.status() == v1::SHARD_BUSY && env_.kv.Stalled()) {
+    effect.response.set_message(
+        "storage.write_stall: flushes or compactions on the leader's disk are behind; try again");
+  }
   reply(std::move(effect.response));
 }
 

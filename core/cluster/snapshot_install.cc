@@ -7,6 +7,11 @@
 #include "core/base/mutant.h"
 
 namespace graphdb::cluster {
+namespace {
+
+constexpr Duration kStallPoll = Duration::Milliseconds(10);
+
+}  // namespace
 
 SnapshotInstall::SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot staged,
                                  AppliedRecord applied, std::vector<storage::KeyRange> ranges,
@@ -23,6 +28,10 @@ SnapshotInstall::SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot st
 SnapshotInstall::~SnapshotInstall() { env_.scheduler.Cancel(timer_); }
 
 void SnapshotInstall::Start() {
+  if (env_.kv.Stalled()) {
+    timer_ = env_.scheduler.After(kStallPoll, "snapshot.install", [this] { Start(); });
+    return;
+  }
   env::KvBatch batch;
   batch.Delete(AppliedRecordKey(group_));
   if (!GRAPHDB_MUTANT("rule-L6.clear")) {
@@ -37,6 +46,10 @@ void SnapshotInstall::Start() {
 }
 
 void SnapshotInstall::Step() {
+  if (env_.kv.Stalled()) {
+    timer_ = env_.scheduler.After(kStallPoll, "snapshot.install", [this] { Step(); });
+    return;
+  }
   env::KvBatch batch;
   absl::Status status;
   if (!reader_.done()) {

@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/env/workers.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 
@@ -69,12 +71,17 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
   const v1::ReadRangeResult& result = response->read().ranges(0);
   int count = result.entries_size();
   if (GRAPHDB_MUTANT("prop-P7.page-boundary") && !result.resume().empty()) --count;
-  for (int i = 0; i < count; ++i) {
-    const v1::ReadEntry& entry = result.entries(i);
-    if (!storage::IsElementKey(entry.key())) continue;
-    const absl::Status added = visit({entry.key(), Timestamp(entry.version()), entry.value()});
-    if (!added.ok()) co_return added;
-  }
+  const auto visit_all = [&]() -> absl::Status {
+    for (int i = 0; i < count; ++i) {
+      const v1::ReadEntry& entry = result.entries(i);
+      if (!storage::IsElementKey(entry.key())) continue;
+      GRAPHDB_RETURN_IF_ERROR(visit({entry.key(), Timestamp(entry.version()), entry.value()}));
+    }
+    return absl::OkStatus();
+  };
+  auto visited = OnWorker(workers_, env::Workers::Lane::kBackground, "snapshot.encode", visit_all);
+  const absl::Status status = co_await visited;
+  if (!status.ok()) co_return status;
   if (result.resume().empty()) {
     NextRange();
   } else {

@@ -20,11 +20,16 @@ namespace graphdb::cluster {
 class SnapshotSource {
  public:
   // `map` has a shard.
-  SnapshotSource(Router& router, shard::ShardMap map, Timestamp at, uint32_t page_entries)
-      : router_(router), map_(std::move(map)), at_(at), page_entries_(page_entries) {}
+  SnapshotSource(Router& router, env::Workers* workers, shard::ShardMap map, Timestamp at,
+                 uint32_t page_entries)
+      : router_(router),
+        workers_(workers),
+        map_(std::move(map)),
+        at_(at),
+        page_entries_(page_entries) {}
 
   using Visit = std::function<absl::Status(const ElementVersion&)>;
-  // Reads the next page and visits its elements. Requires !done().
+  // Reads the next page and visits its elements, on a worker. Requires !done().
   Task<absl::Status> Next(Visit visit);
   bool done() const { return phase_ == Phase::kDone; }
   const char* phase() const { return phase_ == Phase::kNodes ? "nodes" : "relationships"; }
@@ -39,6 +44,7 @@ class SnapshotSource {
   void NextRange();
 
   Router& router_;
+  env::Workers* const workers_;
   const shard::ShardMap map_;
   const Timestamp at_;
   const uint32_t page_entries_;

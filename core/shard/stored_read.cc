@@ -21,7 +21,7 @@ absl::StatusOr<storage::ScanPage> ScanRange(const env::KvReader& reader, const S
                                             const ReadOptions& options) {
   if (read.plain_scan) return storage::ScanPlainly(reader, read.ranges[i], scan);
   if (options.cache == nullptr) return storage::ScanAt(reader, read.ranges[i], scan);
-  return storage::ScanThrough(*options.engine, options.cache, read.ranges[i], scan);
+  return storage::ScanThrough(reader, options.cache, read.ranges[i], scan);
 }
 
 size_t EntriesMax(uint32_t limit, const ReadOptions& options) {

@@ -1,7 +1,7 @@
 // ReadStored: answers a read from what a replica has stored. The caller has made sure that every
 // commit at or below the timestamp is applied (rules T2 and T3).
 //
-// Without `ReadOptions::cache` it is a pure function of the reader, and any thread may call it.
+// It changes nothing but `ReadOptions::cache`, and any thread may call it.
 #pragma once
 
 #include <cstddef>
@@ -39,8 +39,7 @@ struct ReadOptions {
   size_t bytes_max = 0;      // of the response
   bool shortest = false;     // answers as little as it may
   graph::RunNodeProgram run_program;
-  // Both or neither. With them, the reader must be `*engine`.
-  const env::KvEngine* engine = nullptr;
+  // May be null. It must be of the state that the reader shows.
   storage::AdjacencyCache* cache = nullptr;
 };
 

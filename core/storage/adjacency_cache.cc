@@ -71,7 +71,9 @@ void AdjacencyCache::Insert(absl::string_view prefix, AdjacencyRef list) {
 }
 
 void AdjacencyCache::OnWrite(absl::string_view logical_key) {
-  if (lru_.empty() || !IsEdgeKey(logical_key)) return;
+  if (!IsEdgeKey(logical_key)) return;
+  ++generation_;
+  if (lru_.empty()) return;
   const absl::StatusOr<EdgeLists> lists = EdgeListsOf(logical_key);
   GRAPHDB_CHECK(lists.ok()) << lists.status().ToString();
   if (GRAPHDB_MUTANT("storage.stale-adjacency")) return;
@@ -80,7 +82,6 @@ void AdjacencyCache::OnWrite(absl::string_view logical_key) {
 }
 
 void AdjacencyCache::OnBatch(const env::KvBatch& batch) {
-  if (lru_.empty()) return;
   for (const env::KvBatch::Op& op : batch.ops()) {
     if (op.kind == env::KvBatch::Kind::kDeleteRange) {
       // No command of a serving shard deletes a range of edges.
@@ -94,9 +95,38 @@ void AdjacencyCache::OnBatch(const env::KvBatch& batch) {
 }
 
 void AdjacencyCache::Clear() {
+  ++generation_;
   index_.Clear();
   lru_.clear();
   bytes_ = 0;
+}
+
+std::unique_ptr<AdjacencyCache> AdjacencyCache::Lend(const std::vector<KeyRange>& ranges,
+                                                     Timestamp ts) {
+  auto lent = std::make_unique<AdjacencyCache>(lists_max_, list_edges_max_);
+  lent->generation_ = generation_;
+  for (const KeyRange& range : ranges) {
+    const Lru::iterator* found = index_.Find(range.begin);
+    if (found == nullptr || (*found)->list->valid_from > ts) continue;
+    lru_.splice(lru_.begin(), lru_, *found);
+    if (lent->index_.Find(range.begin) != nullptr) continue;
+    lent->lru_.push_front({range.begin, lru_.front().list, lru_.front().bytes, /*borrowed=*/true});
+    lent->bytes_ += lru_.front().bytes;
+    lent->index_.Insert(range.begin, lent->lru_.begin());
+  }
+  return lent;
+}
+
+void AdjacencyCache::TakeBack(const AdjacencyCache& lent) {
+  hits_ += lent.hits_;
+  misses_ += lent.misses_;
+  if (lent.generation_ != generation_ && !GRAPHDB_MUTANT("storage.lent-adjacency-is-current")) {
+    GRAPHDB_COVER("storage.lent_adjacency_outdated");
+    return;
+  }
+  for (const Kept& kept : lent.lru_) {
+    if (!kept.borrowed) Insert(kept.prefix, kept.list);
+  }
 }
 
 void AdjacencyCache::Erase(absl::string_view prefix) {

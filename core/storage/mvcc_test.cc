@@ -453,6 +453,21 @@ TEST(AdjacencyCacheTest, PagesAListAndKeepsOnlyWholeOnes) {
   EXPECT_EQ(again.next, partial.next);
 }
 
+TEST(AdjacencyCacheTest, AWorkersListsAreKeptUnlessAnEdgeHasChanged) {
+  MemoryKv kv;
+  AdjacencyCache cache(4);
+  const auto outdated = cache.Lend({}, kMaxTimestamp);
+  ReadOutEdges(kv, outdated.get(), 1);
+  WriteThreeEdges(&kv, &cache);
+  cache.TakeBack(*outdated);
+  EXPECT_EQ(cache.lists(), 0u);
+  const auto current = cache.Lend({}, kMaxTimestamp);
+  ReadOutEdges(kv, current.get(), 1);
+  cache.TakeBack(*current);
+  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries.size(), 3u);
+  EXPECT_EQ(cache.hits(), 1u);
+}
+
 TEST(AdjacencyCacheTest, WhatABatchChangesGoes) {
   MemoryKv kv;
   AdjacencyCache cache(4);

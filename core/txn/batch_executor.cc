@@ -441,7 +441,8 @@ bool OnlyReads(const v1::BatchRequest& batch) {
 }
 
 Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientRequest request,
-                                      std::function<bool()> awaited) {
+                                      std::function<bool()> awaited,
+                                      std::shared_ptr<RunControl> control) {
   v1::ClientResponse response;
   response.set_last(true);
   const v1::BatchRequest& batch = request.batch();
@@ -457,6 +458,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   run.attempt = request.attempt();
   run.read_only = OnlyReads(batch);
   run.read_at = Timestamp(request.routing().read_at());
+  run.control = std::move(control);
   Attempted attempted;
   const TransactionManager::Body body = [&](GraphTransaction& txn) {
     return awaited() ? RunBatch(batch, txn, manager.limits(), &attempted) : GiveUp();

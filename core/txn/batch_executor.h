@@ -27,7 +27,8 @@ bool OnlyReads(const v1::BatchRequest& batch);
 // `awaited`: whether anybody still waits for the answer; asked before each attempt.
 Task<v1::ClientResponse> ExecuteBatch(
     TransactionManager& manager, v1::ClientRequest request,
-    std::function<bool()> awaited = [] { return true; });
+    std::function<bool()> awaited = [] { return true; },
+    std::shared_ptr<RunControl> control = nullptr);
 
 // The error a client sees for a status of this package.
 v1::ErrorInfo ToErrorInfo(const absl::Status& status);

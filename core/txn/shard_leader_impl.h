@@ -140,10 +140,10 @@ class ShardLeader::Impl {
   bool RefusedByRole(uint64_t id, const Read& read);
   void ServeCopiedRead(uint64_t id);
   void ServeImportRead(uint64_t id, const Read& read, uint64_t token);
-  // Answers with what is stored at `ts`, at once or from a worker.
+  void ServeRead(uint64_t id, Read read);
+
+  // answers.cc: answers with what is stored at `ts`, at once or from a worker.
   void AnswerRead(uint64_t id, Read read, Timestamp ts);
-  absl::StatusOr<v1::ReadResponse> ServeRead(const Read& read);
-  absl::StatusOr<v1::ReadResponse> ReadStored(const Read& read, Timestamp ts);
 
   // control.cc
   void StartControl(uint64_t id, const v1::ShardControl& control);

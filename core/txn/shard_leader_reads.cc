@@ -145,16 +145,10 @@ void ShardLeader::Impl::TryRead(uint64_t id) {
                  "the graph cannot be read until the running import ends; if it was interrupted, "
                  "run it again");
   }
-  v1::ShardResponse response;
-  absl::StatusOr<v1::ReadResponse> answer =
-      blockers.ok() ? ServeRead(read) : absl::StatusOr<v1::ReadResponse>(blockers.status());
-  if (answer.ok()) newest_read_ = std::max(newest_read_, read.ts);
+  Read ready = std::move(found->second);
   reads_.erase(found);
-  if (!answer.ok()) {
-    return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
-  }
-  *response.mutable_read() = *std::move(answer);
-  Emit(shard_effect::Reply{id, std::move(response)});
+  if (!blockers.ok()) return Reply(id, v1::SHARD_INVALID, std::string(blockers.status().message()));
+  ServeRead(id, std::move(ready));
 }
 
 // Rule M3: a transaction may read here only if it began while this side was the primary.
@@ -181,11 +175,7 @@ void ShardLeader::Impl::ServeCopiedRead(uint64_t id) {
   if (state_.import.unreadable()) {
     return Reply(id, v1::SHARD_IMPORTING, "the graph is being copied and cannot be read yet");
   }
-  absl::StatusOr<v1::ReadResponse> answer = ReadStored(read, read.ts);
-  if (!answer.ok()) return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
-  v1::ShardResponse response;
-  *response.mutable_read() = *std::move(answer);
-  Emit(shard_effect::Reply{id, std::move(response)});
+  AnswerRead(id, read, read.ts);
 }
 
 // A replica that has the import's token has applied everything that earlier imports wrote, and the
@@ -195,30 +185,17 @@ void ShardLeader::Impl::ServeImportRead(uint64_t id, const Read& read, uint64_t 
   if (state_.import.token() < token || state_.import.step() < v1::IMPORT_COPY) {
     return Reply(id, v1::SHARD_BUSY, "the import has not begun here");
   }
-  absl::StatusOr<v1::ReadResponse> answer = ReadStored(read, read.ts);
-  if (!answer.ok()) return Reply(id, v1::SHARD_INVALID, std::string(answer.status().message()));
-  v1::ShardResponse response;
-  *response.mutable_read() = *std::move(answer);
-  Emit(shard_effect::Reply{id, std::move(response)});
+  AnswerRead(id, read, read.ts);
 }
 
-absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ServeRead(const Read& read) {
+void ShardLeader::Impl::ServeRead(uint64_t id, Read read) {
   GRAPHDB_CHECK_GE(read.ts, state_.read_floor) << "what it would see may have been collected";
   GRAPHDB_CHECK_LE(read.ts, covered_.ts) << "another leader may have committed below it";
   const bool hides = state_.import.copying() && !GRAPHDB_MUTANT("rule-M1.import-is-hidden");
-  return ReadStored(
-      read, hides ? std::min(read.ts, Timestamp(state_.import.visible_through())) : read.ts);
-}
-
-absl::StatusOr<v1::ReadResponse> ShardLeader::Impl::ReadStored(const Read& read, Timestamp ts) {
-  return shard::ReadStored(engine_, read, ts,
-                           {.shard = options_.shard,
-                            .entries_max = options_.read_entries_max,
-                            .bytes_max = options_.read_bytes_max,
-                            .shortest = GRAPHDB_BUGGIFY("txn.short_read"),
-                            .run_program = options_.run_program,
-                            .engine = &engine_,
-                            .cache = &cache_});
+  const Timestamp ts =
+      hides ? std::min(read.ts, Timestamp(state_.import.visible_through())) : read.ts;
+  newest_read_ = std::max(newest_read_, read.ts);
+  AnswerRead(id, std::move(read), ts);
 }
 
 }  // namespace graphdb::txn

@@ -147,7 +147,7 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     }
     const Attempt attempt =
         transport_->Call(address, request, timeout, [&](const v1::ClientResponse& response) {
-          delivered = true;
+          delivered = !request.has_query();  // Query starts over with each attempt
           return on_response(response);
         });
     const Next next = WhatNext(attempt, write);
@@ -166,7 +166,10 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     const Instant end = std::min({settle_by, EndOf(Attempt(), unknown, begun),
                                   EndOf(attempt, unknown, forming_since.value_or(begun))});
     // Half an answer can't be taken back from the caller.
-    bool last = failed || delivered || Now() >= end;
+    // If the node has used up its share of the time, the rest is too short for another attempt.
+    const bool used_up = attempt.said_by_node && attempt.error.reason() == v1::TIMED_OUT &&
+                         deadline - Now() <= timeout - NodesShare(timeout);
+    bool last = failed || delivered || used_up || Now() >= end;
     if (!last) {
       if (silent && Now() >= begun + kSilentFor) {
         options_.on_long_wait(attempt.error);
@@ -195,8 +198,10 @@ absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue p
   *request.mutable_query()->mutable_parameters() = std::move(parameters);
   request.mutable_query()->set_read_only(read_only);
   QueryResult result;
+  uint64_t attempt = 0;  // whose rows are in the result
   const absl::Status status =
       Call(std::move(request), !read_only, [&](const v1::ClientResponse& response) {
+        if (std::exchange(attempt, stats_.attempts) != stats_.attempts) result = QueryResult();
         const v1::QueryRows& rows = response.rows();
         if (rows.columns_size() > 0)
           result.columns = {rows.columns().begin(), rows.columns().end()};

@@ -190,6 +190,26 @@ TEST(ClientTest, AfterTheDeadlineTheOutcomeIsSaidHonestly) {
   EXPECT_GT(read.transport.seen.size(), 3u);
 }
 
+TEST(ClientTest, AQueryThatBreaksOffStartsOverWithoutItsFirstRows) {
+  class BreaksOnce final : public Transport {
+    Attempt Call(const std::string&, const v1::ClientRequest&, Duration,
+                 OnResponse on_response) override {
+      v1::ClientResponse response;
+      response.mutable_rows()->add_rows();
+      on_response(response);
+      if (!std::exchange(broken_, true)) {
+        return {prod::MakeError(absl::StatusCode::kUnavailable, v1::REASON_NONE, "broken")};
+      }
+      response.set_last(true);
+      on_response(response);
+      return {};
+    }
+    bool broken_ = false;
+  } transport;
+  Client client({.addresses = {"a"}, .sleep = NoSleep}, &transport);
+  EXPECT_EQ(client.Query("x", {}, true).value().rows.size(), 2u);
+}
+
 TEST(ClientTest, AnAnswerMayTakeLongerThanTheSearchForOne) {
   ScriptedTransport transport;
   Client client({.addresses = {"a"},

@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "prod/config/config_file.h"
 #include "prod/config/cross_checks.h"
+#include "prod/config/machine.h"
 #include "prod/config/units.h"
 #include "prod/config/yaml_section.h"
 
@@ -84,6 +85,28 @@ void ReadHolds(const YamlSection& holds, HoldsConfig* out) {
   holds.Seconds("retention", 0, kYearSeconds, &out->retention_seconds);
   holds.Seconds("lease", 1, kYearSeconds, &out->lease_seconds);
   holds.Bytes("budget", uint64_t{1} << 10, uint64_t{1} << 50, &out->budget_bytes);
+}
+
+ResourcesConfig ReadResources(const YamlSection& storage, const YamlSection& query) {
+  constexpr uint64_t kMiB = uint64_t{1} << 20;
+  constexpr uint64_t kBytesMax = uint64_t{1} << 44;
+  ResourcesConfig out = DefaultResources(ThisMachine());
+  storage.Bytes("block_cache", 8 * kMiB, kBytesMax, &out.block_cache_bytes);
+  storage.Bytes("write_buffer", kMiB, 4096 * kMiB, &out.write_buffer_bytes);
+  query.Bytes("memory_budget", 16 * kMiB, kBytesMax, &out.memory_budget_bytes);
+  uint64_t threads = out.worker_threads;
+  query.Integer("worker_threads", 1, kWorkerThreadsMax, &threads);
+  out.worker_threads = static_cast<uint32_t>(threads);
+  if (const YAML::Node* const threshold = query.Find("slow_threshold")) {
+    constexpr uint64_t kHourMs = 3'600'000;
+    const auto ms = threshold->IsScalar() ? ParseMilliseconds(threshold->Scalar()) : std::nullopt;
+    if (ms.has_value() && *ms <= kHourMs) {
+      out.slow_statement_ms = *ms;
+    } else {
+      query.AddValue("slow_threshold", "a duration from 0 to 1h, such as 200ms or 5s");
+    }
+  }
+  return out;
 }
 
 void ReadNodeId(const YamlSection& root, Mistakes* mistakes, std::string* out) {
@@ -162,6 +185,7 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   if (storage.present()) ReadStorage(storage, &mistakes, &config.storage);
   ReadMetrics(metrics, &config.metrics);
   ReadHolds(root.Section("holds"), &config.holds);
+  config.resources = ReadResources(storage, root.Section("query"));
   config.migration_tls = ReadClientTls(root.Section("migration"), &mistakes);
   const Sections sections{root, raft, grpc, storage, sharding, metrics};
   if (raft.present()) {
@@ -279,6 +303,11 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "data      ", config.storage.data_dir, ", log in ", config.LogFolder(),
                   "\n");
   absl::StrAppend(&out, "cache     ", config.storage.cache_size, " adjacency lists\n");
+  const ResourcesConfig& resources = config.resources;
+  absl::StrAppend(&out, "memory    block cache ", FormatBytes(resources.block_cache_bytes),
+                  ", write buffer ", FormatBytes(resources.write_buffer_bytes), ", query budget ",
+                  FormatBytes(resources.memory_budget_bytes), "\n");
+  absl::StrAppend(&out, "workers   ", resources.worker_threads, "\n");
   absl::StrAppend(&out, "holds     retention ", FormatSeconds(config.holds.retention_seconds),
                   ", lease ", FormatSeconds(config.holds.lease_seconds), ", budget ",
                   FormatBytes(config.holds.budget_bytes), "\n");

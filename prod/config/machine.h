@@ -10,6 +10,8 @@
 
 namespace graphdb::config {
 
+inline constexpr uint32_t kWorkerThreadsMax = 1024;
+
 struct Machine {
   uint64_t memory_bytes = 0;
   uint32_t processors = 0;

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 
 namespace graphdb::config {
 namespace {
@@ -70,6 +71,17 @@ std::string Format(uint64_t value, std::span<const Unit> units) {
 }  // namespace
 
 std::optional<uint64_t> ParseSeconds(absl::string_view text) { return Parse(text, kTimeUnits); }
+std::optional<uint64_t> ParseMilliseconds(absl::string_view text) {
+  if (absl::ConsumeSuffix(&text, "ms")) {
+    uint64_t count = 0;
+    const bool digits = text.find_first_not_of("0123456789") == absl::string_view::npos;
+    return digits && absl::SimpleAtoi(text, &count) ? std::make_optional(count) : std::nullopt;
+  }
+  const std::optional<uint64_t> seconds = ParseSeconds(text);
+  if (!seconds.has_value() || *seconds > UINT64_MAX / 1000) return std::nullopt;
+  return *seconds * 1000;
+}
+
 std::optional<uint64_t> ParseBytes(absl::string_view text) { return Parse(text, kSizeUnits); }
 std::string FormatSeconds(uint64_t seconds) { return Format(seconds, kTimeUnits); }
 std::string FormatBytes(uint64_t bytes) { return Format(bytes, kSizeUnits); }

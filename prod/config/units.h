@@ -18,6 +18,8 @@ namespace graphdb::config {
 
 // Accepts s, m (or min), h and d, also in combination ("1h30m").
 std::optional<uint64_t> ParseSeconds(absl::string_view text);
+// Accepts the same, or a number with the unit ms.
+std::optional<uint64_t> ParseMilliseconds(absl::string_view text);
 // Accepts B, the decimal units kB to TB, and the binary units KiB to TiB.
 std::optional<uint64_t> ParseBytes(absl::string_view text);
 

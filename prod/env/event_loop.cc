@@ -4,6 +4,13 @@
 #include <chrono>
 
 namespace graphdb::prod {
+namespace {
+
+// A long queue of posted events delays the timers, and with them the heartbeats, by about this
+// much.
+constexpr Duration kTimersWaitMax = Duration::Milliseconds(10);
+
+}  // namespace
 
 env::TimerId EventLoop::After(Duration delay, const char* kind, Callback callback) {
   const env::TimerId id = next_timer_;
@@ -30,6 +37,16 @@ void EventLoop::Post(const char* kind, Callback callback) {
   wake_.notify_one();
 }
 
+void EventLoop::PostUrgent(const char* kind, Callback callback) {
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    if (dropped_) return;
+    urgent_.push_back({kind, std::move(callback)});
+    has_urgent_.store(true);
+  }
+  wake_.notify_one();
+}
+
 void EventLoop::Stop() {
   {
     // Under the lock, or the wake-up could fall between test and wait.
@@ -47,10 +64,25 @@ void EventLoop::RunOne(Event event) {
   events_.fetch_add(1, std::memory_order_relaxed);
 }
 
+void EventLoop::RunUrgent() {
+  if (!has_urgent_.load()) return;
+  std::vector<Event> urgent;
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    urgent.swap(urgent_);
+    has_urgent_.store(false);
+  }
+  for (Event& event : urgent) {
+    if (!stop_.load()) RunOne(std::move(event));
+  }
+}
+
 void EventLoop::RunDueTimers() {
   // A timer set by one of these waits for the next round, so posts get their turn.
   const Instant now = clock_->Monotonic();
-  while (!stop_.load() && !timers_.empty() && timers_.begin()->first.first <= now) {
+  // A heartbeat that has arrived is seen before the timer that would miss it.
+  for (RunUrgent(); !stop_.load() && !timers_.empty() && timers_.begin()->first.first <= now;
+       RunUrgent()) {
     auto node = timers_.extract(timers_.begin());
     due_.erase(node.key().second);
     RunOne(std::move(node.mapped()));
@@ -60,8 +92,8 @@ void EventLoop::RunDueTimers() {
 std::vector<EventLoop::Event> EventLoop::TakePosted() {
   std::vector<Event> taken;
   std::unique_lock<std::mutex> lock(mutex_);
-  if (posted_.empty() && !stop_.load()) {
-    const auto ready = [this] { return !posted_.empty() || stop_.load(); };
+  const auto ready = [this] { return !posted_.empty() || !urgent_.empty() || stop_.load(); };
+  if (!ready()) {
     if (timers_.empty()) {
       wake_.wait(lock, ready);
     } else {
@@ -78,9 +110,14 @@ std::vector<EventLoop::Event> EventLoop::TakePosted() {
 void EventLoop::Run() {
   while (!stop_.load()) {
     std::vector<Event> batch = TakePosted();
+    Instant timers_run = clock_->Monotonic();
     for (Event& event : batch) {
+      RunUrgent();
       if (stop_.load()) break;
       RunOne(std::move(event));
+      if (clock_->Monotonic() - timers_run < kTimersWaitMax) continue;
+      RunDueTimers();
+      timers_run = clock_->Monotonic();
     }
     RunDueTimers();
   }
@@ -88,10 +125,12 @@ void EventLoop::Run() {
 
 void EventLoop::DropAll() {
   std::vector<Event> posted;
+  std::vector<Event> urgent;
   {
     const std::lock_guard<std::mutex> lock(mutex_);
     dropped_ = true;
     posted.swap(posted_);
+    urgent.swap(urgent_);
   }
   // Destroying a callback may cancel timers, so they leave the maps first.
   std::map<TimerKey, Event> timers;

@@ -33,6 +33,32 @@ void AddRaft(const v1::RaftStats& raft, Families* out) {
              static_cast<double>(raft.log_segments()));
 }
 
+void AddWork(const Sample& sample, Families* out) {
+  out->Gauge("graphdb_requests_running", "Statements and batches that this node is running",
+             static_cast<double>(sample.requests_running));
+  out->Gauge("graphdb_requests_waiting_for_memory",
+             "Requests that wait for room in query.memory_budget",
+             static_cast<double>(sample.requests_waiting_for_memory));
+  out->Gauge("graphdb_query_memory_bytes", "Memory that requests have reserved",
+             static_cast<double>(sample.request_memory_bytes));
+  out->Gauge("graphdb_query_memory_peak_bytes", "Highest reservation since the process started",
+             static_cast<double>(sample.request_memory_peak_bytes));
+  out->Gauge("graphdb_query_memory_budget_bytes", "The value of query.memory_budget",
+             static_cast<double>(sample.memory_budget_bytes));
+  out->Counter("graphdb_query_memory_refusals_total", "Requests that failed at query.memory_budget",
+               static_cast<double>(sample.memory_refusals));
+  out->Counter("graphdb_requests_stopped_total",
+               "Requests stopped by a timeout, a disconnect or TERMINATE TRANSACTION",
+               static_cast<double>(sample.statements_stopped));
+  out->Counter("graphdb_slow_statements_total",
+               "Statements that took at least query.slow_threshold",
+               static_cast<double>(sample.slow_statements));
+  out->Gauge("graphdb_worker_jobs_queued", "Jobs that wait for a worker thread",
+             static_cast<double>(sample.worker_jobs_queued));
+  out->Gauge("graphdb_storage_write_stall", "1 while applying waits for flushes or compactions",
+             sample.write_stall ? 1 : 0);
+}
+
 }  // namespace
 
 std::string SampleText(const Sample& sample) {
@@ -67,6 +93,7 @@ std::string SampleText(const Sample& sample) {
             static_cast<double>(sample.adjacency_lists));
   out.Gauge("graphdb_adjacency_cache_bytes", "Bytes of the adjacency lists in the cache",
             static_cast<double>(sample.adjacency_bytes));
+  AddWork(sample, &out);
   AddMigration(sample.migration, &out);
   return out.ToString();
 }

@@ -9,12 +9,14 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
 #include <thread>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
@@ -177,6 +179,56 @@ class FlushListener : public rocksdb::EventListener {
   const std::shared_ptr<Tokens> tokens_;
 };
 
+// Decides when flushes or compactions have fallen behind, in place of RocksDB's own write stalls.
+class StallWatch : public rocksdb::EventListener {
+ public:
+  // Moves RocksDB's limits so far out that a caller who watches Stalled never meets them.
+  static void LiftLimits(rocksdb::Options* options) {
+    constexpr int kOutOfReach = 1 << 20;
+    options->max_write_buffer_number = kOutOfReach;
+    options->level0_slowdown_writes_trigger = kOutOfReach;
+    options->level0_stop_writes_trigger = kOutOfReach;
+    options->soft_pending_compaction_bytes_limit = 0;
+    options->hard_pending_compaction_bytes_limit = 0;
+  }
+
+  void OnMemTableSealed(const rocksdb::MemTableInfo&) override { changed_ = true; }
+  void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { changed_ = true; }
+  void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    changed_ = true;
+  }
+  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
+    failed_ = true;
+  }
+
+  // Deterministic thread only. After an error the next Write has to report it, so nothing stalls.
+  bool Stalled(rocksdb::DB& db) {
+    if (stalled_ || (changed_ && changed_.exchange(false))) stalled_ = !failed_ && IsBehind(db);
+    return stalled_;
+  }
+
+ private:
+  static constexpr uint64_t kLevel0FilesMax = 30;
+  static constexpr uint64_t kPendingCompactionBytesMax = uint64_t{64} << 30;
+
+  static bool IsBehind(rocksdb::DB& db) {
+    using Properties = rocksdb::DB::Properties;
+    uint64_t unflushed = 0;
+    uint64_t pending_bytes = 0;
+    uint64_t level0_files = 0;
+    std::string text;
+    db.GetIntProperty(Properties::kNumImmutableMemTable, &unflushed);
+    db.GetIntProperty(Properties::kEstimatePendingCompactionBytes, &pending_bytes);
+    db.GetProperty(Properties::kNumFilesAtLevelPrefix + "0", &text);
+    return unflushed + 1 >= kWriteBuffersMax || pending_bytes >= kPendingCompactionBytesMax ||
+           (absl::SimpleAtoi(text, &level0_files) && level0_files >= kLevel0FilesMax);
+  }
+
+  std::atomic<bool> changed_{true};
+  std::atomic<bool> failed_{false};
+  bool stalled_ = false;
+};
+
 // Whole and durable, or not there.
 rocksdb::Status WriteMarker(rocksdb::Env* env, const std::string& folder) {
   const std::string path = folder + "/" + kEngineMarkerName;
@@ -288,6 +340,7 @@ absl::StatusOr<uint32_t> DecodeEngineMarker(absl::string_view bytes) {
 struct RocksKv::Impl {
   Post post;
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
+  std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
   std::unique_ptr<rocksdb::DB> db;
   FlushThread flushes;  // last: ends before the database is closed
 };
@@ -300,6 +353,11 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   rocksdb::Options rocks = EngineOptions(options);
   rocks.info_log = OpenInfoLog(options.folder);
   rocks.listeners.push_back(std::make_shared<FlushListener>(options.post, impl->tokens));
+  if (options.reports_stalls) {
+    StallWatch::LiftLimits(&rocks);
+    impl->stalls = std::make_shared<StallWatch>();
+    rocks.listeners.push_back(impl->stalls);
+  }
   rocksdb::DB* db = nullptr;
   const absl::Status opened = ToStatus(rocksdb::DB::Open(rocks, options.folder, &db));
   if (!opened.ok()) {
@@ -370,7 +428,9 @@ void RocksKv::RequestFlush(Done done) {
   });
 }
 
-bool RocksKv::Stalled() const { return false; }
+bool RocksKv::Stalled() const {
+  return impl_->stalls != nullptr && impl_->stalls->Stalled(*impl_->db);
+}
 
 void RocksKv::SetDurableListener(DurableListener listener) {
   impl_->tokens->listener = std::move(listener);

@@ -47,6 +47,8 @@ class RocksKv : public env::KvEngine {
     Post post;
     uint64_t block_cache_bytes = 256 << 20;
     uint64_t write_buffer_bytes = 64 << 20;
+    // If set, Write never waits and the caller must watch Stalled. Otherwise RocksDB delays Write.
+    bool reports_stalls = false;
     rocksdb::Env* env = nullptr;  // null: the system's; tests bring a crash-capable one
   };
 

@@ -3,14 +3,17 @@
 #include "prod/rocks/rocks_kv.h"
 
 #include <gtest/gtest.h>
+#include <rocksdb/env.h>
 #include <sys/stat.h>
 
 #include <condition_variable>
 #include <cstdlib>
 #include <deque>
 #include <fstream>
+#include <future>
 #include <map>
 #include <mutex>
+#include <thread>
 
 #include "absl/strings/escaping.h"
 
@@ -151,6 +154,28 @@ TEST_F(RocksKvTest, CallbacksOfADestroyedEngineDoNothing) {
   while (!queue_.empty()) RunOne();
   EXPECT_FALSE(done);
   EXPECT_TRUE(durable_.empty());
+}
+
+TEST_F(RocksKvTest, WhileFlushesHangItReportsAStallAndNoWriteWaits) {
+  std::promise<void> release;
+  std::shared_future<void> released = release.get_future().share();
+  kv_ = RocksKv::Open({.folder = folder_,
+                       .post = [](RocksKv::Callback) {},
+                       .write_buffer_bytes = 64 << 10,
+                       .reports_stalls = true})
+            .value();
+  rocksdb::Env* const env = rocksdb::Env::Default();
+  for (int i = 0; i < env->GetBackgroundThreads(rocksdb::Env::HIGH); ++i) {
+    env->Schedule([](void* future) { static_cast<std::shared_future<void>*>(future)->wait(); },
+                  &released, rocksdb::Env::HIGH);
+  }
+  EXPECT_FALSE(kv_->Stalled());
+  for (uint64_t i = 1; i <= 20; ++i) {
+    EXPECT_TRUE(Put(0, i, std::to_string(i), std::string(100 << 10, 'x')).ok());
+  }
+  EXPECT_TRUE(kv_->Stalled());
+  release.set_value();
+  while (kv_->Stalled()) std::this_thread::yield();
 }
 
 }  // namespace

@@ -256,7 +256,11 @@ class UnaryCall : public grpc::ServerUnaryReactor {
                   if (!answer.last() || shared->call == nullptr) return;
                   const bool failed = answer.error().code() != 0;
                   shared->call->End(failed ? answer.error() : shared->call->fill_(answer));
-                }));
+                }),
+                [shared = shared_]() -> std::optional<size_t> {
+                  const std::lock_guard<std::mutex> lock(shared->mutex);
+                  return shared->call == nullptr ? std::nullopt : std::make_optional<size_t>(0);
+                });
   }
 
   void OnCancel() override {

@@ -54,7 +54,8 @@ struct GrpcNetwork::Impl {
   LoopbackNetwork self_road;
   std::unique_ptr<PeerServiceImpl> service;
   std::unique_ptr<grpc::Server> server;
-  std::vector<std::shared_ptr<PeerLink>> links;  // by NodeId; null for this node
+  std::vector<std::shared_ptr<PeerLink>> links;         // by NodeId; null for this node
+  std::vector<std::shared_ptr<PeerLink>> urgent_links;  // likewise
   bool stopped = false;
 };
 
@@ -89,15 +90,20 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   for (size_t i = 0; i < in.peers.size(); ++i) {
     if (i == in.self.value()) {
       impl->links.push_back(nullptr);
+      impl->urgent_links.push_back(nullptr);
       continue;
     }
     const std::string& address = in.peers[i].address;
     const auto make_channel = [address, credentials, arguments] {
       return grpc::CreateCustomChannel(address, credentials, arguments);
     };
-    impl->links.push_back(std::make_shared<PeerLink>(PeerLinkOptions{
-        self_name, in.peers[i].name, address, make_channel, in.loop, in.log, &impl->counters}));
-    impl->links.back()->Connect();
+    for (const bool urgent : {false, true}) {
+      auto& links = urgent ? impl->urgent_links : impl->links;
+      links.push_back(std::make_shared<PeerLink>(PeerLinkOptions{self_name, in.peers[i].name,
+                                                                 address, make_channel, in.loop,
+                                                                 in.log, &impl->counters, urgent}));
+      links.back()->Connect();
+    }
   }
   return std::unique_ptr<GrpcNetwork>(new GrpcNetwork(std::move(impl)));
 }
@@ -120,13 +126,20 @@ void GrpcNetwork::Send(NodeId to, std::string message) {
   impl_->links[to.value()]->Send(std::move(message));
 }
 
-void GrpcNetwork::SendUrgent(NodeId to, std::string message) { Send(to, std::move(message)); }
+void GrpcNetwork::SendUrgent(NodeId to, std::string message) {
+  GRAPHDB_CHECK(to.value() < impl_->options.peers.size()) << "no node " << to;
+  const std::shared_ptr<PeerLink>& link = impl_->urgent_links[to.value()];
+  if (link == nullptr || !link->connected()) return Send(to, std::move(message));
+  link->Send(std::move(message));
+}
 
 void GrpcNetwork::Stop() {
   if (impl_->stopped) return;
   impl_->stopped = true;
-  for (const std::shared_ptr<PeerLink>& link : impl_->links) {
-    if (link != nullptr) link->Stop();
+  for (const auto* links : {&impl_->links, &impl_->urgent_links}) {
+    for (const std::shared_ptr<PeerLink>& link : *links) {
+      if (link != nullptr) link->Stop();
+    }
   }
   // Batches that wait in the loop hold their streams open; a stopped loop has to let go first.
   impl_->server->Shutdown(std::chrono::system_clock::now());

@@ -1,5 +1,6 @@
 // GrpcNetwork: env::Network over one long-lived gRPC stream per direction and
-// pair of nodes, on raft.raft_addr.
+// pair of nodes, on raft.raft_addr. Urgent messages have a second stream on a
+// connection of its own, and use the first while that is down.
 //
 //   auto network = GrpcNetwork::Start(options);   // listens, begins to connect
 //   network->SetReceiver(...); network->Send(NodeId(1), bytes);

@@ -73,6 +73,13 @@ class TestNode {
   void Send(NodeId to, std::string message) {
     loop_.Post("test.send", [this, to, message] { network_->Send(to, message); });
   }
+  // Queues `count` large messages and then an urgent one, in one event.
+  void SendBulkAndUrgent(NodeId to, int count) {
+    loop_.Post("test.send", [this, to, count] {
+      for (int i = 0; i < count; ++i) network_->Send(to, std::string(1u << 20, 'x'));
+      network_->SendUrgent(to, "urgent");
+    });
+  }
   std::vector<std::string> received() {
     const std::lock_guard<std::mutex> lock(mutex_);
     return received_;
@@ -108,6 +115,24 @@ bool Eventually(Condition condition) {
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
   return false;
+}
+
+TEST(GrpcNetworkTest, AnUrgentMessageOvertakesBulkData) {
+  const ReservedPorts ports(2);
+  const std::vector<GrpcNetworkOptions::Peer> peers = {{"a", ports.address(0)},
+                                                       {"b", ports.address(1)}};
+  TestNode b(NodeId(1), peers);
+  TestNode a(NodeId(0), peers);
+  ASSERT_TRUE(Eventually([&] { return a.network().counters().connected_peers == 1; }));
+  // The second connection may still be coming up in the first rounds.
+  constexpr size_t kBulk = 16;
+  bool overtook = false;
+  for (size_t round = 1; round <= 5 && !overtook; ++round) {
+    a.SendBulkAndUrgent(NodeId(1), kBulk);
+    ASSERT_TRUE(Eventually([&] { return b.received().size() == round * (kBulk + 1); }));
+    overtook = b.received().back() != "0:urgent";
+  }
+  EXPECT_TRUE(overtook);
 }
 
 TEST(GrpcNetworkTest, MessagesArriveWholeAndInOrderAndReconnect) {

@@ -23,6 +23,7 @@ class PeerLink::Attempt : public grpc::ClientBidiReactor<v1::PeerFrame, v1::Peer
     hello->set_version(GrpcNetwork::kProtocolVersion);
     hello->set_from(link_->options_.self_name);
     hello->set_to(link_->options_.peer_name);
+    hello->set_urgent(link_->options_.urgent);
     link_->stub_->async()->Stream(&context_, this);
     AddHold();
     StartWrite(&out_);
@@ -109,6 +110,11 @@ void PeerLink::Send(std::string message) {
   if (attempt_ != nullptr) attempt_->Pump();
 }
 
+bool PeerLink::connected() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return connected_;
+}
+
 bool PeerLink::TakeBatch(v1::PeerBatch* batch) {
   size_t bytes = 0;
   while (!queue_.empty()) {
@@ -128,10 +134,12 @@ void PeerLink::Welcomed(Attempt* attempt) {
     const std::lock_guard<std::mutex> lock(mutex_);
     if (attempt->welcomed_) return;
     attempt->welcomed_ = true;
+    connected_ = true;
     backoff_ = GrpcNetwork::kReconnectMin;
     last_error_.clear();
     attempt->Pump();
   }
+  if (options_.urgent) return;  // the main link reports for both
   options_.counters->connected.fetch_add(1);
   options_.log->Log(
       env::LogLevel::kInfo, "rpc",
@@ -145,7 +153,7 @@ void PeerLink::ClearQueue() {
 }
 
 void PeerLink::Ended(Attempt* attempt, const grpc::Status& status, bool was_welcomed) {
-  if (was_welcomed) options_.counters->connected.fetch_sub(1);
+  if (was_welcomed && !options_.urgent) options_.counters->connected.fetch_sub(1);
   std::string news;
   Duration wait;
   bool again = false;
@@ -153,8 +161,9 @@ void PeerLink::Ended(Attempt* attempt, const grpc::Status& status, bool was_welc
     const std::lock_guard<std::mutex> lock(mutex_);
     GRAPHDB_CHECK(attempt_ == attempt) << "two streams to one peer";
     attempt_ = nullptr;
+    connected_ = false;
     ClearQueue();
-    if (!stopped_ && status.error_message() != last_error_) {
+    if (!stopped_ && !options_.urgent && status.error_message() != last_error_) {
       last_error_ = status.error_message();
       news = absl::StrCat(was_welcomed ? "lost the connection to " : "cannot reach ",
                           options_.peer_name, " at ", options_.peer_address, ": ", last_error_);

@@ -58,6 +58,7 @@ class PeerServiceImpl::Incoming : public grpc::ServerBidiReactor<v1::PeerFrame, 
       return;
     }
     from_ = *from;
+    urgent_ = in_.hello().urgent();
     out_.mutable_welcome()->set_version(GrpcNetwork::kProtocolVersion);
     StartWrite(&out_);
     StartRead(&in_);
@@ -68,16 +69,19 @@ class PeerServiceImpl::Incoming : public grpc::ServerBidiReactor<v1::PeerFrame, 
     batch->Swap(in_.mutable_batch());
     const PeerServiceOptions& options = service_->options_;
     options.counters->received.fetch_add(static_cast<uint64_t>(batch->messages_size()));
-    options.loop->Post("net.receive", [from = from_, batch, receiver = options.receiver,
-                                       next = NextRead(this)]() mutable {
+    auto deliver = [from = from_, batch, receiver = options.receiver,
+                    next = NextRead(this)]() mutable {
       for (std::string& message : *batch->mutable_messages()) {
         if (*receiver) (*receiver)(from, std::move(message));
       }
-    });
+    };
+    if (urgent_) return options.loop->PostUrgent("net.receive_urgent", std::move(deliver));
+    options.loop->Post("net.receive", std::move(deliver));
   }
 
   const PeerServiceImpl* const service_;
   NodeId from_ = kNoNode;
+  bool urgent_ = false;
   v1::PeerFrame in_;
   v1::PeerFrame out_;
 };

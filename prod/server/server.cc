@@ -22,6 +22,7 @@
 #include "prod/env/prod_process.h"
 #include "prod/env/stderr_event_log.h"
 #include "prod/env/system_clock.h"
+#include "prod/env/thread_pool.h"
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
 #include "prod/metrics/sample.h"
@@ -52,9 +53,9 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.self = NodeId(config.node_index);
   options.num_shards = static_cast<uint16_t>(config.num_shards);
   options.adjacency_cache_lists = config.storage.cache_size;
-  options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
-  options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
-  options.holds.budget_bytes = config.holds.budget_bytes;
+  options.memory_budget_bytes = config.resources.memory_budget_bytes;
+  options.slow_statement =
+      Duration::Milliseconds(static_cast<int64_t>(config.resources.slow_statement_ms));
   options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
   options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
   options.holds.budget_bytes = config.holds.budget_bytes;
@@ -143,6 +144,7 @@ struct Server::Impl {
   std::unique_ptr<LoopbackNetwork> loopback;
   std::unique_ptr<GrpcNetwork> grpc_network;
   std::unique_ptr<GrpcRemote> remote;
+  std::optional<ThreadPool> workers;
   std::optional<env::Env> env;
   std::unique_ptr<OperatorService> operator_service;
   std::unique_ptr<cluster::Node> node;
@@ -167,6 +169,9 @@ absl::Status Server::Impl::OpenStorage() {
   RocksKv::Options options;
   options.folder = folder->engine_folder();
   options.post = post;
+  options.block_cache_bytes = config.resources.block_cache_bytes;
+  options.write_buffer_bytes = config.resources.write_buffer_bytes;
+  options.reports_stalls = true;
   GRAPHDB_ASSIGN_OR_RETURN(kv, RocksKv::Open(options));
   return absl::OkStatus();
 }
@@ -271,6 +276,17 @@ void Server::Impl::Collect(absl::AnyInvocable<void(Sample)> done) {
   sample.adjacency_misses = adjacency.misses;
   sample.adjacency_lists = adjacency.lists;
   sample.adjacency_bytes = adjacency.bytes;
+  const cluster::WorkStats work = node->work();
+  sample.requests_running = work.running;
+  sample.requests_waiting_for_memory = work.waiting_for_memory;
+  sample.request_memory_bytes = work.memory_bytes;
+  sample.request_memory_peak_bytes = work.memory_bytes_peak;
+  sample.memory_budget_bytes = work.memory_budget_bytes;
+  sample.memory_refusals = work.memory_refusals_total;
+  sample.statements_stopped = work.stopped_total;
+  sample.slow_statements = work.slow_total;
+  sample.worker_jobs_queued = workers->queued();
+  sample.write_stall = kv->Stalled();
   if (grpc_network != nullptr) {
     const GrpcNetwork::Counters counters = grpc_network->counters();
     sample.peer_messages_sent = counters.sent;
@@ -396,6 +412,7 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Server::~Server() {
   // Stops from the outside in; a dropped reply ends its call.
+  if (impl_->workers.has_value()) impl_->workers->Stop();
   impl_->loop.DropAll();
   if (impl_->remote != nullptr) impl_->remote->Stop();
   if (impl_->http != nullptr) impl_->http.reset();
@@ -418,8 +435,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   GRAPHDB_RETURN_IF_ERROR(impl.OpenNetwork(tls));
   env::Network& network =
       impl.loopback != nullptr ? static_cast<env::Network&>(*impl.loopback) : *impl.grpc_network;
+  impl.workers.emplace(&impl.loop, config.resources.worker_threads);
   impl.env.emplace(env::Env{impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random,
-                            impl.log, impl.process, impl.remote.get()});
+                            impl.log, impl.process, impl.remote.get(), &*impl.workers});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode(tls));
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices(tls));
   impl.WatchReadiness();

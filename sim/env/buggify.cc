@@ -8,6 +8,8 @@ namespace graphdb::sim {
 namespace {
 
 constexpr const char* kSites[] = {
+    "client.reads_slowly",
+    "client.seems_gone",
     "cluster.early_compaction",
     "cluster.early_flush",
     "cluster.leader_forgotten",

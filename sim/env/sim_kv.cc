@@ -208,7 +208,7 @@ bool SimKv::Happens(ChoiceKind kind, uint32_t ppm) {
                                              state_.questions_++, drawn);
 }
 
-// RocksDB lets the caller wait, which is the one thread of the node.
+// A write that takes long, as when the machine swaps, holds up the one thread of the node.
 void SimKv::MaybeStall() {
   EventLoop& loop = scheduler_.loop();
   const ActorId actor = scheduler_.life().actor;
@@ -221,12 +221,31 @@ void SimKv::MaybeStall() {
   loop.PauseUntil(actor, loop.now() + random_.UniformDuration(faults_.stall_max));
 }
 
+// Stalled changes only between two events, so a caller that asks first never writes during a stall.
+void SimKv::MaybeFallBehind() {
+  if (falling_behind_) return;
+  const bool drawn = faults_.behind_ppm != 0 && random_.Chance(faults_.behind_ppm, 1'000'000);
+  falling_behind_ =
+      scheduler_.loop().choices().Happens(ChoiceKind::kEngineBehind, scheduler_.life().actor,
+                                          kWorldActor, state_.behind_asked_++, drawn);
+  if (!falling_behind_) return;
+  scheduler_.Post("kv.stall", [this] {
+    GRAPHDB_COVER("sim_kv.fell_behind");
+    stalled_ = true;
+    scheduler_.Complete(random_.UniformDuration(faults_.behind_max), "kv.stall_ends", 0,
+                        [this] { stalled_ = falling_behind_ = false; });
+  });
+}
+
 absl::Status SimKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   if (!sticky_.ok()) return sticky_;
   if (!scheduler_.loop().Alive(scheduler_.life())) {
     return absl::AbortedError("engine: the node has halted");  // in this very event
   }
   MaybeStall();
+  // The meta group does not pause.
+  if (stalled_ && shard != kMetaGroup) written_while_stalled_ = true;
+  MaybeFallBehind();
   if (Happens(ChoiceKind::kEngineError, faults_.write_error_ppm)) {
     GRAPHDB_COVER("sim_kv.sticky_error");
     sticky_ = absl::UnavailableError("engine: background error (injected)");

@@ -76,6 +76,12 @@ MaybeViolation Observer::Look() {
         absl::StrCat(NodeName(id), " found damage in its storage engine, but kept running"),
         {.nodes = {id}}};
   }
+  if (world_.IgnoresStall(id)) {
+    return Violation{
+        "write-stall",
+        absl::StrCat(NodeName(id), " wrote to its storage engine during a write stall"),
+        {.nodes = {id}}};
+  }
   Node& node = nodes_[id.value()];
   if (node.incarnation != world_.incarnation(id)) {
     node.incarnation = world_.incarnation(id);

@@ -9,6 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/cluster/applied_record.h"
 #include "core/cluster/node.h"
 #include "core/migrate/node_seams.h"
@@ -60,6 +61,9 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.build_step_entries = std::min(tuning.build_step_entries, knobs.count_step_entries);
   tuning.shard_pages = {knobs.edge_entries_per_look, knobs.records_dropped_max,
                         std::min(tuning.shard_pages.range_entries, knobs.edge_entries_per_look)};
+  tuning.inline_read_steps = knobs.inline_read_steps;
+  tuning.inline_expression_work = knobs.inline_expression_work;
+  tuning.result_backlog_bytes = knobs.result_backlog_bytes;
   return tuning;
 }
 
@@ -68,6 +72,7 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   migrate::FillNodeSeams("graphdb-sim", &node);
   if (snapshot_page_entries != 0) node.snapshot_page_entries = snapshot_page_entries;
   node.self = options.self;
+  node.memory_budget_bytes = options.knobs.memory_budget_bytes;
   for (uint32_t n = 0; n < options.nodes; ++n) {
     const std::string name = absl::StrCat("node", n + 1);
     node.peers.push_back({name, absl::StrCat(name, ":9001"), absl::StrCat(name, ":9000")});
@@ -158,6 +163,13 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
   return decision;
 }
 
+// A client that has supposedly gone still hears the answer, so the oracles check that it is true.
+std::optional<size_t> UnsteadyReader() {
+  const bool hesitates = GRAPHDB_BUGGIFY("client.seems_gone");
+  if (hesitates && GRAPHDB_BUGGIFY("client.seems_gone")) return std::nullopt;
+  return GRAPHDB_BUGGIFY("client.reads_slowly") ? SIZE_MAX : 0;
+}
+
 class ClusterProgram final : public Program {
  public:
   ClusterProgram(cluster::NodeOptions options, env::Env& env) : node_(std::move(options), env) {}
@@ -165,7 +177,9 @@ class ClusterProgram final : public Program {
   absl::Status Start() override { return node_.Start(); }
 
   void HandleClient(v1::ClientRequest request, Reply reply) override {
-    node_.HandleClient(std::move(request), std::move(reply));
+    cluster::Node::Backlog backlog = nullptr;
+    if (!request.has_admin()) backlog = UnsteadyReader;
+    node_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
   }
 
   std::string AppliedRecordKey(ShardId group) const override {

@@ -195,6 +195,9 @@ void DrawTuning(uint64_t seed, NodeKnobs* knobs) {
   // Few nodes have so many relationships that a look for what is left of them takes two.
   const uint64_t entries = 1 + rng.Below(3);
   if (rng.Chance(2, 3)) knobs->edge_entries_per_look = static_cast<uint32_t>(entries);
+  draw(&knobs->inline_read_steps, 0, 8);
+  draw(&knobs->inline_expression_work, 0, 4);
+  draw_power(&knobs->result_backlog_bytes, 0, 11);
   // Ordinary transactions are prepared in pieces and resolved in steps.
   Random pieces(StreamSeed(seed, "swarm.pieces", 0));
   if (pieces.Chance(1, 2)) return;

@@ -40,6 +40,11 @@ void DrawEngineFaults(uint64_t seed, RunOptions* options) {
     options->disk.short_read_ppm = static_cast<uint32_t>(rng.Between(5'000, 100'000));
   }
   if (rng.Chance(1, 8)) DrawRottenEngine(seed, rng, options);
+  if (rng.Chance(1, 5)) {
+    options->kv.behind_ppm = static_cast<uint32_t>(rng.Between(500, 10'000));
+    options->kv.behind_max = Milliseconds(rng, 20, 3'000);
+  }
+  if (rng.Chance(1, 6)) options->worker_delay_max = Milliseconds(rng, 10, 200);
 }
 
 // Every site is off in most runs, so that each is tried beside few others.

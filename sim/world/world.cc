@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "sim/env/mixing.h"
+#include "sim/env/sim_workers.h"
 #include "sim/world/halt_reason.h"
 
 namespace graphdb::sim {
@@ -37,7 +38,8 @@ struct World::Incarnation {
         kv(slot.engine_store->Open(scheduler, streams.Stream("sim.kv", 0), slot.kv_faults)),
         log(world.trace_, life.actor),
         process(world.loop_, life),
-        env{clock, scheduler, network, disk, *kv, streams, log, process} {}
+        workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
+        env{clock, scheduler, network, disk, *kv, streams, log, process, nullptr, &workers} {}
 
   const Life life;
   SimClock clock;
@@ -48,6 +50,7 @@ struct World::Incarnation {
   std::unique_ptr<SimEngine> kv;
   SimEventLog log;
   SimProcess process;
+  SimWorkers workers;
   env::Env env;
   std::unique_ptr<Program> program;
 };

@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/file_stream.h"
 #include "core/cluster/admin/hold.h"
+#include "core/env/workers.h"
 #include "core/shard/live_side.h"
 
 namespace graphdb::cluster::admin {
@@ -98,8 +99,16 @@ Task<absl::Status> CopyShard(JobRef job, ShardId shard, SnapshotHeader header, B
       }
       range.set_first(range.first() + 1);
       ++backlog->done;
-      GRAPHDB_CO_RETURN_IF_ERROR(AddRecord(record, header, file));
     }
+    const auto add_all = [&]() -> absl::Status {
+      for (const v1::ChangeRecord& record : response.changes().records()) {
+        GRAPHDB_RETURN_IF_ERROR(AddRecord(record, header, file));
+      }
+      return absl::OkStatus();
+    };
+    auto added = OnWorker(job->context.env.workers, env::Workers::Lane::kBackground, "delta.encode",
+                          add_all);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await added);
     const double done = static_cast<double>(backlog->done) / static_cast<double>(backlog->total);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await file->Flush("changes", done));
   }

@@ -95,7 +95,7 @@ JobResult WriteFull(JobRef job, SnapshotHeader header, shard::ShardMap map) {
   const Context& context = job->context;
   FileStream file(job);
   GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
-  SnapshotSource source(context.router, std::move(map), header.at,
+  SnapshotSource source(context.router, context.env.workers, std::move(map), header.at,
                         context.options.snapshot_page_entries);
   const SnapshotSource::Visit add = [&file](const ElementVersion& e) { return file.Add(e); };
   while (!source.done()) {

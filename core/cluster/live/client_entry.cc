@@ -104,12 +104,14 @@ class ClientEntry::Impl {
   Impl(const Context& context, Gateway& gateway)
       : context_(context), gateway_(gateway), store_(context), link_(context) {}
 
-  void Run(v1::ClientRequest request, Node::Reply reply);
+  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
 
  private:
   // Each returns the last response, and passes the others to `reply`.
-  Task<v1::ClientResponse> ShiftedRead(v1::ClientRequest request, Node::Reply* reply);
-  Task<v1::ClientResponse> ReadAtPrimary(v1::ClientRequest request, Node::Reply* reply);
+  Task<v1::ClientResponse> ShiftedRead(v1::ClientRequest request, Node::Reply* reply,
+                                       Node::Backlog backlog);
+  Task<v1::ClientResponse> ReadAtPrimary(v1::ClientRequest request, Node::Reply* reply,
+                                         Node::Backlog backlog);
   Task<bool> Compare(v1::ClientRequest request, Hash128 own_result, uint64_t stream);
   void ReportLater();
 
@@ -123,7 +125,7 @@ class ClientEntry::Impl {
   bool reporting_ = false;
 };
 
-void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply) {
+void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
   const v1::LiveState& state = store_.Known();
   const std::string& meant = request.routing().migration_id();
   const bool aborted = state.phase() == v1::MIGRATION_ABORTED;
@@ -140,26 +142,28 @@ void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply) {
   const bool follows = IsActive(state) && !state.cluster_is_primary();
   if (follows && request.routing().read_at() == 0 && gateway_.OnlyReads(request)) {
     const auto shared = std::make_shared<Node::Reply>(std::move(reply));
-    Spawn(ShiftedRead(std::move(request), shared.get()),
+    Spawn(ShiftedRead(std::move(request), shared.get(), std::move(backlog)),
           [shared](v1::ClientResponse last) { (*shared)(std::move(last)); });
     return;
   }
-  gateway_.Run(std::move(request),
-               [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
-                 if (response.error().has_redirect()) {
-                   Explain(OwnRoute(context_), response.mutable_error());
-                 }
-                 reply(std::move(response));
-               });
+  gateway_.Run(
+      std::move(request),
+      [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
+        if (response.error().has_redirect()) {
+          Explain(OwnRoute(context_), response.mutable_error());
+        }
+        reply(std::move(response));
+      },
+      std::move(backlog));
 }
 
 Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest request,
-                                                        Node::Reply* reply) {
+                                                        Node::Reply* reply, Node::Backlog backlog) {
   const uint64_t stream = store_.Known().stream().id();
   const uint32_t one_in = store_.Known().compare_one_in();
   Timestamp fresh;
   if (!IsSuspect(store_.Known())) fresh = co_await FreshTimestamp(context_);
-  if (fresh == Timestamp()) co_return co_await ReadAtPrimary(std::move(request), reply);
+  if (fresh == Timestamp()) co_return co_await ReadAtPrimary(std::move(request), reply, backlog);
   const bool compares = reads_++ % (one_in == 0 ? kCompareOneInDefault : one_in) == 0 &&
                         comparing_ < kComparisonsMax && IsRepeatable(request);
   v1::ClientRequest at_fresh = request;
@@ -167,14 +171,18 @@ Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest reques
   at_fresh.mutable_routing()->set_read_at(fresh.value());
   Hash128 result;
   Completion<v1::ClientResponse> ended;
-  // The gateway sends no rows before the whole statement has succeeded.
-  gateway_.Run(at_fresh, [&result, compares, reply, ended](v1::ClientResponse response) mutable {
-    if (compares) AddResult(response, &result);
-    if (response.last()) return ended.Resolve(std::move(response));
-    (*reply)(std::move(response));
-  });
+  // The gateway sends no rows of such a read before the whole statement has succeeded.
+  gateway_.Run(
+      at_fresh,
+      [&result, compares, reply, ended](v1::ClientResponse response) mutable {
+        if (compares) AddResult(response, &result);
+        if (response.last()) return ended.Resolve(std::move(response));
+        (*reply)(std::move(response));
+      },
+      backlog);
   v1::ClientResponse last = co_await ended;
-  if (IsTransient(last.error())) co_return co_await ReadAtPrimary(std::move(request), reply);
+  if (IsTransient(last.error()))
+    co_return co_await ReadAtPrimary(std::move(request), reply, backlog);
   GRAPHDB_COVER("live.read_shifted");
   if (compares && last.error().code() == 0) {
     ++comparing_;
@@ -184,7 +192,8 @@ Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest reques
 }
 
 Task<v1::ClientResponse> ClientEntry::Impl::ReadAtPrimary(v1::ClientRequest request,
-                                                          Node::Reply* reply) {
+                                                          Node::Reply* reply,
+                                                          Node::Backlog backlog) {
   if (request.routing().shadow_only()) {
     co_return TryAgain(v1::Redirect::LAGGING, store_.Known(), false,
                        "the shadow cannot serve this read now; ask the primary");
@@ -202,7 +211,7 @@ Task<v1::ClientResponse> ClientEntry::Impl::ReadAtPrimary(v1::ClientRequest requ
     }
   };
   const absl::Status status =
-      co_await link_.Forward(store_.Known().source(), std::move(request), pass);
+      co_await link_.Forward(store_.Known().source(), std::move(request), pass, std::move(backlog));
   if (!status.ok()) {
     co_return ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
                             std::string(status.message()));
@@ -259,7 +268,7 @@ ClientEntry::ClientEntry(const admin::Context& context, Gateway& gateway)
 ClientEntry::~ClientEntry() = default;
 
 void ClientEntry::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
-  impl_->Run(std::move(request), std::move(reply));
+  impl_->Run(std::move(request), std::move(reply), std::move(backlog));
 }
 
 }  // namespace graphdb::cluster::live

@@ -43,7 +43,7 @@ env::RemoteCall::Method MethodOf(const v1::ClientRequest& request) {
 }  // namespace
 
 Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest request,
-                                 OnResponse on_response) {
+                                 OnResponse on_response, Node::Backlog backlog) {
   const std::vector<std::string> choices = SplitAddresses(addresses);
   if (context_.env.remote == nullptr || choices.empty()) {
     co_return absl::FailedPreconditionError("this program cannot call another database");
@@ -59,6 +59,7 @@ Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest reques
   call.method = MethodOf(request);
   call.request = request.SerializeAsString();
   call.timeout = Duration::Milliseconds(timeout_ms) + kWayBack;
+  call.backlog = std::move(backlog);
   call.on_response = [&](const std::string& bytes) {
     v1::ClientResponse response;
     if (!Parse(bytes, &response)) decoded = absl::DataLossError("cannot decode its response");

@@ -1,2 +1,69 @@
-// MemoryBudget: the memory that all requests of a node may hold together.
+// MemoryBudget: the memory that all requests of a node may hold together (query.memory_budget).
+//
+// Invariants:
+//   1. The reservations never add up to more than the budget.
+//   2. Large requests together leave an eighth of the budget to small ones, so that point reads and
+//      writes continue while a heavy statement runs into the limit.
+//
+// MemoryBudget may be called on any thread. A Reservation belongs to the thread of its request.
 #pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "core/env/workers.h"
+
+namespace graphdb::cluster::statement {
+
+class MemoryBudget {
+ public:
+  // `workers` is null if everything runs on one thread.
+  MemoryBudget(uint64_t bytes, env::Workers* workers) : bytes_(bytes), workers_(workers) {}
+
+  uint64_t bytes() const { return bytes_; }
+  uint64_t reserved() { return Add(0); }
+  // What all reservations may add up to when one of them grows to `size`.
+  uint64_t LimitFor(uint64_t size) const;
+  // Returns the new sum of all reservations.
+  uint64_t Add(int64_t bytes);
+  absl::Status Exceeded() const;
+
+ private:
+  const uint64_t bytes_;
+  env::Workers* const workers_;
+  int64_t reserved_ = 0;  // without workers
+};
+
+class Reservation {
+ public:
+  enum class Part : uint8_t { kRequest, kOperators, kResults, kTransaction };
+  // Reservations are multiples of this, so that most changes do not touch the shared count.
+  static constexpr uint64_t kStepBytes = 16u << 10;
+
+  explicit Reservation(MemoryBudget& budget) : budget_(budget) {}
+
+  // Sets the size of one part. Fails with kResourceExhausted, and changes nothing, if the budget
+  // has no room.
+  absl::Status Hold(Part part, uint64_t bytes);
+  // Must be called at the end. The destructor does not, because it may run after the node's.
+  void ReleaseAll();
+
+  uint64_t bytes() const { return reserved_; }
+  uint64_t peak() const { return peak_; }
+  // The highest sum of all reservations that this one has brought about.
+  uint64_t node_peak() const { return node_peak_; }
+  bool refused() const { return refused_; }
+
+ private:
+  MemoryBudget& budget_;
+  std::array<uint64_t, 4> parts_{};
+  uint64_t held_ = 0;  // the sum of the parts
+  uint64_t reserved_ = 0;
+  uint64_t peak_ = 0;
+  uint64_t node_peak_ = 0;
+  bool refused_ = false;  // the last attempt to grow
+};
+
+}  // namespace graphdb::cluster::statement

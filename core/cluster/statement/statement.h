@@ -1,2 +1,113 @@
-// Statement: the thread, the memory and the client of one running request.
+// Statement: the client, the memory and the thread of one running query or batch.
+//
+// A query starts on the deterministic thread (the loop). Its coroutine moves to a worker with
+// `co_await ToWorker()` and back with `co_await ToLoop()`.
+//
+// Invariants:
+//   1. The client receives exactly one last response. A stop sends it at once.
+//   2. A stop says "no effect" only if no commit has begun, and then none begins.
+//   3. On a worker the coroutine suspends in nothing but ToLoop, and uses only the methods that are
+//      marked "own thread". All others are called on the loop.
 #pragma once
+
+#include <coroutine>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "core/cluster/node.h"
+#include "core/cluster/statement/memory_budget.h"
+#include "core/env/env.h"
+#include "core/env/task.h"
+#include "core/txn/transaction_manager.h"
+
+namespace graphdb::cluster::statement {
+
+class Statement {
+ public:
+  enum class Phase : uint8_t { kWaitingForMemory, kRunning, kWaitingForClient };
+  struct Client {
+    Node::Reply reply;
+    Node::Backlog backlog;  // may be null
+    bool may_write = false;
+    bool retry = false;
+  };
+
+  class Hop {
+   public:
+    Hop(Statement& statement, bool to_worker) : statement_(statement), to_worker_(to_worker) {}
+    bool await_ready() const {
+      return statement_.on_worker_ == to_worker_ || statement_.env_.workers == nullptr;
+    }
+    void await_suspend(std::coroutine_handle<> coroutine) const { statement_.Move(coroutine); }
+    void await_resume() const {}
+
+   private:
+    Statement& statement_;
+    const bool to_worker_;
+  };
+
+  Statement(env::Env& env, MemoryBudget& budget, Client client);
+
+  // Own thread.
+  Hop ToWorker() { return {*this, true}; }
+  Hop ToLoop() { return {*this, false}; }
+  bool on_worker() const { return on_worker_; }
+  bool has_workers() const { return env_.workers != nullptr; }
+  // Whether it runs on a worker and has used up its time slice.
+  bool SliceIsOver() const { return on_worker_ && env_.workers->SliceIsOver(); }
+  Reservation& memory() { return memory_; }
+
+  // Lets other events of the loop run.
+  Task<bool> Pause(Duration duration);
+  void Send(v1::ClientResponse piece);
+  // Sends the last response, unless a stop has done so.
+  void Answer(v1::ClientResponse response);
+  // The bytes of earlier responses that the client has not read yet. Stops the statement if the
+  // client has gone.
+  size_t Unread();
+
+  // Each of these answers the client and makes the statement end at its next step.
+  void TimeOut(uint32_t timeout_ms);
+  void Terminate();
+
+  // The statement's error once it has been stopped.
+  const absl::Status& stopped() const { return control_->stop; }
+  const std::shared_ptr<txn::RunControl>& control() const { return control_; }
+  bool may_write() const { return client_.may_write; }
+  bool may_commit() const { return client_.may_write && (control_->may_commit || changes_schema_); }
+  // From now on the statement may have an effect outside its transaction.
+  void NoteSchemaChange() { changes_schema_ = true; }
+
+  Phase phase() const { return phase_; }
+  void SetPhase(Phase phase);
+  // The time that it has spent in kWaitingForClient.
+  Duration WaitedForClient() const;
+  // As of the last time that it was on the loop.
+  uint64_t memory_bytes() const { return on_worker_ ? memory_bytes_on_loop_ : memory_.bytes(); }
+  // Of the last response; unset before it.
+  const std::optional<v1::ErrorInfo>& outcome() const { return outcome_; }
+
+ private:
+  void Move(std::coroutine_handle<> coroutine);
+  void Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what);
+
+  env::Env& env_;
+  Client client_;
+  Reservation memory_;
+  const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();
+  bool changes_schema_ = false;
+  std::optional<v1::ErrorInfo> outcome_;
+
+  bool on_worker_ = false;             // written on the loop only
+  std::coroutine_handle<> returning_;  // set by the worker, resumed on the loop
+  uint64_t memory_bytes_on_loop_ = 0;
+
+  Phase phase_ = Phase::kRunning;
+  Instant waiting_since_;
+  Duration waited_for_client_;
+};
+
+}  // namespace graphdb::cluster::statement

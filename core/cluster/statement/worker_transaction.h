@@ -1,2 +1,29 @@
-// WorkerTransaction: lets a statement on a worker use its transaction.
+// Adapters that let a statement on a worker use what belongs to the loop. Each call moves the
+// statement to the loop first, and fails if the statement has been stopped.
+//
+// A statement stays on the loop after a write or a small read, until its next yield: two changes of
+// thread would cost more than the call. The sink of Expand runs on the loop while the statement is
+// suspended, so only one thread touches the statement at a time.
+//
+// Called on the statement's own thread.
 #pragma once
+
+#include <memory>
+
+#include "core/cluster/statement/statement.h"
+#include "core/cypher/system_commands.h"
+#include "core/txn/graph_transaction.h"
+
+namespace graphdb::cluster::statement {
+
+// It also charges the transaction's buffers to the statement. After a read that returns at least
+// `large_read` elements, the statement continues on a worker.
+std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
+                                             size_t large_read);
+
+// These return null if `inner` is null.
+std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner);
+std::unique_ptr<cypher::TransactionCommands> Adapt(Statement& statement,
+                                                   cypher::TransactionCommands* inner);
+
+}  // namespace graphdb::cluster::statement

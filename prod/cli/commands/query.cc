@@ -1,9 +1,6 @@
 #include "prod/cli/commands/query.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <csignal>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +14,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "core/base/status_macros.h"
+#include "prod/cli/commands/interrupt.h"
 #include "prod/cli/invocation.h"
 #include "prod/cli/parameters.h"
 #include "prod/cli/request_id.h"
@@ -47,35 +45,6 @@ struct Flags {
 
   bool script() const { return statement == kAbsent; }
   std::string path() const { return file == kAbsent ? "-" : file; }
-};
-
-// Prints a text if SIGINT, SIGTERM or SIGHUP ends the process while this object exists.
-class InterruptNotice {
- public:
-  explicit InterruptNotice(std::string text) {
-    text_ = std::move(text);
-    for (size_t i = 0; i < std::size(kSignals); ++i) {
-      previous_[i] = std::signal(kSignals[i], OnSignal);
-      if (previous_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);
-    }
-  }
-  ~InterruptNotice() {
-    for (size_t i = 0; i < std::size(kSignals); ++i) std::signal(kSignals[i], previous_[i]);
-  }
-  InterruptNotice(const InterruptNotice&) = delete;
-  InterruptNotice& operator=(const InterruptNotice&) = delete;
-
- private:
-  static constexpr int kSignals[] = {SIGINT, SIGTERM, SIGHUP};
-
-  static void OnSignal(int signal) {
-    [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, text_.data(), text_.size());
-    std::signal(signal, SIG_DFL);
-    std::raise(signal);
-  }
-
-  static inline std::string text_;
-  void (*previous_[std::size(kSignals)])(int) = {};
 };
 
 // Quotes an argument for bash, without printing control characters.
@@ -157,16 +126,20 @@ class Runner {
 
   ExitCode Run(const ScriptStatement& statement, size_t number) {
     std::string advice;
-    std::optional<InterruptNotice> notice;
+    std::optional<InterruptGuard> guard;
     if (!flags_.read_only) {
       const absl::StatusOr<RequestId> id = IdentifyWrite(statement.text, number);
       if (!id.ok()) return Fail(kUsage, id.status().message(), call_.console());
       advice = RetryAdvice(*id, flags_, number, call_.flags());
-      notice.emplace("graphdb-cli: interrupted\n" + advice);
+      const std::string place = flags_.script()
+                                    ? absl::StrCat("The script was at statement ", number,
+                                                   "; the statements before it stay committed.\n")
+                                    : "";
+      guard.emplace(call_, InterruptGuard::Write{*id, statement.text, advice, place});
     }
     absl::StatusOr<client::QueryResult> result =
         client_->Query(statement.text, parameters_, flags_.read_only);
-    notice.reset();
+    guard.reset();
     if (!result.ok()) return ReportFailure(result.status(), statement, number, advice);
     printer_.Print({*std::move(result), std::move(profile_)});
     return kOk;

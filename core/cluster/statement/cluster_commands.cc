@@ -1,0 +1,67 @@
+// SHOW TRANSACTIONS and TERMINATE TRANSACTION: asks the registries of the nodes.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cluster/admin/context.h"
+#include "core/cluster/statement/registry.h"
+
+namespace graphdb::cluster::statement {
+namespace {
+
+class Commands final : public cypher::TransactionCommands {
+ public:
+  explicit Commands(const admin::Context& context) : context_(context) {}
+
+  txn::AsyncOr<std::vector<cypher::StatementInfo>> List() override {
+    v1::NodeRequest request;
+    request.mutable_statements();
+    std::vector<Completion<admin::NodeAnswer>> answers =
+        context_.AskAll(request, admin::kAskNodeFor);
+    std::vector<cypher::StatementInfo> all;
+    for (uint32_t node = 0; node < answers.size(); ++node) {
+      Completion<admin::NodeAnswer> pending = answers[node];
+      const admin::NodeAnswer answer = co_await pending;
+      if (!answer.ok()) continue;
+      for (const v1::RunningStatement& running : answer->statements().statements()) {
+        all.push_back({running.id(), context_.NodeName(NodeId(node)), running.text(),
+                       running.status(), running.started_unix_ms(), running.elapsed_ms(),
+                       running.memory_bytes()});
+      }
+    }
+    co_return all;
+  }
+
+  txn::AsyncOr<std::string> Terminate(std::string id) override {
+    const NodeId node = OwnerOf(id);
+    if (node == kNoNode) co_return std::string("Transaction not found.");
+    v1::NodeRequest request;
+    request.mutable_statements()->set_terminate(std::move(id));
+    const admin::NodeAnswer answer =
+        co_await context_.AskNode(node, std::move(request), admin::kAskNodeFor);
+    if (answer.ok()) co_return answer->statements().outcome();
+    co_return absl::UnavailableError(absl::StrCat("cannot terminate a transaction on ",
+                                                  context_.NodeName(node), ": ",
+                                                  answer.status().message()));
+  }
+
+ private:
+  NodeId OwnerOf(const std::string& id) const {
+    const std::string prefix = id.substr(0, id.rfind('-') + 1);
+    for (uint32_t node = 0; node < context_.options.peers.size(); ++node) {
+      if (prefix == IdPrefix(context_.options.peers[node].name)) return NodeId(node);
+    }
+    return kNoNode;
+  }
+
+  const admin::Context& context_;
+};
+
+}  // namespace
+
+std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const admin::Context& context) {
+  return std::make_unique<Commands>(context);
+}
+
+}  // namespace graphdb::cluster::statement

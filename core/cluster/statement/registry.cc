@@ -1,0 +1,219 @@
+#include "core/cluster/statement/registry.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cluster/gateway.h"
+
+namespace graphdb::cluster::statement {
+namespace {
+
+constexpr Duration kSweepPeriod = Duration::Milliseconds(100);
+// A request is held decoded, as parameters, and again for each attempt.
+constexpr uint64_t kMemoryPerRequestByte = 8;
+// Numbers start at a random point, so that an id from before a restart names no other statement.
+constexpr uint64_t kFirstNumberMax = 1'000'000'000;
+
+std::string Shortened(const std::string& text) {
+  if (text.size() <= kShownTextBytesMax) return text;
+  size_t end = kShownTextBytesMax;
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
+  return absl::StrCat(absl::string_view(text).substr(0, end), "...");
+}
+
+const char* StatusOf(const Statement& statement) {
+  if (!statement.stopped().ok() && !statement.may_commit()) return "Stopping";
+  switch (statement.phase()) {
+    case Statement::Phase::kWaitingForMemory:
+      return "Waiting for memory";
+    case Statement::Phase::kWaitingForClient:
+      return "Waiting for the client";
+    case Statement::Phase::kRunning:
+      break;
+  }
+  return statement.may_commit() ? "Committing" : "Running";
+}
+
+}  // namespace
+
+std::string IdPrefix(const std::string& node) { return absl::StrCat(node, "-transaction-"); }
+
+Registry::Registry(const NodeOptions& options, env::Env& env)
+    : options_(options),
+      env_(env),
+      budget_(options.memory_budget_bytes, env.workers),
+      last_number_(env.random.Stream("statement.numbers", 0).Below(kFirstNumberMax)) {}
+
+void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
+  const auto entry = std::make_shared<Entry>(env_, budget_, std::move(client));
+  entry->number = ++last_number_;
+  entry->is_query = request.has_query();
+  entry->text = Shortened(request.query().text());
+  entry->started = env_.clock.Monotonic();
+  entry->default_timeout = request.timeout_ms() == 0;
+  entry->timeout_ms =
+      entry->default_timeout ? kDefaultTimeoutMs : std::min(request.timeout_ms(), kTimeoutMsMax);
+  const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
+  entry->statement.control()->deadline = entry->started + timeout;
+  entry->timer =
+      env_.scheduler.After(timeout, "client.timeout", [this, entry] { OnTimeout(entry); });
+  entry->request_bytes = request.ByteSizeLong() * kMemoryPerRequestByte;
+  entry->request = std::move(request);
+  entry->run = std::move(run);
+  entries_.emplace_hint(entries_.end(), entry->number, entry);
+  ArmSweep();
+  if (TryToAdmit(entry)) return;
+  entry->statement.SetPhase(Statement::Phase::kWaitingForMemory);
+  waiting_.push_back(entry);
+}
+
+bool Registry::TryToAdmit(const EntryRef& entry) {
+  Statement& statement = entry->statement;
+  if (statement.outcome().has_value()) {
+    Finish(entry, {});
+    return true;
+  }
+  const absl::Status held =
+      statement.memory().Hold(Reservation::Part::kRequest, entry->request_bytes);
+  if (!held.ok()) {
+    const uint64_t needed = entry->request_bytes + Reservation::kStepBytes;
+    if (needed <= budget_.LimitFor(needed)) return false;
+    Finish(entry,
+           ErrorResponse(held.code(), statement.may_commit() ? v1::OUTCOME_UNKNOWN : v1::LIMIT,
+                         std::string(held.message())));
+    return true;
+  }
+  statement.SetPhase(Statement::Phase::kRunning);
+  Spawn(entry->run(statement, std::move(entry->request)),
+        [this, entry](v1::ClientResponse response) {
+          Finish(entry, std::move(response));
+          AdmitWaiting();
+        });
+  return true;
+}
+
+// In order of arrival, up to the first request that does not fit.
+void Registry::AdmitWaiting() {
+  if (std::exchange(admitting_, true)) return;
+  while (!waiting_.empty()) {
+    const EntryRef next = waiting_.front();
+    if (!TryToAdmit(next)) break;
+    waiting_.pop_front();
+  }
+  admitting_ = false;
+}
+
+// A client that named no timeout may read a large result at its own pace.
+void Registry::OnTimeout(const EntryRef& entry) {
+  const Duration extra = entry->default_timeout ? entry->statement.WaitedForClient() : Duration();
+  const Duration allowed = std::min(Duration::Milliseconds(entry->timeout_ms) + extra,
+                                    Duration::Milliseconds(kTimeoutMsMax));
+  const Duration left = entry->started + allowed - env_.clock.Monotonic();
+  if (extra == Duration() || left <= Duration()) {
+    return entry->statement.TimeOut(static_cast<uint32_t>(allowed.milliseconds()));
+  }
+  entry->timer = env_.scheduler.After(std::max(left, kSweepPeriod), "client.timeout",
+                                      [this, entry] { OnTimeout(entry); });
+}
+
+void Registry::Finish(const EntryRef& entry, v1::ClientResponse response) {
+  Statement& statement = entry->statement;
+  env_.scheduler.Cancel(entry->timer);
+  entries_.erase(entry->number);
+  Reservation& memory = statement.memory();
+  memory.ReleaseAll();
+  totals_.memory_bytes_peak = std::max(totals_.memory_bytes_peak, memory.node_peak());
+  if (memory.refused()) ++totals_.memory_refusals_total;
+  if (statement.outcome().has_value()) ++totals_.stopped_total;
+  statement.Answer(std::move(response));
+  LogIfSlow(*entry);
+}
+
+// An error's message may quote a parameter, so the line has only its reason.
+void Registry::LogIfSlow(Entry& entry) {
+  if (!entry.is_query || options_.slow_statement == Duration()) return;
+  const Duration took = env_.clock.Monotonic() - entry.started;
+  if (took < options_.slow_statement) return;
+  ++totals_.slow_total;
+  const v1::ErrorInfo outcome = entry.statement.outcome().value_or(v1::ErrorInfo());
+  const bool client_gone = outcome.code() == static_cast<int>(absl::StatusCode::kCancelled) &&
+                           outcome.reason() == v1::TIMED_OUT;
+  const std::string ending = outcome.code() == 0 ? "OK"
+                             : client_gone       ? "DISCONNECTED"
+                                                 : v1::ErrorReason_Name(outcome.reason());
+  env_.log.Log(env::LogLevel::kWarning, "query",
+               absl::StrCat("slow statement ", IdOf(entry), ": ", took.milliseconds(), " ms, ",
+                            entry.statement.memory().peak(), " bytes, ", ending, ": ", entry.text));
+}
+
+void Registry::ArmSweep() {
+  if (std::exchange(sweep_armed_, true)) return;
+  env_.scheduler.After(kSweepPeriod, "statement.sweep", [this] { Sweep(); });
+}
+
+void Registry::Sweep() {
+  sweep_armed_ = false;
+  std::vector<EntryRef> running;
+  running.reserve(entries_.size());
+  for (const auto& [number, entry] : entries_) running.push_back(entry);
+  for (const EntryRef& entry : running) (void)entry->statement.Unread();
+  // Here a request may overtake one that is too large for now, and stopped ones leave.
+  admitting_ = true;
+  for (const EntryRef& entry : std::exchange(waiting_, {})) {
+    if (!TryToAdmit(entry)) waiting_.push_back(entry);
+  }
+  admitting_ = false;
+  if (!entries_.empty()) ArmSweep();
+}
+
+std::string Registry::IdOf(const Entry& entry) const {
+  return absl::StrCat(IdPrefix(options_.peers[options_.self.value()].name), entry.number);
+}
+
+v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
+  v1::StatementList list;
+  if (!request.terminate().empty()) {
+    list.set_outcome(Terminate(request.terminate()));
+    return list;
+  }
+  const Instant now = env_.clock.Monotonic();
+  const int64_t now_unix_ms = env_.clock.WallUnixMilliseconds();
+  for (const auto& [number, entry] : entries_) {
+    if (!entry->is_query) continue;
+    const int64_t elapsed_ms = (now - entry->started).milliseconds();
+    v1::RunningStatement* const shown = list.add_statements();
+    shown->set_id(IdOf(*entry));
+    shown->set_text(entry->text);
+    shown->set_status(StatusOf(entry->statement));
+    shown->set_started_unix_ms(now_unix_ms - elapsed_ms);
+    shown->set_elapsed_ms(static_cast<uint64_t>(elapsed_ms));
+    shown->set_memory_bytes(entry->statement.memory_bytes());
+  }
+  return list;
+}
+
+std::string Registry::Terminate(const std::string& id) {
+  const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const auto& numbered) {
+    return numbered.second->is_query && IdOf(*numbered.second) == id;
+  });
+  if (found == entries_.end()) return "Transaction not found.";
+  const EntryRef entry = found->second;
+  if (entry->statement.may_commit()) return "The transaction is committing and cannot be stopped.";
+  env_.log.Log(env::LogLevel::kInfo, "query", absl::StrCat("terminating statement ", id));
+  entry->statement.Terminate();
+  return "Transaction terminated.";
+}
+
+WorkStats Registry::Stats() {
+  WorkStats stats = totals_;
+  stats.running = entries_.size();
+  stats.waiting_for_memory = waiting_.size();
+  stats.memory_bytes = budget_.reserved();
+  stats.memory_bytes_peak = std::max(stats.memory_bytes_peak, stats.memory_bytes);
+  stats.memory_budget_bytes = budget_.bytes();
+  return stats;
+}
+
+}  // namespace graphdb::cluster::statement

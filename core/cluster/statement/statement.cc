@@ -1,0 +1,104 @@
+#include "core/cluster/statement/statement.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/cluster/gateway.h"
+#include "core/env/workers.h"
+
+namespace graphdb::cluster::statement {
+
+Statement::Statement(env::Env& env, MemoryBudget& budget, Client client)
+    : env_(env), client_(std::move(client)), memory_(budget) {
+  // An earlier attempt may commit until this one has fenced it.
+  control_->may_commit = client_.retry;
+}
+
+void Statement::Move(std::coroutine_handle<> coroutine) {
+  if (on_worker_) {
+    returning_ = coroutine;
+    return;
+  }
+  GRAPHDB_COVER("statement.moved_to_worker");
+  memory_bytes_on_loop_ = memory_.bytes();
+  on_worker_ = true;
+  env_.workers->Run(
+      env::Workers::Lane::kStatement, "statement.slice", [coroutine] { coroutine.resume(); },
+      [this] {
+        GRAPHDB_CHECK(returning_ != nullptr) << "a statement on a worker waited for something else";
+        on_worker_ = false;
+        std::exchange(returning_, nullptr).resume();
+      });
+}
+
+Task<bool> Statement::Pause(Duration duration) {
+  Completion<bool> resumed;
+  env_.scheduler.After(duration, "statement.pause", [resumed]() mutable { resumed.Resolve(true); });
+  co_return co_await resumed;
+}
+
+void Statement::Send(v1::ClientResponse piece) {
+  if (client_.reply != nullptr) client_.reply(std::move(piece));
+}
+
+void Statement::Answer(v1::ClientResponse response) {
+  if (client_.reply == nullptr) return;
+  outcome_ = response.error();
+  response.set_last(true);
+  client_.backlog = nullptr;
+  std::exchange(client_.reply, nullptr)(std::move(response));
+}
+
+size_t Statement::Unread() {
+  if (client_.backlog == nullptr) return 0;
+  const std::optional<size_t> unread = client_.backlog();
+  if (unread.has_value()) return *unread;
+  GRAPHDB_COVER("statement.client_gone");
+  Stop(absl::StatusCode::kCancelled, v1::TIMED_OUT, "lost its client");
+  return 0;
+}
+
+void Statement::TimeOut(uint32_t timeout_ms) {
+  const char* const why =
+      phase_ == Phase::kWaitingForMemory   ? " while it waited for room in query.memory_budget"
+      : phase_ == Phase::kWaitingForClient ? " while it waited for the client to read the result"
+                                           : "";
+  Stop(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT,
+       absl::StrCat("timed out after ", timeout_ms, " ms", why));
+}
+
+void Statement::Terminate() {
+  Stop(absl::StatusCode::kCancelled, v1::TERMINATED, "was stopped by TERMINATE TRANSACTION");
+}
+
+void Statement::Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what) {
+  if (outcome_.has_value()) return;
+  if (!client_.may_write || !GRAPHDB_MUTANT("statement.stop-prevents-commit")) {
+    control_->stop = absl::Status(code, "the request was stopped");
+  }
+  if (!client_.may_write) {
+    Answer(ErrorResponse(code, reason, absl::StrCat("the read ", what)));
+  } else if (may_commit() && !GRAPHDB_MUTANT("statement.stop-reports-commit")) {
+    Answer(ErrorResponse(code, v1::OUTCOME_UNKNOWN,
+                         absl::StrCat("the write ", what, " and may still commit")));
+  } else {
+    GRAPHDB_COVER("statement.write_stopped");
+    Answer(ErrorResponse(code, reason, absl::StrCat("the write ", what, "; it had no effect")));
+  }
+}
+
+void Statement::SetPhase(Phase phase) {
+  waited_for_client_ = WaitedForClient();
+  if (phase == Phase::kWaitingForClient) waiting_since_ = env_.clock.Monotonic();
+  phase_ = phase;
+}
+
+Duration Statement::WaitedForClient() const {
+  if (phase_ != Phase::kWaitingForClient) return waited_for_client_;
+  return waited_for_client_ + (env_.clock.Monotonic() - waiting_since_);
+}
+
+}  // namespace graphdb::cluster::statement

@@ -1,0 +1,187 @@
+#include "core/cluster/statement/worker_transaction.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/cypher/co_status.h"
+
+namespace graphdb::cluster::statement {
+namespace {
+
+using txn::AsyncOr;
+
+// Freeing more than this is too much work for the loop.
+constexpr uint64_t kUnwoundOnLoopBytesMax = 4u << 20;
+
+template <typename T>
+size_t ElementsOf(const T&) {
+  return 0;
+}
+template <typename T>
+size_t ElementsOf(const std::vector<T>& elements) {
+  return elements.size();
+}
+size_t ElementsOf(const txn::NodePage& page) { return page.nodes.size(); }
+size_t ElementsOf(const txn::ReducedPage& page) {
+  constexpr size_t kBytesPerElement = 32;
+  size_t bytes = 0;
+  for (const std::string& output : page.outputs) bytes += output.size();
+  return bytes / kBytesPerElement;
+}
+
+class WorkerTransaction final : public txn::GraphTransaction {
+ public:
+  WorkerTransaction(Statement& statement, GraphTransaction& inner, size_t large_read)
+      : statement_(statement), inner_(inner), large_read_(large_read) {}
+
+  AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override {
+    return Call(&GraphTransaction::GetNodes, std::move(ids));
+  }
+  AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
+      std::vector<RelationshipId> ids) override {
+    return Call(&GraphTransaction::GetRelationships, std::move(ids));
+  }
+  AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch search,
+                                   std::optional<std::string> cursor) override {
+    return Call(&GraphTransaction::FindNodes, std::move(search), std::move(cursor));
+  }
+  AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch search, std::string program,
+                                        std::optional<std::string> cursor) override {
+    return Call(&GraphTransaction::ReduceNodes, std::move(search), std::move(program),
+                std::move(cursor));
+  }
+  AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec spec) override {
+    return Call(&GraphTransaction::Count, std::move(spec));
+  }
+  AsyncOr<txn::NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) override {
+    return Call(&GraphTransaction::ScanNodes, std::move(label), std::move(cursor));
+  }
+  AsyncOr<bool> Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) override {
+    txn::RelationshipSink counted = [this, sink = std::move(sink)](size_t i,
+                                                                   graph::Relationship found) {
+      ++expanded_;
+      return statement_.stopped().ok() ? sink(i, std::move(found)) : statement_.stopped();
+    };
+    return Call(&GraphTransaction::Expand, std::move(spec), std::move(counted));
+  }
+
+  AsyncOr<ElementId> CreateNode(graph::Node node) override {
+    return Call(&GraphTransaction::CreateNode, std::move(node));
+  }
+  AsyncOr<RelationshipId> CreateRelationship(graph::Relationship relationship) override {
+    return Call(&GraphTransaction::CreateRelationship, std::move(relationship));
+  }
+  AsyncOr<bool> UpdateNode(graph::Node node) override {
+    return Call(&GraphTransaction::UpdateNode, std::move(node));
+  }
+  AsyncOr<bool> UpdateRelationship(graph::Relationship relationship) override {
+    return Call(&GraphTransaction::UpdateRelationship, std::move(relationship));
+  }
+  AsyncOr<bool> DeleteNode(ElementId id) override {
+    return Call(&GraphTransaction::DeleteNode, id);
+  }
+  AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) override {
+    return Call(&GraphTransaction::DeleteRelationship, std::move(relationship));
+  }
+  AsyncOr<txn::CommitOutcome> Commit() override { return Call(&GraphTransaction::Commit); }
+
+  // Only the calls above change these, so the statement's thread may read them.
+  size_t MemoryBytes() const override { return inner_.MemoryBytes(); }
+  bool has_writes() const override { return inner_.has_writes(); }
+  Timestamp start_ts() const override { return inner_.start_ts(); }
+
+ private:
+  template <typename T, typename... Args>
+  AsyncOr<T> Call(AsyncOr<T> (GraphTransaction::*method)(Args...), Args... args) {
+    co_await statement_.ToLoop();
+    absl::Status status = statement_.stopped();
+    if (status.ok()) {
+      AsyncOr<T> call = (inner_.*method)(std::move(args)...);
+      absl::StatusOr<T> result = co_await call;
+      const size_t expanded = std::exchange(expanded_, 0);
+      status = result.ok()
+                   ? statement_.memory().Hold(Reservation::Part::kTransaction, inner_.MemoryBytes())
+                   : result.status();
+      if (status.ok()) {
+        if (expanded + ElementsOf(*result) >= large_read_) co_await statement_.ToWorker();
+        co_return result;
+      }
+    }
+    if (statement_.memory().bytes() > kUnwoundOnLoopBytesMax) co_await statement_.ToWorker();
+    co_return status;
+  }
+
+  Statement& statement_;
+  GraphTransaction& inner_;
+  const size_t large_read_;
+  size_t expanded_ = 0;  // by the call under way
+};
+
+class WorkerSchema final : public cypher::SchemaCommands {
+ public:
+  WorkerSchema(Statement& statement, SchemaCommands& inner)
+      : statement_(statement), inner_(inner) {}
+
+  AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await BeginChange());
+    co_return co_await inner_.Create(std::move(definition), if_not_exists);
+  }
+  AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await BeginChange());
+    co_return co_await inner_.Drop(std::move(name), constraint, if_exists);
+  }
+  AsyncOr<std::vector<cypher::IndexInfo>> List() override {
+    co_await statement_.ToLoop();
+    co_return co_await inner_.List();
+  }
+
+ private:
+  Task<absl::Status> BeginChange() {
+    co_await statement_.ToLoop();
+    if (statement_.stopped().ok()) statement_.NoteSchemaChange();
+    co_return statement_.stopped();
+  }
+
+  Statement& statement_;
+  SchemaCommands& inner_;
+};
+
+class WorkerTransactionCommands final : public cypher::TransactionCommands {
+ public:
+  WorkerTransactionCommands(Statement& statement, TransactionCommands& inner)
+      : statement_(statement), inner_(inner) {}
+
+  AsyncOr<std::vector<cypher::StatementInfo>> List() override {
+    co_await statement_.ToLoop();
+    co_return co_await inner_.List();
+  }
+  AsyncOr<std::string> Terminate(std::string id) override {
+    co_await statement_.ToLoop();
+    co_return co_await inner_.Terminate(std::move(id));
+  }
+
+ private:
+  Statement& statement_;
+  TransactionCommands& inner_;
+};
+
+}  // namespace
+
+std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
+                                             size_t large_read) {
+  return std::make_unique<WorkerTransaction>(statement, inner, large_read);
+}
+
+std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner) {
+  return inner == nullptr ? nullptr : std::make_unique<WorkerSchema>(statement, *inner);
+}
+
+std::unique_ptr<cypher::TransactionCommands> Adapt(Statement& statement,
+                                                   cypher::TransactionCommands* inner) {
+  return inner == nullptr ? nullptr
+                          : std::make_unique<WorkerTransactionCommands>(statement, *inner);
+}
+
+}  // namespace graphdb::cluster::statement
