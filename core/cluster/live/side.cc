@@ -63,6 +63,17 @@ absl::Status CheckAssignment(const v1::SetLiveRole& set) {
   return absl::OkStatus();
 }
 
+// As RaiseAllocators, but without a log entry if an earlier call has had the same effect. No node
+// hands out an id at or below the floor.
+Task<absl::StatusOr<Timestamp>> EnsureRaised(const Context& context, uint64_t timestamp_bound,
+                                             uint64_t id_bound) {
+  if (context.host.Meta().id_floor() >= id_bound) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
+    if (now.value() > timestamp_bound) co_return now;
+  }
+  co_return co_await RaiseAllocators(context, timestamp_bound, id_bound);
+}
+
 SideResult Assign(JobRef job, v1::AssignRole assign) {
   const Context& context = job->context;
   GRAPHDB_CO_RETURN_IF_ERROR(CheckAssignment(assign.set()));
@@ -76,7 +87,7 @@ SideResult Assign(JobRef job, v1::AssignRole assign) {
   if (shard::ServesClients(mode) && assign.timestamp_bound() != 0) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(
         const Timestamp above,
-        co_await RaiseAllocators(context, assign.timestamp_bound(), assign.id_bound()));
+        co_await EnsureRaised(context, assign.timestamp_bound(), assign.id_bound()));
     set.set_serves_from(above.value());
   }
   // A transaction that was prepared on all its shards before they stopped serving may still commit.

@@ -162,6 +162,13 @@ Task<absl::StatusOr<Stream::Fenced>> Stream::Drain(v1::AssignRole fence) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply last,
                                 co_await CallPrimary(ends_, std::move(request)));
     const bool complete = Reaches(last.read_to(), last.end());
+    if (complete) {
+      // Saves the follower a log entry after the decision. If this fails, it raises them then.
+      v1::SideRequest raise;
+      raise.mutable_raise()->set_timestamp(last.timestamp());
+      raise.mutable_raise()->set_id(last.id_bound());
+      Begin(ends_.link->Call(ends_.source, ends_.follower, std::move(raise)));
+    }
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideState follower, co_await Apply(&last, complete));
     Advance(last, begun);
     if (complete) co_return Fenced{last.timestamp(), last.id_bound(), last.state(), follower};
