@@ -8,6 +8,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/search.h"
+#include "core/shard/packed_versions.h"
 #include "core/shard/records.h"
 #include "core/shard/validation.h"
 #include "core/storage/mvcc.h"
@@ -79,8 +80,13 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
     scan.entries_max = EntriesMax(read.limits[i], options);
     scan.bytes_max = options.bytes_max - bytes;
     GRAPHDB_ASSIGN_OR_RETURN(storage::ScanPage page, ScanRange(reader, read, i, scan, options));
+    if (read.packed) result->set_packed_entries(static_cast<uint32_t>(page.entries.size()));
     for (storage::ScanEntry& from : page.entries) {
       bytes += from.logical_key.size() + from.value.size();
+      if (read.packed) {
+        PackVersion({from.logical_key, from.ts, false, from.value}, result->mutable_packed());
+        continue;
+      }
       v1::ReadEntry* entry = result->add_entries();
       entry->set_key(std::move(from.logical_key));
       entry->set_value(std::move(from.value));

@@ -29,6 +29,7 @@ struct StoredRead {
   std::vector<storage::KeyRange> ranges;
   std::vector<uint32_t> limits;  // of entries, for each range; 0: none
   bool plain_scan = false;
+  bool packed = false;  // the ranges are answered with ReadRangeResult.packed
   std::optional<v1::SearchNodes> search;
   std::vector<v1::CountElements> counts;
 };

@@ -70,18 +70,19 @@ class VersionWalk {
   }
   // Most logical keys have few versions, and a step costs far less than a search.
   void NextLogicalKey() {
-    const std::string logical(logical_);
+    left_.assign(logical_.data(), logical_.size());
     for (int step = 0; step < kStepsBeforeSearch; ++step) {
       it_->Next();
-      if (!Load() || logical_ != logical) return;
+      if (!Load() || logical_ != left_) return;
     }
-    it_->Seek(AfterVersions(logical));
+    it_->Seek(AfterVersions(left_));
   }
   const absl::Status& status() const { return status_; }
 
  private:
   std::unique_ptr<env::KvIterator> it_;
   absl::string_view logical_;
+  std::string left_;  // the key that NextLogicalKey leaves; its buffer is reused
   Timestamp ts_;
   absl::Status status_;
 };

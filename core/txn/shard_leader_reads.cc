@@ -42,6 +42,7 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
     owned = owned && shard::OwnsRange(state_.slots, *sound);
     read.ranges.push_back(*std::move(sound));
     read.limits.push_back(range.limit());
+    read.packed = request.ranges(0).packed();
   }
   if (!owned) return Reply(id, v1::SHARD_STALE_EPOCH);
   if (request.has_search()) {

@@ -46,7 +46,8 @@ Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::R
     const storage::Tag tag = storage::TagOfKey(range->begin);
     end = std::min(end, storage::LogicalRange(tag, {span.first, span.last}).end);
   }
-  v1::ReadRange* const wanted = read.add_ranges();
+  // A range that the caller has added supplies further flags.
+  v1::ReadRange* const wanted = read.ranges().empty() ? read.add_ranges() : read.mutable_ranges(0);
   wanted->set_limit(limit != 0 ? limit : context.options.snapshot_page_entries);
   wanted->mutable_range()->set_begin(range->begin);
   wanted->mutable_range()->set_end(end);

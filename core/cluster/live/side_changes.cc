@@ -171,6 +171,7 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
   v1::SideReply reply;
   v1::ReadRequest read;
   read.set_read_ts(page.timestamp());
+  read.add_ranges()->set_packed(true);
   const uint64_t keys_max = std::max<uint32_t>(page.keys_max(), 1);
   for (const storage::Tag tag : kTagsInKeyOrder) {
     storage::KeyRange range = admin::WholeRange(tag);
@@ -186,11 +187,14 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
         co_return reply;
       }
       GRAPHDB_CO_RETURN_IF_ERROR(found.status());
+      reply.mutable_versions()->append(found->packed());
+      // A leader of an earlier release does not pack them.
       for (const v1::ReadEntry& entry : found->entries()) {
         shard::PackVersion({entry.key(), Timestamp(entry.version()), false, entry.value()},
                            reply.mutable_versions());
       }
-      reply.set_keys(reply.keys() + static_cast<uint64_t>(found->entries_size()));
+      reply.set_keys(reply.keys() + found->packed_entries() +
+                     static_cast<uint64_t>(found->entries_size()));
       // A page that the shard cut short ends the call, so deleted keys cannot make it run long.
       const bool full = !found->resume().empty() || reply.keys() >= keys_max ||
                         reply.versions().size() >= context.options.live.pull_bytes;
