@@ -15,6 +15,8 @@ namespace {
 
 constexpr Duration kRetryFirst = Duration::Milliseconds(5);
 constexpr Duration kRetryMax = Duration::Milliseconds(250);
+// After a switch, the writes that were held get the processors and the disks before the next round.
+constexpr Duration kHeldWritesFirst = Duration::Milliseconds(50);
 constexpr Duration kIdlePeriod = Duration::Seconds(1);
 
 bool NeedsDriver(const v1::LiveState& state) {
@@ -134,7 +136,9 @@ Driver::StepResult Driver::Step(v1::LiveState state) {
   }
   if (state.phase() == v1::MIGRATION_SWITCHING) co_return co_await Switch(state);
   if (HasEnded(state)) co_return co_await Settle(state);
+  const bool switched = session_->pausing;
   GRAPHDB_CO_RETURN_IF_ERROR(co_await AssignRoles(state));
+  if (switched) co_return kHeldWritesFirst;
   if (state.paused() || state.phase() == v1::MIGRATION_STOPPED) co_return co_await Idle(state);
   if (state.phase() == v1::MIGRATION_BACKFILLING) co_return co_await Backfill(state);
   co_return co_await Follow(state);

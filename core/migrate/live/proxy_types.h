@@ -23,7 +23,7 @@ struct WriteProxyOptions {
   Duration poll_timeout = Duration::Seconds(1);
   Duration status_interval = Duration::Seconds(1);
   // While requests are held. After `fast_poll_for`, `slow_poll_interval` applies.
-  Duration fast_poll_interval = Duration::Milliseconds(1);
+  Duration fast_poll_interval = Duration::Milliseconds(2);
   Duration fast_poll_for = Duration::Milliseconds(250);
   Duration slow_poll_interval = Duration::Milliseconds(20);
   // A held request is sent again after this time, whatever the sides report.

@@ -31,7 +31,7 @@ constexpr Duration kShadowTimeMin = Duration::Milliseconds(500);
 constexpr size_t kPromptSendsMax = 3;
 // While requests are held, the oldest is sent again at every such poll. The node that is polled may
 // learn of its side's new role later than the shard leaders do.
-constexpr uint64_t kScoutEveryPolls = 3;
+constexpr uint64_t kScoutEveryPolls = 2;
 
 struct Request {
   uint64_t id = 0;
