@@ -251,6 +251,9 @@ MigrationPlan DrawLivePlan(Dice dice) {
   DrawSizes(dice, &live);
   live.steps = DrawSteps(dice);
   live.end_abort = OneIn(dice, 3);
+  if (OneIn(dice, 3) && live.end_abort) live.steps.push_back(Do(Action::kReuse));
+  live.stray_proxy = OneIn(dice, 8) ? 1 : 0;
+  live.broken_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 10, 50});
   plan.live = LivePlanText(live);
   return plan;
 }

@@ -20,6 +20,7 @@ using Action = LiveStep::Action;
 constexpr int kCommandsMax = 25;
 constexpr Duration kSyncLimit = Duration::Seconds(5);
 constexpr Duration kPause = Duration::Milliseconds(100);
+constexpr Duration kProxyStall = Duration::Seconds(1);
 constexpr size_t kNodesPerRead = 14;
 
 class Ending {
@@ -34,6 +35,7 @@ class Ending {
   bool DriveToTheEnd();
   void TakeNextStep();
   bool CheckFollower();
+  bool AbortAndReuse();
   bool LeaveLostCluster();
   bool CheckReturningCluster();
   bool CheckService();
@@ -46,6 +48,10 @@ class Ending {
   Sides& sides_;
   MigrationWatch& watch_;
   Terminals& terminals_;
+  const bool reuses_ =
+      std::any_of(parts_.plan.steps.begin(), parts_.plan.steps.end(),
+                  [](const LiveStep& step) { return step.action == Action::kReuse; });
+  const bool aborts_ = reuses_ || parts_.plan.end_abort;
 };
 
 bool Ending::Run() {
@@ -102,12 +108,38 @@ void Ending::TakeNextStep() {
     if (!Verify(parts_)) sides_.For(kPause);
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
-  } else if (state.cluster_is_primary() == parts_.plan.end_abort) {
+  } else if (state.cluster_is_primary() == aborts_) {
     parts_.clients.Hurry();
-    terminals_.Command(parts_.plan.end_abort ? Action::kRollback : Action::kCutover);
+    terminals_.Command(aborts_ ? Action::kRollback : Action::kCutover);
   } else if (CheckFollower()) {
-    terminals_.Command(parts_.plan.end_abort ? Action::kAbort : Action::kFinalize);
+    if (reuses_) {
+      AbortAndReuse();
+    } else {
+      terminals_.Command(aborts_ ? Action::kAbort : Action::kFinalize);
+    }
   }
+}
+
+// A stalled proxy misses all of this, and then sends a read to a cluster whose copy is out of date.
+bool Ending::AbortAndReuse() {
+  if (!terminals_.Command(Action::kShift, 100) ||
+      !sides_.For(migrate::WriteProxyOptions().poll_interval + kPause)) {
+    return false;
+  }
+  parts_.proxies.Stall(0, kProxyStall);
+  if (!terminals_.Command(Action::kAbort) || watch_.state().phase() != v1::MIGRATION_ABORTED ||
+      !sides_.Until("the abort to be settled", [&] { return watch_.state().settled(); })) {
+    return false;
+  }
+  sides_.SayStep("runs `readonly disable --arbiter-lost` on the cluster");
+  watch_.DetachCluster();
+  v1::AdminRequest request;
+  request.mutable_read_only()->set_arbiter_lost(watch_.state().migration_id());
+  const v1::BatchRequest read = ReadsOf({IdOf(FixedNode::kAnchor)}, 1)[0];
+  return terminals_.Require(Side::kCluster, request) &&
+         parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true,
+                                Host::Node(Side::kSource, 0)) &&
+         parts_.clients.Require(read, /*write=*/false, {Host::Kind::kProxy, 0});
 }
 
 // With the clients stopped, the follower catches up completely and has the ledger's graph.

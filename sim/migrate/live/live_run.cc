@@ -7,6 +7,7 @@
 #include "sim/migrate/live/deferred_steps.h"
 #include "sim/migrate/live/live_ending.h"
 #include "sim/migrate/live/operator_tasks.h"
+#include "sim/migrate/live/stray_proxy.h"
 
 namespace graphdb::sim {
 namespace {
@@ -66,6 +67,7 @@ size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
   parts.sides.For(Duration::Milliseconds(parts.migration.load_ms));
   for (const LiveStep& step : parts.plan.steps) {
     if (parts.sides.ended() || parts.terminals.cluster_lost()) break;
+    if (step.action == Action::kReuse) break;  // EndMigration performs it
     Perform(step, parts, deferred);
   }
   const size_t not_reached = deferred.waiting();
@@ -79,7 +81,10 @@ size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
 LiveResult RunLiveMigration(const RunOptions& source, const RunOptions& cluster, RunTrace trace) {
   LiveParts parts(source, cluster, std::move(trace));
   DeferredSteps deferred(parts);
-  const size_t not_reached = Form(parts) ? PlaySteps(parts, deferred) : 0;
+  StrayProxy stray(parts.sides, parts.network);
+  const bool formed = Form(parts);
+  if (formed && parts.plan.stray_proxy != 0) stray.Start();
+  const size_t not_reached = formed ? PlaySteps(parts, deferred) : 0;
   if (!parts.sides.ended()) {
     parts.sides.EndFaults();
     parts.proxies.StartAll();

@@ -54,6 +54,7 @@ class MigrationWatch {
   void AllowLostLog() { may_lose_log_ = true; }
   void AllowDamage(std::string key);
   void AllowAbandonment() { abandoned_ = true; }
+  void DetachCluster() { cluster_attached_ = false; }
 
   // Is called at each step of the protocol: a change of the state or of a shard's role, and an
   // entry that the follower applies during a switch.

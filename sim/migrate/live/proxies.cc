@@ -3,24 +3,16 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/migrate/live/write_proxy.h"
 
 namespace graphdb::sim {
 
-struct Proxies::Process {
-  Process(World& world, Life life, migrate::WriteProxyOptions options, env::Remote& remote)
-      : clock(world.loop(), ClockModel{.origin = Instant::FromNanoseconds(life.incarnation)}),
-        scheduler(world.loop(), clock, life),
-        random(world.loop().seed(), life),
-        log(world.trace(), life.actor),
-        proxy(std::move(options), clock, scheduler, remote, random, log) {}
-
-  SimClock clock;
-  SimScheduler scheduler;
-  SimRandomSource random;
-  SimEventLog log;
-  migrate::WriteProxy proxy;
-};
+ProxyProcess::ProxyProcess(World& world, Life life, migrate::WriteProxyOptions options,
+                           env::Remote& remote)
+    : clock(world.loop(), ClockModel{.origin = Instant::FromNanoseconds(life.incarnation)}),
+      scheduler(world.loop(), clock, life),
+      random(world.loop().seed(), life),
+      log(world.trace(), life.actor),
+      proxy(std::move(options), clock, scheduler, remote, random, log) {}
 
 Proxies::Proxies(Sides& sides, RemoteNetwork& network, const LivePlan& plan)
     : sides_(sides), network_(network), held_max_(plan.held_max), processes_(plan.proxies) {
@@ -46,8 +38,8 @@ void Proxies::Start(uint32_t proxy) {
   World& world = sides_.outside();
   const Life life = world.loop().Begin(ProxyActor(proxy));
   world.Record(TraceEvent::Kind::kStart, life.actor, life.incarnation, "");
-  processes_[proxy] = std::make_unique<Process>(world, life, std::move(options),
-                                                network_.RemoteOf({Host::Kind::kProxy, proxy}));
+  processes_[proxy] = std::make_unique<ProxyProcess>(
+      world, life, std::move(options), network_.RemoteOf({Host::Kind::kProxy, proxy}));
   processes_[proxy]->proxy.Start();
 }
 

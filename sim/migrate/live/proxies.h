@@ -8,10 +8,22 @@
 #include <memory>
 #include <vector>
 
+#include "core/migrate/live/write_proxy.h"
 #include "sim/migrate/live/remote_network.h"
 #include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
+
+// One proxy with the ports of a simulated process.
+struct ProxyProcess {
+  ProxyProcess(World& world, Life life, migrate::WriteProxyOptions options, env::Remote& remote);
+
+  SimClock clock;
+  SimScheduler scheduler;
+  SimRandomSource random;
+  SimEventLog log;
+  migrate::WriteProxy proxy;
+};
 
 class Proxies {
  public:
@@ -25,8 +37,6 @@ class Proxies {
   void Stall(uint32_t proxy, Duration time);
 
  private:
-  struct Process;
-
   void Start(uint32_t proxy);
   void Stop(uint32_t proxy);
   void Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply);
@@ -34,7 +44,7 @@ class Proxies {
   Sides& sides_;
   RemoteNetwork& network_;
   const uint32_t held_max_;
-  std::vector<std::unique_ptr<Process>> processes_;  // null while down
+  std::vector<std::unique_ptr<ProxyProcess>> processes_;  // null while down
 };
 
 }  // namespace graphdb::sim

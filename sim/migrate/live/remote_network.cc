@@ -174,10 +174,14 @@ void RemoteNetwork::Send(const Route& route, v1::ClientRequest request, Random& 
     return;
   }
   Duration delay = random.UniformDuration(kDelayMax);
-  if (Happens(random, rates_.late_percent, "request-late")) {
+  const bool late = Happens(random, rates_.late_percent, "request-late");
+  const bool broken = rates_.broken_percent != 0 && route.from.kind == Host::Kind::kProxy &&
+                      !request.has_admin() &&
+                      Happens(random, rates_.broken_percent, "request-outlives-call");
+  if (late || broken) {
     delay = random.UniformDuration(kLateMax[random.Below(std::size(kLateMax))]);
     late_until_ = std::max(late_until_, sides_.now() + delay);
-    if (random.Chance(2, 3)) Break(route, std::min(notice, delay) / 8, /*sent=*/true);
+    if (random.Chance(2, 3) || broken) Break(route, std::min(notice, delay) / 8, /*sent=*/true);
   }
   sides_.After(delay, "remote.request", [this, route, request = std::move(request)]() mutable {
     Arrive(route, std::move(request));

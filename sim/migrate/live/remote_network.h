@@ -47,6 +47,7 @@ class RemoteNetwork {
   struct Rates {
     uint32_t lost_percent = 0;  // each of: refused connections, lost requests, lost responses
     uint32_t late_percent = 0;
+    uint32_t broken_percent = 0;  // as in LivePlan
   };
   using ProxyHandler = std::function<void(uint32_t proxy, v1::ClientRequest, Program::Reply)>;
 
