@@ -75,7 +75,10 @@ void MetaHost::ProposeFounding() {
     found->mutable_copy()->set_source(founding.source_cluster);
     found->mutable_copy()->set_through(founding.source_through.value());
   }
-  if (!founding.indexes.empty()) *found->mutable_indexes() = schema::ToProto(founding.indexes);
+  if (!founding.indexes.empty()) {
+    *found->mutable_indexes() = schema::ToProto(founding.indexes);
+    *found->mutable_copy()->mutable_indexes() = found->indexes();
+  }
   v1::MetaMember* member = found->add_members();
   member->set_node(options_.self.value());
   member->set_store_id(identity_.store.value());

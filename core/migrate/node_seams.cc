@@ -27,6 +27,7 @@ class FileWriter : public cluster::SnapshotFileWriter {
     }
     line.shards = header.num_shards;
     line.id_bound = header.id_bound;
+    line.indexes = header.indexes;
     line.created_by = created_by_;
     writer_.emplace(line);
     out->append(writer_->TakeOutput());
@@ -68,6 +69,7 @@ absl::StatusOr<cluster::FoundingState> ReadFoundingState(const env::KvReader& re
   state.id_bound = marker->id_bound;
   state.source_cluster = marker->source_cluster;
   state.source_through = marker->to_seq;
+  state.indexes = marker->indexes;
   return state;
 }
 

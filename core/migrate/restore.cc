@@ -123,6 +123,7 @@ absl::Status Restore::StagedSnapshotChecked(const std::string& difference) {
     return Compare(ports_.engine, base, &Restore::NewerFolderChecked);
   const bool same = base.to_seq == result_.to_seq && base.digest == result_.digest &&
                     base.id_bound >= result_.id_bound;
+  if (same && base.indexes != result_.indexes) return Repair("it held other index definitions");
   if (same) return Compare(ports_.engine, base, &Restore::FolderChecked);
   return Repair(absl::StrCat("it held ", Describe(base.nodes, base.edges, base.digest),
                              " at timestamp ", base.to_seq.value()));

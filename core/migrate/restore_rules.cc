@@ -142,6 +142,7 @@ RestoreMarker MarkerAfterSnapshot(const FolderState& folder, const SnapshotSumma
   marker.nodes = file.digest.nodes;
   marker.edges = file.digest.edges;
   marker.digest = file.digest.exact.ToHex();
+  marker.indexes = file.header.indexes;
   if (folder.marker.has_value() && folder.marker->source_cluster == marker.source_cluster) {
     marker.pending_through = std::max(folder.marker->pending_through,
                                       folder.has_base() ? folder.marker->to_seq : Timestamp(0));
@@ -164,6 +165,7 @@ absl::StatusOr<RestoreMarker> MarkerAfterDelta(const RestoreMarker& base,
   marker.nodes += change.nodes;
   marker.edges += change.out.count;
   marker.digest = digest.ToHex();
+  if (!GRAPHDB_MUTANT("rule-M6.restore-delta")) marker.indexes = file.header.indexes;
   if (!GRAPHDB_MUTANT("rule-M1.restore-delta-raises")) {
     marker.to_seq = file.header.to_seq;
     marker.id_bound = std::max(base.id_bound, file.IdBound());

@@ -428,6 +428,22 @@ TEST(RestoreMarkerTest, AnUnfinishedDeltaHasItsGoldenBytes) {
   EXPECT_FALSE(storage::DecodeRestoreMarker(bytes.substr(0, bytes.size() - 1)).ok());
 }
 
+TEST(RestoreMarkerTest, IndexesHaveTheirGoldenBytes) {
+  RestoreMarker marker{State::kComplete, "a", "c", Timestamp(5), 6, 7, 8, "d", Timestamp(0)};
+  marker.indexes = {{"i", "", {"p", "q"}, false}, {"u", "L", {"p"}, true}};
+  const std::string bytes = storage::EncodeRestoreMarker(marker);
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "030201610163050000000000000006000000000000000700000000000000"
+            "080000000000000001640000000000000000"
+            "02"
+            "016900000201700171"
+            "0175014c01010170");
+  EXPECT_EQ(*storage::DecodeRestoreMarker(bytes), marker);
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(storage::DecodeRestoreMarker(bytes.substr(0, size)).ok());
+  }
+}
+
 TEST(RestoreDeltaTest, EachPlantedBugBreaksItsRule) {
   const std::pair<const char*, bool (*)()> rules[] = {
       {"rule-M1.restore-no-gap", [] { return IsRefusedAfterTheBase(SmallSource().Delta(11, 20)); }},

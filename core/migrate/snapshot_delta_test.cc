@@ -5,6 +5,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/graph/codec.h"
 #include "core/migrate/snapshot_writer.h"
@@ -91,6 +92,61 @@ TEST(SnapshotDeltaTest, GoldenFile) {
   EXPECT_EQ(summary->digest.nodes, 2u);
   EXPECT_EQ(summary->digest.edges, 1u);
   EXPECT_EQ(summary->tombstones, 2u);
+}
+
+SnapshotHeader HeaderWithIndexes() {
+  SnapshotHeader header = DeltaHeader();
+  header.indexes = {{"any", "", {"a", "b"}, false}, {"city", "City", {"name"}, true}};
+  return header;
+}
+
+TEST(SnapshotIndexesTest, GoldenFile) {
+  std::ifstream in("core/migrate/testdata/golden.indexes.jsonl", std::ios::binary);
+  const std::string golden(std::istreambuf_iterator<char>(in), {});
+  EXPECT_EQ(Write(HeaderWithIndexes(), Versions()), golden);
+  const auto summary = Read(golden);
+  ASSERT_TRUE(summary.ok()) << summary.status();
+  EXPECT_EQ(summary->header.indexes, HeaderWithIndexes().indexes);
+}
+
+TEST(SnapshotIndexesTest, ABadDefinitionIsRefusedByName) {
+  const std::string file = Write(HeaderWithIndexes(), Versions());
+  const std::tuple<const char*, const char*, const char*> cases[] = {
+      {R"("unique")", R"("vector")", R"(entry 2 ("city"): field 'kind' is "vector")"},
+      {R"(["name"])", "[]", "index `city` has no property"},
+      {R"(["name"])", "[7]", R"(entry 2 ("city"): field 'properties')"},
+      {R"(["a","b"])", R"(["a","a"])", R"(entry 1 ("any"): property `a` is listed twice)"},
+      {R"("label":"City")", R"("label":"")", R"(entry 2 ("city"): label is empty)"},
+      {R"("label":null,)", "", R"(entry 1 ("any"): field 'label' is missing)"},
+      {R"("name":"any")", R"("name":"city")", "index `city` is listed twice"},
+      {R"("name":"city")", R"("name":"labels")", "`labels` belongs to the label index"},
+      {R"("indexes":[)", R"("indexes":[3,)", "entry 1: 3 is not an object"},
+      {R"("indexes":)", R"("other":)", "field 'indexes' is missing"},
+      {R"("min_reader":2)", R"("min_reader":1)", "expected 2 in a file with indexes"},
+      {R"("name":"any")", R"("name":"all")", "field 'file_sha256'"}};
+  for (const auto& [from, to, error] : cases) {
+    EXPECT_THAT(std::string(Read(absl::StrReplaceAll(file, {{from, to}})).status().message()),
+                HasSubstr(error));
+  }
+}
+
+TEST(SnapshotIndexesTest, TheLimitsOfTheSchemaApply) {
+  SnapshotHeader header = DeltaHeader();
+  const auto error = [&header] { return std::string(Read(Write(header, {})).status().message()); };
+  const auto add = [&header] {
+    header.indexes.push_back({absl::StrCat(1000 + header.indexes.size()), "L", {"p"}, false});
+  };
+  while (header.indexes.size() < graph::kIndexesMax) add();
+  std::vector<std::string>& properties = header.indexes[0].properties;
+  while (properties.size() < graph::kIndexPropertiesMax) {
+    properties.push_back(absl::StrCat(properties.size()));
+  }
+  EXPECT_EQ(error(), "");
+  properties.emplace_back("one more");
+  EXPECT_THAT(error(), HasSubstr("schema.index_properties_max"));
+  properties.pop_back();
+  add();
+  EXPECT_THAT(error(), HasSubstr("schema.indexes_max"));
 }
 
 TEST(SnapshotDeltaTest, MayBeEmptyAndMayHaveNoBaseId) {

@@ -200,6 +200,20 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
   std::vector<std::string> required = line.required_features;
   if (line.delta) required.emplace_back(kDeltaFeature);
   Field(out, "required_features", required);
+  const char* separator = R"(,"indexes":[)";
+  for (const graph::IndexDefinition& index : line.indexes) {
+    absl::StrAppend(out, separator, R"({"name":)");
+    AppendText(out, index.name);
+    Field(out, "kind", index.unique ? "unique" : "index");
+    if (index.label.empty()) {
+      absl::StrAppend(out, R"(,"label":null)");
+    } else {
+      Field(out, "label", index.label);
+    }
+    Field(out, "properties", index.properties);
+    separator = "},";
+  }
+  if (!line.indexes.empty()) absl::StrAppend(out, "}]");
   absl::StrAppend(out, "}\n");
 }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/graph/schema_rules.h"
 #include "core/migrate/snapshot_lines.h"
 
 namespace graphdb::migrate {
@@ -127,10 +128,11 @@ class Fields {
   }
   // Null is read as an empty string.
   void HexOrNull(const char* name, size_t digits, std::string* v) {
-    const auto it = object_.find(name);
-    if (it != object_.end() && it->is_null()) return Is(name, nullptr);
+    if (IsNull(name)) return Is(name, nullptr);
     Hex(name, digits, v);
   }
+  bool Has(const char* name) const { return object_.contains(name); }
+  bool IsNull(const char* name) const { return Has(name) && object_[name].is_null(); }
   void Texts(const char* name, std::vector<std::string>* v) {
     const Json* json = Take(name);
     if (json == nullptr) return;
@@ -197,15 +199,55 @@ void ReadSection(Fields* fields, SnapshotSection* section) {
   *section = static_cast<SnapshotSection>(id);
 }
 
+absl::StatusOr<graph::IndexDefinition> ReadIndex(const Json& json) {
+  if (!json.is_object()) return absl::InvalidArgumentError(Shown(json) + " is not an object");
+  Fields fields(json);
+  graph::IndexDefinition index;
+  std::string kind;
+  fields.Text("name", &index.name);
+  fields.Text("kind", &kind);
+  if (!fields.IsNull("label")) fields.Text("label", &index.label);
+  fields.Texts("properties", &index.properties);
+  GRAPHDB_RETURN_IF_ERROR(fields.status());
+  if (kind != "index" && kind != "unique") return Expected("kind", Json(kind), "index or unique");
+  if (!fields.IsNull("label")) GRAPHDB_RETURN_IF_ERROR(graph::ValidateName("label", index.label));
+  index.unique = kind == "unique";
+  GRAPHDB_RETURN_IF_ERROR(graph::ValidateDefinition(index));
+  return index;
+}
+
+absl::Status ReadIndexes(Fields* fields, SnapshotHeader* header) {
+  if (header->min_reader < kIndexSnapshotVersion) {
+    if (!fields->Has("indexes")) return absl::OkStatus();
+    return Expected("min_reader", Json(header->min_reader), "2 in a file with indexes");
+  }
+  const Json* const list = fields->Take("indexes");
+  if (list == nullptr) return fields->status();
+  if (!list->is_array() || list->empty()) return Expected("indexes", *list, "at least one entry");
+  for (const Json& item : *list) {
+    absl::StatusOr<graph::IndexDefinition> index = ReadIndex(item);
+    if (!index.ok()) {
+      const std::string name = item.contains("name") ? " (" + Shown(item["name"]) + ")" : "";
+      return absl::InvalidArgumentError(absl::StrCat("field 'indexes', entry ",
+                                                     header->indexes.size() + 1, name, ": ",
+                                                     index.status().message()));
+    }
+    header->indexes.push_back(*std::move(index));
+  }
+  const absl::Status valid = graph::ValidateDefinitions(header->indexes);
+  if (valid.ok()) return valid;
+  return absl::InvalidArgumentError(absl::StrCat("field 'indexes': ", valid.message()));
+}
+
 absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
   SnapshotHeader out;
   fields->Is("fmt", "gsnap");
   fields->Unsigned("min_reader", &out.min_reader);
   fields->Texts("required_features", &out.required_features);
   GRAPHDB_RETURN_IF_ERROR(fields->status());
-  if (out.min_reader > kSnapshotVersion) {
+  if (out.min_reader > kIndexSnapshotVersion) {
     return absl::UnimplementedError(absl::StrCat("field 'min_reader' is ", out.min_reader,
-                                                 "; expected at most ", kSnapshotVersion,
+                                                 "; expected at most ", kIndexSnapshotVersion,
                                                  ": use a newer program"));
   }
   out.delta = std::erase(out.required_features, kDeltaFeature) > 0;
@@ -239,6 +281,8 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
   fields->Is("digest_key_id", "default");
   fields->Text("created_by", &out.created_by);
   fields->Texts("features", &out.features);
+  GRAPHDB_RETURN_IF_ERROR(fields->status());
+  GRAPHDB_RETURN_IF_ERROR(ReadIndexes(fields, &out));
   if (to_seq > kSnapshotTimestampMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("field 'to_seq' is ", to_seq, ", expected at most ", kSnapshotTimestampMax));

@@ -151,7 +151,7 @@ TEST(SnapshotReaderTest, DamageOfARecordIsSeenAtItsBlock) {
 
 TEST(SnapshotReaderTest, RefusesWhatANewerProgramWrote) {
   const std::string file = SmallFile();
-  EXPECT_EQ(StatusOf(With(file, "\"min_reader\":1", "\"min_reader\":2")).code(),
+  EXPECT_EQ(StatusOf(With(file, "\"min_reader\":1", "\"min_reader\":3")).code(),
             absl::StatusCode::kUnimplemented);
   const absl::Status features =
       StatusOf(With(file, "\"required_features\":[]", "\"required_features\":[\"zstd\"]"));

@@ -20,9 +20,15 @@ absl::Status Named(absl::string_view key, const absl::Status& status) {
                       absl::StrCat(storage::DescribeKey(key), ": ", status.message()));
 }
 
+// An older program must refuse a file with indexes instead of ignoring them.
+SnapshotHeader WithVersion(SnapshotHeader header) {
+  if (!header.indexes.empty()) header.version = header.min_reader = kIndexSnapshotVersion;
+  return header;
+}
+
 }  // namespace
 
-SnapshotWriter::SnapshotWriter(const SnapshotHeader& header) : header_(header) {
+SnapshotWriter::SnapshotWriter(const SnapshotHeader& header) : header_(WithVersion(header)) {
   std::string line;
   AppendLine(&line, header_);
   Emit(line);

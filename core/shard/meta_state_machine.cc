@@ -38,7 +38,8 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   state->set_id_bound(std::max(state->id_bound(), found.id_bound()));
   state->set_peers(found.peers());
   state->set_cluster_key(found.cluster_key());
-  state->set_cluster_version(1);
+  // A program that would not enforce the restored constraints must not join.
+  state->set_cluster_version(found.has_indexes() ? kIndexClusterVersion : kFirstClusterVersion);
   if (found.has_copy()) *state->mutable_copy() = found.copy();
   for (const v1::IndexDefinition& definition : found.indexes().indexes()) {
     v1::Schema* const schema = state->mutable_schema();

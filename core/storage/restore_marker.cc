@@ -1,6 +1,7 @@
 #include "core/storage/restore_marker.h"
 
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
@@ -10,19 +11,53 @@
 namespace graphdb::storage {
 namespace {
 
-// Version 2 adds pending_through. A marker without it is written as version 1, so that older
-// programs can open a finished restore.
+// Version 2 adds pending_through, and version 3 the indexes. A marker is written with the lowest
+// version that can hold it, so that older programs can open a finished restore without indexes.
 constexpr uint8_t kFirstVersion = 1;
-constexpr uint8_t kVersion = 2;
+constexpr uint8_t kPendingVersion = 2;
+constexpr uint8_t kVersion = 3;
 constexpr absl::string_view kSuffix = "restore";
 
 std::string Text(absl::string_view bytes) { return std::string(bytes.data(), bytes.size()); }
 
+void PutIndexes(std::string* out, const std::vector<graph::IndexDefinition>& indexes) {
+  PutVarint64(out, indexes.size());
+  for (const graph::IndexDefinition& index : indexes) {
+    PutBytes(out, index.name);
+    PutBytes(out, index.label);
+    out->push_back(index.unique ? '\1' : '\0');
+    PutVarint64(out, index.properties.size());
+    for (const std::string& property : index.properties) PutBytes(out, property);
+  }
+}
+
+bool ReadIndexes(ByteReader* in, std::vector<graph::IndexDefinition>* indexes) {
+  uint64_t count = 0;
+  if (!in->Varint64(&count)) return false;
+  for (; count > 0; --count) {
+    absl::string_view name;
+    absl::string_view label;
+    uint8_t unique = 0;
+    uint64_t properties = 0;
+    if (!in->Bytes(&name) || !in->Bytes(&label) || !in->Fixed8(&unique) || unique > 1 ||
+        !in->Varint64(&properties)) {
+      return false;
+    }
+    indexes->push_back({Text(name), Text(label), {}, unique == 1});
+    for (absl::string_view property; properties > 0; --properties) {
+      if (!in->Bytes(&property)) return false;
+      indexes->back().properties.push_back(Text(property));
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 std::string EncodeRestoreMarker(const RestoreMarker& marker) {
-  const bool pending = marker.pending_through != Timestamp(0);
-  std::string out(1, static_cast<char>(pending ? kVersion : kFirstVersion));
+  uint8_t version = marker.pending_through != Timestamp(0) ? kPendingVersion : kFirstVersion;
+  if (!marker.indexes.empty()) version = kVersion;
+  std::string out(1, static_cast<char>(version));
   out.push_back(static_cast<char>(marker.state));
   PutBytes(&out, marker.snapshot_id);
   PutBytes(&out, marker.source_cluster);
@@ -31,7 +66,8 @@ std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   PutFixed64(&out, marker.nodes);
   PutFixed64(&out, marker.edges);
   PutBytes(&out, marker.digest);
-  if (pending) PutFixed64(&out, marker.pending_through.value());
+  if (version >= kPendingVersion) PutFixed64(&out, marker.pending_through.value());
+  if (version == kVersion) PutIndexes(&out, marker.indexes);
   return out;
 }
 
@@ -53,10 +89,11 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
   absl::string_view digest;
   if (!in.Fixed8(&state) || !in.Bytes(&id) || !in.Bytes(&cluster) || !in.Fixed64(&to_seq) ||
       !in.Fixed64(&marker.id_bound) || !in.Fixed64(&marker.nodes) || !in.Fixed64(&marker.edges) ||
-      !in.Bytes(&digest) || (version == kVersion && !in.Fixed64(&pending_through)) || !in.empty()) {
+      !in.Bytes(&digest) || (version >= kPendingVersion && !in.Fixed64(&pending_through)) ||
+      (version == kVersion && !ReadIndexes(&in, &marker.indexes)) || !in.empty()) {
     return absl::DataLossError("the restore marker is truncated or damaged");
   }
-  if (state < 1 || state > (version == kVersion ? 3 : 2)) {
+  if (state < 1 || state > (version >= kPendingVersion ? 3 : 2)) {
     return absl::DataLossError(absl::StrCat("restore marker has the unknown state ", state));
   }
   marker.state = static_cast<RestoreMarker::State>(state);

@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "prod/milestone2/backup_archive.h"
 #include "prod/milestone2/element_converter.h"
+#include "prod/milestone2/index_definitions.h"
 #include "prod/milestone2/messages.h"
 #include "prod/milestone2/snapshot_forms.h"
 #include "prod/milestone2/sorted_graph.h"
@@ -48,6 +49,7 @@ absl::Status ReadGraph(const std::string& path, const Options& options, const Ke
       ScratchStore::Create(result->folder->PathOf("source"), ScratchStore::Use::kLookups));
   SourceGraph source(std::move(store));
   GRAPHDB_RETURN_IF_ERROR(LoadSource(path, key, *result->folder, &source, &result->report));
+  CarryPropertyIndexes(&result->report);
   result->report.next_node_id = source.next_id(Kind::kNode);
   result->report.next_edge_id = source.next_id(Kind::kEdge);
   ElementConverter converter(options, &result->report);
@@ -81,7 +83,8 @@ absl::StatusOr<Converted> Convert(const std::string& path, const Options& option
   result.snapshot_file = result.folder->PathOf("snapshot.jsonl");
   // Nodes and relationships share one allocator in GraphDB.
   const uint64_t next_id = std::max(result.report.next_node_id, result.report.next_edge_id);
-  GRAPHDB_RETURN_IF_ERROR(At(path, sorted.WriteSnapshot(result.snapshot_file, next_id - 1)));
+  GRAPHDB_RETURN_IF_ERROR(
+      At(path, sorted.WriteSnapshot(result.snapshot_file, next_id - 1, result.report.indexes)));
   return result;
 }
 

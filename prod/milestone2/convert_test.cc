@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "prod/milestone2/testing/convert_fixture.h"
@@ -220,11 +221,26 @@ TEST_F(ConvertTest, ReplaysTheLogInOrder) {
     EXPECT_EQ(result.edges[3].type, "T");
     ExpectProperties(result.edges[3].properties, {{"_weight", Real(2.5)}});
     EXPECT_EQ(result.header.id_bound, 20);
-    ExpectParts(result.report.ToString(), {"18 records applied", "not carried over: 2",
-                                           "\"kept\" (float)", "\"v\" (3 dimensions"});
+    const std::vector<graph::IndexDefinition> kept = {{"milestone2_kept", "", {"kept"}, false}};
+    EXPECT_EQ(result.header.indexes, kept);
+    ExpectParts(result.report.ToString(),
+                {"18 records applied", "not carried over: 1", "\"kept\" as \"milestone2_kept\"",
+                 "\"v\" (3 dimensions"});
   }
   Put("wal/wal.log", LogRecord(0, NodeJson(9)));
   ExpectError(data_, kNeedsFlag, {"their order is unknown"});
+}
+
+TEST_F(ConvertTest, ListsThePropertyIndexesThatCannotBeCarried) {
+  std::string log = LogRecord(0, NodeJson(1)) + LogRecord(6, R"({"PropertyKey":""})");
+  for (size_t i = 0; i <= graph::kIndexesMax; ++i) {
+    log += LogRecord(6, absl::StrCat(R"({"PropertyKey":"k)", 1000 + i, R"("})"));
+  }
+  Put("wal/wal.log", log);
+  const Result result = Converted(data_);
+  EXPECT_EQ(result.header.indexes.size(), graph::kIndexesMax);
+  ExpectParts(result.report.ToString(), {"not carried over: 2", "the key is empty or too long",
+                                         "\"k1256\": limit schema.indexes_max"});
 }
 
 TEST_F(ConvertTest, StopsAtTheFirstDamagedRecordAndSaysSo) {

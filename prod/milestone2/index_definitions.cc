@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/graph/schema_rules.h"
 #include "prod/milestone2/json_fields.h"
 #include "prod/milestone2/messages.h"
 #include "prod/milestone2/values.h"
@@ -43,6 +44,19 @@ void DefineVectorIndex(const nlohmann::json& definition, Report* report) {
 
 void DropVectorIndex(const nlohmann::json& definition, Report* report) {
   report->vector_indexes.erase(VectorIndexKey(definition));
+}
+
+void CarryPropertyIndexes(Report* report) {
+  for (auto& [key, text] : std::exchange(report->property_indexes, {})) {
+    graph::IndexDefinition index{"milestone2_" + key, "", {key}, false};
+    if (!graph::ValidateDefinition(index).ok()) {
+      report->property_indexes[key] = text + ": the key is empty or too long";
+    } else if (report->indexes.size() == graph::kIndexesMax) {
+      report->property_indexes[key] = text + ": limit schema.indexes_max is reached";
+    } else {
+      report->indexes.push_back(std::move(index));
+    }
+  }
 }
 
 }  // namespace graphdb::milestone2

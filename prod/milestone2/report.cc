@@ -70,6 +70,11 @@ std::string Report::ToString() const {
   }
   absl::StrAppend(&out, "Converted:", converted.empty() ? " nothing\n" : "\n", converted);
   absl::StrAppend(&out, "Dropped:", dropped.empty() ? " nothing\n" : "\n", dropped);
+  absl::StrAppend(&out, "Index definitions carried over: ", indexes.size(), "\n");
+  for (const graph::IndexDefinition& index : indexes) {
+    absl::StrAppend(&out, "  property index on ", Quote(index.properties.front()), " as ",
+                    Quote(index.name), "\n");
+  }
   absl::StrAppend(&out, "Index definitions not carried over: ",
                   property_indexes.size() + vector_indexes.size(), "\n");
   for (const auto& [key, text] : property_indexes) absl::StrAppend(&out, "  ", text, "\n");

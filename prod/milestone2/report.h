@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/graph/schema.h"
+
 namespace graphdb::milestone2 {
 
 enum class Change {
@@ -44,7 +46,9 @@ struct Report {
   std::string property_prefix;
   uint64_t tenants = 0;
   std::map<Change, uint64_t> changes;
-  // Index definitions, by property key and by tenant and property key, with a description.
+  std::vector<graph::IndexDefinition> indexes;  // carried over, sorted by name
+  // The other index definitions, by property key and by tenant and property key, with a
+  // description.
   std::map<std::string, std::string> property_indexes;
   std::map<std::pair<std::string, std::string>, std::string> vector_indexes;
   std::vector<std::string> warnings;

@@ -67,7 +67,7 @@ TEST_F(SamplesTest, AirportsOfNorway) {
 TEST_F(SamplesTest, AllTypes) {
   Result result = Converted(shared_ + "/samples/1-all-types.json");
   ExpectParts(result.report.ToString(), {"result: 4 nodes, 2 edges; next node id 5, next edge id 3",
-                                         "not carried over: 1", "\"age\" (integer)"});
+                                         "not carried over: 0", "\"age\" as \"milestone2_age\""});
   ExpectNode(result.nodes[1], {"Person"},
              WithTimes({{"active", Bool(true)},
                         {"age", Int(30)},

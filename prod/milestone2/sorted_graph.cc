@@ -51,7 +51,8 @@ absl::Status SortedGraph::Add(const graph::Relationship& relationship) {
                      graph::EncodeRelationshipProperties(relationship.properties));
 }
 
-absl::Status SortedGraph::WriteSnapshot(const std::string& file, uint64_t id_bound) {
+absl::Status SortedGraph::WriteSnapshot(const std::string& file, uint64_t id_bound,
+                                        const std::vector<graph::IndexDefinition>& indexes) {
   const std::string ids =
       Sha256Of(absl::StrCat("milestone2 ", digest_.ToHex(), " ", id_bound)).ToHex();
   migrate::SnapshotHeader header;
@@ -60,6 +61,7 @@ absl::Status SortedGraph::WriteSnapshot(const std::string& file, uint64_t id_bou
   header.to_seq = kCommitTimestamp;
   header.shards = 1;
   header.id_bound = id_bound;
+  header.indexes = indexes;
   header.created_by = "graphdb restore, from Milestone 2 data";
 
   migrate::SnapshotWriter writer(header);

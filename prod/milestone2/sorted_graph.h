@@ -7,10 +7,12 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/base/hash128.h"
 #include "core/graph/element.h"
+#include "core/graph/schema.h"
 #include "prod/milestone2/scratch_store.h"
 
 namespace graphdb::milestone2 {
@@ -23,7 +25,8 @@ class SortedGraph {
   absl::Status Add(const graph::Relationship& relationship);
 
   // `id_bound` is the highest id that the source has handed out.
-  absl::Status WriteSnapshot(const std::string& file, uint64_t id_bound);
+  absl::Status WriteSnapshot(const std::string& file, uint64_t id_bound,
+                             const std::vector<graph::IndexDefinition>& indexes);
 
  private:
   const std::unique_ptr<ScratchStore> store_;

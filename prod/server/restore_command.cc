@@ -7,12 +7,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/graph/schema_rules.h"
 #include "core/migrate/restore.h"
 #include "prod/env/event_loop.h"
 #include "prod/env/file_import_source.h"
 #include "prod/env/system_clock.h"
 #include "prod/rocks/sst_bulk_load.h"
 #include "prod/server/restore_target.h"
+#include "prod/terminal/escape.h"
 #include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
@@ -80,6 +82,9 @@ std::string Report(const RestoreOptions& options, const Restore& restore,
   if (options.incremental) {
     absl::StrAppend(&text, "last snapshot ", marker.snapshot_id, ", id bound ", marker.id_bound,
                     "\n");
+  }
+  for (const graph::IndexDefinition& index : marker.indexes) {
+    absl::StrAppend(&text, "restored ", terminal::EscapeControl(graph::Describe(index)), "\n");
   }
   absl::StrAppend(&text, "restored ", graph, " into ", folder, ", digest ", marker.digest, "\n");
   if (marker.state != RestoreMarker::State::kComplete) {

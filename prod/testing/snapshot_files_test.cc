@@ -93,7 +93,7 @@ TEST_F(SnapshotFilesTest, EveryDamageEndsWithTheSameStatus) {
       {"empty", {"", "line 1: the file ends here"}},
       {"foreign", {"hello\n", "line 1: 'hello' is not a JSON object"}},
       {"header", {with("\"fmt\":\"gsnap\"", "\"fmt\":\"tar\""), "line 1: field 'fmt'"}},
-      {"newer", {with("\"min_reader\":1", "\"min_reader\":2"), "line 1: field 'min_reader'"}},
+      {"newer", {with("\"min_reader\":1", "\"min_reader\":3"), "line 1: field 'min_reader'"}},
       {"digest",
        {with("\"digest_content\":\"0", "\"digest_content\":\"1"),
         "line 11: field 'digest_content'"}},

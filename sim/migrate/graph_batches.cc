@@ -22,8 +22,8 @@ v1::MapValue RandomProperties(Random& rng) {
 
 }  // namespace
 
-GraphBatches::GraphBatches(uint32_t ids, bool plain_ids, const LedgerGraph& base)
-    : ids_(ids), plain_ids_(plain_ids) {
+GraphBatches::GraphBatches(uint32_t ids, bool plain_ids, bool twins, const LedgerGraph& base)
+    : ids_(ids), plain_ids_(plain_ids), twins_(twins) {
   for (const auto& [id, node] : base.nodes) drawn_ids_.push_back(id);
   for (const auto& [id, r] : base.relationships) edges_.push_back(id);
 }
@@ -49,6 +49,15 @@ uint64_t GraphBatches::DrawNode(Random& rng) const {
 
 v1::BatchRequest GraphBatches::Draw(Random& rng) const {
   v1::BatchRequest batch;
+  if (twins_ && rng.Chance(1, 2)) {
+    const uint64_t id = ChosenId(3 * (ids_ + rng.Below(2)) + 2);
+    if (rng.Chance(1, 2)) {
+      AddCreateNode(&batch, id, kTwinLabel, kTwinProperty, 1);
+    } else {
+      AddDeleteNode(&batch, id, /*detach=*/true);
+    }
+    return batch;
+  }
   if (rng.Chance(1, 6)) {
     batch.add_ops()->mutable_create_node();
     return batch;

@@ -14,10 +14,15 @@
 
 namespace graphdb::sim {
 
+// The twins are two nodes with this label and the same value of this property.
+inline constexpr char kTwinLabel[] = "Twin";
+inline constexpr char kTwinProperty[] = "key";
+
 class GraphBatches {
  public:
   // `ids` and `plain_ids` are as in GraphClientsOptions. `base` is the graph at the beginning.
-  GraphBatches(uint32_t ids, bool plain_ids, const LedgerGraph& base);
+  // With `twins`, many batches create or delete a twin, so a constraint on them often fails.
+  GraphBatches(uint32_t ids, bool plain_ids, bool twins, const LedgerGraph& base);
 
   v1::BatchRequest Draw(Random& rng) const;
   uint64_t DrawNode(Random& rng) const;
@@ -33,6 +38,7 @@ class GraphBatches {
 
   const uint32_t ids_;
   const bool plain_ids_;
+  const bool twins_;
   std::vector<uint64_t> drawn_ids_;
   std::vector<uint64_t> edges_;
 };

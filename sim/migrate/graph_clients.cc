@@ -18,7 +18,7 @@ GraphClients::GraphClients(World& world, const GraphClientsOptions& options,
     : world_(world),
       options_(options),
       ledger_(base),
-      batches_(options.ids, options.plain_ids, base) {
+      batches_(options.ids, options.plain_ids, options.twins, base) {
   for (uint32_t i = 0; i < options.clients; ++i) {
     Client client;
     client.session = std::make_unique<Session>(

@@ -36,6 +36,7 @@ struct GraphClientsOptions {
   uint32_t ids = 16;  // node ids that clients choose
   // Among them ids of the kind that the cluster hands out, too.
   bool plain_ids = true;
+  bool twins = false;  // as in GraphBatches
   uint64_t seed = 1;
   Duration think_max = Duration::Milliseconds(60);
 };

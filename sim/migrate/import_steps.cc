@@ -82,7 +82,7 @@ std::optional<absl::Status> ImportSteps::Run(const Command& command) {
   const migrate::AdminCall send = cluster_.admin_call();
   const auto call = [&](v1::AdminRequest request) -> absl::StatusOr<v1::AdminResponse> {
     if (requests++ == command.stop_after) return absl::CancelledError("interrupted");
-    const bool begins = request.import().has_begin();
+    const bool begins = request.import().has_begin() || request.import().has_begin_with_indexes();
     if (request.import().has_finish()) readers_.AllowNext();
     absl::StatusOr<v1::AdminResponse> response = send(std::move(request));
     const bool running = response.ok() && !response->import().done();

@@ -81,6 +81,7 @@ absl::StatusOr<MigrationFile> ReadMigrationFile(std::string bytes) {
   file.to = summary.header.to_seq;
   file.id_bound = summary.header.id_bound;
   file.digest = summary.digest.exact.ToHex();
+  file.indexes = summary.header.indexes;
   file.versions = std::move(sink.versions);
   std::stable_sort(file.versions.begin(), file.versions.end(),
                    [](const Version& a, const Version& b) { return a.ts < b.ts; });

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/graph/element.h"
+#include "core/graph/schema.h"
 #include "sim/workload/graph_ledger.h"
 #include "sim/world/migration_plan.h"
 
@@ -33,7 +34,8 @@ struct MigrationFile {
   uint64_t id_bound = 0;
   std::string digest;             // exact, 32 hex digits
   std::vector<Version> versions;  // by timestamp
-  LedgerGraph graph;              // the ledger's graph at `to`, once the file has been checked
+  std::vector<graph::IndexDefinition> indexes;
+  LedgerGraph graph;  // the ledger's graph at `to`, once the file has been checked
 };
 
 // Verifies and decodes a file. The errors are those of migrate::SnapshotReader.

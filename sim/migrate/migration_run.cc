@@ -34,6 +34,7 @@ RunOptions WithPlanApplied(RunOptions options) {
   if (plan.transfer != Transfer::kSnapshot) {
     options.version = std::max(options.version, shard::kMigrationClusterVersion);
   }
+  if (plan.schema_ms != 0) options.version = std::max(options.version, shard::kIndexClusterVersion);
   if (plan.lost_percent != 0) {
     // In a live migration, RemoteNetwork loses the requests.
     if (plan.transfer != Transfer::kLive)
@@ -119,7 +120,7 @@ void Play(const RunOptions& run, RunTrace trace, MigrationResult* result) {
     if (plan.transfer == Transfer::kSnapshot) return target->CutOver();
     return CompareAndSwitch(plan, source, *target, result) && source.CheckAtRest();
   };
-  const bool passed = steps() && target->database().CheckAtRest();
+  const bool passed = steps() && target->database().CheckAtRest() && target->CheckConstraintsHeld();
   GRAPHDB_CHECK(passed != stages.active->ended()) << "a step failed without a verdict";
   result->source_transactions = source.database().clients().ledger().size();
   if (target) result->target_transactions = target->database().clients().ledger().size();

@@ -29,6 +29,17 @@ v1::SnapshotRequest DeltaSince(const MigrationFile& base, bool by_id) {
   return request;
 }
 
+SchemaChanges::Send SendToAnyNode(World& world) {
+  return [&world](const v1::ClientRequest& request, Random& random, SchemaChanges::Done done) {
+    const NodeId node(static_cast<uint32_t>(random.Below(world.options().nodes)));
+    world.Call(
+        kSchemaClient, node, request, /*write=*/true,
+        [done = std::move(done)](const CallResult& result) {
+          done(result.kind == CallResult::Kind::kAnswered && result.response.error().code() == 0);
+        });
+  };
+}
+
 }  // namespace
 
 Source::Source(Stages& stages, const RunOptions& options, MigrationResult& result)
@@ -37,10 +48,12 @@ Source::Source(Stages& stages, const RunOptions& options, MigrationResult& resul
       database_(stages, options, NodesOf(plan_),
                 {.clients = plan_.clients,
                  .ids = plan_.ids,
+                 .twins = plan_.schema_ms != 0,
                  .seed = StreamSeed(plan_.seed, "migration.source", 0),
                  .think_max = Duration::Milliseconds(plan_.think_ms + 1)},
                 LedgerGraph(), "graph-ledger"),
-      stage_(database_.stage()) {}
+      stage_(database_.stage()),
+      schema_(stage_.world(), plan_.seed, plan_.schema_ms, SendToAnyNode(stage_.world())) {}
 
 bool Source::holds_may_end() const {
   return plan_.hold_ms != 0 || plan_.hold_bytes != 0 || plan_.release_hold || warned_;
@@ -68,9 +81,10 @@ bool Source::Load() {
   for (uint32_t n = 0; n < plan_.source_nodes; ++n) stage_.Start(NodeId(n));
   // A plain snapshot also works before and during the switch, though without a hold.
   const bool needs_holds = plan_.transfer != Transfer::kSnapshot || plan_.retention_periods != 0;
-  if (needs_holds && !database_.WaitForNewestVersion()) return false;
+  if ((needs_holds || plan_.schema_ms != 0) && !database_.WaitForNewestVersion()) return false;
   GraphClients& clients = database_.clients();
   clients.Start();
+  schema_.Start();
   if (!stage_.Until("the first write", [&] { return clients.last() > Timestamp(); })) return false;
   stage_.Begin("load", plan_.source);
   return stage_.For(Duration::Milliseconds(plan_.load_ms));
@@ -182,6 +196,7 @@ bool Source::Take(const v1::SnapshotRequest& request, const std::vector<uint32_t
   v1::AdminRequest admin;
   *admin.mutable_snapshot() = request;
   std::vector<uint32_t> events_left = crashes;
+  const KnownDefinitions before = schema_.known();
   std::optional<v1::ClientResponse> answer =
       database_.Admin(admin, [&](uint32_t attempt, NodeId gateway) {
         if (attempt >= events_left.size() || events_left[attempt] == 0) return;
@@ -208,10 +223,12 @@ bool Source::Take(const v1::SnapshotRequest& request, const std::vector<uint32_t
     return stage_.Fail(oracle, "the file's header does not match the request and its answer");
   }
   *file = *std::move(read);
-  return true;
+  return stage_.Check(CheckAcknowledged((*file)->indexes, before, schema_.known(), "a file"));
 }
 
 bool Source::CheckFiles() {
+  schema_.Stop();
+  if (!stage_.Until("the last change of an index", [&] { return schema_.idle(); })) return false;
   if (!database_.StopClients()) return false;
   for (std::vector<MigrationFile>* list : {&files_, &backups_}) {
     for (MigrationFile& file : *list) {
@@ -250,6 +267,7 @@ bool Source::CheckFile(MigrationFile* file) {
     }
     file->graph = *std::move(expected);
   }
+  if (!stage_.Check(CheckConstraintsHold(file->indexes, file->graph, "a file"))) return false;
   return file->delta || file->digest == file->graph.Digest().exact.ToHex() ||
          stage_.Fail(oracle, "the file's digest differs from the ledger's");
 }

@@ -12,6 +12,7 @@
 #include "sim/migrate/database.h"
 #include "sim/migrate/migration_file.h"
 #include "sim/migrate/migration_run.h"
+#include "sim/migrate/schema_changes.h"
 
 namespace graphdb::sim {
 
@@ -57,6 +58,7 @@ class Source {
   MigrationResult& result_;
   Database database_;
   Stage& stage_;
+  SchemaChanges schema_;
   std::vector<MigrationFile> files_;
   std::vector<MigrationFile> backups_;
   std::optional<MigrationFile> delta_with_gap_;

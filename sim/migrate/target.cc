@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/graph/schema_proto.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::sim {
@@ -16,6 +17,9 @@ using Transfer = MigrationPlan::Transfer;
 // The faults of the forming cluster have this long to happen.
 constexpr Duration kForming = Duration::Seconds(6);
 constexpr uint64_t kWritesAfterCutover = 15;
+constexpr size_t kWritesCheckedMax = 60;
+constexpr uint32_t kStatementAttemptsMax = 100;
+constexpr Duration kStatementPause = Duration::Milliseconds(300);
 
 FaultAction StartAt(uint32_t ms, NodeId node) {
   FaultAction start;
@@ -39,6 +43,7 @@ Target::Target(Stages& stages, const RunOptions& options, const Source& source,
           {.clients = std::max(plan_.target_clients, 1u),
            .ids = plan_.ids,
            .plain_ids = false,
+           .twins = plan_.schema_ms != 0,
            .seed = StreamSeed(plan_.seed, "migration.target", 0)},
           source.files().back().graph, "restored-cluster"),
       stage_(database_.stage()),
@@ -50,8 +55,10 @@ bool Target::Receive() {
                           : plan_.transfer == Transfer::kRestoreImport ? 1
                                                                        : files;
   if (!RestoreFiles(restored) || !Form()) return false;
+  if (restored > 0 && !CheckDefinitions(source_.files()[restored - 1])) return false;
   if (plan_.transfer == Transfer::kSnapshot) return true;
   if (!database_.WaitForNewestVersion()) return false;
+  if (restored < files && !CreateOwnDefinitions(source_.files()[restored])) return false;
   if (plan_.read_only_first) {
     stage_.Begin("readonly enable on the cluster");
     if (!database_.SetReadOnly(true)) return false;
@@ -97,9 +104,65 @@ bool Target::ImportFiles(size_t first) {
   const size_t end = files.size() - (plan_.repair && files.size() > 1 ? 1 : 0);
   for (size_t i = first; i < end; ++i) {
     if (!imports_.Import(files[i], i == 0 ? empty : files[i - 1].graph)) return false;
-    if (!OfferWrongFiles(i, /*running=*/true)) return false;
+    if (!OfferWrongFiles(i, /*running=*/true) || !CheckDefinitions(files[i])) return false;
   }
   return true;
+}
+
+bool Target::CreateOwnDefinitions(const MigrationFile& next) {
+  if (plan_.schema_ms == 0) return true;
+  stage_.Begin("indexes of the cluster's own");
+  own_ = {{"own", "Seen", {"name"}, false}};
+  if (!Execute(CreateStatement(own_.front()))) return false;
+  if (!plan_.wrong_files) return true;
+  const graph::IndexDefinition constraint{"own_unique", "Seen", {kTwinProperty, "none"}, true};
+  return Execute(CreateStatement(constraint)) &&
+         ExpectRefusal(imports_.Offer(next.bytes), "a file without the cluster's own constraint",
+                       "DROP CONSTRAINT", /*running=*/true) &&
+         Execute(DropStatement(constraint));
+}
+
+bool Target::Execute(const std::string& statement) {
+  v1::ClientRequest request;
+  request.set_session(kSchemaClient + 1);
+  request.set_sequence(++statements_);
+  request.mutable_query()->set_text(statement);
+  std::string error = "no answer";
+  for (uint32_t attempt = 0; attempt < kStatementAttemptsMax; ++attempt) {
+    request.set_retry(attempt != 0);
+    request.set_attempt(attempt);
+    const NodeId node(attempt % stage_.world().options().nodes);
+    const auto answer = stage_.Ask(kSchemaClient, node, request, [] {});
+    if (answer && answer->error().code() == 0) return true;
+    if (answer) error = answer->error().message();
+    if (stage_.ended() || !stage_.For(kStatementPause)) return false;
+  }
+  return stage_.Fail("liveness", absl::StrCat(statement, " does not succeed: ", error));
+}
+
+bool Target::CheckDefinitions(const MigrationFile& last) {
+  if (plan_.schema_ms == 0) return true;
+  v1::AdminRequest request;
+  request.mutable_cluster_status()->set_indexes(true);
+  const std::optional<v1::AdminResponse> answer = database_.Require(request);
+  if (!answer) return false;
+  received_ = last.indexes;
+  IndexDefinitions expected = own_;
+  expected.insert(expected.end(), received_.begin(), received_.end());
+  const IndexDefinitions found = graph::FromProto(answer->cluster_status().indexes());
+  return stage_.Check(CheckSameDefinitions(found, expected, "the cluster"));
+}
+
+bool Target::CheckConstraintsHeld() {
+  if (received_.empty()) return true;
+  std::vector<Timestamp> moments = {kMaxTimestamp};
+  for (const TimedAnswer& write : database_.clients().answers()) {
+    if (moments.size() <= kWritesCheckedMax) moments.push_back(write.at);
+  }
+  return std::all_of(moments.begin(), moments.end(), [&](Timestamp at) {
+    const std::optional<LedgerGraph> graph = database_.GraphAt(at);
+    return graph && stage_.Check(CheckConstraintsHold(received_, *graph, "the cluster"));
+  });
 }
 
 bool Target::OfferWrongFiles(size_t applied, bool running) {
@@ -151,7 +214,10 @@ bool Target::Repair(const MigrationFile& file) {
   stage_.Begin("import --force-consistency", plan_.import_faults);
   const std::optional<absl::Status> answer = imports_.Repair(file);
   if (!answer) return false;
-  if (answer->ok()) return database_.CheckDigests(file.graph, "after --force-consistency");
+  if (answer->ok()) {
+    return database_.CheckDigests(file.graph, "after --force-consistency") &&
+           CheckDefinitions(file);
+  }
   return stage_.Fail("import", absl::StrCat("--force-consistency failed: ", answer->ToString()));
 }
 

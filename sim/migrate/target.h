@@ -7,7 +7,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -32,6 +34,9 @@ class Target {
   bool CutOver();
   // After the cutover the cluster has writes of its own, so it must refuse this newer file.
   bool CheckRefusesImport(const MigrationFile& file);
+  // The constraints that the cluster received have held after each of its first writes and at the
+  // end.
+  bool CheckConstraintsHeld();
 
   Database& database() { return database_; }
 
@@ -39,6 +44,10 @@ class Target {
   bool RestoreFiles(size_t count);
   bool Form();
   bool ImportFiles(size_t first);
+  // Creates an index of the cluster's own, and checks that an own constraint stops an import.
+  bool CreateOwnDefinitions(const MigrationFile& next);
+  bool Execute(const std::string& statement);
+  bool CheckDefinitions(const MigrationFile& last);
   // Offers files that must not change the copy, which is complete through files()[applied].
   bool OfferWrongFiles(size_t applied, bool running);
   bool ExpectRefusal(const std::optional<absl::Status>& answer, absl::string_view file,
@@ -51,6 +60,9 @@ class Target {
   Database database_;
   Stage& stage_;
   ImportSteps imports_;
+  uint64_t statements_ = 0;
+  IndexDefinitions own_;
+  IndexDefinitions received_;
 };
 
 }  // namespace graphdb::sim

@@ -255,6 +255,7 @@ MigrationPlan DrawLivePlan(Dice dice) {
   live.stray_proxy = OneIn(dice, 8) ? 1 : 0;
   live.broken_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 10, 50});
   plan.live = LivePlanText(live);
+  plan.schema_ms = OneOf<uint32_t>(dice, {0, 0, 1000, 200, 30});
   return plan;
 }
 

@@ -137,9 +137,11 @@ MigrationPlan DrawMigrationPlan(const MigrationDraw& draw, Dice dice) {
   DrawSource(dice, &plan);
   DrawRestore(draw, dice, &plan);
   DrawCluster(dice, &plan);
-  if (!draw.type2) return plan;
-  DrawDeltas(dice, &plan);
-  DrawTransfer(dice, &plan);
+  if (draw.type2) {
+    DrawDeltas(dice, &plan);
+    DrawTransfer(dice, &plan);
+  }
+  plan.schema_ms = OneOf<uint32_t>(dice, {0, 0, 300, 60, 10});
   return plan;
 }
 

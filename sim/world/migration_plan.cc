@@ -48,6 +48,7 @@ std::map<std::string, uint32_t*> Numbers(MigrationPlan* plan) {
           {"node3_ms", &plan->node3_ms},
           {"lost_percent", &plan->lost_percent},
           {"retention_periods", &plan->retention_periods},
+          {"schema_ms", &plan->schema_ms},
           {"source_nodes", &plan->source_nodes},
           {"source_shards", &plan->source_shards},
           {"purge_percent", &plan->purge_percent},

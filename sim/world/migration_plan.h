@@ -99,6 +99,8 @@ struct MigrationPlan {
   bool buggify = false;            // switches on half of the buggify sites, chosen by the seed
   uint32_t lost_percent = 0;       // of client and operator requests, and of their answers
   uint32_t retention_periods = 0;  // how long old versions are kept; 0: as in the run's options
+  // At most, between two statements that create or drop an index or constraint; 0: there are none.
+  uint32_t schema_ms = 0;
   // The old database.
   uint32_t source_nodes = 1;
   uint32_t source_shards = 1;

@@ -132,7 +132,7 @@ expect_counted new
 
 step "The checks after a cutover leave nothing behind"
 before=$(digest node1)
-prints '^7 passed' migrate postflight --observe 1s --log-window 1s \
+prints '^8 passed' migrate postflight --observe 1s --log-window 1s \
   --skip read-latency --skip write-latency --skip leaders
 expect "the digest" "$(digest node1)" "$before"
 expect "the readers' holds" "$({ old hold list && new hold list; } | grep -c reader)" 0

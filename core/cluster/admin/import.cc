@@ -9,6 +9,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/import_batch.h"
 #include "core/cluster/admin/import_rules.h"
 #include "core/cluster/admin/jobs.h"
@@ -17,6 +19,9 @@
 #include "core/cluster/admin/stats.h"
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/live/route.h"
+#include "core/cluster/schema/definitions.h"
+#include "core/cluster/schema/store.h"
+#include "core/graph/schema_rules.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::admin {
@@ -69,9 +74,13 @@ Task<absl::Status> SendStep(const Context& context, v1::CopyState copy, v1::Impo
 }
 
 State End(const Context& context, v1::CopyState copy) {
+  // The shards still refuse clients, so the new graph is never served without its constraints.
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AdoptImportedIndexes(context, copy));
   const absl::Status sent = co_await SendStep(context, copy, v1::IMPORT_END);
   // A shard has a later token only if another request has ended this import.
   if (!sent.ok() && sent != ImportReplacedError()) co_return sent;
+  if (copy.has_next_indexes() && !copy.aborted()) *copy.mutable_indexes() = copy.next_indexes();
+  copy.clear_next_indexes();
   copy.set_phase(v1::COPY_IDLE);
   co_return co_await Store(context, std::move(copy));
 }
@@ -132,6 +141,15 @@ Task<absl::StatusOr<bool>> HasDigest(JobRef job, std::string digest, bool every_
       stats.replicas_equal() == every_replica;
 }
 
+// PlanImport, which also refuses a file that does not fit the cluster's own indexes.
+absl::StatusOr<ImportPlan> PlanWithIndexes(const v1::CopyState& copy, const TargetFacts& target,
+                                           const v1::ImportBegin& file,
+                                           const v1::MetaStateView& meta) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ImportPlan plan, PlanImport(copy, target, file));
+  if (plan != ImportPlan::kNothing) GRAPHDB_RETURN_IF_ERROR(CheckOwnIndexes(meta, file.indexes()));
+  return plan;
+}
+
 // Stops client writes, and decides on the file now that the graph can no longer change.
 // `refusal` is set if the file is refused.
 State Block(JobRef job, v1::CopyState copy, absl::Status* refusal) {
@@ -141,7 +159,13 @@ State Block(JobRef job, v1::CopyState copy, absl::Status* refusal) {
       co_await ControlUntil(job, StepOf(copy, v1::IMPORT_BLOCK), NothingPrepared));
   if (AnyRefused(replies)) co_return ImportReplacedError();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
-  absl::StatusOr<ImportPlan> plan = PlanImport(copy, target, file);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
+  absl::StatusOr<ImportPlan> plan = PlanWithIndexes(copy, target, file, meta);
+  if (plan.ok() && *plan != ImportPlan::kNothing) {
+    copy.clear_next_indexes();
+    const bool drops = !copy.indexes().indexes().empty() && !GRAPHDB_MUTANT("rule-M6.import-drops");
+    if (file.has_indexes() || drops) *copy.mutable_next_indexes() = file.indexes();
+  }
   if (plan.ok() && *plan == ImportPlan::kCompare) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool equal,
                                 co_await HasDigest(job, file.repair_to_digest(), true));
@@ -178,7 +202,8 @@ Task<absl::StatusOr<ImportPlan>> Preview(JobRef job, v1::CopyState copy) {
     co_return absl::UnavailableError("a live migration is starting or ending");
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
-  co_return PlanImport(copy, target, job->request.import().begin());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
+  co_return PlanWithIndexes(copy, target, job->request.import().begin(), meta);
 }
 
 absl::Status CheckBegin(const v1::ImportBegin& file) {
@@ -195,7 +220,8 @@ absl::Status CheckBegin(const v1::ImportBegin& file) {
   if (file.delta() && !file.repair_to_digest().empty()) {
     return absl::InvalidArgumentError("a repair needs a full snapshot or export, not a delta");
   }
-  return absl::OkStatus();
+  const absl::Status valid = graph::ValidateDefinitions(schema::FromProto(file.indexes()));
+  return valid.ok() ? valid : absl::InvalidArgumentError(valid.message());
 }
 
 Progress Begin(JobRef job) {
@@ -204,6 +230,9 @@ Progress Begin(JobRef job) {
   GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(job->request.import().begin()));
   if (live::OwnRole(context).role() != v1::MigrationRoute::NONE) {
     co_return co_await live::ImportByFollowing(job);
+  }
+  if (job->request.import().begin().has_indexes()) {
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context)).status());
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
   bool took_over = false;
@@ -371,6 +400,10 @@ Task<absl::Status> EndDecidedImport(const Context& context) {
 }
 
 JobResult Import(JobRef job) {
+  if (job->request.import().has_begin_with_indexes()) {
+    v1::ImportBegin begin = job->request.import().begin_with_indexes();
+    *job->request.mutable_import()->mutable_begin() = std::move(begin);
+  }
   const v1::ImportRequest& request = job->request.import();
   if (request.run() == 0 || request.step_case() == v1::ImportRequest::STEP_NOT_SET) {
     co_return absl::InvalidArgumentError("an import request needs a run and a step");

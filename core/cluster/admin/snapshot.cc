@@ -8,11 +8,13 @@
 #include "absl/strings/str_format.h"
 #include "core/base/buggify.h"
 #include "core/base/mutant.h"
+#include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/delta.h"
 #include "core/cluster/admin/file_stream.h"
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/live/route.h"
+#include "core/cluster/schema/definitions.h"
 #include "core/cluster/snapshot_source.h"
 
 namespace graphdb::cluster::admin {
@@ -23,6 +25,7 @@ constexpr Duration kDawdlesFor = Duration::Seconds(2);
 struct Plan {
   SnapshotHeader header;
   shard::ShardMap map;
+  v1::Schema schema;           // as ReadMeta found it
   std::shared_ptr<Hold> hold;  // null if the file has none
   std::string no_hold;         // why not
 };
@@ -33,7 +36,12 @@ Task<absl::Status> ReadMeta(const Context& context, Plan* plan) {
   absl::StatusOr<shard::ShardMap> map = shard::ShardMap::FromProto(meta.map());
   if (GRAPHDB_MUTANT("cluster.snapshot-own-map")) map = shard::ShardMap(context.router.map());
   if (!map.ok()) co_return absl::UnavailableError(map.status().message());
+  // The graph has already been replaced, and the constraints are still those of the earlier one.
+  if (meta.copy().phase() == v1::COPY_ENDING && meta.copy().has_next_indexes()) {
+    co_return absl::UnavailableError("an import is ending");
+  }
   plan->map = *std::move(map);
+  plan->schema = meta.schema();
   plan->header.cluster_id = context.identity.cluster_id;
   plan->header.num_shards = context.options.num_shards;
   plan->header.id_bound = meta.id_bound();
@@ -42,6 +50,7 @@ Task<absl::Status> ReadMeta(const Context& context, Plan* plan) {
 
 // The hold comes first, so that every commit above the timestamp is in the change log (rule C1).
 Task<absl::Status> PlanNewFile(const Context& context, bool delta, Plan* plan) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView before, co_await context.MetaState());
   Timestamp early;
   if (GRAPHDB_MUTANT("rule-C1.hold-first")) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(early, co_await context.router.GetTimestamp());
@@ -59,6 +68,7 @@ Task<absl::Status> PlanNewFile(const Context& context, bool delta, Plan* plan) {
   if (early != Timestamp()) header.at = early;
   // Read after the timestamp: an id that is in use at the timestamp was allocated before it.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
+  header.indexes = InForceThroughout(before.schema(), plan->schema);
   if (plan->hold == nullptr) {
     Random random = context.env.random.Stream("cluster.snapshot", header.at.value());
     header.snapshot_id = absl::StrFormat("%032x", random.Next());
@@ -66,8 +76,8 @@ Task<absl::Status> PlanNewFile(const Context& context, bool delta, Plan* plan) {
   }
   header.snapshot_id = plan->hold->id();
   if (delta) co_return absl::OkStatus();
-  const absl::Status set =
-      co_await plan->hold->SetTimestamp(header.at, header.id_bound, v1::IndexDefinitions());
+  const absl::Status set = co_await plan->hold->SetTimestamp(header.at, header.id_bound,
+                                                             schema::ToProto(header.indexes));
   co_return absl::IsFailedPrecondition(set) ? absl::OkStatus() : set;  // Finish reports that
 }
 
@@ -86,6 +96,7 @@ Task<absl::Status> PlanResumedFile(const Context& context, std::string id, Plan*
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
   plan->header.at = Timestamp(hold->info.timestamp());
   plan->header.id_bound = hold->id_bound;
+  plan->header.indexes = schema::FromProto(hold->indexes);
   plan->header.snapshot_id = id;
   plan->hold = Hold::Adopt(context, std::move(id));
   co_return co_await plan->hold->Renew();

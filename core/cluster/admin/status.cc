@@ -8,6 +8,7 @@
 #include "core/cluster/admin/member_names.h"
 #include "core/cluster/live/route.h"
 #include "core/cluster/membership.h"
+#include "core/cluster/schema/definitions.h"
 #include "core/cluster/shard_host.h"
 
 namespace graphdb::cluster::admin {
@@ -118,6 +119,10 @@ JobResult ClusterStatus(JobRef job) {
   v1::MigrationRoute route = live::OwnRoute(context);
   if (route.role() != v1::MigrationRoute::NONE) *status->mutable_migration() = std::move(route);
   DescribeOrigin(context.host.Meta().copy(), status);
+  if (job->request.cluster_status().indexes()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView state, co_await context.MetaState());
+    *status->mutable_indexes() = schema::InForce(state.schema());
+  }
   co_return response;
 }
 

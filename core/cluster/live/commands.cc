@@ -90,10 +90,15 @@ Task<bool> Command::Await(std::function<bool()> done, Duration limit) {
 // A driver that has just begun or resumed needs a round before it knows the lag.
 Task<bool> Command::AwaitChecks(Purpose purpose) {
   return Await(
-      [this, purpose] {
+      [this, purpose, begun = driver_.context().env.clock.Monotonic()] {
         const v1::LiveState& state = store_.Known();
-        return state.phase() != v1::MIGRATION_STREAMING || state.paused() || IsSuspect(state) ||
-               FailedChecks(ChecksOf(driver_, state, purpose)).empty();
+        if (state.phase() != v1::MIGRATION_STREAMING || state.paused() || IsSuspect(state)) {
+          return true;
+        }
+        const Stream* const stream = driver_.StreamOf(state);
+        const bool current = purpose == Purpose::kReads ||
+                             (stream != nullptr && stream->indexes()->ComparedSince(begun));
+        return current && FailedChecks(ChecksOf(driver_, state, purpose)).empty();
       },
       kSettleWait);
 }

@@ -140,6 +140,7 @@ Driver::StepResult Driver::Step(v1::LiveState state) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await AssignRoles(state));
   if (switched) co_return kHeldWritesFirst;
   if (state.paused() || state.phase() == v1::MIGRATION_STOPPED) co_return co_await Idle(state);
+  session_->stream->indexes()->Poll();
   if (state.phase() == v1::MIGRATION_BACKFILLING) co_return co_await Backfill(state);
   co_return co_await Follow(state);
 }

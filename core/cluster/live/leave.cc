@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cluster/live/side.h"
+#include "core/cluster/live/side_indexes.h"
 #include "core/cluster/live/state.h"
 #include "core/shard/live_side.h"
 
@@ -135,6 +136,7 @@ admin::JobResult LeaveMigration(admin::JobRef job) {
     const std::optional<uint64_t> through = FollowedThrough(replies);
     if (through.has_value() && std::none_of(replies.begin(), replies.end(), HasLeft)) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await UndoCopies(job, replies, *through));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await RevalidateConstraints(context, role));
       state->set_kept_through(*through);
     }
     role.set_epoch(role.epoch() + 1);

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/live/side_changes.h"
+#include "core/cluster/live/side_indexes.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
@@ -233,6 +234,7 @@ v1::SideReply Summarize(const Context& context, const ControlReplies& replies) {
     shard::AddDigest(shard.live().digest(), state.mutable_digest());
     AddHold(shard, &state);
   }
+  DescribeIndexes(context, replies, &state);
   return reply;
 }
 
@@ -305,6 +307,10 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
       co_return co_await ReadRetries(context, request.read_retries());
     case v1::SideRequest::kApply:
       co_return co_await Apply(context, std::move(*request.mutable_apply()), request.every_shard());
+    case v1::SideRequest::kReadIndexes:
+      co_return co_await ReadIndexes(context, request.read_indexes());
+    case v1::SideRequest::kAdopt:
+      co_return co_await AdoptIndexes(context, request.adopt());
     case v1::SideRequest::kDigest:
       co_return co_await ExtendDigest(context, request.digest(), request.digest_shard());
     case v1::SideRequest::kRaise:

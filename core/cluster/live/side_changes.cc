@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/range_read.h"
+#include "core/cluster/live/side_indexes.h"
 #include "core/graph/codec.h"
 #include "core/shard/packed_versions.h"
 #include "core/storage/element_keys.h"
@@ -153,17 +154,19 @@ SideResult PullChanges(const Context& context, v1::PullChanges pull) {
 }
 
 SideResult ReadLastChanges(const Context& context, ControlReplies replies, v1::LogPosition from) {
-  Completion<absl::StatusOr<uint64_t>> id_bound;
-  Spawn(IdBound(context),
-        [id_bound](absl::StatusOr<uint64_t> bound) mutable { id_bound.Resolve(std::move(bound)); });
+  using Meta = absl::StatusOr<v1::MetaStateView>;
+  Completion<Meta> read;
+  Spawn(context.MetaState(), [read](Meta meta) mutable { read.Resolve(std::move(meta)); });
   const absl::StatusOr<Timestamp> fence = co_await context.router.GetTimestamp();
-  const absl::StatusOr<uint64_t> ids = co_await id_bound;
+  const Meta meta = co_await read;
   GRAPHDB_CO_RETURN_IF_ERROR(fence.status());
-  GRAPHDB_CO_RETURN_IF_ERROR(ids.status());
+  GRAPHDB_CO_RETURN_IF_ERROR(meta.status());
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply reply,
                               co_await ReadChanges(context, std::move(replies), std::move(from)));
   reply.set_timestamp(fence->value());
-  reply.set_id_bound(*ids);
+  reply.set_id_bound(meta->id_bound());
+  // The shards may still list a constraint that the gateways have stopped enforcing.
+  DescribeIndexes(meta->schema(), reply.mutable_state());
   co_return reply;
 }
 

@@ -12,6 +12,7 @@
 #include "core/cluster/admin/import_rules.h"
 #include "core/cluster/admin/range_read.h"
 #include "core/cluster/live/audit.h"
+#include "core/cluster/live/side_indexes.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -138,6 +139,7 @@ Task<absl::StatusOr<v1::LiveState>> PlanMigration(const Context& context, Link& 
   if (!disposable) {
     GRAPHDB_CO_RETURN_IF_ERROR(
         (co_await CopiedThrough(context, own.state(), other.cluster_id())).status());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckKeepsOwnIndexes(context, other));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
   Random random = context.env.random.Stream("cluster.migration", now.value());

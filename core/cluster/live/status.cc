@@ -77,6 +77,7 @@ std::vector<v1::MigrationCheck> ChecksOf(const Driver& driver, const v1::LiveSta
     checks.push_back(Check("digests", ready ? "ready" : "being computed", "ready", ready, kWait));
   }
   if (purpose == Purpose::kReads) return checks;
+  checks.push_back(IndexFollower::Check(stream == nullptr ? nullptr : stream->indexes().get()));
   const bool read_only = stream != nullptr && stream->FollowerIsReadOnly();
   checks.push_back(Check("follower is read-only", read_only ? "yes" : "no", "no", !read_only,
                          "graphdb-cli readonly disable"));
@@ -120,7 +121,8 @@ v1::MigrationStatus StatusOf(const Driver& driver, const v1::LiveState& state) {
   driver.Describe(state, &status);
   const Stream* const stream = driver.StreamOf(state);
   status.set_synced(state.phase() == v1::MIGRATION_STREAMING && !state.paused() &&
-                    status.settled() && IsClose(driver, stream) && stream->DigestsReady());
+                    status.settled() && IsClose(driver, stream) && stream->DigestsReady() &&
+                    stream->indexes()->settled());
   status.set_next_command(NextCommand(state, status.synced()));
   if (!IsActive(state)) return status;
   for (v1::MigrationCheck& check : ChecksOf(driver, state, Purpose::kSwitch)) {

@@ -18,6 +18,7 @@
 
 #include "core/cluster/live/backfill.h"
 #include "core/cluster/live/digest_scan.h"
+#include "core/cluster/live/index_follower.h"
 #include "core/cluster/live/pace.h"
 #include "core/cluster/live/stream_calls.h"
 
@@ -54,6 +55,8 @@ class Stream {
   Task<absl::StatusOr<Fenced>> Drain(v1::AssignRole fence);
   // Starts the scan that computes a side's digest, unless it is running or complete.
   void ComputeDigest(Side side);
+
+  const std::shared_ptr<IndexFollower>& indexes() const { return indexes_; }
 
   // Resolves with a timestamp as in DriverRequest.fresh, or with 0 after LiveOptions::read_wait.
   Completion<uint64_t> AwaitFresh();
@@ -93,6 +96,7 @@ class Stream {
   const StreamEnds ends_;
   SideFacts primary_;
   SideFacts follower_;
+  const std::shared_ptr<IndexFollower> indexes_ = std::make_shared<IndexFollower>(context_, ends_);
 
   v1::LiveProgress progress_;
   v1::LiveProgress checkpoint_;

@@ -6,6 +6,7 @@
 #include "core/base/cover.h"
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
+#include "core/cluster/live/side_indexes.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -99,6 +100,10 @@ Task<absl::Status> TrySwitch(const Context& context, StateStore& store, Stream& 
                        "and `graphdb-cli migrate repair` removes them");
   } else if (fenced->follower.read_only() && !fenced->primary.read_only()) {
     why = "the follower is read-only; run `graphdb-cli readonly disable` on it";
+  } else if (!HasIndexesOf(fenced->primary, fenced->follower) &&
+             !GRAPHDB_MUTANT("rule-M7.indexes-equal")) {
+    GRAPHDB_COVER("live.indexes_differ_at_fence");
+    why = "the primary's indexes or constraints have just changed; run the command again";
   }
   if (!why.empty()) co_return co_await Cancel(context, store, state.epoch(), why, diverged);
   co_return co_await Decide(context, store, state, *std::move(fenced));

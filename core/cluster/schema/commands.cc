@@ -12,6 +12,7 @@
 #include "core/cluster/schema/advance.h"
 #include "core/cluster/schema/definitions.h"
 #include "core/cluster/schema/store.h"
+#include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
 #include "core/txn/moved.h"
@@ -23,7 +24,8 @@ namespace {
 constexpr int kRequestsKept = 64;
 constexpr Duration kPauseFirst = Duration::Milliseconds(2);
 constexpr Duration kPauseMax = Duration::Milliseconds(200);
-constexpr char kLabelIndexName[] = "labels";
+
+using graph::kLabelIndexName;
 
 std::string KindOf(bool unique) { return unique ? "constraint" : "index"; }
 

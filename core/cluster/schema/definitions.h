@@ -1,32 +1,28 @@
 // Definitions of indexes and constraints: checks, conversions, and how they enter a schema.
 //
-// All but Adopt are pure functions. Adopt runs on the deterministic thread only.
+// Pure functions; thread-safe.
 #pragma once
 
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/cluster/admin/context.h"
-#include "core/graph/schema.h"
+#include "core/graph/schema_proto.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster::schema {
 
-v1::IndexDefinition ToProto(const graph::IndexDefinition& definition);
-graph::IndexDefinition FromProto(const v1::IndexDefinition& definition);
-v1::IndexDefinitions ToProto(const std::vector<graph::IndexDefinition>& definitions);
-std::vector<graph::IndexDefinition> FromProto(const v1::IndexDefinitions& definitions);
+using graph::FromProto;
+using graph::ToProto;
 
 // kInvalidArgument names the field, and kResourceExhausted the limit.
 absl::Status CheckDefinition(const v1::IndexDefinition& definition);
-// Also requires distinct names in ascending order.
-absl::Status CheckDefinitions(const v1::IndexDefinitions& definitions);
 
 // What another database takes over: every index, and the constraints that are known to hold.
+bool IsInForce(const v1::SchemaIndex& index);
 v1::IndexDefinitions InForce(const v1::Schema& schema);
 
-// Makes `definitions` the database's indexes and constraints, and returns once every shard has
-// them. The constraints are trusted to hold. Needs cluster version 3 unless nothing changes.
-Task<absl::Status> Adopt(const admin::Context& context, v1::IndexDefinitions definitions);
+// Makes `definitions`, which are sorted by name, those of `next`, and returns whether that changes
+// it. The constraints are trusted to hold. `next` already has its new revision.
+bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next);
 
 }  // namespace graphdb::cluster::schema

@@ -12,34 +12,49 @@ constexpr Duration kPause = Duration::Milliseconds(50);
 
 }  // namespace
 
-Task<absl::StatusOr<v1::Schema>> Update(const admin::Context& context, Edit edit) {
+Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const admin::Context& context) {
   const Instant begun = context.env.clock.Monotonic();
+  while (context.env.clock.Monotonic() - begun < kVersionArrivesWithin) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
+    if (meta.cluster_version() >= shard::kIndexClusterVersion) co_return meta;
+    (void)co_await context.router.Sleep(kPause);
+  }
+  co_return absl::FailedPreconditionError(
+      "indexes and constraints need cluster version 3; the cluster switches to it once every node "
+      "is running and has been upgraded");
+}
+
+Task<absl::StatusOr<v1::Schema>> Update(const admin::Context& context, Edit edit) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
-  for (;;) {  // each round ends the loop, waits a bounded time, or follows a change of the schema
+  for (;;) {  // each round ends the loop, awaits the version, or follows a change of the schema
     v1::MetaRequest request;
     v1::Schema& next = *request.mutable_put_schema()->mutable_schema();
-    next = meta.schema();
-    next.set_revision(next.revision() + 1);
+    next = Successor(meta.schema());
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changed, edit(&next));
     if (!changed) co_return meta.schema();
-    if (meta.cluster_version() >= shard::kIndexClusterVersion) {
-      std::sort(next.mutable_indexes()->begin(), next.mutable_indexes()->end(),
-                [](const v1::SchemaIndex& a, const v1::SchemaIndex& b) {
-                  return a.definition().name() < b.definition().name();
-                });
-      GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaResponse response,
-                                  co_await context.router.AskMeta(std::move(request)));
-      meta = std::move(*response.mutable_state());
+    if (meta.cluster_version() < shard::kIndexClusterVersion) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await AwaitIndexVersion(context));
       continue;
     }
-    if (context.env.clock.Monotonic() - begun >= kVersionArrivesWithin) {
-      co_return absl::FailedPreconditionError(
-          "indexes and constraints need cluster version 3; the cluster switches to it once every "
-          "node is running and has been upgraded");
-    }
-    (void)co_await context.router.Sleep(kPause);
-    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await context.MetaState());
+    std::sort(next.mutable_indexes()->begin(), next.mutable_indexes()->end(),
+              [](const v1::SchemaIndex& a, const v1::SchemaIndex& b) {
+                return a.definition().name() < b.definition().name();
+              });
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaResponse response,
+                                co_await context.router.AskMeta(std::move(request)));
+    meta = std::move(*response.mutable_state());
   }
+}
+
+v1::Schema Successor(v1::Schema schema) {
+  schema.set_revision(schema.revision() + 1);
+  return schema;
+}
+
+Task<absl::Status> Offer(const admin::Context& context, v1::Schema next) {
+  v1::MetaRequest request;
+  *request.mutable_put_schema()->mutable_schema() = std::move(next);
+  co_return (co_await context.router.AskMeta(std::move(request))).status();
 }
 
 Task<absl::StatusOr<admin::ControlReplies>> Publish(const admin::Context& context,

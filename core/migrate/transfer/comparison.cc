@@ -6,6 +6,8 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/graph/schema_proto.h"
+#include "core/graph/schema_rules.h"
 
 namespace graphdb::migrate {
 namespace {
@@ -172,6 +174,14 @@ absl::Status OpenBoth(Side* source, Side* target, uint64_t source_timestamp) {
   return primary->Open(follower->timestamp());
 }
 
+// A program without indexes ignores the field of the request.
+absl::StatusOr<std::vector<graph::IndexDefinition>> IndexesOf(const AdminCall& call) {
+  v1::AdminRequest request;
+  request.mutable_cluster_status()->set_indexes(true);
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, call(std::move(request)));
+  return graph::FromProto(response.cluster_status().indexes());
+}
+
 }  // namespace
 
 absl::StatusOr<Comparison> CompareGraphs(const AdminCall& source, const AdminCall& target,
@@ -187,6 +197,14 @@ absl::StatusOr<Comparison> CompareGraphs(const AdminCall& source, const AdminCal
   if (!status.ok()) return status;
   result.source_timestamp = left.timestamp();
   result.target_timestamp = right.timestamp();
+  return result;
+}
+
+absl::StatusOr<IndexDifferences> CompareIndexes(const AdminCall& source, const AdminCall& target) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto left, IndexesOf(source));
+  GRAPHDB_ASSIGN_OR_RETURN(const auto right, IndexesOf(target));
+  IndexDifferences result{graph::Without(left, right), graph::Without(right, left)};
+  result.in_both = left.size() - result.only_in_source.size();
   return result;
 }
 

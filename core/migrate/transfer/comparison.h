@@ -16,6 +16,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/graph/schema.h"
 #include "core/migrate/transfer/admin_call.h"
 
 namespace graphdb::migrate {
@@ -40,6 +41,13 @@ struct Difference {
   std::optional<v1::StoredElement> target;
 };
 
+// A definition that differs between the sides is in both lists.
+struct IndexDifferences {
+  std::vector<graph::IndexDefinition> only_in_source;
+  std::vector<graph::IndexDefinition> only_in_target;
+  size_t in_both = 0;
+};
+
 struct Comparison {
   uint64_t source_timestamp = 0;
   uint64_t target_timestamp = 0;
@@ -50,6 +58,7 @@ struct Comparison {
   uint64_t only_in_target = 0;
   uint64_t changed = 0;
   std::vector<Difference> listed;  // the first `listed_max`
+  IndexDifferences indexes;        // left to CompareIndexes, and not part of differences()
 
   uint64_t differences() const { return only_in_source + only_in_target + changed; }
 };
@@ -57,5 +66,8 @@ struct Comparison {
 // Errors are those of the calls.
 absl::StatusOr<Comparison> CompareGraphs(const AdminCall& source, const AdminCall& target,
                                          const ComparisonOptions& options);
+
+// Compares the indexes and constraints that are in force now. Errors are those of the calls.
+absl::StatusOr<IndexDifferences> CompareIndexes(const AdminCall& source, const AdminCall& target);
 
 }  // namespace graphdb::migrate

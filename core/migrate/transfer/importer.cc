@@ -1,6 +1,8 @@
 #include "core/migrate/transfer/importer.h"
 
+#include "absl/strings/match.h"
 #include "core/base/status_macros.h"
+#include "core/graph/schema_proto.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::migrate {
@@ -21,7 +23,14 @@ absl::StatusOr<v1::ImportProgress> CallImport(const AdminCall& call, v1::ImportR
 
 absl::StatusOr<v1::ImportProgress> Importer::Send(v1::ImportRequest request) {
   request.set_run(options_.run);
+  const bool with_indexes = request.has_begin_with_indexes();
   absl::StatusOr<v1::ImportProgress> progress = CallImport(call_, std::move(request));
+  // The answer of a program that does not know the step.
+  if (with_indexes && absl::StrContains(progress.status().message(), "needs a run and a step")) {
+    progress = absl::FailedPreconditionError(
+        "the file has indexes or constraints, which the cluster's program does not support; "
+        "upgrade the cluster; nothing was changed");
+  }
   cluster_error_ = progress.status();
   if (progress.ok()) report_.through = progress->through();
   return progress;
@@ -31,13 +40,15 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
   delta_ = header.delta;
   range_begin_ = WholeRange(section_).begin;
   v1::ImportRequest request;
-  v1::ImportBegin* const begin = request.mutable_begin();
+  v1::ImportBegin* const begin =
+      header.indexes.empty() ? request.mutable_begin() : request.mutable_begin_with_indexes();
   begin->set_source_cluster(header.cluster);
   begin->set_snapshot_id(header.snapshot_id);
   begin->set_delta(header.delta);
   begin->set_from_timestamp(header.from_seq.value());
   begin->set_to_timestamp(header.to_seq.value());
   begin->set_repair_to_digest(options_.repair_to_digest);
+  if (!header.indexes.empty()) *begin->mutable_indexes() = graph::ToProto(header.indexes);
   GRAPHDB_ASSIGN_OR_RETURN(const v1::ImportProgress progress, Send(std::move(request)));
   report_.unneeded = progress.done();
   report_.followed = progress.followed();

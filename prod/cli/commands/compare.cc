@@ -114,7 +114,7 @@ ExitCode Compare(Invocation& call, const CompareFlags& flags) {
   } else {
     console.out << ComparisonText(*result, names, *rate) << std::flush;
   }
-  if (result->differences() == 0) return kOk;
+  if (result->differences() == 0) return result->indexes.only_in_source.empty() ? kOk : kRefused;
   PrintHints(*source_status, *target_status, flags, console);
   return kRefused;
 }
@@ -123,8 +123,9 @@ void AddCompare(CommandSet* set, Command command, SideNames names) {
   const auto flags = std::make_shared<CompareFlags>();
   command.details =
       "Compares every node and relationship in both directions, and exits with status 1\n"
-      "if there is a difference. Each side is a context name or an address. Enable\n"
-      "read-only mode on the original first, or its newer writes appear as differences.\n"
+      "if there is a difference or the copy lacks an index or constraint. Each side is a\n"
+      "context name or an address. Enable read-only mode on the original first, or its\n"
+      "newer writes appear as differences.\n"
       "The two sides of a live migration are compared at one timestamp and need no such step.";
   command.options = {
       {"--" + names.source, "The original database", &flags->source, "NAME|ADDRESS", true},
@@ -172,7 +173,12 @@ absl::StatusOr<migrate::Comparison> CompareWithProgress(const migrate::AdminCall
     return static_cast<uint64_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   };
-  return migrate::CompareGraphs(source, target, options);
+  GRAPHDB_ASSIGN_OR_RETURN(migrate::Comparison result,
+                           migrate::CompareGraphs(source, target, options));
+  // A database does not keep the definitions of earlier timestamps.
+  if (options.source_timestamp != 0) return result;
+  GRAPHDB_ASSIGN_OR_RETURN(result.indexes, migrate::CompareIndexes(source, target));
+  return result;
 }
 
 void AddCompareCommands(CommandSet* set) {

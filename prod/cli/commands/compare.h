@@ -14,7 +14,7 @@ void AddCompareCommands(CommandSet* set);
 // The message of each error begins with `side`.
 migrate::AdminCall AdminCallOf(client::Client* client, const std::string& side);
 
-// CompareGraphs, with a progress line on a terminal.
+// CompareGraphs and CompareIndexes, with a progress line on a terminal.
 absl::StatusOr<migrate::Comparison> CompareWithProgress(const migrate::AdminCall& source,
                                                         const migrate::AdminCall& target,
                                                         migrate::ComparisonOptions options);

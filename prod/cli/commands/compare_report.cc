@@ -10,6 +10,7 @@
 #include "core/graph/proto_convert.h"
 #include "core/storage/elements.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/index_report.h"
 #include "prod/cli/format_value.h"
 #include "prod/cli/text.h"
 #include "prod/terminal/escape.h"
@@ -104,6 +105,9 @@ std::string ComparisonText(const migrate::Comparison& result, const SideNames& n
     absl::StrAppend(&text, "... and ", result.differences() - result.listed.size(),
                     " more; --limit lists more\n");
   }
+  const migrate::IndexDifferences& indexes = result.indexes;
+  text += IndexLines(indexes.only_in_source, "", " is only in " + names.source);
+  text += IndexLines(indexes.only_in_target, "", " is only in " + names.target);
   absl::StrAppend(&text, "compared ", CountText(static_cast<int64_t>(result.nodes), "node"),
                   " and ", CountText(static_cast<int64_t>(result.relationships), "relationship"),
                   " in both directions (", names.source, " at timestamp ", result.source_timestamp,
@@ -112,6 +116,8 @@ std::string ComparisonText(const migrate::Comparison& result, const SideNames& n
     absl::StrAppend(&text, "different: ", result.only_in_source, " only in ", names.source, ", ",
                     result.only_in_target, " only in ", names.target, ", ", result.changed,
                     " changed\n");
+  } else if (!indexes.only_in_source.empty() || !indexes.only_in_target.empty()) {
+    text += "the compared elements are equal, but the indexes or constraints differ\n";
   } else {
     text += sample_rate < 1 ? "no difference in the sample\n" : "both sides are equal\n";
   }
@@ -128,7 +134,7 @@ Json ComparisonJson(const migrate::Comparison& result, double sample_rate) {
                            {"source", ElementJson(difference.source)},
                            {"target", ElementJson(difference.target)}});
   }
-  Json json = {{"equal", result.differences() == 0},
+  Json json = {{"equal", result.differences() == 0 && result.indexes.only_in_source.empty()},
                {"complete", sample_rate >= 1},
                {"source_timestamp", result.source_timestamp},
                {"target_timestamp", result.target_timestamp},
@@ -137,7 +143,9 @@ Json ComparisonJson(const migrate::Comparison& result, double sample_rate) {
                {"only_in_source", result.only_in_source},
                {"only_in_target", result.only_in_target},
                {"changed", result.changed},
-               {"differences", std::move(differences)}};
+               {"differences", std::move(differences)},
+               {"indexes_only_in_source", IndexesJson(result.indexes.only_in_source)},
+               {"indexes_only_in_target", IndexesJson(result.indexes.only_in_target)}};
   if (sample_rate >= 1) return json;
   json["sample_rate"] = sample_rate;
   for (const int differing : kDifferingCounts) {

@@ -15,6 +15,7 @@
 #include "core/migrate/transfer/importer.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/index_report.h"
 #include "prod/cli/csv_import/csv_import.h"
 #include "prod/cli/invocation.h"
 #include "prod/env/os_random.h"
@@ -105,7 +106,8 @@ void PrintReport(const migrate::ImportReport& report, const migrate::SnapshotHea
                {"written", report.written},
                {"deleted", report.removed},
                {"repaired", report.repaired},
-               {"followed", report.followed}},
+               {"followed", report.followed},
+               {"indexes", IndexesJson(header.indexes)}},
               call.console());
     return;
   }
@@ -120,7 +122,8 @@ void PrintReport(const migrate::ImportReport& report, const migrate::SnapshotHea
       out << "resumed after " << terminal::Counted(report.skipped, "record") << "\n";
     }
     out << "imported " << terminal::Counted(report.records, "record") << ": " << report.written
-        << " written, " << report.removed << " deleted\n";
+        << " written, " << report.removed << " deleted\n"
+        << IndexLines(header.indexes, "imported ");
   }
   out << "the cluster is a copy of cluster " << header.cluster << " through timestamp "
       << report.through << "\n";

@@ -13,6 +13,7 @@
 #include "core/base/status_macros.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/index_report.h"
 #include "prod/cli/commands/snapshot_download.h"
 #include "prod/cli/invocation.h"
 #include "prod/files/input_file.h"
@@ -119,7 +120,8 @@ ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
     PrintJson(json, console);
   } else {
     console.out << "wrote " << terminal::EscapeControl(flags.file) << ": "
-                << SummaryText(download.summary) << "\n";
+                << SummaryText(download.summary) << "\n"
+                << IndexLines(download.summary.header.indexes, "  ");
   }
   return kOk;
 }
@@ -137,8 +139,8 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
     }
     lines.push_back(SummaryJson(file, *summary));
     if (console.format == Format::kTable) {
-      console.out << terminal::EscapeControl(file) << ": ok, " << SummaryText(*summary)
-                  << std::endl;
+      console.out << terminal::EscapeControl(file) << ": ok, " << SummaryText(*summary) << "\n"
+                  << IndexLines(summary->header.indexes, "  ") << std::flush;
     }
   }
   if (console.format == Format::kJson) PrintJson(lines, console);

@@ -10,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/index_report.h"
 #include "prod/cli/partial_file.h"
 #include "prod/files/compression.h"
 #include "prod/files/temp_scratch_file.h"
@@ -233,7 +234,8 @@ nlohmann::ordered_json SummaryJson(const std::string& file,
                                  {"timestamp", header.to_seq.value()},
                                  {"digest", summary.digest.exact.ToHex()},
                                  {"kind", header.delta ? "delta" : "full"},
-                                 {"cluster", header.cluster}};
+                                 {"cluster", header.cluster},
+                                 {"indexes", IndexesJson(header.indexes)}};
   if (!header.delta) return json;
   json["from_timestamp"] = header.from_seq.value();
   json["base"] = nullptr;

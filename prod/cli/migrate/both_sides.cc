@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/graph/schema_rules.h"
+#include "prod/cli/commands/compare.h"
 #include "prod/cli/migrate/calls.h"
 #include "prod/cli/migrate/status_report.h"
 #include "prod/cli/text.h"
@@ -134,6 +136,24 @@ Finding BothSides::CompareQueries(const std::vector<std::string>& statements) {
   }
   if (rows == 0) return NotMeasured("the statements return no rows; give others with --query");
   return Judge(true, absl::StrCat(CountText(rows, "equal row"), " at timestamp ", timestamp_));
+}
+
+Finding BothSides::CompareIndexes() {
+  if (status_.phase() != v1::MIGRATION_STREAMING || status_.paused()) {
+    return {Verdict::kSkipped, "there is no up-to-date source to compare with"};
+  }
+  if (const absl::Status opened = Open(); !opened.ok()) return NotMeasured(opened);
+  const absl::StatusOr<migrate::IndexDifferences> found = migrate::CompareIndexes(
+      AdminCallOf(source_.admin, "source"), AdminCallOf(cluster_.admin, "cluster"));
+  if (!found.ok()) return NotMeasured(found.status());
+  std::string value = absl::StrCat(found->in_both, " on both sides");
+  for (const graph::IndexDefinition& one : found->only_in_source) {
+    absl::StrAppend(&value, "; ", graph::Describe(one), " is only on the source");
+  }
+  for (const graph::IndexDefinition& one : found->only_in_target) {
+    absl::StrAppend(&value, "; ", graph::Describe(one), " is only on the cluster");
+  }
+  return Judge(found->only_in_source.empty(), value);
 }
 
 }  // namespace graphdb::cli

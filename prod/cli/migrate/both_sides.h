@@ -26,6 +26,8 @@ class BothSides {
   Finding CompareCounts(bool relationships);
   // Runs each statement read-only. The order of rows is ignored.
   Finding CompareQueries(const std::vector<std::string>& statements);
+  // Skipped unless the migration is streaming, because there may be no source any more.
+  Finding CompareIndexes();
 
  private:
   struct Side {

@@ -213,6 +213,7 @@ TEST_F(MigrateTest, PostflightComparesBothSides) {
   Postflight("0 on the cluster and 1 on the source");
   EXPECT_THAT(cli_.out, HasSubstr("FAILED        node-count"));
   EXPECT_THAT(cli_.out, HasSubstr("passed        queries"));
+  EXPECT_THAT(cli_.out, HasSubstr("passed        indexes"));
   row_ = 2;
   Postflight("FAILED        queries");
   row_ = 0;

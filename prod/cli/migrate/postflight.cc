@@ -187,6 +187,9 @@ void AddDataLines(Invocation& call, const PostflightFlags& flags, BothSides* sid
   lines->push_back({"relationship-count", "No relationship is missing", limit(flags.relationships),
                     "run `migrate verify`; without a running migration, pass --relationships",
                     [&, sides] { return MeasureCount(call, sides, true, flags.relationships); }});
+  lines->push_back({"indexes", "No index or constraint is missing", "all of the source's",
+                    "run `migrate status --wait-synced`, and compare SHOW INDEXES on both sides",
+                    [sides] { return sides->CompareIndexes(); }});
   std::vector<std::string> queries = flags.queries;
   if (queries.empty()) {
     queries = {"UNWIND range(1, 1000) AS id MATCH (n) WHERE id(n) = id RETURN n",

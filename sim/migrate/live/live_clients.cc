@@ -65,7 +65,7 @@ LiveClients::LiveClients(Sides& sides, RemoteNetwork& network, const MigrationWa
       history_(history),
       plan_(LivePlanOf(plan)),
       count_(plan.clients),
-      batches_(plan.ids, /*plain_ids=*/false, LedgerGraph()),
+      batches_(plan.ids, /*plain_ids=*/false, /*twins=*/plan.schema_ms != 0, LedgerGraph()),
       clients_(kFirstTerminal + 1) {}
 
 bool LiveClients::SetUp() {

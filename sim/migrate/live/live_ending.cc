@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "sim/migrate/live/live_schema.h"
 #include "sim/migrate/live/operator_tasks.h"
 #include "sim/migrate/migration_file.h"
 #include "sim/run/collect_watch.h"
@@ -55,11 +56,15 @@ class Ending {
 };
 
 bool Ending::Run() {
+  parts_.schema.Stop();
+  if (!sides_.Until("the last change of an index", [&] { return parts_.schema.idle(); }))
+    return false;
   if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
     return false;
   }
   LedgerGraph graph;
   if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
+  if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
   watch_.CheckDigests();
   return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) && CheckReplicas(Side::kSource) &&
          CheckReplicas(Side::kCluster);

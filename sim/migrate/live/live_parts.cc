@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/migrate/live/live_schema.h"
 #include "sim/world/cluster_program.h"
 
 namespace graphdb::sim {
@@ -42,7 +43,9 @@ LiveParts::LiveParts(const RunOptions& source, const RunOptions& cluster, RunTra
       watch(sides, history),
       proxies(sides, network, plan),
       clients(sides, network, watch, history, migration),
-      terminals(sides, network, watch) {}
+      terminals(sides, network, watch),
+      schema(sides.outside(), migration.seed, migration.schema_ms,
+             SendToEitherSide(network, watch)) {}
 
 ProgramFactory LiveParts::NodesOf(Side side) {
   const ProgramFactory nodes =

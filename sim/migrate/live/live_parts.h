@@ -12,6 +12,7 @@
 #include "sim/migrate/live/remote_network.h"
 #include "sim/migrate/live/sides.h"
 #include "sim/migrate/live/terminals.h"
+#include "sim/migrate/schema_changes.h"
 
 namespace graphdb::sim {
 
@@ -28,6 +29,7 @@ struct LiveParts {
   Proxies proxies;
   LiveClients clients;
   Terminals terminals;
+  SchemaChanges schema;
   std::string first_snapshot;  // of the source; empty if the operator has taken none
 
  private:

@@ -63,6 +63,7 @@ size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
   if (parts.migration.hold_bytes != 0) parts.watch.AllowLostLog();
   parts.sides.SayPhase(DescribePhase(parts.watch.state()));
   parts.clients.Start();
+  parts.schema.Start();
   parts.clients.Hurry();
   parts.sides.For(Duration::Milliseconds(parts.migration.load_ms));
   for (const LiveStep& step : parts.plan.steps) {

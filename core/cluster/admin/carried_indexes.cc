@@ -1,0 +1,101 @@
+#include "core/cluster/admin/carried_indexes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/cluster/schema/definitions.h"
+#include "core/cluster/schema/store.h"
+#include "core/graph/schema_rules.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+using Definitions = std::vector<graph::IndexDefinition>;
+
+// Empty if `own` can exist beside the definitions and the data of the file.
+std::string WhyItCannotStay(const graph::IndexDefinition& own, const Definitions& file) {
+  bool vouched = !own.unique || GRAPHDB_MUTANT("rule-M6.own-constraint");
+  for (const graph::IndexDefinition& other : file) {
+    if (other.name == own.name) return absl::StrCat("but the file has ", graph::Describe(other));
+    vouched |= other.unique && other.label == own.label && other.properties == own.properties;
+  }
+  return vouched ? "" : "which the file's data might violate";
+}
+
+}  // namespace
+
+Definitions InForceThroughout(const v1::Schema& before, const v1::Schema& after) {
+  Definitions definitions;
+  for (const v1::SchemaIndex& index : after.indexes()) {
+    if (!schema::IsInForce(index) && !GRAPHDB_MUTANT("rule-M6.file-in-force")) continue;
+    const v1::SchemaIndex* const earlier = schema::FindIndex(before, index.definition().name());
+    const bool throughout =
+        earlier != nullptr && earlier->created() == index.created() && schema::IsInForce(*earlier);
+    if (throughout || !index.definition().unique() || GRAPHDB_MUTANT("rule-M6.file-in-force")) {
+      definitions.push_back(schema::FromProto(index.definition()));
+    }
+  }
+  return definitions;
+}
+
+Definitions OwnIndexes(const v1::MetaStateView& meta) {
+  Definitions all;
+  for (const v1::SchemaIndex& index : meta.schema().indexes()) {
+    all.push_back(schema::FromProto(index.definition()));
+  }
+  return graph::Without(all, schema::FromProto(meta.copy().indexes()));
+}
+
+absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefinitions& file) {
+  const Definitions theirs = schema::FromProto(file);
+  const Definitions own = graph::Without(OwnIndexes(meta), theirs);
+  for (const graph::IndexDefinition& one : own) {
+    const std::string why = WhyItCannotStay(one, theirs);
+    if (why.empty()) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("this cluster has its own ", graph::Describe(one), ", ", why,
+                     "; remove it with DROP ", one.unique ? "CONSTRAINT" : "INDEX",
+                     " and create it after the import; nothing was changed"));
+  }
+  if (own.size() + theirs.size() <= graph::kIndexesMax) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the file has ", theirs.size(), " indexes and constraints and this cluster ",
+                   own.size(), " of its own, which exceeds schema.indexes_max (",
+                   graph::kIndexesMax, "); nothing was changed"));
+}
+
+// CheckOwnIndexes has passed while writes were stopped, so only a definition whose CREATE was never
+// acknowledged can be left out here.
+Definitions IndexesAfterImport(const v1::MetaStateView& meta) {
+  const Definitions theirs = schema::FromProto(meta.copy().next_indexes());
+  Definitions all = theirs;
+  for (graph::IndexDefinition& own : OwnIndexes(meta)) {
+    if (all.size() < graph::kIndexesMax && WhyItCannotStay(own, theirs).empty()) {
+      all.push_back(std::move(own));
+    }
+  }
+  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
+  return all;
+}
+
+Task<absl::Status> AdoptImportedIndexes(const Context& context, v1::CopyState copy) {
+  if (!copy.has_next_indexes() || copy.aborted()) co_return absl::OkStatus();
+  for (;;) {  // repeats only after a change of the schema
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+    if (meta.copy().revision() != copy.revision()) co_return absl::OkStatus();
+    v1::Schema next = schema::Successor(meta.schema());
+    if (schema::Replace(IndexesAfterImport(meta), &next)) {
+      GRAPHDB_COVER("cluster.import_changes_indexes");
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await schema::Offer(context, std::move(next)));
+      continue;
+    }
+    if (meta.schema().revision() == 0) co_return absl::OkStatus();
+    co_return (co_await schema::Publish(context, meta.schema())).status();
+  }
+}
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,36 @@
+// Which indexes and constraints a snapshot takes along, and what an import makes of them
+// (rule M6, docs/internals/migration.md).
+//
+// A definition is the database's *own* unless it came with the file that was imported or restored
+// last. An import replaces the definitions that came from the source and keeps the own ones.
+//
+// The tasks run on the deterministic thread only. The other functions are pure.
+#pragma once
+
+#include <vector>
+
+#include "core/cluster/admin/context.h"
+#include "core/graph/schema.h"
+
+namespace graphdb::cluster::admin {
+
+// For a file whose timestamp was issued between the reads of `before` and `after`: the indexes of
+// `after`, and the constraints that were in force all the time.
+std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
+                                                      const v1::Schema& after);
+
+// Includes constraints that are still being created.
+std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta);
+
+// kFailedPrecondition if an own definition cannot stay: the file uses its name for another, or it
+// is a constraint that the file does not vouch for.
+absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefinitions& file);
+
+// The definitions with which the import in `meta.copy()` ends.
+std::vector<graph::IndexDefinition> IndexesAfterImport(const v1::MetaStateView& meta);
+
+// Installs the definitions of a decided import on every shard. Does nothing if `copy` is no longer
+// the stored state.
+Task<absl::Status> AdoptImportedIndexes(const Context& context, v1::CopyState copy);
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,18 @@
+// Conversions between definitions of indexes and their messages. They check nothing.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <vector>
+
+#include "core/graph/schema.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::graph {
+
+v1::IndexDefinition ToProto(const IndexDefinition& definition);
+IndexDefinition FromProto(const v1::IndexDefinition& definition);
+v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions);
+std::vector<IndexDefinition> FromProto(const v1::IndexDefinitions& definitions);
+
+}  // namespace graphdb::graph

@@ -1,0 +1,32 @@
+#include "prod/cli/commands/index_report.h"
+
+#include "absl/strings/str_cat.h"
+#include "core/graph/schema_rules.h"
+#include "nlohmann/json.hpp"
+#include "prod/terminal/escape.h"
+
+namespace graphdb::cli {
+
+using Json = nlohmann::ordered_json;
+
+std::string IndexLines(const std::vector<graph::IndexDefinition>& definitions,
+                       absl::string_view before, absl::string_view after) {
+  std::string lines;
+  for (const graph::IndexDefinition& one : definitions) {
+    absl::StrAppend(&lines, before, terminal::EscapeControl(graph::Describe(one)), after, "\n");
+  }
+  return lines;
+}
+
+Json IndexesJson(const std::vector<graph::IndexDefinition>& definitions) {
+  Json list = Json::array();
+  for (const graph::IndexDefinition& one : definitions) {
+    list.push_back({{"name", one.name},
+                    {"kind", one.unique ? "unique" : "index"},
+                    {"label", one.label.empty() ? Json() : Json(one.label)},
+                    {"properties", one.properties}});
+  }
+  return list;
+}
+
+}  // namespace graphdb::cli
