@@ -138,8 +138,11 @@ void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::B
   auto run = [this, plan = std::move(plan)](statement::Statement& statement,
                                             v1::ClientRequest admitted) mutable {
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
-    if (cluster_ != nullptr) {
-      hooks.schema = schema::MakeCommands(*cluster_, RunRequestOf(admitted, statement));
+    if (cluster_ != nullptr && plan.ok() && (*plan)->is_system()) {
+      txn::RunRequest identity = RunRequestOf(admitted, statement);
+      // The schema recognizes a request by its session, so one that has none gets its own.
+      if (identity.session == 0) identity.session = hooks.random.Next();
+      hooks.schema = schema::MakeCommands(*cluster_, std::move(identity));
       hooks.transactions = statement::ClusterCommands(*cluster_);
     }
     return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),

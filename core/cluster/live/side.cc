@@ -315,8 +315,6 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
       co_return co_await ExtendDigest(context, request.digest(), request.digest_shard());
     case v1::SideRequest::kRaise:
       co_return co_await Raise(context, request.raise());
-    case v1::SideRequest::kAdopt:
-    case v1::SideRequest::kReadIndexes:
     case v1::SideRequest::CALL_NOT_SET:
       break;
   }
