@@ -70,6 +70,7 @@ class QueryRun {
   QueryHooks hooks_;
   statement::ResultStream results_;
   cypher::DatumMap parameters_;
+  const txn::ShardClient* client_ = nullptr;  // set by Run
   bool streams_ = false;
   absl::Status last_error_;  // of the attempt before
 };
@@ -106,6 +107,8 @@ cypher::ExecuteOptions QueryRun::Options() {
   options.random = &hooks_.random;
   options.limits.batch_rows = hooks_.tuning.batch_rows;
   options.limits.yield_rows = hooks_.tuning.yield_rows;
+  // PROFILE also calls it on a worker; reading the monotonic clock changes nothing.
+  options.clock = [this] { return client_->Now().nanoseconds(); };
   options.yield = [this] { return Yield(); };
   options.yield_now = [this] { return MustSend() || statement_.SliceIsOver(); };
   options.hold_memory = [this](size_t bytes) {
@@ -131,6 +134,9 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) 
       const cypher::QuerySummary summary,
       co_await cypher::Execute(plan_, parameters_, *graph, results_, std::move(options)));
   cypher::ToProto(summary.counters, results_.tail().mutable_counters());
+  for (const cypher::OperatorProfile& step : summary.profile) {
+    cypher::ToProto(step, results_.tail().add_profile());
+  }
   co_return transaction.has_writes() ? results_.Serialize() : std::string();
 }
 
@@ -152,6 +158,7 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
 
 txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
                                                v1::ClientRequest* request) {
+  client_ = &manager.client();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeParameters(request->mutable_query()));
   const txn::RunRequest how = RunRequestOf(*request, statement_);
   // If a shifted read fails, the primary answers it instead; so it must not have sent anything.

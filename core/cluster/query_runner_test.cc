@@ -185,6 +185,16 @@ TEST_F(StatementTest, ASmallStatementIsOneResponseAndNeedsNoWorker) {
   EXPECT_EQ(workers_.jobs, 0);
 }
 
+TEST_F(StatementTest, AProfileComesWithTheLastResponse) {
+  const Client& client = Ask(Query("PROFILE UNWIND [1, 2] AS x RETURN x"));
+  ASSERT_TRUE(client.ended());
+  const v1::QueryRows& rows = client.responses.back().rows();
+  EXPECT_EQ(client.Rows(), 2u);
+  ASSERT_EQ(rows.profile_size(), 3);
+  EXPECT_EQ(rows.profile(1).name(), "Unwind");
+  EXPECT_EQ(rows.profile(1).rows(), 2u);
+}
+
 TEST_F(StatementTest, AnExpensiveExpressionMovesToAWorker) {
   for (const char* text : {"RETURN size([x IN range(1, 200000) | x]) AS n",
                            "UNWIND [size(range(1, 200000))] AS n RETURN n"}) {

@@ -4,6 +4,7 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -426,6 +427,38 @@ TEST_F(BatchExecutorTest, WhoeverHasEnoughReadsNoFurther) {
       EXPECT_EQ(given, enough);
     }
   }
+}
+
+TEST_F(BatchExecutorTest, ACursorGivesEachRelationshipOnceWithoutReadingProperties) {
+  ASSERT_EQ(Run(Star(50)).error().code(), 0);
+  const int all =
+      Run("ops { expand { id: 1 direction: BOTH } }").batch().results(0).edges().edges_size();
+  TransactionLimits limits;
+  limits.read_keys_max = 10;  // fewer than the properties would take
+  TransactionManager manager(gateway_, Random(1), limits);
+  std::vector<RelationshipId> given;
+  int calls = 0;
+  const TransactionManager::Body body = [&](GraphTransaction& txn) -> AsyncOr<std::string> {
+    ExpandSpec spec;
+    spec.from.push_back(ElementId(1));
+    spec.enough = 8;
+    spec.properties = false;
+    spec.cursor = std::make_shared<ExpandCursor>();
+    const RelationshipSink sink = [&given](size_t, const graph::Relationship& relationship) {
+      given.push_back(relationship.id);
+      return absl::OkStatus();
+    };
+    for (bool more = true; more; more = spec.cursor->more, ++calls) {
+      const absl::StatusOr<bool> expanded = co_await txn.Expand(spec, sink);
+      if (!expanded.ok()) co_return expanded.status();
+    }
+    co_return std::string();
+  };
+  (void)RunBody(manager, body);
+  EXPECT_GE(calls, 4);
+  EXPECT_EQ(given.size(), static_cast<size_t>(all));
+  std::sort(given.begin(), given.end());
+  EXPECT_EQ(std::adjacent_find(given.begin(), given.end()), given.end());
 }
 
 TEST_F(BatchExecutorTest, WhatABatchAnswersIsBounded) {
