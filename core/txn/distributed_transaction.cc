@@ -1,6 +1,7 @@
 #include "core/txn/distributed_transaction.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,7 @@ using graph::Direction;
 using storage::KeyRange;
 
 constexpr size_t kTinyCacheBytes = 200;  // room for one small node
+constexpr size_t kRequestsPerGroup = 8;  // of the nodes that are expanded together
 
 // The limits of a transaction that must fit one log entry per shard.
 constexpr size_t kOneEntryWriteKeys = 20'000;
@@ -39,6 +41,23 @@ void AskFor(const ReadCache::PageRequest& page, v1::ShardRequest* request) {
   asked->mutable_range()->set_begin(page.begin.data(), page.begin.size());
   asked->mutable_range()->set_end(page.end.data(), page.end.size());
   asked->set_limit(page.limit);
+}
+
+// Each round of an expansion visits all of its nodes, so many nodes would take quadratic time.
+AsyncOr<bool> ExpandInGroups(GraphTransaction& txn, ExpandSpec spec, size_t group,
+                             RelationshipSink sink) {
+  const std::vector<ElementId> from = std::exchange(spec.from, {});
+  size_t first = 0;
+  const RelationshipSink take = [&](size_t i, graph::Relationship relationship) {
+    if (spec.enough > 0 && spec.enough != SIZE_MAX) --spec.enough;
+    return sink(first + i, std::move(relationship));
+  };
+  for (; first < from.size() && spec.enough > 0; first += group) {
+    spec.from.assign(from.data() + first, from.data() + std::min(from.size(), first + group));
+    const absl::StatusOr<bool> done = co_await txn.Expand(spec, take);
+    if (!done.ok()) co_return done;
+  }
+  co_return true;
 }
 
 KeyRange AllNodes() { return storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}); }
@@ -396,6 +415,10 @@ AsyncOr<std::vector<std::optional<graph::Relationship>>> DistributedTransaction:
 }
 
 AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink sink) {
+  const size_t group = kRequestsPerGroup * manager_.limits().ranges_per_read;
+  if (spec.cursor == nullptr && spec.from.size() > group) {
+    co_return co_await ExpandInGroups(*this, std::move(spec), group, std::move(sink));
+  }
   std::vector<EdgeJob> jobs;
   std::sort(spec.types.begin(), spec.types.end());
   spec.types.erase(std::unique(spec.types.begin(), spec.types.end()), spec.types.end());

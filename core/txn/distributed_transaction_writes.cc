@@ -77,6 +77,7 @@ AsyncOr<bool> DistributedTransaction::UpdateRelationship(graph::Relationship rel
 }
 
 AsyncOr<bool> DistributedTransaction::DeleteNode(ElementId id) {
+  if (StepIsOver()) co_await Yield();
   const absl::Status put = Put(storage::NodeKey(id), std::nullopt, false);
   if (!put.ok()) co_return put;
   co_return true;

@@ -161,6 +161,41 @@ TEST_F(LargeTransactionTest, AHubIsCreatedAndDeletedInPieces) {
   }
 }
 
+TEST_F(LargeTransactionTest, AnExpansionOfManyNodesKeepsTheirPlacesAndItsLimit) {
+  ToyOptions options = Options();
+  options.limits.ranges_per_read = 1;
+  Cluster cluster(options);
+  ExpandSpec spec;
+  v1::BatchRequest loops;
+  for (uint64_t id = 1; id <= 30; ++id) {
+    spec.from.emplace_back(id);
+    loops.add_ops()->mutable_create_node()->set_id(id);
+    v1::CreateEdge* const edge = loops.add_ops()->mutable_create_edge();
+    edge->set_type("T");
+    edge->mutable_start()->set_id(id);
+    edge->mutable_end()->set_id(id);
+  }
+  ASSERT_EQ(cluster.Batch(loops).error().message(), "");
+  size_t found = 0;
+  const RelationshipSink count = [&](size_t i, const graph::Relationship& relationship) {
+    EXPECT_EQ(relationship.start, spec.from[i]);
+    ++found;
+    return absl::OkStatus();
+  };
+  const Body expand = [&](GraphTransaction& txn) -> AsyncOr<std::string> {
+    found = 0;
+    const absl::StatusOr<bool> done = co_await txn.Expand(spec, count);
+    if (!done.ok()) co_return done.status();
+    co_return std::string();
+  };
+  ASSERT_EQ(cluster.Run(expand), absl::OkStatus());
+  EXPECT_EQ(found, 30u);
+  spec.enough = 10;
+  ASSERT_EQ(cluster.Run(expand), absl::OkStatus());
+  EXPECT_GE(found, 10u);
+  EXPECT_LE(found, 16u);
+}
+
 TEST_F(LargeTransactionTest, ReadersAndJanitorsSpareATransactionThatMakesProgress) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-T8.progress-is-not-aborted", [] {
     Cluster cluster(Impatient());
