@@ -47,10 +47,10 @@ constexpr Statement kStatements[] = {
      "MATCH (a:<L> {tag: <A>}), (b:<L> {tag: <B>}) WITH a, b, a.key AS x, b.key AS y "
      "SET a.key = y, b.key = x"},
     {kWrite, true,
-     "MATCH (d:<L> {duty: 1}) WITH collect(d) AS all WHERE size(all) > 1 "
-     "WITH all[<A> % size(all)] AS n SET n.duty = 0"},
+     "MATCH (d:<L> {duty: 1}) WITH collect(d) AS found WHERE size(found) > 1 "
+     "WITH found[<A> % size(found)] AS n SET n.duty = 0"},
     {kWrite, true,
-     "MATCH (d:<L> {duty: 1}) WITH count(d) AS all WHERE all = 1 "
+     "MATCH (d:<L> {duty: 1}) WITH count(d) AS found WHERE found = 1 "
      "MATCH (n:<L> {tag: <A>}) SET n.duty = 1"},
     {kWrite, true, "MATCH (n:<L> {tag: <A>}) CREATE (m:<L>) SET m = properties(n) DELETE n"},
     {kWrite, true, "MATCH (n:<L> {tag: <A>}) SET n.u<W> = 1"},
