@@ -76,10 +76,19 @@ absl::Status ParseBoolean(absl::string_view text, v1::Value* value) {
   return absl::OkStatus();
 }
 
-Type NarrowestType(absl::string_view text, const CellOptions& options) {
+// Removes an exponent such as E-05.
+absl::string_view Mantissa(absl::string_view text) {
+  const size_t mark = text.find_first_of("eE");
+  if (mark == absl::string_view::npos) return text;
+  const absl::string_view digits =
+      absl::StripPrefix(absl::StripPrefix(text.substr(mark + 1), "-"), "+");
+  return AllDigits(digits) && digits.size() <= 2 ? text.substr(0, mark) : text;
+}
+
+Type NarrowestType(absl::string_view text, bool decimal_comma) {
   absl::string_view whole = absl::StripPrefix(text, "-");
-  const size_t point = whole.find(options.decimal_comma ? ',' : '.');
-  const absl::string_view fraction = point == whole.npos ? "" : whole.substr(point + 1);
+  const size_t point = whole.find(decimal_comma ? ',' : '.');
+  const absl::string_view fraction = point == whole.npos ? "" : Mantissa(whole.substr(point + 1));
   whole = whole.substr(0, point);
   if (!AllDigits(whole) || (whole.size() > 1 && whole[0] == '0')) {
     const bool truth =
@@ -136,10 +145,14 @@ absl::Status ParseArrayCell(absl::string_view text, Type type, const CellOptions
 }
 
 void TypeInference::Add(absl::string_view text, const CellOptions& options) {
-  if (type_ == Type::kString) return;
-  const Type type = NarrowestType(text, options);
+  const Type type = NarrowestType(text, options.decimal_comma);
+  if (type == Type::kString && first_text_.empty()) {
+    first_text_ = Excerpt(text);
+    has_decimal_comma_ = NarrowestType(text, true) == Type::kFloat;
+  }
   has_long_integer_ = has_long_integer_ || (type == Type::kInteger && text.size() > kExactDigits);
   const auto numeric = [](Type t) { return t == Type::kInteger || t == Type::kFloat; };
+  has_number_ = has_number_ || numeric(type);
   if (!type_.has_value() || type == *type_) {
     type_ = type;
   } else {
@@ -149,6 +162,12 @@ void TypeInference::Add(absl::string_view text, const CellOptions& options) {
 
 Type TypeInference::type() const {
   return type_ == Type::kFloat && has_long_integer_ ? Type::kString : type_.value_or(Type::kString);
+}
+
+std::string TypeInference::ToString() const {
+  if (first_text_.empty() || !(has_number_ || has_decimal_comma_)) return TypeName(type());
+  return absl::StrCat("string (because of '", first_text_, "'",
+                      has_decimal_comma_ ? "; see --decimal-comma)" : ")");
 }
 
 }  // namespace graphdb::cli::csv

@@ -18,6 +18,7 @@ enum class Type : uint8_t { kString, kInteger, kFloat, kBoolean };
 struct CellOptions {
   char array_delimiter = ';';
   bool decimal_comma = false;
+  std::string null_text = {};  // a cell with this text is taken as empty
 };
 
 // The beginning of a value, for a message.
@@ -36,10 +37,15 @@ class TypeInference {
  public:
   void Add(absl::string_view text, const CellOptions& options);
   Type type() const;
+  // The type's name and, if a column with numbers is a string, the value that made it one.
+  std::string ToString() const;
 
  private:
   std::optional<Type> type_;
-  bool has_long_integer_ = false;  // which a float cannot hold
+  std::string first_text_;  // an excerpt of the first value that is not a number
+  bool has_number_ = false;
+  bool has_decimal_comma_ = false;  // in a value that was taken as text
+  bool has_long_integer_ = false;   // which a float cannot hold
 };
 
 }  // namespace graphdb::cli::csv

@@ -48,6 +48,7 @@ absl::StatusOr<csv::FileOptions> FileOptionsOf(const CsvImportFlags& flags) {
   options.encoding = flags.encoding;
   options.skip_headers = flags.skip_headers;
   options.cells.decimal_comma = flags.decimal_comma;
+  options.cells.null_text = flags.null_text;
   GRAPHDB_ASSIGN_OR_RETURN(options.delimiter, ParseDelimiter("--delimiter", flags.delimiter, 0));
   GRAPHDB_ASSIGN_OR_RETURN(options.cells.array_delimiter,
                            ParseDelimiter("--array-delimiter", flags.array_delimiter, ';'));
@@ -258,6 +259,7 @@ std::vector<Option> CsvImportFlags::Options() {
           {"--encoding", "Encoding of files that are not Unicode, such as windows-1252", &encoding,
            "NAME"},
           {"--decimal-comma", "Numbers are written as 1,5", &decimal_comma},
+          {"--null", "Text that stands for no value, such as NA", &null_text, "TEXT"},
           {"--skip-headers", "Skip the first line of each file that follows a header file",
            &skip_headers},
           {"--name", "Name of a CSV import; a new name loads the same files again", &name, "NAME"},

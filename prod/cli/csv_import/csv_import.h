@@ -15,6 +15,7 @@ struct CsvImportFlags {
   std::string delimiter;
   std::string array_delimiter;
   std::string encoding;
+  std::string null_text;
   std::string name;
   bool decimal_comma = false;
   bool skip_headers = false;

@@ -67,6 +67,7 @@ void FileSet::StartFingerprint() {
                                     " ", options_.cells.decimal_comma ? "comma " : "point ",
                                     options_.id_type.has_value() ? TypeName(*options_.id_type) : "",
                                     " ", options_.name));
+  fingerprint_ = KeyedHash128(fingerprint_, options_.cells.null_text);
 }
 
 absl::Status FileSet::ReadHeader(const Row& row, const Layout& layout, Group* group) {

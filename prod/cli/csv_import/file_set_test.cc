@@ -110,8 +110,12 @@ TEST_F(FileSetTest, InfersTypesOnlyUnderPlainHeadersAndWithoutLosingDigits) {
       Read("id,zip,x,big,ok\n1,10,1,9007199254740993,true\n2,01,2.5,0.5,\n", "src,dst,w\n2,1,3\n"),
       "1:{big: '9007199254740993', id: 1, ok: true, x: 1.0, zip: '10'} "
       "2:{big: '0.5', id: 2, x: 2.5, zip: '01'} 2-R-1{w: 3}");
-  EXPECT_THAT(summary_.notes[0], HasSubstr("id: integer, zip: string, x: float"));
+  EXPECT_THAT(summary_.notes[0], HasSubstr("id: integer, zip: string (because of '01'), x: float"));
   EXPECT_EQ(Read(":ID,n\n1,2\n"), "1:{n: '2'}");
+  EXPECT_EQ(Read("Title\nid;x;y;z\n1;1.5E+01;1,5;1e5\n"), "1:{id: 1, x: 15.0, y: '1,5', z: '1e5'}");
+  EXPECT_THAT(summary_.notes[1], HasSubstr("(because of '1,5'; see --decimal-comma)"));
+  options_.cells.null_text = "NA";
+  EXPECT_EQ(Read("n\n1\nNA\n"), "1:{n: 1} 2:{}");
 }
 
 TEST_F(FileSetTest, SpellingsOfOneTableHaveOneFingerprint) {

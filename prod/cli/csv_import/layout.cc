@@ -41,22 +41,24 @@ char MostFrequentDelimiter(absl::string_view line) {
   return absl::StrContains(text, best) ? best : ',';
 }
 
+// A title is a comment, or has nothing after its first cell.
+bool IsTitle(absl::string_view line, char delimiter) {
+  const std::string text = Unquoted(line);
+  return absl::StartsWith(line, "#") ||
+         IsBlank(absl::string_view(text).substr(std::min(text.find(delimiter), text.size())));
+}
+
 bool NamesAnIdColumn(absl::string_view line) {
   const std::string lower = absl::AsciiStrToLower(line);
+  const bool several = !IsTitle(line, MostFrequentDelimiter(line));
   for (absl::string_view word : absl::StrSplit(lower, absl::ByAnyChar("\t|;,\"({ "))) {
+    if (several && (word == "id" || word == "src" || word == "dst")) return true;
     if (word == "~id" || word == "~from" || absl::EndsWith(word, ":id") ||
         absl::EndsWith(word, ":start_id")) {
       return true;
     }
   }
   return false;
-}
-
-// A title is a comment, or has nothing after its first cell.
-bool IsTitle(absl::string_view line, char delimiter) {
-  const std::string text = Unquoted(line);
-  return absl::StartsWith(line, "#") ||
-         IsBlank(absl::string_view(text).substr(std::min(text.find(delimiter), text.size())));
 }
 
 // Only a header that names an id column can be told from the titles above it.

@@ -136,7 +136,7 @@ absl::Status Ledger::Begin(client::Client* client) const {
   AddEntry("name", head)->set_string_value(name_);
   AddEntry("nodes", head)->set_int_value(static_cast<int64_t>(nodes_));
   for (size_t lane = 0; lane < kLanes; ++lane) AddLedgerNode(lane_id(lane), &request);
-  const absl::Status status = client->Batch(std::move(request)).status();
+  absl::Status status = client->Batch(std::move(request)).status();
   // The request of a process that was killed may have arrived first.
   if (prod::ToErrorInfo(status).reason() != v1::CONSTRAINT) return status;
   GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
@@ -153,7 +153,7 @@ absl::Status Ledger::Commit(uint64_t batch, v1::BatchRequest request,
     count->set_delta(sign);
     count->set_minimum(sign * (static_cast<int64_t>(batch / kLanes) + 1));
   }
-  const absl::Status status = client->Batch(std::move(request)).status();
+  absl::Status status = client->Batch(std::move(request)).status();
   const v1::ErrorReason reason = prod::ToErrorInfo(status).reason();
   if (reason != v1::CONSTRAINT && reason != v1::NO_SUCH_ELEMENT) return status;
   GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
@@ -169,7 +169,7 @@ absl::Status Ledger::Finish(client::Client* client) const {
     node->set_id(id);
     node->set_detach(true);
   }
-  const absl::Status status = client->Batch(std::move(request)).status();
+  absl::Status status = client->Batch(std::move(request)).status();
   if (prod::ToErrorInfo(status).reason() != v1::NO_SUCH_ELEMENT) return status;
   GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
   if (state.phase == ImportState::Phase::kFinished) return absl::OkStatus();

@@ -29,7 +29,7 @@ RowConverter::RowConverter(Kind kind, std::vector<std::string> names, std::vecto
     : kind_(kind),
       names_(std::move(names)),
       columns_(std::move(columns)),
-      options_(options),
+      options_(std::move(options)),
       spaces_(columns_.size()),
       scratch_(columns_.size()) {
   for (const std::string& name : names_) names_bytes_ += name.size();
@@ -134,6 +134,7 @@ absl::Status RowConverter::SetType(const Row& row, size_t index, v1::CreateEdge*
 
 bool RowConverter::HasValue(const Row& row, size_t index) const {
   const Column& column = columns_[index];
+  if (!options_.null_text.empty() && row[index] == options_.null_text) return false;
   return row.has(index) && (column.type == Type::kString || column.array || !IsBlank(row[index]));
 }
 
@@ -180,8 +181,8 @@ std::string RowConverter::FixTypes() {
   for (Column& column : columns_) {
     if (!column.inference.has_value()) continue;
     column.type = column.inference->type();
+    inferred.push_back(absl::StrCat(column.property, ": ", column.inference->ToString()));
     column.inference.reset();
-    inferred.push_back(absl::StrCat(column.property, ": ", TypeName(column.type)));
   }
   scratch_.clear();
   return absl::StrJoin(inferred, ", ");

@@ -87,7 +87,8 @@ class ClangTidy(Analyzer):
         return [".clang-tidy", *sorted(self._new_headers(path))]
 
     def prepare(self) -> None:
-        protos = sorted(f"proto/{file.name}" for file in self.root.glob("proto/*.proto"))
+        protos = sorted(f"{folder}/{file.name}" for folder in ("proto", "bench")
+                        for file in self.root.glob(f"{folder}/*.proto"))
         content = "\0".join(path + self.text(path) for path in protos)
         self._generated = self.cache / f"proto-{hashlib.sha256(content.encode()).hexdigest()}"
         if self._generated.exists() or not protos:
