@@ -26,7 +26,9 @@ MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
   if (decision.version == 0) return std::nullopt;
   Group& seen = groups_[group];
   if (decision.version <= seen.version) return std::nullopt;  // proposed twice
-  if (decision.version != seen.version + 1) {
+  // A cluster that is restored with indexes begins at their version.
+  const bool restored = decision.founded_bound != Timestamp();
+  if (decision.version != seen.version + 1 && !restored) {
     return Wrong(absl::StrCat(GroupName(group), " switches from version ", seen.version, " to ",
                               decision.version));
   }

@@ -127,6 +127,7 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
       decision.founded_bound = Timestamp(meta.raise_allocators().timestamp() + 1);
     }
     decision.version = meta.cluster_version().version();
+    if (meta.found().has_indexes()) decision.version = shard::kIndexClusterVersion;
     for (const v1::MetaMember& member : meta.found().members()) {
       decision.member = NodeId(member.node());
     }
