@@ -22,6 +22,14 @@ std::string Retag(absl::string_view key, Tag tag) {
   return out;
 }
 
+// A node applies a step of every shard before it answers a heartbeat that arrived after them, so
+// the shards of a transaction with many steps divide the size of a piece among themselves.
+size_t KeysPerPiece(const TransactionLimits& limits, size_t items, size_t shards) {
+  constexpr size_t kDivisorMax = 8;
+  if (items <= 2 * limits.one_shard_keys) return limits.piece_keys;
+  return std::max<size_t>(1, limits.piece_keys / std::min(shards, kDivisorMax));
+}
+
 }  // namespace
 
 bool DistributedTransaction::MayCut() const {
@@ -108,7 +116,9 @@ Task<std::vector<CommitPart>> DistributedTransaction::PartsInPieces(size_t* home
   const Slot home_slot = storage::SlotOfKey(first_written_key());
   identity_.set_home_slot(home_slot.value());
   const TransactionLimits& limits = manager_.limits();
-  PieceCutter cutter(manager_.client().map(), limits.piece_keys, limits.piece_bytes,
+  const shard::ShardMap& map = manager_.client().map();
+  const size_t items = writes_.size() + read_keys_.size() + read_ranges_.size();
+  PieceCutter cutter(map, KeysPerPiece(limits, items, map.shards().size()), limits.piece_bytes,
                      schema_revision_);
   cutter.AddFilters(ReadFilters());
   co_await CutReads(&cutter);
