@@ -104,6 +104,18 @@ TEST(ProtocolTest, ATransactionBeyondTheWriteLimitIsRefused) {
   EXPECT_EQ(ExecuteRun(options, ClusterProgramFactory(), {}).oracle, "transactions");
 }
 
+TEST(ProtocolTest, ACrowdOnFewKeysSeesNeitherConflictsNorUnknownOutcomes) {
+  RunOptions options;
+  options.version = shard::kIndexClusterVersion;
+  options.duration = Duration::Seconds(1);
+  options.think_mean = Duration::Milliseconds(10);
+  options.workloads = {{"bank", 24}};
+  const RunResult result = ExecuteRun(options, ClusterProgramFactory(), {});
+  EXPECT_EQ(result.message, "");
+  EXPECT_EQ(result.clients.conflicts, 0u);
+  EXPECT_EQ(result.clients.unknown, 0u);
+}
+
 TEST(ProtocolTest, WhatIsRestoredIsTheSameGraph) {
   RunOptions options;
   options.duration = Duration::Seconds(4);
