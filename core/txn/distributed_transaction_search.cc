@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -171,6 +172,10 @@ AsyncOr<bool> DistributedTransaction::CheckConstraints() {
     if (!IsEnforced(index) || GRAPHDB_MUTANT("rule-X5.checks-writes")) continue;
     const absl::StatusOr<bool> holds = co_await CheckConstraint(index.definition());
     if (!holds.ok()) co_return holds;
+  }
+  // The schema and the results of searches may change before the commit arrives.
+  if (searcher_ != nullptr && GRAPHDB_BUGGIFY("txn.search_commits_late")) {
+    co_await manager_.client().Sleep(Duration::Milliseconds(100));
   }
   co_return true;
 }

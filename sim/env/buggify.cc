@@ -32,6 +32,7 @@ constexpr const char* kSites[] = {
     "txn.question_lost",
     "txn.read_ts_asked_for",
     "txn.reads_late",
+    "txn.search_commits_late",
     "txn.resolve_unsent",
     "txn.short_read",
     "txn.tiny_read_cache",

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/shard/node_filter.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/run/key_elements.h"
@@ -79,6 +80,25 @@ class TxnWatch::Versions {
       const auto version = it->second.upper_bound(after);
       if (version == it->second.end() || version->first >= before) continue;
       return std::make_pair(it->first, version->first);
+    }
+    return std::nullopt;
+  }
+  // A node that was written between the two, and matched a filter at the first or the second.
+  std::optional<std::pair<std::string, Timestamp>> Phantom(const shard::NodeFilters& filters,
+                                                           Timestamp after,
+                                                           Timestamp before) const {
+    const auto matches = [&](const Version& version) {
+      return version.bytes.size() > 1 &&
+             shard::RecordMatches(filters, version.bytes.substr(1)).value_or(true);
+    };
+    const storage::KeyRange nodes = storage::NodeRange(storage::SlotSet::All().ranges().front());
+    for (auto it = versions_.lower_bound(nodes.begin);
+         !filters.empty() && it != versions_.end() && it->first < nodes.end; ++it) {
+      const auto first = it->second.upper_bound(after);
+      const auto end = it->second.lower_bound(before);
+      if (first == end) continue;
+      const bool left = first != it->second.begin() && matches(std::prev(first)->second);
+      if (left || matches(std::prev(end)->second)) return std::make_pair(it->first, first->first);
     }
     return std::nullopt;
   }
@@ -253,14 +273,16 @@ std::string TxnWatch::WriterOf(const std::string& key, Timestamp ts, const Names
 
 std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn& txn,
                                    const Versions& versions, const Names& names) const {
-  const auto changed = [&](const std::string& begin, const std::string& end) -> std::string {
-    const auto version = versions.Between(begin, end, start, commit);
+  const auto describe = [&](const auto& version) -> std::string {
     if (!version) return "";
     return absl::StrCat("committed at ", commit.value(),
                         ", but data that it read or wrote changed after it started\n    ",
                         storage::DescribeKey(version->first), " has a version at ",
                         version->second.value(), ", written by ",
                         WriterOf(version->first, version->second, names));
+  };
+  const auto changed = [&](const std::string& begin, const std::string& end) {
+    return describe(versions.Between(begin, end, start, commit));
   };
   // No logical key is a prefix of another.
   const auto key_changed = [&](const std::string& key) { return changed(key, key + '\0'); };
@@ -275,6 +297,7 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
     for (const v1::KeyRange& range : part->read_ranges()) {
       if (wrong.empty()) wrong = changed(range.begin(), range.end());
     }
+    if (wrong.empty()) wrong = describe(versions.Phantom(part->read_filters(), start, commit));
     for (const v1::KeyRange& range : part->vacated()) {
       if (wrong.empty()) wrong = changed(range.begin(), range.end());
     }

@@ -2,6 +2,7 @@
 // faults most of the time goes into other things than statements; here what is wrong with one
 // in a thousand has a chance to show.
 #include "sim/world/swarm_draw.h"
+#include "sim/world/swarm_engine.h"
 
 namespace graphdb::sim {
 namespace {
@@ -17,6 +18,13 @@ void DrawSearches(Random& rng, RunOptions* options) {
   options->duration = Milliseconds(rng, 3'000, 5'000);
   options->think_mean = Milliseconds(rng, 20, 80);
   options->workloads.push_back({"indexes", static_cast<uint32_t>(rng.Between(4, 7))});
+  if (rng.Chance(1, 2)) DrawBuggify(options->seed, options);
+  if (rng.Chance(1, 2)) return;
+  // Clients give up, and their requests arrive after their retries.
+  options->clients.late_ppm = static_cast<uint32_t>(rng.Below(100'000));
+  options->clients.late_max = Duration::Seconds(2);
+  options->clients.impatient_ppm = static_cast<uint32_t>(rng.Below(500'000));
+  options->clients.anonymous_ppm = static_cast<uint32_t>(rng.Below(300'000));
 }
 
 void DrawQuestions(Random& rng, RunOptions* options) {
