@@ -280,6 +280,12 @@ TEST_F(StatementTest, TheWritesOfATransactionCountTowardsTheBudget) {
   EXPECT_TRUE(shards_.sent.empty());
 }
 
+TEST(MemoryEstimateTest, AnElementCountsTheValuesOfItsProperties) {
+  auto record = std::make_shared<cypher::NodeRecord>();
+  record->node.properties["text"] = graph::Value::String(std::string(100'000, 'x'));
+  EXPECT_GT(cypher::Datum::Node(record).MemoryBytes(), 100'000u);
+}
+
 TEST_F(StatementTest, ARequestWaitsForRoomInTheBudget) {
   options_.memory_budget_bytes = 16u << 20;
   const std::string text(1u << 20, 'x');

@@ -19,6 +19,29 @@ constexpr int kTextDepthMax = 200;
 // beyond any limit, and many of it still have a sum.
 constexpr size_t kBytesMax = size_t{1} << 40;
 
+size_t BytesOf(const graph::PropertyMap& properties);
+
+// Beyond the graph::Value itself.
+size_t BytesOf(const graph::Value& value) {
+  if (value.is_string()) return value.string().size();
+  if (value.is_bytes()) return value.bytes().size();
+  if (value.is_map()) return BytesOf(value.map());
+  if (!value.is_list()) return 0;
+  size_t bytes = 0;
+  for (const graph::Value& item : value.list()) bytes += sizeof(item) + BytesOf(item);
+  return bytes;
+}
+
+size_t BytesOf(const graph::PropertyMap& properties) {
+  size_t bytes = 0;
+  for (const auto& [key, value] : properties) bytes += 112 + BytesOf(value);
+  return bytes;
+}
+
+size_t BytesOf(const NodeRecord& record) {
+  return 128 + BytesOf(record.node.properties) + record.node.labels.size() * 40;
+}
+
 void AppendText(const Datum& datum, int depth, std::string& out);
 
 void AppendQuoted(absl::string_view text, std::string& out) {
@@ -206,9 +229,9 @@ size_t Datum::MemoryBytes() const {
     case Kind::kMap:
       return Get<7>()->bytes;
     case Kind::kNode:
-      return 128 + node()->node.properties.size() * 112 + node()->node.labels.size() * 40;
+      return BytesOf(*node());
     case Kind::kRelationship:
-      return 160 + relationship()->relationship.properties.size() * 112;
+      return 160 + BytesOf(relationship()->relationship.properties);
     case Kind::kPath:
       return 64 + path().nodes.size() * 32;
     default:

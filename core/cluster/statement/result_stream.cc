@@ -12,6 +12,7 @@ namespace graphdb::cluster::statement {
 namespace {
 
 constexpr size_t kMessageBytes = 64;  // what a row or a value takes in memory, without its content
+constexpr size_t kStepBytes = 512;    // the messages of one node and one relationship
 // A smaller last response is left to the connection without waiting for the client.
 constexpr size_t kLastResponseBytesMax = 64u << 10;
 constexpr Duration kPollFirst = Duration::Microseconds(500);
@@ -41,6 +42,9 @@ absl::Status ResultStream::OnRow(cypher::DatumList row) {
   for (const cypher::Datum& value : row) {
     cypher::ToProto(value, encoded.add_values());
     memory += kMessageBytes + 2 * value.MemoryBytes();
+    // Paths share their elements, but their messages do not.
+    if (value.kind() == cypher::Datum::Kind::kPath)
+      memory += value.path().nodes.size() * kStepBytes;
   }
   Append(&encoded, memory);
   return Account();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/lookup_map.h"
 #include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
@@ -236,6 +237,7 @@ class PathBuild : public Operator {
       Datum* row = out->row(i);
       row[plan_.slot] = Build(row);
     }
+    inner_nodes_.Clear();
     co_return true;
   }
 
@@ -254,20 +256,31 @@ class PathBuild : public Operator {
         continue;
       }
       if (!hop.is_list()) return Datum();
+      path.nodes.reserve(path.nodes.size() + hop.list().size());
+      path.relationships.reserve(path.relationships.size() + hop.list().size());
       for (size_t k = 0; k < hop.list().size(); ++k) {
         const RelationshipRef& step = hop.list()[k].relationship();
         const ElementId at = path.nodes.back()->node.id;
         const ElementId next =
             step->relationship.start == at ? step->relationship.end : step->relationship.start;
         path.relationships.push_back(step);
-        path.nodes.push_back(k + 1 == hop.list().size() ? end.node() : context_.NodeById(next));
+        path.nodes.push_back(k + 1 == hop.list().size() ? end.node() : InnerNode(next));
       }
     }
     return Datum::Path(std::move(path));
   }
 
+  // The paths of a batch share their records, as Datum::MemoryBytes assumes.
+  NodeRef InnerNode(ElementId id) {
+    if (const NodeRef* known = inner_nodes_.Find(id.value())) return *known;
+    NodeRef record = context_.NodeById(id);
+    inner_nodes_.Insert(id.value(), NodeRef(record));
+    return record;
+  }
+
   const PathBuildNode& plan_;
   const std::unique_ptr<Operator> input_;
+  LookupMap<uint64_t, NodeRef> inner_nodes_;
 };
 
 }  // namespace
