@@ -1,6 +1,7 @@
 // Runs the operating commands of graphdb-cli against real servers and checks their effect.
 #include <chrono>
 #include <csignal>
+#include <future>
 #include <set>
 #include <thread>
 
@@ -9,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "httplib.h"
 #include "nlohmann/json.hpp"
 #include "prod/testing/fresh_folder.h"
 #include "prod/testing/test_cluster.h"
@@ -212,11 +214,20 @@ TEST_F(OperatingTest, AWriteWithAnUnknownOutcomeIsAppliedExactlyOnce) {
   ASSERT_NO_FATAL_FAILURE(Start(3));
   Cli({"exec", "CREATE (:Tally {v: 0})"});
   for (const int node : {1, 2}) cluster_->process(node)->Signal(SIGSTOP);
-  const Finished unknown = Cli({"exec", "--timeout=2", "--param", "by=1",
-                                "MATCH (t:Tally)\nSET t.v = t.v + $by, t.s = 'x'\n"
-                                "RETURN t.v, reduce(m = 1, j IN range(1, 40) | {a: m}) AS deep"},
-                               4);
-  for (const int node : {1, 2}) cluster_->process(node)->Signal(SIGCONT);
+  auto exec = std::async(std::launch::async, [this] {
+    return Cli({"exec", "--timeout=5", "--param", "by=1",
+                "MATCH (t:Tally)\nSET t.v = t.v + $by, t.s = 'x'\n"
+                "RETURN t.v, reduce(m = 1, j IN range(1, 40) | {a: m}) AS deep"},
+               4);
+  });
+  // The gateway would report that the write had no effect, so it has to fall silent as well.
+  EXPECT_TRUE(Eventually([this] {
+    const httplib::Result page = httplib::Client(cluster_->metrics_address(0)).Get("/metrics");
+    return page && absl::StrContains(page->body, "\ngraphdb_requests_running 1");
+  }));
+  cluster_->process(0)->Signal(SIGSTOP);
+  const Finished unknown = exec.get();
+  for (const int node : {0, 1, 2}) cluster_->process(node)->Signal(SIGCONT);
   for (int i = 0; i < 2; ++i) {
     const Finished settled = RunAdvice(unknown.err);
     EXPECT_EQ(settled.code, 0) << settled.err;

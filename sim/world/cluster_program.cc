@@ -166,8 +166,8 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
 
 // A client that has supposedly gone still hears the answer, so the oracles check that it is true.
 std::optional<size_t> UnsteadyReader() {
-  const bool hesitates = GRAPHDB_BUGGIFY("client.seems_gone");
-  if (hesitates && GRAPHDB_BUGGIFY("client.seems_gone")) return std::nullopt;
+  const auto fires = [] { return GRAPHDB_BUGGIFY("client.seems_gone"); };
+  if (const bool first = fires(); first && fires()) return std::nullopt;  // rarer than one firing
   return GRAPHDB_BUGGIFY("client.reads_slowly") ? SIZE_MAX : 0;
 }
 

@@ -271,10 +271,20 @@ TEST_F(OperationTest, OnlyAWriteHasAnUnknownOutcome) {
   read_only.mutable_query()->set_read_only(true);
   EXPECT_EQ(reason(read_only), v1::TIMED_OUT);
 
-  EXPECT_EQ(reason(Writing()), v1::OUTCOME_UNKNOWN);
+  // A write that is stopped before its commit has no effect, but an earlier attempt may have.
+  const auto retried = [](v1::ClientRequest request) {
+    request.set_session(7);
+    request.set_sequence(1);
+    request.set_retry(true);
+    return request;
+  };
+  EXPECT_EQ(reason(Writing()), v1::TIMED_OUT);
+  EXPECT_EQ(reason(Statement("MATCH (n) SET n.x = 1")), v1::TIMED_OUT);
+  EXPECT_EQ(reason(retried(reading)), v1::TIMED_OUT);
+  EXPECT_EQ(reason(retried(Writing())), v1::OUTCOME_UNKNOWN);
   *reading.mutable_batch()->add_ops() = Writing().batch().ops(0);
-  EXPECT_EQ(reason(reading), v1::OUTCOME_UNKNOWN) << "one that writes is enough";
-  EXPECT_EQ(reason(Statement("MATCH (n) SET n.x = 1")), v1::OUTCOME_UNKNOWN);
+  EXPECT_EQ(reason(retried(reading)), v1::OUTCOME_UNKNOWN) << "one that writes is enough";
+  EXPECT_EQ(reason(retried(Statement("MATCH (n) SET n.x = 1"))), v1::OUTCOME_UNKNOWN);
 }
 
 // --- Operators' questions -----------------------------------------------------
