@@ -33,7 +33,8 @@ enum Kind : uint8_t {
   kDrop,
 };
 
-// L stands for the label, A and B for two nodes, K for a key and W for the window.
+// L stands for the label, A and B for the tags of two nodes, K for a key, W for the window, and F
+// for the id of a node that only serves as a flag.
 struct Statement {
   Kind kind;
   bool write;
@@ -63,6 +64,11 @@ constexpr Statement kStatements[] = {
      "MATCH (n:<L>) WHERE n.key IS NOT NULL RETURN n.key ORDER BY n.key LIMIT 9"},
     {kCount, false, "MATCH (n:<L>) RETURN count(n)"},
     {kOnDuty, false, "MATCH (n:<L> {duty: 1}) RETURN n.duty"},
+    // A search meets writes that do not search themselves, which the oracle `transactions` judges.
+    {kWrite, true, "MATCH (f) WHERE id(f) = <F> SET f:<L>Flag"},
+    {kWrite, true, "MATCH (f) WHERE id(f) = <F> REMOVE f:<L>Flag"},
+    {kWrite, true, "MATCH (f:<L>Flag) WITH count(f) AS flags CREATE (:<L>Tally {flags: flags})"},
+    {kWrite, true, "MATCH (f:<L>Flag) WITH collect(f) AS flags CREATE (:<L>Tally)"},
 };
 constexpr const char* kIndexed[] = {"n.key", "n.duty", "n.tag", "n.duty, n.key"};
 
@@ -87,6 +93,7 @@ class IndexesWorkload final : public Workload {
       AddCreateNode(&batch, id, label_, "tag", i);
       AddSetInt(&batch, id, "key", i);
       AddSetInt(&batch, id, "duty", i < 2 ? 1 : 0);
+      AddCreateNode(&batch, id + kNodes, "Pole");
     }
     return {batch};
   }
@@ -95,7 +102,7 @@ class IndexesWorkload final : public Workload {
     const int64_t window = context.now.nanoseconds() / kWindow.nanoseconds() % kWindowsMax;
     if (context.place == 0) return PlanSchemaChange(context, window, rng);
     PlannedOp op;
-    if (rng.Chance(1, 20)) {
+    if (rng.Chance(1, 10)) {
       op.detail = kStats;
       op.admin.mutable_stats()->set_counts_only(true);
       return op;
@@ -106,11 +113,13 @@ class IndexesWorkload final : public Workload {
     const int64_t key = rng.Between(0, kKeys - 1);
     op.detail = statement.kind;
     op.write = statement.write;
-    op.query.set_text(absl::StrReplaceAll(statement.text, {{"<L>", label_},
-                                                           {"<A>", absl::StrCat(a)},
-                                                           {"<B>", absl::StrCat(b)},
-                                                           {"<K>", absl::StrCat(key)},
-                                                           {"<W>", absl::StrCat(window)}}));
+    op.query.set_text(absl::StrReplaceAll(
+        statement.text, {{"<L>", label_},
+                         {"<A>", absl::StrCat(a)},
+                         {"<B>", absl::StrCat(b)},
+                         {"<F>", absl::StrCat(first_ + static_cast<uint64_t>(kNodes + a))},
+                         {"<K>", absl::StrCat(key)},
+                         {"<W>", absl::StrCat(window)}}));
     return op;
   }
 
