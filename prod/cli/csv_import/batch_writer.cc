@@ -6,7 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
+#include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "prod/rpc/errors.h"
 
@@ -16,21 +16,31 @@ namespace {
 // A commit that takes longer lowers the number of batches in flight, and any other raises it.
 constexpr std::chrono::milliseconds kSlowCommit{400};
 
-// The server names an operation by its position, and a failed commit names none.
-absl::Status NameRows(const Batch& batch, const absl::Status& status) {
+// The server names an operation by its position, and the violators of a constraint by their ids.
+// `first_id` is that of the batch's first node, or 0 in a batch of relationships.
+std::optional<size_t> RowNamedBy(absl::string_view message, uint64_t first_id, size_t rows) {
+  const std::vector<absl::string_view> words = absl::StrSplit(message, absl::ByAnyChar(" :"));
+  std::optional<size_t> row;
+  for (size_t i = 1; i < words.size(); ++i) {
+    uint64_t number = 0;
+    if (!absl::SimpleAtoi(words[i], &number)) continue;
+    if (i == 1 && words[0] == "op" && number < rows) return number;
+    if (first_id != 0 && number - first_id < rows) {
+      row = std::max<size_t>(row.value_or(0), number - first_id);
+    }
+  }
+  return row;
+}
+
+absl::Status NameRows(const Batch& batch, uint64_t first_id, const absl::Status& status) {
   v1::ErrorInfo error = prod::ToErrorInfo(status);
   const v1::ErrorReason reason = error.reason();
   if (reason != v1::CONSTRAINT && reason != v1::SEMANTIC && reason != v1::LIMIT) return status;
-  absl::string_view rest = error.message();
-  size_t op = 0;
-  if (absl::ConsumePrefix(&rest, "op ") && absl::SimpleAtoi(rest.substr(0, rest.find(':')), &op) &&
-      op < batch.lines.size()) {
-    error.set_message(absl::StrCat(batch.file, ": line ", batch.lines[op],
-                                   absl::ClippedSubstr(rest, rest.find(':'))));
-  } else {
-    error.set_message(absl::StrCat(batch.file, ": lines ", batch.lines.front(), " to ",
-                                   batch.lines.back(), ": ", error.message()));
-  }
+  const std::optional<size_t> row = RowNamedBy(error.message(), first_id, batch.lines.size());
+  const std::string place =
+      row.has_value() ? absl::StrCat("line ", batch.lines[*row])
+                      : absl::StrCat("lines ", batch.lines.front(), " to ", batch.lines.back());
+  error.set_message(absl::StrCat(batch.file, ": ", place, ": ", error.message()));
   return prod::ToStatus(error);
 }
 
@@ -89,13 +99,14 @@ void BatchWriter::RunLane(size_t lane, client::Client* client) {
     in_flight_[lane] = true;
     changed_.notify_all();
     lock.unlock();
+    const uint64_t first_id = batch.request.ops(0).create_node().id();
     const auto begin = std::chrono::steady_clock::now();
     const absl::Status status = ledger_->Commit(batch.number, std::move(batch.request), client);
     const bool slow = std::chrono::steady_clock::now() - begin > kSlowCommit;
     lock.lock();
     in_flight_[lane] = false;
     in_flight_max_ = std::clamp<size_t>(slow ? in_flight_max_ / 2 : in_flight_max_ + 1, 1, kLanes);
-    if (!status.ok()) failure_.Update(NameRows(batch, status));
+    if (!status.ok()) failure_.Update(NameRows(batch, first_id, status));
     --uncommitted_;
     changed_.notify_all();
   }

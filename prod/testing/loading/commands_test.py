@@ -111,6 +111,15 @@ class ImportTest(NodeTest):
         self.assertIn("standard input: line 3, column 2 (dst): got '\\u001bx'", output)
         self.assertEqual(self.counts(), [0, 0])
 
+    def test_a_violated_constraint_names_its_row(self) -> None:
+        self.cli(0, "exec", stdin="CREATE CONSTRAINT FOR (p:Person) REQUIRE p.id IS UNIQUE;"
+                 "CREATE (:Person {id: 2500})")
+        people = self.command[:4]
+        self.assertIn("people.csv: line 2502: uniqueness", self.cli(1, *people))
+        self.cli(0, "exec", "MATCH (p:Person {id: 2500}) DELETE p")
+        self.assertIn("resumed after 2000 rows", self.cli(0, *people))
+        self.assertEqual(self.counts(), [PEOPLE, 0])
+
     def test_another_copy_needs_a_name(self) -> None:
         command = ["import", "--format=json", "--nodes", "-"]
         for flags, outcome in [(["--dry-run"], "checked"), ([], "imported"), ([], "unneeded"),
