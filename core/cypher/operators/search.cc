@@ -57,15 +57,6 @@ absl::StatusOr<Tail> TailOf(const NodeSearchNode& plan, Datum* row, EvalContext&
   return tail;
 }
 
-size_t ValueBytes(const graph::Value& value) {
-  if (value.is_string()) return value.string().size();
-  if (value.is_bytes()) return value.bytes().size();
-  size_t bytes = 0;
-  if (!value.is_list()) return bytes;
-  for (const graph::Value& item : value.list()) bytes += sizeof(item) + ValueBytes(item);
-  return bytes;
-}
-
 // One search serves a whole batch of rows. Its nodes are read in parts that fit into the buffer,
 // and each part is joined with all of the rows.
 class NodeSearch : public Operator {
@@ -236,7 +227,6 @@ class NodeSearch : public Operator {
         if (!key.has_value()) continue;
         found.key = std::move(key->bytes);
       }
-      for (const auto& [name, value] : node.properties) bytes += ValueBytes(value);
       found.node = context_.Adopt(std::move(node));
       bytes += sizeof(Found) + Datum::Node(found.node).MemoryBytes();
       found_.push_back(std::move(found));
