@@ -90,6 +90,7 @@ class Node:
         self.folder = folder
         self.address = f"127.0.0.1:{port}"
         self.process: subprocess.Popen[bytes] | None = None
+        self.storage: dict[str, str] = {}  # further keys of that section of the config
         folder.mkdir()
 
     def restore(self, snapshot: Path) -> Measurement:
@@ -103,7 +104,7 @@ class Node:
         config.write_text(json.dumps({
             "node_id": self.folder.name, "bind_addr": "127.0.0.1",
             "grpc": {"listen_addr": self.address}, "metrics": {"listen_addr": "off"},
-            "storage": {"data_dir": str(self.folder / "data")}, **cluster_config}))
+            "storage": {"data_dir": str(self.folder / "data"), **self.storage}, **cluster_config}))
         with open(self.folder / "log", "w") as log:
             self.process = subprocess.Popen([self.options.graphdb, "--config", config],
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
