@@ -9,6 +9,25 @@ namespace {
 
 // A throttled copy takes this many small steps each second, so that none delays clients for long.
 constexpr uint64_t kThrottledStepsPerSecond = 100;
+// Pages begin at this size and double while the follower stores them within kStoreTimeMax. An
+// overloaded follower would otherwise miss its heartbeats and lose each new leader to the same
+// pages.
+constexpr uint64_t kPageKeysMin = 1'000;
+constexpr Duration kStoreTimeMax = Duration::Milliseconds(150);
+
+uint32_t PageKeys(uint64_t wanted, const LiveOptions& options, uint64_t throttle) {
+  const uint32_t most = KeysPerStep(options.page_keys, throttle, kThrottledStepsPerSecond);
+  return static_cast<uint32_t>(std::min<uint64_t>(std::max(wanted, kPageKeysMin), most));
+}
+
+PendingReply FetchPage(StreamEnds ends, uint64_t timestamp, const std::string& after,
+                       uint32_t keys) {
+  v1::SideRequest request;
+  request.mutable_read_page()->set_timestamp(timestamp);
+  request.mutable_read_page()->set_after(after);
+  request.mutable_read_page()->set_keys_max(keys);
+  return Begin(CallPrimary(std::move(ends), std::move(request)));
+}
 
 SideResult Store(StreamEnds ends, v1::ApplyCopy copy) {
   if (copy.versions().empty() && copy.retries().empty()) co_return v1::SideReply();
@@ -27,12 +46,8 @@ void Backfill::Restart() {
 }
 
 PendingReply Backfill::Fetch(const std::string& after) const {
-  v1::SideRequest request;
-  request.mutable_read_page()->set_timestamp(progress_.copy_at());
-  request.mutable_read_page()->set_after(after);
-  request.mutable_read_page()->set_keys_max(
-      KeysPerStep(context_.options.live.page_keys, throttle_, kThrottledStepsPerSecond));
-  return Begin(CallPrimary(ends_, std::move(request)));
+  return FetchPage(ends_, progress_.copy_at(), after,
+                   PageKeys(0, context_.options.live, throttle_));
 }
 
 Task<absl::Status> Backfill::AwaitOldest() {
@@ -56,16 +71,21 @@ Task<absl::StatusOr<Duration>> Backfill::CopyPage() {
       next_.has_value() ? *std::exchange(next_, std::nullopt) : Fetch(progress_.copy_after());
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply page, co_await fetched);
   const bool last = page.done();
-  const Duration allowed = TimeFor(page.keys(), throttle_);
-  if (!last) next_ = Fetch(page.after());
+  const uint64_t keys = page.keys();
+  const std::string after = page.after();
   if (last && GRAPHDB_MUTANT("rule-M1.backfill-last-page")) page.clear_versions();
+  const Instant sent_at = Now();
   const PendingReply stored = Begin(Store(ends_, TakeCopies(&page)));
   sent_.push_back({std::move(page), stored});
-  const size_t in_flight = last || throttle_ != 0 ? 1 : context_.options.live.pages_in_flight;
-  while (!sent_.empty() && sent_.size() >= in_flight) {
+  const LiveOptions& options = context_.options.live;
+  const bool overlaps = !last && throttle_ == 0 && keys >= options.page_keys;
+  while (!sent_.empty() && (!overlaps || sent_.size() >= options.pages_in_flight)) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOldest());
   }
-  co_return std::max(allowed - (Now() - begun), Duration());
+  const uint64_t wanted = Now() - sent_at <= kStoreTimeMax ? keys * 2 : keys / 2;
+  if (!last)
+    next_ = FetchPage(ends_, progress_.copy_at(), after, PageKeys(wanted, options, throttle_));
+  co_return std::max(TimeFor(keys, throttle_) - (Now() - begun), Duration());
 }
 
 Task<absl::Status> Backfill::CopyRetries() {
