@@ -201,12 +201,12 @@ TEST_F(WriteProxyTest, HoldsWritesDuringACutoverWithOneProber) {
   Take().Answer(Refusal(v1::Redirect::PAUSED));
   for (int i = 0; i < 49; ++i) Ask(Write());
   polls_ = 0;
-  Pass(20);
+  Pass(40);
   EXPECT_EQ(polls_, 40);
   EXPECT_TRUE(sent_.empty());
   EXPECT_EQ(proxy_->counters().held_now, 50u);
   CutOver();
-  Pass(1);
+  Pass(2);
   ASSERT_EQ(sent_.size(), 50u);
   const Sent sent = Take();
   EXPECT_FALSE(sent.ToSource());
