@@ -22,6 +22,8 @@ static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <
                   raft::Options{}.max_proposal_bytes,
               "txn.commit_bytes_max: a commit has to fit a proposal");
 
+constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
+
 txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard) {
   txn::ShardLeaderOptions out;
   out.shard = shard;
@@ -98,7 +100,8 @@ void ShardHost::Build() {
   Spawn(RunBuildSteps(), [this](bool) { building_ = false; });
 }
 
-// One step is in the log at a time, so the entries of clients come in between.
+// One step is in the log at a time, and a pause of its length follows it, so that clients keep most
+// of the node.
 Task<bool> ShardHost::RunBuildSteps() {
   for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
     v1::ShardControl control;
@@ -108,7 +111,9 @@ Task<bool> ShardHost::RunBuildSteps() {
       if (!now.ok()) break;
       control.mutable_build_step()->set_timestamp(now->value());
     }
+    const Instant begun = env_.clock.Monotonic();
     applied = co_await Control(std::move(control));
+    (void)co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
   }
   co_return true;
 }
@@ -224,9 +229,11 @@ void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 }
 
 void ShardHost::Applied(const raft::Entry& entry) {
-  const bool state_changed = result_.state_changed;
+  const uint64_t revision = leader_.state().schema_revision;
   Step(txn::shard_event::Applied{entry.index, std::move(result_)});
-  if (state_changed) Build();
+  // A client waits for a new index. Other work starts with the next tick, so that it does not
+  // delay the writes that a cutover has held.
+  if (leader_.state().schema_revision != revision) Build();
 }
 
 void ShardHost::BecameLeader(Term term) { Step(txn::shard_event::BecameLeader{term}); }

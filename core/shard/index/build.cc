@@ -17,7 +17,7 @@ namespace graphdb::shard {
 namespace {
 
 // Counting writes nothing for a key, so a step takes this many times as many.
-constexpr uint32_t kCountSpeedup = 8;
+constexpr uint32_t kCountSpeedup = 4;
 constexpr size_t kStepBytesMax = 1u << 20;
 
 std::string SchemaKey(ShardId shard) {
