@@ -158,6 +158,8 @@ TEST_F(SingleNodeTest, StatementsReadWriteAndFailWithTheirPosition) {
 TEST_F(SingleNodeTest, ATooLargeDetachDeleteNamesAStatementThatWorks) {
   const std::unique_ptr<TestCluster> cluster = StartOne();
   ASSERT_EQ(Cli(*cluster, {"exec", "CREATE (:Other)-[:T]->(:Other), (:Hub)"}).code, 0);
+  // It waits for the cluster version that large transactions need, too.
+  ASSERT_EQ(Cli(*cluster, {"exec", "CREATE INDEX FOR (o:Other) ON (o.name)"}).code, 0);
   // Three keys for each relationship, and 1,000,000 for a transaction.
   for (const int count : {250'000, 85'000}) {
     const Finished made =

@@ -30,6 +30,7 @@ RunOptions OptionsOf(const RunOptions& run) {
   options.nodes = 1;
   options.shards = 1 + static_cast<uint32_t>(options.seed % 4);
   options.knobs = run.knobs;
+  options.version = shard::kNewestClusterVersion;  // the file may have indexes
   return options;
 }
 

@@ -19,6 +19,8 @@ namespace {
 constexpr Duration kPoll = Duration::Milliseconds(5);
 // For the source's answer and the commits of a command, in addition to the time of a switch.
 constexpr Duration kCommandTime = Duration::Seconds(6);
+// A switch compares the indexes again at its fence, so a slow comparison need not delay it.
+constexpr Duration kCompareIndexesWait = Duration::Milliseconds(200);
 constexpr Duration kSettleWait = Duration::Seconds(2);
 
 // One command at the driver's node.
@@ -96,7 +98,8 @@ Task<bool> Command::AwaitChecks(Purpose purpose) {
           return true;
         }
         const Stream* const stream = driver_.StreamOf(state);
-        const bool current = purpose == Purpose::kReads ||
+        const Duration waited = driver_.context().env.clock.Monotonic() - begun;
+        const bool current = purpose == Purpose::kReads || waited >= kCompareIndexesWait ||
                              (stream != nullptr && stream->indexes()->ComparedSince(begun));
         return current && FailedChecks(ChecksOf(driver_, state, purpose)).empty();
       },
