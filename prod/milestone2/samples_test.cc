@@ -138,8 +138,9 @@ TEST_F(SamplesTest, GapsWithALog) {
   EXPECT_EQ(Try(data_).status().message().find("edge 10"), std::string::npos);
   options_ = AllowingEverything();
   Result result = Converted(data_);
-  ExpectParts(result.report.ToString(), {"10 records applied", "offset 1269", "last 30 bytes",
-                                         "next node id 16, next edge id 13", "\"zone\" (integer)"});
+  ExpectParts(result.report.ToString(),
+              {"10 records applied", "offset 1269", "last 30 bytes",
+               "next node id 16, next edge id 13", "\"zone\" as \"milestone2_zone\""});
   EXPECT_EQ(Ids(result.nodes), (IdList{1, 2, 10, 11, 14}));
   EXPECT_EQ(Ids(result.edges), (IdList{1, 4, 12}));
   ExpectNode(result.nodes[1], {"Stop"},

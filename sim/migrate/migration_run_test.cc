@@ -123,7 +123,7 @@ constexpr Planted kPlanted[] = {
     {"rule-C1.logs-deletes", "transfer=restore"},
     {"rule-C2.close",
      "transfer=restore clients=8 ids=1000 think_ms=0 load_ms=20 round_ms=10 source_nodes=3 "
-     "source_shards=3 source=lossy:1@0+60000 "
+     "source_shards=2 source=lossy:1@0+60000,lossy:2@0+60000 "
      "rounds=chained,chained,chained,chained,chained,chained,"
      "chained,chained,chained,chained,chained,chained"},
     {"rule-C2.prepares-hold-back",

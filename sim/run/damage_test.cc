@@ -12,7 +12,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kSeeds = 5;
-constexpr uint64_t kSeedsToSee = 20;
+constexpr uint64_t kSeedsToSee = 100;
 
 RunResult RunWith(FaultKind kind, uint64_t seed, const std::string& mutant) {
   RunOptions options;

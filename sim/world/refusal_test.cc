@@ -127,7 +127,7 @@ TEST_F(RefusalTest, AConfigThatWasRefusedCanBeMended) {
 TEST_F(RefusalTest, ARestoredNodeMustFound) {
   const std::string trace = Form([](cluster::NodeOptions* node) {
     node->founding_state = [](const env::KvReader&) {
-      return cluster::FoundingState{true, 9, 9, "", Timestamp()};
+      return cluster::FoundingState{true, 9, 9, "", Timestamp(), {}};
     };
   });
   EXPECT_GT(halts_, 0u);
