@@ -65,7 +65,8 @@ TEST(IndexKeyTest, GoldenBytes) {
   EXPECT_EQ(absl::BytesToHexString(Key(Real(-2))), "703fffffffffffffff0000");
   EXPECT_EQ(absl::BytesToHexString(Key(Text(std::string("a\0", 2)))), "506100ff0001");
   EXPECT_EQ(absl::BytesToHexString(Key(Value::List({Value::Boolean(true)}))), "20600100");
-  EXPECT_EQ(absl::BytesToHexString(Key(Text(std::string(200, 'x'))).substr(94)), "7878HASH");
+  EXPECT_EQ(absl::BytesToHexString(Key(Text(std::string(200, 'x'))).substr(94)),
+            "787846cfe317c12017f1");
 }
 
 TEST(IndexKeyTest, KeysFollowTheOrderAndAreNoPrefixes) {

@@ -18,7 +18,16 @@ void DrawSearches(Random& rng, RunOptions* options) {
   options->duration = Milliseconds(rng, 3'000, 5'000);
   options->think_mean = Milliseconds(rng, 20, 80);
   options->workloads.push_back({"indexes", static_cast<uint32_t>(rng.Between(4, 7))});
-  if (rng.Chance(1, 2)) DrawBuggify(options->seed, options);
+  // Unlike the other runs of this kind it has a fault: a node fails while indexes are built.
+  FaultAction crash;
+  crash.kind = FaultKind::kCrash;
+  crash.at = Milliseconds(rng, 1'000, 2'500);
+  crash.target.node = NodeId(static_cast<uint32_t>(rng.Below(options->nodes)));
+  FaultAction restart = crash;
+  restart.kind = FaultKind::kRestart;
+  restart.at = crash.at + Milliseconds(rng, 50, 400);
+  options->plan = {crash, restart};
+  DrawBuggify(options->seed, options);
   if (rng.Chance(1, 2)) return;
   // Clients give up, and their requests arrive after their retries.
   options->clients.late_ppm = static_cast<uint32_t>(rng.Below(100'000));
