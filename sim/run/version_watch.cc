@@ -102,9 +102,7 @@ MaybeViolation VersionWatch::OnTooOld(const World::TooOld& stopped) const {
 }
 
 bool VersionWatch::Switched() const {
-  const uint32_t first = world_.options().version;
-  const uint32_t newest =
-      world_.upgrades() ? std::max(first + 1, shard::kNewestClusterVersion) : first;
+  const uint32_t newest = world_.options().version + (world_.upgrades() ? 1 : 0);
   if (newest == shard::kFirstClusterVersion) return true;
   if (groups_.size() != world_.options().shards + 1) return false;
   return std::all_of(groups_.begin(), groups_.end(),

@@ -12,10 +12,9 @@
 namespace graphdb::sim {
 namespace {
 
-// An older program is replaced by the present one. No program knows a version after the test-only
-// one.
+// No program knows a version after the test-only one.
 uint32_t UpgradedVersion(const RunOptions& options) {
-  return std::clamp(options.version + 1, shard::kNewestClusterVersion, shard::kTestClusterVersion);
+  return std::min(options.version + 1, shard::kTestClusterVersion);
 }
 
 }  // namespace
