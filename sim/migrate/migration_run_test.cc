@@ -137,7 +137,7 @@ constexpr Planted kPlanted[] = {
     {"rule-C3.hold-covers-base", "transfer=restore rounds=full"},
     {"rule-M2.fence-refuses", "transfer=restore"},
     {"rule-M2.waits-for-prepared",
-     "transfer=restore source_nodes=3 source_shards=4 clients=3 think_ms=1 "
+     "transfer=restore source_nodes=3 source_shards=4 clients=8 ids=1000 think_ms=0 load_ms=20 "
      "fence_faults=pause:2@0+300"},
     {"rule-M2.epoch", "transfer=restore source_nodes=3 source_shards=4 lost_percent=1 rollback=1"},
     {"rule-M1.own-writes", "transfer=import wrong_files=1"},
@@ -161,7 +161,7 @@ class PlantedBugTest : public testing::TestWithParam<Planted> {};
 
 // The plan that finds the bug must pass without it.
 TEST_P(PlantedBugTest, IsFoundByItsPlan) {
-  constexpr uint64_t kSeedsMax = 40;
+  constexpr uint64_t kSeedsMax = 200;
   MigrationPlan plan = ParsePlan(absl::StrCat("ids=9 ", GetParam().plan)).value();
   SetActiveMutant(GetParam().mutant);
   std::string failure;

@@ -158,8 +158,8 @@ MaybeViolation CheckConstraint(const v1::IndexDefinition& constraint,
 absl::StatusOr<MaybeViolation> Check(const env::KvReader& engine, uint32_t shards) {
   std::vector<graph::Node> nodes;
   bool settled = true;  // the newest versions are those of one moment
-  for (uint16_t number = 0; number < shards; ++number) {
-    const ShardId shard(number);
+  for (uint32_t number = 0; number < shards; ++number) {
+    const ShardId shard(static_cast<uint16_t>(number));
     GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::GetRecord<v1::ShardStateRecord>(
                                                    engine, "shard state", shard::StateKey(shard)));
     if (!state.has_value()) continue;
