@@ -182,13 +182,13 @@ TEST_F(UpgradeTest, AnOldProgramIsNotAdmitted) {
     Fresh(options);
     Do(FaultKind::kDowngrade, kLast);
     Run(Duration::Seconds(23));
-    EXPECT_EQ(Version(), 3u) << trace_;
+    EXPECT_EQ(Version(), shard::kTestClusterVersion) << trace_;
     Run(Duration::Seconds(5));
   };
   join();
   EXPECT_TRUE(absl::StrContains(trace_,
                                 "halted: FAILED_PRECONDITION: refused: the cluster is at cluster "
-                                "version 3, this program knows versions through 2"))
+                                "version 4, this program knows versions through 3"))
       << trace_;
   SetActiveMutant("upgrade.admits-old");
   join();
