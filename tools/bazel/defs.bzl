@@ -23,6 +23,23 @@ _COPTS = _WARNINGS + [
 # What ships loses no bit by accident; tests may.
 _PRODUCT_COPTS = _COPTS + ["-Wconversion"]
 
+# The sources of tests compile faster at this level. The libraries that they test keep -O2.
+TEST_OPTIMIZATION = "-O1"
+
+def _precompiled(name, copts, deps, more_copts = []):
+    """Returns `copts` and `deps` for a target that starts from //tools/bazel:NAME."""
+    header = "$(GENDIR)/tools/bazel/%s/headers.h" % name
+    return {
+        "copts": copts + select({
+            "//tools/bazel:precompiles": more_copts + ["-include", header],
+            "//conditions:default": [],
+        }),
+        "deps": deps + select({
+            "//tools/bazel:precompiles": ["//tools/bazel:" + name],
+            "//conditions:default": [],
+        }),
+    }
+
 def _symbol_lint(name):
     """NAME_symbols_test reads what the library asks of the machine (net N2)."""
 
@@ -40,12 +57,12 @@ def _symbol_lint(name):
         size = "small",
     )
 
-def graphdb_cc_library(name, srcs = [], copts = [], testonly = False, **kwargs):
+def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):
     """A library; one of core has its symbols checked as well."""
+    kwargs.update(_precompiled("common", (_COPTS if testonly else _PRODUCT_COPTS) + copts, deps))
     cc_library(
         name = name,
         srcs = srcs,
-        copts = (_COPTS if testonly else _PRODUCT_COPTS) + copts,
         linkstatic = True,
         testonly = testonly,
         **kwargs
@@ -54,14 +71,16 @@ def graphdb_cc_library(name, srcs = [], copts = [], testonly = False, **kwargs):
     if compiled and not testonly and native.package_name().startswith("core/"):
         _symbol_lint(name)
 
-def graphdb_cc_binary(name, copts = [], **kwargs):
+def graphdb_cc_binary(name, copts = [], deps = [], **kwargs):
     """A program."""
-    cc_binary(name = name, copts = _COPTS + copts, **kwargs)
+    kwargs.update(_precompiled("common", _COPTS + copts, deps))
+    cc_binary(name = name, **kwargs)
 
 def graphdb_cc_test(name, deps = [], copts = [], size = "small", main = True, **kwargs):
     """A GoogleTest binary; gtest_main is linked unless main = False."""
     extra = ["//tools/third_party:gtest_main"] if main else ["//tools/third_party:gtest"]
-    cc_test(name = name, deps = deps + extra, copts = _COPTS + copts, size = size, **kwargs)
+    kwargs.update(_precompiled("for_tests", _COPTS + copts, deps + extra, [TEST_OPTIMIZATION]))
+    cc_test(name = name, size = size, **kwargs)
 
 def graphdb_property_test(name, deps = [], size = "medium", **kwargs):
     """A GoogleTest binary that uses rapidcheck."""
