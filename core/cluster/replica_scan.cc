@@ -14,6 +14,7 @@
 #include "core/cypher/co_status.h"
 #include "core/env/workers.h"
 #include "core/graph/element_digest.h"
+#include "core/shard/intents.h"
 #include "core/shard/shard_map.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/shard/validation.h"

@@ -9,7 +9,7 @@
 // a pause (a long jump of Monotonic() between two events), a new origin of
 // Monotonic() after a restart.
 //
-// Called on the node's deterministic thread only.
+// Called on the node's deterministic thread, except that a worker may read Monotonic().
 #pragma once
 
 #include <cstdint>

@@ -9,6 +9,7 @@
 #include "core/shard/index/derive.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/intents.h"
 #include "core/shard/live_side.h"
 #include "core/shard/retry_records.h"
 #include "core/shard/validation.h"

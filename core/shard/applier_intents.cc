@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
+#include "core/shard/intents.h"
 #include "core/shard/validation.h"
 
 namespace graphdb::shard {

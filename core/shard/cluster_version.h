@@ -17,7 +17,7 @@
 
 namespace graphdb::shard {
 
-// What every cluster is founded with; state that says nothing has it.
+// The version of a new empty cluster, and of state that names none.
 inline constexpr uint32_t kFirstClusterVersion = 1;
 // Adds the change log, holds, the write fence and imports.
 inline constexpr uint32_t kMigrationClusterVersion = 2;

@@ -1,3 +1,5 @@
+#include "core/shard/intents.h"
+
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -6,7 +8,6 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/records.h"
-#include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::shard {

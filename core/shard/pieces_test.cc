@@ -4,6 +4,7 @@
 
 #include "core/graph/codec.h"
 #include "core/shard/control_reply.h"
+#include "core/shard/intents.h"
 #include "core/shard/planted.h"
 #include "core/shard/records.h"
 #include "core/shard/testing/machine.h"

@@ -8,6 +8,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/search.h"
+#include "core/shard/intents.h"
 #include "core/shard/packed_versions.h"
 #include "core/shard/records.h"
 #include "core/shard/validation.h"

@@ -1,5 +1,6 @@
+#include "core/txn/conflict_queue.h"
+
 #include "core/base/cover.h"
-#include "core/txn/distributed_transaction.h"
 
 namespace graphdb::txn {
 namespace {

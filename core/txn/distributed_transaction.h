@@ -20,7 +20,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -205,34 +204,5 @@ Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<C
 // Sends all at once; answers in the order of the requests.
 Task<std::vector<absl::StatusOr<v1::ShardResponse>>> SendAll(
     ShardClient& client, std::vector<std::pair<ShardId, v1::ShardRequest>> requests);
-
-// ConflictQueue: lets the transactions of one gateway that have conflicted take turns, so that they
-// no longer abort each other. Transactions queue by a key that they write.
-//
-// Invariants:
-//   1. At most one transaction has the turn for a key. Turns are given in the order of arrival.
-//   2. No result depends on it: the shards validate every commit.
-//
-// Deterministic thread only.
-
-class ConflictQueue {
- public:
-  explicit ConflictQueue(ShardClient& client) : client_(client) {}
-
-  // Waits for the turn. Returns false without it once `gives_up`, which is polled, returns true.
-  Task<bool> Enter(std::string key, std::function<bool()> gives_up);
-  // Ends a turn that Enter has given.
-  void Leave(const std::string& key);
-  bool Taken(const std::string& key) const { return queues_.contains(key); }
-
- private:
-  struct Waiter {
-    Completion<bool> woken;
-    bool has_turn = false;
-  };
-
-  ShardClient& client_;
-  std::map<std::string, std::list<Waiter*>> queues_;  // an entry exists while a turn lasts
-};
 
 }  // namespace graphdb::txn

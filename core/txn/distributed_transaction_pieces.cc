@@ -5,6 +5,7 @@
 #include "core/base/cover.h"
 #include "core/txn/commit_coordinator.h"
 #include "core/txn/distributed_transaction.h"
+#include "core/txn/piece_cutter.h"
 
 namespace graphdb::txn {
 namespace {

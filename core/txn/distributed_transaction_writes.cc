@@ -11,6 +11,7 @@
 #include "core/txn/commit_coordinator.h"
 #include "core/txn/distributed_transaction.h"
 #include "core/txn/moved.h"
+#include "core/txn/piece_cutter.h"
 #include "core/txn/writes_disabled.h"
 
 namespace graphdb::txn {

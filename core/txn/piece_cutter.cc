@@ -1,8 +1,9 @@
+#include "core/txn/piece_cutter.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/txn/commit_coordinator.h"
 
 namespace graphdb::txn {
 

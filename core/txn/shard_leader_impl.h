@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/shard/intents.h"
 #include "core/shard/stored_read.h"
 #include "core/shard/validation.h"
 #include "core/storage/adjacency_cache.h"

@@ -5,6 +5,7 @@
 
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/shard/validation.h"
 #include "core/txn/shard_leader_impl.h"

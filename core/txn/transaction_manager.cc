@@ -8,6 +8,7 @@
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/txn/conflict_queue.h"
 #include "core/txn/distributed_transaction.h"
 #include "core/txn/moved.h"
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
 #include "core/shard/validation.h"

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/index/version_reader.h"
+#include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 

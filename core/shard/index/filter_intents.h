@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "core/env/kv_engine.h"
+#include "core/shard/intents.h"
 #include "core/shard/node_filter.h"
 #include "core/shard/validation.h"
 #include "core/storage/keys.h"
