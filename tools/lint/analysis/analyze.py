@@ -80,7 +80,8 @@ def analyze(analyzer: Analyzer, paths: list[str], jobs: int) -> bool:
         analyzer.prepare()
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        for path, findings in zip(waiting, pool.map(analyzer.findings, waiting)):
+        checked = pool.map(analyzer.check, analyzer.groups(waiting))
+        for path, findings in (item for group in checked for item in group.items()):
             if findings:
                 failed += 1
                 print(f"{analyzer.name} on {path}:\n{findings}", flush=True)

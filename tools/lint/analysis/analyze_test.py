@@ -45,6 +45,18 @@ class AnalyzeTest(unittest.TestCase):
                 self.write("tools/lint/analysis/exempt.txt", path + "\n")
                 self.expect(0, "exempt, not checked", "--tool", tool, path)
 
+    def test_a_finding_is_reported_for_its_own_file_of_a_group(self):
+        for name in "abc":
+            self.write(f"{name}.cc", f"int {name}() {{ return 1; }}\n")
+        self.write("d.cc", _DIVISION)
+        self.expect(1, "clang-tidy on d.cc")
+        self.expect(1, "1 runs, 3 cached, 1 failed")
+
+    def test_sources_that_define_the_same_name_are_still_checked(self):
+        self.write("a.cc", "  double f(int a, int b) { return a + b; }\n")
+        self.write("b.cc", "  double f(int a, int b) { return 1.0 + a / b; }\n")
+        self.expect(1, "bugprone-integer-division")
+
     def test_mypy_skips_tests(self):
         self.write("a_test.py", _DEFECTS["mypy"][1])
         self.expect(0, "flake8: 1 files")

@@ -14,6 +14,11 @@ _SHELL = re.compile(r"#!.*\b(?:ba|da)?sh\b|# shellcheck shell=")
 _PYTHON = re.compile(r"#!.*\bpython")
 _PYTHON_TEST = re.compile(r"test_.*|.*_test(?:\.py)?|.*selftest\.py")
 _DIAGNOSTIC = re.compile(r"^(?=(?:\S+:\d+:\d+: )?(?:warning|error): )", re.MULTILINE)
+# Names that a source defines for itself, roughly: types, constants and functions.
+_LOCAL_NAME = re.compile(r"^(?:class|struct|enum(?: class)?) (\w+) |^using (\w+) ="
+                         r"|^\w[^(\n]*? [*&]?(\w+)(?:\(| =|\[|\{)", re.MULTILINE)
+_CLASH = re.compile(r"error: .*(?:redefinition|ambiguous|conflict|differ|redeclar)")
+_GROUP_FILES_MAX = 12
 
 
 class Analyzer:
@@ -42,6 +47,14 @@ class Analyzer:
         """Returns the other files whose content can change the findings."""
         return []
 
+    def groups(self, paths: list[str]) -> list[list[str]]:
+        """Returns the files that `check` may take together."""
+        return [[path] for path in paths]
+
+    def check(self, group: list[str]) -> dict[str, str]:
+        """Returns the findings of each file."""
+        return {path: self.findings(path) for path in group}
+
     def prepare(self) -> None:
         """Runs once before the first call of `findings`."""
 
@@ -49,7 +62,10 @@ class Analyzer:
         raise NotImplementedError
 
     def execute(self, path: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([self.program, *self.arguments(path)], cwd=self.root,
+        return self._run(self.arguments(path))
+
+    def _run(self, arguments: list[str]) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([self.program, *arguments], cwd=self.root,
                               stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8",
                               errors="replace", check=False)
 
@@ -105,14 +121,48 @@ class ClangTidy(Analyzer):
         finally:
             shutil.rmtree(folder, ignore_errors=True)
 
+    def groups(self, paths: list[str]) -> list[list[str]]:
+        # Nearly all the time goes into the included headers, so related sources share one run.
+        groups: list[tuple[str, set[str], list[str]]] = []
+        for path in paths:
+            area = "/".join(Path(path).parent.parts[:2])
+            names = {"".join(match) for match in _LOCAL_NAME.findall(self.text(path))}
+            for other_area, taken, group in groups:
+                if other_area == area and len(group) < _GROUP_FILES_MAX and not names & taken:
+                    taken.update(names)
+                    group.append(path)
+                    break
+            else:
+                groups.append((area, names, [path]))
+        return [group for _, _, group in groups]
+
+    def check(self, group: list[str]) -> dict[str, str]:
+        """A group that has findings, or whose sources clash, is checked again in halves."""
+        if len(group) == 1:
+            return super().check(group)
+        with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=self.cache) as joined:
+            joined.writelines(f'#include "{path}"\n' for path in group)
+            joined.flush()
+            result = self._run(self._arguments(joined.name, group))
+        if not self._findings_of(result) and not _CLASH.search(result.stdout):
+            return dict.fromkeys(group, "")
+        half = len(group) // 2
+        return self.check(group[:half]) | self.check(group[half:])
+
     def arguments(self, path: str) -> list[str]:
-        headers = "|".join(re.escape(header) for header in sorted(self._new_headers(path)))
+        return self._arguments(path, [path])
+
+    def _arguments(self, path: str, sources: list[str]) -> list[str]:
+        reported = set(sources).union(*map(self._new_headers, sources))
+        headers = "|".join(re.escape(header) for header in sorted(reported))
         return ["--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({headers})$", path,
                 "--", "-xc++", "-std=c++20", "-DNDEBUG", "-w", "-ferror-limit=0",
                 "-fdelayed-template-parsing", "-iquote", ".", "-iquote", str(self._generated)]
 
     def findings(self, path: str) -> str:
-        result = self.execute(path)
+        return self._findings_of(self.execute(path))
+
+    def _findings_of(self, result: subprocess.CompletedProcess[str]) -> str:
         diagnostics = [text for text in _DIAGNOSTIC.split(result.stdout) if text.strip()]
         if result.returncode != 0 and (result.returncode < 0 or not diagnostics):
             return result.stderr.strip() or f"exit status {result.returncode}"
