@@ -126,9 +126,9 @@ AsyncOr<bool> DistributedTransaction::DropUnchanged(v1::IndexDefinition constrai
     if (!fetched.ok()) co_return fetched.status();
   }
   std::erase_if(*nodes, [&](const graph::Node& node) {
-    const auto record = before.find(storage::NodeKey(node.id));
-    if (record == before.end()) return false;
-    const absl::StatusOr<graph::Node> old = graph::DecodeNode(node.id, record->second);
+    const std::string* const record = before.Find(storage::NodeKey(node.id));
+    if (record == nullptr) return false;
+    const absl::StatusOr<graph::Node> old = graph::DecodeNode(node.id, *record);
     return old.ok() && ConstrainedKey(constraint, *old) == ConstrainedKey(constraint, node);
   });
   co_return true;

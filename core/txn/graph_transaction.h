@@ -50,7 +50,7 @@ struct NodeSearch {
   std::string label;                      // empty: every node
   std::vector<std::string> properties;    // a node that lacks one of them is never found
   std::vector<graph::IndexRange> ranges;  // in any order; ignored without properties
-  // Ascending by the properties, as ORDER BY sorts. Fails with kAborted if the index is gone.
+  // Ascending by the properties, as ORDER BY sorts. kUnavailable if the index is gone.
   bool ordered = false;
   size_t enough = SIZE_MAX;  // a hint for the size of a page
 };

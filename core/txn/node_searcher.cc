@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -19,6 +20,9 @@ namespace {
 constexpr size_t kFilterBytesMax = 256u << 10;
 // A small page would cost a round trip for each few nodes that the caller rejects.
 constexpr size_t kPageNodesMin = 16;
+constexpr size_t kOwnNodesPerStep = 2'000;
+// index.equal_prefix_nodes_max: they are held and sorted at once.
+constexpr size_t kEqualPrefixNodesMax = 100'000;
 
 using Cursors = std::map<ShardId, std::string>;
 
@@ -158,7 +162,9 @@ AsyncOr<NodeSearcher::Results> NodeSearcher::Ask(const v1::SearchNodes& request,
     if (const absl::Status status = ReadStatus(*answer); !status.ok()) co_return status;
     if (!(*answer)->read().has_search()) co_return absl::InternalError("a shard did not search");
     v1::SearchResult& result = *(*answer++)->mutable_read()->mutable_search();
-    if (result.index_missing()) co_return absl::AbortedError("an index in use has been dropped");
+    // Not a conflict, because another attempt would have the same plan.
+    if (result.index_missing())
+      co_return absl::UnavailableError("an index in use has been dropped; run the statement again");
     if (result.has_failure()) {
       co_return absl::Status(static_cast<absl::StatusCode>(result.failure().code()),
                              result.failure().message());
@@ -195,6 +201,13 @@ AsyncOr<NodePage> NodeSearcher::Find(NodeSearch search, std::optional<std::strin
   v1::SearchNodes request = Begin(search, !cursor.has_value());
   NodePage page;
   if (!search.properties.empty() && request.filter().ranges().empty()) co_return page;
+  const auto lookup = [this](ElementId id) { return options_.buffer(id).value_or(nullptr); };
+  for (bool indexed = false; !indexed;) {
+    const absl::StatusOr<bool> step = own_.CatchUp(request.filter(), lookup, kOwnNodesPerStep);
+    if (!step.ok()) co_return step.status();
+    indexed = *step;
+    if (!indexed) co_await client_.Sleep(Duration());
+  }
   if (search.ordered) {
     std::string from = cursor.value_or(std::string(1, shard::kByIndex));
     co_return co_await FindInOrder(std::move(request), std::move(from));
@@ -239,6 +252,12 @@ AsyncOr<NodePage> NodeSearcher::FindInOrder(v1::SearchNodes request, std::string
     open = !from.empty() && std::any_of(page.nodes.rbegin(), page.nodes.rend(), [&](auto& node) {
       return SharesLongPrefix(node, properties, absl::string_view(from).substr(1));
     });
+    if (open && page.nodes.size() > kEqualPrefixNodesMax) {
+      co_return absl::ResourceExhaustedError(
+          absl::StrCat("limit index.equal_prefix_nodes_max (", kEqualPrefixNodesMax,
+                       ") is exceeded: the indexed values share a long prefix; order by another "
+                       "property, or drop the index"));
+    }
   }
   SortByValues(properties, &page.nodes);
   if (!from.empty()) page.next = std::move(from);

@@ -19,13 +19,13 @@ std::string PositionOf(const graph::Node& node, const std::string& label,
   return absl::StrCat(key->bytes, shard::PositionOfNode(storage::NodeKey(node.id)));
 }
 
-absl::StatusOr<std::vector<graph::Node>> OwnNodes::Find(const v1::NodeFilter& filter, Lookup lookup,
-                                                        Wanted wanted) {
-  std::vector<graph::Node> found;
-  if (written_.empty()) return found;
+absl::StatusOr<bool> OwnNodes::CatchUp(const v1::NodeFilter& filter, Lookup lookup,
+                                       size_t nodes_max) {
+  if (written_.empty()) return true;
   const std::vector<std::string> properties = shard::NamesOf(filter.properties());
   Index& index = indexes_[{filter.label(), properties}];
   for (; index.seen < written_.size(); ++index.seen) {
+    if (nodes_max-- == 0) return false;
     const ElementId id = written_[index.seen];
     const std::string* const record = lookup(id);
     if (record == nullptr) continue;
@@ -33,6 +33,16 @@ absl::StatusOr<std::vector<graph::Node>> OwnNodes::Find(const v1::NodeFilter& fi
     std::string position = PositionOf(node, filter.label(), properties);
     if (!position.empty()) index.positions.insert(std::move(position));
   }
+  return true;
+}
+
+absl::StatusOr<std::vector<graph::Node>> OwnNodes::Find(const v1::NodeFilter& filter, Lookup lookup,
+                                                        Wanted wanted) {
+  std::vector<graph::Node> found;
+  if (written_.empty()) return found;
+  GRAPHDB_RETURN_IF_ERROR(CatchUp(filter, lookup, SIZE_MAX).status());
+  const std::vector<std::string> properties = shard::NamesOf(filter.properties());
+  const Index& index = indexes_[{filter.label(), properties}];
   std::vector<graph::IndexRange> ranges;
   if (properties.empty()) ranges.push_back(graph::EqualRange({}));
   for (const v1::KeyRange& range : filter.ranges()) ranges.push_back({range.begin(), range.end()});

@@ -29,6 +29,8 @@ class OwnNodes {
   void NoteWrite(ElementId id) { written_.push_back(id); }
   const std::vector<ElementId>& written() const { return written_; }  // with repetitions
 
+  // Indexes up to `nodes_max` more writes for `filter`. Returns whether none is left.
+  absl::StatusOr<bool> CatchUp(const v1::NodeFilter& filter, Lookup lookup, size_t nodes_max);
   // The written nodes that match `filter` now, in the order of their positions.
   absl::StatusOr<std::vector<graph::Node>> Find(const v1::NodeFilter& filter, Lookup lookup,
                                                 Wanted wanted);

@@ -174,5 +174,19 @@ TEST_F(HeavyWorkTest, CtrlCStopsAWriteAndSaysSo) {
   EXPECT_EQ(Number("MATCH (t:Trace) RETURN count(t)"), 0);
 }
 
+TEST_F(HeavyWorkTest, TooManyIndexedValuesWithOnePrefixAreNotSortedInMemory) {
+  ASSERT_NO_FATAL_FAILURE(Start(1));
+  ASSERT_TRUE(Run("CREATE INDEX FOR (n:P) ON (n.s)").ok());
+  ASSERT_TRUE(Eventually([&] {
+    const absl::StatusOr<client::QueryResult> shown = Run("SHOW INDEXES YIELD state");
+    return shown.ok() && shown->rows.at(0).values(0).string_value() == "ONLINE";
+  }));
+  const std::string create = absl::StrCat("UNWIND range(1, 10000) AS i CREATE (:P {s: '",
+                                          std::string(100, 'p'), "' + toString(i)})");
+  for (int i = 0; i < 11; ++i) ASSERT_TRUE(Run(create).ok());
+  EXPECT_THAT(Run("MATCH (n:P) WHERE n.s > '' RETURN n.s ORDER BY n.s LIMIT 1").status().message(),
+              HasSubstr("index.equal_prefix_nodes_max"));
+}
+
 }  // namespace
 }  // namespace graphdb::prod

@@ -30,11 +30,12 @@ enum Kind : uint8_t {
   kOnDuty,
   kStats,
   kCreate,
+  kCreateFresh,  // on a property that no other index has
   kDrop,
 };
 
-// L stands for the label, A and B for the tags of two nodes, K for a key, W for the window, and F
-// for the id of a node that only serves as a flag.
+// L stands for the label, A and B for the tags of two nodes, K for a key, W for the window, and F,
+// G and P for the ids of nodes that only serve as flags. P is always the same.
 struct Statement {
   Kind kind;
   bool write;
@@ -69,6 +70,14 @@ constexpr Statement kStatements[] = {
     {kWrite, true, "MATCH (f) WHERE id(f) = <F> REMOVE f:<L>Flag"},
     {kWrite, true, "MATCH (f:<L>Flag) WITH count(f) AS flags CREATE (:<L>Tally {flags: flags})"},
     {kWrite, true, "MATCH (f:<L>Flag) WITH collect(f) AS flags CREATE (:<L>Tally)"},
+    // On two shards they leave intents.
+    {kWrite, true, "MATCH (f), (g) WHERE id(f) = <F> AND id(g) = <G> SET f:<L>Flag, g:<L>Flag"},
+    {kWrite, true, "MATCH (f), (g) WHERE id(f) = <F> AND id(g) = <G> REMOVE f:<L>Flag, g:<L>Flag"},
+    {kWrite, true, "MATCH (n:<L> {tag: <A>}), (f) WHERE id(f) = <F> SET n.u<W> = 1, f.noted = <K>"},
+    // A growing list of relationships meets a write that has read it.
+    {kWrite, true, "MATCH (p) WHERE id(p) = <P> CREATE (p)-[:NOTED]->(p)"},
+    {kWrite, true,
+     "MATCH (p)-[r:NOTED]->() WHERE id(p) = <P> WITH count(r) AS notes CREATE (:<L>Tally)"},
 };
 constexpr const char* kIndexed[] = {"n.key", "n.duty", "n.tag", "n.duty, n.key"};
 
@@ -118,14 +127,19 @@ class IndexesWorkload final : public Workload {
                          {"<A>", absl::StrCat(a)},
                          {"<B>", absl::StrCat(b)},
                          {"<F>", absl::StrCat(first_ + static_cast<uint64_t>(kNodes + a))},
+                         {"<G>", absl::StrCat(first_ + static_cast<uint64_t>(kNodes + b))},
+                         {"<P>", absl::StrCat(first_ + kNodes)},
                          {"<K>", absl::StrCat(key)},
                          {"<W>", absl::StrCat(window)}}));
     return op;
   }
 
   void Done(const PlannedOp& op, const OpOutcome& outcome) override {
+    if (op.detail == kCreateFresh && outcome.reason == v1::CONSTRAINT) {
+      Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "` was refused as a duplicate"));
+    }
     if (outcome.outcome != Outcome::kOk) return;
-    if (op.detail == kCreate) definitions_[changing_] = State::kExists;
+    if (op.detail == kCreate || op.detail == kCreateFresh) definitions_[changing_] = State::kExists;
     if (op.detail == kDrop) definitions_[changing_] = State::kGone;
     if (op.detail == kStats) {
       const v1::Stats& stats = outcome.admin.stats();
@@ -190,8 +204,12 @@ class IndexesWorkload final : public Workload {
           absl::StrCat("DROP ", changing_[0] == 'c' ? "CONSTRAINT " : "INDEX ", changing_));
     } else if (choice < 3) {
       changing_ = absl::StrCat("i", first_, "_", context.number);
-      op.query.set_text(absl::StrCat("CREATE INDEX ", changing_, " FOR (n:", label_, ") ON (",
-                                     kIndexed[which % std::size(kIndexed)], ")"));
+      if (which % 5 == 0) op.detail = kCreateFresh;
+      const std::string properties = op.detail == kCreateFresh
+                                         ? absl::StrCat("n.", changing_)
+                                         : kIndexed[which % std::size(kIndexed)];
+      op.query.set_text(
+          absl::StrCat("CREATE INDEX ", changing_, " FOR (n:", label_, ") ON (", properties, ")"));
     } else {
       changing_ = absl::StrCat("c", first_, "_", context.number);
       op.query.set_text(absl::StrCat("CREATE CONSTRAINT ", changing_, " FOR (n:", label_,

@@ -1,6 +1,8 @@
 // Runs that do nothing but ask: clients who hardly think, on few nodes that never fail. Under
 // faults most of the time goes into other things than statements; here what is wrong with one
 // in a thousand has a chance to show.
+#include <algorithm>
+
 #include "sim/world/swarm_draw.h"
 #include "sim/world/swarm_engine.h"
 
@@ -28,6 +30,19 @@ void DrawSearches(Random& rng, RunOptions* options) {
   restart.at = crash.at + Milliseconds(rng, 50, 400);
   options->plan = {crash, restart};
   DrawBuggify(options->seed, options);
+  if (rng.Chance(2, 3)) {
+    // Writes are under way while a constraint passes through its phases.
+    options->shards = std::max(options->shards, 2u);
+    options->buggify = {"schema.step_is_slow", "txn.search_commits_late",
+                        "txn.timestamp_asked_late"};
+    options->buggify.erase(options->buggify.begin() + rng.Between(0, 2));
+  }
+  if (rng.Chance(1, 4)) {
+    // No retry finishes the index whose gateway has crashed.
+    options->clients.anonymous_ppm = 1'000'000;
+    options->knobs.count_step_entries = 1;
+    return;
+  }
   if (rng.Chance(1, 2)) return;
   // Clients give up, and their requests arrive after their retries.
   options->clients.late_ppm = static_cast<uint32_t>(rng.Below(100'000));

@@ -4,9 +4,9 @@
 #include <memory>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/schema/store.h"
@@ -25,35 +25,34 @@ bool IsBuilt(const admin::ControlReplies& replies, const std::string& name) {
   });
 }
 
-// Equal values are neighbors in the index. Each page is read at a timestamp of its own, so that the
-// scan may take any time. That misses nothing, because no new duplicate can be committed.
+// Searches for the values of each page of the index. Each page is read at a timestamp of its own,
+// so that the scan may take any time. That misses nothing, because no new duplicate can be
+// committed.
 Task<absl::StatusOr<Duplicate>> FindAnyDuplicate(const admin::Context& context,
                                                  v1::IndexDefinition constraint) {
   txn::TransactionLimits limits;
-  limits.page_nodes_max = context.options.tuning.scan_page_nodes;
+  limits.page_nodes_max =
+      std::max<uint32_t>(1, context.options.tuning.scan_page_nodes / context.options.num_shards);
   txn::TransactionManager manager(context.router, context.env.random.Stream("schema.check", 0),
                                   limits);
   txn::NodeSearch search;
   search.label = constraint.label();
   search.properties = shard::NamesOf(constraint.properties());
   search.ranges = {graph::EqualRange({})};
-  search.ordered = true;
+  // A transaction that was prepared without the check may commit above the timestamp of a read that
+  // waits for it. So one read waits for them all, and the scan begins after it.
+  if (!GRAPHDB_MUTANT("rule-X5.waits-for-prepared")) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->FindNodes(search, std::nullopt)).status());
+  }
   std::optional<std::string> cursor;
-  std::optional<std::string> last_key;
   for (bool open = true; open; open = cursor.has_value()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
     GRAPHDB_CO_ASSIGN_OR_RETURN(txn::NodePage page,
                                 co_await transaction->FindNodes(search, std::move(cursor)));
-    std::vector<graph::Node> suspects;
-    for (graph::Node& node : page.nodes) {
-      std::optional<std::string> key = graph::ExactKeyOf(node.properties, search.properties);
-      if (key == last_key) suspects.push_back(std::move(node));
-      last_key = std::move(key);
-    }
-    // The node before may be from an earlier page, and have given up its value since.
     GRAPHDB_CO_ASSIGN_OR_RETURN(
         Duplicate found,
-        co_await txn::FindDuplicate(*transaction, constraint, std::move(suspects)));
+        co_await txn::FindDuplicate(*transaction, constraint, std::move(page.nodes)));
     if (found.has_value()) co_return found;
     cursor = std::move(page.next);
   }
@@ -88,6 +87,8 @@ Task<absl::StatusOr<v1::Schema>> Advance(const admin::Context& context, std::str
   }
   if (validates && !GRAPHDB_MUTANT("rule-X5.checks-existing")) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(duplicate, co_await FindAnyDuplicate(context, index->definition()));
+    if (GRAPHDB_BUGGIFY("schema.step_is_slow"))
+      co_await context.router.Sleep(Duration::Milliseconds(300));
   }
   const Edit step = [&](v1::Schema* next) {
     for (v1::SchemaIndex& now : *next->mutable_indexes()) {

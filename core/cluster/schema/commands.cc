@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
 #include "core/cluster/schema/advance.h"
@@ -180,6 +181,8 @@ class Commands final : public cypher::SchemaCommands {
     const absl::StatusOr<admin::ControlReplies> shards =
         co_await admin::ControlAll(context_, nothing);
     const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
+    if (GRAPHDB_BUGGIFY("schema.step_is_slow"))
+      co_await context_.router.Sleep(Duration::Seconds(1));
     bool proposed = false;
     absl::Status refusal;
     const Edit once = [&](v1::Schema* next) -> absl::StatusOr<bool> {

@@ -11,7 +11,6 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/journal.h"
-#include "core/shard/index/version_reader.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 
@@ -25,10 +24,10 @@ using storage::Tag;
 // The journal record and the counts of one client's commit.
 class CommitSummary {
  public:
-  CommitSummary(const env::KvReader& reader, const v1::IndexState& state)
-      : state_(state), nodes_(reader, Tag::kNode), edges_(reader, Tag::kEdge) {}
+  CommitSummary(const DeriveContext& context, const v1::IndexState& state)
+      : state_(state), nodes_(context.reader, context.nodes), edges_(context.reader, nullptr) {}
 
-  absl::Status Add(const Op& version) {
+  absl::Status Add(const Op& version, bool is_addition) {
     absl::string_view key;
     Timestamp ts;
     if (!storage::SplitVersionedKey(version.key, &key, &ts)) {
@@ -44,8 +43,11 @@ class CommitSummary {
     const bool covered =
         state_.counted() || key < state_.count_cursor() || GRAPHDB_MUTANT("rule-X4.count-cursor");
     CountMap* const deltas = covered ? &covered_ : &uncovered_;
-    GRAPHDB_ASSIGN_OR_RETURN(const auto before, (is_node ? nodes_ : edges_).At(key, kMaxTimestamp));
-    if (before.has_value()) GRAPHDB_RETURN_IF_ERROR(CountElement(key, before->record, -1, deltas));
+    if (!is_addition) {
+      GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const before,
+                               (is_node ? nodes_ : edges_).At(key, kMaxTimestamp));
+      if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(CountElement(key, before->value, -1, deltas));
+    }
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, version.value));
     if (tombstone) return absl::OkStatus();
     return CountElement(key, absl::string_view(version.value).substr(1), 1, deltas);
@@ -69,8 +71,8 @@ class CommitSummary {
 
  private:
   const v1::IndexState& state_;
-  VersionReader nodes_;
-  VersionReader edges_;
+  storage::NodeReader nodes_;
+  storage::NodeReader edges_;
   v1::JournalRecord record_;
   CountMap covered_;  // deltas of keys that the stored counts include
   CountMap uncovered_;
@@ -100,20 +102,25 @@ absl::Status FollowNode(const env::KvReader& reader, ShardId shard, const Indexe
 
 }  // namespace
 
-absl::StatusOr<bool> Derive(const env::KvReader& reader, ShardId shard, Origin origin,
-                            v1::IndexState* state, env::KvBatch* batch) {
+absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
+                            env::KvBatch* batch) {
+  const auto& [reader, nodes, shard, origin, additions] = context;
   env::KvBatch derived;
-  CommitSummary summary(reader, *state);
+  CommitSummary summary(context, *state);
+  auto addition = additions.begin();
   bool has_versions = false;
   const bool indexes = origin != Origin::kCopy || !GRAPHDB_MUTANT("rule-X1.indexes-copies");
-  for (const Op& op : batch->ops()) {
+  for (size_t i = 0; i < batch->ops().size(); ++i) {
+    const Op& op = batch->ops()[i];
+    const bool is_addition = addition != additions.end() && *addition == i;
+    if (is_addition) ++addition;
     const Tag tag = storage::TagOfKey(op.key);
     if (tag != Tag::kNode && tag != Tag::kEdge) continue;
     has_versions = true;
     if (tag == Tag::kNode && indexes) {
       GRAPHDB_RETURN_IF_ERROR(FollowNode(reader, shard, state->indexes(), op, &derived));
     }
-    if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op));
+    if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op, is_addition));
   }
   GRAPHDB_RETURN_IF_ERROR(summary.Store(reader, shard, &derived));
   for (Op& op : std::move(derived).TakeOps()) {

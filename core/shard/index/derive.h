@@ -6,9 +6,11 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
+#include "core/storage/node_cache.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
@@ -19,8 +21,17 @@ enum class Origin : uint8_t {
   kCollector,  // removes versions that no read can see
 };
 
+struct DeriveContext {
+  const env::KvReader& reader;
+  storage::NodeCache* nodes;  // may be null
+  ShardId shard;
+  Origin origin;
+  // The positions in the batch, ascending, of versions whose keys had no live version before.
+  const std::vector<size_t>& additions;
+};
+
 // Returns whether it has changed `state`.
-absl::StatusOr<bool> Derive(const env::KvReader& reader, ShardId shard, Origin origin,
-                            v1::IndexState* state, env::KvBatch* batch);
+absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
+                            env::KvBatch* batch);
 
 }  // namespace graphdb::shard

@@ -251,5 +251,16 @@ TEST_F(IndexTest, MalformedFiltersAreRefused) {
   EXPECT_TRUE(CheckFilter(filter).ok());
 }
 
+TEST_F(IndexTest, ValidationOfTooManyNodesReportsAConflict) {
+  Begin();
+  v1::TxnPart many;
+  for (uint64_t id = 1; id <= 50'000; ++id) *many.add_writes() = Put(id, "P", 1).writes(0);
+  ASSERT_EQ(m_.Commit(10, 20, many), v1::VERDICT_DONE);
+  EXPECT_EQ(m_.Commit(11, 21, Searched(2, 60'001)), v1::VERDICT_DONE);
+  m_.Commit(22, 23, Put(50'001, "P", 1));
+  EXPECT_EQ(m_.Commit(12, 24, Searched(2, 60'002)), v1::VERDICT_CONFLICT);
+  EXPECT_EQ(m_.Commit(25, 26, Searched(2, 60'002)), v1::VERDICT_DONE);
+}
+
 }  // namespace
 }  // namespace graphdb::shard

@@ -19,6 +19,10 @@ namespace {
 
 using storage::Tag;
 
+// txn.validated_nodes_max. Validation runs on the loop of every replica, so beyond this many nodes
+// it reports a conflict.
+constexpr size_t kValidatedNodesMax = 50'000;
+
 std::string FirstKeyAbove(ShardId shard, Timestamp ts) {
   return JournalKey(shard, Timestamp(ts.value() + 1), {});
 }
@@ -122,21 +126,28 @@ absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>
 absl::StatusOr<bool> ChangeFinder::InFilters(const NodeFilters& filters) const {
   if (filters.empty()) return false;
   if (!JournalCovers(state_.indexes(), start_ts_)) {
-    std::vector<storage::KeyRange> all_nodes;
+    const storage::ScanOptions options{
+        .ts = kMaxTimestamp, .entries_max = kValidatedNodesMax, .visits_max = kValidatedNodesMax};
     for (const v1::SlotRange& slots : state_.slots()) {
-      all_nodes.push_back(storage::NodeRange(
-          {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))}));
+      const storage::KeyRange nodes = storage::NodeRange(
+          {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))});
+      GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
+                               storage::ScanAt(reader_, nodes, options));
+      if (page.newest > start_ts_ || page.next.has_value()) return true;
     }
-    return InRanges(all_nodes);
+    return false;
   }
   // A version in between is of no concern: the transaction commits after the newest one.
   std::vector<Timestamp> images;
   if (!GRAPHDB_MUTANT("rule-X3.node-enters")) images.push_back(kMaxTimestamp);
   if (!GRAPHDB_MUTANT("rule-X3.node-leaves")) images.push_back(start_ts_);
   VersionReader nodes(reader_, Tag::kNode);
+  size_t tested = 0;
   return AnyCommitAfter(
       reader_, shard_, start_ts_, [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
         if (!HasLabelOf(record, filters)) return false;
+        tested += static_cast<size_t>(record.nodes_size());
+        if (tested > kValidatedNodesMax) return true;
         for (const uint64_t id : record.nodes()) {
           const std::string key = storage::NodeKey(ElementId(id));
           for (const Timestamp ts : images) {
