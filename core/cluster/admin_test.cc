@@ -13,7 +13,7 @@
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/start.h"
 #include "core/cluster/standing_env_testing.h"
-#include "core/shard/packed_versions.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -198,8 +198,8 @@ TEST(MigrationCopyTest, ALargeCopyIsSplitWithoutLoss) {
   copy.set_through(9);
   for (uint64_t node = 1; node <= 20; ++node) {
     const std::string value(node == 7 ? 5000 : 300, 'v');
-    shard::PackVersion({storage::NodeKey(ElementId(node)), Timestamp(10), false, value},
-                       copy.mutable_versions());
+    storage::PackVersion({storage::NodeKey(ElementId(node)), Timestamp(10), false, value},
+                         copy.mutable_versions());
     copy.add_retries()->set_result(std::string(200, 'r'));
   }
   const absl::StatusOr<std::vector<v1::ApplyCopy>> parts = live::SplitCopy(copy, 1000);

@@ -225,7 +225,8 @@ void GroupHost::Pump() {
 // The meta group writes little and issues the timestamps of the whole cluster, so it never pauses.
 void GroupHost::FollowEngineStall() {
   const bool stalled = group_ != kMetaGroup && env_.kv.Stalled();
-  raft_->PauseApplying(stalled && !GRAPHDB_MUTANT("cluster.stall-pauses-apply"));
+  raft_->PauseApplying((stalled && !GRAPHDB_MUTANT("cluster.stall-pauses-apply")) ||
+                       GathersEntries());
   if (!stalled || std::exchange(polling_stall_, true)) return;
   GRAPHDB_COVER("cluster.apply_paused");
   env_.scheduler.After(kStallPoll, "group.stall_poll", [this] {
@@ -234,6 +235,27 @@ void GroupHost::FollowEngineStall() {
     raft_->Tick(env_.clock.Monotonic());
     Pump();
   });
+}
+
+// No client waits for a follower to apply. Many entries in a row take less time than the same
+// entries between other events, and the leader gets its replies sooner.
+bool GroupHost::GathersEntries() {
+  const int64_t period = Duration::Milliseconds(options_.tuning.follower_apply_ms).nanoseconds();
+  if (period == 0 || group_ == kMetaGroup || burst_ == Burst::kRunning ||
+      raft_->role() != raft::Role::kFollower || raft_->commit() <= applied_.index) {
+    return false;
+  }
+  if (std::exchange(burst_, Burst::kAwaited) == Burst::kAwaited) return true;
+  GRAPHDB_COVER("cluster.apply_gathered");
+  const int64_t wait = period - env_.clock.Monotonic().nanoseconds() % period;
+  env_.scheduler.After(Duration::Nanoseconds(wait), "group.apply", [this] {
+    if (halted_) return;
+    burst_ = Burst::kRunning;
+    raft_->Tick(env_.clock.Monotonic());
+    Pump();
+    burst_ = Burst::kNone;
+  });
+  return true;
 }
 
 void GroupHost::NoticeRole() {

@@ -105,6 +105,8 @@ class GroupHost {
   void ReleaseReads();
   // Pauses applying while the engine is stalled, and polls until it has recovered.
   void FollowEngineStall();
+  // Whether a follower leaves its committed entries for the next burst.
+  bool GathersEntries();
   void NoticeRole();
   // Through here everything is applied and durable in the engine.
   LogIndex Settled() const;
@@ -133,6 +135,8 @@ class GroupHost {
   bool pumping_ = false;
   bool halted_ = false;
   bool polling_stall_ = false;
+  enum class Burst : uint8_t { kNone, kAwaited, kRunning };
+  Burst burst_ = Burst::kNone;
 
   bool led_ = false;
   bool announced_ = false;  // to the machine

@@ -21,6 +21,7 @@
 #include <string>
 #include <utility>
 
+#include "core/cluster/record_cache.h"
 #include "core/env/env.h"
 
 namespace graphdb::cluster {
@@ -50,19 +51,21 @@ class KvGuard final : public env::KvEngine {
   env::Process& process_;
 };
 
-// The ports of a node, with its engine under guard.
+// The ports of a node, with its engine under guard and behind the record cache.
 class GuardedEnv {
  public:
   explicit GuardedEnv(const env::Env& env)
-      : kv_(env.kv, env.process), env_{env.clock,  env.scheduler, env.network, env.disk,
-                                       kv_,        env.random,    env.log,     env.process,
-                                       env.remote, env.workers} {}
+      : kv_(env.kv, env.process), records_(kv_), env_{env.clock,  env.scheduler, env.network,
+                                                      env.disk,   records_,      env.random,
+                                                      env.log,    env.process,   env.remote,
+                                                      env.workers} {}
   GuardedEnv(const GuardedEnv&) = delete;
 
   env::Env& get() { return env_; }
 
  private:
   KvGuard kv_;
+  RecordCache records_;
   env::Env env_;
 };
 

@@ -140,6 +140,7 @@ class Node::Impl final : public PeerHandler,
   live::ClientEntry clients_;
 
   storage::AdjacencyCache adjacency_;
+  storage::NodeCache nodes_{options_.node_cache_bytes};
   raft::RecoveredLog recovered_;
   FlatMap<ShardId, Replica> replicas_;
   std::unique_ptr<MetaHost> meta_host_;
@@ -273,7 +274,7 @@ GroupHost* Node::Impl::MakeGroup(ShardId group) {
     replica.group->SetMachine(meta_host_.get());
   } else {
     replica.shard =
-        std::make_unique<ShardHost>(options_, env_, *replica.group, router_, adjacency_);
+        std::make_unique<ShardHost>(options_, env_, *replica.group, router_, adjacency_, nodes_);
     replica.group->SetMachine(replica.shard.get());
   }
   return replica.group.get();

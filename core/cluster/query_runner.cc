@@ -21,6 +21,8 @@ namespace {
 
 // The parameters of a larger request are converted on a worker.
 constexpr uint64_t kInlineRequestBytesMax = 256u << 10;
+// A statement moves to a worker after a read that is too large to be answered on the loop.
+constexpr size_t kElementsPerStep = 16;
 
 v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text) {
   const absl::Status rendered = cypher::RenderError(status, text);
@@ -123,7 +125,8 @@ cypher::ExecuteOptions QueryRun::Options() {
 }
 
 txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) {
-  const auto graph = statement::Adapt(statement_, transaction, hooks_.tuning.inline_read_steps);
+  const auto graph =
+      statement::Adapt(statement_, transaction, kElementsPerStep * hooks_.tuning.inline_read_steps);
   const auto schema = statement::Adapt(statement_, hooks_.schema.get());
   const auto transactions = statement::Adapt(statement_, hooks_.transactions.get());
   cypher::ExecuteOptions options = Options();

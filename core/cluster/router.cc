@@ -183,6 +183,12 @@ Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) 
 
 Task<absl::StatusOr<Timestamp>> Router::GetTimestamp() { return GetTimestamps(1); }
 
+Task<absl::StatusOr<txn::TimestampBlock>> Router::GetTimestampBlock(uint32_t spares) {
+  const absl::StatusOr<Timestamp> first = co_await GetTimestamps(1 + spares);
+  if (!first.ok()) co_return first.status();
+  co_return txn::TimestampBlock{*first, spares};
+}
+
 Task<absl::StatusOr<Timestamp>> Router::GetTimestamps(uint32_t count) {
   Waiter waiter{count, {}};
   Completion<absl::StatusOr<Timestamp>> completion = waiter.completion;

@@ -62,6 +62,7 @@ class Router final : public txn::ShardClient {
 
   Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) override;
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
+  Task<absl::StatusOr<txn::TimestampBlock>> GetTimestampBlock(uint32_t spares) override;
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
   uint64_t IdFloor() const override { return id_floor_; }
   uint32_t ClusterVersion() const override;

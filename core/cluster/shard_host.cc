@@ -24,9 +24,11 @@ static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <
 
 constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
 
-txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard) {
+txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard,
+                                      storage::NodeCache* nodes) {
   txn::ShardLeaderOptions out;
   out.shard = shard;
+  out.nodes = nodes;
   out.founding_slots = shard::ShardMap::Equal(options.num_shards).Entry(shard).slots;
   out.txn_life_periods = options.txn_life_periods;
   out.dedupe_retention_periods = options.tuning.dedupe_retention_periods;
@@ -55,14 +57,15 @@ void AddClockLag(uint64_t lag_ms, v1::ShardControl* control) {
 }  // namespace
 
 ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
-                     storage::AdjacencyCache& cache)
+                     storage::AdjacencyCache& cache, storage::NodeCache& nodes)
     : options_(options),
       env_(env),
       group_(group),
       router_(router),
       cache_(cache),
+      nodes_(nodes),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
-      leader_(LeaderOptions(options, env, group.group()), env.kv, cache) {}
+      leader_(LeaderOptions(options, env, group.group(), &nodes), env.kv, cache) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
   const bool forming = group_.raft() != nullptr &&
@@ -211,7 +214,7 @@ void ShardHost::Carry(txn::shard_effect::SetTimer&& effect) {
 
 absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
   absl::StatusOr<shard::ApplyResult> result =
-      machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch);
+      machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch, &nodes_);
   if (!result.ok()) return result.status();
   result_ = *std::move(result);
   // A planted bug: who follows leaves its own versions for later.
@@ -220,6 +223,7 @@ absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
     *batch = env::KvBatch();
   }
   cache_.OnBatch(*batch);
+  nodes_.OnBatch(*batch);
   return absl::OkStatus();
 }
 
@@ -249,6 +253,7 @@ void ShardHost::ReadFailed(raft::ReadId id) {
 
 absl::Status ShardHost::Restored() {
   cache_.Clear();
+  if (!GRAPHDB_MUTANT("storage.nodes-survive-install")) nodes_.Clear();
   return CheckShardVersion(options_, group_.group(), env_.kv);
 }
 

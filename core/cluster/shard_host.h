@@ -23,6 +23,7 @@
 #include "core/env/inbox.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/adjacency_cache.h"
+#include "core/storage/node_cache.h"
 #include "core/txn/shard_leader.h"
 
 namespace graphdb::cluster {
@@ -34,9 +35,9 @@ class ShardHost final : public StateMachine {
  public:
   using Reply = absl::AnyInvocable<void(v1::ShardResponse)>;
 
-  // `cache` is of the node's engine, shared by its shards.
+  // The caches are of the node's engine, and are shared by its shards.
   ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
-            storage::AdjacencyCache& cache);
+            storage::AdjacencyCache& cache, storage::NodeCache& nodes);
 
   void Serve(v1::ShardRequest&& request, Reply reply);
 
@@ -78,6 +79,7 @@ class ShardHost final : public StateMachine {
   GroupHost& group_;
   Router& router_;
   storage::AdjacencyCache& cache_;
+  storage::NodeCache& nodes_;
   shard::ShardStateMachine machine_;
   txn::ShardLeader leader_;
   HoldClock hold_clock_;

@@ -17,6 +17,8 @@ struct Tuning {
   size_t append_bytes_max = 1u << 20;
   size_t inflight_messages_max = 256;
   size_t apply_bytes_max = 4u << 20;
+  // The followers of a node apply their entries together, at this interval; 0: at once.
+  uint32_t follower_apply_ms = 20;
   // Snapshots between nodes: a message, and what is ingested at once.
   size_t snapshot_piece_bytes = 256u << 10;
   uint64_t install_step_bytes = 256u << 10;

@@ -39,7 +39,8 @@ std::optional<uint32_t> Upgrade::Next(const v1::MetaStateView& meta) {
     return std::nullopt;
   }
   const Instant now = env_.clock.Monotonic();
-  if (tried_ && now - *tried_ < kTryEvery) return std::nullopt;
+  if (next == tried_version_ && now - *tried_ < kTryEvery) return std::nullopt;
+  tried_version_ = next;
   tried_ = now;
   return next;
 }

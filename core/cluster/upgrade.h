@@ -34,7 +34,7 @@ class Upgrade {
 
   // A message of `from` says that its program knows versions through `newest`.
   void NoteNewest(NodeId from, uint32_t newest);
-  // The version to propose in meta now; nothing again before kTryEvery is over.
+  // The version to propose in meta now; not the same one again before kTryEvery is over.
   // REQUIRES: meta is led here, and the cluster is formed.
   std::optional<uint32_t> Next(const v1::MetaStateView& meta);
   // What the shards led here have to follow to.
@@ -52,6 +52,7 @@ class Upgrade {
   env::Env& env_;
   std::map<NodeId, Said> said_;
   std::optional<Instant> tried_;
+  uint32_t tried_version_ = 0;
 };
 
 }  // namespace graphdb::cluster

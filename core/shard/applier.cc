@@ -71,8 +71,8 @@ absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
   Origin origin = Origin::kClient;
   if (kind == Body::kControl || kind == Body::kImport) origin = Origin::kCopy;
   if (kind == Body::kCollect) origin = Origin::kCollector;
-  GRAPHDB_ASSIGN_OR_RETURN(const bool changed,
-                           Derive(reader_, shard_, origin, state_.mutable_indexes(), batch_));
+  GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive({reader_, nodes_, shard_, origin, additions_},
+                                                      state_.mutable_indexes(), batch_));
   if (changed) PutState();
   return absl::OkStatus();
 }
@@ -206,7 +206,8 @@ absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& pa
                                        const Touched& touched, uint32_t own_kinds) {
   if (RefusesWrites(start_ts)) return false;
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
-  GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched));
+  const LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
+  GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
   if (!versions.newer.has_value()) {
     GRAPHDB_ASSIGN_OR_RETURN(versions.newer,
                              NewerInRangesOrSchema(start_ts, part, touched, own_nodes));
@@ -268,8 +269,8 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     return absl::OkStatus();
   }
   for (const v1::TxnWrite* write : touched.writes) {
-    GRAPHDB_RETURN_IF_ERROR(
-        PutClientWrite(write->key(), commit_ts, write->tombstone(), write->value()));
+    GRAPHDB_RETURN_IF_ERROR(PutClientWrite(write->key(), commit_ts, write->tombstone(),
+                                           write->value(), write->create()));
   }
   PutDedupe(txn, commit_ts, commit.result());
   result_->verdict = v1::VERDICT_DONE;

@@ -10,6 +10,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -27,11 +28,12 @@ storage::SlotSet SlotsOf(const v1::ShardStateRecord& state);
 class Applier {
  public:
   Applier(ShardId shard, ShardPages pages, uint32_t newest, const env::KvReader& reader,
-          env::KvBatch* batch, ApplyResult* result)
+          storage::NodeCache* nodes, env::KvBatch* batch, ApplyResult* result)
       : shard_(shard),
         pages_(pages),
         newest_(newest),
         reader_(reader),
+        nodes_(nodes),
         batch_(batch),
         result_(result) {}
 
@@ -109,9 +111,10 @@ class Applier {
   bool RefusesWrites(Timestamp start_ts);
   // Adds what was decided about a client's request to the entry's change record.
   void LogRetry(v1::RetryRecord retry);
-  // Writes a version for a transaction and adds it to the entry's change record.
+  // Writes a version for a transaction and adds it to the entry's change record. `adds`: the key is
+  // known to have no live version.
   absl::Status PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
-                              absl::string_view value);
+                              absl::string_view value, bool adds);
   absl::Status LogChanges();
   absl::Status NoteEarlierWrites();
 
@@ -124,12 +127,14 @@ class Applier {
   const ShardPages pages_;
   const uint32_t newest_;  // of the program; decides nothing
   const env::KvReader& reader_;
+  storage::NodeCache* const nodes_;  // may be null
   env::KvBatch* const batch_;
   ApplyResult* const result_;
   v1::ShardStateRecord state_;
   storage::SlotSet slots_;
-  v1::ChangeRecord change_;  // an entry commits at most one transaction
-  uint64_t held_bytes_ = 0;  // what this entry adds to the budgets of holds
+  v1::ChangeRecord change_;        // an entry commits at most one transaction
+  std::vector<size_t> additions_;  // as in DeriveContext
+  uint64_t held_bytes_ = 0;        // what this entry adds to the budgets of holds
 };
 
 }  // namespace graphdb::shard

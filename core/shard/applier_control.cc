@@ -120,7 +120,8 @@ bool Applier::RefusesWrites(Timestamp start_ts) {
 }
 
 absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
-                                     absl::string_view value) {
+                                     absl::string_view value, bool adds) {
+  if (adds) additions_.push_back(batch_->ops().size());
   PutWrite(key, ts, tombstone, value);
   if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
     state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));

@@ -97,6 +97,7 @@ void Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched,
   for (const v1::TxnWrite* write : touched.writes) {
     intent.set_value(write->value());
     intent.set_tombstone(write->tombstone());
+    intent.set_adds(write->create() && state_.has_prepared());
     batch_->Put(WriteIntentKey(write->key()), EncodeRecord(intent));
     keys->add_write_keys(write->key());
     kinds |= BitOf(WriteKind(write->key()));
@@ -134,7 +135,8 @@ absl::Status Applier::DropListed(Timestamp start_ts, const v1::PreparedRecord& k
       return absl::DataLossError(absl::StrCat("write intent of ", start_ts.value(), " is missing"));
     }
     if (commit_ts.has_value()) {
-      GRAPHDB_RETURN_IF_ERROR(PutClientWrite(key, *commit_ts, intent.tombstone(), intent.value()));
+      GRAPHDB_RETURN_IF_ERROR(
+          PutClientWrite(key, *commit_ts, intent.tombstone(), intent.value(), intent.adds()));
     }
     batch_->Delete(std::move(intent_key));
   }

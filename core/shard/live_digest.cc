@@ -38,10 +38,10 @@ void LiveDigest::Count(absl::string_view key, absl::string_view value, bool add)
   }
 }
 
-absl::Status LiveDigest::NoteWrite(const VersionView& version) {
+absl::Status LiveDigest::NoteWrite(const storage::VersionView& version) {
   if (!digest_->complete() && version.key >= digest_->cursor()) return absl::OkStatus();
   std::optional<storage::Versioned> stored;
-  VersionView before{version.key, Timestamp(), true, {}};
+  storage::VersionView before{version.key, Timestamp(), true, {}};
   // Most entries list their keys in order.
   const bool is_last = newest_.empty() || newest_.rbegin()->first < version.key;
   const auto written = is_last ? newest_.end() : newest_.find(version.key);
@@ -58,7 +58,7 @@ absl::Status LiveDigest::NoteWrite(const VersionView& version) {
   return absl::OkStatus();
 }
 
-void LiveDigest::NoteOnlyVersion(const VersionView& version) {
+void LiveDigest::NoteOnlyVersion(const storage::VersionView& version) {
   if (!version.tombstone) Count(version.key, version.value, true);
 }
 

@@ -19,7 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/env/kv_engine.h"
-#include "core/shard/packed_versions.h"
+#include "core/storage/packed_versions.h"
 #include "core/storage/slots.h"
 #include "proto/shard.pb.h"
 
@@ -31,9 +31,9 @@ class LiveDigest {
       : reader_(reader), digest_(digest) {}
 
   // The bytes of `version` must outlive this object.
-  absl::Status NoteWrite(const VersionView& version);
+  absl::Status NoteWrite(const storage::VersionView& version);
   // Instead of NoteWrite, for a key below the cursor that has no other version.
-  void NoteOnlyVersion(const VersionView& version);
+  void NoteOnlyVersion(const storage::VersionView& version);
   // Adds up to `entries_max` more keys of `slots`.
   absl::Status Extend(const storage::SlotSet& slots, uint32_t entries_max);
 
@@ -42,8 +42,9 @@ class LiveDigest {
 
   const env::KvReader& reader_;
   v1::ShardDigest* const digest_;
-  std::map<absl::string_view, VersionView> newest_;  // of the keys that this entry has written
-  std::string hashed_;                               // reused by Count
+  std::map<absl::string_view, storage::VersionView>
+      newest_;          // of the keys that this entry has written
+  std::string hashed_;  // reused by Count
 };
 
 // Adds a shard's digest to that of a whole database, which starts out complete.

@@ -10,10 +10,10 @@
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_digest.h"
-#include "core/shard/packed_versions.h"
 #include "core/shard/retry_records.h"
 #include "core/shard/validation.h"
 #include "core/storage/mvcc.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::shard {
 
@@ -130,13 +130,14 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
   // Whether the keys ascend from the digest's cursor, as those of a backfill's next page do.
   bool ascending = true;
   absl::string_view last_key;
-  const absl::Status checked = ForEachVersion(copy.versions(), [&](const VersionView& version) {
-    owned = owned && OwnsKey(slots_, version.key);
-    ascending = ascending && (last_key.empty() ? version.key >= state_->live().digest().cursor()
-                                               : version.key > last_key);
-    last_key = ascending ? version.key : std::max(last_key, version.key);
-    return absl::OkStatus();
-  });
+  const absl::Status checked =
+      storage::ForEachVersion(copy.versions(), [&](const storage::VersionView& version) {
+        owned = owned && OwnsKey(slots_, version.key);
+        ascending = ascending && (last_key.empty() ? version.key >= state_->live().digest().cursor()
+                                                   : version.key > last_key);
+        last_key = ascending ? version.key : std::max(last_key, version.key);
+        return absl::OkStatus();
+      });
   if (!checked.ok() || !owned) return false;
   NoteProgress(copy);
   v1::LiveShard* const live = state_->mutable_live();
@@ -147,23 +148,24 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
     live->mutable_digest()->set_cursor(storage::PrefixRange(std::string(last_key)).end);
   }
   LiveDigest digest(reader_, live->mutable_digest());
-  GRAPHDB_RETURN_IF_ERROR(ForEachVersion(copy.versions(), [&](const VersionView& version) {
-    // The tombstone that hid this version may have been collected.
-    if (version.ts.value() <= live->through() && !GRAPHDB_MUTANT("rule-M1.ignores-applied")) {
-      return absl::OkStatus();
-    }
-    if (!version.tombstone) {
-      storage::PutVersion(batch_, version.key, version.ts, version.value);
-    } else if (!GRAPHDB_MUTANT("rule-M1.stores-tombstones")) {
-      storage::PutTombstone(batch_, version.key, version.ts);
-    }
-    if (state_->collect_due() == 0 || version.ts.value() < state_->collect_due()) {
-      state_->set_collect_due(version.ts.value());
-    }
-    if (!backfills || !ascending) return digest.NoteWrite(version);
-    digest.NoteOnlyVersion(version);
-    return absl::OkStatus();
-  }));
+  GRAPHDB_RETURN_IF_ERROR(
+      storage::ForEachVersion(copy.versions(), [&](const storage::VersionView& version) {
+        // The tombstone that hid this version may have been collected.
+        if (version.ts.value() <= live->through() && !GRAPHDB_MUTANT("rule-M1.ignores-applied")) {
+          return absl::OkStatus();
+        }
+        if (!version.tombstone) {
+          storage::PutVersion(batch_, version.key, version.ts, version.value);
+        } else if (!GRAPHDB_MUTANT("rule-M1.stores-tombstones")) {
+          storage::PutTombstone(batch_, version.key, version.ts);
+        }
+        if (state_->collect_due() == 0 || version.ts.value() < state_->collect_due()) {
+          state_->set_collect_due(version.ts.value());
+        }
+        if (!backfills || !ascending) return digest.NoteWrite(version);
+        digest.NoteOnlyVersion(version);
+        return absl::OkStatus();
+      }));
   const Timestamp age(std::max(copy.age(), live->highest()));
   GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, batch_));
   return true;

@@ -11,10 +11,10 @@
 #include "core/graph/codec.h"
 #include "core/shard/change_log.h"
 #include "core/shard/control_reply.h"
-#include "core/shard/packed_versions.h"
 #include "core/shard/planted.h"
 #include "core/shard/retry_records.h"
 #include "core/shard/testing/machine.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::shard {
 namespace {
@@ -36,7 +36,7 @@ v1::TxnPart WriteOf(uint64_t node, const std::string& label = "A") {
 // An empty label stands for a tombstone.
 std::string Packed(uint64_t node, uint64_t ts, const std::string& label = "A") {
   std::string packed;
-  PackVersion({Key(node), Timestamp(ts), label.empty(), Record(node, label)}, &packed);
+  storage::PackVersion({Key(node), Timestamp(ts), label.empty(), Record(node, label)}, &packed);
   return packed;
 }
 
@@ -265,14 +265,14 @@ TEST(LiveStreamTest, MalformedVersionsAreRefusedWithoutEffect) {
     EXPECT_FALSE(side.Live(Key(1)));
   }
   std::string not_a_key;
-  PackVersion({"state", Timestamp(5), false, "x"}, &not_a_key);
+  storage::PackVersion({"state", Timestamp(5), false, "x"}, &not_a_key);
   EXPECT_FALSE(Side(v1::LIVE_FOLLOWER).Apply(not_a_key));
 }
 
 TEST(LiveStreamTest, PackedVersionsHaveTheirGoldenBytes) {
   std::string packed;
-  PackVersion({Key(1), Timestamp(300), false, "v"}, &packed);
-  PackVersion({Key(1), Timestamp(2), true, {}}, &packed);
+  storage::PackVersion({Key(1), Timestamp(300), false, "v"}, &packed);
+  storage::PackVersion({Key(1), Timestamp(2), true, {}}, &packed);
   EXPECT_EQ(absl::BytesToHexString(packed),
             "0d00004e15a40000000000000001ac02000176"
             "0d00004e15a400000000000000010201");

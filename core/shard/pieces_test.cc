@@ -253,7 +253,7 @@ TEST(ValidationCostTest, AWriteMeetsOnlyTheRangeIntentsOfItsNode) {
   }));
 }
 
-TEST(ValidationCostTest, SortedWritesNeedOneIteratorForEachKindOfKey) {
+TEST(ValidationCostTest, NewEdgesBetweenCachedNodesNeedNoCallOfTheEngine) {
   Shard shard;
   std::vector<std::string> nodes;
   std::vector<std::string> edges;
@@ -262,19 +262,23 @@ TEST(ValidationCostTest, SortedWritesNeedOneIteratorForEachKindOfKey) {
     edges.push_back(Edge(id, id));
   }
   shard.Commit(1, 2, Puts(nodes));
-  const v1::TxnPart part = Puts(edges);
+  v1::TxnPart part = Puts(edges);
+  for (v1::TxnWrite& write : *part.mutable_writes()) write.set_create(true);
   const Touched touched = *Touch(part);
   const ShardStateView state = shard.State();
+  storage::NodeCache cache(1 << 20);
+  const LookUpOptions options{.nodes = &cache, .skips_new_edges = true};
+  ASSERT_TRUE(LookUpKeys(shard.engine(), Timestamp(5), touched, options).ok());
   const CountingReader reader(shard.engine());
-  const KeyVersions versions = *LookUpKeys(reader, Timestamp(5), touched);
+  const KeyVersions versions = *LookUpKeys(reader, Timestamp(5), touched, options);
   const IntentFinder intents(reader, kShard, state.slots, &*state.prepared);
   EXPECT_TRUE(intents.Conflicting(Timestamp(5), 0, touched)->empty());
   EXPECT_TRUE(Violation(reader, part, touched, versions, false, 10)->has_value());
-  EXPECT_EQ(reader.calls, 2u);
+  EXPECT_EQ(reader.calls, 0u);
   for (size_t i = 0; i < touched.reads.size(); ++i) {
     EXPECT_EQ(versions.reads_live[i], shard.Live(touched.reads[i])) << i;
   }
-  EXPECT_TRUE(LookUpKeys(reader, Timestamp(1), touched)->newer.has_value());
+  EXPECT_TRUE(LookUpKeys(reader, Timestamp(1), touched, options)->newer.has_value());
 }
 
 }  // namespace

@@ -37,6 +37,7 @@
 #include "core/env/kv_engine.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/shard_pages.h"
+#include "core/storage/node_cache.h"
 #include "core/storage/slots.h"
 #include "proto/shard.pb.h"
 
@@ -77,8 +78,10 @@ class ShardStateMachine {
                              uint32_t newest = kNewestClusterVersion)
       : shard_(shard), pages_(pages), newest_(newest) {}
 
+  // `nodes` may be null. The caller tells it of the batch.
   absl::StatusOr<ApplyResult> Apply(Term term, LogIndex index, absl::string_view command,
-                                    const env::KvReader& engine, env::KvBatch* batch) const;
+                                    const env::KvReader& engine, env::KvBatch* batch,
+                                    storage::NodeCache* nodes = nullptr) const;
   // For entries that are Raft's own (no-op, config): they change nothing here.
   void Advance(Term, LogIndex, env::KvBatch*) const {}
 

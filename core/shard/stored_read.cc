@@ -9,21 +9,56 @@
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/search.h"
 #include "core/shard/intents.h"
-#include "core/shard/packed_versions.h"
 #include "core/shard/records.h"
 #include "core/shard/validation.h"
+#include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
+#include "core/storage/packed_versions.h"
 #include "core/storage/plain_scan.h"
 
 namespace graphdb::shard {
 namespace {
 
-absl::StatusOr<storage::ScanPage> ScanRange(const env::KvReader& reader, const StoredRead& read,
-                                            size_t i, const storage::ScanOptions& scan,
-                                            const ReadOptions& options) {
-  if (read.plain_scan) return storage::ScanPlainly(reader, read.ranges[i], scan);
-  if (options.cache == nullptr) return storage::ScanAt(reader, read.ranges[i], scan);
-  return storage::ScanThrough(reader, options.cache, read.ranges[i], scan);
+absl::StatusOr<storage::PackedPage> ScanRange(const env::KvReader& reader, const StoredRead& read,
+                                              size_t i, const storage::ScanOptions& scan,
+                                              const ReadOptions& options) {
+  if (options.cache != nullptr && !read.plain_scan) {
+    return storage::ScanThrough(reader, options.cache, read.ranges[i], scan);
+  }
+  const auto scanner = read.plain_scan ? storage::ScanPlainly : storage::ScanAt;
+  GRAPHDB_ASSIGN_OR_RETURN(storage::ScanPage page, scanner(reader, read.ranges[i], scan));
+  return storage::Pack(std::move(page));
+}
+
+void SetEntry(const storage::VersionView& version, v1::ReadEntry* entry) {
+  entry->set_key(version.key.data(), version.key.size());
+  entry->set_value(version.value.data(), version.value.size());
+  entry->set_version(version.ts.value());
+}
+
+// Returns the bytes that it has added. It reads at least one key, so that the caller makes
+// progress.
+absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& read, Timestamp ts,
+                               const ReadOptions& options, v1::ReadResponse* out) {
+  storage::NodeReader nodes(reader, options.nodes);
+  storage::NodeReader others(reader, nullptr);
+  size_t bytes = 0;
+  for (const std::string& key : read.keys) {
+    if (bytes >= options.bytes_max || (options.shortest && out->keys_read() > 0)) break;
+    const bool is_node = storage::TagOfKey(key) == storage::Tag::kNode;
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const version,
+                             (is_node ? nodes : others).At(key, ts));
+    out->set_keys_read(out->keys_read() + 1);
+    if (version->tombstone) continue;
+    bytes += key.size() + version->value.size();
+    const storage::VersionView found{key, version->ts, false, version->value};
+    if (read.packed_found) {
+      storage::PackVersion(found, out->mutable_packed_found());
+    } else {
+      SetEntry(found, out->add_found());
+    }
+  }
+  return bytes;
 }
 
 size_t EntriesMax(uint32_t limit, const ReadOptions& options) {
@@ -57,19 +92,7 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
 absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const StoredRead& read,
                                             Timestamp ts, const ReadOptions& options) {
   v1::ReadResponse out;
-  size_t bytes = 0;
-  // At least one key, or one entry of a range, is always read, so that the caller makes progress.
-  for (const std::string& key : read.keys) {
-    if (bytes >= options.bytes_max || (options.shortest && out.keys_read() > 0)) break;
-    GRAPHDB_ASSIGN_OR_RETURN(auto version, storage::ReadAt(reader, key, ts));
-    out.set_keys_read(out.keys_read() + 1);
-    if (!version.has_value() || version->tombstone) continue;
-    bytes += key.size() + version->value.size();
-    v1::ReadEntry* entry = out.add_found();
-    entry->set_key(key);
-    entry->set_value(std::move(version->value));
-    entry->set_version(version->ts.value());
-  }
+  GRAPHDB_ASSIGN_OR_RETURN(size_t bytes, AddKeys(reader, read, ts, options, &out));
   for (size_t i = 0; i < read.ranges.size(); ++i) {
     v1::ReadRangeResult* result = out.add_ranges();
     if (bytes >= options.bytes_max) {
@@ -80,20 +103,19 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
     scan.ts = ts;
     scan.entries_max = EntriesMax(read.limits[i], options);
     scan.bytes_max = options.bytes_max - bytes;
-    GRAPHDB_ASSIGN_OR_RETURN(storage::ScanPage page, ScanRange(reader, read, i, scan, options));
-    if (read.packed) result->set_packed_entries(static_cast<uint32_t>(page.entries.size()));
-    for (storage::ScanEntry& from : page.entries) {
-      bytes += from.logical_key.size() + from.value.size();
-      if (read.packed) {
-        PackVersion({from.logical_key, from.ts, false, from.value}, result->mutable_packed());
-        continue;
-      }
-      v1::ReadEntry* entry = result->add_entries();
-      entry->set_key(std::move(from.logical_key));
-      entry->set_value(std::move(from.value));
-      entry->set_version(from.ts.value());
+    GRAPHDB_ASSIGN_OR_RETURN(storage::PackedPage page, ScanRange(reader, read, i, scan, options));
+    bytes += page.packed.size();
+    if (page.next.has_value()) result->set_resume(*std::move(page.next));
+    if (read.packed) {
+      result->set_packed_entries(page.entries);
+      result->set_packed(std::move(page.packed));
+      continue;
     }
-    if (page.next.has_value()) result->set_resume(*page.next);
+    GRAPHDB_RETURN_IF_ERROR(
+        storage::ForEachVersion(page.packed, [result](const storage::VersionView& version) {
+          SetEntry(version, result->add_entries());
+          return absl::OkStatus();
+        }));
   }
   if (read.search.has_value() || !read.counts.empty()) {
     GRAPHDB_RETURN_IF_ERROR(AddDerived(reader, read, ts, options, &out));

@@ -1,7 +1,7 @@
 // ReadStored: answers a read from what a replica has stored. The caller has made sure that every
 // commit at or below the timestamp is applied (rules T2 and T3).
 //
-// It changes nothing but `ReadOptions::cache`, and any thread may call it.
+// It changes nothing but the caches in ReadOptions, and any thread may call it.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +17,7 @@
 #include "core/graph/node_program.h"
 #include "core/storage/adjacency_cache.h"
 #include "core/storage/keys.h"
+#include "core/storage/node_cache.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::shard {
@@ -29,7 +30,8 @@ struct StoredRead {
   std::vector<storage::KeyRange> ranges;
   std::vector<uint32_t> limits;  // of entries, for each range; 0: none
   bool plain_scan = false;
-  bool packed = false;  // the ranges are answered with ReadRangeResult.packed
+  bool packed = false;        // the ranges are answered with ReadRangeResult.packed
+  bool packed_found = false;  // the keys are answered with ReadResponse.packed_found
   std::optional<v1::SearchNodes> search;
   std::vector<v1::CountElements> counts;
 };
@@ -40,8 +42,9 @@ struct ReadOptions {
   size_t bytes_max = 0;      // of the response
   bool shortest = false;     // answers as little as it may
   graph::RunNodeProgram run_program;
-  // May be null. It must be of the state that the reader shows.
+  // Each may be null. They must be of the state that the reader shows.
   storage::AdjacencyCache* cache = nullptr;
+  storage::NodeCache* nodes = nullptr;
 };
 
 absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const StoredRead& read,

@@ -1,15 +1,12 @@
 #include "core/shard/validation.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/index/entries.h"
-#include "core/shard/index/version_reader.h"
 #include "core/shard/node_filter.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -55,65 +52,32 @@ std::vector<std::string> TouchConstraints(Touched* touched) {
   return nodes;
 }
 
-// Finds the newest versions of keys with one tag, which are asked for in ascending order.
-class NewestVersions {
- public:
-  struct Found {
-    Timestamp ts;  // 0: the key has no version
-    bool live = false;
-  };
-
-  // Deleted entries between distant keys can make one iterator slower than a few separate ones.
-  NewestVersions(const env::KvReader& reader, absl::string_view first, absl::string_view last,
-                 size_t keys)
-      : reader_(reader) {
-    constexpr size_t kKeysOfOneIteratorMin = 16;
-    if (keys < kKeysOfOneIteratorMin) return;
-    shared_ = reader.Iterate(first, storage::PrefixRange(std::string(last)).end);
-  }
-
-  absl::StatusOr<Found> Of(const std::string& key) {
-    if (shared_ == nullptr) {
-      GRAPHDB_ASSIGN_OR_RETURN(const auto version, storage::NewestVersion(reader_, key));
-      return version.has_value() ? Found{version->ts, !version->tombstone} : Found();
-    }
-    AdvanceTo(*shared_, key);
-    if (!shared_->Valid()) GRAPHDB_RETURN_IF_ERROR(shared_->status());
-    absl::string_view there;
-    Timestamp ts;
-    if (!shared_->Valid() || !absl::StartsWith(shared_->key(), key)) return Found();
-    if (!storage::SplitVersionedKey(shared_->key(), &there, &ts) || there != key) {
-      return absl::DataLossError(
-          absl::StrCat(storage::DescribeKey(shared_->key()), ": not a version of its key"));
-    }
-    GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone,
-                             storage::IsTombstone(shared_->key(), shared_->value()));
-    return Found{ts, !tombstone};
-  }
-
- private:
-  const env::KvReader& reader_;
-  std::unique_ptr<env::KvIterator> shared_;
-};
-
 const std::string& KeyOf(const std::string& key) { return key; }
 const std::string& KeyOf(const v1::TxnWrite* write) { return write->key(); }
+
+bool IsNewEdge(const std::string&) { return false; }
+bool IsNewEdge(const v1::TxnWrite* write) {
+  return write->create() && !write->tombstone() && TagOfKey(write->key()) == Tag::kEdge;
+}
 
 // Fills `live` and returns null, or returns the first key with a version above `ts`.
 template <typename Item>
 absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
                                               const std::vector<Item>& items, Timestamp ts,
+                                              const LookUpOptions& options,
                                               std::vector<bool>* live) {
-  for (auto it = items.begin(); it != items.end();) {
-    const Tag tag = TagOfKey(KeyOf(*it));
-    const auto end = std::partition_point(
-        it, items.end(), [tag](const Item& item) { return TagOfKey(KeyOf(item)) == tag; });
-    NewestVersions versions(reader, KeyOf(*it), KeyOf(*(end - 1)), static_cast<size_t>(end - it));
-    for (; it != end; ++it) {
-      GRAPHDB_ASSIGN_OR_RETURN(const NewestVersions::Found found, versions.Of(KeyOf(*it)));
-      if (found.ts > ts) return &KeyOf(*it);
-      live->push_back(found.live);
+  storage::NodeReader nodes(reader, options.nodes);
+  storage::NodeReader others(reader, nullptr);
+  for (const Item& item : items) {
+    if (options.skips_new_edges && IsNewEdge(item)) {
+      live->push_back(false);
+      continue;
     }
+    const std::string& key = KeyOf(item);
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const newest,
+                             (TagOfKey(key) == Tag::kNode ? nodes : others).At(key, kMaxTimestamp));
+    if (newest->ts > ts) return &key;
+    live->push_back(!newest->tombstone);
   }
   return nullptr;
 }
@@ -130,14 +94,16 @@ class Overlay {
         edge_page_(edge_page) {}
 
   absl::StatusOr<bool> NodeLive(const std::string& key) const {
-    if (const v1::TxnWrite* write = touched_.WriteOf(key)) return !write->tombstone();
+    const auto read = std::lower_bound(touched_.reads.begin(), touched_.reads.end(), key);
+    const bool is_read = read != touched_.reads.end() && *read == key;
+    if (const v1::TxnWrite* write = is_read ? nullptr : touched_.WriteOf(key))
+      return !write->tombstone();
     if (own_nodes_ && !GRAPHDB_MUTANT("rule-T8.earlier-pieces")) {
       GRAPHDB_ASSIGN_OR_RETURN(const auto own, GetRecord<v1::WriteIntentRecord>(
                                                    reader_, "write intent", WriteIntentKey(key)));
       if (own.has_value()) return !own->tombstone();
     }
-    const auto read = std::lower_bound(touched_.reads.begin(), touched_.reads.end(), key);
-    if (read != touched_.reads.end() && *read == key) {
+    if (is_read) {
       return versions_.reads_live[static_cast<size_t>(read - touched_.reads.begin())];
     }
     GRAPHDB_ASSIGN_OR_RETURN(const auto version, storage::NewestVersion(reader_, key));
@@ -282,7 +248,12 @@ absl::StatusOr<Touched> Touch(const v1::TxnPart& part) {
   }
   if (!std::is_sorted(reads.begin(), reads.end())) std::sort(reads.begin(), reads.end());
   reads.erase(std::unique(reads.begin(), reads.end()), reads.end());
-  std::erase_if(reads, [&](const std::string& key) { return touched.WriteOf(key) != nullptr; });
+  auto write = touched.writes.cbegin();
+  if (!reads.empty()) write = touched.FirstWriteFrom(reads.front());
+  std::erase_if(reads, [&](const std::string& key) {
+    while (write != touched.writes.end() && (*write)->key() < key) ++write;
+    return write != touched.writes.end() && (*write)->key() == key;
+  });
   return touched;
 }
 
@@ -315,17 +286,18 @@ bool Owns(const storage::SlotSet& slots, const Touched& touched) {
 }
 
 absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp start_ts,
-                                       const Touched& touched) {
+                                       const Touched& touched, const LookUpOptions& options) {
   KeyVersions out;
   const Timestamp reads_at = GRAPHDB_MUTANT("rule-T1.validate-reads") ? kMaxTimestamp : start_ts;
   GRAPHDB_ASSIGN_OR_RETURN(const std::string* key,
-                           FirstNewer(reader, touched.reads, reads_at, &out.reads_live));
+                           FirstNewer(reader, touched.reads, reads_at, options, &out.reads_live));
   if (key != nullptr) {
     out.newer = "changed since read: " + storage::DescribeKey(*key);
     return out;
   }
   const Timestamp writes_at = GRAPHDB_MUTANT("rule-T1.validate-writes") ? kMaxTimestamp : start_ts;
-  GRAPHDB_ASSIGN_OR_RETURN(key, FirstNewer(reader, touched.writes, writes_at, &out.writes_live));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      key, FirstNewer(reader, touched.writes, writes_at, options, &out.writes_live));
   if (key != nullptr) out.newer = "written since start: " + storage::DescribeKey(*key);
   return out;
 }

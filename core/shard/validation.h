@@ -16,6 +16,7 @@
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
 #include "core/storage/keys.h"
+#include "core/storage/node_cache.h"
 #include "core/storage/slots.h"
 #include "proto/records.pb.h"
 #include "proto/shard.pb.h"
@@ -55,8 +56,14 @@ struct KeyVersions {
   std::vector<bool> reads_live;      // as Touched::reads
   std::vector<bool> writes_live;     // as Touched::writes
 };
+struct LookUpOptions {
+  storage::NodeCache* nodes = nullptr;
+  // The edges of a new relationship are taken to have no versions. Their keys contain its id, and
+  // the same transaction creates the record of that id, which is looked up.
+  bool skips_new_edges = false;
+};
 absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp start_ts,
-                                       const Touched& touched);
+                                       const Touched& touched, const LookUpOptions& options = {});
 
 // Rule T8 on the newest committed state with the part's writes on top; what is violated, for
 // people. Sound at any later time while the intents stand. Of a node's relationships it reads

@@ -5,17 +5,12 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::storage {
 namespace {
 
-size_t BytesOf(const AdjacencyList& list) {
-  size_t bytes = 0;
-  for (const ScanEntry& entry : list.entries) {
-    bytes += sizeof(ScanEntry) + entry.logical_key.size() + entry.value.size();
-  }
-  return bytes;
-}
+constexpr size_t kListOverheadBytes = 320;  // its entries in the index and in the queue
 
 bool IsEdgeKey(absl::string_view key) {
   return key.size() >= kKeyHeadBytes && key[kKeyHeadBytes - 1] == static_cast<char>(Tag::kEdge);
@@ -27,22 +22,45 @@ bool TouchesEdges(absl::string_view begin, absl::string_view end) {
 }
 
 // As ScanAt pages a range.
-ScanPage PageOf(const AdjacencyList& list, const ScanOptions& options) {
-  ScanPage page;
-  page.newest = list.valid_from;
-  size_t bytes = 0;
-  for (const ScanEntry& entry : list.entries) {
-    if (page.entries.size() >= options.entries_max || bytes >= options.bytes_max) {
-      page.next = entry.logical_key;
-      break;
+absl::StatusOr<PackedPage> PageOf(const AdjacencyList& list, const ScanOptions& options) {
+  const PackedPage& whole = list.page;
+  if (whole.entries <= options.entries_max && whole.packed.size() <= options.bytes_max)
+    return whole;
+  PackedPage page;
+  const absl::Status status = ForEachVersion(whole.packed, [&](const VersionView& version) {
+    if (page.entries >= options.entries_max || page.packed.size() >= options.bytes_max) {
+      page.next = std::string(version.key);
+      return absl::CancelledError("");
     }
-    bytes += entry.logical_key.size() + entry.value.size();
-    page.entries.push_back(entry);
-  }
+    PackVersion(version, &page.packed);
+    ++page.entries;
+    return absl::OkStatus();
+  });
+  if (!page.next.has_value()) GRAPHDB_RETURN_IF_ERROR(status);
   return page;
 }
 
 }  // namespace
+
+PackedPage Pack(ScanPage page) {
+  constexpr size_t kFramingBytes = 10;
+  PackedPage out{{}, static_cast<uint32_t>(page.entries.size()), std::move(page.next)};
+  size_t bytes = 0;
+  for (const ScanEntry& entry : page.entries) {
+    bytes += entry.logical_key.size() + entry.value.size() + kFramingBytes;
+  }
+  out.packed.reserve(bytes);
+  for (const ScanEntry& entry : page.entries) {
+    PackVersion({entry.logical_key, entry.ts, false, entry.value}, &out.packed);
+  }
+  return out;
+}
+
+std::optional<size_t> AdjacencyCache::BytesOf(absl::string_view prefix, Timestamp ts) const {
+  const Lru::iterator* found = index_.Find(prefix);
+  if (found == nullptr || (*found)->list->valid_from > ts) return std::nullopt;
+  return (*found)->bytes;
+}
 
 AdjacencyRef AdjacencyCache::Find(absl::string_view prefix, Timestamp ts) {
   const Lru::iterator* found = index_.Find(prefix);
@@ -58,8 +76,8 @@ AdjacencyRef AdjacencyCache::Find(absl::string_view prefix, Timestamp ts) {
 
 void AdjacencyCache::Insert(absl::string_view prefix, AdjacencyRef list) {
   Erase(prefix);
-  const size_t bytes = BytesOf(*list);
-  if (lists_max_ == 0 || list->entries.size() > list_edges_max_ || bytes > kListBytesMax) return;
+  const size_t bytes = kListOverheadBytes + list->page.packed.size();
+  if (lists_max_ == 0 || list->page.entries > list_edges_max_ || bytes > kListBytesMax) return;
   while (lru_.size() >= lists_max_ || bytes_ + bytes > kBytesMax) {
     GRAPHDB_COVER("storage.adjacency_evicted");
     const std::string oldest = lru_.back().prefix;
@@ -138,17 +156,19 @@ void AdjacencyCache::Erase(absl::string_view prefix) {
   lru_.erase(at);
 }
 
-absl::StatusOr<ScanPage> ScanThrough(const env::KvReader& engine, AdjacencyCache* cache,
-                                     const KeyRange& range, const ScanOptions& options) {
-  if (!IsEdgeList(range)) return ScanAt(engine, range, options);
-  if (AdjacencyRef list = cache->Find(range.begin, options.ts); list != nullptr) {
+absl::StatusOr<PackedPage> ScanThrough(const env::KvReader& engine, AdjacencyCache* cache,
+                                       const KeyRange& range, const ScanOptions& options) {
+  const bool is_list = IsEdgeList(range);
+  if (const AdjacencyRef list = is_list ? cache->Find(range.begin, options.ts) : nullptr) {
     return PageOf(*list, options);
   }
-  GRAPHDB_ASSIGN_OR_RETURN(ScanPage page, ScanAt(engine, range, options));
+  GRAPHDB_ASSIGN_OR_RETURN(ScanPage scanned, ScanAt(engine, range, options));
+  const Timestamp newest = scanned.newest;
+  PackedPage page = Pack(std::move(scanned));
   // A page is not the list, and a change newer than `ts` is not in it: the list
   // would be stale at once.
-  if (page.next.has_value() || page.newest > options.ts) return page;
-  cache->Insert(range.begin, std::make_shared<AdjacencyList>(page.newest, page.entries));
+  if (!is_list || page.next.has_value() || newest > options.ts) return page;
+  cache->Insert(range.begin, std::make_shared<AdjacencyList>(newest, page));
   return page;
 }
 

@@ -2,7 +2,7 @@
 // least recently used first out. `storage.cache_size` counts its lists.
 //
 //   cache.OnBatch(batch);                    // whoever writes says so
-//   GRAPHDB_ASSIGN_OR_RETURN(ScanPage page, ScanThrough(engine, &cache, range, options));
+//   GRAPHDB_ASSIGN_OR_RETURN(PackedPage page, ScanThrough(engine, &cache, range, options));
 //
 // A list is what one EdgeRange holds: the edges of a node in one direction, of
 // all types or of one. It holds what is visible from the newest change of the
@@ -27,6 +27,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,9 +42,17 @@
 
 namespace graphdb::storage {
 
+// A ScanPage whose entries are packed (packed_versions.h).
+struct PackedPage {
+  std::string packed;
+  uint32_t entries = 0;
+  std::optional<std::string> next;
+};
+PackedPage Pack(ScanPage page);
+
 struct AdjacencyList {
-  Timestamp valid_from;            // newest version among the keys; 0: there is none
-  std::vector<ScanEntry> entries;  // in key order: by type, far end, id
+  Timestamp valid_from;  // newest version among the keys; 0: there is none
+  PackedPage page;       // in key order: by type, far end, id
 };
 using AdjacencyRef = std::shared_ptr<const AdjacencyList>;
 
@@ -60,6 +69,8 @@ class AdjacencyCache {
   // Null: read the engine. Counts a hit or a miss. `prefix` is the begin of an
   // edge range.
   AdjacencyRef Find(absl::string_view prefix, Timestamp ts);
+  // The size of the list that Find would return; unset if it would return null.
+  std::optional<size_t> BytesOf(absl::string_view prefix, Timestamp ts) const;
   // Not kept where it is longer than the limits.
   void Insert(absl::string_view prefix, AdjacencyRef list);
   // A version of this logical key was written (any key; only edges matter).
@@ -102,7 +113,7 @@ class AdjacencyCache {
 // ScanAt of the engine's present state; where `range` is all edges of a node in
 // one direction, of all types or of one, the list comes from the cache, or else
 // from the engine and is then kept if invariant 1 allows.
-absl::StatusOr<ScanPage> ScanThrough(const env::KvReader& engine, AdjacencyCache* cache,
-                                     const KeyRange& range, const ScanOptions& options);
+absl::StatusOr<PackedPage> ScanThrough(const env::KvReader& engine, AdjacencyCache* cache,
+                                       const KeyRange& range, const ScanOptions& options);
 
 }  // namespace graphdb::storage

@@ -390,23 +390,19 @@ RC_GTEST_PROP(AdjacencyCacheProperty, NeverChangesWhatIsRead, (uint64_t seed)) {
     const auto cached = ScanThrough(kv, &cache, range, options);
     const auto read = ScanAt(kv, range, options);
     RC_ASSERT(cached.ok());
-    RC_ASSERT(cached->entries.size() == read->entries.size());
-    for (size_t k = 0; k < read->entries.size(); ++k) {
-      RC_ASSERT(cached->entries[k].logical_key == read->entries[k].logical_key);
-      RC_ASSERT(cached->entries[k].ts == read->entries[k].ts);
-    }
-    RC_ASSERT(cached->newest == read->newest);
+    RC_ASSERT(cached->entries == read->entries.size());
+    RC_ASSERT(cached->packed == Pack(*read).packed);
   }
   RC_ASSERT(cache.lists() <= 4u);
 }
 
-ScanPage ReadOutEdges(const MemoryKv& kv, AdjacencyCache* cache, uint64_t node,
-                      size_t entries_max = 10) {
+PackedPage ReadOutEdges(const MemoryKv& kv, AdjacencyCache* cache, uint64_t node,
+                        size_t entries_max = 10) {
   const ScanOptions options{.ts = Timestamp(5), .entries_max = entries_max};
-  absl::StatusOr<ScanPage> page =
+  absl::StatusOr<PackedPage> page =
       ScanThrough(kv, cache, EdgeRange(ElementId(node), Direction::kOutgoing), options);
   EXPECT_TRUE(page.ok()) << page.status();
-  return page.ok() ? *std::move(page) : ScanPage();
+  return page.ok() ? *std::move(page) : PackedPage();
 }
 
 TEST(AdjacencyCacheTest, HitsKeepAListAndTheOldestGoes) {
@@ -441,15 +437,15 @@ TEST(AdjacencyCacheTest, PagesAListAndKeepsOnlyWholeOnes) {
   MemoryKv kv;
   AdjacencyCache cache(2);
   WriteThreeEdges(&kv, &cache);
-  const ScanPage partial = ReadOutEdges(kv, &cache, 1, 2);
+  const PackedPage partial = ReadOutEdges(kv, &cache, 1, 2);
   EXPECT_TRUE(partial.next.has_value());
   EXPECT_EQ(cache.lists(), 0u);
-  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries.size(), 3u);
+  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries, 3u);
   EXPECT_EQ(cache.lists(), 1u);
   EXPECT_GT(cache.bytes(), 0u);
-  const ScanPage again = ReadOutEdges(kv, &cache, 1, 2);
+  const PackedPage again = ReadOutEdges(kv, &cache, 1, 2);
   EXPECT_EQ(cache.hits(), 1u);
-  EXPECT_EQ(again.entries.size(), 2u);
+  EXPECT_EQ(again.entries, 2u);
   EXPECT_EQ(again.next, partial.next);
 }
 
@@ -464,7 +460,7 @@ TEST(AdjacencyCacheTest, AWorkersListsAreKeptUnlessAnEdgeHasChanged) {
   const auto current = cache.Lend({}, kMaxTimestamp);
   ReadOutEdges(kv, current.get(), 1);
   cache.TakeBack(*current);
-  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries.size(), 3u);
+  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries, 3u);
   EXPECT_EQ(cache.hits(), 1u);
 }
 
@@ -476,7 +472,7 @@ TEST(AdjacencyCacheTest, WhatABatchChangesGoes) {
   EXPECT_EQ(cache.lists(), 2u);
   WriteThreeEdges(&kv, &cache);
   EXPECT_EQ(cache.lists(), 1u);  // node 2 has no out edge among them
-  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries.size(), 3u);
+  EXPECT_EQ(ReadOutEdges(kv, &cache, 1).entries, 3u);
   env::KvBatch wipe;
   const KeyRange nodes = NodeRange({Slot(0), Slot(kSlotCount - 1)});
   wipe.DeleteRange(nodes.begin, nodes.end);

@@ -10,6 +10,12 @@
 namespace graphdb::txn {
 namespace {
 
+AsyncOr<Timestamp> CommitTimestamp(ShardClient& client) {
+  if (GRAPHDB_BUGGIFY("txn.timestamp_asked_late"))
+    co_await client.Sleep(Duration::Milliseconds(300));
+  co_return co_await client.GetTimestamp();
+}
+
 class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
  public:
   // The coordinator is made in place: to move one would copy all that the transaction writes.
@@ -56,7 +62,7 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
           });
   }
   void Carry(commit_effect::AskOracle) {
-    Spawn(client_.GetTimestamp(), [self = shared_from_this()](absl::StatusOr<Timestamp> ts) {
+    Spawn(CommitTimestamp(client_), [self = shared_from_this()](absl::StatusOr<Timestamp> ts) {
       self->Post(commit_event::OracleReply{ts.ok(), ts.ok() ? *ts : Timestamp()});
     });
   }

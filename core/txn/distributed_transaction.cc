@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/storage/packed_versions.h"
 #include "core/txn/read_status.h"
 
 namespace graphdb::txn {
@@ -36,11 +37,23 @@ Slot SlotOfRange(const KeyRange& range) { return storage::SlotOfKey(range.begin)
 
 size_t SizeOf(const std::optional<std::string>& value) { return value ? value->size() : 0; }
 
-void AskFor(const ReadCache::PageRequest& page, v1::ShardRequest* request) {
+v1::ReadRange* AskFor(const ReadCache::PageRequest& page, v1::ShardRequest* request) {
   v1::ReadRange* asked = request->mutable_read()->add_ranges();
   asked->mutable_range()->set_begin(page.begin.data(), page.begin.size());
   asked->mutable_range()->set_end(page.end.data(), page.end.size());
   asked->set_limit(page.limit);
+  return asked;
+}
+
+using VersionVisitor = absl::FunctionRef<absl::Status(const storage::VersionView&)>;
+
+// A shard with an older program answers with `entries` although it was asked to pack them.
+absl::Status ForEachEntry(const google::protobuf::RepeatedPtrField<v1::ReadEntry>& entries,
+                          const std::string& packed, VersionVisitor visit) {
+  for (const v1::ReadEntry& entry : entries) {
+    GRAPHDB_RETURN_IF_ERROR(visit({entry.key(), Timestamp(entry.version()), false, entry.value()}));
+  }
+  return storage::ForEachVersion(packed, visit);
 }
 
 // Each round of an expansion visits all of its nodes, so many nodes would take quadratic time.
@@ -79,13 +92,12 @@ bool IsSecondHalfOfLoop(const storage::LogicalKey& key) {
 template <typename Job>
 absl::Status GiveWithoutProperties(const Job& job, bool loops_come_out, const size_t* left,
                                    const RelationshipSink& sink) {
-  for (const auto& [key, value] : job.page) {
-    if (*left == 0) break;
-    GRAPHDB_ASSIGN_OR_RETURN(storage::LogicalKey parsed, storage::ParseLogicalKey(key));
-    if (loops_come_out && IsSecondHalfOfLoop(parsed)) continue;
-    GRAPHDB_RETURN_IF_ERROR(sink(job.from, RelationshipOf(std::move(parsed))));
-  }
-  return absl::OkStatus();
+  return storage::ForEachVersion(job.page, [&](const storage::VersionView& edge) -> absl::Status {
+    if (*left == 0) return absl::OkStatus();
+    GRAPHDB_ASSIGN_OR_RETURN(storage::LogicalKey parsed, storage::ParseLogicalKey(edge.key));
+    if (loops_come_out && IsSecondHalfOfLoop(parsed)) return absl::OkStatus();
+    return sink(job.from, RelationshipOf(std::move(parsed)));
+  });
 }
 
 template <typename Job>
@@ -202,6 +214,9 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
     v1::ShardRequest request;
     request.mutable_read()->set_read_ts(identity_.start_ts());
     request.mutable_read()->set_copied(copied_);
+    request.mutable_read()->set_packed_found(true);
+    request.mutable_read()->set_spare_timestamps(spare_timestamps_);
+    if (!GRAPHDB_MUTANT("rule-T3.spares-for-one-shard")) spare_timestamps_ = 0;
     for (size_t i = 0; i < std::min(wanted.size(), manager_.limits().keys_per_read); ++i) {
       request.mutable_read()->add_keys(wanted[i]);
     }
@@ -218,11 +233,13 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
     if (read.keys_read() == 0 || read.keys_read() > wanted.size()) {
       co_return absl::InternalError("a shard answered for no key");
     }
-    for (const v1::ReadEntry& entry : read.found()) (*found)[entry.key()] = entry.value();
-    for (size_t i = 0; i < read.keys_read(); ++i) {
-      const auto live = found->find(wanted[i]);
-      cache_.AddKey(wanted[i], live == found->end() ? nullptr : &live->second);
-    }
+    const absl::Status taken =
+        ForEachEntry(read.found(), read.packed_found(), [found](const storage::VersionView& live) {
+          (*found)[std::string(live.key)].assign(live.value.data(), live.value.size());
+          return absl::OkStatus();
+        });
+    if (!taken.ok()) co_return taken;
+    for (size_t i = 0; i < read.keys_read(); ++i) cache_.AddKey(wanted[i], found->Find(wanted[i]));
     for (size_t i = read.keys_read(); i < wanted.size(); ++i) {
       keys->push_back(std::move(wanted[i]));
     }
@@ -245,15 +262,25 @@ void DistributedTransaction::Overlay(const KeyRange& range, Found* found) const 
 }
 
 absl::Status DistributedTransaction::Advance(const v1::ReadRangeResult& result, EdgeJob* job) {
-  for (const v1::ReadEntry& entry : result.entries()) {
-    job->page.emplace_hint(job->page.end(), entry.key(), entry.value());
-  }
   job->done = result.resume().empty();
   const std::string& read_to = job->done ? job->range.end : result.resume();
   if (job->rest < read_to) {  // else the answer had no room for it
     GRAPHDB_RETURN_IF_ERROR(NoteRange({job->range.begin, read_to}));
   }
-  Overlay({job->rest, read_to}, &job->page);
+  const auto own = writes_.lower_bound(job->rest);
+  if (result.entries().empty() && (own == writes_.end() || own->first >= read_to)) {
+    job->page = result.packed();
+  } else {
+    absl::btree_map<absl::string_view, absl::string_view> edges;
+    GRAPHDB_RETURN_IF_ERROR(
+        ForEachEntry(result.entries(), result.packed(), [&](const storage::VersionView& edge) {
+          edges.try_emplace(edges.end(), edge.key, edge.value);
+          return absl::OkStatus();
+        }));
+    Overlay({job->rest, read_to}, &edges);
+    for (const auto& [key, value] : edges)
+      storage::PackVersion({key, start_ts(), false, value}, &job->page);
+  }
   job->rest = result.resume();
   return absl::OkStatus();
 }
@@ -278,7 +305,9 @@ AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size
     v1::ShardRequest request;
     request.mutable_read()->set_read_ts(identity_.start_ts());
     request.mutable_read()->set_copied(copied_);
-    for (const EdgeJob* job : of_shard) AskFor({job->rest, job->range.end, limit}, &request);
+    for (const EdgeJob* job : of_shard) {
+      AskFor({job->rest, job->range.end, limit}, &request)->set_packed(true);
+    }
     requests.emplace_back(shard, std::move(request));
   }
   std::vector<absl::StatusOr<v1::ShardResponse>> answers =
@@ -369,13 +398,14 @@ AsyncOr<std::vector<std::optional<graph::Node>>> DistributedTransaction::GetNode
   const absl::StatusOr<KeyValues> found = co_await Fetch(std::move(keys));
   if (!found.ok()) co_return found.status();
   std::vector<std::optional<graph::Node>> out;
+  out.reserve(ids.size());
   for (const ElementId id : ids) {
-    const auto entry = found->find(storage::NodeKey(id));
-    if (entry == found->end()) {
+    const std::string* const record = found->Find(storage::NodeKey(id));
+    if (record == nullptr) {
       out.push_back(std::nullopt);
       continue;
     }
-    absl::StatusOr<graph::Node> node = graph::DecodeNode(id, entry->second);
+    absl::StatusOr<graph::Node> node = graph::DecodeNode(id, *record);
     if (!node.ok()) co_return node.status();
     out.push_back(*std::move(node));
   }
@@ -391,9 +421,9 @@ AsyncOr<std::vector<std::optional<graph::Relationship>>> DistributedTransaction:
   std::vector<std::optional<graph::Relationship>> out(ids.size());
   std::vector<std::string> out_keys;
   for (size_t i = 0; i < ids.size(); ++i) {
-    const auto record = records->find(storage::RelationshipKey(ids[i]));
-    if (record == records->end()) continue;
-    absl::StatusOr<graph::RelationshipEnds> ends = graph::DecodeEnds(record->second);
+    const std::string* const record = records->Find(storage::RelationshipKey(ids[i]));
+    if (record == nullptr) continue;
+    absl::StatusOr<graph::RelationshipEnds> ends = graph::DecodeEnds(*record);
     if (!ends.ok()) co_return ends.status();
     out[i] = graph::Relationship{ids[i], ends->type, ends->start, ends->end, {}};
     out_keys.push_back(storage::OutKey(*out[i]));
@@ -402,12 +432,12 @@ AsyncOr<std::vector<std::optional<graph::Relationship>>> DistributedTransaction:
   if (!properties.ok()) co_return properties.status();
   for (std::optional<graph::Relationship>& relationship : out) {
     if (!relationship.has_value()) continue;
-    const auto entry = properties->find(storage::OutKey(*relationship));
-    if (entry == properties->end()) {
+    const std::string* const entry = properties->Find(storage::OutKey(*relationship));
+    if (entry == nullptr) {
       co_return absl::DataLossError(
           absl::StrCat("relationship ", relationship->id.value(), " has a record and no out edge"));
     }
-    absl::StatusOr<graph::PropertyMap> map = graph::DecodeRelationshipProperties(entry->second);
+    absl::StatusOr<graph::PropertyMap> map = graph::DecodeRelationshipProperties(*entry);
     if (!map.ok()) co_return map.status();
     relationship->properties = *std::move(map);
   }
@@ -473,18 +503,18 @@ AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink s
 absl::Status DistributedTransaction::TakePage(const EdgeJob& job, bool loops_come_out,
                                               const RelationshipSink& sink,
                                               std::vector<FoundEdge>* in_edges) const {
-  for (const auto& [key, value] : job.page) {
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(key));
-    if (loops_come_out && IsSecondHalfOfLoop(parsed)) continue;
+  return storage::ForEachVersion(job.page, [&](const storage::VersionView& edge) -> absl::Status {
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(edge.key));
+    if (loops_come_out && IsSecondHalfOfLoop(parsed)) return absl::OkStatus();
     graph::Relationship relationship = RelationshipOf(parsed);
     if (!parsed.outgoing) {
       in_edges->push_back({job.from, std::move(relationship)});
-      continue;
+      return absl::OkStatus();
     }
-    GRAPHDB_ASSIGN_OR_RETURN(relationship.properties, graph::DecodeRelationshipProperties(value));
-    GRAPHDB_RETURN_IF_ERROR(sink(job.from, std::move(relationship)));
-  }
-  return absl::OkStatus();
+    GRAPHDB_ASSIGN_OR_RETURN(relationship.properties,
+                             graph::DecodeRelationshipProperties(edge.value));
+    return sink(job.from, std::move(relationship));
+  });
 }
 
 // In edges are pointers; their properties lie at the start node. Each round is
@@ -511,12 +541,12 @@ AsyncOr<bool> DistributedTransaction::FetchProperties(std::vector<FoundEdge> in_
         later.push_back(std::move(edge));
         continue;
       }
-      const auto entry = found.find(key);
-      if (entry == found.end()) {
+      const std::string* const entry = found.Find(key);
+      if (entry == nullptr) {
         co_return absl::DataLossError(absl::StrCat("relationship ", edge.relationship.id.value(),
                                                    " has an in edge and no out edge"));
       }
-      absl::StatusOr<graph::PropertyMap> map = graph::DecodeRelationshipProperties(entry->second);
+      absl::StatusOr<graph::PropertyMap> map = graph::DecodeRelationshipProperties(*entry);
       if (!map.ok()) co_return map.status();
       edge.relationship.properties = *std::move(map);
       const absl::Status taken = sink(edge.from, std::move(edge.relationship));

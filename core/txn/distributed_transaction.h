@@ -28,6 +28,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/lookup_map.h"
 #include "core/env/task.h"
 #include "core/storage/keys.h"
 #include "core/txn/commit_coordinator.h"
@@ -87,6 +88,9 @@ class DistributedTransaction final : public GraphTransaction {
   // What a retry of the request will be told.
   void SetResult(std::string result) { result_ = std::move(result); }
   void SetGuard(CommitGuard guard) { guard_ = std::move(guard); }
+  // This many timestamps after start_ts are its own. It gives them to the first shard whose keys it
+  // reads.
+  void SetSpareTimestamps(uint32_t spares) { spare_timestamps_ = spares; }
   // Before Commit, if it has writes.
   const std::string& first_written_key() const { return writes_.begin()->first; }
   bool in_pieces() const { return in_pieces_; }
@@ -101,14 +105,14 @@ class DistributedTransaction final : public GraphTransaction {
     bool create = false;
     uint64_t number = 0;  // of the last write of the key, in the order of the writes
   };
-  using KeyValues = std::map<std::string, std::string, std::less<>>;
+  using KeyValues = LookupMap<std::string, std::string>;
   // A range of edges on its way through pages.
   struct EdgeJob {
     storage::KeyRange range;
     size_t from = 0;   // the place of its element in ExpandSpec::from
     std::string rest;  // where to go on
     bool done = false;
-    KeyValues page;  // what the last round found, buffer included
+    std::string page;  // packed: what the last round found, buffer included
   };
   struct FoundEdge {
     size_t from = 0;
@@ -190,6 +194,7 @@ class DistributedTransaction final : public GraphTransaction {
   CommitDecision decision_;
   CommitGuard guard_;
   size_t work_ = 0;  // since the last yield
+  uint32_t spare_timestamps_ = 0;
   bool in_pieces_ = false;
   bool committed_ = false;
   bool copied_ = false;

@@ -139,11 +139,11 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
   // The first write's slot is the home (rule T6).
   const Slot home_slot = storage::SlotOfKey(writes_.begin()->first);
   identity_.set_home_slot(home_slot.value());
-  for (const auto& [key, buffered] : writes_) {
+  for (auto& [key, buffered] : writes_) {
     v1::TxnWrite* write = part_of(key).part.add_writes();
     write->set_key(key);
     write->set_tombstone(!buffered.value.has_value());
-    if (buffered.value.has_value()) write->set_value(*buffered.value);
+    if (buffered.value.has_value()) write->set_value(std::move(*buffered.value));
     write->set_create(buffered.create);
   }
   for (const std::string& key : read_keys_) {

@@ -41,7 +41,8 @@ void ReadCache::AddPage(const PageRequest& asked, v1::ReadRangeResult result) {
   given_bytes_ = 0;
   // The answer had no room for this range; the next one may have.
   if (!result.resume().empty() && result.resume() <= asked.begin) return;
-  size_t bytes = kEntryBytes + asked.begin.size() + asked.end.size() + result.resume().size();
+  size_t bytes = kEntryBytes + asked.begin.size() + asked.end.size() + result.resume().size() +
+                 result.packed().size();
   for (const v1::ReadEntry& entry : result.entries()) bytes += BytesOf(entry.key(), &entry.value());
   if (held_bytes_ + bytes > bytes_max_) return;
   Page page{std::string(asked.end), asked.limit, std::move(result), bytes};

@@ -37,12 +37,24 @@ struct IdBlock {
   uint32_t count = 0;
 };
 
+// A timestamp, and how many of those that follow it were issued with it.
+struct TimestampBlock {
+  Timestamp first;
+  uint32_t spares = 0;
+};
+
 class ShardClient {
  public:
   virtual ~ShardClient() = default;
   virtual Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) = 0;
   // Issued after the call. kUnavailable.
   virtual Task<absl::StatusOr<Timestamp>> GetTimestamp() = 0;
+  // Likewise, with at most `spares` more.
+  virtual Task<absl::StatusOr<TimestampBlock>> GetTimestampBlock(uint32_t spares) {
+    const absl::StatusOr<Timestamp> first = co_await GetTimestamp();
+    if (!first.ok()) co_return first.status();
+    co_return TimestampBlock{*first};
+  }
   virtual Task<absl::StatusOr<IdBlock>> AllocateIds(uint32_t count) = 0;
   // Ids that were allocated at or below this value must not be used: an import may have brought
   // the same ids. Current as of the last timestamp that was received.

@@ -34,6 +34,7 @@ void ShardLeader::Impl::On(const shard_event::BecameLeader& event) {
   floor_ = Timestamp();
   newest_read_ = Timestamp();
   covered_ = Covered();
+  spares_ = Spares();
   floor_ready_ = false;
   absl::Status loaded = LoadState();
   if (loaded.ok()) loaded = LoadOpen();

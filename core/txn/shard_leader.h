@@ -46,6 +46,7 @@
 #include "core/shard/shard_map.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/adjacency_cache.h"
+#include "core/storage/node_cache.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::txn {
@@ -85,6 +86,7 @@ struct ShardLeaderOptions {
   // A read that takes more steps of the engine is served from a snapshot, by a ReplyFromWorker.
   uint32_t inline_read_steps = 256;
   std::function<std::unique_ptr<env::KvReader>()> take_snapshot;  // null: no read is
+  storage::NodeCache* nodes = nullptr;                            // of the engine; may be null
 };
 
 namespace shard_event {

@@ -1,22 +1,26 @@
 // How ShardLeader answers a read that may be served: on the deterministic thread if that takes few
 // steps of the engine, and otherwise from a snapshot on a worker.
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
+#include "core/storage/element_keys.h"
 #include "core/txn/shard_leader_impl.h"
 
 namespace graphdb::txn {
 namespace {
 
-// A range that is in the adjacency cache takes no step of the engine, but its copy takes time.
-constexpr size_t kInlineRangesMax = 16;
+// A step is a search of the engine. These take about as long.
+constexpr size_t kEntriesPerStep = 16;  // that an iterator passes, or that the node cache has
+constexpr size_t kCachedBytesPerStep = 4u << 10;
 
 // A reader whose calls fail after a number of steps.
 class MeteredReader final : public env::KvReader {
  public:
-  MeteredReader(const env::KvReader& inner, uint32_t steps) : inner_(inner), steps_left_(steps) {}
+  MeteredReader(const env::KvReader& inner, uint32_t steps)
+      : inner_(inner), entries_left_(static_cast<int64_t>(steps * kEntriesPerStep)) {}
 
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
     if (!Step()) return Exhausted();
@@ -27,7 +31,7 @@ class MeteredReader final : public env::KvReader {
     Step();
     return std::make_unique<Iterator>(*this, inner_.Iterate(lower, upper));
   }
-  bool exhausted() const { return steps_left_ < 0; }
+  bool exhausted() const { return entries_left_ < 0; }
 
  private:
   class Iterator final : public env::KvIterator {
@@ -41,7 +45,7 @@ class MeteredReader final : public env::KvReader {
     }
     bool Valid() const override { return !cut_ && inner_->Valid(); }
     void Next() override {
-      cut_ = !meter_.Step();
+      cut_ = !meter_.Step(1);
       if (!cut_) inner_->Next();
     }
     absl::string_view key() const override { return inner_->key(); }
@@ -55,15 +59,33 @@ class MeteredReader final : public env::KvReader {
   };
 
   static absl::Status Exhausted() { return absl::CancelledError(""); }
-  bool Step() const { return --steps_left_ >= 0; }
+  bool Step(int64_t entries = kEntriesPerStep) const { return (entries_left_ -= entries) >= 0; }
 
   const env::KvReader& inner_;
-  mutable int64_t steps_left_;
+  mutable int64_t entries_left_;
 };
 
-bool MayBeSmall(const shard::StoredRead& read, uint32_t steps) {
-  const bool runs_program = read.search.has_value() && !read.search->program().empty();
-  return read.keys.size() <= steps && read.ranges.size() <= kInlineRangesMax && !runs_program;
+bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOptions& options,
+                uint32_t steps_max) {
+  if (read.search.has_value() && !read.search->program().empty()) return false;
+  size_t steps = read.keys.size();
+  if (steps > 1 && options.nodes != nullptr) {
+    const auto cached = static_cast<size_t>(
+        std::count_if(read.keys.begin(), read.keys.end(), [&](const std::string& key) {
+          return storage::TagOfKey(key) == storage::Tag::kNode &&
+                 options.nodes->Prefetch(storage::NodeOfKey(key));
+        }));
+    steps -= cached - cached / kEntriesPerStep;
+  }
+  size_t cached_bytes = 0;
+  size_t scans = 0;
+  for (const storage::KeyRange& range : read.ranges) {
+    const std::optional<size_t> bytes = options.cache->BytesOf(range.begin, ts);
+    cached_bytes += bytes.value_or(0);
+    if (!bytes.has_value()) ++scans;
+  }
+  steps += scans + scans / 2;  // for lists of eight edges
+  return steps + cached_bytes / kCachedBytesPerStep <= steps_max;
 }
 
 v1::ShardResponse ResponseOf(absl::StatusOr<v1::ReadResponse> answer) {
@@ -83,6 +105,7 @@ struct LargeRead {
   shard::ReadOptions options;
   std::unique_ptr<env::KvReader> snapshot;
   std::unique_ptr<storage::AdjacencyCache> cache;
+  std::unique_ptr<storage::NodeCache> nodes;  // may be null
 };
 
 }  // namespace
@@ -93,11 +116,12 @@ void ShardLeader::Impl::AnswerRead(uint64_t id, Read read, Timestamp ts) {
                              .bytes_max = options_.read_bytes_max,
                              .shortest = GRAPHDB_BUGGIFY("txn.short_read"),
                              .run_program = options_.run_program,
-                             .cache = &cache_};
+                             .cache = &cache_,
+                             .nodes = options_.nodes};
   if (options_.take_snapshot == nullptr) {
     return Emit(shard_effect::Reply{id, ResponseOf(shard::ReadStored(engine_, read, ts, options))});
   }
-  if (MayBeSmall(read, options_.inline_read_steps)) {
+  if (MayBeSmall(read, ts, options, options_.inline_read_steps)) {
     const MeteredReader metered(engine_, options_.inline_read_steps);
     absl::StatusOr<v1::ReadResponse> answer = shard::ReadStored(metered, read, ts, options);
     if (!metered.exhausted()) return Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
@@ -106,15 +130,20 @@ void ShardLeader::Impl::AnswerRead(uint64_t id, Read read, Timestamp ts) {
   const auto large = std::make_shared<LargeRead>();
   large->snapshot = options_.take_snapshot();
   large->cache = cache_.Lend(read.ranges, ts);
+  if (options_.nodes != nullptr) large->nodes = options_.nodes->Lend();
   large->read = std::move(read);
   large->options = std::move(options);
   large->options.cache = large->cache.get();
+  large->options.nodes = large->nodes.get();
   Emit(shard_effect::ReplyFromWorker{id,
                                      [large, ts] {
                                        return ResponseOf(shard::ReadStored(
                                            *large->snapshot, large->read, ts, large->options));
                                      },
-                                     [large, &cache = cache_] { cache.TakeBack(*large->cache); }});
+                                     [large, &cache = cache_, nodes = options_.nodes] {
+                                       cache.TakeBack(*large->cache);
+                                       if (nodes != nullptr) nodes->TakeBack(*large->nodes);
+                                     }});
 }
 
 }  // namespace graphdb::txn

@@ -48,12 +48,14 @@ class ShardLeader::Impl {
   static constexpr uint64_t kReadAhead = 1u << 20;
   // Of a commit: as many as it has lost to reads before the next ones wait for it.
   static constexpr uint32_t kLostTimestampsMax = 2;
+  static constexpr uint32_t kSparesMax = 1024;       // that one read may bring
   static constexpr uint32_t kFloorPeriods = 8;       // between two RaiseFloors
   static constexpr uint32_t kBlockedPeriodsMax = 2;  // that a read waits for intents
 
   struct Read : shard::StoredRead {
     Timestamp ts;
     bool copied = false;           // as in ReadRequest
+    uint32_t spares = 0;           // as in ReadRequest
     bool confirmed = false;        // its ReadIndex round is done
     LogIndex index;                // has to be applied
     uint64_t after_proposal = 0;   // the pipeline as it was has to be through
@@ -65,6 +67,11 @@ class ShardLeader::Impl {
   struct Covered {
     Timestamp ts;
     LogIndex index;  // of that round
+  };
+  // The timestamps in (after, through] have been issued, and nobody else commits at them.
+  struct Spares {
+    Timestamp after;
+    Timestamp through;
   };
   // A commit or prepare on its way to the log.
   struct Write {
@@ -112,6 +119,7 @@ class ShardLeader::Impl {
   std::optional<v1::ShardResponse> Precheck(const v1::ShardRequest& request) const;
   void StartWrite(uint64_t id, const v1::ShardRequest& request);
   void Proceed(uint64_t id);
+  bool ProposeAtSpareTimestamp(uint64_t id);
   void AskTimestamps();
   void TakeTimestamps(const shard_event::OracleReply& event);
   void ProposeCommit(uint64_t id, Timestamp commit_ts);
@@ -210,6 +218,7 @@ class ShardLeader::Impl {
   Timestamp floor_;        // rule T3
   Timestamp newest_read_;  // answered
   Covered covered_;
+  Spares spares_;
   bool floor_ready_ = false;
   uint64_t floor_ask_ = 0;
   uint64_t floor_timer_ = 0;  // founds or asks again

@@ -26,10 +26,12 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
   read.ts = Timestamp(request.read_ts());
   if (request.read_ts() == 0) return Reply(id, v1::SHARD_INVALID, "read_ts: 0");
   read.copied = request.copied();
+  read.spares = std::min(request.spare_timestamps(), kSparesMax);
   // The floor of a follower is not comparable with the timestamps of its own oracle.
   const bool own_floor = request.import_token() == 0 && state_.live_mode != v1::LIVE_FOLLOWER;
   if (own_floor && BelowReadFloor(read)) return RefuseTooOld(id);
   read.plain_scan = request.plain_scan();
+  read.packed_found = request.packed_found();
   bool owned = true;
   for (const std::string& key : request.keys()) {
     const absl::Status sound = shard::CheckKey(key);
@@ -88,6 +90,9 @@ void ShardLeader::Impl::ConfirmRead(uint64_t id) {
   }
   const bool late = GRAPHDB_MUTANT("rule-T3.floor-first") || GRAPHDB_MUTANT("rule-T3.floor-read");
   if (!late) RaiseFloor(read.ts);
+  if (read.spares > 0 && read.ts > spares_.after) {
+    spares_ = {read.ts, Timestamp(read.ts.value() + read.spares)};
+  }
   if (!GRAPHDB_MUTANT("rule-T3.pipeline")) {
     for (const auto& [proposal, commit_ts] : pipeline_) {
       if (commit_ts <= read.ts) read.after_proposal = proposal;

@@ -211,10 +211,24 @@ void ShardLeader::Impl::Proceed(uint64_t id) {
   Propose(std::move(command), std::move(proposal));
 }
 
+// The read that has raised the floor last often brings timestamps just above it (rule T3).
+bool ShardLeader::Impl::ProposeAtSpareTimestamp(uint64_t id) {
+  const Timestamp start_ts(writes_.at(id).body.commit().txn().start_ts());
+  const Timestamp next = std::max({floor_, spares_.after, start_ts}).Next();
+  const bool beyond = next > spares_.through && !GRAPHDB_MUTANT("rule-T3.spares-end");
+  if (beyond || spares_.through == Timestamp()) return false;
+  GRAPHDB_COVER("txn.commit_at_spare_timestamp");
+  spares_.after = next;
+  ProposeCommit(id, next);
+  return true;
+}
+
 // One ask for all that wait; those that come meanwhile go with the next.
 void ShardLeader::Impl::AskTimestamps() {
   if (!floor_ready_ && GRAPHDB_MUTANT("rule-T3.floor-after-election")) floor_ready_ = true;
-  if (!floor_ready_ || timestamp_ask_ != 0 || wants_timestamp_.empty()) return;
+  if (!floor_ready_) return;
+  std::erase_if(wants_timestamp_, [this](uint64_t id) { return ProposeAtSpareTimestamp(id); });
+  if (timestamp_ask_ != 0 || wants_timestamp_.empty()) return;
   asked_timestamp_ = std::exchange(wants_timestamp_, {});
   timestamp_ask_ = NextId();
   Emit(shard_effect::AskOracle{timestamp_ask_, static_cast<uint32_t>(asked_timestamp_.size())});

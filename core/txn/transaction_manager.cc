@@ -19,6 +19,7 @@ constexpr Duration kBackoffFirst = Duration::Milliseconds(5);
 constexpr Duration kBackoffMax = Duration::Milliseconds(200);
 constexpr uint32_t kLongBackoff = 6;  // an attempt whose pause is the longest
 constexpr uint32_t kAttemptsPerTurn = 4;
+constexpr uint32_t kSpareTimestamps = 15;  // of a transaction that may write (rule T3)
 // txn.commit_reserve: the end of a timeout in which no commit starts.
 constexpr Duration kReserveMin = Duration::Milliseconds(100);
 constexpr int64_t kReserveCommits = 4;    // times the recent duration of a commit
@@ -256,16 +257,20 @@ AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) 
 }
 
 AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
-  const absl::StatusOr<Timestamp> start = co_await client_.GetTimestamp();
-  if (!start.ok()) co_return absl::UnavailableError(start.status().message());
-  identity.set_start_ts(start->value());
+  const bool takes_spares = !attempts->read_only && !GRAPHDB_BUGGIFY("txn.no_spare_timestamps");
+  const absl::StatusOr<TimestampBlock> block =
+      co_await client_.GetTimestampBlock(takes_spares ? kSpareTimestamps : 0);
+  if (!block.ok()) co_return absl::UnavailableError(block.status().message());
+  const uint64_t start = block->first.value();
+  identity.set_start_ts(start);
   if (GRAPHDB_MUTANT("rule-T7.first-attempt-is-oldest") && identity.attempt_ts() == 0) {
-    identity.set_attempt_ts(start->value());
+    identity.set_attempt_ts(start);
     identity.set_attempt(~uint32_t{0});
   }
   DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
   txn.SetGuard(attempts->guard);
-  if (!attempts->read_only) running_->writers.emplace(start->value(), client_.Now());
+  txn.SetSpareTimestamps(block->spares);
+  if (!attempts->read_only) running_->writers.emplace(start, client_.Now());
   // What others commit meanwhile is newer than all that it may see.
   if (GRAPHDB_BUGGIFY("txn.reads_late")) co_await client_.Sleep(Backoff(kLongBackoff));
   absl::StatusOr<std::string> result = co_await attempts->body(txn);
@@ -294,7 +299,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   if (attempts->guard.control != nullptr) {
     attempts->guard.control->may_commit = status.ok() ? txn.has_writes() : absl::IsUnknown(status);
   }
-  running_->writers.erase(start->value());
+  running_->writers.erase(start);
   if (!attempts->read_only) co_await txn.Discard();
   if (!status.ok()) co_return status;
   co_return outcome;

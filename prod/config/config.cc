@@ -92,6 +92,7 @@ ResourcesConfig ReadResources(const YamlSection& storage, const YamlSection& que
   constexpr uint64_t kBytesMax = uint64_t{1} << 44;
   ResourcesConfig out = DefaultResources(ThisMachine());
   storage.Bytes("block_cache", 8 * kMiB, kBytesMax, &out.block_cache_bytes);
+  storage.Bytes("node_cache", 0, kBytesMax, &out.node_cache_bytes);
   storage.Bytes("write_buffer", kMiB, 4096 * kMiB, &out.write_buffer_bytes);
   query.Bytes("memory_budget", 16 * kMiB, kBytesMax, &out.memory_budget_bytes);
   uint64_t threads = out.worker_threads;
@@ -305,7 +306,8 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "cache     ", config.storage.cache_size, " adjacency lists\n");
   const ResourcesConfig& resources = config.resources;
   absl::StrAppend(&out, "memory    block cache ", FormatBytes(resources.block_cache_bytes),
-                  ", write buffer ", FormatBytes(resources.write_buffer_bytes), ", query budget ",
+                  ", node cache ", FormatBytes(resources.node_cache_bytes), ", write buffer ",
+                  FormatBytes(resources.write_buffer_bytes), ", query budget ",
                   FormatBytes(resources.memory_budget_bytes), "\n");
   absl::StrAppend(&out, "workers   ", resources.worker_threads, "\n");
   absl::StrAppend(&out, "holds     retention ", FormatSeconds(config.holds.retention_seconds),

@@ -101,6 +101,7 @@ struct HoldsConfig {
 // The defaults depend on the machine (machine.h).
 struct ResourcesConfig {
   uint64_t block_cache_bytes = 0;     // storage.block_cache
+  uint64_t node_cache_bytes = 0;      // storage.node_cache
   uint64_t write_buffer_bytes = 0;    // storage.write_buffer
   uint64_t memory_budget_bytes = 0;   // query.memory_budget
   uint32_t worker_threads = 0;        // query.worker_threads

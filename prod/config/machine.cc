@@ -88,6 +88,7 @@ Machine ThisMachine() {
 ResourcesConfig DefaultResources(const Machine& machine) {
   ResourcesConfig resources;
   resources.block_cache_bytes = Share(machine, 8, 16, 64 << 10);
+  resources.node_cache_bytes = Share(machine, 32, 8, 16 << 10);
   resources.write_buffer_bytes = Share(machine, 64, 8, 64);
   resources.memory_budget_bytes = Share(machine, 4, 64, 64 << 10);
   resources.worker_threads = std::clamp<uint32_t>(machine.processors, 2, kWorkerThreadsMax);

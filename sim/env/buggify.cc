@@ -22,12 +22,14 @@ constexpr const char* kSites[] = {
     "raft.read_waits_a_round",
     "raft.short_append",
     "raft.snapshot_for_append",
+    "schema.step_is_slow",
     "shard.oracle_busy",
     "storage.adjacency_forgotten",
     "txn.answer_lost",
     "txn.busy",
     "txn.janitor_asks_early",
     "txn.janitor_decides_early",
+    "txn.no_spare_timestamps",
     "txn.outcome_unheard",
     "txn.question_lost",
     "txn.read_ts_asked_for",
@@ -35,6 +37,7 @@ constexpr const char* kSites[] = {
     "txn.search_commits_late",
     "txn.resolve_unsent",
     "txn.short_read",
+    "txn.timestamp_asked_late",
     "txn.tiny_read_cache",
 };
 

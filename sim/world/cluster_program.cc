@@ -61,6 +61,7 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.build_step_entries = std::min(tuning.build_step_entries, knobs.count_step_entries);
   tuning.shard_pages = {knobs.edge_entries_per_look, knobs.records_dropped_max,
                         std::min(tuning.shard_pages.range_entries, knobs.edge_entries_per_look)};
+  tuning.follower_apply_ms = knobs.follower_apply_ms;
   tuning.inline_read_steps = knobs.inline_read_steps;
   tuning.inline_expression_work = knobs.inline_expression_work;
   tuning.result_backlog_bytes = knobs.result_backlog_bytes;
@@ -88,6 +89,7 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   node.log_entries_kept = options.knobs.log_entries_kept;
   node.max_append_entries = options.knobs.append_entries_max;
   node.adjacency_cache_lists = options.knobs.adjacency_cache_lists;
+  node.node_cache_bytes = options.knobs.adjacency_cache_lists << 10;
   node.txn_life_periods = options.knobs.txn_life_periods;
   node.tuning = TuningOf(options.knobs);
   return node;

@@ -200,6 +200,7 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::count_step_entries>("count-step", 1, kAny32),
     Node<&NodeKnobs::plans_kept>("plans", 0, kAny32),
     Node<&NodeKnobs::inline_read_steps>("inline-read-steps", 0, kAny32),
+    Node<&NodeKnobs::follower_apply_ms>("follower-apply-ms", 0, 1000),
     Node<&NodeKnobs::inline_expression_work>("inline-work", 0, kAny32),
     Node<&NodeKnobs::result_backlog_bytes>("result-backlog", 0, kAny32),
     Node<&NodeKnobs::memory_budget_bytes>("memory-budget", 1u << 16, kAny),

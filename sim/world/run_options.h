@@ -95,6 +95,8 @@ struct NodeKnobs {
   uint32_t count_step_entries = 2'000;
   uint32_t plans_kept = 1'000;
   uint32_t inline_read_steps = 256;
+  uint32_t follower_apply_ms =
+      0;  // unlike the server, so that older scenarios keep their schedules
   uint64_t inline_expression_work = 100'000;
   uint64_t result_backlog_bytes = 1u << 20;
   uint64_t memory_budget_bytes = 1u << 30;  // as in cluster::NodeOptions

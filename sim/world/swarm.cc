@@ -198,6 +198,7 @@ void DrawTuning(uint64_t seed, NodeKnobs* knobs) {
   draw(&knobs->inline_read_steps, 0, 8);
   draw(&knobs->inline_expression_work, 0, 4);
   draw_power(&knobs->result_backlog_bytes, 0, 11);
+  if (rng.Chance(1, 2)) knobs->follower_apply_ms = rng.Chance(2, 3) ? 20 : 150;
   // Ordinary transactions are prepared in pieces and resolved in steps.
   Random pieces(StreamSeed(seed, "swarm.pieces", 0));
   if (pieces.Chance(1, 2)) return;

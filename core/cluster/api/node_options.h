@@ -76,6 +76,7 @@ struct NodeOptions {
   uint16_t num_shards = 9;
   uint32_t max_append_entries = 1024;        // raft.max_append_entries
   uint64_t adjacency_cache_lists = 100'000;  // storage.cache_size
+  uint64_t node_cache_bytes = 64u << 20;     // storage.node_cache
   Duration heartbeat = Duration::Milliseconds(100);
   Duration election_timeout = Duration::Milliseconds(500);  // randomised up to twice that
   uint64_t log_segment_bytes = 16u << 20;

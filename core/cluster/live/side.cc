@@ -14,7 +14,7 @@
 #include "core/shard/import_target.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
-#include "core/shard/packed_versions.h"
+#include "core/storage/packed_versions.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::live {
@@ -128,14 +128,15 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::A
   std::vector<v1::ApplyCopy> copies(context.options.num_shards, copy);
   const shard::ShardMap& map = context.router.map();
   if (map.empty()) return absl::UnavailableError("this node does not know the shard map yet");
-  GRAPHDB_RETURN_IF_ERROR(shard::ForEachVersion(versions, [&](const shard::VersionView& version) {
-    ShardId shard(0);
-    if (!GRAPHDB_MUTANT("rule-M1.copy-by-shard-map")) {
-      shard = map.ShardOf(storage::SlotOfKey(version.key));
-    }
-    shard::PackVersion(version, copies[shard.value()].mutable_versions());
-    return absl::OkStatus();
-  }));
+  GRAPHDB_RETURN_IF_ERROR(
+      storage::ForEachVersion(versions, [&](const storage::VersionView& version) {
+        ShardId shard(0);
+        if (!GRAPHDB_MUTANT("rule-M1.copy-by-shard-map")) {
+          shard = map.ShardOf(storage::SlotOfKey(version.key));
+        }
+        storage::PackVersion(version, copies[shard.value()].mutable_versions());
+        return absl::OkStatus();
+      }));
   for (const v1::RetryRecord& retry : retries) {
     if (retry.kind() == v1::RetryRecord::COMMITTED) {
       *copies[storage::MixId(retry.session()) % copies.size()].add_retries() = retry;
@@ -273,12 +274,13 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t 
     bytes += size;
     return &parts.back();
   };
-  GRAPHDB_RETURN_IF_ERROR(shard::ForEachVersion(versions, [&](const shard::VersionView& version) {
-    constexpr size_t kFramingBytes = 16;
-    const size_t size = version.key.size() + version.value.size() + kFramingBytes;
-    shard::PackVersion(version, part_for(size)->mutable_versions());
-    return absl::OkStatus();
-  }));
+  GRAPHDB_RETURN_IF_ERROR(
+      storage::ForEachVersion(versions, [&](const storage::VersionView& version) {
+        constexpr size_t kFramingBytes = 16;
+        const size_t size = version.key.size() + version.value.size() + kFramingBytes;
+        storage::PackVersion(version, part_for(size)->mutable_versions());
+        return absl::OkStatus();
+      }));
   for (const v1::RetryRecord& retry : retries)
     *part_for(retry.ByteSizeLong())->add_retries() = retry;
   if (parts.empty()) parts.push_back(std::move(copy));

@@ -10,8 +10,8 @@
 #include "core/cluster/admin/range_read.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/graph/codec.h"
-#include "core/shard/packed_versions.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/packed_versions.h"
 #include "core/txn/distributed_transaction.h"
 
 namespace graphdb::cluster::live {
@@ -29,16 +29,16 @@ constexpr storage::Tag kTagsInKeyOrder[] = {storage::Tag::kEdge, storage::Tag::k
 
 // The change log has only the out edge of a relationship.
 absl::Status PackWrite(const v1::TxnWrite& write, Timestamp ts, std::string* packed) {
-  shard::PackVersion({write.key(), ts, write.tombstone(), write.value()}, packed);
+  storage::PackVersion({write.key(), ts, write.tombstone(), write.value()}, packed);
   GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(write.key()));
   if (key.tag != storage::Tag::kEdge) return absl::OkStatus();
   const graph::Relationship ends{key.relationship, key.type, key.node, key.other, {}};
   if (!GRAPHDB_MUTANT("rule-M1.stream-both-halves")) {
-    shard::PackVersion({storage::InKey(ends), ts, write.tombstone(), {}}, packed);
+    storage::PackVersion({storage::InKey(ends), ts, write.tombstone(), {}}, packed);
   }
-  shard::PackVersion({storage::RelationshipKey(ends.id), ts, write.tombstone(),
-                      graph::EncodeEnds({ends.type, ends.start, ends.end})},
-                     packed);
+  storage::PackVersion({storage::RelationshipKey(ends.id), ts, write.tombstone(),
+                        graph::EncodeEnds({ends.type, ends.start, ends.end})},
+                       packed);
   return absl::OkStatus();
 }
 
@@ -193,8 +193,8 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
       reply.mutable_versions()->append(found->packed());
       // A leader of an earlier release does not pack them.
       for (const v1::ReadEntry& entry : found->entries()) {
-        shard::PackVersion({entry.key(), Timestamp(entry.version()), false, entry.value()},
-                           reply.mutable_versions());
+        storage::PackVersion({entry.key(), Timestamp(entry.version()), false, entry.value()},
+                             reply.mutable_versions());
       }
       reply.set_keys(reply.keys() + found->packed_entries() +
                      static_cast<uint64_t>(found->entries_size()));

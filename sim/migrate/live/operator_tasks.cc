@@ -8,8 +8,8 @@
 #include "core/graph/codec.h"
 #include "core/migrate/transfer/comparison.h"
 #include "core/migrate/transfer/importer.h"
-#include "core/shard/packed_versions.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/packed_versions.h"
 #include "sim/workload/batches.h"
 
 namespace graphdb::sim {
@@ -187,8 +187,8 @@ void DamageFollower(LiveParts& parts, uint32_t kind) {
   forged.set_cluster_id(
       absl::BytesToHexString(parts.watch.committed(follower).meta().cluster_id()));
   forged.mutable_apply()->set_stream(parts.watch.state().stream().id());
-  shard::PackVersion({key, Timestamp(closed + kDamageAhead), kind == 1, value},
-                     forged.mutable_apply()->mutable_versions());
+  storage::PackVersion({key, Timestamp(closed + kDamageAhead), kind == 1, value},
+                       forged.mutable_apply()->mutable_versions());
   parts.sides.SayFault(
       absl::StrCat("node ", node.id.value(), " is damaged on ", SideName(follower)));
   parts.watch.AllowDamage(key);

@@ -1,10 +1,10 @@
-#include "core/shard/packed_versions.h"
+#include "core/storage/packed_versions.h"
 
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/storage/keys.h"
 
-namespace graphdb::shard {
+namespace graphdb::storage {
 
 void PackVersion(const VersionView& version, std::string* packed) {
   PutBytes(packed, version.key);
@@ -22,11 +22,11 @@ absl::Status ForEachVersion(absl::string_view packed,
     uint8_t tombstone = 0;
     if (!in.Bytes(&version.key) || !in.Varint64(&ts) || ts == 0 || !in.Fixed8(&tombstone) ||
         tombstone > 1 || (tombstone == 0 && !in.Bytes(&version.value))) {
-      return absl::InvalidArgumentError("the copied versions are malformed");
+      return absl::InvalidArgumentError("the packed versions are malformed");
     }
-    const absl::StatusOr<size_t> length = storage::LogicalKeyLength(version.key);
+    const absl::StatusOr<size_t> length = LogicalKeyLength(version.key);
     if (!length.ok() || *length != version.key.size()) {
-      return absl::InvalidArgumentError("a copied version has a malformed key");
+      return absl::InvalidArgumentError("a packed version has a malformed key");
     }
     version.ts = Timestamp(ts);
     version.tombstone = tombstone == 1;
@@ -35,4 +35,4 @@ absl::Status ForEachVersion(absl::string_view packed,
   return absl::OkStatus();
 }
 
-}  // namespace graphdb::shard
+}  // namespace graphdb::storage

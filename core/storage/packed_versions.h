@@ -1,6 +1,6 @@
-// A sequence of versions in one string, as a live migration ships them (docs/formats/commands.md).
-// A backfill moves millions of small versions through several processes, and a message for each
-// would spend most of that time allocating.
+// A sequence of versions in one string, as reads and live migrations ship them
+// (docs/formats/commands.md). With a message for each small version, most of the time would go
+// into allocations.
 //
 // Pure functions; thread-safe.
 #pragma once
@@ -12,7 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
 
-namespace graphdb::shard {
+namespace graphdb::storage {
 
 struct VersionView {
   absl::string_view key;  // logical
@@ -28,4 +28,4 @@ void PackVersion(const VersionView& version, std::string* packed);
 absl::Status ForEachVersion(absl::string_view packed,
                             absl::FunctionRef<absl::Status(const VersionView&)> visit);
 
-}  // namespace graphdb::shard
+}  // namespace graphdb::storage

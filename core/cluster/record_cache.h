@@ -1,0 +1,46 @@
+// RecordCache: an engine that keeps in memory the few records which nearly every log entry reads:
+// a shard's state, its list of filter intents, and its counts.
+//
+// Invariants:
+//   1. Get returns what the engine would. Every write of the node passes through here.
+//   2. It holds at most kRecordsMax records.
+//
+// Deterministic thread only. Snapshots and iterators are the engine's own.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/lookup_map.h"
+#include "core/env/kv_engine.h"
+
+namespace graphdb::cluster {
+
+class RecordCache final : public env::KvEngine {
+ public:
+  static constexpr size_t kRecordsMax = 4096;
+
+  explicit RecordCache(env::KvEngine& engine) : engine_(engine) {}
+
+  absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
+  absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
+
+  std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
+                                           absl::string_view upper) const override {
+    return engine_.Iterate(lower, upper);
+  }
+  std::unique_ptr<env::KvReader> Snapshot() override { return engine_.Snapshot(); }
+  void RequestFlush(Done done) override { engine_.RequestFlush(std::move(done)); }
+  void SetDurableListener(DurableListener listener) override {
+    engine_.SetDurableListener(std::move(listener));
+  }
+  bool Stalled() const override { return engine_.Stalled(); }
+
+ private:
+  env::KvEngine& engine_;
+  mutable LookupMap<std::string, std::optional<std::string>> records_;
+};
+
+}  // namespace graphdb::cluster

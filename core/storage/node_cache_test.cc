@@ -1,0 +1,78 @@
+#include "core/storage/node_cache.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+#include "core/env/random.h"
+#include "core/storage/keys.h"
+#include "core/storage/memory_kv.h"
+
+namespace graphdb::storage {
+namespace {
+
+void Write(env::KvBatch batch, MemoryKv* kv, NodeCache* cache) {
+  cache->OnBatch(batch);
+  ASSERT_TRUE(kv->Write(ShardId(0), LogIndex(1), std::move(batch)).ok());
+}
+
+void Put(uint64_t node, uint64_t ts, MemoryKv* kv, NodeCache* cache) {
+  env::KvBatch batch;
+  PutVersion(&batch, NodeKey(ElementId(node)), Timestamp(ts), std::string(ts, 'v'));
+  Write(std::move(batch), kv, cache);
+}
+
+Versioned Read(const MemoryKv& kv, NodeCache* cache, uint64_t node, Timestamp ts) {
+  NodeReader reader(kv, cache);
+  return *reader.At(NodeKey(ElementId(node)), ts).value();
+}
+
+// Versions are added and removed in any order, as imports and the collector do.
+TEST(NodeCacheTest, ReadsEqualThoseOfTheEngine) {
+  for (const size_t bytes : {size_t{0}, size_t{1'000}, size_t{4} << 20}) {
+    Random random(bytes);
+    MemoryKv kv;
+    NodeCache cache(bytes);
+    for (int step = 0; step < 20'000; ++step) {
+      const uint64_t node = 1 + random.Below(12);
+      const Timestamp ts(1 + random.Below(6));
+      const std::string key = NodeKey(ElementId(node));
+      env::KvBatch batch;
+      const uint64_t kind = random.Below(100);
+      if (kind < 15) PutVersion(&batch, key, ts, std::to_string(step));
+      if (kind >= 15 && kind < 20) PutTombstone(&batch, key, ts);
+      if (kind >= 20 && kind < 40) batch.Delete(VersionedKey(key, ts));
+      if (kind == 40) batch.DeleteRange(key, PrefixRange(key).end);
+      Write(std::move(batch), &kv, &cache);
+      ASSERT_EQ(Read(kv, &cache, node, ts), Read(kv, nullptr, node, ts)) << step;
+      ASSERT_LE(cache.bytes(), bytes);
+    }
+  }
+}
+
+TEST(NodeCacheTest, AWriteKeepsItsNodeCached) {
+  MemoryKv kv;
+  NodeCache cache(1 << 20);
+  EXPECT_TRUE(Read(kv, &cache, 1, kMaxTimestamp).tombstone);
+  Put(1, 3, &kv, &cache);
+  EXPECT_EQ(Read(MemoryKv(), &cache, 1, Timestamp(3)).value, "vvv");
+}
+
+TEST(NodeCacheTest, AWorkersNodesAreKeptUnlessTheyMayHaveChanged) {
+  MemoryKv kv;
+  NodeCache cache(1 << 20);
+  Put(1, 3, &kv, &cache);
+  const auto outdated = cache.Lend();
+  Read(kv, outdated.get(), 1, kMaxTimestamp);
+  Put(1, 4, &kv, &cache);
+  cache.TakeBack(*outdated);
+  EXPECT_FALSE(cache.Prefetch(ElementId(1)));
+  const auto current = cache.Lend();
+  Read(kv, current.get(), 1, kMaxTimestamp);
+  cache.TakeBack(*current);
+  EXPECT_EQ(Read(MemoryKv(), &cache, 1, kMaxTimestamp).ts, Timestamp(4));
+}
+
+}  // namespace
+}  // namespace graphdb::storage
