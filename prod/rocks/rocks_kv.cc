@@ -5,6 +5,9 @@
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
+#include <rocksdb/perf_level.h>
+#include <rocksdb/slice_transform.h>
+#include <rocksdb/snapshot.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
@@ -22,7 +25,9 @@
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
+#include "prod/rocks/btree_memtable.h"
 #include "prod/rocks/info_log.h"
+#include "prod/rocks/iterator_pool.h"
 #include "prod/rocks/rocks_common.h"
 
 namespace graphdb::prod {
@@ -31,6 +36,7 @@ namespace {
 constexpr absl::string_view kMarkerMagic = "GDBENGIN";
 constexpr size_t kMarkerBytes = 16;
 constexpr int kBloomBitsPerKey = 10;
+constexpr double kMemtableFilterShare = 0.02;
 constexpr int kWriteBuffersMax = 4;
 // Each shard of the block cache needs room for the index block of a table file.
 constexpr uint64_t kCacheShardBytesMin = uint64_t{4} << 20;
@@ -48,59 +54,23 @@ absl::StatusOr<std::optional<std::string>> GetFrom(rocksdb::DB& db,
   return std::optional<std::string>(std::move(value));
 }
 
-class RocksIterator : public env::KvIterator {
- public:
-  RocksIterator(rocksdb::DB& db, const rocksdb::Snapshot* snapshot, absl::string_view lower,
-                absl::string_view upper)
-      : lower_(lower), upper_(upper), upper_slice_(upper_) {
-    if (lower_ >= upper_) return;
-    rocksdb::ReadOptions options;
-    options.snapshot = snapshot;
-    options.iterate_upper_bound = &upper_slice_;
-    iterator_.reset(db.NewIterator(options));
-    Seek(lower_);
-  }
-
-  void Seek(absl::string_view key) override {
-    if (iterator_ == nullptr) return;
-    iterator_->Seek(ToSlice(std::max<absl::string_view>(key, lower_)));
-  }
-  bool Valid() const override { return iterator_ != nullptr && iterator_->Valid(); }
-  void Next() override {
-    GRAPHDB_CHECK(Valid());
-    iterator_->Next();
-  }
-  absl::string_view key() const override { return ToView(iterator_->key()); }
-  absl::string_view value() const override { return ToView(iterator_->value()); }
-  absl::Status status() const override {
-    return iterator_ == nullptr ? absl::OkStatus() : ToStatus(iterator_->status());
-  }
-
- private:
-  const std::string lower_;
-  const std::string upper_;
-  const rocksdb::Slice upper_slice_;
-  std::unique_ptr<rocksdb::Iterator> iterator_;
-};
-
 class RocksSnapshot : public env::KvReader {
  public:
-  explicit RocksSnapshot(rocksdb::DB& db) : db_(db), snapshot_(db.GetSnapshot()) {}
-  ~RocksSnapshot() override { db_.ReleaseSnapshot(snapshot_); }
-  RocksSnapshot(const RocksSnapshot&) = delete;
-  RocksSnapshot& operator=(const RocksSnapshot&) = delete;
+  explicit RocksSnapshot(rocksdb::DB& db)
+      : db_(db), snapshot_(&db), iterators_(db, snapshot_.snapshot()) {}
 
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
-    return GetFrom(db_, snapshot_, key);
+    return GetFrom(db_, snapshot_.snapshot(), key);
   }
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override {
-    return std::make_unique<RocksIterator>(db_, snapshot_, lower, upper);
+    return iterators_.Iterate(lower, upper);
   }
 
  private:
   rocksdb::DB& db_;
-  const rocksdb::Snapshot* const snapshot_;
+  mutable rocksdb::ManagedSnapshot snapshot_;
+  mutable IteratorPool iterators_;
 };
 
 // Flushes that were asked for, one after the other, off the deterministic thread.
@@ -299,7 +269,13 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   out.max_bgerror_resume_count = 0;
   out.stats_dump_period_sec = 0;
   out.stats_persist_period_sec = 0;
+  out.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kElementPrefixBytes));
+  out.memtable_factory = NewBtreeMemtableFactory();
+  out.memtable_prefix_bloom_size_ratio = kMemtableFilterShare;
+  out.memtable_whole_key_filtering = true;
   rocksdb::BlockBasedTableOptions table;
+  table.prepopulate_block_cache =
+      rocksdb::BlockBasedTableOptions::PrepopulateBlockCache::kFlushOnly;
   int shard_bits = kCacheShardBitsMax;
   while (shard_bits > 0 && options.block_cache_bytes >> shard_bits < kCacheShardBytesMin)
     --shard_bits;
@@ -342,6 +318,7 @@ struct RocksKv::Impl {
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
   std::unique_ptr<rocksdb::DB> db;
+  std::optional<IteratorPool> iterators;
   FlushThread flushes;  // last: ends before the database is closed
 };
 
@@ -365,6 +342,8 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
                         absl::StrCat(opened.message(), " (in ", options.folder, ")"));
   }
   impl->db.reset(db);
+  impl->iterators.emplace(*db, nullptr);
+  rocksdb::SetPerfLevel(rocksdb::kDisable);
   return std::unique_ptr<RocksKv>(new RocksKv(std::move(impl)));
 }
 
@@ -394,6 +373,7 @@ absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
+  impl_->iterators->Outdate();
   const rocksdb::Status status = impl_->db->Write(options, &out);
   if (!status.ok()) return ToStatus(status);
   // Nobody else writes, so this is the batch's last sequence.
@@ -403,6 +383,7 @@ absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
 
 absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
   rocksdb::IngestExternalFileOptions options;
+  impl_->iterators->Outdate();
   options.move_files = true;
   options.write_global_seqno = false;
   return ToStatus(impl_->db->IngestExternalFile(files, options));
@@ -442,7 +423,7 @@ absl::StatusOr<std::optional<std::string>> RocksKv::Get(absl::string_view key) c
 
 std::unique_ptr<env::KvIterator> RocksKv::Iterate(absl::string_view lower,
                                                   absl::string_view upper) const {
-  return std::make_unique<RocksIterator>(*impl_->db, nullptr, lower, upper);
+  return impl_->iterators->Iterate(lower, upper);
 }
 
 }  // namespace graphdb::prod

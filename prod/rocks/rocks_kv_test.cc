@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "absl/strings/escaping.h"
+#include "core/env/random.h"
 
 namespace graphdb::prod {
 namespace {
@@ -176,6 +177,56 @@ TEST_F(RocksKvTest, WhileFlushesHangItReportsAStallAndNoWriteWaits) {
   EXPECT_TRUE(kv_->Stalled());
   release.set_value();
   while (kv_->Stalled()) std::this_thread::yield();
+}
+
+// Iterators are reused, and ranges within the first 13 bytes of a key use Bloom filters.
+TEST_F(RocksKvTest, RangesOfEveryShapeEqualThoseOfAMap) {
+  ASSERT_TRUE(Open().ok());
+  Random random(7);
+  const auto draw = [&random] {
+    std::string key(11, 'k');
+    for (uint64_t n = random.Below(5); n > 0; --n) key.push_back("abc\xff"[random.Below(4)]);
+    return key;
+  };
+  std::map<std::string, std::string> model;
+  for (uint64_t step = 1; step <= 600; ++step) {
+    const std::unique_ptr<env::KvIterator> older = kv_->Iterate("k", "l");
+    const std::string key = draw();
+    ASSERT_TRUE(Put(0, step, key, model[key] = std::to_string(step)).ok());
+    if (step % 50 == 0) {
+      ASSERT_TRUE(Flush().ok());
+    }
+    const std::unique_ptr<env::KvReader> snapshot = kv_->Snapshot();
+    for (int i = 0; i < 20; ++i) {
+      const std::string lower = draw();
+      const std::string upper = draw();
+      std::string expected;
+      for (auto it = model.lower_bound(lower); it != model.end() && it->first < upper; ++it) {
+        expected += it->first + "=" + it->second + " ";
+      }
+      ASSERT_EQ(Scan(*kv_, lower, upper), expected) << lower << " " << upper;
+      ASSERT_EQ(Scan(*snapshot, lower, upper), expected) << lower << " " << upper;
+    }
+  }
+}
+
+TEST_F(RocksKvTest, ASnapshotStaysTheSameOnAnotherThreadWhileKeysAreInserted) {
+  ASSERT_TRUE(Open().ok());
+  Random random(7);
+  uint64_t index = 0;
+  const auto insert = [&] {
+    return Put(0, ++index, "k" + std::to_string(random.Below(20'000)), "v").ok();
+  };
+  while (index < 2'000) ASSERT_TRUE(insert());
+  const std::unique_ptr<env::KvReader> snapshot = kv_->Snapshot();
+  const std::string expected = Scan(*snapshot, "k", "l");
+  std::future<int> differences = std::async(std::launch::async, [&] {
+    int count = 0;
+    for (int i = 0; i < 100; ++i) count += Scan(*snapshot, "k", "l") != expected;
+    return count;
+  });
+  while (index < 60'000) ASSERT_TRUE(insert());
+  EXPECT_EQ(differences.get(), 0);
 }
 
 }  // namespace

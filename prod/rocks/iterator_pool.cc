@@ -1,0 +1,104 @@
+#include "prod/rocks/iterator_pool.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/check.h"
+#include "prod/rocks/rocks_common.h"
+
+namespace graphdb::prod {
+namespace {
+
+// Whether all keys of the range begin with the prefix of `lower`.
+bool IsWithinPrefix(absl::string_view lower, absl::string_view upper) {
+  constexpr size_t kLast = kElementPrefixBytes - 1;
+  if (lower.size() <= kLast || upper.size() <= kLast) return false;
+  if (lower.substr(0, kLast) != upper.substr(0, kLast)) return false;
+  const int step = static_cast<uint8_t>(upper[kLast]) - static_cast<uint8_t>(lower[kLast]);
+  return step == 0 || (step == 1 && upper.size() == kElementPrefixBytes);
+}
+
+}  // namespace
+
+// RocksDB reads the upper bound through a pointer, and allows it to change before a seek.
+struct IteratorPool::Cursor {
+  bool by_prefix = false;
+  uint64_t state = 0;
+  std::string lower;
+  std::string upper;
+  rocksdb::Slice bound;
+  std::unique_ptr<rocksdb::Iterator> iterator;
+};
+
+class IteratorPool::Iterator final : public env::KvIterator {
+ public:
+  Iterator(IteratorPool* pool, absl::string_view lower, absl::string_view upper)
+      : pool_(pool), cursor_(pool->Take(IsWithinPrefix(lower, upper))), it_(*cursor_->iterator) {
+    cursor_->lower.assign(lower.data(), lower.size());
+    cursor_->upper.assign(upper.data(), upper.size());
+    cursor_->bound = cursor_->upper;
+    Seek(lower);
+  }
+  ~Iterator() override { pool_->GiveBack(std::move(cursor_)); }
+
+  void Seek(absl::string_view key) override {
+    key = std::max<absl::string_view>(key, cursor_->lower);
+    beyond_ = key >= cursor_->upper;
+    if (!beyond_) it_.Seek(ToSlice(key));
+  }
+  bool Valid() const override { return !beyond_ && it_.Valid(); }
+  void Next() override {
+    GRAPHDB_CHECK(Valid());
+    it_.Next();
+  }
+  absl::string_view key() const override { return ToView(it_.key()); }
+  absl::string_view value() const override { return ToView(it_.value()); }
+  absl::Status status() const override { return ToStatus(it_.status()); }
+
+ private:
+  IteratorPool* const pool_;
+  std::unique_ptr<Cursor> cursor_;
+  rocksdb::Iterator& it_;
+  bool beyond_ = false;
+};
+
+IteratorPool::IteratorPool(rocksdb::DB& db, const rocksdb::Snapshot* snapshot)
+    : db_(db), snapshot_(snapshot) {}
+
+IteratorPool::~IteratorPool() = default;
+
+std::unique_ptr<env::KvIterator> IteratorPool::Iterate(absl::string_view lower,
+                                                       absl::string_view upper) {
+  return std::make_unique<Iterator>(this, lower, upper);
+}
+
+std::unique_ptr<IteratorPool::Cursor> IteratorPool::Take(bool by_prefix) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (spare_[by_prefix] != nullptr) return std::move(spare_[by_prefix]);
+  auto cursor = std::make_unique<Cursor>();
+  cursor->by_prefix = by_prefix;
+  cursor->state = state_;
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot_;
+  options.iterate_upper_bound = &cursor->bound;
+  options.total_order_seek = !by_prefix;
+  options.prefix_same_as_start = by_prefix;
+  cursor->iterator.reset(db_.NewIterator(options));
+  return cursor;
+}
+
+void IteratorPool::GiveBack(std::unique_ptr<Cursor> cursor) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (cursor->state == state_ && cursor->iterator->status().ok()) {
+    spare_[cursor->by_prefix].swap(cursor);
+  }
+}
+
+void IteratorPool::Outdate() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  ++state_;
+  for (std::unique_ptr<Cursor>& spare : spare_) spare.reset();
+}
+
+}  // namespace graphdb::prod

@@ -1,0 +1,50 @@
+// IteratorPool: makes the iterators of one reader. Creating a RocksDB iterator costs more than a
+// seek, so one that is no longer needed serves the next range of the same state.
+//
+// A range within one element (a node, a relationship, or the edges of a node) is searched by
+// prefix, which lets Bloom filters skip the memtables and files that lack the element.
+//
+// Private to this package. Thread-safe; the pool outlives its iterators.
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+
+#include "absl/strings/string_view.h"
+#include "core/env/kv_engine.h"
+
+namespace graphdb::prod {
+
+// Graph, tag, slot and id (docs/formats/keys.md). Any other length would be correct, but slower.
+inline constexpr size_t kElementPrefixBytes = 13;
+
+class IteratorPool {
+ public:
+  // If `snapshot` is null, each iterator shows the state at the time of Iterate.
+  IteratorPool(rocksdb::DB& db, const rocksdb::Snapshot* snapshot);
+  ~IteratorPool();
+
+  std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower, absl::string_view upper);
+  // Must precede every change of the database if there is no snapshot.
+  void Outdate();
+
+ private:
+  struct Cursor;
+  class Iterator;
+
+  std::unique_ptr<Cursor> Take(bool by_prefix);
+  void GiveBack(std::unique_ptr<Cursor> cursor);
+
+  rocksdb::DB& db_;
+  const rocksdb::Snapshot* const snapshot_;
+  std::mutex mutex_;
+  uint64_t state_ = 0;                            // guarded by mutex_
+  std::array<std::unique_ptr<Cursor>, 2> spare_;  // guarded by mutex_; the second is by prefix
+};
+
+}  // namespace graphdb::prod
