@@ -40,7 +40,7 @@ class AnswerTimeTest : public ::testing::Test {
     loop_.Stop();
     thread_.join();
     loop_.DropAll();
-    service_->Stop(Duration());
+    service_.reset();
   }
 
   uint32_t GivenSeconds(std::vector<std::string> arguments) {
@@ -55,7 +55,7 @@ class AnswerTimeTest : public ::testing::Test {
   const std::string folder_ = FreshFolder();
   const ReservedPorts ports_;
   SystemClock clock_;
-  EventLoop loop_;
+  QueueLoop loop_;
   uint32_t given_ms_ = 0;  // read after the call has ended
   std::unique_ptr<ClientService> service_;
   std::thread thread_;

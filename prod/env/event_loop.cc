@@ -9,6 +9,8 @@ namespace {
 // A long queue of posted events delays the timers, and with them the heartbeats, by about this
 // much.
 constexpr Duration kTimersWaitMax = Duration::Milliseconds(10);
+// How long a callback of AtEndOfTurn waits while events keep arriving.
+constexpr Duration kTurnMax = Duration::Milliseconds(4);
 
 }  // namespace
 
@@ -28,32 +30,35 @@ void EventLoop::Cancel(env::TimerId timer) {
   due_.erase(found);
 }
 
-void EventLoop::Post(const char* kind, Callback callback) {
+void EventLoop::Add(std::vector<Event>* queue, Event event) {
   {
     const std::lock_guard<std::mutex> lock(mutex_);
     if (dropped_) return;  // the callback dies with the parameter, outside the lock's scope
-    posted_.push_back({kind, std::move(callback)});
+    queue->push_back(std::move(event));
+    if (queue == &urgent_) has_urgent_.store(true);
+    if (!std::exchange(waiting_, false)) return;
   }
-  wake_.notify_one();
+  Wake();
+}
+
+void EventLoop::Post(const char* kind, Callback callback) {
+  Add(&posted_, {kind, std::move(callback)});
 }
 
 void EventLoop::PostUrgent(const char* kind, Callback callback) {
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    if (dropped_) return;
-    urgent_.push_back({kind, std::move(callback)});
-    has_urgent_.store(true);
-  }
-  wake_.notify_one();
+  Add(&urgent_, {kind, std::move(callback)});
 }
+
+void EventLoop::AtEndOfTurn(Callback callback) { at_end_of_turn_.push_back(std::move(callback)); }
 
 void EventLoop::Stop() {
   {
     // Under the lock, or the wake-up could fall between test and wait.
     const std::lock_guard<std::mutex> lock(mutex_);
     stop_.store(true);
+    if (!std::exchange(waiting_, false)) return;
   }
-  wake_.notify_all();
+  Wake();
 }
 
 void EventLoop::RunOne(Event event) {
@@ -81,6 +86,10 @@ void EventLoop::RunDueTimers() {
   // A timer set by one of these waits for the next round, so posts get their turn.
   const Instant now = clock_->Monotonic();
   // A heartbeat that has arrived is seen before the timer that would miss it.
+  if (now - polled_ >= kTimersWaitMax) {
+    Poll(Duration());
+    polled_ = now;
+  }
   for (RunUrgent(); !stop_.load() && !timers_.empty() && timers_.begin()->first.first <= now;
        RunUrgent()) {
     auto node = timers_.extract(timers_.begin());
@@ -89,38 +98,68 @@ void EventLoop::RunDueTimers() {
   }
 }
 
-std::vector<EventLoop::Event> EventLoop::TakePosted() {
-  std::vector<Event> taken;
-  std::unique_lock<std::mutex> lock(mutex_);
-  const auto ready = [this] { return !posted_.empty() || !urgent_.empty() || stop_.load(); };
-  if (!ready()) {
-    if (timers_.empty()) {
-      wake_.wait(lock, ready);
-    } else {
-      const Duration wait = timers_.begin()->first.first - clock_->Monotonic();
-      if (wait > Duration()) {
-        wake_.wait_for(lock, std::chrono::nanoseconds(wait.nanoseconds()), ready);
-      }
-    }
+std::optional<Duration> EventLoop::PrepareToWait() {
+  std::optional<Duration> wait;
+  if (!timers_.empty()) {
+    wait = std::max(timers_.begin()->first.first - clock_->Monotonic(), Duration());
   }
-  taken.swap(posted_);
-  return taken;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (!posted_.empty() || !urgent_.empty() || stop_.load()) wait = Duration();
+  waiting_ = wait != Duration();
+  return wait;
+}
+
+void EventLoop::NoteAwake() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  waiting_ = false;
+}
+
+void EventLoop::Poll(std::optional<Duration> wait) {
+  std::unique_lock<std::mutex> lock(mutex_);
+  const auto woken = [this] { return !waiting_; };
+  if (wait.has_value()) {
+    wake_.wait_for(lock, std::chrono::nanoseconds(wait->nanoseconds()), woken);
+  } else {
+    wake_.wait(lock, woken);
+  }
+  waiting_ = false;
+}
+
+void EventLoop::EndTurn() {
+  while (!at_end_of_turn_.empty()) {
+    for (Callback& callback : std::exchange(at_end_of_turn_, {})) callback();
+  }
+  turn_began_ = clock_->Monotonic();
+}
+
+bool EventLoop::RunPosted() {
+  std::vector<Event> batch;
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    batch.swap(posted_);
+  }
+  for (Event& event : batch) {
+    RunUrgent();
+    if (stop_.load()) break;
+    RunOne(std::move(event));
+    const Instant now = clock_->Monotonic();
+    if (now - turn_began_ < kTurnMax) continue;
+    if (now - polled_ >= kTimersWaitMax) RunDueTimers();
+    EndTurn();
+  }
+  return !batch.empty();
 }
 
 void EventLoop::Run() {
   while (!stop_.load()) {
-    std::vector<Event> batch = TakePosted();
-    Instant timers_run = clock_->Monotonic();
-    for (Event& event : batch) {
-      RunUrgent();
-      if (stop_.load()) break;
-      RunOne(std::move(event));
-      if (clock_->Monotonic() - timers_run < kTimersWaitMax) continue;
-      RunDueTimers();
-      timers_run = clock_->Monotonic();
-    }
+    const std::optional<Duration> wait = at_end_of_turn_.empty() ? PrepareToWait() : Duration();
+    Poll(wait);
+    polled_ = clock_->Monotonic();
+    if (wait != Duration()) turn_began_ = polled_;
+    if (!RunPosted()) EndTurn();
     RunDueTimers();
   }
+  EndTurn();
 }
 
 void EventLoop::DropAll() {
@@ -136,6 +175,7 @@ void EventLoop::DropAll() {
   std::map<TimerKey, Event> timers;
   timers.swap(timers_);
   due_.clear();
+  at_end_of_turn_.clear();
 }
 
 }  // namespace graphdb::prod

@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -41,6 +42,9 @@ class EventLoop : public env::Scheduler {
   void Post(const char* kind, Callback callback) override;
   // For heartbeats and votes: runs after the current event, before those of Post. Any thread.
   void PostUrgent(const char* kind, Callback callback);
+  // Runs the callback when no event is ready, or after a few milliseconds of events. It lets
+  // output be gathered. The loop's thread only.
+  void AtEndOfTurn(Callback callback);
 
   // Runs events until Stop. The event in progress at Stop ends normally.
   void Run();
@@ -52,6 +56,14 @@ class EventLoop : public env::Scheduler {
   uint64_t events() const { return events_.load(std::memory_order_relaxed); }
   int64_t longest_event_us() const { return longest_us_.load(std::memory_order_relaxed); }
 
+ protected:
+  // Waits for Wake, at most for `wait`; unset: without a limit. A subclass also does its I/O here.
+  virtual void Poll(std::optional<Duration> wait);
+  // Any thread.
+  virtual void Wake() { wake_.notify_one(); }
+  // Poll has stopped waiting, so posts need not call Wake.
+  void NoteAwake();
+
  private:
   struct Event {
     const char* kind;
@@ -62,19 +74,27 @@ class EventLoop : public env::Scheduler {
   void RunOne(Event event);
   void RunDueTimers();
   void RunUrgent();
-  // Waits for posts, at most until the next timer; takes what was posted.
-  std::vector<Event> TakePosted();
+  // Returns whether there were any.
+  bool RunPosted();
+  void EndTurn();
+  void Add(std::vector<Event>* queue, Event event);
+  // Returns how long Poll may wait. From here on a post calls Wake, unless that is zero.
+  std::optional<Duration> PrepareToWait();
 
   env::Clock* const clock_;
   std::map<TimerKey, Event> timers_;
   std::map<env::TimerId, Instant> due_;
   env::TimerId next_timer_{1};
+  std::vector<Callback> at_end_of_turn_;
+  Instant polled_;
+  Instant turn_began_;
 
   std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<Event> posted_;  // guarded by mutex_
   std::vector<Event> urgent_;  // guarded by mutex_
   bool dropped_ = false;       // guarded by mutex_
+  bool waiting_ = false;       // guarded by mutex_
   std::atomic<bool> stop_{false};
   std::atomic<bool> has_urgent_{false};
   std::atomic<uint64_t> events_{0};

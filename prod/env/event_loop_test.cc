@@ -74,6 +74,23 @@ TEST(EventLoopTest, WhatIsLeftIsDestroyedUnrun) {
   EXPECT_EQ(token.use_count(), 1);
 }
 
+TEST(EventLoopTest, ATurnEndsWhenIdleAndAlsoWhenEventsNeverStop) {
+  SystemClock clock;
+  EventLoop idle(&clock);
+  idle.Post("p", [&] { idle.AtEndOfTurn([&] { idle.Stop(); }); });
+  idle.Run();
+  EventLoop busy(&clock);
+  int events = 0;
+  std::function<void()> again = [&] {
+    ++events;
+    busy.Post("p.again", again);
+  };
+  busy.Post("p.again", again);
+  busy.Post("p", [&] { busy.AtEndOfTurn([&] { busy.Stop(); }); });
+  busy.Run();
+  EXPECT_GT(events, 0);
+}
+
 TEST(OsRandomTest, StreamsDiffer) {
   OsRandom random;
   Random a = random.Stream("x", 1);

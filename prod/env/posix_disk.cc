@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
+#include <cstdlib>
 #include <cstring>
 #include <deque>
 #include <mutex>
@@ -16,11 +17,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/status_macros.h"
 
 namespace graphdb::prod {
 namespace {
 
 constexpr size_t kNameBytesMax = 200;
+constexpr size_t kDirectAlign = 4096;
 constexpr mode_t kFileMode = 0600;
 constexpr mode_t kFolderMode = 0700;
 
@@ -82,22 +85,9 @@ absl::Status SyncData(int descriptor, const std::string& name) {
   return ErrnoStatus(errno, "fdatasync", name);
 }
 
-// Zeros that are really written: blocks that are only reserved would need a
-// journal entry at each first sync, and preallocation would gain nothing.
-absl::Status WriteZeros(int descriptor, uint64_t bytes, const std::string& name) {
-  const std::string zeros(1 << 20, '\0');
-  for (uint64_t at = 0; at < bytes; at += zeros.size()) {
-    const uint64_t count = std::min<uint64_t>(zeros.size(), bytes - at);
-    const absl::Status status =
-        WriteAll(descriptor, at, absl::string_view(zeros).substr(0, count), name);
-    if (!status.ok()) return status;
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
-// An open file; closed with its last user.
+// An open file; closed with its last user. Only its I/O thread writes it.
 class PosixDisk::Descriptor {
  public:
   explicit Descriptor(int value) : value_(value) {}
@@ -106,8 +96,63 @@ class PosixDisk::Descriptor {
   Descriptor& operator=(const Descriptor&) = delete;
   int value() const { return value_; }
 
+  absl::Status Write(uint64_t offset, absl::string_view bytes, const std::string& name) {
+    SetDirect(false);
+    zeros_from_ = std::max(zeros_from_, offset + bytes.size());
+    return WriteAll(value_, offset, bytes, name);
+  }
+
+  // For data that is synced at once and seldom read. Whole blocks bypass the page cache, which
+  // saves processor time, unless the file system refuses that.
+  absl::Status WriteThrough(uint64_t offset, absl::string_view bytes, const std::string& name) {
+    // Zeros may follow the data where the file has zeros anyway.
+    const size_t padded = (bytes.size() + kDirectAlign - 1) / kDirectAlign * kDirectAlign;
+    const bool fits =
+        padded == bytes.size() || (offset >= zeros_from_ && offset + padded <= zeros_to_);
+    if (padded == 0 || offset % kDirectAlign != 0 || !fits || refuses_direct_)
+      return Write(offset, bytes, name);
+    const std::unique_ptr<char, decltype(&std::free)> copy(
+        static_cast<char*>(std::aligned_alloc(kDirectAlign, padded)), std::free);
+    if (copy == nullptr || !SetDirect(true)) return Write(offset, bytes, name);
+    std::memcpy(copy.get(), bytes.data(), bytes.size());
+    std::memset(copy.get() + bytes.size(), 0, padded - bytes.size());
+    zeros_from_ = std::max(zeros_from_, offset + bytes.size());
+    const ssize_t n =
+        Retried([&] { return ::pwrite(value_, copy.get(), padded, static_cast<off_t>(offset)); });
+    if (n < 0 && errno != EINVAL) return ErrnoStatus(errno, "write", name);
+    refuses_direct_ = n < 0;
+    const auto written = static_cast<size_t>(std::max<ssize_t>(n, 0));
+    if (written >= bytes.size()) return absl::OkStatus();
+    return Write(offset + written, bytes.substr(written), name);
+  }
+
+  // Zeros that are really written: blocks that are only reserved would need a
+  // journal entry at each first sync, and preallocation would gain nothing.
+  absl::Status WriteZeros(uint64_t bytes, const std::string& name) {
+    const std::string zeros(1 << 20, '\0');
+    for (uint64_t at = 0; at < bytes; at += zeros.size()) {
+      const uint64_t count = std::min<uint64_t>(zeros.size(), bytes - at);
+      GRAPHDB_RETURN_IF_ERROR(WriteThrough(at, absl::string_view(zeros).substr(0, count), name));
+    }
+    zeros_from_ = 0;
+    zeros_to_ = bytes;
+    return absl::OkStatus();
+  }
+
  private:
+  // Returns false if the file system has no direct I/O.
+  bool SetDirect(bool direct) {
+    if (direct == direct_) return true;
+    if (::fcntl(value_, F_SETFL, direct ? O_DIRECT : 0) == 0) direct_ = direct;
+    refuses_direct_ = refuses_direct_ || direct_ != direct;
+    return direct_ == direct;
+  }
+
   const int value_;
+  uint64_t zeros_from_ = 0;  // the file is known to hold zeros in this range
+  uint64_t zeros_to_ = 0;
+  bool direct_ = false;
+  bool refuses_direct_ = false;
 };
 
 // One I/O thread with its queue.
@@ -203,7 +248,7 @@ void PosixDisk::OpenFile(const std::string& name, bool create, uint64_t bytes, O
     if (status.ok() && create) {
       const int error = bytes == 0 ? 0 : ::posix_fallocate(raw, 0, static_cast<off_t>(bytes));
       if (error != 0) status = ErrnoStatus(error, "preallocate", name);
-      if (status.ok()) status = WriteZeros(raw, bytes, name);
+      if (status.ok()) status = descriptor->WriteZeros(bytes, name);
       if (!status.ok()) ::unlinkat(folder_descriptor_, name.c_str(), 0);
     }
     post_([this, id, name, status, descriptor, done = std::move(done)]() mutable {
@@ -232,7 +277,7 @@ void PosixDisk::Write(env::FileId file, uint64_t offset, std::string bytes, Done
   Run(
       WorkerOf(file),
       [opened = Opened(file), offset, bytes = std::move(bytes)] {
-        return WriteAll(opened.descriptor->value(), offset, bytes, opened.name);
+        return opened.descriptor->Write(offset, bytes, opened.name);
       },
       std::move(done));
 }
@@ -249,8 +294,7 @@ void PosixDisk::WriteSynced(env::FileId file, uint64_t offset, std::string bytes
   Run(
       WorkerOf(file),
       [opened = Opened(file), offset, bytes = std::move(bytes)] {
-        const absl::Status written =
-            WriteAll(opened.descriptor->value(), offset, bytes, opened.name);
+        const absl::Status written = opened.descriptor->WriteThrough(offset, bytes, opened.name);
         return written.ok() ? SyncData(opened.descriptor->value(), opened.name) : written;
       },
       std::move(done));

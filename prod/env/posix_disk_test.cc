@@ -159,5 +159,26 @@ TEST_F(PosixDiskTest, DestructionDropsWhatIsNotDone) {
   disk_.reset();
 }
 
+// Synced writes at the start of a block bypass the page cache, and may be padded to whole blocks.
+TEST_F(PosixDiskTest, ASyncedWriteChangesOnlyItsOwnBytes) {
+  constexpr size_t kBlock = 4096;
+  const absl::StatusOr<env::FileId> file = Create("log", 4 * kBlock);
+  ASSERT_TRUE(file.ok());
+  std::string expected(4 * kBlock, '\0');
+  char letter = 'a';
+  const std::pair<size_t, size_t> writes[] = {
+      {0, 100}, {kBlock, kBlock},         {2 * kBlock + 50, 10}, {2 * kBlock, 20},
+      {0, 10},  {3 * kBlock, kBlock + 5}, {5 * kBlock, 7}};
+  for (const auto& [offset, size] : writes) {
+    const std::string bytes(size, letter++);
+    ASSERT_TRUE(Wait([&, at = offset](env::Disk::Done done) {
+                  disk_->WriteSynced(*file, at, bytes, std::move(done));
+                }).ok());
+    expected.resize(std::max(expected.size(), offset + size));
+    expected.replace(offset, size, bytes);
+    ASSERT_EQ(disk_->Read("log", 0, 8 * kBlock).value(), expected) << offset;
+  }
+}
+
 }  // namespace
 }  // namespace graphdb::prod

@@ -20,10 +20,10 @@
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
 #include "prod/proxy/proxy_metrics.h"
-#include "prod/proxy/proxy_service.h"
-#include "prod/proxy/queue_loop.h"
+#include "prod/rpc/client_service.h"
 #include "prod/rpc/grpc_remote.h"
 #include "prod/rpc/library_logs.h"
+#include "prod/rpc/queue_loop.h"
 #include "prod/server/endpoints.h"
 #include "prod/server/process_setup.h"
 #include "prod/server/process_stats.h"
@@ -79,13 +79,11 @@ class ProxyServer {
  public:
   ProxyServer(const config::ProxyConfig& config, const ProxyTls& tls)
       : config_(config),
-        service_(config.listen_addr.ToString(), tls.clients),
-        loop_(service_.queue()),
+        server_tls_(tls.clients),
         remote_(
             {.clock = &clock_,
-             .scheduler = &loop_,
-             .tls_for = [tls](const std::string& address) { return tls.by_address.at(address); },
-             .queue = service_.queue()}),
+             .loop = &loop_,
+             .tls_for = [tls](const std::string& address) { return tls.by_address.at(address); }}),
         proxy_(OptionsOf(config), clock_, loop_, remote_, random_, log_) {}
 
   absl::Status Run();
@@ -102,8 +100,9 @@ class ProxyServer {
   SystemClock clock_;
   StderrEventLog log_{kLogName, env::LogLevel::kInfo};
   OsRandom random_;
-  ProxyService service_;
-  QueueLoop loop_;
+  const std::optional<ServerTls> server_tls_;
+  QueueLoop loop_{&clock_};
+  std::unique_ptr<ClientService> service_;
   GrpcRemote remote_;
   migrate::WriteProxy proxy_;
   RequestMetrics request_metrics_;
@@ -113,14 +112,20 @@ class ProxyServer {
 };
 
 absl::Status ProxyServer::Run() {
-  GRAPHDB_RETURN_IF_ERROR(service_.Start(
-      [this](v1::ClientRequest request, ClientService::Reply reply,
-             ClientService::Backlog backlog) {
-        proxy_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
-      },
-      [this](const char* method, int code, int64_t microseconds) {
-        if (http_ != nullptr) request_metrics_.Count(method, code, microseconds);
-      }));
+  ClientService::Options service;
+  service.listen_address = config_.listen_addr.ToString();
+  service.listen_key = "listen_addr";
+  service.tls = server_tls_;
+  service.loop = &loop_;
+  service.handler = [this](v1::ClientRequest request, ClientService::Reply reply,
+                           ClientService::Backlog backlog) {
+    proxy_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
+  };
+  service.observer = [this](const char* method, int code, int64_t microseconds) {
+    if (http_ != nullptr) request_metrics_.Count(method, code, microseconds);
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(service_, ClientService::Start(std::move(service)));
+  service_->SetServing(true);
   GRAPHDB_RETURN_IF_ERROR(OpenMetrics());
   const migrate::WriteProxyOptions options = OptionsOf(config_);
   log_.Log(env::LogLevel::kInfo, "server",
@@ -193,13 +198,11 @@ void ProxyServer::WaitForSignals() {
   if (!WaitForStopSignal()) return;
   log_.Log(env::LogLevel::kInfo, "server", "draining");
   draining_ = true;
-  const auto stop = [this] { loop_.Stop(); };
-  loop_.Post("proxy.drain",
-             [this, stop] { loop_.After(kDrainLimit + kCancelLimit, "proxy.stop", stop); });
-  std::thread([this, stop] {
-    service_.Drain(kDrainLimit);
-    loop_.Post("proxy.stop", stop);
-  }).detach();
+  loop_.Post("proxy.drain", [this] {
+    const auto stop = [this] { loop_.Stop(); };
+    loop_.After(kDrainLimit + kCancelLimit, "proxy.stop", stop);
+    service_->Drain(kDrainLimit, stop);
+  });
   if (!WaitForStopSignal()) return;
   log_.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
   _exit(kRefused);

@@ -1,4 +1,4 @@
-// ClientService: GraphService on grpc.listen_addr, with health and reflection.
+// ClientService: GraphService with health and reflection, for a node or the write proxy.
 //
 // Each call becomes one ClientRequest for the node, handed over on the event
 // loop, and the node's responses become the call's. Nothing is decided here but
@@ -11,7 +11,7 @@
 //      RESOURCE_EXHAUSTED and LIMIT; kRequestsInFlightMax, which says nothing of the
 //      request, with UNAVAILABLE.
 //
-// Thread-safe.
+// The loop's thread only, and so are replies and backlogs. One service per loop.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +25,8 @@
 #include "absl/strings/string_view.h"
 #include "core/env/event_log.h"
 #include "core/env/time.h"
-#include "prod/env/event_loop.h"
 #include "prod/rpc/credentials.h"
+#include "prod/rpc/queue_loop.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::prod {
@@ -43,15 +43,16 @@ class ClientService {
   // Of a call that streams: the bytes that wait for its client; unset: it has gone.
   using Backlog = std::function<std::optional<size_t>()>;
   using Handler = std::function<void(v1::ClientRequest, Reply, Backlog)>;
-  // Called on any thread when a call has ended.
+  // Called when a call has ended.
   using Observer = std::function<void(const char* method, int code, int64_t microseconds)>;
   // Also called for a statement or batch. A statement that succeeds without a change is a read.
   using OperationObserver = std::function<void(bool write, int code, int64_t microseconds)>;
 
   struct Options {
     std::string listen_address;
+    std::string listen_key = "grpc.listen_addr";  // names the address in errors
     std::optional<ServerTls> tls;
-    EventLoop* loop = nullptr;
+    QueueLoop* loop = nullptr;
     Handler handler;
     Observer observer;                     // may be empty
     OperationObserver operation_observer;  // may be empty
@@ -59,13 +60,14 @@ class ClientService {
 
   // kUnavailable where the address can't be listened on.
   static absl::StatusOr<std::unique_ptr<ClientService>> Start(Options options);
+  // Cancels the open calls. The loop must have dropped its events.
   ~ClientService();
 
-  // What the health service says.
+  // What the health service says; false at first.
   void SetServing(bool serving);
-  // Refuses new calls, waits for those in progress at most `grace`, cancels the
-  // rest. The loop must still run, or have dropped its events.
-  void Stop(Duration grace);
+  // Refuses new calls, waits at most `grace` for those in progress, cancels the rest, and then
+  // posts `done`.
+  void Drain(Duration grace, absl::AnyInvocable<void()> done);
 
  private:
   struct Impl;

@@ -14,6 +14,7 @@
 #include "prod/env/system_clock.h"
 #include "prod/rpc/errors.h"
 #include "prod/testing/loopback.h"
+#include "proto/health.grpc.pb.h"
 #include "proto/service.grpc.pb.h"
 
 namespace graphdb::prod {
@@ -49,12 +50,21 @@ class ClientServiceTest : public ::testing::Test {
     loop_.Stop();
     thread_.join();
     loop_.DropAll();
-    service_->Stop(Duration());
+    service_.reset();
+  }
+
+  void OnLoop(const std::function<void()>& step) {
+    std::promise<void> done;
+    loop_.Post("test.step", [&] {
+      step();
+      done.set_value();
+    });
+    done.get_future().wait();
   }
 
   const ReservedPorts ports_;
   SystemClock clock_;
-  EventLoop loop_;
+  QueueLoop loop_;
   std::function<void(v1::ClientRequest, ClientService::Reply)> handler_;
   v1::ClientRequest seen_;  // read after the call has ended
   ClientService::Backlog backlog_;
@@ -244,7 +254,7 @@ TEST_F(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
   while (reader->Read(&piece)) bytes += piece.admin().snapshot().data().size();
   EXPECT_EQ(bytes, kPieces * kPiece);
   EXPECT_TRUE(reader->Finish().ok());
-  EXPECT_EQ(backlog_(), std::nullopt) << "nobody is left to answer";
+  OnLoop([&] { EXPECT_EQ(backlog_(), std::nullopt) << "nobody is left to answer"; });
 }
 
 // As with a write that waits for a majority when the node is shut down.
@@ -259,9 +269,11 @@ TEST_F(ClientServiceTest, AnUnansweredCallDoesntHoldTheServiceUp) {
     return stub_->GetNode(&context, v1::GetNodeRequest(), &response);
   });
   ClientService::Reply reply = kept.get_future().get();
-  service_->Stop(Duration());
+  std::promise<void> drained;
+  OnLoop([&] { service_->Drain(Duration(), [&] { drained.set_value(); }); });
+  drained.get_future().wait();
   EXPECT_EQ(call.get().error_code(), grpc::StatusCode::UNAVAILABLE);
-  reply(Last());  // too late, and no harm
+  OnLoop([&] { reply(Last()); });  // too late, and no harm
 }
 
 grpc::ByteBuffer Buffer(const std::string& bytes) {
@@ -297,6 +309,23 @@ class OneQuestion : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteB
   std::promise<void> done_;
 };
 
+TEST_F(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
+  using Response = grpc::health::v1::HealthCheckResponse;
+  grpc::ClientContext context;
+  const auto watch = grpc::health::v1::Health::NewStub(channel_)->Watch(&context, {});
+  const auto next = [&] {
+    Response response;
+    return watch->Read(&response) ? response.status() : Response::UNKNOWN;
+  };
+  EXPECT_EQ(next(), Response::NOT_SERVING);
+  OnLoop([&] { service_->SetServing(true); });
+  EXPECT_EQ(next(), Response::SERVING);
+  OnLoop([&] { service_->Drain(Duration::Seconds(60), [] {}); });
+  EXPECT_EQ(next(), Response::NOT_SERVING);
+  EXPECT_EQ(next(), Response::UNKNOWN);
+  EXPECT_EQ(watch->Finish().error_code(), grpc::StatusCode::UNAVAILABLE);
+}
+
 // Their messages are written by hand: Debian has no compiled form of them.
 TEST_F(ClientServiceTest, HealthAndReflectionAnswer) {
   grpc::GenericStub stub(channel_);
@@ -313,7 +342,7 @@ TEST_F(ClientServiceTest, HealthAndReflectionAnswer) {
   constexpr char kServing[] = "\x08\x01";
   constexpr char kNotServing[] = "\x08\x02";
   EXPECT_EQ(health(), kNotServing);
-  service_->SetServing(true);
+  OnLoop([&] { service_->SetServing(true); });
   EXPECT_EQ(health(), kServing);
 
   grpc::ClientContext context;

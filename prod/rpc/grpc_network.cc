@@ -2,10 +2,8 @@
 
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
-#include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
-#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -29,6 +27,8 @@ absl::StatusOr<grpc::ChannelArguments> ChannelArgumentsOf(const GrpcNetworkOptio
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kFrameBytesMax);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   // For one connection: PeerLink decides when there is another.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
@@ -53,7 +53,6 @@ struct GrpcNetwork::Impl {
   std::shared_ptr<Receiver> receiver = std::make_shared<Receiver>();
   LoopbackNetwork self_road;
   std::unique_ptr<PeerServiceImpl> service;
-  std::unique_ptr<grpc::Server> server;
   std::vector<std::shared_ptr<PeerLink>> links;         // by NodeId; null for this node
   std::vector<std::shared_ptr<PeerLink>> urgent_links;  // likewise
   bool stopped = false;
@@ -75,14 +74,12 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   grpc::ServerBuilder builder;
   // Without this a second server could share the port and take half the connections.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveMs);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
   builder.SetMaxReceiveMessageSize(kFrameBytesMax);
-  builder.AddListeningPort(in.listen_address, ServerCredentials(in.server_tls));
-  builder.RegisterService(impl->service.get());
-  impl->server = builder.BuildAndStart();
-  if (impl->server == nullptr) {
+  if (!impl->service->Start(&builder, in.listen_address, ServerCredentials(in.server_tls))) {
     return absl::UnavailableError(
         absl::StrCat("raft.raft_addr: cannot listen on ", in.listen_address));
   }
@@ -141,8 +138,7 @@ void GrpcNetwork::Stop() {
       if (link != nullptr) link->Stop();
     }
   }
-  // Batches that wait in the loop hold their streams open; a stopped loop has to let go first.
-  impl_->server->Shutdown(std::chrono::system_clock::now());
+  impl_->service.reset();
 }
 
 GrpcNetwork::Counters GrpcNetwork::counters() const {

@@ -12,14 +12,11 @@
 // stream that broke is dropped: Raft sends again, and better things.
 //
 // Invariants:
-//   1. Send and receiver only on the deterministic thread; gRPC's threads touch
-//      nothing of the node.
+//   1. All work is done on the loop's thread. What one turn sends to a peer leaves in one frame.
 //   2. At most kQueueBytesMax and kQueueMessagesMax wait per peer; what does not
 //      fit is dropped and counted.
-//   3. At most one received batch per stream waits for the event loop: a slow
+//   3. A stream is not read while kReceivedBytesMax of it wait for the event loop: a slow
 //      loop slows its senders through gRPC's flow control, not its memory.
-//
-// Stop before destruction; after it nothing is sent or received.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +28,8 @@
 #include "absl/status/statusor.h"
 #include "core/env/event_log.h"
 #include "core/env/network.h"
-#include "prod/env/event_loop.h"
 #include "prod/rpc/credentials.h"
+#include "prod/rpc/queue_loop.h"
 
 namespace graphdb::prod {
 
@@ -47,7 +44,7 @@ struct GrpcNetworkOptions {
   std::string source_host;     // bind_addr; empty: the system chooses
   std::optional<ServerTls> server_tls;
   std::optional<ChannelTls> channel_tls;
-  EventLoop* loop = nullptr;
+  QueueLoop* loop = nullptr;
   env::EventLog* log = nullptr;  // thread-safe
 };
 
@@ -58,6 +55,7 @@ class GrpcNetwork : public env::Network {
   static constexpr size_t kQueueBytesMax = 64u << 20;
   static constexpr size_t kQueueMessagesMax = 65536;
   static constexpr size_t kBatchBytes = 1u << 20;  // a batch is closed beyond it
+  static constexpr size_t kReceivedBytesMax = 1u << 20;
   static constexpr uint32_t kProtocolVersion = 1;
 
   struct Counters {
@@ -75,8 +73,8 @@ class GrpcNetwork : public env::Network {
   void SendUrgent(NodeId to, std::string message) override;
   void SetReceiver(Receiver receiver) override;
 
-  // Ends all streams and waits for gRPC's threads to let go. Call it after the
-  // loop stopped, or on the loop.
+  // Ends all streams; nothing is sent or received afterwards. The loop must have dropped its
+  // events.
   void Stop();
   Counters counters() const;  // any thread
 

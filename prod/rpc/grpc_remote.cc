@@ -12,7 +12,6 @@
 #include <chrono>
 #include <list>
 #include <map>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -122,9 +121,15 @@ class RunningCall final : public QueueTag {
     connection_ = std::move(connection);
     StartWhenConnected();
   }
-  void Cancel() { context_.TryCancel(); }
+  void Abandon() {
+    abandoned_ = true;
+    context_.TryCancel();
+  }
+  bool pending() const { return pending_; }
 
   void Done(bool ok) override {
+    pending_ = false;
+    if (abandoned_) return;
     if (step_ == Step::kFinishing) return Finished();
     if (!ok) return Finish();
     if (step_ == Step::kStarting) return Read();
@@ -150,8 +155,7 @@ class RunningCall final : public QueueTag {
       return EndUnsent(absl::UnavailableError(
           absl::StrCat("cannot connect ", connection_->tls ? "with TLS" : "without TLS")));
     }
-    options_.scheduler->After(kConnectCheckEvery, "remote.connect",
-                              [this] { StartWhenConnected(); });
+    options_.loop->After(kConnectCheckEvery, "remote.connect", [this] { StartWhenConnected(); });
   }
 
   void Start() {
@@ -159,7 +163,7 @@ class RunningCall final : public QueueTag {
                           std::chrono::nanoseconds((call_.timeout - Elapsed()).nanoseconds()));
     const grpc::Slice bytes(std::exchange(call_.request, {}));
     reader_.reset(grpc::internal::ClientAsyncReaderFactory<grpc::ByteBuffer>::Create(
-        connection_->channel.get(), options_.queue,
+        connection_->channel.get(), options_.loop->queue(),
         connection_->methods[static_cast<size_t>(call_.method)], &context_,
         grpc::ByteBuffer(&bytes, 1), /*start=*/true, Tag()));
   }
@@ -171,7 +175,7 @@ class RunningCall final : public QueueTag {
       context_.TryCancel();
       return Finish();
     }
-    options_.scheduler->After(kBacklogCheckEvery, "remote.backlog", [this] { ReadWhenWanted(); });
+    options_.loop->After(kBacklogCheckEvery, "remote.backlog", [this] { ReadWhenWanted(); });
   }
 
   void Read() {
@@ -196,8 +200,8 @@ class RunningCall final : public QueueTag {
   }
 
   void EndUnsent(absl::Status status) {
-    options_.scheduler->Post("remote.unsent",
-                             [this, status = std::move(status)] { End(status, /*sent=*/false); });
+    options_.loop->Post("remote.unsent",
+                        [this, status = std::move(status)] { End(status, /*sent=*/false); });
   }
 
   void End(absl::Status status, bool sent) {
@@ -208,7 +212,10 @@ class RunningCall final : public QueueTag {
     on_end(std::move(status), sent);
   }
 
-  QueueTag* Tag() { return this; }
+  QueueTag* Tag() {
+    pending_ = true;
+    return this;
+  }
 
   const GrpcRemote::Options& options_;
   env::RemoteCall call_;
@@ -222,6 +229,8 @@ class RunningCall final : public QueueTag {
   grpc::Status status_;
   Step step_ = Step::kStarting;
   bool complete_ = false;
+  bool pending_ = false;  // an operation is on the queue
+  bool abandoned_ = false;
 };
 
 }  // namespace
@@ -232,7 +241,6 @@ class GrpcRemote::Impl {
 
   void Call(env::RemoteCall call) {
     if (stopped_) return;
-    if (options_.queue == nullptr) StartQueue();
     std::shared_ptr<Connection> connection = ConnectionTo(call.address);
     calls_.emplace_front(options_, std::move(call), &calls_);
     calls_.front().Begin(calls_.begin(), std::move(connection));
@@ -240,28 +248,15 @@ class GrpcRemote::Impl {
 
   void Stop() {
     if (std::exchange(stopped_, true)) return;
-    for (RunningCall& call : calls_) call.Cancel();
-    if (own_queue_ != nullptr) {
-      own_queue_->Shutdown();
-      thread_.join();
-    }
+    for (RunningCall& call : calls_) call.Abandon();
+    options_.loop->RunTagsUntil([this] {
+      return std::none_of(calls_.begin(), calls_.end(), std::mem_fn(&RunningCall::pending));
+    });
     calls_.clear();
     connections_.clear();
   }
 
  private:
-  void StartQueue() {
-    own_queue_ = std::make_unique<grpc::CompletionQueue>();
-    options_.queue = own_queue_.get();
-    thread_ = std::thread([queue = own_queue_.get(), scheduler = options_.scheduler] {
-      void* tag = nullptr;
-      bool ok = false;
-      while (queue->Next(&tag, &ok)) {
-        scheduler->Post("remote.done", [tag, ok] { static_cast<QueueTag*>(tag)->Done(ok); });
-      }
-    });
-  }
-
   std::shared_ptr<Connection> ConnectionTo(const std::string& address) {
     const auto known = connections_.find(address);
     if (known != connections_.end()) return known->second;
@@ -272,8 +267,6 @@ class GrpcRemote::Impl {
   }
 
   Options options_;
-  std::unique_ptr<grpc::CompletionQueue> own_queue_;
-  std::thread thread_;
   std::map<std::string, std::shared_ptr<Connection>> connections_;
   RunningCall::List calls_;
   bool stopped_ = false;

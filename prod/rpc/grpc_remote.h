@@ -15,12 +15,8 @@
 
 #include "core/env/clock.h"
 #include "core/env/remote.h"
-#include "core/env/scheduler.h"
 #include "prod/rpc/credentials.h"
-
-namespace grpc {
-class CompletionQueue;
-}  // namespace grpc
+#include "prod/rpc/queue_loop.h"
 
 namespace graphdb::prod {
 
@@ -28,12 +24,9 @@ class GrpcRemote : public env::Remote {
  public:
   struct Options {
     env::Clock* clock = nullptr;
-    env::Scheduler* scheduler = nullptr;
+    QueueLoop* loop = nullptr;
     // How to secure the connection to an address. Null, or an unset result: plain text.
     std::function<std::optional<ChannelTls>(const std::string& address)> tls_for;
-    // A queue whose tags (QueueTag) the deterministic thread runs itself. If null, the first call
-    // starts a queue and a thread, and the scheduler's Post must be thread-safe.
-    grpc::CompletionQueue* queue = nullptr;
   };
 
   explicit GrpcRemote(Options options);
@@ -41,8 +34,8 @@ class GrpcRemote : public env::Remote {
   ~GrpcRemote() override;
 
   void Call(env::RemoteCall call) override;
-  // Cancels all calls without running their callbacks, and ignores later calls. The scheduler must
-  // not run another event, and a queue that was given must have been drained.
+  // Cancels all calls without running their callbacks, and ignores later calls. The loop must have
+  // dropped its events.
   void Stop();
 
  private:

@@ -63,9 +63,9 @@ class GrpcRemoteTest : public ::testing::Test {
 
   const ReservedPorts ports_{2};
   SystemClock clock_;
-  EventLoop loop_{&clock_};
+  QueueLoop loop_{&clock_};
   std::unique_ptr<ClientService> service_;
-  GrpcRemote remote_{{.clock = &clock_, .scheduler = &loop_, .tls_for = nullptr}};
+  GrpcRemote remote_{{.clock = &clock_, .loop = &loop_, .tls_for = nullptr}};
   std::function<void(Reply)> serve_;
   Reply kept_;
   v1::ClientRequest request_;
@@ -120,7 +120,7 @@ TEST_F(GrpcRemoteTest, AnAddressNeedsAPort) {
 TEST_F(GrpcRemoteTest, ABrokenConnectionMayHaveSentIt) {
   serve_ = [this](Reply reply) {
     kept_ = std::move(reply);
-    service_->Stop(Duration());
+    service_.reset();
   };
   Call();
   EXPECT_FALSE(status_.ok());

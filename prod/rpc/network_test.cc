@@ -2,6 +2,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -99,7 +100,7 @@ class TestNode {
 
  private:
   SystemClock clock_;
-  EventLoop loop_;
+  QueueLoop loop_;
   TestLog log_;
   absl::Status status_;
   std::unique_ptr<GrpcNetwork> network_;
@@ -164,6 +165,29 @@ TEST(GrpcNetworkTest, MessagesArriveWholeAndInOrderAndReconnect) {
   EXPECT_TRUE(absl::StrContains(a.log().text(), "lost the connection to b"));
 }
 
+// Only the receiving end of the main stream may be corked, and only while the stream lasts.
+TEST(GrpcNetworkTest, TheReceiverHoldsBackItsWindowUpdates) {
+  const auto corked_sockets = [] {
+    int count = 0;
+    for (int descriptor = 0; descriptor < 1024; ++descriptor) {
+      int corked = 0;
+      socklen_t bytes = sizeof corked;
+      count += getsockopt(descriptor, IPPROTO_TCP, TCP_CORK, &corked, &bytes) == 0 && corked != 0;
+    }
+    return count;
+  };
+  const ReservedPorts ports(2);
+  const std::vector<GrpcNetworkOptions::Peer> peers = {{"a", ports.address(0)},
+                                                       {"b", ports.address(1)}};
+  TestNode b(NodeId(1), peers);
+  {
+    TestNode a(NodeId(0), peers);
+    ASSERT_TRUE(a.SendUntilReceived(NodeId(1), b, "first"));
+    EXPECT_EQ(corked_sockets(), 1);
+  }
+  EXPECT_TRUE(Eventually([&] { return corked_sockets() == 0; }));
+}
+
 TEST(GrpcNetworkTest, SelfTakesTheSameRoad) {
   const ReservedPorts ports(1);
   TestNode a(NodeId(0), {{"a", ports.address(0)}});
@@ -187,7 +211,7 @@ TEST(PeerLinkTest, EveryAttemptLooksForThePeerAnew) {
   const ReservedPorts ports(3);
   TestNode b(NodeId(1), {{"a", ports.address(0)}, {"b", ports.address(1)}});
   SystemClock clock;
-  EventLoop loop(&clock);
+  QueueLoop loop(&clock);
   TestLog log;
   TransportCounters counters;
   int channels = 0;

@@ -6,99 +6,93 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/check.h"
 #include "prod/rpc/grpc_network.h"
+#include "prod/rpc/queue_tag.h"
 
 namespace graphdb::prod {
 
-// One stream from its start to its end. gRPC calls the On... methods on its own
-// threads, one reading and one writing at a time; `hold` keeps the object alive
-// while the loop may still start writes.
-class PeerLink::Attempt : public grpc::ClientBidiReactor<v1::PeerFrame, v1::PeerFrame> {
+// One stream from its start to its end, with at most one read and one write pending.
+class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
  public:
   explicit Attempt(std::shared_ptr<PeerLink> link) : link_(std::move(link)) {}
 
   void Begin() {
-    v1::PeerHello* hello = out_.mutable_hello();
-    hello->set_version(GrpcNetwork::kProtocolVersion);
-    hello->set_from(link_->options_.self_name);
-    hello->set_to(link_->options_.peer_name);
-    hello->set_urgent(link_->options_.urgent);
-    link_->stub_->async()->Stream(&context_, this);
-    AddHold();
-    StartWrite(&out_);
-    StartRead(&in_);
-    StartCall();
+    stream_ = link_->stub_->PrepareAsyncStream(&context_, link_->options_.loop->queue());
+    stream_->StartCall(start_.Arm(shared_from_this()));
   }
 
   void Cancel() { context_.TryCancel(); }
 
-  // Starts the next write, if none is under way. The link's mutex is held, so
-  // that the hold can't be given back in between.
+  // Starts the next write, if none is under way.
   void Pump() {
-    if (!welcomed_ || writing_ || closed_) return;
-    out_.Clear();
-    if (!link_->TakeBatch(out_.mutable_batch())) return;
-    writing_ = true;
-    StartWrite(&out_);
-  }
-
-  void OnWriteDone(bool ok) override {
-    const std::lock_guard<std::mutex> lock(link_->mutex_);
-    writing_ = false;
-    if (ok) Pump();
-  }
-
-  void OnReadDone(bool ok) override {
-    if (ok && in_.has_welcome()) {
-      link_->Welcomed(this);
-      StartRead(&in_);
-      return;
+    if (!link_->connected_ || write_.pending() || closed_) return;
+    v1::PeerFrame frame;
+    if (link_->TakeBatch(frame.mutable_batch())) {
+      stream_->Write(frame, write_.Arm(shared_from_this()));
     }
-    // The end of the stream, or a frame that only a sender may send.
-    context_.TryCancel();
-    {
-      const std::lock_guard<std::mutex> lock(link_->mutex_);
-      closed_ = true;
-    }
-    RemoveHold();
   }
-
-  void OnDone(const grpc::Status& status) override {
-    link_->Ended(this, status, welcomed_);
-    delete this;
-  }
-
-  bool welcomed_ = false;  // this and the next two: under the link's mutex
-  bool writing_ = true;    // the hello
-  bool closed_ = false;
 
  private:
+  void Started(bool ok) {
+    if (!ok) return Close();
+    v1::PeerFrame frame;
+    v1::PeerHello* const hello = frame.mutable_hello();
+    hello->set_version(GrpcNetwork::kProtocolVersion);
+    hello->set_from(link_->options_.self_name);
+    hello->set_to(link_->options_.peer_name);
+    hello->set_urgent(link_->options_.urgent);
+    stream_->Write(frame, write_.Arm(shared_from_this()));
+    stream_->Read(&in_, read_.Arm(shared_from_this()));
+  }
+
+  // After a failed write, the read ends the attempt.
+  void Written(bool ok) {
+    if (closed_) return Close();
+    if (ok && !link_->queue_.empty()) link_->FlushAtEndOfTurn();
+  }
+
+  void Read(bool ok) {
+    if (ok && in_.has_welcome()) {
+      link_->Welcomed();
+      return stream_->Read(&in_, read_.Arm(shared_from_this()));
+    }
+    if (ok) Cancel();  // only a sender may send that frame
+    Close();
+  }
+
+  void Close() {
+    closed_ = true;
+    if (!write_.pending()) stream_->Finish(&status_, finish_.Arm(shared_from_this()));
+  }
+
+  void Finished(bool) { link_->Ended(status_); }
+
   const std::shared_ptr<PeerLink> link_;
   grpc::ClientContext context_;
-  v1::PeerFrame out_;
+  std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::PeerFrame, v1::PeerFrame>> stream_;
   v1::PeerFrame in_;
+  grpc::Status status_;
+  bool closed_ = false;
+  QueueOperation<Attempt, &Attempt::Started> start_;
+  QueueOperation<Attempt, &Attempt::Written> write_;
+  QueueOperation<Attempt, &Attempt::Read> read_;
+  QueueOperation<Attempt, &Attempt::Finished> finish_;
 };
 
 PeerLink::PeerLink(PeerLinkOptions options)
     : options_(std::move(options)), backoff_(GrpcNetwork::kReconnectMin) {}
 
 void PeerLink::Connect() {
-  Attempt* attempt = nullptr;
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    if (stopped_ || attempt_ != nullptr) return;
-    // A channel that couldn't resolve the peer's name, or found nobody there, may wait for
-    // two minutes before it asks for the address again.
-    stub_ = v1::PeerService::NewStub(options_.make_channel());
-    attempt = new Attempt(shared_from_this());
-    attempt_ = attempt;
-  }
+  if (stopped_ || attempt_ != nullptr) return;
+  // A channel that couldn't resolve the peer's name, or found nobody there, may wait for
+  // two minutes before it asks for the address again.
+  stub_ = v1::PeerService::NewStub(options_.make_channel());
+  const auto attempt = std::make_shared<Attempt>(shared_from_this());
+  attempt_ = attempt.get();
   attempt->Begin();
 }
 
 void PeerLink::Send(std::string message) {
-  const std::lock_guard<std::mutex> lock(mutex_);
   const bool full = queue_.size() >= GrpcNetwork::kQueueMessagesMax ||
                     queue_bytes_ + message.size() > GrpcNetwork::kQueueBytesMax;
   if (full || stopped_) {
@@ -107,12 +101,19 @@ void PeerLink::Send(std::string message) {
   }
   queue_bytes_ += message.size();
   queue_.push_back(std::move(message));
+  options_.urgent ? Flush() : FlushAtEndOfTurn();
+}
+
+void PeerLink::Flush() {
   if (attempt_ != nullptr) attempt_->Pump();
 }
 
-bool PeerLink::connected() {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  return connected_;
+void PeerLink::FlushAtEndOfTurn() {
+  if (stopped_ || std::exchange(flush_due_, true)) return;
+  options_.loop->AtEndOfTurn([self = shared_from_this()] {
+    self->flush_due_ = false;
+    self->Flush();
+  });
 }
 
 bool PeerLink::TakeBatch(v1::PeerBatch* batch) {
@@ -129,16 +130,11 @@ bool PeerLink::TakeBatch(v1::PeerBatch* batch) {
   return batch->messages_size() > 0;
 }
 
-void PeerLink::Welcomed(Attempt* attempt) {
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    if (attempt->welcomed_) return;
-    attempt->welcomed_ = true;
-    connected_ = true;
-    backoff_ = GrpcNetwork::kReconnectMin;
-    last_error_.clear();
-    attempt->Pump();
-  }
+void PeerLink::Welcomed() {
+  if (std::exchange(connected_, true)) return;
+  backoff_ = GrpcNetwork::kReconnectMin;
+  last_error_.clear();
+  Flush();
   if (options_.urgent) return;  // the main link reports for both
   options_.counters->connected.fetch_add(1);
   options_.log->Log(
@@ -152,45 +148,31 @@ void PeerLink::ClearQueue() {
   queue_bytes_ = 0;
 }
 
-void PeerLink::Ended(Attempt* attempt, const grpc::Status& status, bool was_welcomed) {
-  if (was_welcomed && !options_.urgent) options_.counters->connected.fetch_sub(1);
-  std::string news;
-  Duration wait;
-  bool again = false;
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    GRAPHDB_CHECK(attempt_ == attempt) << "two streams to one peer";
-    attempt_ = nullptr;
-    connected_ = false;
-    ClearQueue();
-    if (!stopped_ && !options_.urgent && status.error_message() != last_error_) {
-      last_error_ = status.error_message();
-      news = absl::StrCat(was_welcomed ? "lost the connection to " : "cannot reach ",
-                          options_.peer_name, " at ", options_.peer_address, ": ", last_error_);
-    }
-    wait = backoff_;
-    backoff_ = std::min(backoff_ * 2, GrpcNetwork::kReconnectMax);
-    again = !stopped_;
+void PeerLink::Ended(const grpc::Status& status) {
+  const bool was_connected = std::exchange(connected_, false);
+  if (was_connected && !options_.urgent) options_.counters->connected.fetch_sub(1);
+  attempt_ = nullptr;
+  ClearQueue();
+  if (stopped_) return;
+  if (!options_.urgent && status.error_message() != last_error_) {
+    last_error_ = status.error_message();
+    const bool refused = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
+    options_.log->Log(
+        refused ? env::LogLevel::kError : env::LogLevel::kWarning, "rpc",
+        absl::StrCat(was_connected ? "lost the connection to " : "cannot reach ",
+                     options_.peer_name, " at ", options_.peer_address, ": ", last_error_));
   }
-  const bool refused = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
-  if (!news.empty()) {
-    options_.log->Log(refused ? env::LogLevel::kError : env::LogLevel::kWarning, "rpc", news);
-  }
-  if (again) {
-    // Timers belong to the loop's thread.
-    options_.loop->Post("rpc.ended", [self = shared_from_this(), wait] {
-      self->options_.loop->After(wait, "rpc.reconnect", [self] { self->Connect(); });
-    });
-  }
-  ended_.notify_all();
+  options_.loop->After(backoff_, "rpc.reconnect", [self = weak_from_this()] {
+    if (const std::shared_ptr<PeerLink> link = self.lock()) link->Connect();
+  });
+  backoff_ = std::min(backoff_ * 2, GrpcNetwork::kReconnectMax);
 }
 
 void PeerLink::Stop() {
-  std::unique_lock<std::mutex> lock(mutex_);
   stopped_ = true;
   ClearQueue();
   if (attempt_ != nullptr) attempt_->Cancel();
-  ended_.wait(lock, [this] { return attempt_ == nullptr; });
+  options_.loop->RunTagsUntil([this] { return attempt_ == nullptr; });
 }
 
 }  // namespace graphdb::prod

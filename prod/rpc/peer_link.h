@@ -1,20 +1,18 @@
 // PeerLink: the sending half of the transport to one peer. Private to prod/rpc;
 // the only user is grpc_network.cc.
 //
-// Thread-safe: Send comes from the loop, the rest from gRPC's threads.
+// The loop's thread only, except for the counters.
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "core/env/event_log.h"
 #include "core/env/time.h"
-#include "prod/env/event_loop.h"
+#include "prod/rpc/queue_loop.h"
 #include "proto/service.grpc.pb.h"
 
 namespace graphdb::prod {
@@ -31,7 +29,7 @@ struct PeerLinkOptions {
   std::string peer_name;
   std::string peer_address;
   std::function<std::shared_ptr<grpc::Channel>()> make_channel;
-  EventLoop* loop = nullptr;
+  QueueLoop* loop = nullptr;
   env::EventLog* log = nullptr;
   TransportCounters* counters = nullptr;
   bool urgent = false;  // as in PeerHello
@@ -41,10 +39,11 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
   explicit PeerLink(PeerLinkOptions options);
 
-  void Connect();                  // on the loop, or before it runs
-  void Send(std::string message);  // on the loop
-  bool connected();
-  // Ends the stream; returns when it has ended.
+  void Connect();
+  // The messages of one turn of the loop leave in one frame. Those of an urgent link leave at once.
+  void Send(std::string message);
+  bool connected() const { return connected_; }
+  // Ends the stream; returns when it has ended. The loop must have dropped its events.
   void Stop();
 
  private:
@@ -52,18 +51,18 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   // Takes what goes into the next write; false where nothing waits.
   bool TakeBatch(v1::PeerBatch* batch);
-  void Welcomed(Attempt* attempt);
-  void Ended(Attempt* attempt, const grpc::Status& status, bool was_welcomed);
-  void ClearQueue();  // mutex_ is held
+  void Flush();
+  void FlushAtEndOfTurn();
+  void Welcomed();
+  void Ended(const grpc::Status& status);
+  void ClearQueue();
 
   const PeerLinkOptions options_;
   std::unique_ptr<v1::PeerService::Stub> stub_;  // the last attempt's
-
-  std::mutex mutex_;
-  std::condition_variable ended_;
   std::deque<std::string> queue_;
   size_t queue_bytes_ = 0;
-  Attempt* attempt_ = nullptr;  // it deletes itself in OnDone, after Ended
+  Attempt* attempt_ = nullptr;  // kept alive by its operations, the last of which calls Ended
+  bool flush_due_ = false;
   bool stopped_ = false;
   bool connected_ = false;
   Duration backoff_;

@@ -1,50 +1,84 @@
 #include "prod/rpc/peer_service.h"
 
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
+
 #include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <optional>
+#include <thread>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "prod/rpc/grpc_network.h"
+#include "prod/rpc/queue_tag.h"
 
 namespace graphdb::prod {
 
-// One stream that a peer opened. The next read begins when the loop is done with
-// the last batch, or has thrown it away: a read must be under way for the end of
-// the stream to be seen.
-class PeerServiceImpl::Incoming : public grpc::ServerBidiReactor<v1::PeerFrame, v1::PeerFrame> {
- public:
-  explicit Incoming(const PeerServiceImpl* service) : service_(service) { StartRead(&in_); }
+namespace {
 
-  void OnReadDone(bool ok) override {
-    if (!ok) {
-      Finish(grpc::Status::OK);
-      return;
-    }
-    if (from_ == kNoNode) {
-      Greet();
-      return;
-    }
-    if (!in_.has_batch()) {
-      Finish(grpc::Status(grpc::StatusCode::INVALID_ARGUMENT, "expected a batch"));
-      return;
-    }
-    Deliver();
+constexpr Duration kTickEvery = Duration::Milliseconds(20);
+
+}  // namespace
+
+// One stream that a peer opened. It has at most one operation pending. That operation, or a batch
+// that waits for the loop, keeps it alive.
+class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> {
+ public:
+  explicit Incoming(PeerServiceImpl* service) : service_(service), stream_(&context_) {
+    ++service_->streams_;
+  }
+  ~Incoming() {
+    Uncork();
+    --service_->streams_;
   }
 
-  void OnDone() override { delete this; }
+  void Wait() {
+    service_->service_.RequestStream(&context_, &stream_, service_->options_.loop->queue(),
+                                     service_->arrivals_.get(), accept_.Arm(shared_from_this()));
+  }
 
  private:
-  // Starts the next read when it dies, wherever that is.
-  struct NextRead {
-    explicit NextRead(Incoming* reader) : stream(reader) {}
-    NextRead(NextRead&& other) noexcept : stream(std::exchange(other.stream, nullptr)) {}
-    ~NextRead() {
-      if (stream != nullptr) stream->StartRead(&stream->in_);
+  void Accepted(bool ok) {
+    if (!ok) return;
+    std::make_shared<Incoming>(service_)->Wait();
+    ReadNext();
+  }
+
+  void ReadNext() {
+    if (!read_.pending() && !closed_ && waiting_bytes_ < GrpcNetwork::kReceivedBytesMax) {
+      stream_.Read(&in_, read_.Arm(shared_from_this()));
     }
-    Incoming* stream;
-  };
+  }
+
+  void Read(bool ok) {
+    if (!ok) return Finish(grpc::Status::OK);
+    if (from_ == kNoNode) return Greet();
+    if (!in_.has_batch()) return Finish({grpc::StatusCode::INVALID_ARGUMENT, "expected a batch"});
+    if (!urgent_ && !socket_.has_value()) {
+      service_->corked_.insert(&socket_.emplace(context_.peer(), service_->port_));
+    }
+    Deliver();
+    ReadNext();
+  }
+
+  void Uncork() {
+    if (socket_.has_value()) service_->corked_.erase(&*socket_);
+    socket_.reset();
+  }
+
+  void Written(bool ok) {
+    if (ok) ReadNext();
+  }
+
+  void Finish(const grpc::Status& status) {
+    closed_ = true;
+    Uncork();
+    stream_.Finish(status, write_.Arm(shared_from_this()));
+  }
 
   void Greet() {
     const absl::StatusOr<NodeId> from =
@@ -54,36 +88,46 @@ class PeerServiceImpl::Incoming : public grpc::ServerBidiReactor<v1::PeerFrame, 
       const std::string why(from.status().message());
       service_->options_.log->Log(env::LogLevel::kError, "rpc",
                                   absl::StrCat("refused a peer: ", why));
-      Finish(grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, why));
-      return;
+      return Finish({grpc::StatusCode::FAILED_PRECONDITION, why});
     }
     from_ = *from;
     urgent_ = in_.hello().urgent();
-    out_.mutable_welcome()->set_version(GrpcNetwork::kProtocolVersion);
-    StartWrite(&out_);
-    StartRead(&in_);
+    v1::PeerFrame frame;
+    frame.mutable_welcome()->set_version(GrpcNetwork::kProtocolVersion);
+    stream_.Write(frame, write_.Arm(shared_from_this()));
   }
 
   void Deliver() {
-    auto batch = std::make_shared<v1::PeerBatch>();
-    batch->Swap(in_.mutable_batch());
+    constexpr size_t kEventBytes = 256;
     const PeerServiceOptions& options = service_->options_;
-    options.counters->received.fetch_add(static_cast<uint64_t>(batch->messages_size()));
-    auto deliver = [from = from_, batch, receiver = options.receiver,
-                    next = NextRead(this)]() mutable {
-      for (std::string& message : *batch->mutable_messages()) {
-        if (*receiver) (*receiver)(from, std::move(message));
+    const size_t bytes = kEventBytes + in_.batch().ByteSizeLong();
+    waiting_bytes_ += bytes;
+    options.counters->received.fetch_add(static_cast<uint64_t>(in_.batch().messages_size()));
+    auto deliver = [self = shared_from_this(), bytes,
+                    batch = std::move(*in_.mutable_batch())]() mutable {
+      env::Network::Receiver& receiver = *self->service_->options_.receiver;
+      for (std::string& message : *batch.mutable_messages()) {
+        if (receiver) receiver(self->from_, std::move(message));
       }
+      self->waiting_bytes_ -= bytes;
+      self->ReadNext();
     };
     if (urgent_) return options.loop->PostUrgent("net.receive_urgent", std::move(deliver));
     options.loop->Post("net.receive", std::move(deliver));
   }
 
-  const PeerServiceImpl* const service_;
+  PeerServiceImpl* const service_;
+  grpc::ServerContext context_;
+  grpc::ServerAsyncReaderWriter<v1::PeerFrame, v1::PeerFrame> stream_;
   NodeId from_ = kNoNode;
   bool urgent_ = false;
+  bool closed_ = false;
+  size_t waiting_bytes_ = 0;
+  std::optional<CorkedSocket> socket_;  // from the first batch on
   v1::PeerFrame in_;
-  v1::PeerFrame out_;
+  QueueOperation<Incoming, &Incoming::Accepted> accept_;
+  QueueOperation<Incoming, &Incoming::Read> read_;
+  QueueOperation<Incoming, &Incoming::Written> write_;
 };
 
 absl::StatusOr<NodeId> PeerServiceImpl::CheckHello(const v1::PeerHello& hello) const {
@@ -107,9 +151,49 @@ absl::StatusOr<NodeId> PeerServiceImpl::CheckHello(const v1::PeerHello& hello) c
   return NodeId(static_cast<uint32_t>(found - options_.peer_names.begin()));
 }
 
-grpc::ServerBidiReactor<v1::PeerFrame, v1::PeerFrame>* PeerServiceImpl::Stream(
-    grpc::CallbackServerContext* context) {
-  return new Incoming(this);
+bool PeerServiceImpl::Start(grpc::ServerBuilder* builder, const std::string& address,
+                            std::shared_ptr<grpc::ServerCredentials> credentials) {
+  builder->AddListeningPort(address, std::move(credentials), &port_);
+  builder->RegisterService(&service_);
+  arrivals_ = builder->AddCompletionQueue();
+  server_ = builder->BuildAndStart();
+  if (server_ == nullptr) return false;
+  std::make_shared<Incoming>(this)->Wait();
+  Tick();
+  return true;
+}
+
+void PeerServiceImpl::TakeNewStreams() {
+  void* tag = nullptr;
+  bool ok = false;
+  while (arrivals_->AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC)) ==
+         grpc::CompletionQueue::GOT_EVENT) {
+    static_cast<QueueTag*>(tag)->Done(ok);
+  }
+}
+
+void PeerServiceImpl::Tick() {
+  TakeNewStreams();
+  for (const CorkedSocket* const socket : corked_) socket->Flush();
+  options_.loop->After(kTickEvery, "rpc.tick", [this] { Tick(); });
+}
+
+PeerServiceImpl::~PeerServiceImpl() {
+  if (server_ != nullptr) {
+    // Shutdown blocks until this thread has ended the streams.
+    std::atomic<bool> shut_down = false;
+    const std::jthread shutdown([&] {
+      server_->Shutdown(std::chrono::system_clock::now());
+      shut_down = true;
+    });
+    options_.loop->RunTagsUntil([&] {
+      TakeNewStreams();
+      return shut_down && streams_ == 0;
+    });
+  }
+  if (arrivals_ == nullptr) return;
+  arrivals_->Shutdown();
+  TakeNewStreams();
 }
 
 }  // namespace graphdb::prod

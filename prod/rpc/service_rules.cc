@@ -1,6 +1,5 @@
 #include "prod/rpc/service_rules.h"
 
-#include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/server_builder.h>
 
 #include <algorithm>
@@ -69,11 +68,10 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
                                 waiting_bytes, " bytes are waiting"));
 }
 
-void EnableReflection() { grpc::reflection::InitProtoReflectionServerBuilderPlugin(); }
-
 void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
                          grpc::ServerBuilder* builder) {
   builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+  builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
   // A client that is busy with its answer looks at the connection every 5 s.
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 7'000);

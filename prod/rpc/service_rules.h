@@ -33,8 +33,6 @@ grpc::Status ToGrpc(v1::ErrorInfo error);
 // The error for a stream whose client has left more than kStreamBufferBytesMax unread.
 v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
 
-// Must precede the construction of a builder.
-void EnableReflection();
 void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
                          grpc::ServerBuilder* builder);
 

@@ -16,7 +16,6 @@
 #include "core/cluster/node.h"
 #include "core/env/env.h"
 #include "core/migrate/node_seams.h"
-#include "prod/env/event_loop.h"
 #include "prod/env/os_random.h"
 #include "prod/env/posix_disk.h"
 #include "prod/env/prod_process.h"
@@ -33,6 +32,7 @@
 #include "prod/rpc/grpc_remote.h"
 #include "prod/rpc/library_logs.h"
 #include "prod/rpc/loopback_network.h"
+#include "prod/rpc/queue_loop.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
 #include "prod/server/process_setup.h"
@@ -47,12 +47,20 @@ constexpr std::chrono::seconds kLoopAnswers{2};
 constexpr Duration kMigrationStatusWait = Duration::Milliseconds(500);
 // For answers that are on their way when the node has drained.
 constexpr Duration kLastAnswers = Duration::Milliseconds(500);
+// The engine is flushed when a group has applied twice as many. Each flush makes a table file
+// that reads must search and a compaction must merge.
+constexpr uint64_t kLogEntriesKept = 4096;
+// Every create on a node waits while the node obtains its next block of identifiers.
+constexpr uint32_t kIdBlock = 16'000;
 
 cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   cluster::NodeOptions options;
   options.self = NodeId(config.node_index);
   options.num_shards = static_cast<uint16_t>(config.num_shards);
   options.adjacency_cache_lists = config.storage.cache_size;
+  options.log_entries_kept = kLogEntriesKept;
+  options.tuning.id_block = kIdBlock;
+  options.node_cache_bytes = config.resources.node_cache_bytes;
   options.memory_budget_bytes = config.resources.memory_budget_bytes;
   options.slow_statement =
       Duration::Milliseconds(static_cast<int64_t>(config.resources.slow_statement_ms));
@@ -137,7 +145,7 @@ struct Server::Impl {
   StderrEventLog log;
   ProdProcess process;
   OsRandom random;
-  EventLoop loop;
+  QueueLoop loop;
   std::optional<DataFolder> folder;
   std::unique_ptr<PosixDisk> disk;
   std::unique_ptr<RocksKv> kv;
@@ -178,7 +186,7 @@ absl::Status Server::Impl::OpenStorage() {
 
 absl::Status Server::Impl::OpenNetwork(const TlsMaterial& tls) {
   remote = std::make_unique<GrpcRemote>(GrpcRemote::Options{
-      .clock = &clock, .scheduler = &loop, .tls_for = [source = tls.migration](const std::string&) {
+      .clock = &clock, .loop = &loop, .tls_for = [source = tls.migration](const std::string&) {
         return source;
       }});
   if (config.milestone2()) {
@@ -416,7 +424,7 @@ Server::~Server() {
   impl_->loop.DropAll();
   if (impl_->remote != nullptr) impl_->remote->Stop();
   if (impl_->http != nullptr) impl_->http.reset();
-  if (impl_->service != nullptr) impl_->service->Stop(Duration());
+  impl_->service.reset();
   if (impl_->grpc_network != nullptr) impl_->grpc_network->Stop();
 }
 

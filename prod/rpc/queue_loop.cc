@@ -1,0 +1,105 @@
+#include "prod/rpc/queue_loop.h"
+
+#include <grpcpp/alarm.h>
+#include <grpcpp/completion_queue.h>
+#include <grpcpp/ext/proto_server_reflection_plugin.h>
+#include <grpcpp/server_builder.h>
+
+#include <atomic>
+#include <chrono>
+#include <mutex>
+
+#include "prod/rpc/queue_tag.h"
+
+namespace graphdb::prod {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr int kTagsPerPollMax = 1024;
+// gRPC reads one socket in each call, and may report nothing although others are ready. After a
+// long event many are, and one of them may hold a heartbeat.
+constexpr std::chrono::milliseconds kLongGap{5};
+constexpr int kEmptyCallsAfterGap = 16;
+constexpr Duration kShutdownPoll = Duration::Milliseconds(1);
+
+gpr_timespec DeadlineOf(std::optional<Duration> wait) {
+  if (!wait.has_value()) return gpr_inf_future(GPR_CLOCK_MONOTONIC);
+  if (*wait <= Duration()) return gpr_inf_past(GPR_CLOCK_MONOTONIC);
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
+                      gpr_time_from_nanos(wait->nanoseconds(), GPR_TIMESPAN));
+}
+
+// Ends the wait for the queue. Any thread.
+class Waker final : public QueueTag {
+ public:
+  void Ring(grpc::CompletionQueue* queue) {
+    if (ringing_.exchange(true)) return;
+    const std::lock_guard<std::mutex> lock(mutex_);
+    if (!closed_) alarm_.Set(queue, DeadlineOf(Duration()), static_cast<QueueTag*>(this));
+  }
+  void Done(bool) override { ringing_.store(false); }
+  void Close() {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    closed_ = true;
+  }
+
+ private:
+  std::atomic<bool> ringing_{false};
+  std::mutex mutex_;
+  bool closed_ = false;  // guarded by mutex_
+  grpc::Alarm alarm_;    // guarded by mutex_
+};
+
+}  // namespace
+
+struct QueueLoop::Impl {
+  grpc::ServerBuilder builder;
+  const std::unique_ptr<grpc::ServerCompletionQueue> queue = builder.AddCompletionQueue();
+  Waker waker;
+  SteadyClock::time_point polled;
+};
+
+QueueLoop::QueueLoop(env::Clock* clock)
+    : EventLoop(clock), impl_([] {
+        grpc::reflection::InitProtoReflectionServerBuilderPlugin();  // before a builder is
+                                                                     // constructed
+        return std::make_unique<Impl>();
+      }()) {}
+
+QueueLoop::~QueueLoop() {
+  DropAll();
+  impl_->waker.Close();
+  impl_->queue->Shutdown();
+  void* tag = nullptr;
+  bool ok = false;
+  while (impl_->queue->Next(&tag, &ok)) static_cast<QueueTag*>(tag)->Done(false);
+}
+
+grpc::ServerCompletionQueue* QueueLoop::queue() { return impl_->queue.get(); }
+grpc::ServerBuilder* QueueLoop::builder() { return &impl_->builder; }
+
+void QueueLoop::Wake() { impl_->waker.Ring(impl_->queue.get()); }
+
+void QueueLoop::Poll(std::optional<Duration> wait) {
+  int empty_calls = SteadyClock::now() - impl_->polled > kLongGap ? kEmptyCallsAfterGap : 1;
+  for (int tags = 0; tags < kTagsPerPollMax && empty_calls > 0; wait = Duration()) {
+    void* tag = nullptr;
+    bool ok = false;
+    const auto outcome = impl_->queue->AsyncNext(&tag, &ok, DeadlineOf(wait));
+    if (wait != Duration()) NoteAwake();
+    if (outcome != grpc::CompletionQueue::GOT_EVENT) {
+      --empty_calls;
+      continue;
+    }
+    ++tags;
+    static_cast<QueueTag*>(tag)->Done(ok);
+  }
+  impl_->polled = SteadyClock::now();
+}
+
+void QueueLoop::RunTagsUntil(absl::FunctionRef<bool()> done) {
+  while (!done()) Poll(kShutdownPoll);
+}
+
+}  // namespace graphdb::prod
