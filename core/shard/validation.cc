@@ -69,7 +69,9 @@ absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
   storage::NodeReader nodes(reader, options.nodes);
   storage::NodeReader others(reader, nullptr);
   for (const Item& item : items) {
-    if (options.skips_new_edges && IsNewEdge(item)) {
+    // The first key is enough to refuse a late copy of a part that has been committed.
+    const bool first = live->empty() && !GRAPHDB_MUTANT("rule-T1.late-copy-of-edges");
+    if (options.skips_new_edges && IsNewEdge(item) && !first) {
       live->push_back(false);
       continue;
     }
