@@ -4,6 +4,7 @@
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/live/follower_reads.h"
+#include "core/shard/live_side.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -28,6 +29,19 @@ Task<absl::StatusOr<v1::HoldList>> Release(const Context& context, std::string i
   co_return list;
 }
 
+// This node's replicas may lag behind a change of roles. The client would then hold a timestamp at
+// which no shard will ever answer it.
+Task<absl::Status> ConfirmServing(const Context& context) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context, nothing));
+  for (const v1::ShardControlReply& shard : replies) {
+    if (!shard::ServesClients(shard.live().role().mode())) {
+      co_return absl::UnavailableError("the migration is changing its roles");
+    }
+  }
+  co_return absl::OkStatus();
+}
+
 // The client renews the hold. Below cluster version 2 it gets a timestamp without a hold.
 Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timestamp) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const live::ReadPoint now, co_await live::Present(context));
@@ -41,6 +55,7 @@ Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timest
   info->set_timestamp(timestamp.value());
   info->set_copied(now.copied);
   if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) co_return list;
+  if (!now.copied) GRAPHDB_CO_RETURN_IF_ERROR(co_await ConfirmServing(context));
   const std::shared_ptr<Hold> hold = Hold::ForReader(context, now.copied);
   const absl::Status taken = co_await hold->Take(timestamp);
   hold->StopRenewing();
