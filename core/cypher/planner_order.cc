@@ -26,6 +26,7 @@ constexpr double kPrefixShare = 0.05;
 constexpr double kScanCost = 0.25;  // of a node that a shard reads and rejects
 constexpr double kRowsPerSearch = 1024;
 constexpr double kSkew = 4;  // paths pass through nodes of more than average degree
+constexpr double kAvoidedCost = kRowsMax * kRowsMax;
 constexpr uint64_t kLengthsEstimated = 6;
 
 // They bound the time of planning.
@@ -53,12 +54,64 @@ struct Estimates {
     std::string label;  // the rarest
     double count = 1;   // of that label
     double share = 1;   // of those nodes, that pass the other conditions
+    bool avoids_scan = false;
   };
   std::vector<Node> nodes;
   std::vector<double> relationships;  // of each hop
 };
 
-Estimates Estimate(const Pattern& pattern, const Statistics& statistics) {
+bool IsOperand(const Expr& expr) {
+  return IsVariable(expr) || expr.kind == ExprKind::kLiteral || expr.kind == ExprKind::kParameter ||
+         (expr.kind == ExprKind::kProperty && IsVariable(*expr.args[0]));
+}
+
+// False only if the condition accepts properties of every type.
+bool MayFail(const Expr& test) {
+  const auto any = [&test](auto holds) {
+    return std::any_of(test.args.begin(), test.args.end(),
+                       [&](const ExprPtr& arg) { return holds(*arg); });
+  };
+  switch (test.kind) {
+    case ExprKind::kHasLabels:
+      return false;
+    case ExprKind::kAnd:
+    case ExprKind::kOr:
+    case ExprKind::kNot:
+      return any(MayFail);
+    case ExprKind::kComparison:
+    case ExprKind::kStartsWith:
+    case ExprKind::kEndsWith:
+    case ExprKind::kContains:
+    case ExprKind::kIsNull:
+    case ExprKind::kIsNotNull:
+      return any([](const Expr& arg) { return !IsOperand(arg); });
+    default:
+      return true;
+  }
+}
+
+// A scan of all nodes would test the conditions on parts of the graph that the pattern excludes,
+// where a property of the same name may have another type.
+void AvoidScans(const Pattern& pattern, const std::set<int>& bound,
+                std::vector<Estimates::Node>& nodes) {
+  if (std::none_of(pattern.conjuncts.begin(), pattern.conjuncts.end(),
+                   [](const Conjunct& conjunct) { return MayFail(*conjunct.expr); })) {
+    return;
+  }
+  const auto spread = [&](const PatternHop& hop) {
+    for (const auto& [from, to] : {std::pair(hop.left, hop.right), {hop.right, hop.left}}) {
+      const bool restricted = !nodes[from].label.empty() || nodes[from].avoids_scan ||
+                              bound.contains(pattern.nodes[from].slot) ||
+                              !pattern.nodes[from].ids.empty();
+      if (restricted && nodes[to].label.empty()) nodes[to].avoids_scan = true;
+    }
+  };
+  std::for_each(pattern.hops.begin(), pattern.hops.end(), spread);
+  std::for_each(pattern.hops.rbegin(), pattern.hops.rend(), spread);
+}
+
+Estimates Estimate(const Pattern& pattern, const std::set<int>& bound,
+                   const Statistics& statistics) {
   Estimates estimates;
   for (const PatternNode& node : pattern.nodes) {
     Estimates::Node& estimate = estimates.nodes.emplace_back();
@@ -76,6 +129,7 @@ Estimates Estimate(const Pattern& pattern, const Statistics& statistics) {
     const double ways = hop.relationship->direction == PatternDirection::kBoth ? 2 : 1;
     estimates.relationships.push_back(ways * statistics.Relationships(hop.relationship->types));
   }
+  AvoidScans(pattern, bound, estimates.nodes);
   return estimates;
 }
 
@@ -235,6 +289,7 @@ class Order {
     step.rows =
         rows_ * std::min(step.access.found, estimates_.nodes[i].count * estimates_.nodes[i].share);
     step.cost = CostOf(step.access);
+    if (step.access.id == nullptr && estimates_.nodes[i].avoids_scan) step.cost += kAvoidedCost;
     return step;
   }
 
@@ -391,7 +446,7 @@ absl::Span<const graph::IndexDefinition> Statistics::indexes() const {
 
 std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
                               const Statistics& statistics, bool optimize) {
-  const Estimates estimates = Estimate(pattern, statistics);
+  const Estimates estimates = Estimate(pattern, bound, statistics);
   const Order empty(pattern, estimates, statistics, bound, rows, optimize);
   Order greedy = empty;
   greedy.Complete();
