@@ -40,7 +40,7 @@ constexpr double kMemtableFilterShare = 0.02;
 constexpr int kWriteBuffersMax = 4;
 // Each shard of the block cache needs room for the index block of a table file.
 constexpr uint64_t kCacheShardBytesMin = uint64_t{4} << 20;
-constexpr int kCacheShardBitsMax = 6;
+constexpr int kCacheShardBitsMax = 4;
 
 absl::StatusOr<std::optional<std::string>> GetFrom(rocksdb::DB& db,
                                                    const rocksdb::Snapshot* snapshot,
@@ -281,6 +281,10 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
     --shard_bits;
   table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes, shard_bits);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
+  // A filter or an index in one block can be larger than a shard of the cache. Every lookup would
+  // then read all of it from the file.
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.format_version = 5;

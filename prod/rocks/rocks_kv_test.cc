@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <cstdlib>
 #include <deque>
+#include <filesystem>
 #include <fstream>
 #include <future>
 #include <map>
@@ -29,11 +30,15 @@ class RocksKvTest : public ::testing::Test {
     folder_ = folder + "/engine";
   }
   absl::Status Open() {
-    auto kv = RocksKv::Open({.folder = folder_, .post = [this](RocksKv::Callback callback) {
-                               const std::lock_guard<std::mutex> lock(mutex_);
-                               queue_.push_back(std::move(callback));
-                               wake_.notify_one();
-                             }});
+    auto kv = RocksKv::Open({.folder = folder_,
+
+                             .post =
+                                 [this](RocksKv::Callback callback) {
+                                   const std::lock_guard<std::mutex> lock(mutex_);
+                                   queue_.push_back(std::move(callback));
+                                   wake_.notify_one();
+                                 },
+                             .block_cache_bytes = block_cache_bytes_});
     if (!kv.ok()) return kv.status();
     kv_ = *std::move(kv);
     kv_->SetDurableListener([this](ShardId shard, LogIndex through) { durable_[shard] = through; });
@@ -70,6 +75,7 @@ class RocksKvTest : public ::testing::Test {
   }
   std::string MarkerPath() const { return folder_ + "/" + kEngineMarkerName; }
 
+  uint64_t block_cache_bytes_ = RocksKv::Options().block_cache_bytes;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<RocksKv::Callback> queue_;
@@ -227,6 +233,40 @@ TEST_F(RocksKvTest, ASnapshotStaysTheSameOnAnotherThreadWhileKeysAreInserted) {
   });
   while (index < 60'000) ASSERT_TRUE(insert());
   EXPECT_EQ(differences.get(), 0);
+}
+
+uint64_t BytesReadByThisThread() {
+  std::string name;
+  uint64_t bytes = 0;
+  std::ifstream("/proc/thread-self/io") >> name >> bytes;
+  return bytes;
+}
+
+TEST_F(RocksKvTest, ALookupReadsLittleOfAFilterThatIsLargerThanTheCache) {
+  constexpr uint64_t kElements = 600'000;
+  block_cache_bytes_ = 1 << 20;
+  ASSERT_TRUE(Open().ok());
+  const auto element = [](uint64_t i) { return std::to_string(1'000'000'000'000 + i); };
+  // Overlapping files are merged into one below level 0, whose filter is not pinned.
+  for (uint64_t file = 0; file < 4; ++file) {
+    env::KvBatch batch;
+    for (uint64_t i = file; i < kElements; i += 4) batch.Put(element(i) + "m", "v");
+    ASSERT_TRUE(kv_->Write(ShardId(0), LogIndex(file + 1), std::move(batch)).ok());
+    ASSERT_TRUE(Flush().ok());
+  }
+  const auto tables = [this] {
+    int count = 0;
+    for (const auto& file : std::filesystem::directory_iterator(folder_)) {
+      count += file.path().extension() == ".sst";
+    }
+    return count;
+  };
+  while (tables() > 1) std::this_thread::yield();
+  const uint64_t before = BytesReadByThisThread();
+  for (uint64_t i = 0; i < kElements; ++i) {
+    ASSERT_EQ(Scan(*kv_, element(i) + "a", element(i) + "z"), element(i) + "m=v ");
+    ASSERT_LT(i % 1000 == 0 ? BytesReadByThisThread() - before : 0, (i + 20) * 50'000);
+  }
 }
 
 }  // namespace
