@@ -1,5 +1,6 @@
 #include "core/cluster/record_cache.h"
 
+#include "absl/strings/match.h"
 #include "core/base/mutant.h"
 #include "core/storage/element_keys.h"
 
@@ -11,7 +12,8 @@ bool IsCached(absl::string_view key) {
   if (key.size() < kShardHeadBytes) return false;
   switch (storage::TagOfKey(key)) {
     case storage::Tag::kShardMeta:
-      return key.substr(kShardHeadBytes) == "state";
+      return key.substr(kShardHeadBytes) == "state" ||
+             absl::StartsWith(key.substr(kShardHeadBytes), "dropped/");
     case storage::Tag::kFilterIntent:
       return key.size() == kShardHeadBytes;
     case storage::Tag::kCount:
@@ -40,7 +42,7 @@ absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batc
       *known = op.kind == env::KvBatch::Kind::kPut ? std::optional(op.value) : std::nullopt;
     }
   }
-  const absl::Status status = engine_.Write(shard, index, std::move(batch));
+  absl::Status status = engine_.Write(shard, index, std::move(batch));
   if (!status.ok()) records_.Clear();
   return status;
 }

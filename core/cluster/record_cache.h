@@ -1,5 +1,5 @@
 // RecordCache: an engine that keeps in memory the few records which nearly every log entry reads:
-// a shard's state, its list of filter intents, and its counts.
+// a shard's state, its list of filter intents, its counts, and what it has dropped of a session.
 //
 // Invariants:
 //   1. Get returns what the engine would. Every write of the node passes through here.

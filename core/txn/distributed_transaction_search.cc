@@ -118,7 +118,7 @@ AsyncOr<bool> DistributedTransaction::DropUnchanged(v1::IndexDefinition constrai
     if (known == nullptr) {
       unknown.push_back(std::move(key));
     } else if (known->has_value()) {
-      before[std::move(key)] = **known;
+      before[key] = **known;
     }
   }
   while (!unknown.empty()) {
