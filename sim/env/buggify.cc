@@ -22,6 +22,7 @@ constexpr const char* kSites[] = {
     "raft.read_waits_a_round",
     "raft.short_append",
     "raft.snapshot_for_append",
+    "schema.change_is_slow",
     "schema.step_is_slow",
     "shard.oracle_busy",
     "storage.adjacency_forgotten",

@@ -35,6 +35,8 @@ RunResult RunWith(FaultKind kind, uint64_t seed, const std::string& mutant) {
     restart.at = crash.at + Duration::Seconds(1);
     options.plan.insert(options.plan.end(), {crash, restart});
   }
+  // A node finds damage in its engine only when it reads there.
+  if (kind == FaultKind::kRotEngine) options.knobs.adjacency_cache_lists = 0;
   options.mutant = mutant;
   return ExecuteRun(options, ClusterProgramFactory(), {});
 }

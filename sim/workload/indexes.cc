@@ -135,7 +135,11 @@ class IndexesWorkload final : public Workload {
   }
 
   void Done(const PlannedOp& op, const OpOutcome& outcome) override {
-    if (op.detail == kCreateFresh && outcome.reason == v1::CONSTRAINT) {
+    // Until one has been created, the cluster may be at a version without indexes.
+    const bool supported =
+        std::any_of(definitions_.begin(), definitions_.end(),
+                    [](const auto& one) { return one.second != State::kUnknown; });
+    if (op.detail == kCreateFresh && outcome.reason == v1::CONSTRAINT && supported) {
       Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "` was refused as a duplicate"));
     }
     if (outcome.outcome != Outcome::kOk) return;

@@ -36,6 +36,8 @@ void DrawSearches(Random& rng, RunOptions* options) {
     options->buggify = {"schema.step_is_slow", "txn.search_commits_late",
                         "txn.timestamp_asked_late"};
     options->buggify.erase(options->buggify.begin() + rng.Between(0, 2));
+    if (rng.Chance(1, 2))
+      options->buggify.insert(options->buggify.begin(), "schema.change_is_slow");
   }
   if (rng.Chance(1, 4)) {
     // No retry finishes the index whose gateway has crashed.

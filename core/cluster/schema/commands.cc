@@ -181,7 +181,7 @@ class Commands final : public cypher::SchemaCommands {
     const absl::StatusOr<admin::ControlReplies> shards =
         co_await admin::ControlAll(context_, nothing);
     const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
-    if (GRAPHDB_BUGGIFY("schema.step_is_slow"))
+    if (GRAPHDB_BUGGIFY("schema.change_is_slow"))
       co_await context_.router.Sleep(Duration::Seconds(1));
     bool proposed = false;
     absl::Status refusal;
