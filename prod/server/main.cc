@@ -266,6 +266,10 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace graphdb::prod
 
+// jemalloc's options. With an arena for each thread, the memory that one statement has freed could
+// not be used by the next one on another worker, and the node would outgrow its budget.
+const char* malloc_conf = "narenas:1";
+
 int main(int argc, char** argv) {
   // Started from the single file, the process would be named after a memory file.
   prctl(PR_SET_NAME, "graphdb");
