@@ -253,7 +253,7 @@ TEST(ValidationCostTest, AWriteMeetsOnlyTheRangeIntentsOfItsNode) {
   }));
 }
 
-TEST(ValidationCostTest, NewEdgesBetweenCachedNodesNeedNoCallOfTheEngine) {
+TEST(ValidationCostTest, NewEdgesBetweenCachedNodesNeedOneCallOfTheEngine) {
   Shard shard;
   std::vector<std::string> nodes;
   std::vector<std::string> edges;
@@ -274,7 +274,7 @@ TEST(ValidationCostTest, NewEdgesBetweenCachedNodesNeedNoCallOfTheEngine) {
   const IntentFinder intents(reader, kShard, state.slots, &*state.prepared);
   EXPECT_TRUE(intents.Conflicting(Timestamp(5), 0, touched)->empty());
   EXPECT_TRUE(Violation(reader, part, touched, versions, false, 10)->has_value());
-  EXPECT_EQ(reader.calls, 0u);
+  EXPECT_EQ(reader.calls, 1u);  // for the first write, which would reveal a late copy
   for (size_t i = 0; i < touched.reads.size(); ++i) {
     EXPECT_EQ(versions.reads_live[i], shard.Live(touched.reads[i])) << i;
   }
