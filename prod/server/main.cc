@@ -267,8 +267,9 @@ int Main(int argc, char** argv) {
 }  // namespace graphdb::prod
 
 // jemalloc's options. With an arena for each thread, the memory that one statement has freed could
-// not be used by the next one on another worker, and the node would outgrow its budget.
-const char* malloc_conf = "narenas:1";
+// not be used by the next one on another worker, and the node would outgrow its budget. For the
+// same reason, freed pages return to the system soon, and those of large blocks at once.
+const char* malloc_conf = "narenas:1,dirty_decay_ms:100,oversize_threshold:1048576";
 
 int main(int argc, char** argv) {
   // Started from the single file, the process would be named after a memory file.
