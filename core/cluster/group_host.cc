@@ -176,6 +176,12 @@ absl::Status GroupHost::ReadIndex(raft::ReadId id) {
   return status;
 }
 
+std::optional<LogIndex> GroupHost::ReadIndexWith(const raft::Witness& witness) {
+  if (witness.term == Term() || halted_ || !announced_) return std::nullopt;
+  if (applied_.index < raft_->commit()) return std::nullopt;
+  return raft_->ReadIndexWith(witness);
+}
+
 absl::Status GroupHost::ProposeConfig(const raft::Config& target) {
   if (raft_ == nullptr || halted_) return absl::FailedPreconditionError("group is not running");
   if (!pumping_) raft_->Tick(env_.clock.Monotonic());

@@ -68,6 +68,8 @@ class GroupHost {
 
   absl::StatusOr<LogIndex> Propose(std::string data);
   absl::Status ReadIndex(raft::ReadId id);
+  // Unset if the read needs a round. The index has been applied.
+  std::optional<LogIndex> ReadIndexWith(const raft::Witness& witness);
   absl::Status ProposeConfig(const raft::Config& target);
   absl::Status TransferLeader(ReplicaId target);
 

@@ -18,10 +18,11 @@ MetaHost::MetaHost(const NodeOptions& options, env::Env& env, const Identity& id
       machine_(options.newest_version),
       leader_(env.kv, options.tuning.oracle_bound_window, options.tuning.oracle_queue_max) {}
 
-void MetaHost::Serve(v1::MetaRequest&& request, Reply reply) {
+void MetaHost::Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness& witness) {
   const uint64_t id = ++last_request_;
   replies_.Insert(id, std::move(reply));
-  Step(shard::meta_event::Request{id, std::move(request)});
+  const bool witnessed = request.has_get_timestamps() && group_.ReadIndexWith(witness).has_value();
+  Step(shard::meta_event::Request{id, std::move(request), witnessed});
 }
 
 void MetaHost::Propose(v1::MetaCommand command) {

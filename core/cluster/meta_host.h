@@ -32,7 +32,7 @@ class MetaHost final : public StateMachine {
 
   MetaHost(const NodeOptions& options, env::Env& env, const Identity& identity, GroupHost& group);
 
-  void Serve(v1::MetaRequest&& request, Reply reply);
+  void Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness& witness = {});
   // Fire and forget: the caller sees the outcome in the view.
   void Propose(v1::MetaCommand command);
   void ProposeMember(NodeId node, StoreId store);

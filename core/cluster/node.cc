@@ -71,7 +71,7 @@ class Node::Impl final : public PeerHandler,
   void OnHello(NodeId from, const v1::PeerMessage& message) override;
   void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) override;
   void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) override;
-  void OnRequest(NodeId from, RpcRequest request) override;
+  void OnRequest(NodeId from, StoreId store, RpcRequest request) override;
   // BeatHost
   GroupHost* GroupForMessage(ShardId group, ReplicaId to) override;
   // BootstrapHost
@@ -86,7 +86,10 @@ class Node::Impl final : public PeerHandler,
   // RouterHost
   NodeId LeaderOf(ShardId group) const override;
   void ServeLocally(ShardId group, std::string body,
-                    absl::AnyInvocable<void(RpcResponse)> reply) override;
+                    absl::AnyInvocable<void(RpcResponse)> reply) override {
+    Serve(group, body, {}, std::move(reply));
+  }
+  Term TermOf(ShardId group) const override;
   const shard::ShardMap& Map() const override;
   const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
@@ -109,6 +112,8 @@ class Node::Impl final : public PeerHandler,
     std::unique_ptr<ShardHost> shard;  // null for meta
   };
 
+  void Serve(ShardId group, const std::string& body, const raft::Witness& witness,
+             absl::AnyInvocable<void(RpcResponse)> reply);
   void OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered);
   GroupHost* MakeGroup(ShardId group);
   // Of the meta group, as far as this node knows; 0 where it knows of none yet.
@@ -411,7 +416,7 @@ void Node::Impl::OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) {
   if (it != replicas_.end()) it->second.group->OnSnapshotAck(from, ack);
 }
 
-void Node::Impl::OnRequest(NodeId from, RpcRequest request) {
+void Node::Impl::OnRequest(NodeId from, StoreId store, RpcRequest request) {
   auto reply = [this, from, id = request.id](RpcResponse&& response) {
     response.id = id;
     link_.Respond(from, std::move(response));
@@ -420,11 +425,12 @@ void Node::Impl::OnRequest(NodeId from, RpcRequest request) {
     router_.PassOn(std::move(request), std::move(reply));
     return;
   }
-  ServeLocally(request.group, std::move(request.body), std::move(reply));
+  const raft::Witness witness{ReplicaId(store.value()), request.term};
+  Serve(request.group, request.body, witness, std::move(reply));
 }
 
-void Node::Impl::ServeLocally(ShardId group, std::string body,
-                              absl::AnyInvocable<void(RpcResponse)> reply) {
+void Node::Impl::Serve(ShardId group, const std::string& body, const raft::Witness& witness,
+                       absl::AnyInvocable<void(RpcResponse)> reply) {
   auto finish = [reply = std::move(reply)](const auto& answer) mutable {
     reply({.body = answer.SerializeAsString()});
   };
@@ -438,12 +444,12 @@ void Node::Impl::ServeLocally(ShardId group, std::string body,
   } else if (group == kMetaGroup && hosted) {
     v1::MetaRequest request;
     if (request.ParseFromString(body)) {
-      return meta_host_->Serve(std::move(request), std::move(finish));
+      return meta_host_->Serve(std::move(request), std::move(finish), witness);
     }
   } else if (hosted) {
     v1::ShardRequest request;
     if (request.ParseFromString(body)) {
-      return it->second.shard->Serve(std::move(request), std::move(finish));
+      return it->second.shard->Serve(std::move(request), std::move(finish), witness);
     }
   }
   v1::ShardResponse refusal;  // the same field numbers as MetaResponse
@@ -472,6 +478,11 @@ void Node::Impl::ProposeMember(NodeId node, StoreId store) {
 NodeId Node::Impl::LeaderOf(ShardId group) const {
   const GroupHost* host = Group(group);
   return host == nullptr ? kNoNode : host->leader_node();
+}
+
+Term Node::Impl::TermOf(ShardId group) const {
+  const GroupHost* host = Group(group);
+  return host != nullptr && host->running() ? host->raft()->term() : Term();
 }
 
 const shard::ShardMap& Node::Impl::Map() const {

@@ -49,6 +49,7 @@ void Write(const RpcRequest& request, auto* out) {
   WriteBytes(Request::kBodyFieldNumber, request.body, out);
   WriteNumber(Request::kPassOnFieldNumber, request.pass_on, out);
   WriteNumber(Request::kNodeFieldNumber, request.node.value(), out);
+  WriteNumber(Request::kTermFieldNumber, request.term.value(), out);
 }
 
 void Write(const RpcResponse& response, auto* out) {
@@ -111,6 +112,9 @@ bool Take(const Field& field, RpcRequest* request) {
       return true;
     case NumberTag(Request::kNodeFieldNumber):
       request->node = NodeId(static_cast<uint32_t>(field.number));
+      return true;
+    case NumberTag(Request::kTermFieldNumber):
+      request->term = Term(field.number);
       return true;
     default:
       return false;
@@ -178,8 +182,12 @@ PeerFrame TakeFrame(v1::PeerMessage* message) {
   frame.raft.assign(message->raft().begin(), message->raft().end());
   if (message->has_request()) {
     Request& request = *message->mutable_request();
-    frame.request = {request.id(), ShardId(static_cast<uint16_t>(request.group())),
-                     std::move(*request.mutable_body()), request.pass_on(), NodeId(request.node())};
+    frame.request = {request.id(),
+                     ShardId(static_cast<uint16_t>(request.group())),
+                     std::move(*request.mutable_body()),
+                     request.pass_on(),
+                     NodeId(request.node()),
+                     Term(request.term())};
   } else if (message->has_response()) {
     Response& response = *message->mutable_response();
     const absl::Status status(static_cast<absl::StatusCode>(response.code()), response.message());

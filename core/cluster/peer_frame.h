@@ -31,6 +31,7 @@ struct RpcRequest {
   std::string body = {};
   bool pass_on = false;  // to the group's leader, or to `node` where it is for a node itself
   NodeId node = NodeId(0);
+  Term term = {};  // of the sender's replica of `group`; 0: not stated
 
   friend bool operator==(const RpcRequest&, const RpcRequest&) = default;
 };

@@ -31,6 +31,7 @@ v1::PeerMessage DrawMessage(Random& random) {
     request->set_body(DrawBytes(random));
     request->set_pass_on(random.Chance(1, 2));
     request->set_node(static_cast<uint32_t>(DrawNumber(random)));
+    request->set_term(DrawNumber(random));
   } else if (random.Chance(1, 2)) {
     v1::RpcResponse* response = message.mutable_response();
     response->set_id(DrawNumber(random));

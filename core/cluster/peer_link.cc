@@ -52,7 +52,7 @@ void PeerLink::OnFrame(NodeId from, PeerFrame&& frame) {
     for (const absl::string_view raft : frame.raft) handler_.OnRaftMessage(from, raft);
     Uncork();
   }
-  if (frame.request) handler_.OnRequest(from, *std::move(frame.request));
+  if (frame.request) handler_.OnRequest(from, frame.store, *std::move(frame.request));
   if (frame.response) {
     const uint64_t id = frame.response->id;
     FinishCall(id, *std::move(frame.response));
@@ -116,8 +116,7 @@ void PeerLink::Send(NodeId to, v1::PeerMessage message) {
   env_.network.Send(to, message.SerializeAsString());
 }
 
-Completion<CallResult> PeerLink::Call(NodeId to, ShardId group, std::string body, Duration timeout,
-                                      bool pass_on, NodeId meant) {
+Completion<CallResult> PeerLink::Call(NodeId to, RpcRequest request, Duration timeout) {
   const uint64_t id = next_call_++;
   PendingCall call;
   call.timer = env_.scheduler.After(timeout, "rpc.timeout", [this, id] {
@@ -127,7 +126,8 @@ Completion<CallResult> PeerLink::Call(NodeId to, ShardId group, std::string body
   calls_.Insert(id, std::move(call));
 
   PeerFrame frame = NewFrame();
-  frame.request = {id, group, std::move(body), pass_on, meant};
+  request.id = id;
+  frame.request = std::move(request);
   env_.network.Send(to, EncodeFrame(frame));
   return completion;
 }

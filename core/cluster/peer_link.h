@@ -51,7 +51,7 @@ class PeerHandler {
   virtual void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) = 0;
   virtual void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) = 0;
   // The answer goes to PeerLink::Respond with the request's id.
-  virtual void OnRequest(NodeId from, RpcRequest request) = 0;
+  virtual void OnRequest(NodeId from, StoreId store, RpcRequest request) = 0;
 };
 
 class PeerLink {
@@ -69,10 +69,8 @@ class PeerLink {
   void Uncork();
   void Send(NodeId to, v1::PeerMessage message);
 
-  // `pass_on`: `to` is to hand it to the group's leader, or to `meant` where it is for a
-  // node itself.
-  Completion<CallResult> Call(NodeId to, ShardId group, std::string body, Duration timeout,
-                              bool pass_on = false, NodeId meant = NodeId(0));
+  // Assigns the request's id.
+  Completion<CallResult> Call(NodeId to, RpcRequest request, Duration timeout);
   void Respond(NodeId to, RpcResponse response);
 
  private:

@@ -22,7 +22,11 @@ Task<bool> Router::Sleep(Duration duration) {
 
 Completion<CallResult> Router::CallNode(NodeId node, ShardId group, std::string body,
                                         Duration timeout) {
-  if (node != options_.self) return link_.Call(node, group, std::move(body), timeout);
+  if (node != options_.self) {
+    const bool states_term = !GRAPHDB_BUGGIFY("cluster.request_without_term");
+    const Term term = states_term ? host_.TermOf(group) : Term();
+    return link_.Call(node, {.group = group, .body = std::move(body), .term = term}, timeout);
+  }
   Completion<CallResult> answered;
   const env::TimerId timer =
       env_.scheduler.After(timeout, "router.local_timeout", [answered]() mutable {
@@ -52,7 +56,7 @@ Completion<CallResult> Router::CallOnce(NodeId leader, NodeId helper, ShardId gr
   const bool for_ever = GRAPHDB_MUTANT("cluster.waits-for-leader");
   const Duration call_for = for_ever ? Duration::Seconds(100'000) : kCallFor;
   if (helper != kNoNode) {
-    return link_.Call(helper, group, std::move(body), call_for, /*pass_on=*/true);
+    return link_.Call(helper, {.group = group, .body = std::move(body), .pass_on = true}, call_for);
   }
   if (leader != kNoNode) return CallNode(leader, group, std::move(body), call_for);
   Completion<CallResult> refused;
@@ -68,8 +72,8 @@ Task<CallResult> Router::ReachNode(NodeId node, std::string body, Duration timeo
     if (!here) detours_.Note(node, kNoNode, answer.ok());
     co_return answer;
   }
-  CallResult answer =
-      co_await link_.Call(helper, kNodeGroup, std::move(body), timeout, /*pass_on=*/true, node);
+  RpcRequest request{.group = kNodeGroup, .body = std::move(body), .pass_on = true, .node = node};
+  CallResult answer = co_await link_.Call(helper, std::move(request), timeout);
   detours_.Note(node, helper, answer.ok() && answer->status.ok());
   co_return answer;
 }
@@ -91,7 +95,7 @@ void Router::PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> re
 }
 
 Task<RpcResponse> Router::Relay(NodeId to, RpcRequest request, Duration timeout) {
-  CallResult answer = co_await link_.Call(to, request.group, std::move(request.body), timeout);
+  CallResult answer = co_await CallNode(to, request.group, std::move(request.body), timeout);
   if (answer.ok()) co_return *std::move(answer);
   co_return RpcResponse{.status = answer.status()};
 }

@@ -38,6 +38,8 @@ class RouterHost {
   virtual ~RouterHost() = default;
   // kNoNode where this node does not know.
   virtual NodeId LeaderOf(ShardId group) const = 0;
+  // The current term of this node's replica; 0 if it has none.
+  virtual Term TermOf(ShardId group) const { return Term(); }
   // A request to a group's serving side on this very node.
   virtual void ServeLocally(ShardId group, std::string body,
                             absl::AnyInvocable<void(RpcResponse)> reply) = 0;

@@ -67,7 +67,7 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
       leader_(LeaderOptions(options, env, group.group(), &nodes), env.kv, cache) {}
 
-void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
+void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const bool forming = group_.raft() != nullptr &&
                        group_.raft()->config().voters.size() < MajorityOf(options_.peers.size());
   if (forming && !GRAPHDB_MUTANT("rule-I1.forming")) {
@@ -83,7 +83,9 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply) {
   }
   const uint64_t id = ++last_request_;
   replies_.Insert(id, std::move(reply));
-  Step(txn::shard_event::Request{id, std::move(request)});
+  const std::optional<LogIndex> read_index =
+      request.has_read() ? group_.ReadIndexWith(witness) : std::nullopt;
+  Step(txn::shard_event::Request{id, std::move(request), read_index});
 }
 
 Completion<bool> ShardHost::Control(v1::ShardControl control) {
@@ -144,8 +146,8 @@ void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
 
 void ShardHost::Step(txn::ShardEvent event) {
   group_.NoteStep();
-  inbox_.Post(std::move(event), [this](const txn::ShardEvent& next) {
-    leader_.Step(next, &effects_);
+  inbox_.Post(std::move(event), [this](txn::ShardEvent& next) {
+    leader_.Step(std::move(next), &effects_);
     for (txn::ShardEffect& effect : effects_) {
       std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
     }

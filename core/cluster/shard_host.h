@@ -39,7 +39,7 @@ class ShardHost final : public StateMachine {
   ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
             storage::AdjacencyCache& cache, storage::NodeCache& nodes);
 
-  void Serve(v1::ShardRequest&& request, Reply reply);
+  void Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness = {});
 
   absl::Status Apply(const raft::Entry& entry, env::KvBatch* batch) override;
   void Advance(const raft::Entry& entry, env::KvBatch* batch) override;

@@ -114,7 +114,7 @@ class NoPeers final : public PeerHandler {
   void OnHello(NodeId, const v1::PeerMessage&) override {}
   void OnSnapshotPiece(NodeId, v1::SnapshotPiece) override {}
   void OnSnapshotAck(NodeId, const v1::SnapshotAck&) override {}
-  void OnRequest(NodeId, RpcRequest) override {}
+  void OnRequest(NodeId, StoreId, RpcRequest) override {}
 };
 
 }  // namespace graphdb::cluster

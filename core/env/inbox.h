@@ -25,7 +25,7 @@ class Inbox {
     if (std::exchange(stepping_, true)) return waiting_.push_back(std::move(event));
     step(event);
     while (!waiting_.empty()) {
-      for (const Event& next : std::exchange(waiting_, {})) step(next);
+      for (Event& next : std::exchange(waiting_, {})) step(next);
     }
     stepping_ = false;
   }

@@ -30,7 +30,7 @@
 //   7. After a restart: no campaign before applied reaches the durable commit (L1).
 //   8. One config change at a time, none before an own-term entry is committed.
 //   9. A read is answered at an index >= commit at its arrival, by a round begun
-//      after it arrived, in a term with a committed entry of its own.
+//      after it arrived or by a witness, in a term with a committed entry of its own.
 //
 // Deterministic thread only; not reentrant.
 #pragma once
@@ -204,6 +204,9 @@ class Group {
   // Answered by a Ready's reads or reads_failed. All reads asked for before the
   // next TakeReady share a round.
   absl::Status ReadIndex(ReadId id);
+  // Returns the read index at once if this leader and `witness` are a quorum in the current term.
+  // The index covers all that was committed when the witness sent its request (ADR 0071).
+  std::optional<LogIndex> ReadIndexWith(const Witness& witness);
   // The target campaigns as soon as it has the whole log; until then, at most
   // for an election timeout, no proposals. To self: OK, nothing happens.
   absl::Status TransferLeader(ReplicaId target);

@@ -122,6 +122,17 @@ absl::Status Group::ReadIndex(ReadId id) {
   return absl::OkStatus();
 }
 
+std::optional<LogIndex> Group::ReadIndexWith(const Witness& witness) {
+  if (role_ != Role::kLeader || hard_.commit < first_own_) return std::nullopt;
+  if (witness.term != hard_.term && !GRAPHDB_MUTANT("raft.witness-term")) return std::nullopt;
+  const bool quorum = QuorumReached<bool>(
+      config_, [&](ReplicaId id) { return id == options_.self || id == witness.replica; }, true);
+  if (!quorum && !GRAPHDB_MUTANT("raft.witness-quorum")) return std::nullopt;
+  GRAPHDB_COVER("raft.read_witnessed");
+  reads_.NoteWitnessed(witness, hard_.commit);
+  return hard_.commit;
+}
+
 // --- Appends --------------------------------------------------------------------
 
 void Group::SyncProgress() {

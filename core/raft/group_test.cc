@@ -186,6 +186,25 @@ TEST(RaftGroupTest, IgnoresAnswersThatClaimTooMuch) {
   EXPECT_EQ(leader.GetStatus().peers[ReplicaId(2)].match, LogIndex(1));
 }
 
+TEST(RaftGroupTest, AWitnessConfirmsAReadOnlyInItsTermAndAsPartOfAQuorum) {
+  for (const uint32_t voters : {3u, 5u}) {
+    Config config;
+    for (uint32_t i = 1; i <= voters; ++i) config.voters[ReplicaId(i)] = NodeId(i - 1);
+    Cluster cluster{ClusterOptions()};
+    for (uint64_t i = 1; i <= voters; ++i) cluster.Add(ReplicaId(i), config, LogIndex(0));
+    ASSERT_TRUE(cluster.group(ReplicaId(1)).Campaign());
+    cluster.Stabilize();
+    Group& leader = cluster.group(ReplicaId(1));
+    const Term term = leader.term();
+    EXPECT_EQ(leader.ReadIndexWith({ReplicaId(2), term}),
+              voters == 3 ? std::optional(leader.commit()) : std::nullopt);
+    EXPECT_EQ(leader.ReadIndexWith({ReplicaId(2), term.Next()}), std::nullopt);
+    EXPECT_EQ(leader.ReadIndexWith({ReplicaId(1), term}), std::nullopt);
+    EXPECT_EQ(leader.ReadIndexWith({ReplicaId(9), term}), std::nullopt);
+    EXPECT_EQ(cluster.group(ReplicaId(2)).ReadIndexWith({ReplicaId(3), term}), std::nullopt);
+  }
+}
+
 TEST(RaftGroupTest, RefusesProposalsBeyondItsLimits) {
   ClusterOptions options;
   options.group.max_uncommitted_bytes = 100;

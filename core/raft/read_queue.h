@@ -19,8 +19,21 @@
 
 namespace graphdb::raft {
 
+// A replica that has asked for a read, and the term in which it was when it asked.
+struct Witness {
+  ReplicaId replica;
+  Term term;
+};
+
 class ReadQueue {
  public:
+  // For watchers: the reads that needed no round, and the last of them.
+  struct Witnessed {
+    uint64_t count = 0;
+    Witness witness;
+    LogIndex index;
+  };
+
   void Add(ReadId id) {
     waiting_.push_back(id);
     ++asked_;
@@ -37,6 +50,9 @@ class ReadQueue {
       confirmed_ = batch.index;
     }
   }
+  void NoteWitnessed(const Witness& witness, LogIndex index) {
+    witnessed_ = {witnessed_.count + 1, witness, index};
+  }
   // In order of arrival.
   std::vector<ReadId> FailAll();
 
@@ -46,6 +62,7 @@ class ReadQueue {
   // For watchers: all that were ever added, and the index of those done last.
   uint64_t asked() const { return asked_; }
   LogIndex confirmed() const { return confirmed_; }
+  const Witnessed& witnessed() const { return witnessed_; }
 
  private:
   friend class GroupTestPeer;
@@ -60,6 +77,7 @@ class ReadQueue {
   size_t riding_ = 0;
   uint64_t asked_ = 0;
   LogIndex confirmed_;
+  Witnessed witnessed_;
 };
 
 }  // namespace graphdb::raft

@@ -55,7 +55,8 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
     case Body::kGetTimestamps: {
       const uint32_t count = request.get_timestamps().count();
       if (!CountSound(count)) return reply(Answer(v1::SHARD_INVALID, "timestamps: count"));
-      return StepOracle(oracle_event::Request{event.id, count, oracle_.last_round()}, effects);
+      return StepOracle(
+          oracle_event::Request{event.id, count, oracle_.last_round(), event.witnessed}, effects);
     }
     case Body::kAllocateIds: {
       if (!CountSound(request.allocate_ids().count())) {

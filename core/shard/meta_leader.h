@@ -33,6 +33,7 @@ namespace meta_event {
 struct Request {
   uint64_t id = 0;
   v1::MetaRequest request;
+  bool witnessed = false;  // as in oracle_event::Request
 };
 // The host's own wish; answered as a request, with the state after it.
 struct Command {

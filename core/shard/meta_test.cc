@@ -155,6 +155,18 @@ TEST(TimestampOracleTest, ReleasesOnlyAfterARoundBegunAfterTheRequest) {
   }));
 }
 
+TEST(TimestampOracleTest, AWitnessedRequestWaitsForTheBoundButNotForARound) {
+  OracleDriver oracle;
+  oracle.Step(oracle_event::BecameLeader{Timestamp(100)});
+  const auto asked = oracle.Step(oracle_event::Request{.id = 1, .witnessed = true});
+  ASSERT_EQ(asked.size(), 1u);
+  const Timestamp bound = Of<oracle_effect::ProposeBound>(asked).at(0).bound;
+  oracle.Step(oracle_event::Request{.id = 2});
+  const auto released = Of<oracle_effect::Release>(oracle.Step(oracle_event::BoundApplied{bound}));
+  ASSERT_EQ(released.size(), 1u);
+  EXPECT_EQ(released[0].id, 1u);
+}
+
 TEST(TimestampOracleTest, IssuesNothingAboveThePersistedBound) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-oracle.bound-first", [] {
     OracleDriver oracle;

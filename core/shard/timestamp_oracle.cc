@@ -42,7 +42,12 @@ void TimestampOracle::On(const oracle_event::Request& event, Effects* effects) {
     effects->push_back(oracle_effect::Refuse{event.id, !leading_});
     return;
   }
+  if (event.witnessed && confirmed_.size() < queue_max_) {
+    confirmed_.push_back(event);
+    return ReleaseConfirmed(effects);
+  }
   waiting_.push_back(event);
+  waiting_.back().witnessed = false;
   if (round_ == 0) BeginRound(effects);
 }
 
@@ -82,7 +87,12 @@ void TimestampOracle::ReleaseConfirmed(Effects* effects) {
     if (!fits && !GRAPHDB_MUTANT("rule-oracle.bound-first")) break;
     effects->push_back(oracle_effect::Release{request.id, Timestamp(next_), request.count});
     next_ += request.count;
-    released_after_ = std::max(released_after_, request.came_after);
+    if (request.witnessed) {
+      ++released_witnessed_;
+    } else {
+      released_after_ = std::max(released_after_, request.came_after);
+    }
+    ++released_;
     ++released;
   }
   confirmed_.erase(confirmed_.begin(), confirmed_.begin() + static_cast<ptrdiff_t>(released));

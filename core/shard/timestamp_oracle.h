@@ -6,9 +6,9 @@
 // Invariants:
 //   1. A timestamp is issued once, ever: what is issued lies below a bound that
 //      the log holds, and a new leader starts above the bound it finds there.
-//   2. A batch is released only after a ReadIndex round that was begun after
-//      its requests arrived: a deposed leader issues nothing older than what
-//      its successor has issued already.
+//   2. A request is answered only if it was witnessed, or after a ReadIndex round that began
+//      after it arrived. So a deposed leader never answers a request that was sent after its
+//      successor had issued a timestamp.
 //   3. After LostLeadership nothing of the old stock is ever handed out.
 //
 // The host steps BecameLeader once the term's first own entry is applied, with
@@ -38,6 +38,8 @@ struct Request {
   uint32_t count = 1;  // 1..kNumberBlockMax
   // For watchers: the oracle's last round when the request came.
   uint64_t came_after = 0;
+  // A quorum was in this leader's term when the request was sent (ADR 0071).
+  bool witnessed = false;
 };
 struct ReadIndexDone {
   uint64_t id = 0;
@@ -99,8 +101,11 @@ class TimestampOracle {
   uint64_t confirmed_round() const { return confirmed_round_; }
   // The last round begun.
   uint64_t last_round() const { return last_round_; }
-  // For watchers, of the requests released: the last round when the newest of them came.
+  // For watchers, of the requests that needed a round: the last round when the newest one came.
   uint64_t released_after() const { return released_after_; }
+  // For watchers: the number of requests that were released, and of the witnessed ones among them.
+  uint64_t released() const { return released_; }
+  uint64_t released_witnessed() const { return released_witnessed_; }
 
  private:
   using Effects = std::vector<OracleEffect>;
@@ -124,6 +129,8 @@ class TimestampOracle {
   uint64_t last_round_ = 0;
   uint64_t confirmed_round_ = 0;
   uint64_t released_after_ = 0;
+  uint64_t released_ = 0;
+  uint64_t released_witnessed_ = 0;
   std::vector<oracle_event::Request> waiting_;    // for a round that is yet to begin
   std::vector<oracle_event::Request> in_round_;   // for the round in flight
   std::vector<oracle_event::Request> confirmed_;  // for the bound

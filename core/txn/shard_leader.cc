@@ -13,7 +13,7 @@ ShardLeader::ShardLeader(ShardLeaderOptions options, const env::KvEngine& engine
     : impl_(std::make_unique<Impl>(std::move(options), engine, cache)) {}
 ShardLeader::~ShardLeader() = default;
 
-void ShardLeader::Step(const ShardEvent& event, std::vector<ShardEffect>* effects) {
+void ShardLeader::Step(ShardEvent event, std::vector<ShardEffect>* effects) {
   impl_->Step(event, effects);
 }
 bool ShardLeader::leading() const { return impl_->leading(); }
@@ -22,9 +22,9 @@ Timestamp ShardLeader::read_floor() const { return impl_->read_floor(); }
 Timestamp ShardLeader::newest_read() const { return impl_->newest_read(); }
 std::optional<Timestamp> ShardLeader::commit_floor() const { return impl_->commit_floor(); }
 
-void ShardLeader::Impl::Step(const ShardEvent& event, std::vector<ShardEffect>* effects) {
+void ShardLeader::Impl::Step(ShardEvent& event, std::vector<ShardEffect>* effects) {
   effects_ = effects;
-  std::visit([this](const auto& e) { On(e); }, event);
+  std::visit([this](auto& e) { On(e); }, event);
   effects_ = nullptr;
 }
 

@@ -93,6 +93,8 @@ namespace shard_event {
 struct Request {
   uint64_t id = 0;  // the host's; never repeated
   v1::ShardRequest request;
+  // Set if a quorum was in this leader's term when a read was sent (ADR 0071).
+  std::optional<LogIndex> read_index = {};
 };
 struct Applied {
   LogIndex index;
@@ -184,7 +186,7 @@ class ShardLeader {
               storage::AdjacencyCache& cache);
   ~ShardLeader();
 
-  void Step(const ShardEvent& event, std::vector<ShardEffect>* effects);
+  void Step(ShardEvent event, std::vector<ShardEffect>* effects);
 
   bool leading() const;
   const shard::ShardStateView& state() const;  // meaningful while leading

@@ -33,7 +33,7 @@ class ShardLeader::Impl {
   Impl(ShardLeaderOptions options, const env::KvEngine& engine, storage::AdjacencyCache& cache)
       : options_(std::move(options)), engine_(engine), cache_(cache) {}
 
-  void Step(const ShardEvent& event, std::vector<ShardEffect>* effects);
+  void Step(ShardEvent& event, std::vector<ShardEffect>* effects);
   bool leading() const { return leading_; }
   const shard::ShardStateView& state() const { return state_; }
   Timestamp read_floor() const { return floor_; }
@@ -104,7 +104,7 @@ class ShardLeader::Impl {
     bool failed = false;
   };
 
-  void On(const shard_event::Request& event);
+  void On(shard_event::Request& event);
   void On(const shard_event::Applied& event);
   void On(const shard_event::ProposalLost& event);
   void On(const shard_event::ReadIndexDone& event);
@@ -117,7 +117,7 @@ class ShardLeader::Impl {
 
   // requests.cc
   std::optional<v1::ShardResponse> Precheck(const v1::ShardRequest& request) const;
-  void StartWrite(uint64_t id, const v1::ShardRequest& request);
+  void StartWrite(uint64_t id, v1::ShardRequest request);
   void Proceed(uint64_t id);
   bool ProposeAtSpareTimestamp(uint64_t id);
   void AskTimestamps();
@@ -140,9 +140,9 @@ class ShardLeader::Impl {
   // What it would see may have been collected (rule L5).
   bool BelowReadFloor(const Read& read) const;
   void RefuseTooOld(uint64_t id);
-  void StartRead(uint64_t id, const v1::ReadRequest& request);
+  void StartRead(uint64_t id, const v1::ReadRequest& request, std::optional<LogIndex> read_index);
   bool WaitsForCommits(Timestamp read_ts) const;
-  void ConfirmRead(uint64_t id);
+  void ConfirmRead(uint64_t id, std::optional<LogIndex> read_index = {});
   void TryRead(uint64_t id);
   void TryReads();
   // Answers the read if this side of a live migration may not serve it.

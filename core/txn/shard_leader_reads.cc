@@ -21,7 +21,8 @@ void ShardLeader::Impl::RefuseTooOld(uint64_t id) {
   Reply(id, v1::SHARD_TOO_OLD, "too old: the read began more than txn.version_retention ago");
 }
 
-void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
+void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request,
+                                  std::optional<LogIndex> read_index) {
   Read read;
   read.ts = Timestamp(request.read_ts());
   if (request.read_ts() == 0) return Reply(id, v1::SHARD_INVALID, "read_ts: 0");
@@ -65,7 +66,8 @@ void ShardLeader::Impl::StartRead(uint64_t id, const v1::ReadRequest& request) {
   const bool plausible =
       request.read_ts() <= seen_.value() + kReadAhead && !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
   reads_.insert_or_assign(id, std::move(read));
-  if (plausible || GRAPHDB_MUTANT("rule-T3.floor-never-beyond")) return ConfirmRead(id);
+  if (plausible) return ConfirmRead(id, read_index);
+  if (GRAPHDB_MUTANT("rule-T3.floor-never-beyond")) return ConfirmRead(id);
   GRAPHDB_COVER("txn.read_ts_checked");
   const uint64_t ask = NextId();
   read_checks_[ask] = id;
@@ -82,7 +84,7 @@ bool ShardLeader::Impl::WaitsForCommits(Timestamp read_ts) const {
          });
 }
 
-void ShardLeader::Impl::ConfirmRead(uint64_t id) {
+void ShardLeader::Impl::ConfirmRead(uint64_t id, std::optional<LogIndex> read_index) {
   Read& read = reads_[id];
   if (WaitsForCommits(read.ts)) {
     held_reads_.push_back(id);
@@ -98,6 +100,7 @@ void ShardLeader::Impl::ConfirmRead(uint64_t id) {
       if (commit_ts <= read.ts) read.after_proposal = proposal;
     }
   }
+  if (read_index.has_value() && read.ts > covered_.ts) covered_ = {read.ts, *read_index};
   const bool covered =
       read.ts <= covered_.ts || (GRAPHDB_MUTANT("rule-T3.covered") && covered_.ts.value() != 0);
   if (covered) {

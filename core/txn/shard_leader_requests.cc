@@ -114,7 +114,7 @@ std::optional<v1::ShardResponse> ShardLeader::Impl::Precheck(
   return response;
 }
 
-void ShardLeader::Impl::On(const shard_event::Request& event) {
+void ShardLeader::Impl::On(shard_event::Request& event) {
   if (std::optional<v1::ShardResponse> refusal = Precheck(event.request); refusal.has_value()) {
     Emit(shard_effect::Reply{event.id, *std::move(refusal)});
     return;
@@ -124,10 +124,10 @@ void ShardLeader::Impl::On(const shard_event::Request& event) {
   proposal.request = event.id;
   switch (event.request.body_case()) {
     case v1::ShardRequest::kRead:
-      return StartRead(event.id, event.request.read());
+      return StartRead(event.id, event.request.read(), event.read_index);
     case v1::ShardRequest::kCommit:
     case v1::ShardRequest::kPrepare:
-      return StartWrite(event.id, event.request);
+      return StartWrite(event.id, std::move(event.request));
     case v1::ShardRequest::kQuestion:
       return StartQuestion(event.id, event.request.question());
     case v1::ShardRequest::kDecide:
@@ -172,7 +172,7 @@ uint64_t ShardLeader::Impl::Propose(v1::ShardCommand command, Proposal proposal)
 
 // ---- commit and prepare ----
 
-void ShardLeader::Impl::StartWrite(uint64_t id, const v1::ShardRequest& request) {
+void ShardLeader::Impl::StartWrite(uint64_t id, v1::ShardRequest request) {
   const absl::StatusOr<shard::Touched> touched = shard::Touch(PartOf(request));
   if (!touched.ok()) {
     return Reply(id, v1::SHARD_INVALID, std::string(touched.status().message()));
@@ -190,7 +190,7 @@ void ShardLeader::Impl::StartWrite(uint64_t id, const v1::ShardRequest& request)
   if (!blockers.ok()) {
     return Reply(id, v1::SHARD_INVALID, std::string(blockers.status().message()));
   }
-  writes_[id].body = request;
+  writes_[id].body = std::move(request);
   if (blockers->empty() || GRAPHDB_MUTANT("rule-T4.clears-decided")) return Proceed(id);
   BlockWrite(id, *blockers);
 }

@@ -1,6 +1,7 @@
 #include "sim/run/oracle_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -25,7 +26,7 @@ MaybeViolation OracleWatch::Look(NodeId node, const ReplicaView& view) {
   if (!view.issues) return std::nullopt;
   Node& seen = nodes_[node.value()];
   if (view.term != seen.term) {
-    seen = {view.term, view.issued, view.last_round, {}};
+    seen = {view.term, view.issued, view.last_round, {}, view.released - view.released_witnessed};
     leaders_.emplace(view.term, Range{view.issued, view.issued});
   }
   for (; seen.last_round < view.last_round; ++seen.last_round) {
@@ -51,6 +52,20 @@ MaybeViolation OracleWatch::LookAtIssue(NodeId node, const ReplicaView& view, No
                   absl::StrCat("the leader of term ", term.value(), " had issued ",
                                range.above.value() + 1, " to ", range.last.value()));
   }
+  if (MaybeViolation found = LookAtConfirmation(node, view, seen)) return found;
+  seen->issued = view.issued;
+  newest_issuer_ = std::max(newest_issuer_, view.term);
+  return std::nullopt;
+}
+
+MaybeViolation OracleWatch::LookAtConfirmation(NodeId node, const ReplicaView& view, Node* seen) {
+  if (view.released_witnessed > view.witnessed.count) {
+    return Broken(node, view,
+                  "its group has not accepted a witness for each request without a round");
+  }
+  const uint64_t by_round = view.released - view.released_witnessed;
+  // No round is needed if all were witnessed, or if the oracle has only skipped timestamps.
+  if (by_round == std::exchange(seen->released_by_round, by_round)) return std::nullopt;
   const auto round = seen->rounds.find(view.confirmed_round);
   if (view.confirmed_round == 0) return Broken(node, view, "it had not confirmed its leadership");
   if (view.confirmed_round <= view.released_after) {
@@ -62,8 +77,6 @@ MaybeViolation OracleWatch::LookAtIssue(NodeId node, const ReplicaView& view, No
                                " had issued some before this leadership was confirmed"));
   }
   seen->rounds.erase(seen->rounds.begin(), round);
-  seen->issued = view.issued;
-  newest_issuer_ = std::max(newest_issuer_, view.term);
   return std::nullopt;
 }
 

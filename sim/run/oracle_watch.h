@@ -5,6 +5,7 @@
 //   - A timestamp is issued once; a newer leader's all lie above an older one's.
 //   - It goes out only after a round of reads begun when nobody newer had issued any, and
 //     when it had been asked for: else it may be older than what its asker has seen.
+//     A request that had a witness needs no round; ReadWatch checks the witness.
 //
 // What it does not see: moments within one event.
 //
@@ -35,6 +36,7 @@ class OracleWatch {
     Timestamp issued;
     uint64_t last_round = 0;
     std::map<uint64_t, Term> rounds;  // round begun -> newest leader that had issued by then
+    uint64_t released_by_round = 0;
   };
   struct Range {
     Timestamp above;  // all of this leader's lie above it
@@ -42,6 +44,7 @@ class OracleWatch {
   };
 
   MaybeViolation LookAtIssue(NodeId node, const ReplicaView& view, Node* seen);
+  static MaybeViolation LookAtConfirmation(NodeId node, const ReplicaView& view, Node* seen);
 
   std::vector<Node> nodes_;
   std::map<Term, Range> leaders_;

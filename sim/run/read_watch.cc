@@ -1,6 +1,7 @@
 #include "sim/run/read_watch.h"
 
 #include <algorithm>
+#include <string>
 
 #include "absl/strings/str_cat.h"
 
@@ -44,6 +45,27 @@ MaybeViolation ReadWatch::LookAtConfirmed(NodeId node, const ReplicaView& view, 
         {.nodes = {node}, .groups = {view.group}, .index = seen->due.front(), .term = view.term}};
   }
   return std::nullopt;
+}
+
+MaybeViolation ReadWatch::LookAtWitnessed(NodeId node, const ReplicaView& view, Replica* seen) {
+  const ReplicaView::Witnessed& read = view.witnessed;
+  seen->witnessed = read.count;
+  std::string why;
+  if (read.term != view.term) {
+    why = absl::StrCat("its witness was in term ", read.term.value());
+  } else if (!view.quorum([&](NodeId member) { return member == node || member == read.node; })) {
+    why = "it is not a quorum together with its witness";
+  } else if (read.index >= view.first && view.term_at(read.index) != view.term) {
+    why = "it has not committed an entry of that term";
+  } else {
+    seen->covered = CoveredNow(view);
+    return std::nullopt;
+  }
+  return Violation{
+      "read-index",
+      absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ", view.term.value(),
+                   " and confirms a read without a round, but ", why),
+      {.nodes = {node}, .groups = {view.group}, .term = view.term}};
 }
 
 MaybeViolation ReadWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& decision) {

@@ -10,6 +10,8 @@
 //     that one may commit.
 //   - A leader answers a read only if its group has confirmed it since the read's timestamp
 //     was issued: whether or not anybody else leads by then (ADR 0034).
+//   - A read that is confirmed without a round has a witness in the leader's term, and the two are
+//     a quorum (ADR 0071).
 //
 // So a stale leader is seen when it answers, whether or not a client can tell.
 //
@@ -36,6 +38,7 @@ class ReadWatch {
   struct Replica {
     Term term;  // in which it leads
     uint64_t asked = 0;
+    uint64_t witnessed = 0;
     Fifo<LogIndex> due;  // by each read that waits, in order
     Timestamp newest_read;
     Timestamp covered = kMaxTimestamp;  // issued through here when it was confirmed last
@@ -50,7 +53,11 @@ class ReadWatch {
     if (!view.is_leader) {
       seen->due.clear();
       seen->term = Term();
+      seen->witnessed = view.witnessed.count;
       return std::nullopt;
+    }
+    if (view.witnessed.count != seen->witnessed) {
+      if (MaybeViolation found = LookAtWitnessed(node, view, seen)) return found;
     }
     const bool same = view.term == seen->term && view.reads_asked == seen->asked &&
                       view.reads_waiting == seen->due.size();
@@ -78,6 +85,7 @@ class ReadWatch {
   };
 
   MaybeViolation LookAtConfirmed(NodeId node, const ReplicaView& view, Replica* seen);
+  MaybeViolation LookAtWitnessed(NodeId node, const ReplicaView& view, Replica* seen);
   MaybeViolation LookAtFloor(NodeId node, const ReplicaView& view, Replica* seen);
   MaybeViolation LookAtNewestRead(NodeId node, const ReplicaView& view, Replica* seen);
 

@@ -32,6 +32,7 @@ class ReadWatchTest : public testing::Test {
             .reads_asked = asked_,
             .reads_waiting = waiting_,
             .reads_index = index_,
+            .witnessed = witnessed_,
             .newest_read = newest_read_,
             .commit_floor = floor_};
   }
@@ -43,20 +44,41 @@ class ReadWatchTest : public testing::Test {
   }
 
   const std::function<bool(absl::FunctionRef<bool(NodeId)>)> quorum_ =
-      [](absl::FunctionRef<bool(NodeId)>) { return false; };
+      [](absl::FunctionRef<bool(NodeId)> with) { return with(kNode) && with(NodeId(1)); };
   const std::function<LogEntryView(LogIndex)> entry_ = [](LogIndex) { return LogEntryView(); };
-  const std::function<Term(LogIndex)> term_at_ = [](LogIndex) { return Term(); };
+  const std::function<Term(LogIndex)> term_at_ = [](LogIndex index) {
+    return Term(index < LogIndex(5) ? 1 : 2);
+  };
   const std::function<DecisionView(LogIndex)> decision_ = [](LogIndex) { return DecisionView(); };
   LogIndex applied_;
   uint32_t voters_ = 3;
   uint64_t asked_ = 0;
   uint64_t waiting_ = 0;
   LogIndex index_;
+  ReplicaView::Witnessed witnessed_;
   Timestamp newest_read_;
   std::optional<Timestamp> floor_;
   ReadWatch watch_;
   ReadWatch::Replica seen_;
 };
+
+TEST_F(ReadWatchTest, AWitnessIsOfTheSameTermAndMakesAQuorum) {
+  watch_.NoteIssued(Timestamp(10));
+  EXPECT_FALSE(Look(Term(2)));
+  watch_.NoteIssued(Timestamp(20));
+  witnessed_ = {1, NodeId(1), Term(3), LogIndex(5)};
+  EXPECT_TRUE(Look(Term(2)));
+  witnessed_ = {2, NodeId(2), Term(2), LogIndex(5)};
+  EXPECT_TRUE(Look(Term(2)));
+  witnessed_ = {3, NodeId(1), Term(2), LogIndex(4)};
+  EXPECT_TRUE(Look(Term(2)));
+  newest_read_ = Timestamp(15);
+  EXPECT_TRUE(Answered(Term(2)));
+  witnessed_ = {4, NodeId(1), Term(2), LogIndex(5)};
+  EXPECT_FALSE(Look(Term(2)));
+  newest_read_ = Timestamp(20);
+  EXPECT_FALSE(Answered(Term(2)));
+}
 
 TEST_F(ReadWatchTest, AReadIsConfirmedAtWhatWasCommittedWhenItWasAskedFor) {
   EXPECT_FALSE(Look(Term(2)));

@@ -246,6 +246,9 @@ class ClusterProgram final : public Program {
                      .reads_waiting = group.raft->reads().size(),
                      .reads_index = group.raft->reads().confirmed(),
                      .unanswered = group.unanswered};
+    const raft::ReadQueue::Witnessed& witnessed = group.raft->reads().witnessed();
+    view.witnessed = {witnessed.count, config.NodeOf(witnessed.witness.replica),
+                      witnessed.witness.term, witnessed.index};
     if (group.serving != nullptr) {
       view.newest_read = group.serving->newest_read();
       view.commit_floor = group.serving->commit_floor();
@@ -256,6 +259,8 @@ class ClusterProgram final : public Program {
       view.last_round = group.oracle->last_round();
       view.confirmed_round = group.oracle->confirmed_round();
       view.released_after = group.oracle->released_after();
+      view.released = group.oracle->released();
+      view.released_witnessed = group.oracle->released_witnessed();
     }
     visit(view);
   }

@@ -81,6 +81,9 @@ struct ReplicaView {
   uint64_t confirmed_round = 0;
   // Of the requests it has answered: the last round that had begun when the newest came.
   uint64_t released_after = 0;
+  // The requests it has answered, and those among them that had a witness instead of a round.
+  uint64_t released = 0;
+  uint64_t released_witnessed = 0;
   // The entry at an index of [first, last].
   absl::FunctionRef<LogEntryView(LogIndex)> entry;
   absl::FunctionRef<Term(LogIndex)> term_at;  // without the cost of its hash
@@ -94,6 +97,14 @@ struct ReplicaView {
   uint64_t reads_asked = 0;
   uint64_t reads_waiting = 0;
   LogIndex reads_index = {};
+  // The reads that it has confirmed by a witness since it started, and the last of them.
+  struct Witnessed {
+    uint64_t count = 0;
+    NodeId node = kNoNode;
+    Term term = {};
+    LogIndex index = {};
+  };
+  Witnessed witnessed = {};
   Timestamp newest_read = {};  // of a shard's leader: the newest that it has answered
   // Likewise, the floor that it takes timestamps for commits by, once it has one.
   std::optional<Timestamp> commit_floor = {};
