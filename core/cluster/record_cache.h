@@ -1,9 +1,13 @@
 // RecordCache: an engine that keeps in memory the few records which nearly every log entry reads:
 // a shard's state, its list of filter intents, its counts, and what it has dropped of a session.
 //
+// Every commit also looks for records that seldom exist: the retry records of its session and
+// sequence, and the record of its transaction. The keys of such a *series* differ in a number at
+// their end, and the cache remembers from which number on the series has no record.
+//
 // Invariants:
 //   1. Get returns what the engine would. Every write of the node passes through here.
-//   2. It holds at most kRecordsMax records.
+//   2. It holds at most kRecordsMax records and kSeriesMax series.
 //
 // Deterministic thread only. Snapshots and iterators are the engine's own.
 #pragma once
@@ -21,6 +25,7 @@ namespace graphdb::cluster {
 class RecordCache final : public env::KvEngine {
  public:
   static constexpr size_t kRecordsMax = 4096;
+  static constexpr size_t kSeriesMax = 50'000;
 
   explicit RecordCache(env::KvEngine& engine) : engine_(engine) {}
 
@@ -39,8 +44,14 @@ class RecordCache final : public env::KvEngine {
   bool Stalled() const override { return engine_.Stalled(); }
 
  private:
+  absl::StatusOr<std::optional<std::string>> GetOfSeries(absl::string_view key) const;
+  void NoteInSeries(absl::string_view key);
+  void Clear();
+
   env::KvEngine& engine_;
   mutable LookupMap<std::string, std::optional<std::string>> records_;
+  // By key without its number. Unset until a search has found the end of the series.
+  mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
 };
 
 }  // namespace graphdb::cluster
