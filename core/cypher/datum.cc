@@ -39,7 +39,8 @@ size_t BytesOf(const graph::PropertyMap& properties) {
 }
 
 size_t BytesOf(const NodeRecord& record) {
-  return 128 + BytesOf(record.node.properties) + record.node.labels.size() * 40;
+  return sizeof(record) + 32 + record.stored.size() + BytesOf(record.node.properties) +
+         record.node.labels.size() * 40;
 }
 
 void AppendText(const Datum& datum, int depth, std::string& out);
@@ -233,7 +234,7 @@ size_t Datum::MemoryBytes() const {
     case Kind::kRelationship:
       return 160 + BytesOf(relationship()->relationship.properties);
     case Kind::kPath:
-      return 64 + path().nodes.size() * 32;
+      return 96 + path().nodes.size() * 40;
     default:
       return 0;
   }

@@ -29,7 +29,11 @@ namespace graphdb::cypher {
 struct NodeRecord {
   graph::Node node;
   bool deleted = false;
-  bool fetched = true;  // false: only the id is known, nothing else is asked for
+  bool fetched = true;  // false: `node` holds only the id
+  // Until it is fetched: whether more than single labels and properties has been asked for, and
+  // otherwise the stored record, from which those are read.
+  bool wanted_whole = false;
+  std::string stored = {};
 };
 
 struct RelationshipRecord {

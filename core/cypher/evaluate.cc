@@ -11,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/text_search.h"
+#include "core/graph/codec.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -166,7 +167,18 @@ Result EvaluateHasLabels(const Expr& expr, const Datum& element, EvalContext& co
     return RuntimeError("EntityNotFound", "DeletedEntityAccess",
                         "this node was deleted by this statement");
   }
-  if (!element.node()->fetched) return NeedsFetch(context, element.node());
+  if (!element.node()->fetched) {
+    const std::string& stored = element.node()->stored;
+    if (stored.empty()) return NeedsRecord(context, element.node());
+    bool damaged = false;  // the fetch reports it
+    const bool passes = PassesLabels(expr, [&](const std::string& name) {
+      const absl::StatusOr<bool> has = graph::NodeHasLabel(stored, name);
+      damaged = damaged || !has.ok();
+      return has.value_or(false);
+    });
+    if (damaged) return NeedsFetch(context, element.node());
+    return Datum::Boolean(passes);
+  }
   const std::vector<std::string>& labels = element.node()->node.labels;
   return Datum::Boolean(PassesLabels(expr, [&](const std::string& name) {
     return std::binary_search(labels.begin(), labels.end(), name);

@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
+#include "core/graph/codec.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -145,6 +146,12 @@ Result PropertyOf(const Datum& base, absl::string_view key, EvalContext& context
   if (!base.is_node() && !base.is_relationship()) {
     return RuntimeError("TypeError", "InvalidArgumentType",
                         absl::StrCat("", WithArticle(base.kind()), " has no property '", key, "'"));
+  }
+  if (base.is_node() && !base.node()->fetched && !base.node()->deleted) {
+    if (base.node()->stored.empty()) return NeedsRecord(context, base.node());
+    // The fetch below reports a damaged record.
+    const absl::StatusOr<graph::Value> value = graph::DecodeNodeProperty(base.node()->stored, key);
+    if (value.ok()) return CopyOf(context, *value);
   }
   GRAPHDB_ASSIGN_OR_RETURN(const graph::Value* stored, StoredProperty(base, key, context));
   return stored == nullptr ? Datum() : CopyOf(context, *stored);

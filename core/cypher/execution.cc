@@ -8,8 +8,22 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
+#include "core/graph/codec.h"
 
 namespace graphdb::cypher {
+namespace {
+
+// A larger record is decoded at once, because each read of a property would search it again.
+constexpr size_t kUndecodedBytesMax = 512;
+
+absl::Status Decode(NodeRecord& record) {
+  GRAPHDB_ASSIGN_OR_RETURN(record.node, graph::DecodeNode(record.node.id, record.stored));
+  record.fetched = true;
+  std::string().swap(record.stored);
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 Datum* Batch::Add() {
   cells_.resize(cells_.size() + width_);
@@ -114,50 +128,62 @@ size_t ExecutionContext::BytesOf(const RelationshipRef& record) const {
 }
 
 Task<absl::Status> ExecutionContext::FetchWanted() {
-  std::vector<NodeRef> wanted = std::exchange(wanted_, {});
-  std::erase_if(wanted, [](const NodeRef& node) { return node->fetched; });
-  if (!wanted.empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await FetchNodes(std::move(wanted)));
+  const std::vector<NodeRef> wanted = std::exchange(wanted_, {});
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await FetchRecords(wanted));
+  for (const NodeRef& node : wanted) {
+    const bool decodes = writes_ || node->wanted_whole || node->stored.size() > kUndecodedBytesMax;
+    if (decodes && !node->fetched) GRAPHDB_CO_RETURN_IF_ERROR(Decode(*node));
+  }
   if (!std::exchange(eval_.postponed, false)) co_return absl::OkStatus();
   eval_.work = 0;
   co_return co_await options_.yield();
 }
 
-Task<absl::Status> ExecutionContext::FetchNodes(std::vector<NodeRef> wanted) {
-  std::sort(wanted.begin(), wanted.end(),
-            [](const NodeRef& a, const NodeRef& b) { return a->node.id < b->node.id; });
-  std::vector<ElementId> ids;
+Task<absl::Status> ExecutionContext::FetchRecords(const std::vector<NodeRef>& wanted) {
+  std::vector<std::pair<ElementId, NodeRecord*>> missing;
+  missing.reserve(wanted.size());
   for (const NodeRef& node : wanted) {
-    if (ids.empty() || ids.back() != node->node.id) ids.push_back(node->node.id);
+    if (!node->fetched && node->stored.empty()) missing.emplace_back(node->node.id, node.get());
   }
-  auto nodes = co_await transaction().GetNodes(ids);
-  if (!nodes.ok()) co_return nodes.status();
-  if (nodes->size() != ids.size()) co_return absl::InternalError("GetNodes: one answer per id");
+  if (missing.empty()) co_return absl::OkStatus();
+  std::sort(missing.begin(), missing.end(),
+            [](const auto& a, const auto& b) { return a.first < b.first; });
+  std::vector<ElementId> ids;
+  for (const auto& [id, record] : missing) {
+    if (ids.empty() || ids.back() != id) ids.push_back(id);
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> stored,
+                              co_await transaction().GetNodeRecords(ids));
+  if (stored.size() != ids.size()) co_return absl::InternalError("expected one record per node");
   size_t at = 0;
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    NodeRecord& record = *wanted[i];
-    while (ids[at] != record.node.id) ++at;
-    std::optional<graph::Node>& found = (*nodes)[at];
-    record.fetched = true;
-    if (!found.has_value()) {
-      record.deleted = true;
-    } else if (i + 1 < wanted.size() && wanted[i + 1]->node.id == ids[at]) {
-      record.node = *found;
+  for (size_t i = 0; i < missing.size(); ++i) {
+    const auto [id, record] = missing[i];
+    while (ids[at] != id) ++at;
+    if (stored[at].empty()) {
+      record->fetched = true;
+      record->deleted = true;
+    } else if (i + 1 < missing.size() && missing[i + 1].first == id) {
+      record->stored = stored[at];
     } else {
-      record.node = *std::move(found);
+      record->stored = std::move(stored[at]);
     }
   }
   co_return absl::OkStatus();
 }
 
+void ExecutionContext::WantWhole(const NodeRef& node) {
+  if (node->fetched) return;
+  node->wanted_whole = true;
+  wanted_.push_back(node);
+}
+
 void ExecutionContext::WantAll(const Datum& value) {
   switch (value.kind()) {
     case Datum::Kind::kNode:
-      if (!value.node()->fetched) wanted_.push_back(value.node());
+      WantWhole(value.node());
       return;
     case Datum::Kind::kPath:
-      for (const NodeRef& node : value.path().nodes) {
-        if (!node->fetched) wanted_.push_back(node);
-      }
+      for (const NodeRef& node : value.path().nodes) WantWhole(node);
       return;
     case Datum::Kind::kList:
       for (const Datum& item : value.list()) WantAll(item);

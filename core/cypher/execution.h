@@ -6,7 +6,8 @@
 // that every row sees a change at once. A node that was only reached as the end
 // of a relationship is known by id alone (NodeRecord::fetched is false) until
 // an expression asks for more; then all such nodes of the batch are fetched in
-// one call.
+// one call. A statement that only reads does not decode a small node of which it
+// needs only single labels and properties.
 //
 // Invariants:
 //   1. Charge refuses what would take the memory in use above
@@ -134,7 +135,9 @@ class ExecutionContext {
   static constexpr size_t kRecordBytes = 96;  // of an entry in a table of records
 
   void Keep(size_t bytes);  // until the end of the statement
-  Task<absl::Status> FetchNodes(std::vector<NodeRef> wanted);
+  // Sets NodeRecord::stored of those that have only an id, in one call.
+  Task<absl::Status> FetchRecords(const std::vector<NodeRef>& wanted);
+  void WantWhole(const NodeRef& node);
   // startNode() and endNode(): the same record when the row is evaluated again.
   NodeRef EndById(ElementId id);
   absl::Status OutOfMemory() const;

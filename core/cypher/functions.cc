@@ -119,6 +119,11 @@ absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property)
 }
 
 absl::Status NeedsFetch(EvalContext& context, const NodeRef& node) {
+  node->wanted_whole = true;
+  return NeedsRecord(context, node);
+}
+
+absl::Status NeedsRecord(EvalContext& context, const NodeRef& node) {
   context.wanted->push_back(node);
   return absl::Status(absl::StatusCode::kDataLoss, "");  // without text nothing is allocated
 }

@@ -49,6 +49,8 @@ absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property)
 // Says that `node` is not fetched: it is added to `wanted`, and the caller
 // fetches all of those at once and evaluates again.
 absl::Status NeedsFetch(EvalContext& context, const NodeRef& node);
+// Likewise for a caller that can also use NodeRecord::stored.
+absl::Status NeedsRecord(EvalContext& context, const NodeRef& node);
 bool IsNeedsFetch(const absl::Status& status);
 
 using FunctionBody = absl::StatusOr<Datum> (*)(EvalContext& context, const Datum* args,

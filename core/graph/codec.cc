@@ -123,6 +123,22 @@ absl::StatusOr<Value> DecodeNested(ByteReader* in, int depth) {
   return Damaged(absl::StrCat("unknown kind of value ", kind));
 }
 
+// False if the value is damaged.
+bool SkipValue(ByteReader* in) {
+  if (in->empty()) return false;
+  absl::string_view skipped;
+  switch (static_cast<Value::Kind>(in->rest().front())) {
+    case Value::Kind::kInteger:
+    case Value::Kind::kFloat:
+      return in->Raw(1 + sizeof(uint64_t), &skipped);
+    case Value::Kind::kString:
+    case Value::Kind::kBytes:
+      return in->Raw(1, &skipped) && in->Bytes(&skipped);
+    default:
+      return DecodeNested(in, 0).ok();
+  }
+}
+
 void EncodeNested(std::string* out, const Value& value, int depth) {
   GRAPHDB_CHECK_LT(depth, kValueDepthMax);
   out->push_back(static_cast<char>(value.kind()));
@@ -278,6 +294,24 @@ absl::StatusOr<bool> NodeHasLabel(absl::string_view bytes, absl::string_view lab
     found = found || own == label;
   }
   return found;
+}
+
+absl::StatusOr<Value> DecodeNodeProperty(absl::string_view bytes, absl::string_view key) {
+  ByteReader in(bytes);
+  GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
+  uint64_t count = 0;
+  absl::string_view name;
+  GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
+  for (uint64_t i = 0; i < count; ++i) {
+    if (!in.Bytes(&name)) return Damaged("a text is longer than its record");
+  }
+  GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
+  for (uint64_t i = 0; i < count; ++i) {
+    if (!in.Bytes(&name)) return Damaged("a text is longer than its record");
+    if (name == key) return DecodeValue(&in);
+    if (!SkipValue(&in)) return Damaged("a value cannot be read");
+  }
+  return Value::Null();
 }
 
 std::string EncodeRelationshipProperties(const PropertyMap& properties) {

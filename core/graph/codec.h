@@ -53,6 +53,8 @@ std::string EncodeNode(const Node& node);
 absl::StatusOr<Node> DecodeNode(ElementId id, absl::string_view bytes);
 // Reads the node's record no further than its labels.
 absl::StatusOr<bool> NodeHasLabel(absl::string_view bytes, absl::string_view label);
+// Decodes one property and skips those before it. Returns null if the node lacks the property.
+absl::StatusOr<Value> DecodeNodeProperty(absl::string_view bytes, absl::string_view key);
 
 // Version byte, properties. Id, type and ends stand in the key.
 std::string EncodeRelationshipProperties(const PropertyMap& properties);

@@ -129,6 +129,23 @@ TEST(CodecTest, DamagedLabelsDoNotPassForTheAbsenceOfOne) {
   EXPECT_EQ(NodeHasLabel(bytes, "A").status().code(), absl::StatusCode::kDataLoss);
 }
 
+TEST(CodecTest, OnePropertyIsDecodedAlone) {
+  Node node;
+  node.labels = {"A", "b"};
+  node.properties = {
+      {"a", Value::Boolean(true)}, {"b", Value::List({Value::Integer(1), Value::String("x")})},
+      {"c", Value::Float(0.5)},    {"d", Value::OfBytes("\xff")},
+      {"e", Value::Integer(-1)},   {"f", Value::String(std::string(200, 'f'))},
+      {"g", Value::String("")}};
+  const std::string bytes = EncodeNode(node);
+  for (const auto& [key, value] : node.properties)
+    EXPECT_EQ(*DecodeNodeProperty(bytes, key), value);
+  EXPECT_EQ(*DecodeNodeProperty(bytes, "A"), Value::Null());
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(DecodeNodeProperty(bytes.substr(0, size), "h").ok()) << size;
+  }
+}
+
 TEST(CodecTest, Utf8) {
   for (const char* good :
        {"", "a", "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80", "\xed\x9f\xbf"}) {

@@ -19,6 +19,8 @@
 namespace graphdb::shard {
 namespace {
 
+constexpr size_t kTypicalEntryBytes = 160;
+
 absl::StatusOr<storage::PackedPage> ScanRange(const env::KvReader& reader, const StoredRead& read,
                                               size_t i, const storage::ScanOptions& scan,
                                               const ReadOptions& options) {
@@ -43,6 +45,9 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
   storage::NodeReader nodes(reader, options.nodes);
   storage::NodeReader others(reader, nullptr);
   size_t bytes = 0;
+  if (read.packed_found && read.keys.size() > 1) {
+    out->mutable_packed_found()->reserve(read.keys.size() * kTypicalEntryBytes);
+  }
   for (const std::string& key : read.keys) {
     if (bytes >= options.bytes_max || (options.shortest && out->keys_read() > 0)) break;
     const bool is_node = storage::TagOfKey(key) == storage::Tag::kNode;

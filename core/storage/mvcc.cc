@@ -16,6 +16,7 @@ constexpr size_t kTimestampBytes = 8;
 constexpr char kTombstone = 0;
 constexpr char kPayload = 1;
 constexpr size_t kVisitsPerEntry = 16;
+constexpr size_t kEntriesReserved = 16;
 constexpr int kStepsBeforeSearch = 4;
 
 // Above every version of a logical key and below every later logical key.
@@ -166,6 +167,7 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
     GRAPHDB_ASSIGN_OR_RETURN(Versioned version, walk.version());
     if (!version.tombstone) {
       bytes += walk.logical_key().size() + version.value.size();
+      if (page.entries.empty()) page.entries.reserve(kEntriesReserved);
       page.entries.emplace_back(std::string(walk.logical_key()), version.ts,
                                 std::move(version.value));
     }

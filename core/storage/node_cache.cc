@@ -55,14 +55,23 @@ const Versioned* NodeCache::Find(ElementId id) {
   return Add(partition, id, std::move(version));
 }
 
-bool NodeCache::Prefetch(ElementId id) const {
-  const Partition& partition = partitions_[PartitionOf(id)];
-  const Versioned* found = partition.recent.Find(id);
-  if (found == nullptr) found = partition.older.Find(id);
-  if (found == nullptr) return false;
-  __builtin_prefetch(found->value.data());
-  __builtin_prefetch(found->value.data() + found->value.size());
-  return true;
+// The loop with the lookups is short, so that the processor waits for several of them at once.
+size_t NodeCache::Prefetch(const std::vector<ElementId>& ids) const {
+  std::vector<const Partition*> partitions(ids.size());
+  for (size_t i = 0; i < ids.size(); ++i) partitions[i] = &partitions_[PartitionOf(ids[i])];
+  std::vector<const Versioned*> found(ids.size());
+  for (size_t i = 0; i < ids.size(); ++i) found[i] = partitions[i]->recent.Find(ids[i]);
+  size_t cached = 0;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const Versioned* const version =
+        found[i] != nullptr ? found[i] : partitions[i]->older.Find(ids[i]);
+    if (version == nullptr) continue;
+    __builtin_prefetch(version->value.data());
+    __builtin_prefetch(version->value.data() + version->value.size() / 2);
+    __builtin_prefetch(version->value.data() + version->value.size());
+    ++cached;
+  }
+  return cached;
 }
 
 const Versioned* NodeCache::Add(Partition& partition, ElementId id, Versioned newest) {

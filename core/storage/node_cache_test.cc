@@ -67,7 +67,7 @@ TEST(NodeCacheTest, AWorkersNodesAreKeptUnlessTheyMayHaveChanged) {
   Read(kv, outdated.get(), 1, kMaxTimestamp);
   Put(1, 4, &kv, &cache);
   cache.TakeBack(*outdated);
-  EXPECT_FALSE(cache.Prefetch(ElementId(1)));
+  EXPECT_EQ(cache.Prefetch({ElementId(1)}), 0u);
   const auto current = cache.Lend();
   Read(kv, current.get(), 1, kMaxTimestamp);
   cache.TakeBack(*current);

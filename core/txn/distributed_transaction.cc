@@ -1,6 +1,7 @@
 #include "core/txn/distributed_transaction.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -21,6 +22,7 @@ using storage::KeyRange;
 
 constexpr size_t kTinyCacheBytes = 200;  // room for one small node
 constexpr size_t kRequestsPerGroup = 8;  // of the nodes that are expanded together
+constexpr size_t kCachedNodesMax = 64;   // in one call of GetNodeRecords
 
 // The limits of a transaction that must fit one log entry per shard.
 constexpr size_t kOneEntryWriteKeys = 20'000;
@@ -71,6 +73,19 @@ AsyncOr<bool> ExpandInGroups(GraphTransaction& txn, ExpandSpec spec, size_t grou
     if (!done.ok()) co_return done;
   }
   co_return true;
+}
+
+std::vector<size_t> PlacesOf(const std::vector<std::string>& keys) {
+  std::vector<size_t> places(keys.size());
+  std::iota(places.begin(), places.end(), size_t{0});
+  return places;
+}
+
+std::vector<std::string> NodeKeys(const std::vector<ElementId>& ids) {
+  std::vector<std::string> keys;
+  keys.reserve(ids.size());
+  for (const ElementId id : ids) keys.push_back(storage::NodeKey(id));
+  return keys;
 }
 
 KeyRange AllNodes() { return storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}); }
@@ -203,12 +218,26 @@ AsyncOr<DistributedTransaction::KeyValues> DistributedTransaction::Fetch(
 }
 
 AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys, KeyValues* found) {
+  std::vector<std::string> asked = std::exchange(*keys, {});
+  std::vector<size_t> open = PlacesOf(asked);
+  const KeySink take = [&](size_t place, const absl::string_view* value) {
+    const std::string& key = asked[place];
+    cache_.AddKey(key,
+                  value != nullptr ? &(*found)[key].assign(value->data(), value->size()) : nullptr);
+  };
+  const absl::StatusOr<bool> done = co_await ReadKeys(asked, &open, take);
+  for (const size_t place : open) keys->push_back(std::move(asked[place]));
+  co_return done;
+}
+
+AsyncOr<bool> DistributedTransaction::ReadKeys(const std::vector<std::string>& keys,
+                                               std::vector<size_t>* open, const KeySink& sink) {
   ShardClient& client = manager_.client();
-  std::map<ShardId, std::vector<std::string>> by_shard;
-  for (std::string& key : *keys) {
-    by_shard[client.map().ShardOf(storage::SlotOfKey(key))].push_back(std::move(key));
+  std::map<ShardId, std::vector<size_t>> by_shard;
+  for (const size_t place : *open) {
+    by_shard[client.map().ShardOf(storage::SlotOfKey(keys[place]))].push_back(place);
   }
-  keys->clear();
+  open->clear();
   std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
   for (const auto& [shard, wanted] : by_shard) {
     v1::ShardRequest request;
@@ -218,14 +247,15 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
     request.mutable_read()->set_spare_timestamps(spare_timestamps_);
     if (!GRAPHDB_MUTANT("rule-T3.spares-for-one-shard")) spare_timestamps_ = 0;
     for (size_t i = 0; i < std::min(wanted.size(), manager_.limits().keys_per_read); ++i) {
-      request.mutable_read()->add_keys(wanted[i]);
+      request.mutable_read()->add_keys(keys[wanted[i]]);
     }
     requests.emplace_back(shard, std::move(request));
   }
   const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
       co_await SendAll(client, std::move(requests));
   size_t next = 0;
-  for (auto& [shard, wanted] : by_shard) {
+  for (const auto& entry : by_shard) {
+    const std::vector<size_t>& wanted = entry.second;
     const absl::StatusOr<v1::ShardResponse>& answer = answers[next++];
     const absl::Status status = ReadStatus(answer);
     if (!status.ok()) co_return status;
@@ -233,16 +263,19 @@ AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys,
     if (read.keys_read() == 0 || read.keys_read() > wanted.size()) {
       co_return absl::InternalError("a shard answered for no key");
     }
+    // The entries are in the order of the request, without the keys that do not exist.
+    auto place = wanted.begin();
+    const auto answered = place + read.keys_read();
     const absl::Status taken =
-        ForEachEntry(read.found(), read.packed_found(), [found](const storage::VersionView& live) {
-          (*found)[std::string(live.key)].assign(live.value.data(), live.value.size());
+        ForEachEntry(read.found(), read.packed_found(), [&](const storage::VersionView& live) {
+          while (place != answered && keys[*place] != live.key) sink(*place++, nullptr);
+          if (place == answered) return absl::InternalError("a shard answered for other keys");
+          sink(*place++, &live.value);
           return absl::OkStatus();
         });
     if (!taken.ok()) co_return taken;
-    for (size_t i = 0; i < read.keys_read(); ++i) cache_.AddKey(wanted[i], found->Find(wanted[i]));
-    for (size_t i = read.keys_read(); i < wanted.size(); ++i) {
-      keys->push_back(std::move(wanted[i]));
-    }
+    while (place != answered) sink(*place++, nullptr);
+    open->insert(open->end(), answered, wanted.end());
   }
   co_return true;
 }
@@ -393,9 +426,7 @@ absl::StatusOr<NodePage> DistributedTransaction::NodesOf(const v1::ReadRangeResu
 
 AsyncOr<std::vector<std::optional<graph::Node>>> DistributedTransaction::GetNodes(
     std::vector<ElementId> ids) {
-  std::vector<std::string> keys;
-  for (const ElementId id : ids) keys.push_back(storage::NodeKey(id));
-  const absl::StatusOr<KeyValues> found = co_await Fetch(std::move(keys));
+  const absl::StatusOr<KeyValues> found = co_await Fetch(NodeKeys(ids));
   if (!found.ok()) co_return found.status();
   std::vector<std::optional<graph::Node>> out;
   out.reserve(ids.size());
@@ -410,6 +441,29 @@ AsyncOr<std::vector<std::optional<graph::Node>>> DistributedTransaction::GetNode
     out.push_back(*std::move(node));
   }
   co_return out;
+}
+
+AsyncOr<std::vector<std::string>> DistributedTransaction::GetNodeRecords(
+    std::vector<ElementId> ids) {
+  const std::vector<std::string> keys = NodeKeys(ids);
+  std::vector<std::string> records(ids.size());
+  // Many nodes would only fill the cache, and a read-only transaction has nothing to note.
+  if (read_only_ && (ids.size() > kCachedNodesMax || GRAPHDB_BUGGIFY("txn.nodes_bypass_cache"))) {
+    const KeySink take = [&](size_t place, const absl::string_view* value) {
+      if (value != nullptr) records[place].assign(value->data(), value->size());
+    };
+    for (std::vector<size_t> open = PlacesOf(keys); !open.empty();) {
+      const absl::StatusOr<bool> done = co_await ReadKeys(keys, &open, take);
+      if (!done.ok()) co_return done.status();
+    }
+    co_return records;
+  }
+  const absl::StatusOr<KeyValues> found = co_await Fetch(keys);
+  if (!found.ok()) co_return found.status();
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (const std::string* const record = found->Find(keys[i])) records[i] = *record;
+  }
+  co_return records;
 }
 
 AsyncOr<std::vector<std::optional<graph::Relationship>>> DistributedTransaction::GetRelationships(

@@ -59,6 +59,7 @@ class DistributedTransaction final : public GraphTransaction {
   void ReadFromCopy() { copied_ = true; }
 
   AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override;
+  AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids) override;
   AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override;
   AsyncOr<NodePage> FindNodes(NodeSearch search, std::optional<std::string> cursor) override;
@@ -124,6 +125,11 @@ class DistributedTransaction final : public GraphTransaction {
   // Leaves the keys that neither buffer nor cache answers for. Notes all but the buffer's as read.
   absl::Status TakeKnown(std::vector<std::string>* keys, KeyValues* found);
   AsyncOr<bool> FetchRound(std::vector<std::string>* keys, KeyValues* found);
+  // Takes the answer for one of the keys; `value` is null if there is no such key.
+  using KeySink = std::function<void(size_t place, const absl::string_view* value)>;
+  // Asks each shard once for the keys at the places `open`, and leaves those without an answer.
+  AsyncOr<bool> ReadKeys(const std::vector<std::string>& keys, std::vector<size_t>* open,
+                         const KeySink& sink);
   // Moves the first open jobs of every shard on by a page of at most `page_max`
   // relationships, and notes what it has read; true: some are open still.
   AsyncOr<bool> ScanRound(std::vector<EdgeJob>* jobs, size_t page_max);

@@ -95,6 +95,8 @@ class GraphTransaction {
 
   // One per id, unset where there is no such node.
   virtual AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) = 0;
+  // As GetNodes, but encoded (core/graph/codec.h); empty where there is no such node.
+  virtual AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids);
   virtual AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) = 0;
   // `cursor` is unset at first. A page may be empty without being the last.

@@ -70,11 +70,12 @@ bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOp
   if (read.search.has_value() && !read.search->program().empty()) return false;
   size_t steps = read.keys.size();
   if (steps > 1 && options.nodes != nullptr) {
-    const auto cached = static_cast<size_t>(
-        std::count_if(read.keys.begin(), read.keys.end(), [&](const std::string& key) {
-          return storage::TagOfKey(key) == storage::Tag::kNode &&
-                 options.nodes->Prefetch(storage::NodeOfKey(key));
-        }));
+    std::vector<ElementId> ids;
+    ids.reserve(steps);
+    for (const std::string& key : read.keys) {
+      if (storage::TagOfKey(key) == storage::Tag::kNode) ids.push_back(storage::NodeOfKey(key));
+    }
+    const size_t cached = options.nodes->Prefetch(ids);
     steps -= cached - cached / kEntriesPerStep;
   }
   size_t cached_bytes = 0;

@@ -39,6 +39,9 @@ class WorkerTransaction final : public txn::GraphTransaction {
   AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override {
     return Call(&GraphTransaction::GetNodes, std::move(ids));
   }
+  AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids) override {
+    return Call(&GraphTransaction::GetNodeRecords, std::move(ids));
+  }
   AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override {
     return Call(&GraphTransaction::GetRelationships, std::move(ids));

@@ -142,7 +142,7 @@ class Distinct : public Operator {
         std::string key;
         for (size_t k = 0; k < plan_.columns; ++k) AppendGroupKey(out->row(i)[k], key);
         keep[i] = seen_.Insert(key, true);
-        if (keep[i]) GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(key.size() + 48));
+        if (keep[i]) GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(key.size() + kKeyEntryBytes));
       }
       out->Keep(keep);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(keep.size()));

@@ -196,7 +196,7 @@ class DistinctAggregator : public Aggregator {
     std::string key;
     AppendGroupKey(args[0], key);
     if (!seen_.Insert(key, true)) return absl::OkStatus();
-    GRAPHDB_RETURN_IF_ERROR(charge.Add(key.size() + 48));
+    GRAPHDB_RETURN_IF_ERROR(charge.Add(key.size() + kKeyEntryBytes));
     return inner_->Add(args, charge);
   }
   absl::StatusOr<Datum> Finish() override { return inner_->Finish(); }

@@ -14,6 +14,10 @@
 
 namespace graphdb::cypher {
 
+// What a key takes in a hash set beyond its bytes: its allocation, and a slot in a table that may
+// be half empty.
+inline constexpr size_t kKeyEntryBytes = 96;
+
 class Aggregator {
  public:
   virtual ~Aggregator() = default;
