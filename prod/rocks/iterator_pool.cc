@@ -8,9 +8,7 @@
 #include "prod/rocks/rocks_common.h"
 
 namespace graphdb::prod {
-namespace {
 
-// Whether all keys of the range begin with the prefix of `lower`.
 bool IsWithinPrefix(absl::string_view lower, absl::string_view upper) {
   constexpr size_t kLast = kElementPrefixBytes - 1;
   if (lower.size() <= kLast || upper.size() <= kLast) return false;
@@ -18,8 +16,6 @@ bool IsWithinPrefix(absl::string_view lower, absl::string_view upper) {
   const int step = static_cast<uint8_t>(upper[kLast]) - static_cast<uint8_t>(lower[kLast]);
   return step == 0 || (step == 1 && upper.size() == kElementPrefixBytes);
 }
-
-}  // namespace
 
 // RocksDB reads the upper bound through a pointer, and allows it to change before a seek.
 struct IteratorPool::Cursor {

@@ -23,6 +23,9 @@ namespace graphdb::prod {
 // Graph, tag, slot and id (docs/formats/keys.md). Any other length would be correct, but slower.
 inline constexpr size_t kElementPrefixBytes = 13;
 
+// Whether all keys of the range begin with the prefix of `lower`.
+bool IsWithinPrefix(absl::string_view lower, absl::string_view upper);
+
 class IteratorPool {
  public:
   // If `snapshot` is null, each iterator shows the state at the time of Iterate.
@@ -30,7 +33,8 @@ class IteratorPool {
   ~IteratorPool();
 
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower, absl::string_view upper);
-  // Must precede every change of the database if there is no snapshot.
+  // Without a snapshot, it must be called between a change of the database and a read of that
+  // change.
   void Outdate();
 
  private:

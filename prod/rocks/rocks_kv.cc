@@ -15,6 +15,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <deque>
+#include <functional>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -26,9 +27,11 @@
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 #include "prod/rocks/btree_memtable.h"
+#include "prod/rocks/idle_compaction.h"
 #include "prod/rocks/info_log.h"
 #include "prod/rocks/iterator_pool.h"
 #include "prod/rocks/rocks_common.h"
+#include "prod/rocks/write_queue.h"
 
 namespace graphdb::prod {
 namespace {
@@ -53,6 +56,55 @@ absl::StatusOr<std::optional<std::string>> GetFrom(rocksdb::DB& db,
   if (!status.ok()) return ToStatus(status);
   return std::optional<std::string>(std::move(value));
 }
+
+// Returns the batch's last sequence number. Requires that no other thread writes.
+absl::StatusOr<uint64_t> WriteTo(rocksdb::DB& db, const env::KvBatch& batch) {
+  constexpr size_t kFramingBytes = 12;  // of the batch, and at most of each operation
+  size_t bytes = kFramingBytes;
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    bytes += op.key.size() + op.value.size() + kFramingBytes;
+  }
+  rocksdb::WriteBatch out(bytes);
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    switch (op.kind) {
+      case env::KvBatch::Kind::kPut:
+        out.Put(op.key, op.value);
+        break;
+      case env::KvBatch::Kind::kDelete:
+        out.Delete(op.key);
+        break;
+      case env::KvBatch::Kind::kDeleteRange:
+        if (op.key < op.value) out.DeleteRange(op.key, op.value);
+        break;
+    }
+  }
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  GRAPHDB_RETURN_IF_ERROR(ToStatus(db.Write(options, &out)));
+  return db.GetLatestSequenceNumber();
+}
+
+// Stands in for an engine that lacks a batch for which Write has returned OK.
+class FailedReader final : public env::KvReader, public env::KvIterator {
+ public:
+  explicit FailedReader(absl::Status failure) : failure_(std::move(failure)) {}
+
+  absl::StatusOr<std::optional<std::string>> Get(absl::string_view) const override {
+    return failure_;
+  }
+  std::unique_ptr<env::KvIterator> Iterate(absl::string_view, absl::string_view) const override {
+    return std::make_unique<FailedReader>(failure_);
+  }
+  void Seek(absl::string_view) override {}
+  bool Valid() const override { return false; }
+  void Next() override {}
+  absl::string_view key() const override { return {}; }
+  absl::string_view value() const override { return {}; }
+  absl::Status status() const override { return failure_; }
+
+ private:
+  const absl::Status failure_;
+};
 
 class RocksSnapshot : public env::KvReader {
  public:
@@ -261,7 +313,7 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   out.level_compaction_dynamic_level_bytes = true;
   out.compression = rocksdb::kLZ4Compression;
   out.bottommost_compression = rocksdb::kZSTD;
-  // One writer, the event loop.
+  // One thread writes at a time.
   out.allow_concurrent_memtable_write = false;
   out.max_background_jobs = 2;
   // An error sticks, and the node stops and recovers: RocksDB does not try again
@@ -318,11 +370,22 @@ absl::StatusOr<uint32_t> DecodeEngineMarker(absl::string_view bytes) {
 }
 
 struct RocksKv::Impl {
+  void OnWritten(uint64_t sequence, ShardId shard, LogIndex index) {
+    iterators->Outdate();
+    tokens->durable.Add(sequence, shard, index);
+  }
+  absl::Status AwaitPrefix(absl::string_view key) {
+    return queue.has_value() ? queue->AwaitPrefix(key) : absl::OkStatus();
+  }
+  absl::Status AwaitAll() { return queue.has_value() ? queue->AwaitAll() : absl::OkStatus(); }
+
   Post post;
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
   std::unique_ptr<rocksdb::DB> db;
   std::optional<IteratorPool> iterators;
+  std::optional<IdleCompaction> idle;
+  std::optional<WriteQueue> queue;
   FlushThread flushes;  // last: ends before the database is closed
 };
 
@@ -347,6 +410,14 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   }
   impl->db.reset(db);
   impl->iterators.emplace(*db, nullptr);
+  if (options.queues_large_writes) {
+    impl->queue.emplace([db](const env::KvBatch& batch) { return WriteTo(*db, batch); },
+                        std::bind_front(&Impl::OnWritten, impl.get()));
+  }
+  if (options.compacts_when_idle) {
+    // A spare iterator would keep using the files that were replaced.
+    impl->idle.emplace(*db, [&iterators = *impl->iterators] { iterators.Outdate(); });
+  }
   rocksdb::SetPerfLevel(rocksdb::kDisable);
   return std::unique_ptr<RocksKv>(new RocksKv(std::move(impl)));
 }
@@ -356,36 +427,16 @@ RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 RocksKv::~RocksKv() { impl_->tokens->alive = false; }
 
 absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
-  constexpr size_t kFramingBytes = 12;  // of the batch, and at most of each operation
-  size_t bytes = kFramingBytes;
-  for (const env::KvBatch::Op& op : batch.ops()) {
-    bytes += op.key.size() + op.value.size() + kFramingBytes;
+  if (impl_->queue.has_value() && impl_->queue->Takes(batch)) {
+    return impl_->queue->Push(shard, index, std::move(batch));
   }
-  rocksdb::WriteBatch out(bytes);
-  for (const env::KvBatch::Op& op : batch.ops()) {
-    switch (op.kind) {
-      case env::KvBatch::Kind::kPut:
-        out.Put(op.key, op.value);
-        break;
-      case env::KvBatch::Kind::kDelete:
-        out.Delete(op.key);
-        break;
-      case env::KvBatch::Kind::kDeleteRange:
-        if (op.key < op.value) out.DeleteRange(op.key, op.value);
-        break;
-    }
-  }
-  rocksdb::WriteOptions options;
-  options.disableWAL = true;
-  impl_->iterators->Outdate();
-  const rocksdb::Status status = impl_->db->Write(options, &out);
-  if (!status.ok()) return ToStatus(status);
-  // Nobody else writes, so this is the batch's last sequence.
-  impl_->tokens->durable.Add(impl_->db->GetLatestSequenceNumber(), shard, index);
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t sequence, WriteTo(*impl_->db, batch));
+  impl_->OnWritten(sequence, shard, index);
   return absl::OkStatus();
 }
 
 absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
+  GRAPHDB_RETURN_IF_ERROR(impl_->AwaitAll());
   rocksdb::IngestExternalFileOptions options;
   impl_->iterators->Outdate();
   options.move_files = true;
@@ -396,15 +447,19 @@ absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
 absl::Status RocksKv::VerifyFiles() const { return ToStatus(impl_->db->VerifyChecksum()); }
 
 std::unique_ptr<env::KvReader> RocksKv::Snapshot() {
+  const absl::Status written = impl_->AwaitAll();
+  if (!written.ok()) return std::make_unique<FailedReader>(written);
   return std::make_unique<RocksSnapshot>(*impl_->db);
 }
 
 void RocksKv::RequestFlush(Done done) {
+  const absl::Status written = impl_->AwaitAll();
   const uint64_t sequence = impl_->db->GetLatestSequenceNumber();
   // std::function wants to copy; the completion is moved out when it runs.
   auto shared = std::make_shared<Done>(std::move(done));
-  impl_->flushes.Add([impl = impl_.get(), sequence, shared] {
-    const absl::Status status = ToStatus(impl->db->Flush(rocksdb::FlushOptions()));
+  impl_->flushes.Add([impl = impl_.get(), sequence, shared, written] {
+    const absl::Status status =
+        written.ok() ? ToStatus(impl->db->Flush(rocksdb::FlushOptions())) : written;
     impl->post([tokens = impl->tokens, sequence, status, shared] {
       if (!tokens->alive) return;
       if (status.ok()) tokens->Through(sequence);
@@ -422,11 +477,15 @@ void RocksKv::SetDurableListener(DurableListener listener) {
 }
 
 absl::StatusOr<std::optional<std::string>> RocksKv::Get(absl::string_view key) const {
+  GRAPHDB_RETURN_IF_ERROR(impl_->AwaitPrefix(key));
   return GetFrom(*impl_->db, nullptr, key);
 }
 
 std::unique_ptr<env::KvIterator> RocksKv::Iterate(absl::string_view lower,
                                                   absl::string_view upper) const {
+  const absl::Status written =
+      IsWithinPrefix(lower, upper) ? impl_->AwaitPrefix(lower) : impl_->AwaitAll();
+  if (!written.ok()) return std::make_unique<FailedReader>(written);
   return impl_->iterators->Iterate(lower, upper);
 }
 

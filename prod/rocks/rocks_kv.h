@@ -49,7 +49,10 @@ class RocksKv : public env::KvEngine {
     uint64_t write_buffer_bytes = 64 << 20;
     // If set, Write never waits and the caller must watch Stalled. Otherwise RocksDB delays Write.
     bool reports_stalls = false;
-    rocksdb::Env* env = nullptr;  // null: the system's; tests bring a crash-capable one
+    // If set, the error of a large write is returned by later calls (write_queue.h).
+    bool queues_large_writes = false;
+    bool compacts_when_idle = false;  // see idle_compaction.h
+    rocksdb::Env* env = nullptr;      // null: the system's; tests bring a crash-capable one
   };
 
   static absl::StatusOr<std::unique_ptr<RocksKv>> Open(Options options);

@@ -6,6 +6,8 @@
 #include <rocksdb/env.h>
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <chrono>
 #include <condition_variable>
 #include <cstdlib>
 #include <deque>
@@ -38,7 +40,9 @@ class RocksKvTest : public ::testing::Test {
                                    queue_.push_back(std::move(callback));
                                    wake_.notify_one();
                                  },
-                             .block_cache_bytes = block_cache_bytes_});
+                             .block_cache_bytes = block_cache_bytes_,
+                             .queues_large_writes = as_server_,
+                             .compacts_when_idle = as_server_});
     if (!kv.ok()) return kv.status();
     kv_ = *std::move(kv);
     kv_->SetDurableListener([this](ShardId shard, LogIndex through) { durable_[shard] = through; });
@@ -76,6 +80,7 @@ class RocksKvTest : public ::testing::Test {
   std::string MarkerPath() const { return folder_ + "/" + kEngineMarkerName; }
 
   uint64_t block_cache_bytes_ = RocksKv::Options().block_cache_bytes;
+  bool as_server_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<RocksKv::Callback> queue_;
@@ -267,6 +272,76 @@ TEST_F(RocksKvTest, ALookupReadsLittleOfAFilterThatIsLargerThanTheCache) {
     ASSERT_EQ(Scan(*kv_, element(i) + "a", element(i) + "z"), element(i) + "m=v ");
     ASSERT_LT(i % 1000 == 0 ? BytesReadByThisThread() - before : 0, (i + 20) * 50'000);
   }
+}
+
+TEST_F(RocksKvTest, ReadsSeeWritesThatAreStillQueued) {
+  as_server_ = true;
+  ASSERT_TRUE(Open().ok());
+  Random random(7);
+  std::map<std::string, std::string> model;
+  const auto element = [&] { return "element-" + std::to_string(10'000 + random.Below(3000)); };
+  const auto scan = [](const env::KvReader& reader, const std::string& from,
+                       const std::string& to) {
+    std::map<std::string, std::string> found;
+    for (auto it = reader.Iterate(from, to); it->Valid(); it->Next()) {
+      found.emplace(it->key(), it->value());
+    }
+    return found;
+  };
+  constexpr uint64_t kSteps = 400;
+  for (uint64_t step = 1; step <= kSteps; ++step) {
+    env::KvBatch batch;
+    std::string key;
+    for (uint64_t ops = random.Chance(1, 2) ? 2 : 600; ops > 0; --ops) {
+      key = element() + "/" + std::to_string(random.Below(3));
+      batch.Put(key, model[key] = std::to_string(step));
+    }
+    if (random.Chance(1, 8)) {
+      key = element() + "/0";
+      const std::string from = key.substr(0, 12);
+      batch.DeleteRange(from, from + "z");
+      model.erase(model.lower_bound(from), model.lower_bound(from + "z"));
+    }
+    ASSERT_TRUE(kv_->Write(ShardId(1), LogIndex(step), std::move(batch)).ok());
+    if (random.Chance(1, 2)) key = element() + "/0";
+    const uint64_t kind = random.Below(5);
+    const std::string from = key.substr(0, kind == 1 ? 13 : 12);
+    const std::map expected(model.lower_bound(from), model.lower_bound(from + "z"));
+    if (kind == 0) {
+      ASSERT_EQ(kv_->Get(key)->value_or(""), model.contains(key) ? model[key] : "") << step;
+    } else if (kind <= 2) {
+      ASSERT_EQ(scan(*kv_, from, from + "z"), expected) << step;
+    } else if (kind == 3) {
+      ASSERT_EQ(scan(*kv_->Snapshot(), from, from + "z"), expected) << step;
+    }
+  }
+  ASSERT_TRUE(Flush().ok());
+  EXPECT_EQ(durable_[ShardId(1)], LogIndex(kSteps));
+}
+
+TEST_F(RocksKvTest, AnIdleEngineMergesItsNewFiles) {
+  as_server_ = true;
+  ASSERT_TRUE(Open().ok());
+  const auto tables = [this] {
+    return std::ranges::count_if(
+        std::filesystem::directory_iterator(folder_),
+        [](const auto& file) { return file.path().extension() == ".sst"; });
+  };
+  for (uint64_t round = 1; round <= 3; ++round) {
+    env::KvBatch batch;
+    for (int key = 0; key < 170'000; ++key) batch.Put(std::to_string(key), std::to_string(round));
+    ASSERT_TRUE(kv_->Write(ShardId(1), LogIndex(round), std::move(batch)).ok());
+    if (round < 3) {
+      ASSERT_TRUE(Flush().ok());
+    }
+  }
+  EXPECT_EQ(*kv_->Get("7"), "3");
+  while (durable_[ShardId(1)] < LogIndex(3)) RunOne();
+  for (int tries = 0; tries < 600 && tables() > 1; ++tries) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+  EXPECT_EQ(tables(), 1);
+  EXPECT_EQ(*kv_->Get("7"), "3");
 }
 
 }  // namespace

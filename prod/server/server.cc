@@ -180,6 +180,8 @@ absl::Status Server::Impl::OpenStorage() {
   options.block_cache_bytes = config.resources.block_cache_bytes;
   options.write_buffer_bytes = config.resources.write_buffer_bytes;
   options.reports_stalls = true;
+  options.queues_large_writes = true;
+  options.compacts_when_idle = true;
   GRAPHDB_ASSIGN_OR_RETURN(kv, RocksKv::Open(options));
   return absl::OkStatus();
 }

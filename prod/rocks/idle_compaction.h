@@ -1,0 +1,46 @@
+// IdleCompaction: when writes have stopped, flushes the memtable and merges level 0 into the level
+// below it. A search of the engine visits every memtable and level-0 file, and RocksDB itself
+// leaves them as they are until more writes arrive.
+//
+// The work is bounded by the size of that level, and it is done only after many writes, so a
+// workload that often pauses does not rewrite the level each time.
+//
+// Private to this package. It runs on a thread of its own, and ends before the database is closed.
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <thread>
+
+namespace graphdb::prod {
+
+class IdleCompaction {
+ public:
+  // `done` is called on that thread after each compaction.
+  IdleCompaction(rocksdb::DB& db, std::function<void()> done);
+  // Cancels all background work of the database, which must be closed next.
+  ~IdleCompaction();
+  IdleCompaction(const IdleCompaction&) = delete;
+  IdleCompaction& operator=(const IdleCompaction&) = delete;
+
+ private:
+  // `compacted` is the sequence number from which writes are counted.
+  void Run(uint64_t compacted);
+  // Returns false when the thread is to end.
+  bool WaitOnePeriod();
+  // Returns false if it has to be tried again, as when RocksDB is compacting the same files.
+  bool Compact();
+
+  rocksdb::DB& db_;
+  const std::function<void()> done_;
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  bool stop_ = false;   // guarded by mutex_
+  std::thread thread_;  // last: it uses the others
+};
+
+}  // namespace graphdb::prod
