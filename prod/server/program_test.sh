@@ -17,6 +17,9 @@ expect 2 "belong to graphdb-cli" "$graphdb" cluster status
 expect 2 "use --config FILE" "$graphdb" node.yaml
 expect 2 'a\x1b[2J' "$graphdb" $'a\e[2J'
 
+# A second, shared copy of a library that is linked statically would have its own global state.
+! ldd "$graphdb" | grep -E 'absl|grpc|protobuf|rocksdb' || fail "the link order is wrong"
+
 for command in restore install licenses; do
   "$graphdb" "$command" --help | sed -n '/^Example/,$p' >examples
   grep -q "graphdb $command" examples || fail "$command has no example of its own"

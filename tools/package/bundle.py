@@ -9,7 +9,8 @@ import tempfile
 # Every Debian 12 system has these packages. All other libraries are carried in the file.
 BASE_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6")
 # These are compiled into the programs, so the dynamic linker does not report them.
-HEADER_ONLY_PACKAGES = ("libcli11-dev", "nlohmann-json3-dev")
+COMPILED_IN_PACKAGES = ("libabsl-dev", "libcli11-dev", "libgrpc-dev", "libprotobuf-dev",
+                        "libre2-dev", "librocksdb-dev", "nlohmann-json3-dev")
 
 
 class PackageError(Exception):
@@ -62,7 +63,7 @@ def carried_libraries(program: pathlib.Path) -> list[Library]:
 def notices(own_license: pathlib.Path, libraries: list[Library]) -> bytes:
     """GraphDB's licence, each package's copyright file, and the licences that those refer to."""
     sections = [("GraphDB", own_license.read_text(encoding="utf-8"))]
-    for package in sorted({library.package for library in libraries} | {*HEADER_ONLY_PACKAGES}):
+    for package in sorted({library.package for library in libraries} | {*COMPILED_IN_PACKAGES}):
         source = run("dpkg-query", "--show", "--showformat=${source:Package}/${source:Version}/\n",
                      package).splitlines()[0]
         text = pathlib.Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8")
