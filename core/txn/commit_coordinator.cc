@@ -9,6 +9,8 @@
 namespace graphdb::txn {
 namespace {
 
+constexpr uint32_t kPieceAttemptsFactor = 3;
+
 // The decision that a final verdict other than DONE stands for.
 CommitState StateOf(v1::Verdict verdict) {
   switch (verdict) {
@@ -163,7 +165,10 @@ v1::ShardRequest CommitCoordinator::Build(const Sent& what) const {
 }
 
 bool CommitCoordinator::Retry(Sent what, Effects* effects) {
-  if (what.attempt + 1 >= options_.attempts_max) return false;
+  // Any one of many pieces can abort the whole transaction, so each gets more attempts.
+  const bool piece =
+      what.kind == Kind::kPrepare && in_pieces() && !GRAPHDB_MUTANT("rule-T8.piece-attempts");
+  if (what.attempt + 1 >= options_.attempts_max * (piece ? kPieceAttemptsFactor : 1)) return false;
   ++what.attempt;
   const uint64_t id = ++last_id_;
   timers_[id] = what;

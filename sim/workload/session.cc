@@ -155,7 +155,9 @@ void Session::OnAnswer(v1::ClientResponse response) {
   const bool insist = policy_.attempts_max == 0;
   if (reason == v1::OUTCOME_UNKNOWN) return Again(/*maybe_ran=*/true);
   // Over pages of one entry a statement of several hops takes thousands of round trips.
-  if (insist && reason == v1::TIMED_OUT && request_.has_query()) {
+  // A commit in pieces of a few keys takes dozens, and each lost message costs 600 ms.
+  const bool tiny_pieces = world_.options().knobs.piece_keys < NodeKnobs().piece_keys;
+  if (insist && reason == v1::TIMED_OUT && (request_.has_query() || tiny_pieces)) {
     policy_.timeout = policy_.timeout * 2;
     request_.set_timeout_ms(static_cast<uint32_t>(policy_.timeout.milliseconds()));
   }
