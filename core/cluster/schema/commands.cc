@@ -127,7 +127,7 @@ class Commands final : public cypher::SchemaCommands {
       return true;
     };
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(remove));
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema, name, /*exists=*/false));
     co_return OwnRequest(schema) != nullptr;
   }
 
@@ -175,19 +175,36 @@ class Commands final : public cypher::SchemaCommands {
                                            "; SHOW INDEXES shows the present state"));
   }
 
-  // Applies `edit` once for this request, however often the request arrives.
-  Task<absl::StatusOr<v1::Schema>> Change(const Edit& edit) {
+  // Whether the database accepted writes at some time after its schema had reached `revision`.
+  struct Permission {
+    uint64_t revision = 0;
+    absl::Status status;
+  };
+
+  Task<Permission> AskShards(uint64_t revision) {
     const v1::ShardControl nothing;
     const absl::StatusOr<admin::ControlReplies> shards =
         co_await admin::ControlAll(context_, nothing);
-    const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
     if (GRAPHDB_BUGGIFY("schema.change_is_slow"))
       co_await context_.router.Sleep(Duration::Seconds(1));
+    co_return Permission{revision, shards.ok() ? AcceptsWrites(*shards) : shards.status()};
+  }
+
+  // Applies `edit` once for this request, however often the request arrives.
+  Task<absl::StatusOr<v1::Schema>> Change(const Edit& edit) {
+    Permission open = co_await AskShards(0);
+    bool outdated = false;
     bool proposed = false;
     absl::Status refusal;
     const Edit once = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      outdated = false;
       if (OwnRequest(*next) != nullptr && !GRAPHDB_MUTANT("rule-X6.once")) return false;
-      absl::StatusOr<bool> changed = open.ok() ? edit(next) : open;
+      // A schema that was copied from the other side of a migration may mean that this side has
+      // stopped being the primary.
+      outdated = next->has_origin() && next->revision() != open.revision + 1 &&
+                 !GRAPHDB_MUTANT("rule-X6.survives-switches");
+      if (outdated) return false;
+      absl::StatusOr<bool> changed = open.status.ok() ? edit(next) : open.status;
       if (changed.ok() && !Stopped().ok()) changed = Stopped();
       refusal = changed.status();
       if (!changed.ok() || !*changed) return changed;
@@ -201,6 +218,10 @@ class Commands final : public cypher::SchemaCommands {
       return true;
     };
     absl::StatusOr<v1::Schema> schema = co_await Update(context_, once);
+    while (schema.ok() && outdated) {  // repeats only after another change of the schema
+      open = co_await AskShards(schema->revision());
+      schema = co_await Update(context_, once);
+    }
     const bool transient = absl::IsUnavailable(schema.status()) && !txn::IsMoved(refusal);
     if (transient && (request_.retry || (proposed && refusal.ok()))) {
       co_return Unknown(schema.status());
@@ -208,11 +229,21 @@ class Commands final : public cypher::SchemaCommands {
     co_return schema;
   }
 
-  Task<absl::Status> Confirm(v1::Schema schema) {
+  Task<absl::Status> Confirm(v1::Schema schema, std::string name, bool exists) {
     if (schema.revision() == 0 || GRAPHDB_MUTANT("rule-X6.confirms")) co_return absl::OkStatus();
+    if (GRAPHDB_BUGGIFY("schema.confirmation_is_slow"))
+      co_await context_.router.Sleep(Duration::Milliseconds(500));
     const absl::StatusOr<admin::ControlReplies> shards = co_await Publish(context_, schema);
     const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
-    co_return open.ok() ? open : Unknown(open);
+    if (!open.ok()) co_return Unknown(open);
+    // After a cutover and a rollback, the schema is the one that was copied from the other side.
+    for (const v1::ShardControlReply& shard : *shards) {
+      if (shard.schema().has_origin() && (FindIndex(shard.schema(), name) != nullptr) != exists &&
+          !GRAPHDB_MUTANT("rule-X6.survives-switches")) {
+        co_return Unknown(absl::AbortedError("a migration or another statement has undone it"));
+      }
+    }
+    co_return absl::OkStatus();
   }
 
   Task<absl::Status> AwaitOnline(v1::Schema schema, std::string name) {
@@ -226,7 +257,9 @@ class Commands final : public cypher::SchemaCommands {
         co_return absl::FailedPreconditionError(
             absl::StrCat("`", name, "` was dropped or refused before this statement had finished"));
       }
-      if (index->phase() == v1::INDEX_ONLINE) co_return co_await Confirm(std::move(schema));
+      if (index->phase() == v1::INDEX_ONLINE) {
+        co_return co_await Confirm(std::move(schema), name, /*exists=*/true);
+      }
       if (!Stopped().ok()) co_return Unknown(Stopped());
       absl::StatusOr<v1::Schema> next = co_await Advance(context_, name);
       if (txn::IsMoved(next.status())) co_return Unknown(next.status());
