@@ -19,6 +19,7 @@ from typing import Callable, Iterator
 NODES = 100_000
 RELATIONSHIPS = 1_000_000
 WAIT_SECONDS_MAX = 1800
+IDLE_CPU_MAX = 0.2  # processors, for all servers together
 BUILT = Path(__file__).resolve().parent.parent / "bazel-bin"
 
 Word = str | Path
@@ -172,6 +173,16 @@ def wait_for_cluster(nodes: list[Node]) -> None:
     nodes[0].wait_until("--format", "json", "cluster", "status", expect='"preferred_leaders": true')
     for node in nodes:
         node.wait_until("stats")
+
+
+def wait_until_idle(cpu_seconds: Callable[[], float], period: float = 1.0) -> None:
+    """Returns after a period in which the servers have used almost no processor time."""
+    for _ in range(int(WAIT_SECONDS_MAX / period)):
+        before = cpu_seconds()
+        time.sleep(period)
+        if cpu_seconds() - before < IDLE_CPU_MAX * period:
+            return
+    raise StepFailed("the servers did not become idle")
 
 
 def npm_folder(options: argparse.Namespace, name: str, *packages: str) -> Path:
