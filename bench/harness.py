@@ -19,6 +19,7 @@ from typing import Callable, Iterator
 NODES = 100_000
 RELATIONSHIPS = 1_000_000
 WAIT_SECONDS_MAX = 1800
+COMPACTION_DELAY_SECONDS = 2  # after which an idle GraphDB node has begun to compact
 IDLE_CPU_MAX = 0.2  # processors, for all servers together
 BUILT = Path(__file__).resolve().parent.parent / "bazel-bin"
 
