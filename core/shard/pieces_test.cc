@@ -281,5 +281,21 @@ TEST(ValidationCostTest, NewEdgesBetweenCachedNodesNeedOneCallOfTheEngine) {
   EXPECT_TRUE(LookUpKeys(reader, Timestamp(1), touched, options)->newer.has_value());
 }
 
+TEST(ValidationCostTest, NoNewEdgeIsLookedUpIfAnotherWriteRevealsALateCopy) {
+  Shard shard;
+  shard.Commit(1, 2, Puts({Node(1)}));
+  v1::TxnPart part = Puts({Edge(1, 7), storage::RelationshipKey(RelationshipId(7))});
+  for (v1::TxnWrite& write : *part.mutable_writes()) write.set_create(true);
+  const Touched touched = *Touch(part);
+  storage::NodeCache cache(1 << 20);
+  const LookUpOptions options{.nodes = &cache, .skips_new_edges = true};
+  ASSERT_TRUE(LookUpKeys(shard.engine(), Timestamp(5), touched, options).ok());
+  const CountingReader reader(shard.engine());
+  EXPECT_FALSE(LookUpKeys(reader, Timestamp(5), touched, options)->newer.has_value());
+  EXPECT_EQ(reader.calls, 1u);
+  shard.Commit(5, 6, part);
+  EXPECT_TRUE(LookUpKeys(reader, Timestamp(5), touched, options)->newer.has_value());
+}
+
 }  // namespace
 }  // namespace graphdb::shard

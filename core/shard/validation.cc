@@ -68,10 +68,12 @@ absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
                                               std::vector<bool>* live) {
   storage::NodeReader nodes(reader, options.nodes);
   storage::NodeReader others(reader, nullptr);
+  // Any one written key is enough to refuse a late copy of a part that has been committed.
+  const bool needs_an_edge =
+      std::all_of(items.begin(), items.end(), [](const Item& item) { return IsNewEdge(item); }) &&
+      !GRAPHDB_MUTANT("rule-T1.late-copy-of-edges");
   for (const Item& item : items) {
-    // The first key is enough to refuse a late copy of a part that has been committed.
-    const bool first = live->empty() && !GRAPHDB_MUTANT("rule-T1.late-copy-of-edges");
-    if (options.skips_new_edges && IsNewEdge(item) && !first) {
+    if (options.skips_new_edges && IsNewEdge(item) && !(needs_an_edge && live->empty())) {
       live->push_back(false);
       continue;
     }
