@@ -24,24 +24,28 @@ constexpr Duration kScanAwaitedFor = admin::kSilentFor * 3;
 struct Command {
   Request::RequestCase kind;
   Requires requirement;
+  v1::Role role;
   admin::JobResult (*run)(admin::JobRef);
 };
 
 constexpr Command kCommands[] = {
-    {Request::kClusterStatus, Requires::kNothing, &admin::ClusterStatus},
-    {Request::kRaftStats, Requires::kNothing, &admin::RaftStats},
-    {Request::kAskNodes, Requires::kNothing, &admin::AskNodes},
-    {Request::kShardMap, Requires::kMembership, &admin::ShardMap},
-    {Request::kCheckShardMap, Requires::kMembership, &admin::CheckShardMap},
-    {Request::kCompactLog, Requires::kMembership, &admin::CompactLog},
-    {Request::kStats, Requires::kFormedCluster, &admin::Stats},
-    {Request::kSnapshot, Requires::kFormedCluster, &admin::Snapshot},
-    {Request::kReadOnly, Requires::kFormedCluster, &admin::ReadOnly},
-    {Request::kHold, Requires::kFormedCluster, &admin::Holds},
-    {Request::kImport, Requires::kFormedCluster, &admin::Import},
-    {Request::kScan, Requires::kFormedCluster, &admin::Scan},
-    {Request::kMigrate, Requires::kFormedCluster, &live::Migrate},
-    {Request::kMigrationLink, Requires::kFormedCluster, &live::ServeLink},
+    {Request::kClusterStatus, Requires::kNothing, v1::ROLE_READER, &admin::ClusterStatus},
+    {Request::kRaftStats, Requires::kNothing, v1::ROLE_READER, &admin::RaftStats},
+    {Request::kAskNodes, Requires::kNothing, v1::ROLE_ADMIN, &admin::AskNodes},
+    {Request::kShardMap, Requires::kMembership, v1::ROLE_READER, &admin::ShardMap},
+    {Request::kCheckShardMap, Requires::kMembership, v1::ROLE_READER, &admin::CheckShardMap},
+    {Request::kCompactLog, Requires::kMembership, v1::ROLE_ADMIN, &admin::CompactLog},
+    {Request::kRecover, Requires::kMembership, v1::ROLE_ADMIN, &admin::Recover},
+    {Request::kStats, Requires::kFormedCluster, v1::ROLE_READER, &admin::Stats},
+    {Request::kSnapshot, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Snapshot},
+    {Request::kReadOnly, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::ReadOnly},
+    {Request::kHold, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Holds},
+    {Request::kImport, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Import},
+    {Request::kScan, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Scan},
+    {Request::kMigrate, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::Migrate},
+    {Request::kMigrationLink, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::ServeLink},
+    {Request::kMembership, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Membership},
+    {Request::kUser, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Users},
 };
 
 const Command* FindCommand(const Request& request) {
@@ -82,6 +86,14 @@ Admin::~Admin() = default;
 Admin::Requires Admin::RequirementOf(const v1::AdminRequest& request) {
   const Command* const command = FindCommand(request);
   return command == nullptr ? Requires::kFormedCluster : command->requirement;
+}
+
+v1::Role Admin::RequiredRole(const v1::AdminRequest& request) {
+  const bool looks = request.membership().has_list() || request.migrate().has_route() ||
+                     request.migrate().has_status();
+  if (looks) return v1::ROLE_READER;
+  const Command* const command = FindCommand(request);
+  return command == nullptr ? v1::ROLE_ADMIN : command->role;
 }
 
 void Admin::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
@@ -130,6 +142,12 @@ Task<admin::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
   if (request.has_status()) {
     *response.mutable_status() = admin::OwnStatus(context_);
     NoteAwaited(Timestamp(request.status().awaits_scans_at()));
+    context_.host.ExpectUsers(request.status().users_revision());
+  } else if (request.has_replica_logs() || request.has_force_group()) {
+    if (request.has_force_group()) {
+      GRAPHDB_CO_RETURN_IF_ERROR(admin::ForceOwnGroup(context_, request.force_group()));
+    }
+    *response.mutable_replica_logs() = admin::OwnReplicaLogs(context_);
   } else if (request.has_scan()) {
     NoteAwaited(Timestamp(request.scan().timestamp()));
     co_return co_await ScanOrJoin(request.scan());

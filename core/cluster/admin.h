@@ -23,6 +23,7 @@ class Admin {
   // How far the node must have come before a command can be answered.
   enum class Requires { kNothing, kMembership, kFormedCluster };
   static Requires RequirementOf(const v1::AdminRequest& request);
+  static v1::Role RequiredRole(const v1::AdminRequest& request);
 
   Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
         AdminHost& host);

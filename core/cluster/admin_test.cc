@@ -75,6 +75,12 @@ class NoGroups final : public AdminHost {
   uint64_t LogBytes() const override { return 0; }
   uint64_t LogSegments() const override { return 0; }
   void CompactLog(absl::AnyInvocable<void(absl::Status)>) override {}
+  NodeId LeaderOf(ShardId) const override { return kNoNode; }
+  const std::string* AnnouncedRole(ShardId) const override { return nullptr; }
+  std::string Ailment() const override { return ""; }
+  bool HasStoppedAsOutdated(NodeId) const override { return false; }
+  void ExpectUsers(uint64_t) override {}
+  absl::Status ForceAlone(ShardId, Term, std::string) override { return absl::OkStatus(); }
 
  private:
   const v1::MetaStateView meta_;

@@ -5,8 +5,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/cluster/api/repair.h"
 #include "core/cluster/bootstrap.h"
 #include "core/shard/cluster_version.h"
+#include "core/shard/meta_members.h"
 
 namespace graphdb::cluster {
 
@@ -15,27 +17,43 @@ Admission::Admission(const NodeOptions& options, env::Env& env, PeerLink& link,
     : options_(options), env_(env), link_(link), identity_(identity), host_(host) {}
 
 void Admission::Start() {
-  if (options_.peers.size() > 1) Greet();
+  if (options_.peers.size() > 1 || options_.newest_version >= shard::kMembershipClusterVersion) {
+    Greet();
+  }
 }
 
 void Admission::Greet() {
   bool all_known = true;
-  for (uint32_t i = 0; i < options_.peers.size(); ++i) {
-    all_known = all_known && host_.MemberStore(NodeId(i)).has_value();
+  for (const NodeId node : AllPeers(options_)) {
+    all_known = all_known && host_.MemberStore(node).has_value();
   }
   env_.scheduler.After(all_known ? kGreetMembersEvery : kGreetEvery, "admission.greet",
                        [this] { Greet(); });
   if (!host_.LeadsMeta()) return;
-  for (uint32_t i = 0; i < options_.peers.size(); ++i) {
-    if (NodeId(i) == options_.self) continue;
+  for (const NodeId node : OtherPeers(options_)) {
     v1::PeerMessage message;
     *message.mutable_hello()->mutable_identity() = ToProto(identity_, options_.bootstrap);
-    link_.Send(NodeId(i), std::move(message));
+    link_.Send(node, std::move(message));
   }
 }
 
+bool Admission::MayJoin(NodeId from, const v1::Identity& theirs, uint32_t newest) const {
+  const v1::MetaMember* const member = shard::FindMember(host_.Meta(), from);
+  const bool of_another =
+      !theirs.cluster_id().empty() && theirs.cluster_id() != identity_.cluster_id;
+  return (member == nullptr || !member->has_key()) && !of_another && !theirs.restored() &&
+         newest >= host_.ClusterVersion() && Objection(from, theirs).empty();
+}
+
 void Admission::OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t newest) {
-  if (!host_.LeadsMeta() || from.value() >= options_.peers.size()) return;
+  if (from.value() >= options_.peers.size() || options_.peers[from.value()].removed) return;
+  const bool has_topology = shard::HasTopology(host_.Meta());
+  // Any member does this, because an old config file may not list the leader.
+  if (has_topology && MayJoin(from, theirs, newest)) host_.Admit(from, StoreId(theirs.store_id()));
+  if (!host_.LeadsMeta()) return;
+  // A store of this cluster that is not known here is newer than this node's view, or retired.
+  const bool is_ours = has_topology && theirs.cluster_id() == identity_.cluster_id;
+  if (is_ours && HasOtherStore(from, theirs)) return;
   if (theirs.restored()) {
     OnRestoredPeer(from, theirs);
     return;
@@ -54,6 +72,7 @@ void Admission::OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t n
     return;
   }
   if (theirs.cluster_id().empty()) {
+    if (has_topology) return;
     v1::PeerMessage message;
     v1::Admit* admit = message.mutable_admit();
     admit->set_cluster_id(identity_.cluster_id);
@@ -80,7 +99,8 @@ void Admission::OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t n
   } else {
     with_bootstrap_.erase(from);
   }
-  if (!host_.MemberStore(from).has_value()) host_.ProposeMember(from, StoreId(theirs.store_id()));
+  if (has_topology || host_.MemberStore(from).has_value()) return;
+  host_.ProposeMember(from, StoreId(theirs.store_id()));
 }
 
 bool Admission::IsEmptyAndForming() const {
@@ -115,18 +135,22 @@ bool Admission::HasOtherStore(NodeId from, const v1::Identity& theirs) const {
 }
 
 std::string Admission::Objection(NodeId from, const v1::Identity& theirs) const {
+  const bool has_topology = shard::HasTopology(host_.Meta());
+  const bool edited = host_.Meta().topology().edited();
+  const bool agreed = has_topology && theirs.cluster_id() == identity_.cluster_id;
   const absl::Status agreement = CheckAgreement(identity_, theirs);
-  if (!agreement.ok()) return std::string(agreement.message());
+  if (!agreed && !agreement.ok()) return std::string(agreement.message());
   const std::optional<StoreId> known = host_.MemberStore(from);
   if (HasOtherStore(from, theirs) && !GRAPHDB_MUTANT("rule-I1.wiped-member")) {
-    return absl::StrCat(
-        theirs.node(), " has store ", theirs.store_id(), ", but it joined the cluster with store ",
-        known->value(),
-        ": its data folders were emptied or replaced. Start it with its original folders; ",
-        "this version cannot replace a member");
+    return absl::StrCat(theirs.node(), " has store ", theirs.store_id(),
+                        ", but it joined the cluster with store ", known->value(),
+                        ": its data folders were emptied or replaced. Start it with its original "
+                        "folders. If they are lost: ",
+                        has_topology ? ReplaceAdvice(theirs.node())
+                                     : "a member can be replaced only at cluster version 4");
   }
   const bool founds = theirs.bootstrap() && theirs.cluster_id().empty() && !known.has_value();
-  if (founds && !GRAPHDB_MUTANT("rule-I1.second-bootstrap")) {
+  if (founds && !edited && !GRAPHDB_MUTANT("rule-I1.second-bootstrap")) {
     return absl::StrCat("raft.bootstrap is true on ", theirs.node(), OthersWithBootstrap(),
                         ", and ", identity_.node,
                         " is already in a cluster; set raft.bootstrap to false on ", theirs.node(),

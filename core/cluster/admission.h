@@ -3,8 +3,8 @@
 // as members; says by name why a node is refused.
 //
 // Invariants:
-//   1. A node is recorded as a member only after it said that it belongs to
-//      this cluster, with the store id it said it with.
+//   1. Before cluster version 4, a node is recorded as a member only after it said
+//      that it belongs to this cluster. Since then, members/steward.h records it first.
 //   2. A known member that comes back with another store (a wiped disk) is not
 //      taken in again by itself: it is told to stop until `node replace`.
 //   3. A member of another cluster is told to stop by one that has a majority of
@@ -29,6 +29,7 @@
 #include "core/cluster/node.h"
 #include "core/cluster/peer_link.h"
 #include "core/env/env.h"
+#include "proto/shard.pb.h"
 
 namespace graphdb::cluster {
 
@@ -40,6 +41,9 @@ class AdmissionHost {
   virtual std::optional<StoreId> MemberStore(NodeId node) const = 0;
   virtual void ProposeMember(NodeId node, StoreId store) = 0;
   virtual uint32_t ClusterVersion() const = 0;
+  virtual const v1::MetaStateView& Meta() const = 0;
+  // Requires a topology.
+  virtual void Admit(NodeId node, StoreId store) = 0;
 };
 
 class Admission {
@@ -57,6 +61,8 @@ class Admission {
 
  private:
   void Greet();
+  // Whether the node lacks the cluster key and may be given it.
+  bool MayJoin(NodeId from, const v1::Identity& theirs, uint32_t newest) const;
   // Empty: nothing speaks against taking it in.
   std::string Objection(NodeId from, const v1::Identity& theirs) const;
   void OnRestoredPeer(NodeId from, const v1::Identity& theirs);

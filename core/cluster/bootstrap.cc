@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
+#include "core/cluster/api/repair.h"
 #include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster {
@@ -54,7 +55,8 @@ absl::Status CheckAgreement(const Identity& ours, const v1::Identity& theirs) {
         "sharding.num_shards differs: ", ours.node, " has ", ours.num_shards, ", ", theirs.node(),
         " has ", theirs.num_shards(), "; use the same value on every node"));
   }
-  if (ours.peers != theirs.peers() && !GRAPHDB_MUTANT("rule-I1.peers-differ")) {
+  const bool comparable = !ours.peers.empty() && !theirs.peers().empty();
+  if (comparable && ours.peers != theirs.peers() && !GRAPHDB_MUTANT("rule-I1.peers-differ")) {
     return absl::FailedPreconditionError(absl::StrCat(
         "raft.peers differs: ", ours.node, " has ", ours.peers, "; ", theirs.node(), " has ",
         theirs.peers(), "; use the same list, in the same order, on every node"));
@@ -221,8 +223,19 @@ void Bootstrap::StopAsSecondFounder(const v1::Identity& theirs) {
 
 void Bootstrap::OnAdmit(NodeId from, const v1::Admit& admit) {
   // Before the start the log is not open yet, and a member's groups write to it.
-  if (!started_ || identity_.state != Identity::State::kAlone || saving_) return;
-  if (admit.cluster_id().size() != kClusterIdBytes) return;
+  if (!started_ || saving_ || admit.cluster_id().size() != kClusterIdBytes) return;
+  const v1::MemberRecord& record = admit.record();
+  const auto self = static_cast<int>(record.self());
+  const bool has_record = !record.cluster_key().empty() && self >= 0 &&
+                          self < record.roster_size() &&
+                          record.roster(self).name() == identity_.node;
+  if (admit.has_record() && !has_record) return;
+  // It may have been admitted just before the cluster made its key.
+  const bool lacks_key = identity_.state == Identity::State::kMember && has_record &&
+                         identity_.cluster_id == admit.cluster_id() &&
+                         identity_.record.cluster_key().empty();
+  if (identity_.state != Identity::State::kAlone && !lacks_key) return;
+  if (has_record && options_.newest_version < shard::kMembershipClusterVersion) return;
   // Joining would replace the restored data. A leader of an older version does not know that.
   if (Introduction().restored()) return;
   // It may have been sent to the store that was lost: this one is no member.
@@ -233,7 +246,9 @@ void Bootstrap::OnAdmit(NodeId from, const v1::Admit& admit) {
   env_.log.Log(env::LogLevel::kInfo, "bootstrap",
                absl::StrCat("admitted to cluster ", absl::BytesToHexString(admit.cluster_id()),
                             " by ", options_.peers[from.value()].name));
-  Save([this] { host_.BecameMember(); });
+  identity_.record = record;
+  host_.AdoptRecord();
+  if (!lacks_key) Save([this] { host_.BecameMember(); });
 }
 
 void Bootstrap::OnRefuse(const v1::Refuse& refuse) {
@@ -255,7 +270,9 @@ void Bootstrap::OnRefuse(const v1::Refuse& refuse) {
     if (!too_old.ok()) Stop(too_old);
     return;
   }
-  Stop(absl::FailedPreconditionError(absl::StrCat("refused by the cluster: ", refuse.reason())));
+  const absl::Status why =
+      absl::FailedPreconditionError(absl::StrCat("refused by the cluster: ", refuse.reason()));
+  Stop(refuse.replaced() && !by_another ? MarkReplaced(why) : why);
 }
 
 void Bootstrap::DecideToFound() {

@@ -42,6 +42,8 @@ class BootstrapHost {
   virtual void WriteFirstState() = 0;
   // The identity says kMember and is durable.
   virtual void BecameMember() = 0;
+  // The identity has received its record, and is about to be saved.
+  virtual void AdoptRecord() {}
 };
 
 // "node1=10.0.1.10:7000,node2=..." in the order of the config.

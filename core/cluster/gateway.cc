@@ -99,6 +99,13 @@ bool Gateway::OnlyReads(const v1::ClientRequest& request) {
   return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system();
 }
 
+v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
+  const PlanOr plan = PlanOf(query.text());
+  if (!plan.ok()) return v1::ROLE_READER;  // it fails without running
+  if ((*plan)->is_on_transactions()) return v1::ROLE_ADMIN;
+  return (*plan)->is_write() ? v1::ROLE_WRITER : v1::ROLE_READER;
+}
+
 void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
   if (running() >= kRequestsInFlightMax) {
     // Not a limit of the request's own: a retry has to go on until a node settles it.

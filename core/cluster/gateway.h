@@ -53,6 +53,7 @@ class Gateway {
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
   // False also for a statement that cannot be planned.
   bool OnlyReads(const v1::ClientRequest& request);
+  v1::Role RequiredRole(const v1::QueryRequest& query);
   size_t running() const;
   WorkStats work() const;
   txn::TransactionManager& transactions() { return transactions_; }

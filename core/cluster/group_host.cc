@@ -17,6 +17,8 @@ namespace graphdb::cluster {
 namespace {
 
 constexpr Duration kStallPoll = Duration::Milliseconds(10);
+// After a snapshot, its receiver needs the entries that were written meanwhile.
+constexpr Duration kCatchUpFor = Duration::Seconds(60);
 
 bool IsElection(raft::MessageType type) {
   return type == raft::MessageType::kPreVote || type == raft::MessageType::kPreVoteReply ||
@@ -53,20 +55,46 @@ raft::Options GroupHost::RaftOptions() const {
   return options;
 }
 
-absl::Status GroupHost::StartEmpty() {
+void GroupHost::SetFloor(const v1::DroppedReplica& dropped) {
+  if (GRAPHDB_MUTANT("rule-P3.floor")) return;
+  floor_ = {Term(dropped.floor_term()), LogIndex(dropped.floor_index())};
+}
+
+absl::Status GroupHost::StartEmpty(const v1::DroppedReplica& dropped) {
+  SetFloor(dropped);
   raft::GroupWrite write;
   write.shard = group_;
   write.created = raft::GroupCreated{self_, {}};
+  raft::RecoveredGroup fresh;
+  if (dropped.term() != 0 && !GRAPHDB_MUTANT("rule-P3.keeps-term")) {
+    GRAPHDB_COVER("members.replica_returned");
+    fresh.hard_state = {Term(dropped.term()), ReplicaId(dropped.vote()), LogIndex(0)};
+    write.hard_state = fresh.hard_state;
+  }
   raft::LogBatch batch;
   batch.writes.push_back(std::move(write));
   // Raft's own first write follows in the same log, in order.
   log_.Append(std::move(batch), [](absl::Status) {});
-  raft::RecoveredGroup fresh;
   fresh.created.replica = self_;
   return MakeRaft(std::move(fresh));
 }
 
-absl::Status GroupHost::Start(raft::RecoveredGroup recovered) {
+bool GroupHost::MayBeDeleted() const {
+  return running() && !led_ && !pumping_ && applied_.index > LogIndex(0) && stage_ == nullptr &&
+         !staged_.has_value() && install_ == nullptr && !install_pending_;
+}
+
+void GroupHost::Reset() {
+  raft_.reset();
+  applied_ = {};
+  engine_durable_ = leader_commit_ = LogIndex(0);
+  routes_.clear();
+  halted_ = false;
+  ++generation_;
+}
+
+absl::Status GroupHost::Start(raft::RecoveredGroup recovered, const v1::DroppedReplica& dropped) {
+  SetFloor(dropped);
   if (recovered.installing.has_value() && !GRAPHDB_MUTANT("rule-L6.redo")) {
     GRAPHDB_ASSIGN_OR_RETURN(StagedSnapshot staged, DecodeManifest(recovered.installing->manifest));
     GRAPHDB_RETURN_IF_ERROR(VerifyStaged(env_.disk, staged));
@@ -147,6 +175,12 @@ void GroupHost::OnRaftMessage(NodeId from, const raft::Message& message) {
   if (raft_ == nullptr || halted_) return;
   // A snapshot's header takes effect only with its staged files.
   if (message.type == raft::MessageType::kSnapshot) return;
+  const bool asks_for_vote =
+      message.type == raft::MessageType::kPreVote || message.type == raft::MessageType::kVote;
+  if (asks_for_vote && std::pair(message.log_term, message.index) < floor_) return;
+  if (message.type == raft::MessageType::kAppend) {
+    leader_commit_ = std::max(leader_commit_, message.commit);
+  }
   routes_[message.from] = from;
   raft_->Tick(env_.clock.Monotonic());
   raft_->Step(message);
@@ -198,8 +232,23 @@ absl::Status GroupHost::TransferLeader(ReplicaId target) {
   return status;
 }
 
+absl::Status GroupHost::ForceAlone(Term term, std::string command) {
+  if (!running() || pumping_) return absl::FailedPreconditionError("the replica is not running");
+  raft_->Tick(env_.clock.Monotonic());
+  const absl::Status status = raft_->ForceAlone(term, options_.self, std::move(command));
+  leader_commit_ = LogIndex(0);
+  Pump();
+  return status;
+}
+
+uint64_t GroupHost::lag() const {
+  if (!running()) return 0;
+  return std::max({leader_commit_, raft_->commit(), applied_.index}).value() -
+         applied_.index.value();
+}
+
 NodeId GroupHost::leader_node() const {
-  if (raft_ == nullptr || raft_->leader() == kNoReplica) return kNoNode;
+  if (!running() || raft_->leader() == kNoReplica) return kNoNode;
   const NodeId node = raft_->config().NodeOf(raft_->leader());
   if (node != kNoNode) return node;
   if (auto it = routes_.find(raft_->leader()); it != routes_.end()) return it->second;
@@ -237,7 +286,7 @@ void GroupHost::FollowEngineStall() {
   GRAPHDB_COVER("cluster.apply_paused");
   env_.scheduler.After(kStallPoll, "group.stall_poll", [this] {
     polling_stall_ = false;
-    if (halted_) return;
+    if (!running()) return;
     raft_->Tick(env_.clock.Monotonic());
     Pump();
   });
@@ -255,7 +304,8 @@ bool GroupHost::GathersEntries() {
   GRAPHDB_COVER("cluster.apply_gathered");
   const int64_t wait = period - env_.clock.Monotonic().nanoseconds() % period;
   env_.scheduler.After(Duration::Nanoseconds(wait), "group.apply", [this] {
-    if (halted_) return;
+    burst_ = Burst::kNone;
+    if (!running()) return;
     burst_ = Burst::kRunning;
     raft_->Tick(env_.clock.Monotonic());
     Pump();
@@ -429,7 +479,16 @@ void GroupHost::Compact(uint64_t keep) {
   LetGo(through);
 }
 
-void GroupHost::MakeRoom() { LetGo(std::min(Settled(), log_.LastToGo(group_))); }
+void GroupHost::MakeRoom(bool spare_transfers) {
+  if (!running()) return;
+  LogIndex through = std::min(Settled(), log_.LastToGo(group_));
+  const bool catching_up =
+      transfer_ended_.has_value() && env_.clock.Monotonic() - *transfer_ended_ < kCatchUpFor;
+  if (spare_transfers && (catching_up || !senders_.empty())) {
+    through = std::min(through, raft_->FollowersHave());
+  }
+  LetGo(through);
+}
 
 void GroupHost::LetGo(LogIndex through) {
   if (raft_ == nullptr || halted_ || install_ != nullptr) return;

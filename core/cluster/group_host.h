@@ -13,6 +13,9 @@
 //   3. An install goes through: staged and verified, `installing` durable,
 //      clear and ingest, engine flushed, `installed` durable (rule L6). A start
 //      that finds the first record without the second does it again.
+//   4. A replica that follows a deleted one on this node has that one's term and
+//      vote. It takes no snapshot from before the deletion, and votes for no
+//      candidate whose log ends before it (rule P3).
 //
 // Deterministic thread only.
 #pragma once
@@ -37,6 +40,7 @@
 #include "core/env/env.h"
 #include "core/raft/group.h"
 #include "core/raft/log/node_log.h"
+#include "proto/membership.pb.h"
 
 namespace graphdb::cluster {
 
@@ -51,11 +55,20 @@ class GroupHost {
   void SetMachine(StateMachine* machine) { machine_ = machine; }
   // From what log and engine kept. Redoes a begun install first, and is ready
   // when `running()` turns true. kDataLoss where log and engine disagree.
-  absl::Status Start(raft::RecoveredGroup recovered);
+  absl::Status Start(raft::RecoveredGroup recovered, const v1::DroppedReplica& dropped = {});
   // A replica that waits for its first snapshot or entries.
-  absl::Status StartEmpty();
+  absl::Status StartEmpty(const v1::DroppedReplica& dropped = {});
 
-  bool running() const { return raft_ != nullptr; }
+  // Whether it holds data and is at rest.
+  bool MayBeDeleted() const;
+  // Ends all activity, before the replica is deleted.
+  void Stop() { halted_ = true; }
+  // Makes the host vacant. Requires that the log and the engine hold nothing of the group.
+  void Reset();
+  bool vacant() const { return raft_ == nullptr && !halted_ && !recovered_.has_value(); }
+  uint32_t generation() const { return generation_; }
+
+  bool running() const { return raft_ != nullptr && !halted_; }
   void Tick();
   void OnRaftMessage(NodeId from, const raft::Message& message);
   // What NodeBeats asks for. What a round makes ready waits for PumpRound(), so
@@ -72,6 +85,8 @@ class GroupHost {
   std::optional<LogIndex> ReadIndexWith(const raft::Witness& witness);
   absl::Status ProposeConfig(const raft::Config& target);
   absl::Status TransferLeader(ReplicaId target);
+  // As raft::Group::ForceAlone.
+  absl::Status ForceAlone(Term term, std::string command);
 
   // The engine holds everything of this group through `through` durably.
   void OnEngineDurable(LogIndex through);
@@ -80,7 +95,9 @@ class GroupHost {
   void Compact(uint64_t keep);
   // At the log's size bound: lets go of what lies in its oldest segments, whoever lacks it
   // (rule L5). Who lacks only what is newer needs no snapshot.
-  void MakeRoom();
+  // With `spare_transfers`, a group that is sending or has just sent a snapshot keeps what its
+  // followers lack.
+  void MakeRoom(bool spare_transfers = false);
   std::vector<raft::Entry> ReadEntries(LogIndex first, LogIndex last) const;
 
   // For who watches from outside: Raft or the state machine has taken a step.
@@ -95,6 +112,9 @@ class GroupHost {
   // kNoNode where unknown.
   NodeId leader_node() const;
   const AppliedRecord& applied() const { return applied_; }
+  // Entries that are known to be committed and are not applied here.
+  uint64_t lag() const;
+  void AddTransfers(v1::NodeStatus* status) const;
   // Never beyond applied().
   LogIndex engine_durable() const { return engine_durable_; }
 
@@ -118,6 +138,7 @@ class GroupHost {
   void Install(StagedSnapshot staged, raft::SnapshotMeta meta);
   void FinishInstall(const raft::SnapshotMeta& meta);
   absl::Status MakeRaft(raft::RecoveredGroup recovered);
+  void SetFloor(const v1::DroppedReplica& dropped);
   raft::Options RaftOptions() const;
   void Halt(const absl::Status& status);
 
@@ -134,6 +155,9 @@ class GroupHost {
   bool stepped_ = true;
   AppliedRecord applied_;
   LogIndex engine_durable_;
+  LogIndex leader_commit_;           // the highest in an append
+  std::pair<Term, LogIndex> floor_;  // invariant 4
+  uint32_t generation_ = 0;
   bool pumping_ = false;
   bool halted_ = false;
   bool polling_stall_ = false;
@@ -148,6 +172,7 @@ class GroupHost {
 
   std::map<NodeId, std::unique_ptr<SnapshotSender>> senders_;
   uint64_t next_transfer_;
+  std::optional<Instant> transfer_ended_;
   std::shared_ptr<SnapshotStage> stage_;
   std::optional<StagedSnapshot> staged_;  // stepped into Raft, not yet given out
   std::unique_ptr<SnapshotInstall> install_;

@@ -13,7 +13,9 @@
 namespace graphdb::cluster {
 
 void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
-  if (senders_.count(request.node) > 0) return;  // one at a time to each node
+  // One at a time to each node. A transfer to a store that has been replaced gives way.
+  const auto under_way = senders_.find(request.node);
+  if (under_way != senders_.end() && under_way->second->transfer().to_replica == request.to) return;
   GRAPHDB_CHECK_GE(applied_.index, request.min_index);
   GRAPHDB_COVER("cluster.snapshot_sent");
   request.header.snapshot = raft::SnapshotMeta{applied_.index, applied_.term, applied_.config};
@@ -23,15 +25,24 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
   transfer.to_replica = request.to;
   transfer.id = next_transfer_++;
   raft::EncodeMessage(request.header, &transfer.meta);
+  transfer.piece_bytes = options_.tuning.snapshot_piece_bytes;
+  if (link_.has_cluster_key()) {
+    transfer.pipelined = true;
+    transfer.window = options_.tuning.snapshot_window;
+    transfer.bytes_per_second = options_.transfer_bytes_per_second;
+  }
   const NodeId node = request.node;
   const ReplicaId replica = request.to;
+  const uint64_t id = transfer.id;
   auto sender = std::make_unique<SnapshotSender>(
       env_, link_, std::move(transfer), env_.kv.Snapshot(), machine_->OwnedRanges(),
-      options_.tuning.snapshot_piece_bytes, [this, node, replica](bool installed) {
+      [this, node, replica, id](bool installed) {
         // After this event: the sender is still on the stack.
-        env_.scheduler.Post("snapshot.sent", [this, node, replica, installed] {
-          senders_.erase(node);
-          if (halted_) return;
+        env_.scheduler.Post("snapshot.sent", [this, node, replica, id, installed] {
+          const auto ended = senders_.find(node);
+          if (ended != senders_.end() && ended->second->transfer().id == id) senders_.erase(ended);
+          if (!running()) return;
+          transfer_ended_ = env_.clock.Monotonic();
           raft_->Tick(env_.clock.Monotonic());
           raft_->ReportSnapshot(replica, installed);
           Pump();
@@ -40,6 +51,15 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
   SnapshotSender* started = sender.get();
   senders_[node] = std::move(sender);
   started->Start();
+}
+
+void GroupHost::AddTransfers(v1::NodeStatus* status) const {
+  for (const auto& [node, sender] : senders_) {
+    v1::ReplicaTransfer* const transfer = status->add_transfers();
+    transfer->set_group(group_.value());
+    if (node.value() < options_.peers.size()) transfer->set_to(options_.peers[node.value()].name);
+    transfer->set_bytes(sender->acknowledged());
+  }
 }
 
 void GroupHost::OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) {
@@ -75,6 +95,7 @@ void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
   }
   const absl::StatusOr<raft::Message> header = raft::DecodeMessage(piece.meta());
   if (!header.ok() || header->type != raft::MessageType::kSnapshot) return;
+  if (header->snapshot->index < floor_.second) return RefuseSnapshot(link_, from, piece);
   routes_[header->from] = from;
   if (!raft_->WantsSnapshot(*header->snapshot)) {
     // Raft answers a useless snapshot with what it has, and the leader goes on from there.
@@ -129,8 +150,8 @@ void GroupHost::Install(StagedSnapshot staged, raft::SnapshotMeta meta) {
   GRAPHDB_COVER("cluster.snapshot_install");
   AppliedRecord applied{meta.index, meta.term, meta.config};
   install_ = std::make_unique<SnapshotInstall>(
-      env_, group_, std::move(staged), std::move(applied), machine_->OwnedRanges(),
-      options_.tuning.install_step_bytes, [this, meta](absl::Status status) {
+      env_, group_, std::move(staged), std::move(applied), machine_->OwnedRanges(), options_.tuning,
+      [this, meta](absl::Status status) {
         if (!status.ok()) {
           Halt(status);
           return;

@@ -14,9 +14,11 @@ namespace {
 constexpr char kName[] = "identity";
 constexpr char kTemporaryName[] = "identity.tmp";
 constexpr absl::string_view kMagic = "GDBIDENT";
-constexpr uint16_t kFormat = 2;
+constexpr uint16_t kFormat = 3;
+// Written while there is no record, so that the previous release can still be started.
+constexpr uint16_t kFormatWithoutRecord = 2;
 constexpr uint16_t kFormatWithoutStarts = 1;
-constexpr uint64_t kFileBytesMax = 64u << 10;
+constexpr uint64_t kFileBytesMax = 4u << 20;
 
 using Result = absl::StatusOr<env::FileId>;
 
@@ -56,7 +58,8 @@ Task<absl::Status> Save(env::Disk& disk, std::string bytes) {
 
 std::string EncodeIdentity(const Identity& identity) {
   std::string body;
-  PutFixed16(&body, kFormat);
+  const std::string record = identity.record.SerializeAsString();
+  PutFixed16(&body, record.empty() ? kFormatWithoutRecord : kFormat);
   body.push_back(static_cast<char>(identity.state));
   PutFixed64(&body, identity.store.value());
   PutBytes(&body, identity.node);
@@ -64,6 +67,7 @@ std::string EncodeIdentity(const Identity& identity) {
   PutFixed16(&body, identity.num_shards);
   PutBytes(&body, identity.peers);
   PutFixed64(&body, identity.starts);
+  if (!record.empty()) PutBytes(&body, record);
   std::string out(kMagic);
   PutFixed32(&out, Crc32c(body));
   PutBytes(&out, body);
@@ -82,10 +86,10 @@ absl::StatusOr<Identity> DecodeIdentity(absl::string_view bytes) {
   ByteReader fields(body);
   uint16_t format = 0;
   if (!fields.Fixed16(&format)) return damaged;
-  if (format != kFormat && format != kFormatWithoutStarts) {
+  if (format > kFormat || format < kFormatWithoutStarts) {
     return absl::FailedPreconditionError(absl::StrCat("raft.data_dir: file ", kName, ": format ",
                                                       format, ", this program reads formats ",
-                                                      kFormatWithoutStarts, " and ", kFormat));
+                                                      kFormatWithoutStarts, " to ", kFormat));
   }
   Identity identity;
   uint8_t state = 0;
@@ -96,7 +100,14 @@ absl::StatusOr<Identity> DecodeIdentity(absl::string_view bytes) {
       !fields.Bytes(&peers)) {
     return damaged;
   }
-  if (format == kFormat && !fields.Fixed64(&identity.starts)) return damaged;
+  if (format >= kFormatWithoutRecord && !fields.Fixed64(&identity.starts)) return damaged;
+  if (format == kFormat) {
+    absl::string_view record;
+    if (!fields.Bytes(&record) || !identity.record.ParseFromString(std::string(record)) ||
+        identity.record.self() >= static_cast<uint32_t>(identity.record.roster_size())) {
+      return damaged;
+    }
+  }
   if (!fields.empty()) return damaged;
   if (state < 1 || state > 3 || store == 0) return damaged;
   if (!cluster_id.empty() && cluster_id.size() != kClusterIdBytes) return damaged;

@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/disk.h"
+#include "proto/membership.pb.h"
 
 namespace graphdb::cluster {
 
@@ -41,14 +42,16 @@ struct Identity {
   std::string peers;  // "node1=10.0.1.10:7000,..." as configured
   // Counted up and written before anything leaves the node: its incarnation.
   uint64_t starts = 0;
+  v1::MemberRecord record = {};  // empty before cluster version 4
 
   // 0: it belongs to no cluster.
   StoreId member_store() const { return state == State::kMember ? store : StoreId(); }
-
-  friend bool operator==(const Identity&, const Identity&) = default;
 };
 
 std::string EncodeIdentity(const Identity& identity);
+inline bool operator==(const Identity& a, const Identity& b) {
+  return EncodeIdentity(a) == EncodeIdentity(b);
+}
 // kDataLoss where damaged, kFailedPrecondition where of a newer format.
 absl::StatusOr<Identity> DecodeIdentity(absl::string_view bytes);
 

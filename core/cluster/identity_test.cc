@@ -44,6 +44,20 @@ TEST(IdentityTest, BytesAreFixed) {
             "636465660900146e6f6465313d31302e302e312e31303a373030300300000000000000");
 }
 
+TEST(IdentityTest, FormatThreeHasTheMemberRecord) {
+  Identity identity = Sample();
+  identity.record.set_cluster_key("key");
+  identity.record.add_roster()->set_name("node1");
+  const std::string bytes = EncodeIdentity(identity);
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "4744424944454e5448659b00500300038877665544332211056e6f646531103031323334353637383961"
+            "62636465660900146e6f6465313d31302e302e312e31303a3730303003000000000000000e0a036b6579"
+            "22070a056e6f646531");
+  const absl::StatusOr<Identity> back = DecodeIdentity(bytes);
+  ASSERT_TRUE(back.ok()) << back.status();
+  EXPECT_EQ(back->record.cluster_key(), "key");
+}
+
 TEST(IdentityTest, FormatOneHasNoStarts) {
   Identity expected = Sample();
   expected.starts = 0;

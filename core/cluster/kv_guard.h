@@ -45,6 +45,11 @@ class KvGuard final : public env::KvEngine {
     engine_.SetDurableListener(std::move(listener));
   }
   bool Stalled() const override { return engine_.Stalled(); }
+  std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
+  void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
+              Done done) override {
+    engine_.Ingest(shard, index, std::move(load), std::move(done));
+  }
 
  private:
   env::KvEngine& engine_;

@@ -6,14 +6,19 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
-#include "core/cluster/shard_host.h"
+#include "core/cluster/members/config_step.h"
 
 namespace graphdb::cluster {
+namespace {
 
-NodeId PreferredLeader(ShardId group, const v1::MetaStateView& meta, size_t nodes) {
-  if (group != kMetaGroup) return NodeId(static_cast<uint32_t>(group.value() % nodes));
-  return meta.members_size() > 0 ? NodeId(meta.members(0).node()) : kNoNode;
+// Whether the leader's replica is to go, and that of `successor` is to stay.
+bool IsSurplus(const raft::Status& status, const v1::MetaStateView& meta, ReplicaId successor) {
+  if (!HasTopology(meta)) return false;
+  const raft::MemberSet wanted = Wanted(status.shard, meta).voters;
+  return wanted.count(status.self) == 0 && wanted.count(successor) > 0;
 }
+
+}  // namespace
 
 bool Membership::Lately(const FlatMap<NodeId, Instant>& said, NodeId node) const {
   const auto it = said.find(node);
@@ -41,16 +46,30 @@ void Membership::Advance(GroupHost& group, const v1::MetaStateView& meta, bool f
   // One that isn't fit leaves the growth of the group to the next leader: it would take long.
   // Where nobody took over the group grows all the same, between two attempts.
   if (fit || to == kNoReplica || pauses) {
-    if (status.config.joint() || TakeInMembers(group, status, meta)) return;
+    if (status.config.joint()) return;
+    if (HasTopology(meta) ? FollowTopology(group, status, meta)
+                          : TakeInMembers(group, status, meta)) {
+      return;
+    }
     // Not while the group is still growing: the first leader has work to do.
-    if (status.config.voters.size() < MajorityOf(options_.peers.size())) return;
+    if (status.config.voters.size() < VotersToServe(group.group(), meta, options_.peers.size()))
+      return;
   }
   if (pauses || to == kNoReplica) return;
   const bool better = status.config.voters.at(to) == preferred && preferred != options_.self &&
                       !GRAPHDB_MUTANT("rule-I2.hand-to-preferred");
-  if (fit && !better) return;
+  if (fit && !better && !IsSurplus(status, meta, to)) return;
   tried = now;
   (void)group.TransferLeader(to);
+}
+
+bool Membership::FollowTopology(GroupHost& group, const raft::Status& status,
+                                const v1::MetaStateView& meta) {
+  const std::optional<raft::Config> next =
+      NextConfig(status, meta, [this](NodeId node) { return Hears(node); });
+  // A refused proposal is repeated in the next period.
+  if (next.has_value()) group.ProposeConfig(*next).IgnoreError();
+  return next.has_value();
 }
 
 bool Membership::TakeInMembers(GroupHost& group, const raft::Status& status,

@@ -1,6 +1,6 @@
 // Membership: what a group's leader does for the group as a whole: takes the
 // members that the meta group names into the config, as learners and then as
-// voters (rule I1), and hands leadership to the preferred node (rule I2) or, when
+// voters (rules I1 and P1), and hands leadership to the preferred node (rule I2) or, when
 // this node drains or isn't fit to lead, away.
 //
 // Invariants:
@@ -17,13 +17,11 @@
 
 #include "core/base/flat_map.h"
 #include "core/cluster/group_host.h"
+#include "core/cluster/members/placement.h"
 #include "core/cluster/node.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster {
-
-// Rule I2: shard i prefers node i mod n, meta the founder.
-NodeId PreferredLeader(ShardId group, const v1::MetaStateView& meta, size_t nodes);
 
 class Membership {
  public:
@@ -54,6 +52,7 @@ class Membership {
   // Invariant 3, of a voter.
   bool MayLead(const raft::Status& status, ReplicaId replica, NodeId node) const;
   bool TakeInMembers(GroupHost& group, const raft::Status& status, const v1::MetaStateView& meta);
+  bool FollowTopology(GroupHost& group, const raft::Status& status, const v1::MetaStateView& meta);
   // The preferred node where it is one of them; kNoReplica: none may lead.
   ReplicaId Successor(const raft::Status& status, NodeId preferred) const;
 

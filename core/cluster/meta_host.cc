@@ -5,16 +5,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/cluster/members/placement.h"
 #include "core/cluster/schema/definitions.h"
 
 namespace graphdb::cluster {
 
 MetaHost::MetaHost(const NodeOptions& options, env::Env& env, const Identity& identity,
-                   GroupHost& group)
+                   GroupHost& group, std::function<void()> on_view)
     : options_(options),
       env_(env),
       identity_(identity),
       group_(group),
+      on_view_(std::move(on_view)),
       machine_(options.newest_version),
       leader_(env.kv, options.tuning.oracle_bound_window, options.tuning.oracle_queue_max) {}
 
@@ -32,15 +34,10 @@ void MetaHost::Propose(v1::MetaCommand command) {
 }
 
 void MetaHost::ProposeMember(NodeId node, StoreId store) {
-  const PeerSpec& peer = options_.peers[node.value()];
   v1::MetaCommand command;
-  v1::MetaMember* member = command.mutable_put_member()->mutable_member();
-  member->set_node(node.value());
-  member->set_store_id(store.value());
-  member->set_name(peer.name);
-  member->set_raft_address(peer.raft_address);
-  member->set_client_address(peer.client_address);
-  env_.log.Log(env::LogLevel::kInfo, "admission", absl::StrCat("taking in ", peer.name));
+  *command.mutable_put_member()->mutable_member() = MemberOf(options_, node, store);
+  env_.log.Log(env::LogLevel::kInfo, "admission",
+               absl::StrCat("taking in ", options_.peers[node.value()].name));
   Propose(std::move(command));
 }
 
@@ -64,7 +61,6 @@ void MetaHost::ProposeFounding() {
     }
     founding = *state;
   }
-  const PeerSpec& self = options_.peers[options_.self.value()];
   v1::MetaCommand command;
   v1::Found* found = command.mutable_found();
   found->set_cluster_id(identity_.cluster_id);
@@ -80,12 +76,12 @@ void MetaHost::ProposeFounding() {
     *found->mutable_indexes() = schema::ToProto(founding.indexes);
     *found->mutable_copy()->mutable_indexes() = found->indexes();
   }
-  v1::MetaMember* member = found->add_members();
-  member->set_node(options_.self.value());
-  member->set_store_id(identity_.store.value());
-  member->set_name(self.name);
-  member->set_raft_address(self.raft_address);
-  member->set_client_address(self.client_address);
+  *found->add_members() = MemberOf(options_, options_.self, identity_.store);
+  if (options_.newest_version >= shard::kMembershipClusterVersion) {
+    *found->mutable_topology() = FirstTopology(options_, options_.replication_factor);
+    found->set_cluster_key(env_.random.Secret(kClusterKeyBytes));
+    found->mutable_members(0)->set_has_key(true);  // it is in this node's log
+  }
   Propose(std::move(command));
 }
 
@@ -116,6 +112,7 @@ void MetaHost::LoadView() {
 
 absl::Status MetaHost::Restored() {
   LoadView();
+  on_view_();
   return shard::CheckClusterVersion("the cluster", view_.cluster_version(),
                                     options_.newest_version);
 }
@@ -140,6 +137,7 @@ void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
     effect.response.mutable_timestamps()->set_id_floor(view_.id_floor());
     effect.response.mutable_timestamps()->set_schema_revision(view_.schema().revision());
     effect.response.mutable_timestamps()->set_cluster_version(view_.cluster_version());
+    effect.response.mutable_timestamps()->set_users_revision(view_.users().revision());
   }
   reply(std::move(effect.response));
 }
@@ -170,7 +168,10 @@ void MetaHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 }
 
 void MetaHost::Applied(const raft::Entry& entry) {
-  if (entry.kind == raft::EntryKind::kNormal) LoadView();
+  if (entry.kind == raft::EntryKind::kNormal) {
+    LoadView();
+    on_view_();
+  }
   Step(shard::meta_event::Applied{entry.index, std::move(result_)});
 }
 

@@ -9,6 +9,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -30,7 +31,8 @@ class MetaHost final : public StateMachine {
  public:
   using Reply = absl::AnyInvocable<void(v1::MetaResponse)>;
 
-  MetaHost(const NodeOptions& options, env::Env& env, const Identity& identity, GroupHost& group);
+  MetaHost(const NodeOptions& options, env::Env& env, const Identity& identity, GroupHost& group,
+           std::function<void()> on_view);
 
   void Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness& witness = {});
   // Fire and forget: the caller sees the outcome in the view.
@@ -69,6 +71,7 @@ class MetaHost final : public StateMachine {
   env::Env& env_;
   const Identity& identity_;
   GroupHost& group_;
+  const std::function<void()> on_view_;
   shard::MetaStateMachine machine_;
   shard::MetaLeader leader_;
   shard::MetaApplyResult result_;

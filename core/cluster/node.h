@@ -55,6 +55,7 @@ struct GroupView {
   const shard::TimestampOracle* oracle = nullptr;  // of the meta group
   const txn::ShardLeader* serving = nullptr;       // of a shard
   size_t unanswered = 0;                           // requests of other nodes and of this one
+  uint32_t generation = 0;                         // replicas of the group deleted since the start
 };
 
 // Of this node's cache of adjacency lists.
@@ -77,6 +78,12 @@ struct WorkStats {
   uint64_t slow_total = 0;
 };
 
+// Who sent a request, as far as the program has verified it.
+struct Principal {
+  std::string user = {};  // empty: nobody
+  bool trusted = false;   // has every right, whether or not `user` exists
+};
+
 class Node {
  public:
   using Reply = absl::AnyInvocable<void(v1::ClientResponse)>;
@@ -94,7 +101,13 @@ class Node {
   // cluster version, a changed num_shards or peers list; names the key and both values).
   absl::Status Start();
 
-  void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
+  void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
+                    const Principal& principal = {});
+  // Whether requests need a principal. False as well while the node cannot tell; it then serves
+  // nobody.
+  bool has_users() const;
+  // Unset if there is no such user, and empty if the user has no password.
+  std::optional<std::string> PasswordHash(const std::string& user) const;
 
   // Refuses new requests with DRAINING, hands leadership over, waits for what
   // runs, at most `limit`; then calls `done`.
@@ -107,6 +120,10 @@ class Node {
   // The store as which it belongs to a cluster; 0: it belongs to none.
   StoreId member_store() const;
   bool ready() const;  // is in a formed cluster and knows a meta leader
+  // Why clients should prefer another node although this one is ready; empty if there is no reason.
+  std::string Ailment() const;
+  // In the order of their numbers, including removed ones.
+  const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;
   WorkStats work() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;

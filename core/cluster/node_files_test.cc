@@ -116,7 +116,8 @@ TEST_F(NodeFilesTest, AnInstallEndsOnlyWithTheBytesThatWereStaged) {
     disk_.files[kStaged] = file;
     absl::Status ended = absl::UnknownError("not yet");
     SnapshotInstall install(env_, ShardId(0), staged, AppliedRecord{LogIndex(5), Term(1), {}}, {},
-                            /*step_bytes=*/8, [&ended](absl::Status status) { ended = status; });
+                            Tuning{.install_step_bytes = 8},
+                            [&ended](absl::Status status) { ended = status; });
     install.Start();
     while (scheduler_.RunOne()) {
     }

@@ -1,5 +1,6 @@
 #include "core/cluster/peer_link.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,9 +14,36 @@ PeerLink::PeerLink(env::Env& env, const Identity& identity, PeerHandler& handler
 }
 
 void PeerLink::OnMessage(NodeId from, absl::string_view bytes) {
+  if (muted_) return;
   PeerFrame frame;
   if (!DecodeFrame(bytes, &frame)) return OnRareMessage(from, bytes);
-  if (IsOurs(frame.cluster_id)) OnFrame(from, std::move(frame));
+  if (IsOurs(frame.cluster_id) && handler_.Accepts(from, frame.store)) {
+    OnFrame(from, std::move(frame));
+  }
+}
+
+void PeerLink::OnStranger(NodeId from, absl::string_view bytes) {
+  constexpr size_t kGreetingBytesMax = 64u << 10;
+  v1::PeerMessage message;
+  if (muted_ || bytes.size() > kGreetingBytesMax ||
+      !message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return;
+  }
+  if (message.has_hello() || message.has_hello_reply() || message.has_refuse()) {
+    handler_.OnStranger(from, message);
+  }
+}
+
+Duration PeerLink::PaceTransfer(uint64_t bytes, uint64_t bytes_per_second) {
+  if (bytes_per_second == 0) return Duration();
+  const Instant now = env_.clock.Monotonic();
+  const auto cost = static_cast<int64_t>(bytes * 1'000'000 / bytes_per_second);
+  transfers_paid_until_ = std::max(transfers_paid_until_, now) + Duration::Microseconds(cost);
+  return transfers_paid_until_ - now;
+}
+
+void PeerLink::Transmit(NodeId to, std::string bytes) {
+  if (!muted_) env_.network.Send(to, std::move(bytes));
 }
 
 bool PeerLink::IsOurs(absl::string_view cluster_id) const {
@@ -35,9 +63,12 @@ void PeerLink::OnRareMessage(NodeId from, absl::string_view bytes) {
     handler_.OnHello(from, message);
     return;
   }
-  if (!IsOurs(message.cluster_id())) return;
+  const StoreId store(message.store_id());
+  if (!IsOurs(message.cluster_id()) || !handler_.Accepts(from, store)) return;
   OnFrame(from, TakeFrame(&message));
-  if (message.has_snapshot_piece()) {
+  if (message.has_presence()) {
+    handler_.OnPresence(from, store, message.presence());
+  } else if (message.has_snapshot_piece()) {
     handler_.OnSnapshotPiece(from, std::move(*message.mutable_snapshot_piece()));
   } else if (message.has_snapshot_ack()) {
     handler_.OnSnapshotAck(from, message.snapshot_ack());
@@ -99,10 +130,10 @@ void PeerLink::SendRaft(NodeId to, const std::vector<std::string>& messages, boo
       bytes += next->size();
       frame.raft.push_back(*next++);
     } while (next != messages.end() && bytes + next->size() <= env::kNetworkMessageBytesMax / 2);
-    if (urgent) {
+    if (urgent && !muted_) {
       env_.network.SendUrgent(to, EncodeFrame(frame));
     } else {
-      env_.network.Send(to, EncodeFrame(frame));
+      Transmit(to, EncodeFrame(frame));
     }
   }
 }
@@ -113,7 +144,7 @@ void PeerLink::Send(NodeId to, v1::PeerMessage message) {
   message.set_store_id(own.store.value());
   message.set_declines_leadership(own.declines_leadership);
   message.set_newest_version(own.newest_version);
-  env_.network.Send(to, message.SerializeAsString());
+  Transmit(to, message.SerializeAsString());
 }
 
 Completion<CallResult> PeerLink::Call(NodeId to, RpcRequest request, Duration timeout) {
@@ -128,7 +159,7 @@ Completion<CallResult> PeerLink::Call(NodeId to, RpcRequest request, Duration ti
   PeerFrame frame = NewFrame();
   request.id = id;
   frame.request = std::move(request);
-  env_.network.Send(to, EncodeFrame(frame));
+  Transmit(to, EncodeFrame(frame));
   return completion;
 }
 
@@ -144,7 +175,7 @@ void PeerLink::FinishCall(uint64_t id, CallResult&& result) {
 void PeerLink::Respond(NodeId to, RpcResponse response) {
   PeerFrame frame = NewFrame();
   frame.response = std::move(response);
-  env_.network.Send(to, EncodeFrame(frame));
+  Transmit(to, EncodeFrame(frame));
 }
 
 }  // namespace graphdb::cluster

@@ -10,6 +10,8 @@
 //      time is over. The peer may still act on it after that.
 //   3. Call ids are drawn so that no later incarnation of this node repeats
 //      them: an answer to a dead incarnation meets no call.
+//   4. Once the cluster key is enforced, a message of a sender without it goes
+//      nowhere but to the stranger handler (rule A2).
 //
 // Deterministic thread only.
 #pragma once
@@ -48,6 +50,11 @@ class PeerHandler {
   virtual void OnNewest(NodeId from, uint32_t newest) = 0;
   virtual void OnRaftMessage(NodeId from, absl::string_view bytes) = 0;
   virtual void OnHello(NodeId from, const v1::PeerMessage& message) = 0;
+  // A Hello, its reply or a refusal from a sender that has not proved its membership.
+  virtual void OnStranger(NodeId from, const v1::PeerMessage& message) {}
+  // False: the store is retired, and its message is dropped.
+  virtual bool Accepts(NodeId from, StoreId store) { return true; }
+  virtual void OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {}
   virtual void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) = 0;
   virtual void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) = 0;
   // The answer goes to PeerLink::Respond with the request's id.
@@ -59,6 +66,16 @@ class PeerLink {
   PeerLink(env::Env& env, const Identity& identity, PeerHandler& handler);
 
   void OnMessage(NodeId from, absl::string_view bytes);
+  // Requires that the cluster key is enforced.
+  void OnStranger(NodeId from, absl::string_view bytes);
+  // Nothing is sent or received any more.
+  void Mute() { muted_ = true; }
+  const std::string& cluster_id() const { return identity_.cluster_id; }
+  // If true, every member knows cluster version 4.
+  bool has_cluster_key() const { return !identity_.record.cluster_key().empty(); }
+  // Counts `bytes` against the rate of all transfers of replicas from this node. Returns how long
+  // the next piece has to wait.
+  Duration PaceTransfer(uint64_t bytes, uint64_t bytes_per_second);
 
   // Leaves at the next FlushRaft, together with what else goes to `to`. While
   // corked FlushRaft does nothing: a tick of many groups makes one message per node.
@@ -85,6 +102,7 @@ class PeerLink {
   // With what this node says of itself in every message.
   PeerFrame NewFrame() const;
   void SendRaft(NodeId to, const std::vector<std::string>& messages, bool urgent);
+  void Transmit(NodeId to, std::string bytes);
   void FinishCall(uint64_t id, CallResult&& result);
 
   env::Env& env_;
@@ -94,6 +112,8 @@ class PeerLink {
   FlatMap<NodeId, std::vector<std::string>> urgent_out_;
   bool raft_queued_ = false;
   bool corked_ = false;
+  bool muted_ = false;
+  Instant transfers_paid_until_;
   LookupMap<uint64_t, PendingCall> calls_;
   uint64_t next_call_;
 };

@@ -42,6 +42,15 @@ class RecordCache final : public env::KvEngine {
     engine_.SetDurableListener(std::move(listener));
   }
   bool Stalled() const override { return engine_.Stalled(); }
+  std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
+  void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
+              Done done) override {
+    engine_.Ingest(shard, index, std::move(load),
+                   [this, done = std::move(done)](absl::Status status) mutable {
+                     Clear();
+                     done(std::move(status));
+                   });
+  }
 
  private:
   absl::StatusOr<std::optional<std::string>> GetOfSeries(absl::string_view key) const;

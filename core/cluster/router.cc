@@ -14,6 +14,33 @@ namespace graphdb::cluster {
 Router::Router(const NodeOptions& options, env::Env& env, PeerLink& link, RouterHost& host)
     : options_(options), env_(env), link_(link), host_(host), detours_(env) {}
 
+namespace {
+
+Task<CallResult> Await(Completion<CallResult> call) { co_return co_await call; }
+
+void FailIfLeaderChanges(env::Scheduler* scheduler, const RouterHost* host, ShardId group,
+                         NodeId leader, Completion<CallResult> call) {
+  constexpr Duration kLookEvery = Duration::Milliseconds(20);
+  if (call.resolved()) return;
+  if (const NodeId now = host->LeaderOf(group); now != kNoNode && now != leader) {
+    return call.Resolve(absl::UnavailableError(
+        absl::StrCat("no answer from the former leader of ", GroupText(group))));
+  }
+  scheduler->After(kLookEvery, "router.watch_leader",
+                   [=] { FailIfLeaderChanges(scheduler, host, group, leader, call); });
+}
+
+// A completion that gets the answer to `call`, unless it has been resolved before.
+Completion<CallResult> Abandonable(Completion<CallResult> call) {
+  Completion<CallResult> first;
+  Spawn(Await(std::move(call)), [first](CallResult answer) mutable {
+    if (!first.resolved()) first.Resolve(std::move(answer));
+  });
+  return first;
+}
+
+}  // namespace
+
 Task<bool> Router::Sleep(Duration duration) {
   Completion<bool> woken;
   env_.scheduler.After(duration, "router.sleep", [woken]() mutable { woken.Resolve(true); });
@@ -110,7 +137,13 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
     const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
     const bool here = leader == options_.self;
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
-    CallResult answer = co_await CallOnce(leader, helper, group, body);
+    Completion<CallResult> call = CallOnce(leader, helper, group, body);
+    // After one failure, an election is likely, and a dead leader is not worth the whole wait.
+    if (!last.ok() && leader != kNoNode && !here) {
+      call = Abandonable(std::move(call));
+      FailIfLeaderChanges(&env_.scheduler, &host_, group, leader, call);
+    }
+    CallResult answer = co_await call;
     const bool done = answer.ok() && answer->status.ok() && !again(answer->body);
     // A link is whole that brings any answer, a helper is good for the leader's.
     if (!here) detours_.Note(leader, helper, helper == kNoNode ? answer.ok() : done);
@@ -120,9 +153,10 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
     } else if (!answer->status.ok()) {
       last = absl::UnavailableError(answer->status.message());
     } else {
-      const NodeId asked = helper != kNoNode ? helper : leader;
+      const size_t asked = (helper != kNoNode ? helper : leader).value();
       last = absl::UnavailableError(
-          absl::StrCat(GroupText(group), ": no leader at ", options_.peers[asked.value()].name));
+          absl::StrCat(GroupText(group), ": no leader at ",
+                       asked < options_.peers.size() ? options_.peers[asked].name : "a new node"));
     }
     (void)co_await Sleep(pause);
     pause = std::min(pause * 2, kPauseMax);
@@ -219,6 +253,7 @@ Task<bool> Router::FetchTimestamps() {
       id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
       cluster_version_ = std::max(cluster_version_, response->timestamps().cluster_version());
       schema_revision_ = std::max(schema_revision_, response->timestamps().schema_revision());
+      users_revision_ = std::max(users_revision_, response->timestamps().users_revision());
     }
     for (Waiter& waiter : batch) {
       if (!response.ok()) {

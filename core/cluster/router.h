@@ -68,6 +68,8 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
   uint64_t IdFloor() const override { return id_floor_; }
   uint32_t ClusterVersion() const override;
+  uint64_t users_revision() const { return users_revision_; }
+  const v1::MetaStateView* KnownMeta() const { return host_.KnownMeta(); }
   Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override;
   absl::StatusOr<std::string> RunProgram(absl::string_view program,
                                          std::vector<graph::Node> nodes) override;
@@ -117,6 +119,7 @@ class Router final : public txn::ShardClient {
   uint64_t id_floor_ = 0;
   uint32_t cluster_version_ = 0;
   uint64_t schema_revision_ = 0;
+  uint64_t users_revision_ = 0;
   std::shared_ptr<const v1::Schema> schema_ = std::make_shared<const v1::Schema>();
 };
 

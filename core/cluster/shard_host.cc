@@ -7,6 +7,7 @@
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
+#include "core/cluster/members/placement.h"
 #include "core/cluster/start_checks.h"
 #include "core/cypher/fragment.h"
 #include "core/env/workers.h"
@@ -68,8 +69,11 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       leader_(LeaderOptions(options, env, group.group(), &nodes), env.kv, cache) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
-  const bool forming = group_.raft() != nullptr &&
-                       group_.raft()->config().voters.size() < MajorityOf(options_.peers.size());
+  const v1::MetaStateView* const meta = router_.KnownMeta();
+  const size_t needed = meta == nullptr
+                            ? MajorityOf(options_.peers.size())
+                            : VotersToServe(group_.group(), *meta, options_.peers.size());
+  const bool forming = group_.raft() != nullptr && group_.raft()->config().voters.size() < needed;
   if (forming && !GRAPHDB_MUTANT("rule-I1.forming")) {
     v1::ShardResponse response;
     response.set_status(v1::SHARD_BUSY);

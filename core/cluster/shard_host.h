@@ -28,9 +28,6 @@
 
 namespace graphdb::cluster {
 
-// Voters that a group needs before it serves clients.
-inline size_t MajorityOf(size_t peers) { return peers / 2 + 1; }
-
 class ShardHost final : public StateMachine {
  public:
   using Reply = absl::AnyInvocable<void(v1::ShardResponse)>;

@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/env/workers.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -15,15 +17,16 @@ constexpr Duration kStallPoll = Duration::Milliseconds(10);
 
 SnapshotInstall::SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot staged,
                                  AppliedRecord applied, std::vector<storage::KeyRange> ranges,
-                                 uint64_t step_bytes, Done done)
+                                 const Tuning& tuning, Done done)
     : env_(env),
       group_(group),
       staged_(std::move(staged)),
       applied_(std::move(applied)),
       ranges_(std::move(ranges)),
-      step_bytes_(step_bytes),
+      step_bytes_(tuning.install_step_bytes),
       done_(std::move(done)),
-      reader_(env_.disk, staged_) {}
+      reader_(env_.disk, staged_),
+      load_(tuning.ingests_snapshots && staged_.bytes > step_bytes_ ? env.kv.NewLoad() : nullptr) {}
 
 SnapshotInstall::~SnapshotInstall() { env_.scheduler.Cancel(timer_); }
 
@@ -42,7 +45,60 @@ void SnapshotInstall::Start() {
     Finish(status);
     return;
   }
-  timer_ = env_.scheduler.After(Duration(), "snapshot.install", [this] { Step(); });
+  if (load_ == nullptr) {
+    timer_ = env_.scheduler.After(Duration(), "snapshot.install", [this] { Step(); });
+    return;
+  }
+  // With nothing left to read, Step writes the applied record and flushes.
+  Spawn(Load(), [this](const absl::Status& loaded) { loaded.ok() ? Step() : Finish(loaded); });
+}
+
+Completion<absl::Status> SnapshotInstall::Flush() {
+  Completion<absl::Status> flushed;
+  env_.kv.RequestFlush(
+      [flushed](absl::Status status) mutable { flushed.Resolve(std::move(status)); });
+  return flushed;
+}
+
+Task<absl::Status> SnapshotInstall::Load() {
+  Completion<absl::Status> cleared = Flush();
+  while (!reader_.done()) {
+    const absl::StatusOr<std::string> bytes = reader_.Next(step_bytes_);
+    if (!bytes.ok()) co_return bytes.status();
+    buffer_.append(*bytes);
+    auto step = env::OnWorker(env_.workers, env::Workers::Lane::kBackground, "snapshot.load",
+                              [this, last = reader_.done()] { return LoadBuffered(last); });
+    const absl::Status loaded = co_await step;
+    if (!loaded.ok()) co_return loaded;
+  }
+  const absl::Status flushed = co_await cleared;
+  if (!flushed.ok()) co_return flushed;
+  while (env_.kv.Stalled()) {
+    Completion<bool> later;
+    timer_ = env_.scheduler.After(kStallPoll, "snapshot.install",
+                                  [later]() mutable { later.Resolve(true); });
+    (void)co_await later;
+  }
+  Completion<absl::Status> ingested;
+  env_.kv.Ingest(group_, applied_.index, std::move(load_),
+                 [ingested](absl::Status status) mutable { ingested.Resolve(std::move(status)); });
+  co_return co_await ingested;
+}
+
+absl::Status SnapshotInstall::LoadBuffered(bool last) {
+  const std::string applied_key = AppliedRecordKey(group_);
+  ByteReader in(buffer_);
+  size_t used = 0;
+  absl::string_view key, value;
+  while (TakeStagedPair(&in, &key, &value)) {
+    used = buffer_.size() - in.rest().size();
+    for (; range_ < ranges_.size() && key >= ranges_[range_].end; ++range_) {
+      GRAPHDB_RETURN_IF_ERROR(load_->EndRun());
+    }
+    if (key != applied_key) GRAPHDB_RETURN_IF_ERROR(load_->Add(key, value));
+  }
+  buffer_.erase(0, used);
+  return last ? load_->EndRun() : absl::OkStatus();
 }
 
 void SnapshotInstall::Step() {

@@ -8,6 +8,8 @@
 //   2. The last batch is written only if all that was read has the checksum of
 //      the staged file, however often that was verified before.
 //   3. `done` is called once, as an event; OK means flushed.
+//   4. The entries go into a SortedLoad if the engine has one, and it is ingested
+//      only after the clearing is durable.
 //
 // Deterministic thread only.
 #pragma once
@@ -19,7 +21,9 @@
 #include "core/cluster/applied_record.h"
 #include "core/cluster/staged_snapshot.h"
 #include "core/cluster/state_machine.h"
+#include "core/cluster/tuning.h"
 #include "core/env/env.h"
+#include "core/env/task.h"
 
 namespace graphdb::cluster {
 
@@ -28,7 +32,7 @@ class SnapshotInstall {
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
   SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot staged, AppliedRecord applied,
-                  std::vector<storage::KeyRange> ranges, uint64_t step_bytes, Done done);
+                  std::vector<storage::KeyRange> ranges, const Tuning& tuning, Done done);
   ~SnapshotInstall();
 
   void Start();
@@ -38,6 +42,10 @@ class SnapshotInstall {
   void Step();
   // Takes whole key-value pairs off the front of buffer_.
   void IngestBuffered(env::KvBatch* batch);
+  Task<absl::Status> Load();
+  Completion<absl::Status> Flush();
+  // On a worker. Takes whole pairs off the front of buffer_.
+  absl::Status LoadBuffered(bool last);
   void Finish(absl::Status status);
 
   env::Env& env_;
@@ -49,6 +57,8 @@ class SnapshotInstall {
   Done done_;
   StagedReader reader_;
   std::string buffer_;
+  std::unique_ptr<env::SortedLoad> load_;
+  size_t range_ = 0;  // of the last key in the load
   env::TimerId timer_ = env::kNoTimer;
 };
 

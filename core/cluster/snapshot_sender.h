@@ -2,11 +2,11 @@
 //
 // Place: made by the group host when Raft finds that a follower needs entries
 // that are compacted away; reads a stable engine snapshot taken at the applied
-// index that `meta` names (rule L6; a whole shard, not resumable yet).
+// index that `meta` names (rule L6).
 //
 // Invariants:
-//   1. One piece is under way at a time; the next leaves when the receiver has
-//      acknowledged the bytes before it.
+//   1. At most `window` pieces are unacknowledged, and only one until the receiver
+//      has acknowledged the first. After a silence, all of them are sent again.
 //   2. `done` is called exactly once: true when the receiver has installed.
 //   3. However often pieces are lost, who gets on is not given up.
 //
@@ -14,7 +14,9 @@
 // length and value. Deterministic thread only.
 #pragma once
 
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,8 +36,14 @@ struct SnapshotTransfer {
   ShardId group;
   NodeId to;
   ReplicaId to_replica;
-  uint64_t id = 0;   // drawn; names the transfer in pieces and acks
-  std::string meta;  // an encoded raft snapshot message
+  uint64_t id = 0;         // drawn; names the transfer in pieces and acks
+  std::string meta;        // an encoded raft snapshot message
+  size_t piece_bytes = 0;  // about
+  // Since cluster version 4: pieces are read and compressed on a worker, and a transfer that has
+  // begun outlasts a longer loss of the connection.
+  bool pipelined = false;
+  uint32_t window = 1;
+  uint64_t bytes_per_second = 0;  // of all transfers from this node; 0: no limit
 };
 
 class SnapshotSender {
@@ -44,35 +52,43 @@ class SnapshotSender {
 
   SnapshotSender(env::Env& env, PeerLink& link, SnapshotTransfer transfer,
                  std::unique_ptr<env::KvReader> reader, std::vector<storage::KeyRange> ranges,
-                 size_t piece_bytes, Done done);
+                 Done done);
   ~SnapshotSender();
 
   void Start();
   void OnAck(const v1::SnapshotAck& ack);
   const SnapshotTransfer& transfer() const { return transfer_; }
+  uint64_t acknowledged() const { return acknowledged_; }
 
  private:
-  bool FillPiece();  // false: the engine could not be read
-  void SendPiece();
+  class Source;
+  struct Piece {
+    v1::SnapshotPiece message;
+    uint64_t end = 0;  // in the stream
+  };
+
+  void ReadNext();
+  // Unset if the engine could not be read.
+  void OnRead(std::optional<Piece> piece);
+  void Send(const Piece& piece);
+  void AwaitAck();
   void Finish(bool installed);
 
   env::Env& env_;
   PeerLink& link_;
   const SnapshotTransfer transfer_;
-  std::unique_ptr<env::KvReader> reader_;
-  const std::vector<storage::KeyRange> ranges_;
-  const size_t piece_bytes_;  // of a piece, about
+  const std::shared_ptr<Source> source_;  // shared with a worker
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Done done_;
 
-  size_t range_ = 0;
-  std::unique_ptr<env::KvIterator> iterator_;
-  uint64_t offset_ = 0;  // of piece_ in the stream
-  std::string piece_;
-  bool last_ = false;
-  uint32_t crc_ = 0;  // of the stream through piece_
+  // The last piece stays until the end, because it also asks whether the install is done.
+  std::deque<Piece> unacknowledged_;
+  uint64_t acknowledged_ = 0;
+  bool reading_ = false;  // or waiting for the throttle
   int resends_ = 0;
-  Instant moved_;  // when offset_ rose last
+  Instant moved_;  // when acknowledged_ rose last
   env::TimerId timer_ = env::kNoTimer;
+  env::TimerId pause_ = env::kNoTimer;
 };
 
 }  // namespace graphdb::cluster

@@ -5,11 +5,14 @@
 #include "absl/strings/str_format.h"
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
+#include "core/cluster/piece_codec.h"
 
 namespace graphdb::cluster {
 namespace {
 
-constexpr Duration kSilenceMax = Duration::Seconds(20);  // its sender gives up sooner
+constexpr Duration kSilenceMax = Duration::Seconds(20);           // its sender gives up sooner
+constexpr Duration kPipelinedSilenceMax = Duration::Seconds(70);  // likewise
+constexpr size_t kEarlyPiecesMax = 64;
 constexpr uint64_t kSyncBytes = 16u << 20;
 constexpr uint64_t kVerifyBytes = 1u << 20;  // in one event
 
@@ -41,6 +44,11 @@ void SnapshotStage::Start() {
 }
 
 void SnapshotStage::OnPiece(const v1::SnapshotPiece& piece) {
+  const bool receives = phase_ == Phase::kIdle || phase_ == Phase::kWriting;
+  if (receives && !piece.compressed().empty() && piece.offset() > staged_.bytes &&
+      early_.size() < kEarlyPiecesMax) {
+    early_.emplace(piece.offset(), piece);
+  }
   if (phase_ == Phase::kCreating || phase_ == Phase::kWriting || phase_ == Phase::kFailed) return;
   if (phase_ == Phase::kIdle && piece.offset() == staged_.bytes) {
     WritePiece(piece);
@@ -52,14 +60,16 @@ void SnapshotStage::OnPiece(const v1::SnapshotPiece& piece) {
 void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
   phase_ = Phase::kWriting;
   env_.scheduler.Cancel(silence_);
-  const uint32_t crc = Crc32c(piece.data(), staged_.crc32c);
-  if (crc != piece.crc32c()) {
+  const bool pipelined = !piece.compressed().empty();
+  std::optional<std::string> data = pipelined ? DecompressPiece(piece.compressed()) : piece.data();
+  const uint32_t crc = piece.crc32c();
+  if (!data.has_value() || Crc32c(*data, staged_.crc32c) != crc) {
     Fail(absl::DataLossError("a snapshot piece with a wrong checksum"));
     return;
   }
   const bool last = piece.last();
-  const uint64_t bytes = staged_.bytes + piece.data().size();
-  auto done = [self = shared_from_this(), this, crc, last, bytes](absl::Status status) {
+  const uint64_t bytes = staged_.bytes + data->size();
+  auto done = [self = shared_from_this(), this, crc, last, bytes, pipelined](absl::Status status) {
     if (!GoesOn(std::move(status))) return;
     staged_.crc32c = crc;
     staged_.bytes = bytes;
@@ -69,15 +79,17 @@ void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
       Seal();
       return;
     }
-    silence_ = env_.scheduler.After(kSilenceMax, "snapshot.silence", [self, this] {
-      GiveUp(absl::DeadlineExceededError("no more of it has come"));
-    });
+    early_.erase(early_.begin(), early_.lower_bound(bytes));
+    if (const auto next = early_.extract(bytes)) return WritePiece(next.mapped());
+    silence_ = env_.scheduler.After(
+        pipelined ? kPipelinedSilenceMax : kSilenceMax, "snapshot.silence",
+        [self, this] { GiveUp(absl::DeadlineExceededError("no more of it has come")); });
   };
   // Now and then, or the log's syncs would wait for gigabytes at the end.
   if (last || bytes / kSyncBytes > staged_.bytes / kSyncBytes) {
-    env_.disk.WriteSynced(*file_, staged_.bytes, piece.data(), std::move(done));
+    env_.disk.WriteSynced(*file_, staged_.bytes, *std::move(data), std::move(done));
   } else {
-    env_.disk.Write(*file_, staged_.bytes, piece.data(), std::move(done));
+    env_.disk.Write(*file_, staged_.bytes, *std::move(data), std::move(done));
   }
 }
 

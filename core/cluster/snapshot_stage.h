@@ -6,8 +6,8 @@
 // what comes out (rule L6: stage and verify first).
 //
 // Invariants:
-//   1. Pieces are written in order, one at a time; any other piece is answered
-//      with what has been received.
+//   1. Pieces are written in order, one at a time. Compressed pieces that come
+//      early wait; any other piece is answered with what has been received.
 //   2. A staged snapshot handed over has been read back from the disk with the
 //      checksum the sender computed.
 //   3. One that fails or is given up leaves no file, and none open: an open
@@ -16,6 +16,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,7 +70,8 @@ class SnapshotStage : public std::enable_shared_from_this<SnapshotStage> {
   Phase phase_ = Phase::kCreating;
   absl::Status given_up_;  // OK: it isn't
   env::TimerId silence_ = env::kNoTimer;
-  std::optional<v1::SnapshotPiece> held_;  // the first piece, until the file is there
+  std::optional<v1::SnapshotPiece> held_;        // the first piece, until the file is there
+  std::map<uint64_t, v1::SnapshotPiece> early_;  // by offset
 };
 
 }  // namespace graphdb::cluster

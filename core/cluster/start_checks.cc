@@ -8,6 +8,7 @@
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/api/repair.h"
 #include "core/cluster/applied_record.h"
 #include "core/cluster/bootstrap.h"
 #include "core/raft/log/block.h"
@@ -30,13 +31,19 @@ absl::Status CheckIdentity(const NodeOptions& options, const Identity& identity)
         "sharding.num_shards is ", options.num_shards, ", but the data folder was created with ",
         identity.num_shards, "; the number cannot be changed, so set it back"));
   }
+  if (identity.record.outdated()) return absl::DataLossError(OutdatedText(identity.node));
+  if (!identity.record.cluster_key().empty()) {
+    return shard::CheckClusterVersion("the cluster of raft.data_dir",
+                                      shard::kMembershipClusterVersion, options.newest_version);
+  }
   const std::string peers = PeersText(options);
   // A node without peers has nobody to agree with, so its address may change.
   const bool single = options.peers.size() == 1 && identity.peers.find(',') == std::string::npos;
   if (identity.peers != peers && !single) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("raft.peers is ", peers, ", but the data folder was created with ",
-                     identity.peers, "; the list cannot be changed, so set it back"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "raft.peers is ", peers, ", but the data folder was created with ", identity.peers,
+        "; set the list back. Members and addresses can be changed once the cluster has version "
+        "4"));
   }
   return absl::OkStatus();
 }

@@ -22,6 +22,8 @@ struct Tuning {
   // Snapshots between nodes: a message, and what is ingested at once.
   size_t snapshot_piece_bytes = 256u << 10;
   uint64_t install_step_bytes = 256u << 10;
+  uint32_t snapshot_window = 8;   // pieces in flight, since cluster version 4
+  bool ingests_snapshots = true;  // by env::SortedLoad instead of batches
   // Reads: a range, a response, a page of a scan, a request.
   uint32_t read_entries_max = 10'000;
   size_t read_bytes_max = 4u << 20;

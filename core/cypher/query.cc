@@ -57,6 +57,14 @@ Plan::~Plan() = default;
 
 const std::string& Plan::text() const { return statement_->text; }
 bool Plan::is_system() const { return statement_->system; }
+
+bool Plan::is_on_transactions() const {
+  if (!is_system()) return false;
+  const Clause& first = statement_->query.parts.front().clauses.front();
+  const CommandClause::Kind kind = std::get<CommandClause>(first.body).kind;
+  return kind == CommandClause::Kind::kShowTransactions || kind == CommandClause::Kind::kTerminate;
+}
+
 bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 

@@ -71,8 +71,9 @@ class Plan {
   // An index, constraint or transaction command. It concerns the database that receives it and
   // does not use the graph transaction. CREATE and DROP are also writes.
   bool is_system() const;
-  bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
-  bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
+  bool is_on_transactions() const;  // SHOW or TERMINATE TRANSACTIONS
+  bool profile() const;             // PROFILE: Execute fills QuerySummary::profile
+  bool explain() const;             // EXPLAIN: Execute yields Describe() as rows of one column
   // One line per operator, the result first, inputs indented.
   std::string Describe() const;
 

@@ -89,6 +89,8 @@ class Disk {
   virtual absl::StatusOr<std::string> Read(const std::string& name, uint64_t offset,
                                            uint64_t bytes) = 0;
   virtual absl::StatusOr<uint64_t> Size(const std::string& name) = 0;
+  // The space that is left for this folder or for the engine, whichever has less.
+  virtual uint64_t FreeBytes() { return UINT64_MAX; }
 };
 
 }  // namespace graphdb::env

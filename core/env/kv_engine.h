@@ -97,6 +97,17 @@ class KvReader {
                                               absl::string_view upper) const = 0;
 };
 
+// Collects entries outside the engine, for KvEngine::Ingest. Its methods may be called on a worker,
+// one at a time. Destroying it, or a crash, discards the entries.
+class SortedLoad {
+ public:
+  virtual ~SortedLoad() = default;
+  // Keys must ascend.
+  virtual absl::Status Add(absl::string_view key, absl::string_view value) = 0;
+  // Required after the last entry, and useful where other keys of the engine lie in between.
+  virtual absl::Status EndRun() = 0;
+};
+
 class KvEngine : public KvReader {
  public:
   using Done = absl::AnyInvocable<void(absl::Status)>;
@@ -108,6 +119,13 @@ class KvEngine : public KvReader {
   virtual void SetDurableListener(DurableListener listener) = 0;
   // Changes at any time and without an event, so the caller polls.
   virtual bool Stalled() const { return false; }
+  // Null if the engine can only Write.
+  virtual std::unique_ptr<SortedLoad> NewLoad() { return nullptr; }
+  // Adds the entries of a load of this engine as a batch would, by the time of `done`. A crash may
+  // keep them and lose earlier batches, so the caller flushes those first.
+  virtual void Ingest(ShardId shard, LogIndex index, std::unique_ptr<SortedLoad> load, Done done) {
+    done(absl::UnimplementedError("this engine has no loads"));
+  }
 };
 
 }  // namespace graphdb::env

@@ -3,10 +3,12 @@
 // Contract:
 //   1. A message arrives whole and unchanged, or not at all. It may arrive
 //      twice, late (minutes), or out of order, and at a newer incarnation of
-//      the node it was sent to. The sender is the node it claims to be.
+//      the node it was sent to.
 //   2. Send never blocks and never fails visibly. Queues are bounded; what does
 //      not fit is dropped.
 //   3. A node may send to itself; the message takes the same road.
+//   4. If there is a receiver for strangers, the other one gets only the messages
+//      of senders that have proved to hold the same cluster key as this node.
 //
 // Faults an implementation may show: everything rule 1 allows, one-way and
 // partial partitions, any delay.
@@ -16,6 +18,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
@@ -29,11 +32,25 @@ class Network {
  public:
   using Receiver = absl::AnyInvocable<void(NodeId from, std::string message)>;
 
+  struct Peer {
+    std::string name;
+    std::string address;
+    bool removed = false;  // a connection is opened only to answer it
+    bool awaits_replacement = false;
+
+    friend bool operator==(const Peer&, const Peer&) = default;
+  };
+
   virtual ~Network() = default;
   virtual void Send(NodeId to, std::string message) = 0;
   // For heartbeats and votes: a small message that does not queue behind those of Send.
   virtual void SendUrgent(NodeId to, std::string message) { Send(to, std::move(message)); }
   virtual void SetReceiver(Receiver receiver) = 0;
+  virtual void SetStrangerReceiver(Receiver receiver) {}
+  // Called at most once.
+  virtual void SetClusterKey(const std::string& key) {}
+  // From now on, a NodeId is a position in `peers`.
+  virtual void SetPeers(NodeId self, const std::vector<Peer>& peers) {}
 };
 
 }  // namespace graphdb::env

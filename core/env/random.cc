@@ -72,3 +72,14 @@ uint64_t StreamSeed(uint64_t seed, absl::string_view name, uint64_t id) {
 }
 
 }  // namespace graphdb
+
+namespace graphdb::env {
+
+std::string RandomSource::Secret(size_t bytes) {
+  Random rng = Stream("secret", 0);
+  std::string secret(bytes, '\0');
+  for (char& byte : secret) byte = static_cast<char>(rng.Next());
+  return secret;
+}
+
+}  // namespace graphdb::env

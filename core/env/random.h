@@ -13,6 +13,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "core/env/time.h"
@@ -52,6 +53,8 @@ class RandomSource {
  public:
   virtual ~RandomSource() = default;
   virtual Random Stream(absl::string_view name, uint64_t id) = 0;
+  // Bytes for a key. In prod, each of them comes from the operating system.
+  virtual std::string Secret(size_t bytes);
 };
 
 }  // namespace graphdb::env

@@ -213,6 +213,9 @@ class Group {
   // Starts a pre-vote now (a node that is preferred and sees no leader). False
   // where it must not: leader already, not a voter, rule L1.
   bool Campaign();
+  // Disaster recovery, which is not safe: commits the whole log, `command` unless it is empty, and
+  // a config with this replica as the only voter. FailedPrecondition unless `term` is new here.
+  absl::Status ForceAlone(Term term, NodeId node, std::string command);
   // A round of beats, in which the reads that wait ride. A follower's does nothing.
   void BeginRound();
   // The node of `from` beats in `round` and claims other groups, not this one
@@ -333,6 +336,7 @@ class Group {
   LogIndex AppendOwn(EntryKind kind, std::string data);
   void MaybeCommit();
   void OnAppendReply(const Message& m);
+  bool HasLostEntries(const Progress& progress, const Message& rejection) const;
   void OnHeartbeatReply(const Message& m);
   void NoteAnswer(Progress* progress, Round round);
   void ServeReads();

@@ -88,6 +88,31 @@ bool Group::Campaign() {
   return true;
 }
 
+absl::Status Group::ForceAlone(Term term, NodeId node, std::string command) {
+  if (term <= hard_.term || restoring_.has_value()) {
+    return absl::FailedPreconditionError("the replica has changed since it was examined");
+  }
+  BecomeFollower(term, kNoReplica);
+  const auto append = [this](EntryKind kind, std::string data) {
+    Entry entry;
+    entry.term = hard_.term;
+    entry.index = log_.last_index().Next();
+    entry.kind = kind;
+    entry.data = std::move(data);
+    AppendEntry(std::move(entry));
+  };
+  if (!command.empty()) append(EntryKind::kNormal, std::move(command));
+  Config alone;
+  alone.voters[options_.self] = node;
+  alone.epoch = log_.last_index().Next();
+  std::string bytes;
+  EncodeConfig(alone, &bytes);
+  append(EntryKind::kConfig, std::move(bytes));
+  CommitTo(log_.last_index());
+  Checked();
+  return absl::OkStatus();
+}
+
 void Group::StartPreVote() {
   role_ = Role::kPreCandidate;
   leader_ = kNoReplica;

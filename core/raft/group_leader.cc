@@ -229,12 +229,25 @@ void Group::ReportUnreachable(ReplicaId peer) {
   Checked();
 }
 
+// True if the follower lacks an entry that it had acknowledged before the append was sent. The
+// acknowledgement may have been a late one of a replica that has since been moved away and back.
+bool Group::HasLostEntries(const Progress& progress, const Message& rejection) const {
+  return rejection.index <= progress.match() && rejection.round > progress.round_matched &&
+         rejection.round <= round_ && progress.match() > LogIndex(0);
+}
+
 void Group::OnAppendReply(const Message& m) {
   if (role_ != Role::kLeader) return;
   const auto it = progress_.find(m.from);
   if (it == progress_.end()) return;
   Progress& progress = it->second;
   NoteAnswer(&progress, m.round);
+  if (m.reject && HasLostEntries(progress, m)) {
+    progress = Progress(LogIndex(0), log_.last_index().Next());
+    progress.heard = now_;
+    seen_.match.clear();
+    return;
+  }
   if (m.reject) {
     LogIndex hint = std::min(m.hint, log_.last_index());
     if (m.log_term > Term(0)) hint = log_.NewestAtMost(hint, m.log_term);
@@ -246,6 +259,7 @@ void Group::OnAppendReply(const Message& m) {
   }
   if (m.index > log_.last_index()) return;  // not of ours
   const bool advanced = progress.Acknowledge(m.index);
+  if (advanced) progress.round_matched = round_;
   const bool matches = progress.match() == m.index;
   // Whom a snapshot was of no use for says so with what was known already.
   if (!advanced && !(matches && progress.state() != ProgressState::kReplicate)) return;

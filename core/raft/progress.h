@@ -10,7 +10,7 @@
 //     +--------------+<-----------------------------+ failed, or acked
 //
 // Invariants:
-//   1. match < next. match never falls within a term.
+//   1. match < next. match never falls; a follower that has lost entries gets a new Progress.
 //   2. probe: at most one append is in flight.
 //   3. Inflights are ordered by index and empty outside replicate.
 //
@@ -91,6 +91,8 @@ class Progress {
   // began: what check-quorum and reads count.
   Round round_answered;
   Instant heard;
+  // The leader's round when match last rose. An append of a later round was sent after that.
+  Round round_matched;
 
  private:
   void ResetTo(ProgressState state);

@@ -17,14 +17,16 @@
 
 namespace graphdb::shard {
 
-// The version of a new empty cluster, and of state that names none.
+// The version of the first release, and of state that names none.
 inline constexpr uint32_t kFirstClusterVersion = 1;
 // Adds the change log, holds, the write fence and imports.
 inline constexpr uint32_t kMigrationClusterVersion = 2;
 // Adds indexes, constraints, maintained counts and transactions that span several log entries.
 inline constexpr uint32_t kIndexClusterVersion = 3;
+// Adds the topology, the cluster key and users.
+inline constexpr uint32_t kMembershipClusterVersion = 4;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kIndexClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = kMembershipClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

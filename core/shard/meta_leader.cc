@@ -14,6 +14,21 @@ v1::MetaResponse Answer(v1::ShardStatus status, std::string message = {}) {
 
 bool CountSound(uint32_t count) { return count >= 1 && count <= kNumberBlockMax; }
 
+v1::MetaCommand CommandOf(const v1::MetaRequest& request) {
+  v1::MetaCommand command;
+  if (request.has_put_copy()) *command.mutable_put_copy() = request.put_copy();
+  if (request.has_put_live()) *command.mutable_put_live() = request.put_live();
+  if (request.has_put_schema()) *command.mutable_put_schema() = request.put_schema();
+  if (request.has_put_topology()) *command.mutable_put_topology() = request.put_topology();
+  if (request.has_report_replicas()) *command.mutable_report_replicas() = request.report_replicas();
+  if (request.has_put_users()) *command.mutable_put_users() = request.put_users();
+  if (request.has_put_member()) *command.mutable_put_member() = request.put_member();
+  if (request.has_raise_allocators()) {
+    *command.mutable_raise_allocators() = request.raise_allocators();
+  }
+  return command;
+}
+
 }  // namespace
 
 void MetaLeader::Step(const MetaEvent& event, std::vector<MetaEffect>* effects) {
@@ -75,17 +90,13 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
     case Body::kPutCopy:
     case Body::kPutLive:
     case Body::kPutSchema:
-    case Body::kRaiseAllocators: {
+    case Body::kPutTopology:
+    case Body::kReportReplicas:
+    case Body::kPutUsers:
+    case Body::kPutMember:
+    case Body::kRaiseAllocators:
       // The sender has seen the cluster version that a command needs, so every member knows it.
-      v1::MetaCommand command;
-      if (request.has_put_copy()) *command.mutable_put_copy() = request.put_copy();
-      if (request.has_put_live()) *command.mutable_put_live() = request.put_live();
-      if (request.has_put_schema()) *command.mutable_put_schema() = request.put_schema();
-      if (request.has_raise_allocators()) {
-        *command.mutable_raise_allocators() = request.raise_allocators();
-      }
-      return Propose(std::move(command), event.id, effects);
-    }
+      return Propose(CommandOf(request), event.id, effects);
     case Body::BODY_NOT_SET:
       break;
   }

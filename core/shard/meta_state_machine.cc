@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/meta_members.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
 #include "core/storage/slots.h"
@@ -40,6 +41,12 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   state->set_cluster_key(found.cluster_key());
   // A program that would not enforce the restored constraints must not join.
   state->set_cluster_version(found.has_indexes() ? kIndexClusterVersion : kFirstClusterVersion);
+  if (found.has_topology()) {
+    state->set_cluster_version(kMembershipClusterVersion);
+    v1::PutTopology put;
+    *put.mutable_topology() = found.topology();
+    ApplyTopology(put, state);
+  }
   if (found.has_copy()) *state->mutable_copy() = found.copy();
   for (const v1::IndexDefinition& definition : found.indexes().indexes()) {
     v1::Schema* const schema = state->mutable_schema();
@@ -50,16 +57,6 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
     index->set_phase(v1::INDEX_REBUILDING);
     index->set_created(1);
   }
-}
-
-void ApplyMember(const v1::MetaMember& member, v1::MetaStateView* state) {
-  for (v1::MetaMember& known : *state->mutable_members()) {
-    if (known.node() == member.node()) {
-      known = member;
-      return;
-    }
-  }
-  *state->add_members() = member;  // last: the founder stays first
 }
 
 void ApplyAllocate(const v1::AllocateIds& allocate, v1::MetaStateView* state,
@@ -138,6 +135,17 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
         *state->mutable_schema() = command.put_schema().schema();
       }
       return absl::OkStatus();
+    case Body::kPutTopology:
+      ApplyTopology(command.put_topology(), state);
+      return absl::OkStatus();
+    case Body::kReportReplicas:
+      ApplyReport(command.report_replicas(), state);
+      return absl::OkStatus();
+    case Body::kPutUsers:
+      if (command.put_users().revision() == state->users().revision() + 1) {
+        *state->mutable_users() = command.put_users();
+      }
+      return absl::OkStatus();
     case Body::BODY_NOT_SET:
       break;
   }
@@ -164,6 +172,9 @@ absl::StatusOr<MetaApplyResult> MetaStateMachine::Apply(Term term, LogIndex inde
   if (parsed.has_cluster_version()) {
     GRAPHDB_RETURN_IF_ERROR(
         CheckClusterVersion("the cluster", parsed.cluster_version().version(), newest_));
+  }
+  if (parsed.found().has_topology()) {
+    GRAPHDB_RETURN_IF_ERROR(CheckClusterVersion("the cluster", kMembershipClusterVersion, newest_));
   }
   MetaApplyResult result;
   result.proposer_term = Term(parsed.proposer_term());

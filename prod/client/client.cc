@@ -113,7 +113,12 @@ void Client::Follow(const v1::ErrorInfo& error, Next next) {
       helps ? static_cast<size_t>(found - addresses_.begin()) : (current_ + 1) % addresses_.size();
 }
 
-uint32_t Client::Identify(v1::ClientRequest* request) {
+uint32_t Client::Identify(v1::ClientRequest* request, bool write) {
+  if (!options_.user.empty()) {
+    request->mutable_credentials()->set_user(options_.user);
+    request->mutable_credentials()->set_password(options_.password);
+  }
+  if (!write) return 0;
   const std::optional<Resume> resume = std::exchange(resume_, std::nullopt);
   request->set_session(resume.has_value() ? resume->session : session_);
   request->set_sequence(resume.has_value() ? resume->sequence : ++sequence_);
@@ -125,8 +130,9 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
   const Instant begun = Now();
   const Instant deadline = begun + options_.timeout;
   bool unknown = write && resume_.has_value();
-  const uint32_t first_attempt = write ? Identify(&request) : 0;
+  const uint32_t first_attempt = Identify(&request, write);
   bool delivered = false;
+  size_t mismatches = 0;
   bool silent = options_.on_long_wait != nullptr;
   Tried tried;
   std::optional<Instant> forming_since;
@@ -169,7 +175,10 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     // If the node has used up its share of the time, the rest is too short for another attempt.
     const bool used_up = attempt.said_by_node && attempt.error.reason() == v1::TIMED_OUT &&
                          deadline - Now() <= timeout - NodesShare(timeout);
-    bool last = failed || delivered || used_up || Now() >= end;
+    // TLS settings that do not fit stay so, but another node may have a better certificate.
+    const bool mismatch = !attempt.said_by_node && attempt.error.reason() == v1::WRONG_CLUSTER;
+    mismatches = mismatch ? mismatches + 1 : 0;
+    bool last = mismatches >= addresses_.size() || failed || delivered || used_up || Now() >= end;
     if (!last) {
       if (silent && Now() >= begun + kSilentFor) {
         options_.on_long_wait(attempt.error);

@@ -46,6 +46,9 @@ struct ClientOptions {
   void (*sleep)(Duration) = nullptr;
   // How long a write is retried after its outcome has become unknown; 0: for all of `timeout`.
   Duration settle_for = Duration();
+  // Sent with every request if `user` is not empty.
+  std::string user = {};
+  std::string password = {};
 };
 
 struct QueryResult {
@@ -98,8 +101,9 @@ class Client {
     uint32_t attempt = 0;
   };
 
-  // Gives a write its session and sequence. Returns the number of its first attempt.
-  uint32_t Identify(v1::ClientRequest* request);
+  // Adds the credentials, and a write's session and sequence. Returns the number of the first
+  // attempt.
+  uint32_t Identify(v1::ClientRequest* request, bool write);
   absl::Status Call(v1::ClientRequest request, bool write, Transport::OnResponse on_response);
   void Follow(const v1::ErrorInfo& error, Next next);
   void Wait(Instant deadline);

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/client/wire.h"
 #include "prod/rpc/errors.h"
+#include "prod/rpc/tls_diagnosis.h"
 
 namespace graphdb::client {
 namespace {
@@ -157,15 +158,28 @@ void ExplainRejection(const std::string& address, const v1::ClientRequest& reque
   }
 }
 
+// Waits for the end of the channel's present attempt to connect.
+bool FailsToConnect(grpc::Channel* channel, std::chrono::system_clock::time_point deadline) {
+  for (;;) {  // ends with the deadline
+    const grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
+    if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) return true;
+    if (state == GRPC_CHANNEL_READY || !channel->WaitForStateChange(state, deadline)) return false;
+  }
+}
+
 Attempt GrpcTransport::Call(const std::string& address, const v1::ClientRequest& request,
                             Duration timeout, OnResponse on_response) {
   const std::shared_ptr<grpc::Channel> channel = ChannelTo(address);
   // What was never connected never ran: worth knowing before a write is sent.
-  if (!channel->WaitForConnected(DeadlineIn(std::min(timeout, kConnectTimeout)))) {
+  const auto connect_by = DeadlineIn(std::min(timeout, kConnectTimeout));
+  const std::string mismatch =
+      FailsToConnect(channel.get(), connect_by) ? prod::DiagnoseTls(address, tls_) : "";
+  if (!mismatch.empty() || !channel->WaitForConnected(connect_by)) {
     Attempt attempt;
-    attempt.error = prod::MakeError(absl::StatusCode::kUnavailable, v1::REASON_NONE,
-                                    absl::StrCat("cannot connect to ", address,
-                                                 tls_.has_value() ? " with TLS" : " without TLS"));
+    attempt.error = prod::MakeError(
+        absl::StatusCode::kUnavailable, mismatch.empty() ? v1::REASON_NONE : v1::WRONG_CLUSTER,
+        absl::StrCat("cannot connect to ", address, tls_.has_value() ? " with TLS" : " without TLS",
+                     mismatch.empty() ? "" : ": ", mismatch));
     return attempt;
   }
   grpc::ClientContext context;

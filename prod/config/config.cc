@@ -39,6 +39,7 @@ TlsConfig ReadTls(const YamlSection& parent, bool ca_required, Mistakes* mistake
   tls.String("cert_file", &out.cert_file);
   tls.String("key_file", &out.key_file);
   tls.String("ca_file", &out.ca_file);
+  if (!ca_required) tls.String("client_ca_file", &out.client_ca_file);
   CheckTls(tls, out, ca_required, mistakes);
   return out;
 }
@@ -57,6 +58,11 @@ RaftConfig ReadRaft(const YamlSection& raft, Mistakes* mistakes) {
   uint64_t max_append_entries = out.max_append_entries;
   raft.Integer("max_append_entries", 1, 65536, &max_append_entries);
   out.max_append_entries = static_cast<uint32_t>(max_append_entries);
+  raft.Bytes("transfer_rate", 0, uint64_t{1} << 40, &out.transfer_bytes_per_second);
+  if (out.transfer_bytes_per_second > 0 && out.transfer_bytes_per_second < (1u << 20)) {
+    raft.AddValue("transfer_rate", "at least 1MiB (per second), or 0 for no limit");
+  }
+  raft.String("join_secret_file", &out.join_secret_file);
   out.tls = ReadTls(raft, true, mistakes);
   return out;
 }
@@ -70,6 +76,8 @@ void ReadStorage(const YamlSection& storage, Mistakes* mistakes, StorageConfig* 
                        "true; keeping relationships only in memory is not supported");
   }
   storage.Integer("cache_size", 0, 1'000'000'000, &out->cache_size);
+  if (storage.Has("min_free"))
+    storage.Bytes("min_free", 0, uint64_t{1} << 50, &out->min_free_bytes.emplace());
 }
 
 void ReadMetrics(const YamlSection& metrics, MetricsConfig* out) {
@@ -133,6 +141,9 @@ void ReadCluster(const Sections& in, Mistakes* mistakes, Config* config) {
     in.sharding.Integer("num_shards", 1, kShardsMax, &num_shards);
   }
   config->num_shards = static_cast<uint32_t>(num_shards);
+  uint64_t factor = config->replication_factor;
+  in.sharding.Integer("replication_factor", 1, kPeersMax, &factor);
+  config->replication_factor = static_cast<uint32_t>(factor);
   CheckIdentity(in, mistakes, config);
   MatchClientAddresses(in, mistakes, config);
 }
@@ -187,7 +198,12 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   ReadMetrics(metrics, &config.metrics);
   ReadHolds(root.Section("holds"), &config.holds);
   config.resources = ReadResources(storage, root.Section("query"));
-  config.migration_tls = ReadClientTls(root.Section("migration"), &mistakes);
+  const YamlSection migration = root.Section("migration");
+  config.migration_tls = ReadClientTls(migration, &mistakes);
+  config.migration_login = ReadLogin(migration);
+  const YamlSection security = root.Section("security");
+  security.String("audit_log", &config.security.audit_log);
+  security.String("recovery_password_file", &config.security.recovery_password_file);
   const Sections sections{root, raft, grpc, storage, sharding, metrics};
   if (raft.present()) {
     ReadCluster(sections, &mistakes, &config);
@@ -200,6 +216,12 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   config.places = mistakes.places();
   config.warnings = mistakes.warnings();
   return config;
+}
+
+bool IsLoopback(const HostPort& address) {
+  const bool numeric = All(address.host, [](char c) { return c == '.' || (c >= '0' && c <= '9'); });
+  return address.host == "localhost" || address.host == "::1" ||
+         (numeric && absl::StartsWith(address.host, "127."));
 }
 
 // Returns `preferred` if neither exists, so that the error names that one.
@@ -278,6 +300,37 @@ absl::StatusOr<bool> IsMilestone2File(const std::string& path) {
     if (key == "raft" || absl::StartsWith(key, "raft.")) return false;
   }
   return true;
+}
+
+std::vector<std::string> SecurityWarnings(const Config& config) {
+  std::vector<std::string> warnings;
+  if (!config.grpc.tls.enabled && !IsLoopback(config.grpc.listen_addr)) {
+    warnings.push_back(absl::StrCat("the client port ", config.grpc.listen_addr.ToString(),
+                                    " has no TLS, so data and passwords ",
+                                    "cross the network in plain text; create certificates with "
+                                    "`graphdb-cli cert` and set grpc.tls"));
+  }
+  if (config.raft.has_value() && !config.raft->tls.enabled &&
+      !IsLoopback(config.raft->listen_addr)) {
+    warnings.push_back(absl::StrCat("the Raft port ", config.raft->listen_addr.ToString(),
+                                    " has no TLS, so data and the cluster ",
+                                    "key cross the network in plain text; create certificates with "
+                                    "`graphdb-cli cert` and set raft.tls"));
+  }
+  if (!config.security.recovery_password_file.empty()) {
+    warnings.emplace_back(
+        "security.recovery_password_file lets the user 'recovery' do everything; remove the key "
+        "and restart the node once an admin can log in again");
+  }
+  return warnings;
+}
+
+std::string NoUsersWarning(const Config& config) {
+  if (IsLoopback(config.grpc.listen_addr)) return "";
+  return absl::StrCat(
+      "there are no users, so anyone who can reach ", config.grpc.listen_addr.ToString(),
+      " can read and change everything; run `graphdb-cli user add NAME --role admin ",
+      "--password-stdin`");
 }
 
 std::string Describe(const Config& config) {

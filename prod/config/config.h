@@ -53,6 +53,18 @@ struct TlsConfig {
   std::string cert_file;
   std::string key_file;
   std::string ca_file;
+  std::string client_ca_file = {};  // of grpc.tls: users may log in with a certificate of this CA
+};
+
+// How this process logs in to another database. Both are set, or neither.
+struct LoginConfig {
+  std::string user;
+  std::string password_file;
+};
+
+struct SecurityConfig {
+  std::string audit_log;
+  std::string recovery_password_file;  // may be empty
 };
 
 // How to trust a server that this process calls. If enabled, exactly one file is set.
@@ -74,6 +86,8 @@ struct RaftConfig {
   bool bootstrap = false;
   std::vector<Peer> peers;
   uint32_t max_append_entries = 1024;
+  uint64_t transfer_bytes_per_second = uint64_t{64} << 20;  // raft.transfer_rate; 0: no limit
+  std::string join_secret_file;                             // may be empty
   TlsConfig tls;
 };
 
@@ -85,7 +99,8 @@ struct GrpcConfig {
 struct StorageConfig {
   std::string data_dir;
   bool disk_backed_edges = true;
-  uint64_t cache_size = 100'000;  // adjacency lists
+  uint64_t cache_size = 100'000;           // adjacency lists
+  std::optional<uint64_t> min_free_bytes;  // unset: by the size of the file system
 };
 
 struct MetricsConfig {
@@ -119,7 +134,10 @@ struct Config {
   HoldsConfig holds;
   ResourcesConfig resources;
   ClientTlsConfig migration_tls;  // towards the source of a live migration
+  LoginConfig migration_login;
+  SecurityConfig security;
   uint32_t num_shards = 1;
+  uint32_t replication_factor = 3;
 
   uint32_t node_index = 0;
   std::vector<std::string> client_addresses;
@@ -150,6 +168,11 @@ absl::StatusOr<Config> LoadConfig(const std::string& path);
 // wrong with it. kNotFound where there is no such file, kInvalidArgument where it can't be
 // read or isn't YAML.
 absl::StatusOr<bool> IsMilestone2File(const std::string& path);
+
+// About ports that listen beyond loopback without TLS, and about a recovery password.
+std::vector<std::string> SecurityWarnings(const Config& config);
+// The warning that applies while the database has no user; empty if the client port is on loopback.
+std::string NoUsersWarning(const Config& config);
 
 // What the file means, for `graphdb --check-config`; ends with a newline.
 std::string Describe(const Config& config);

@@ -60,6 +60,15 @@ ClientTlsConfig ReadClientTls(const YamlSection& parent, Mistakes* mistakes) {
   return out;
 }
 
+LoginConfig ReadLogin(const YamlSection& parent) {
+  LoginConfig out;
+  parent.String("user", &out.user);
+  parent.String("password_file", &out.password_file);
+  if (parent.Has("user")) parent.Require("password_file", "/etc/graphdb/source.password");
+  if (parent.Has("password_file")) parent.Require("user", "admin");
+  return out;
+}
+
 std::string DescribeClientTls(const ClientTlsConfig& tls) {
   if (!tls.enabled) return "no TLS";
   return tls.ca_file.empty() ? absl::StrCat("TLS, trusting only ", tls.server_cert_file)

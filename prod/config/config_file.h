@@ -23,6 +23,7 @@ absl::Status WithBestReason(const absl::Status& error, absl::string_view text,
 
 // Reads the section `tls` of `parent`.
 ClientTlsConfig ReadClientTls(const YamlSection& parent, Mistakes* mistakes);
+LoginConfig ReadLogin(const YamlSection& parent);
 std::string DescribeClientTls(const ClientTlsConfig& tls);
 
 }  // namespace graphdb::config

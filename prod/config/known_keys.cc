@@ -14,24 +14,26 @@ namespace {
 using Sections = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
 const Sections& NodeSections() {
-  static const Sections* const sections = new Sections{
-      {"",
-       {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds",
-        "migration", "query"}},
-      {"raft",
-       {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers", "max_append_entries", "tls"}},
-      {"raft.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
-      {"grpc", {"listen_addr", "tls"}},
-      {"grpc.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
-      {"storage",
-       {"data_dir", "disk_backed_edges", "cache_size", "block_cache", "node_cache",
-        "write_buffer"}},
-      {"query", {"memory_budget", "worker_threads", "slow_threshold"}},
-      {"sharding", {"num_shards", "cluster_nodes"}},
-      {"metrics", {"listen_addr"}},
-      {"holds", {"retention", "lease", "budget"}},
-      {"migration", {"tls"}},
-      {"migration.tls", {"enabled", "ca_file", "server_cert_file"}}};
+  static const Sections* const sections =
+      new Sections{{"",
+                    {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics",
+                     "holds", "migration", "query", "security"}},
+                   {"raft",
+                    {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers",
+                     "max_append_entries", "tls", "transfer_rate", "join_secret_file"}},
+                   {"raft.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
+                   {"grpc", {"listen_addr", "tls"}},
+                   {"grpc.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
+                   {"storage",
+                    {"data_dir", "disk_backed_edges", "cache_size", "block_cache", "node_cache",
+                     "write_buffer", "min_free"}},
+                   {"query", {"memory_budget", "worker_threads", "slow_threshold"}},
+                   {"sharding", {"num_shards", "cluster_nodes", "replication_factor"}},
+                   {"security", {"audit_log", "recovery_password_file"}},
+                   {"metrics", {"listen_addr"}},
+                   {"holds", {"retention", "lease", "budget"}},
+                   {"migration", {"tls", "user", "password_file"}},
+                   {"migration.tls", {"enabled", "ca_file", "server_cert_file"}}};
   return *sections;
 }
 
@@ -39,9 +41,9 @@ const Sections& ProxySections() {
   static const Sections* const sections =
       new Sections{{"", {"listen_addr", "tls", "primary", "shadow", "metrics", "held"}},
                    {"tls", {"enabled", "cert_file", "key_file"}},
-                   {"primary", {"addresses", "tls"}},
+                   {"primary", {"addresses", "tls", "user", "password_file"}},
                    {"primary.tls", {"enabled", "ca_file", "server_cert_file"}},
-                   {"shadow", {"addresses", "tls"}},
+                   {"shadow", {"addresses", "tls", "user", "password_file"}},
                    {"shadow.tls", {"enabled", "ca_file", "server_cert_file"}},
                    {"metrics", {"listen_addr"}},
                    {"held", {"requests_max", "bytes_max"}}};

@@ -41,6 +41,7 @@ absl::Status AppendAddresses(absl::string_view list, std::vector<HostPort>* out)
 ProxySideConfig ReadSide(const YamlSection& side, Mistakes* mistakes) {
   ProxySideConfig out;
   out.tls = ReadClientTls(side, mistakes);
+  out.login = ReadLogin(side);
   const YAML::Node* const given = side.Find("addresses");
   if (given == nullptr) return out;
   std::vector<YAML::Node> items;

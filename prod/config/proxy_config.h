@@ -34,6 +34,7 @@ struct ProxyFlags {
 struct ProxySideConfig {
   std::vector<HostPort> addresses;
   ClientTlsConfig tls;
+  LoginConfig login;  // for the proxy's own questions; clients bring their credentials
 };
 
 struct ProxyConfig {

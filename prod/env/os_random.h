@@ -14,6 +14,7 @@ uint64_t Entropy64();
 class OsRandom : public env::RandomSource {
  public:
   Random Stream(absl::string_view name, uint64_t id) override;
+  std::string Secret(size_t bytes) override;
 };
 
 }  // namespace graphdb::prod

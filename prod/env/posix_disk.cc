@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <condition_variable>
 #include <cstdlib>
 #include <cstring>
@@ -282,8 +283,19 @@ void PosixDisk::Write(env::FileId file, uint64_t offset, std::string bytes, Done
       std::move(done));
 }
 
+void PosixDisk::RunSync(Worker& worker, std::function<absl::Status()> call, Done done) {
+  if (!sync_observer_) return Run(worker, std::move(call), std::move(done));
+  const auto timed = [this, call = std::move(call)] {
+    const auto begun = std::chrono::steady_clock::now();
+    absl::Status status = call();
+    sync_observer_(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count());
+    return status;
+  };
+  Run(worker, timed, std::move(done));
+}
+
 void PosixDisk::Sync(env::FileId file, Done done) {
-  Run(
+  RunSync(
       WorkerOf(file),
       [opened = Opened(file)] { return SyncData(opened.descriptor->value(), opened.name); },
       std::move(done));
@@ -291,7 +303,7 @@ void PosixDisk::Sync(env::FileId file, Done done) {
 
 // One turn of the I/O thread where Write and Sync take two.
 void PosixDisk::WriteSynced(env::FileId file, uint64_t offset, std::string bytes, Done done) {
-  Run(
+  RunSync(
       WorkerOf(file),
       [opened = Opened(file), offset, bytes = std::move(bytes)] {
         const absl::Status written = opened.descriptor->WriteThrough(offset, bytes, opened.name);

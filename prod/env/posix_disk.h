@@ -51,6 +51,13 @@ class PosixDisk : public env::Disk {
   absl::StatusOr<std::string> Read(const std::string& name, uint64_t offset,
                                    uint64_t bytes) override;
   absl::StatusOr<uint64_t> Size(const std::string& name) override;
+  uint64_t FreeBytes() override { return free_bytes_ ? free_bytes_() : UINT64_MAX; }
+
+  // Both are set before the first call. The observer runs on an I/O thread after each sync.
+  void SetFreeBytes(std::function<uint64_t()> source) { free_bytes_ = std::move(source); }
+  void SetSyncObserver(std::function<void(double seconds)> observer) {
+    sync_observer_ = std::move(observer);
+  }
 
  private:
   class Worker;
@@ -65,11 +72,14 @@ class PosixDisk : public env::Disk {
   // REQUIRES: it is open.
   const OpenedFile& Opened(env::FileId file) const;
   void Run(Worker& worker, std::function<absl::Status()> call, Done done);
+  void RunSync(Worker& worker, std::function<absl::Status()> call, Done done);
   void OpenFile(const std::string& name, bool create, uint64_t bytes, OpenDone done);
 
   const std::string folder_;
   const int folder_descriptor_;
   const Post post_;
+  std::function<uint64_t()> free_bytes_;
+  std::function<void(double)> sync_observer_;
   uint64_t next_file_ = 1;
   std::map<env::FileId, OpenedFile> files_;
   std::vector<std::unique_ptr<Worker>> workers_;

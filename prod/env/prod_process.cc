@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "prod/exit/exit_code.h"
 
@@ -10,6 +11,7 @@ namespace graphdb::prod {
 void ProdProcess::Halt(const absl::Status& reason) {
   log_->Log(env::LogLevel::kError, "process",
             absl::StrCat("halted: ", WithFolders(reason).ToString()));
+  if (last_step_) last_step_(reason);
   _exit(ExitCodeOf(reason));
 }
 
@@ -19,7 +21,9 @@ void ProdProcess::SetFolders(absl::string_view engine, absl::string_view log) {
 
 absl::Status ProdProcess::WithFolders(const absl::Status& reason) const {
   if (!absl::IsDataLoss(reason)) return reason;
-  return absl::DataLossError(absl::StrCat(reason.message(), folders_));
+  const bool advises = !advice_.empty() && !absl::StrContains(reason.message(), advice_);
+  return absl::DataLossError(
+      absl::StrCat(reason.message(), folders_, advises ? "; " + advice_ : ""));
 }
 
 }  // namespace graphdb::prod

@@ -20,6 +20,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -31,6 +32,7 @@
 #include "prod/rocks/info_log.h"
 #include "prod/rocks/iterator_pool.h"
 #include "prod/rocks/rocks_common.h"
+#include "prod/rocks/table_load.h"
 #include "prod/rocks/write_queue.h"
 
 namespace graphdb::prod {
@@ -38,6 +40,8 @@ namespace {
 
 constexpr absl::string_view kMarkerMagic = "GDBENGIN";
 constexpr size_t kMarkerBytes = 16;
+// Of the files of a load that has not been ingested. RocksDB leaves such names alone.
+constexpr absl::string_view kLoadPrefix = "load-";
 constexpr int kBloomBitsPerKey = 10;
 constexpr double kMemtableFilterShare = 0.02;
 constexpr int kWriteBuffersMax = 4;
@@ -217,6 +221,7 @@ class StallWatch : public rocksdb::EventListener {
   void OnMemTableSealed(const rocksdb::MemTableInfo&) override { changed_ = true; }
   void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { changed_ = true; }
   void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    ++compactions_;
     changed_ = true;
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
@@ -225,9 +230,15 @@ class StallWatch : public rocksdb::EventListener {
 
   // Deterministic thread only. After an error the next Write has to report it, so nothing stalls.
   bool Stalled(rocksdb::DB& db) {
-    if (stalled_ || (changed_ && changed_.exchange(false))) stalled_ = !failed_ && IsBehind(db);
+    if (stalled_ || (changed_ && changed_.exchange(false))) {
+      const bool was_stalled = std::exchange(stalled_, !failed_ && IsBehind(db));
+      if (stalled_ && !was_stalled) ++stalls_;
+    }
     return stalled_;
   }
+
+  uint64_t compactions() const { return compactions_; }
+  uint64_t stalls() const { return stalls_; }
 
  private:
   static constexpr uint64_t kLevel0FilesMax = 30;
@@ -248,6 +259,8 @@ class StallWatch : public rocksdb::EventListener {
 
   std::atomic<bool> changed_{true};
   std::atomic<bool> failed_{false};
+  std::atomic<uint64_t> compactions_{0};
+  std::atomic<uint64_t> stalls_{0};
   bool stalled_ = false;
 };
 
@@ -262,6 +275,35 @@ rocksdb::Status WriteMarker(rocksdb::Env* env, const std::string& folder) {
   if (status.ok()) status = env->NewDirectory(folder, &directory);
   if (status.ok()) status = directory->Fsync();
   return status;
+}
+
+void RemoveLoads(rocksdb::Env* env, const std::string& folder) {
+  std::vector<std::string> names;
+  env->GetChildren(folder, &names).PermitUncheckedError();
+  for (const std::string& name : names) {
+    if (!absl::StartsWith(name, kLoadPrefix)) continue;
+    env->DeleteFile(absl::StrCat(folder, "/", name)).PermitUncheckedError();
+  }
+}
+
+bool OnlyDeletesRanges(const env::KvBatch& batch) {
+  return !batch.empty() && std::all_of(batch.ops().begin(), batch.ops().end(), [](const auto& op) {
+    return op.kind == env::KvBatch::Kind::kDeleteRange;
+  });
+}
+
+// A failure of the disk becomes RocksDB's background error, which the next write reports.
+void CompactRanges(rocksdb::DB& db, const env::KvBatch& deletions) {
+  constexpr uint64_t kBytesMin = 64u << 10;
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  if (!db.Flush(rocksdb::FlushOptions()).ok()) return;
+  for (const env::KvBatch::Op& op : deletions.ops()) {
+    const rocksdb::Range range(op.key, op.value);
+    uint64_t bytes = 0;
+    if (!db.GetApproximateSizes(&range, 1, &bytes).ok() || bytes < kBytesMin) continue;
+    if (!db.CompactRange(options, &range.start, &range.limit).ok()) return;
+  }
 }
 
 absl::Status CheckFormat(rocksdb::Env* env, const std::string& folder) {
@@ -386,7 +428,11 @@ struct RocksKv::Impl {
   std::optional<IteratorPool> iterators;
   std::optional<IdleCompaction> idle;
   std::optional<WriteQueue> queue;
-  FlushThread flushes;  // last: ends before the database is closed
+  rocksdb::Options table_options;
+  uint64_t loads = 0;
+  // Last: they end before the database is closed.
+  std::optional<FlushThread> reclaims;
+  FlushThread flushes;
 };
 
 absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
@@ -395,6 +441,7 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   auto impl = std::make_unique<Impl>();
   impl->post = options.post;
   rocksdb::Options rocks = EngineOptions(options);
+  impl->table_options = rocks;
   rocks.info_log = OpenInfoLog(options.folder);
   rocks.listeners.push_back(std::make_shared<FlushListener>(options.post, impl->tokens));
   if (options.reports_stalls) {
@@ -409,6 +456,8 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
                         absl::StrCat(opened.message(), " (in ", options.folder, ")"));
   }
   impl->db.reset(db);
+  RemoveLoads(env, options.folder);
+  if (options.reclaims_ranges) impl->reclaims.emplace();
   impl->iterators.emplace(*db, nullptr);
   if (options.queues_large_writes) {
     impl->queue.emplace([db](const env::KvBatch& batch) { return WriteTo(*db, batch); },
@@ -424,15 +473,67 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
 
 RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-RocksKv::~RocksKv() { impl_->tokens->alive = false; }
+RocksKv::~RocksKv() {
+  impl_->tokens->alive = false;
+  if (impl_->reclaims.has_value()) impl_->db->DisableManualCompaction();
+}
 
 absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
-  if (impl_->queue.has_value() && impl_->queue->Takes(batch)) {
+  const bool reclaims = impl_->reclaims.has_value() && OnlyDeletesRanges(batch);
+  if (reclaims) GRAPHDB_RETURN_IF_ERROR(impl_->AwaitAll());
+  if (!reclaims && impl_->queue.has_value() && impl_->queue->Takes(batch)) {
     return impl_->queue->Push(shard, index, std::move(batch));
   }
   GRAPHDB_ASSIGN_OR_RETURN(const uint64_t sequence, WriteTo(*impl_->db, batch));
   impl_->OnWritten(sequence, shard, index);
+  if (!reclaims) return absl::OkStatus();
+  impl_->reclaims->Add([impl = impl_.get(), batch = std::move(batch)] {
+    CompactRanges(*impl->db, batch);
+    impl->iterators->Outdate();
+  });
   return absl::OkStatus();
+}
+
+std::unique_ptr<env::SortedLoad> RocksKv::NewLoad() {
+  return std::make_unique<TableLoad>(
+      impl_->table_options,
+      absl::StrCat(impl_->db->GetName(), "/", kLoadPrefix, ++impl_->loads, "-"));
+}
+
+// Ingested files are durable at once. The listener hears of the index with the batch that follows.
+void RocksKv::Ingest(ShardId, LogIndex, std::unique_ptr<env::SortedLoad> load, Done done) {
+  const std::shared_ptr<TableLoad> tables(static_cast<TableLoad*>(load.release()));
+  impl_->flushes.Add([impl = impl_.get(), tables,
+                      shared = std::make_shared<Done>(std::move(done))] {
+    rocksdb::IngestExternalFileOptions options;
+    options.move_files = true;
+    options.write_global_seqno = false;
+    const absl::Status status =
+        tables->files().empty() ? absl::OkStatus()
+                                : ToStatus(impl->db->IngestExternalFile(tables->files(), options));
+    impl->iterators->Outdate();
+    impl->post([tokens = impl->tokens, status, shared] {
+      if (tokens->alive) (*shared)(status);
+    });
+  });
+}
+
+RocksKv::Statistics RocksKv::statistics() const {
+  using Properties = rocksdb::DB::Properties;
+  rocksdb::DB& db = *impl_->db;
+  Statistics out;
+  db.GetIntProperty(Properties::kLiveSstFilesSize, &out.table_bytes);
+  db.GetIntProperty(Properties::kSizeAllMemTables, &out.memtable_bytes);
+  db.GetIntProperty(Properties::kBlockCacheUsage, &out.block_cache_bytes);
+  db.GetIntProperty(Properties::kEstimatePendingCompactionBytes, &out.pending_compaction_bytes);
+  db.GetIntProperty(Properties::kNumRunningCompactions, &out.running_compactions);
+  std::string files;
+  db.GetProperty(Properties::kNumFilesAtLevelPrefix + "0", &files);
+  if (!absl::SimpleAtoi(files, &out.level0_files)) out.level0_files = 0;
+  if (impl_->stalls == nullptr) return out;
+  out.compactions = impl_->stalls->compactions();
+  out.stalls = impl_->stalls->stalls();
+  return out;
 }
 
 absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {

@@ -52,7 +52,9 @@ class RocksKv : public env::KvEngine {
     // If set, the error of a large write is returned by later calls (write_queue.h).
     bool queues_large_writes = false;
     bool compacts_when_idle = false;  // see idle_compaction.h
-    rocksdb::Env* env = nullptr;      // null: the system's; tests bring a crash-capable one
+    // If set, a batch that only deletes ranges is followed by their compaction, to free the space.
+    bool reclaims_ranges = false;
+    rocksdb::Env* env = nullptr;  // null: the system's; tests bring a crash-capable one
   };
 
   static absl::StatusOr<std::unique_ptr<RocksKv>> Open(Options options);
@@ -63,6 +65,9 @@ class RocksKv : public env::KvEngine {
   void RequestFlush(Done done) override;
   void SetDurableListener(DurableListener listener) override;
   bool Stalled() const override;
+  std::unique_ptr<env::SortedLoad> NewLoad() override;
+  void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
+              Done done) override;
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
@@ -71,6 +76,19 @@ class RocksKv : public env::KvEngine {
   absl::Status Ingest(const std::vector<std::string>& files);
   // Reads every table file and checks the checksum of each block.
   absl::Status VerifyFiles() const;
+
+  struct Statistics {
+    uint64_t table_bytes = 0;
+    uint64_t level0_files = 0;
+    uint64_t memtable_bytes = 0;
+    uint64_t block_cache_bytes = 0;
+    uint64_t pending_compaction_bytes = 0;
+    uint64_t running_compactions = 0;
+    uint64_t compactions = 0;  // since Open, as `stalls`; both need Options::reports_stalls
+    uint64_t stalls = 0;
+  };
+  // Any thread.
+  Statistics statistics() const;
 
  private:
   struct Impl;

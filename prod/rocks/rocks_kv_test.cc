@@ -274,6 +274,28 @@ TEST_F(RocksKvTest, ALookupReadsLittleOfAFilterThatIsLargerThanTheCache) {
   }
 }
 
+TEST_F(RocksKvTest, AnIngestedLoadReplacesOlderValuesAndSurvivesARestart) {
+  ASSERT_TRUE(Open().ok());
+  ASSERT_TRUE(Put(0, 1, "a", "old").ok());
+  ASSERT_TRUE(Put(1, 1, "m", "between").ok());
+  ASSERT_TRUE(Flush().ok());
+  std::unique_ptr<env::SortedLoad> load = kv_->NewLoad();
+  for (const char* key : {"a", "z"}) {
+    ASSERT_TRUE(load->Add(key, "new").ok());
+    ASSERT_TRUE(load->EndRun().ok());
+  }
+  std::optional<absl::Status> result;
+  kv_->Ingest(ShardId(0), LogIndex(2), std::move(load),
+              [&](absl::Status status) { result = status; });
+  while (!result.has_value()) RunOne();
+  ASSERT_TRUE(result->ok()) << *result;
+  kv_.reset();
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(*kv_->Get("a"), "new");
+  EXPECT_EQ(*kv_->Get("m"), "between");
+  EXPECT_EQ(*kv_->Get("z"), "new");
+}
+
 TEST_F(RocksKvTest, ReadsSeeWritesThatAreStillQueued) {
   as_server_ = true;
   ASSERT_TRUE(Open().ok());

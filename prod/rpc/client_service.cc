@@ -18,6 +18,7 @@ namespace graphdb::prod {
 struct ClientService::Impl {
   GraphPort port;
   HealthService health;
+  std::shared_ptr<grpc::ServerCredentials> credentials;
   std::unique_ptr<grpc::Server> server;
   // gRPC's Shutdown blocks until the loop has ended the calls, so it needs another thread.
   std::thread shutdown;
@@ -38,7 +39,8 @@ absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options opti
   impl->port.options = std::move(options);
   const Options& in = impl->port.options;
   grpc::ServerBuilder* const builder = in.loop->builder();
-  ConfigureClientPort(in.listen_address, in.tls, builder);
+  impl->credentials = ServerCredentials(in.tls);
+  ConfigureClientPort(in.listen_address, impl->credentials, builder);
   builder->RegisterService(&impl->port.service);
   builder->RegisterService(impl->health.service());
   impl->server = builder->BuildAndStart();

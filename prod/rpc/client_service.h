@@ -43,6 +43,15 @@ class ClientService {
   // Of a call that streams: the bytes that wait for its client; unset: it has gone.
   using Backlog = std::function<std::optional<size_t>()>;
   using Handler = std::function<void(v1::ClientRequest, Reply, Backlog)>;
+  // What the connection says about a client. It is computed on demand.
+  class Origin {
+   public:
+    virtual ~Origin() = default;
+    virtual std::string Peer() const = 0;             // for example "ipv4:10.0.0.7:41822"
+    virtual std::string CertificateName() const = 0;  // empty without a verified certificate
+  };
+  // The origin is valid during the call only.
+  using OriginHandler = std::function<void(v1::ClientRequest, const Origin&, Reply, Backlog)>;
   // Called when a call has ended.
   using Observer = std::function<void(const char* method, int code, int64_t microseconds)>;
   // Also called for a statement or batch. A statement that succeeds without a change is a read.
@@ -54,6 +63,7 @@ class ClientService {
     std::optional<ServerTls> tls;
     QueueLoop* loop = nullptr;
     Handler handler;
+    OriginHandler origin_handler;          // if set, it is called in place of `handler`
     Observer observer;                     // may be empty
     OperationObserver operation_observer;  // may be empty
   };

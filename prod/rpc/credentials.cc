@@ -1,5 +1,6 @@
 #include "prod/rpc/credentials.h"
 
+#include <grpc/grpc_security.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_certificate_provider.h>
@@ -14,6 +15,8 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <mutex>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -82,8 +85,58 @@ std::shared_ptr<grpc::ChannelCredentials> PinnedCredentials(const ChannelTls& tl
   // The verifier replaces the check of the chain and of the host name.
   options.set_verify_server_certs(false);
   options.set_check_call_host(false);
+  if (!tls.cert_pem.empty()) {
+    options.set_certificate_provider(
+        std::make_shared<grpc::experimental::StaticDataCertificateProvider>(
+            std::vector<grpc::experimental::IdentityKeyCertPair>{{tls.key_pem, tls.cert_pem}}));
+    options.watch_identity_key_cert_pairs();
+  }
   return grpc::experimental::TlsCredentials(options);
 }
+
+grpc_ssl_client_certificate_request_type RequestTypeOf(const ServerTls& tls) {
+  if (tls.client_ca_pem.empty()) return GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE;
+  return tls.client_cert_optional ? GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY
+                                  : GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY;
+}
+
+// gRPC's C++ API can only watch files, and would serve a certificate and a key that do not match.
+// It serves one address, and must outlive the server.
+class ReloadingCredentials final : public grpc::ServerCredentials {
+ public:
+  explicit ReloadingCredentials(ServerTls tls) : tls_(std::move(tls)) {}
+
+  void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {}
+
+ private:
+  int AddPortToServer(const std::string& address, grpc_server* server) override {
+    grpc_server_credentials* const credentials = grpc_ssl_server_credentials_create_with_options(
+        grpc_ssl_server_credentials_create_options_using_config_fetcher(RequestTypeOf(tls_), Fetch,
+                                                                        this));
+    const int port = grpc_server_add_http2_port(server, address.c_str(), credentials);
+    grpc_server_credentials_release(credentials);
+    return port;
+  }
+
+  static grpc_ssl_certificate_config_reload_status Fetch(
+      void* context, grpc_ssl_server_certificate_config** config) {
+    auto* const self = static_cast<ReloadingCredentials*>(context);
+    const ServerTls now = self->tls_.reload();
+    const std::string text = absl::StrCat(now.cert_pem, now.key_pem, now.client_ca_pem);
+    const std::lock_guard<std::mutex> lock(self->mutex_);
+    if (std::exchange(self->given_, text) == text)
+      return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+    const grpc_ssl_pem_key_cert_pair pair{now.key_pem.c_str(), now.cert_pem.c_str()};
+    // gRPC aborts without a CA, even if no client is asked for a certificate.
+    const std::string& roots = now.client_ca_pem.empty() ? now.cert_pem : now.client_ca_pem;
+    *config = grpc_ssl_server_certificate_config_create(roots.c_str(), &pair, 1);
+    return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
+  }
+
+  const ServerTls tls_;
+  std::mutex mutex_;
+  std::string given_;  // guarded by mutex_
+};
 
 }  // namespace
 
@@ -147,9 +200,8 @@ bool SameCertificate(const std::string& a_pem, const std::string& b_pem) {
 
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(const std::optional<ServerTls>& tls) {
   if (!tls.has_value()) return grpc::InsecureServerCredentials();
-  grpc::SslServerCredentialsOptions options(
-      tls->client_ca_pem.empty() ? GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE
-                                 : GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
+  if (tls->reload != nullptr) return std::make_shared<ReloadingCredentials>(*tls);
+  grpc::SslServerCredentialsOptions options(RequestTypeOf(*tls));
   options.pem_key_cert_pairs.push_back({tls->key_pem, tls->cert_pem});
   options.pem_root_certs = tls->client_ca_pem;
   return grpc::SslServerCredentials(options);

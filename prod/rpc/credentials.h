@@ -13,6 +13,7 @@
 // Thread-safe (no state).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,9 @@ struct ServerTls {
   std::string cert_pem;
   std::string key_pem;
   std::string client_ca_pem;  // not empty: clients must show a certificate of this CA
+  bool client_cert_optional = false;
+  // If set, it is called for each handshake, on any thread, and its texts replace those above.
+  std::function<ServerTls()> reload = nullptr;
 };
 
 struct ChannelTls {
@@ -55,6 +59,7 @@ absl::Status CheckKeyPair(const ServerTls& tls, const std::string& cert_file,
 // True where both PEM texts begin with the same certificate.
 bool SameCertificate(const std::string& a_pem, const std::string& b_pem);
 
+// The result must outlive the server that uses it.
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(const std::optional<ServerTls>& tls);
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const std::optional<ChannelTls>& tls);
 

@@ -38,10 +38,18 @@ v1::ClientResponse LastResponse(v1::ErrorInfo error) {
   return response;
 }
 
-class Call : public ServerCall {
+class Call : public ServerCall, public ClientService::Origin {
  public:
   Call(GraphPort* port, const char* method)
       : ServerCall(&port->calls), port_(port), method_(method) {}
+
+  std::string Peer() const override { return context()->peer(); }
+  std::string CertificateName() const override {
+    const std::shared_ptr<const grpc::AuthContext> auth = context()->auth_context();
+    if (auth == nullptr) return "";
+    const std::vector<grpc::string_ref> names = auth->FindPropertyValues("x509_common_name");
+    return names.size() == 1 ? std::string(names[0].data(), names[0].size()) : "";
+  }
 
  protected:
   virtual v1::ClientRequest TakeRequest() = 0;
@@ -98,17 +106,28 @@ class Call : public ServerCall {
     access_ = AccessOf(request);
     v1::ErrorInfo refused = Admit(request, ++port_->in_flight);
     if (refused.code() != 0) return Push(LastResponse(std::move(refused)));
+    const auto& metadata = context()->client_metadata();
+    if (const auto header = metadata.find("authorization"); header != metadata.end()) {
+      TakeAuthorization({header->second.data(), header->second.size()}, &request);
+    }
     BoundTimeout(context()->deadline(), &request);
     const std::weak_ptr<Call> self = std::static_pointer_cast<Call>(shared_from_this());
     // As an event, so that heartbeats can overtake it.
     port_->options.loop->Post("client.request", [port = port_, self, request = std::move(request),
                                                  reply = Reply(self)]() mutable {
-      port->options.handler(std::move(request), std::move(reply),
-                            [self]() -> std::optional<size_t> {
-                              const std::shared_ptr<Call> call = self.lock();
-                              if (call == nullptr || call->ended_) return std::nullopt;
-                              return call->QueuedBytes();
-                            });
+      ClientService::Backlog backlog = [self]() -> std::optional<size_t> {
+        const std::shared_ptr<Call> call = self.lock();
+        if (call == nullptr || call->ended_) return std::nullopt;
+        return call->QueuedBytes();
+      };
+      const ClientService::Options& options = port->options;
+      if (!options.origin_handler) {
+        return options.handler(std::move(request), std::move(reply), std::move(backlog));
+      }
+      // A request whose client has already gone cannot be attributed, so it does not run.
+      if (const std::shared_ptr<Call> call = self.lock()) {
+        options.origin_handler(std::move(request), *call, std::move(reply), std::move(backlog));
+      }
     });
   }
 

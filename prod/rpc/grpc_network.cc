@@ -4,11 +4,13 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/server_builder.h>
 
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "prod/rpc/connection_limit.h"
 #include "prod/rpc/loopback_network.h"
 #include "prod/rpc/peer_link.h"
 #include "prod/rpc/peer_service.h"
@@ -22,6 +24,11 @@ constexpr int kFrameBytesMax = static_cast<int>(env::kNetworkMessageBytesMax + (
 // A peer that answers no ping for that long is gone, whatever TCP believes.
 constexpr int kKeepaliveMs = 2000;
 constexpr int kConnectMs = 1000;
+constexpr size_t kConnectionsMax = 1024;
+constexpr int kHandshakeMs = 10'000;
+constexpr int kStreamsPerConnectionMax = 4;
+// Of all connections to the port together. Near it, gRPC slows senders and then ends streams.
+constexpr size_t kBufferBytesMax = size_t{1} << 30;
 
 absl::StatusOr<grpc::ChannelArguments> ChannelArgumentsOf(const GrpcNetworkOptions& options) {
   grpc::ChannelArguments arguments;
@@ -45,16 +52,41 @@ absl::StatusOr<grpc::ChannelArguments> ChannelArgumentsOf(const GrpcNetworkOptio
 }  // namespace
 
 struct GrpcNetwork::Impl {
+  struct Links {
+    std::shared_ptr<PeerLink> main;
+    std::shared_ptr<PeerLink> urgent;
+  };
+
   explicit Impl(GrpcNetworkOptions given)
-      : options(std::move(given)), self_road(options.self, options.loop) {}
+      : options(std::move(given)),
+        trust(options.peers[options.self.value()].name, options.join_secret),
+        self_road(NodeId(0), options.loop) {}
+
+  Links& LinksTo(const std::string& name) {
+    Links& made = by_name[name];
+    if (made.main != nullptr) return made;
+    const auto make_channel = [this](const std::string& address) {
+      const auto tls =
+          options.reload_channel_tls ? options.reload_channel_tls() : options.channel_tls;
+      return grpc::CreateCustomChannel(address, ChannelCredentials(tls), arguments);
+    };
+    for (const bool urgent : {false, true}) {
+      (urgent ? made.urgent : made.main) = std::make_shared<PeerLink>(PeerLinkOptions{
+          &trust, name, make_channel, options.loop, options.log, &counters, urgent});
+    }
+    return made;
+  }
 
   GrpcNetworkOptions options;
+  PeerTrust trust;
+  grpc::ChannelArguments arguments;
   TransportCounters counters;
   std::shared_ptr<Receiver> receiver = std::make_shared<Receiver>();
+  std::shared_ptr<Receiver> strangers = std::make_shared<Receiver>();
   LoopbackNetwork self_road;
   std::unique_ptr<PeerServiceImpl> service;
-  std::vector<std::shared_ptr<PeerLink>> links;         // by NodeId; null for this node
-  std::vector<std::shared_ptr<PeerLink>> urgent_links;  // likewise
+  std::map<std::string, Links> by_name;  // of every peer that there has been
+  std::vector<Links*> by_number;         // null for this node
   bool stopped = false;
 };
 
@@ -65,12 +97,9 @@ GrpcNetwork::~GrpcNetwork() { Stop(); }
 absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptions options) {
   auto impl = std::make_unique<Impl>(std::move(options));
   const GrpcNetworkOptions& in = impl->options;
-  GRAPHDB_ASSIGN_OR_RETURN(const grpc::ChannelArguments arguments, ChannelArgumentsOf(in));
-  const std::string& self_name = in.peers[in.self.value()].name;
-
-  PeerServiceOptions service{self_name, {}, in.loop, in.log, &impl->counters, impl->receiver};
-  for (const GrpcNetworkOptions::Peer& peer : in.peers) service.peer_names.push_back(peer.name);
-  impl->service = std::make_unique<PeerServiceImpl>(std::move(service));
+  GRAPHDB_ASSIGN_OR_RETURN(impl->arguments, ChannelArgumentsOf(in));
+  impl->service = std::make_unique<PeerServiceImpl>(PeerServiceOptions{
+      &impl->trust, in.loop, in.log, &impl->counters, impl->receiver, impl->strangers});
   grpc::ServerBuilder builder;
   // Without this a second server could share the port and take half the connections.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
@@ -78,65 +107,86 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveMs);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
+  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeMs);
+  builder.SetResourceQuota(grpc::ResourceQuota("peers").Resize(kBufferBytesMax));
+  LimitConnections(kConnectionsMax, /*share=*/4, &builder);
   builder.SetMaxReceiveMessageSize(kFrameBytesMax);
   if (!impl->service->Start(&builder, in.listen_address, ServerCredentials(in.server_tls))) {
     return absl::UnavailableError(
         absl::StrCat("raft.raft_addr: cannot listen on ", in.listen_address));
   }
-  const std::shared_ptr<grpc::ChannelCredentials> credentials = ChannelCredentials(in.channel_tls);
-  for (size_t i = 0; i < in.peers.size(); ++i) {
-    if (i == in.self.value()) {
-      impl->links.push_back(nullptr);
-      impl->urgent_links.push_back(nullptr);
-      continue;
-    }
-    const std::string& address = in.peers[i].address;
-    const auto make_channel = [address, credentials, arguments] {
-      return grpc::CreateCustomChannel(address, credentials, arguments);
-    };
-    for (const bool urgent : {false, true}) {
-      auto& links = urgent ? impl->urgent_links : impl->links;
-      links.push_back(std::make_shared<PeerLink>(PeerLinkOptions{self_name, in.peers[i].name,
-                                                                 address, make_channel, in.loop,
-                                                                 in.log, &impl->counters, urgent}));
-      links.back()->Connect();
+  std::vector<Peer> peers;
+  for (const GrpcNetworkOptions::Peer& peer : in.peers) peers.push_back({peer.name, peer.address});
+  std::unique_ptr<GrpcNetwork> network(new GrpcNetwork(std::move(impl)));
+  network->SetPeers(in.self, peers);
+  return network;
+}
+
+void GrpcNetwork::SetPeers(NodeId self, const std::vector<Peer>& peers) {
+  const auto direct = [this](const Peer& peer, bool dormant) {
+    Impl::Links& links = impl_->LinksTo(peer.name);
+    links.main->Direct(peer.address, dormant);
+    links.urgent->Direct(peer.address, dormant);
+    return &links;
+  };
+  const std::vector<Peer> before = impl_->trust.peers();
+  impl_->options.self = self;
+  impl_->trust.SetPeers(peers);
+  impl_->by_number.clear();
+  for (const Peer& peer : peers) {
+    const bool is_self = peer.name == impl_->trust.self_name();
+    impl_->by_number.push_back(is_self ? nullptr : direct(peer, peer.removed));
+  }
+  for (const Peer& peer : before) {
+    if (peer.name != impl_->trust.self_name() && impl_->trust.Find(peer.name) == kNoNode) {
+      direct(peer, /*dormant=*/true);
     }
   }
-  return std::unique_ptr<GrpcNetwork>(new GrpcNetwork(std::move(impl)));
+}
+
+void GrpcNetwork::SetClusterKey(const std::string& key) {
+  impl_->trust.SetClusterKey(key);
+  for (const auto& [name, links] : impl_->by_name) {
+    links.main->ProveAgain();
+    links.urgent->ProveAgain();
+  }
+}
+
+void GrpcNetwork::SetStrangerReceiver(Receiver receiver) {
+  *impl_->strangers = std::move(receiver);
 }
 
 void GrpcNetwork::SetReceiver(Receiver receiver) {
   // Both roads use the one receiver.
   *impl_->receiver = std::move(receiver);
-  impl_->self_road.SetReceiver([shared = impl_->receiver](NodeId from, std::string message) {
-    if (*shared) (*shared)(from, std::move(message));
+  impl_->self_road.SetReceiver([this, shared = impl_->receiver](NodeId, std::string message) {
+    if (*shared) (*shared)(impl_->options.self, std::move(message));
   });
 }
 
 void GrpcNetwork::Send(NodeId to, std::string message) {
   GRAPHDB_CHECK_LE(message.size(), env::kNetworkMessageBytesMax) << "to node " << to;
-  GRAPHDB_CHECK(to.value() < impl_->options.peers.size()) << "no node " << to;
-  if (to == impl_->options.self) {
-    impl_->self_road.Send(to, std::move(message));
-    return;
-  }
-  impl_->links[to.value()]->Send(std::move(message));
+  // A Raft config may name a node before this one has learned its address.
+  if (to.value() >= impl_->by_number.size()) return;
+  const Impl::Links* const links = impl_->by_number[to.value()];
+  if (links == nullptr) return impl_->self_road.Send(NodeId(0), std::move(message));
+  links->main->Send(std::move(message));
 }
 
 void GrpcNetwork::SendUrgent(NodeId to, std::string message) {
-  GRAPHDB_CHECK(to.value() < impl_->options.peers.size()) << "no node " << to;
-  const std::shared_ptr<PeerLink>& link = impl_->urgent_links[to.value()];
-  if (link == nullptr || !link->connected()) return Send(to, std::move(message));
-  link->Send(std::move(message));
+  const Impl::Links* const links =
+      to.value() < impl_->by_number.size() ? impl_->by_number[to.value()] : nullptr;
+  if (links == nullptr || !links->urgent->connected()) return Send(to, std::move(message));
+  links->urgent->Send(std::move(message));
 }
 
 void GrpcNetwork::Stop() {
   if (impl_->stopped) return;
   impl_->stopped = true;
-  for (const auto* links : {&impl_->links, &impl_->urgent_links}) {
-    for (const std::shared_ptr<PeerLink>& link : *links) {
-      if (link != nullptr) link->Stop();
-    }
+  for (const auto& [name, links] : impl_->by_name) {
+    links.main->Stop();
+    links.urgent->Stop();
   }
   impl_->service.reset();
 }

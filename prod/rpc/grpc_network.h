@@ -6,8 +6,8 @@
 //   network->SetReceiver(...); network->Send(NodeId(1), bytes);
 //
 // A sender opens a stream and says who it is and whom it means; the receiver
-// checks both names against its config, so an address that leads to the wrong
-// node is refused by name. A broken stream is opened again, first after
+// checks both names and then the sender's proof (peer_trust.h), so an address
+// that leads to the wrong node is refused by name. A broken stream is opened again, first after
 // kReconnectMin, then ever slower up to kReconnectMax. What was queued for a
 // stream that broke is dropped: Raft sends again, and better things.
 //
@@ -20,6 +20,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,6 +45,8 @@ struct GrpcNetworkOptions {
   std::string source_host;     // bind_addr; empty: the system chooses
   std::optional<ServerTls> server_tls;
   std::optional<ChannelTls> channel_tls;
+  std::function<ChannelTls()> reload_channel_tls;  // if set, it is called for each connection
+  std::string join_secret;  // if set, a sender without the cluster key has to know it
   QueueLoop* loop = nullptr;
   env::EventLog* log = nullptr;  // thread-safe
 };
@@ -72,6 +75,9 @@ class GrpcNetwork : public env::Network {
   void Send(NodeId to, std::string message) override;
   void SendUrgent(NodeId to, std::string message) override;
   void SetReceiver(Receiver receiver) override;
+  void SetStrangerReceiver(Receiver receiver) override;
+  void SetClusterKey(const std::string& key) override;
+  void SetPeers(NodeId self, const std::vector<Peer>& peers) override;
 
   // Ends all streams; nothing is sent or received afterwards. The loop must have dropped its
   // events.

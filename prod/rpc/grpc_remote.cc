@@ -161,6 +161,9 @@ class RunningCall final : public QueueTag {
   void Start() {
     context_.set_deadline(std::chrono::system_clock::now() +
                           std::chrono::nanoseconds((call_.timeout - Elapsed()).nanoseconds()));
+    const std::string authorization =
+        options_.authorization_for ? options_.authorization_for(call_.address) : "";
+    if (!authorization.empty()) context_.AddMetadata("authorization", authorization);
     const grpc::Slice bytes(std::exchange(call_.request, {}));
     reader_.reset(grpc::internal::ClientAsyncReaderFactory<grpc::ByteBuffer>::Create(
         connection_->channel.get(), options_.loop->queue(),

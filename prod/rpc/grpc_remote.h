@@ -27,6 +27,9 @@ class GrpcRemote : public env::Remote {
     QueueLoop* loop = nullptr;
     // How to secure the connection to an address. Null, or an unset result: plain text.
     std::function<std::optional<ChannelTls>(const std::string& address)> tls_for;
+    // The `authorization` header for an address. It applies to requests without credentials of
+    // their own. Null, or an empty result: none.
+    std::function<std::string(const std::string& address)> authorization_for = nullptr;
   };
 
   explicit GrpcRemote(Options options);

@@ -215,13 +215,14 @@ TEST(PeerLinkTest, EveryAttemptLooksForThePeerAnew) {
   TestLog log;
   TransportCounters counters;
   int channels = 0;
-  const auto make_channel = [&] {
+  const auto make_channel = [&](const std::string&) {
     const int place = channels++ == 0 ? 2 : 1;
     return grpc::CreateChannel(ports.address(place), grpc::InsecureChannelCredentials());
   };
+  const PeerTrust trust("a", "");
   const auto link = std::make_shared<PeerLink>(
-      PeerLinkOptions{"a", "b", "b:9000", make_channel, &loop, &log, &counters});
-  link->Connect();
+      PeerLinkOptions{&trust, "b", make_channel, &loop, &log, &counters});
+  link->Direct("b:9000", /*dormant=*/false);
   std::thread thread([&] { loop.Run(); });
   EXPECT_TRUE(Eventually([&] { return counters.connected.load() == 1; })) << log.text();
   loop.Stop();

@@ -27,10 +27,16 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   void Pump() {
     if (!link_->connected_ || write_.pending() || closed_) return;
     v1::PeerFrame frame;
-    if (link_->TakeBatch(frame.mutable_batch())) {
-      stream_->Write(frame, write_.Arm(shared_from_this()));
+    if (std::exchange(proof_due_, false)) {
+      *frame.mutable_proof() = link_->options_.trust->Prove(challenge_, link_->options_.peer_name);
+    } else if (!link_->TakeBatch(frame.mutable_batch())) {
+      return;
     }
+    stream_->Write(frame, write_.Arm(shared_from_this()));
   }
+
+  // A peer of the first release sends no challenge and understands no proof.
+  void Prove() { proof_due_ = !challenge_.empty(); }
 
  private:
   void Started(bool ok) {
@@ -38,7 +44,7 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
     v1::PeerFrame frame;
     v1::PeerHello* const hello = frame.mutable_hello();
     hello->set_version(GrpcNetwork::kProtocolVersion);
-    hello->set_from(link_->options_.self_name);
+    hello->set_from(link_->options_.trust->self_name());
     hello->set_to(link_->options_.peer_name);
     hello->set_urgent(link_->options_.urgent);
     stream_->Write(frame, write_.Arm(shared_from_this()));
@@ -48,11 +54,13 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   // After a failed write, the read ends the attempt.
   void Written(bool ok) {
     if (closed_) return Close();
-    if (ok && !link_->queue_.empty()) link_->FlushAtEndOfTurn();
+    if (ok && (proof_due_ || !link_->queue_.empty())) link_->FlushAtEndOfTurn();
   }
 
   void Read(bool ok) {
     if (ok && in_.has_welcome()) {
+      challenge_ = in_.welcome().challenge();
+      Prove();
       link_->Welcomed();
       return stream_->Read(&in_, read_.Arm(shared_from_this()));
     }
@@ -72,6 +80,8 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::PeerFrame, v1::PeerFrame>> stream_;
   v1::PeerFrame in_;
   grpc::Status status_;
+  std::string challenge_;
+  bool proof_due_ = false;
   bool closed_ = false;
   QueueOperation<Attempt, &Attempt::Started> start_;
   QueueOperation<Attempt, &Attempt::Written> write_;
@@ -82,11 +92,24 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
 PeerLink::PeerLink(PeerLinkOptions options)
     : options_(std::move(options)), backoff_(GrpcNetwork::kReconnectMin) {}
 
+void PeerLink::Direct(const std::string& address, bool dormant) {
+  const bool moved = std::exchange(address_, address) != address;
+  dormant_ = dormant;
+  if (moved && attempt_ != nullptr) attempt_->Cancel();
+  if (!dormant) Connect();
+}
+
+void PeerLink::ProveAgain() {
+  if (attempt_ == nullptr) return;
+  attempt_->Prove();
+  Flush();
+}
+
 void PeerLink::Connect() {
   if (stopped_ || attempt_ != nullptr) return;
   // A channel that couldn't resolve the peer's name, or found nobody there, may wait for
   // two minutes before it asks for the address again.
-  stub_ = v1::PeerService::NewStub(options_.make_channel());
+  stub_ = v1::PeerService::NewStub(options_.make_channel(address_));
   const auto attempt = std::make_shared<Attempt>(shared_from_this());
   attempt_ = attempt.get();
   attempt->Begin();
@@ -101,6 +124,7 @@ void PeerLink::Send(std::string message) {
   }
   queue_bytes_ += message.size();
   queue_.push_back(std::move(message));
+  if (dormant_) Connect();
   options_.urgent ? Flush() : FlushAtEndOfTurn();
 }
 
@@ -132,14 +156,15 @@ bool PeerLink::TakeBatch(v1::PeerBatch* batch) {
 
 void PeerLink::Welcomed() {
   if (std::exchange(connected_, true)) return;
-  backoff_ = GrpcNetwork::kReconnectMin;
-  last_error_.clear();
+  // A peer that has refused the proof will do so again after this welcome.
+  if (!refused_) backoff_ = GrpcNetwork::kReconnectMin;
   Flush();
   if (options_.urgent) return;  // the main link reports for both
   options_.counters->connected.fetch_add(1);
-  options_.log->Log(
-      env::LogLevel::kInfo, "rpc",
-      absl::StrCat("connected to ", options_.peer_name, " at ", options_.peer_address));
+  if (refused_) return;
+  last_error_.clear();
+  options_.log->Log(env::LogLevel::kInfo, "rpc",
+                    absl::StrCat("connected to ", options_.peer_name, " at ", address_));
 }
 
 void PeerLink::ClearQueue() {
@@ -152,15 +177,15 @@ void PeerLink::Ended(const grpc::Status& status) {
   const bool was_connected = std::exchange(connected_, false);
   if (was_connected && !options_.urgent) options_.counters->connected.fetch_sub(1);
   attempt_ = nullptr;
+  refused_ = was_connected && status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
   ClearQueue();
-  if (stopped_) return;
+  if (stopped_ || dormant_) return;
   if (!options_.urgent && status.error_message() != last_error_) {
     last_error_ = status.error_message();
     const bool refused = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
-    options_.log->Log(
-        refused ? env::LogLevel::kError : env::LogLevel::kWarning, "rpc",
-        absl::StrCat(was_connected ? "lost the connection to " : "cannot reach ",
-                     options_.peer_name, " at ", options_.peer_address, ": ", last_error_));
+    options_.log->Log(refused ? env::LogLevel::kError : env::LogLevel::kWarning, "rpc",
+                      absl::StrCat(was_connected ? "lost the connection to " : "cannot reach ",
+                                   options_.peer_name, " at ", address_, ": ", last_error_));
   }
   options_.loop->After(backoff_, "rpc.reconnect", [self = weak_from_this()] {
     if (const std::shared_ptr<PeerLink> link = self.lock()) link->Connect();

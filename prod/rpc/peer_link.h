@@ -12,6 +12,7 @@
 
 #include "core/env/event_log.h"
 #include "core/env/time.h"
+#include "prod/rpc/peer_trust.h"
 #include "prod/rpc/queue_loop.h"
 #include "proto/service.grpc.pb.h"
 
@@ -25,10 +26,9 @@ struct TransportCounters {
 };
 
 struct PeerLinkOptions {
-  std::string self_name;
+  const PeerTrust* trust = nullptr;
   std::string peer_name;
-  std::string peer_address;
-  std::function<std::shared_ptr<grpc::Channel>()> make_channel;
+  std::function<std::shared_ptr<grpc::Channel>(const std::string& address)> make_channel;
   QueueLoop* loop = nullptr;
   env::EventLog* log = nullptr;
   TransportCounters* counters = nullptr;
@@ -39,7 +39,10 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
   explicit PeerLink(PeerLinkOptions options);
 
-  void Connect();
+  // Connects, anew if the address has changed. A dormant link connects only when it has to send.
+  void Direct(const std::string& address, bool dormant);
+  // The cluster key has changed.
+  void ProveAgain();
   // The messages of one turn of the loop leave in one frame. Those of an urgent link leave at once.
   void Send(std::string message);
   bool connected() const { return connected_; }
@@ -51,6 +54,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   // Takes what goes into the next write; false where nothing waits.
   bool TakeBatch(v1::PeerBatch* batch);
+  void Connect();
   void Flush();
   void FlushAtEndOfTurn();
   void Welcomed();
@@ -58,6 +62,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void ClearQueue();
 
   const PeerLinkOptions options_;
+  std::string address_;
+  bool dormant_ = false;
   std::unique_ptr<v1::PeerService::Stub> stub_;  // the last attempt's
   std::deque<std::string> queue_;
   size_t queue_bytes_ = 0;
@@ -65,6 +71,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool flush_due_ = false;
   bool stopped_ = false;
   bool connected_ = false;
+  bool refused_ = false;  // the last stream was, after its welcome
   Duration backoff_;
   std::string last_error_;  // said once, until it changes
 };

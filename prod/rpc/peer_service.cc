@@ -15,12 +15,17 @@
 #include "absl/strings/str_join.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/queue_tag.h"
+#include "prod/security/secrets.h"
 
 namespace graphdb::prod {
 
 namespace {
 
 constexpr Duration kTickEvery = Duration::Milliseconds(20);
+constexpr Duration kHelloWithin = Duration::Seconds(5);
+// Twice what the largest cluster needs before it has a key.
+constexpr size_t kStrangerStreamsMax = 256;
+constexpr size_t kChallengeBytes = 32;
 
 }  // namespace
 
@@ -33,6 +38,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
   ~Incoming() {
     Uncork();
+    CountAsStranger(false);
     --service_->streams_;
   }
 
@@ -45,7 +51,35 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   void Accepted(bool ok) {
     if (!ok) return;
     std::make_shared<Incoming>(service_)->Wait();
+    if (service_->strangers_ >= kStrangerStreamsMax) {
+      return Finish({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many unauthenticated streams"});
+    }
+    CountAsStranger(true);
+    service_->options_.loop->After(kHelloWithin, "rpc.hello", [weak = weak_from_this()] {
+      const std::shared_ptr<Incoming> self = weak.lock();
+      if (self != nullptr && !self->closed_ && self->name_.empty()) self->context_.TryCancel();
+    });
     ReadNext();
+  }
+
+  void CountAsStranger(bool stranger) {
+    if (std::exchange(counted_, stranger) == stranger) return;
+    stranger ? ++service_->strangers_ : --service_->strangers_;
+  }
+
+  // The peers' numbers, the key and the proof can each change while the stream is open.
+  void Identify() {
+    const PeerTrust& trust = *service_->options_.trust;
+    if (std::exchange(judged_at_, trust.revision()) == trust.revision()) return;
+    from_ = trust.Find(name_);
+    has_key_ = trust.ProvesKey(proof_, challenge_, name_);
+    allowed_ = has_key_ || trust.AllowsStranger(proof_, challenge_, name_);
+    CountAsStranger(!has_key_);
+  }
+
+  void Refuse(const std::string& why) {
+    service_->LogRefusal(why);
+    Finish({grpc::StatusCode::FAILED_PRECONDITION, why});
   }
 
   void ReadNext() {
@@ -56,7 +90,18 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
 
   void Read(bool ok) {
     if (!ok) return Finish(grpc::Status::OK);
-    if (from_ == kNoNode) return Greet();
+    if (name_.empty()) return Greet();
+    if (in_.has_proof()) {
+      proof_ = in_.proof();
+      judged_at_ = 0;
+    }
+    Identify();
+    if (!allowed_) {
+      return Refuse(absl::StrCat(name_, " has neither the cluster key nor the join secret of ",
+                                 service_->options_.trust->self_name(),
+                                 "; give raft.join_secret_file the same content on every node"));
+    }
+    if (in_.has_proof()) return ReadNext();
     if (!in_.has_batch()) return Finish({grpc::StatusCode::INVALID_ARGUMENT, "expected a batch"});
     if (!urgent_ && !socket_.has_value()) {
       service_->corked_.insert(&socket_.emplace(context_.peer(), service_->port_));
@@ -81,19 +126,24 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
 
   void Greet() {
-    const absl::StatusOr<NodeId> from =
-        in_.has_hello() ? service_->CheckHello(in_.hello())
-                        : absl::StatusOr<NodeId>(absl::InvalidArgumentError("expected a hello"));
-    if (!from.ok()) {
-      const std::string why(from.status().message());
-      service_->options_.log->Log(env::LogLevel::kError, "rpc",
-                                  absl::StrCat("refused a peer: ", why));
-      return Finish({grpc::StatusCode::FAILED_PRECONDITION, why});
+    if (!in_.has_hello()) return Refuse("expected a hello");
+    const PeerTrust& trust = *service_->options_.trust;
+    std::string certificate;
+    if (const auto auth = context_.auth_context()) {
+      for (const grpc::string_ref& pem : auth->FindPropertyValues("x509_pem_cert")) {
+        certificate.assign(pem.data(), pem.size());
+      }
     }
-    from_ = *from;
+    const absl::Status known = trust.CheckHello(in_.hello(), certificate);
+    if (!known.ok()) return Refuse(std::string(known.message()));
+    name_ = in_.hello().from();
     urgent_ = in_.hello().urgent();
+    challenge_ = security::RandomBytes(kChallengeBytes);
     v1::PeerFrame frame;
-    frame.mutable_welcome()->set_version(GrpcNetwork::kProtocolVersion);
+    v1::PeerWelcome* const welcome = frame.mutable_welcome();
+    welcome->set_version(GrpcNetwork::kProtocolVersion);
+    welcome->set_challenge(challenge_);
+    welcome->set_awaits_replacement(trust.peers()[trust.Find(name_).value()].awaits_replacement);
     stream_.Write(frame, write_.Arm(shared_from_this()));
   }
 
@@ -105,9 +155,12 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     options.counters->received.fetch_add(static_cast<uint64_t>(in_.batch().messages_size()));
     auto deliver = [self = shared_from_this(), bytes,
                     batch = std::move(*in_.mutable_batch())]() mutable {
-      env::Network::Receiver& receiver = *self->service_->options_.receiver;
+      const PeerServiceOptions& ends = self->service_->options_;
       for (std::string& message : *batch.mutable_messages()) {
-        if (receiver) receiver(self->from_, std::move(message));
+        self->Identify();
+        env::Network::Receiver& receiver =
+            self->has_key_ || !*ends.strangers ? *ends.receiver : *ends.strangers;
+        if (receiver && self->from_ != kNoNode) receiver(self->from_, std::move(message));
       }
       self->waiting_bytes_ -= bytes;
       self->ReadNext();
@@ -119,7 +172,14 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   PeerServiceImpl* const service_;
   grpc::ServerContext context_;
   grpc::ServerAsyncReaderWriter<v1::PeerFrame, v1::PeerFrame> stream_;
+  std::string name_;  // of the sender; empty before its hello
+  std::string challenge_;
+  v1::PeerProof proof_;
+  uint64_t judged_at_ = 0;  // the revision of PeerTrust that the next three are of
   NodeId from_ = kNoNode;
+  bool has_key_ = false;
+  bool allowed_ = false;
+  bool counted_ = false;
   bool urgent_ = false;
   bool closed_ = false;
   size_t waiting_bytes_ = 0;
@@ -130,30 +190,15 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   QueueOperation<Incoming, &Incoming::Written> write_;
 };
 
-absl::StatusOr<NodeId> PeerServiceImpl::CheckHello(const v1::PeerHello& hello) const {
-  const std::string ours = absl::StrJoin(options_.peer_names, ", ");
-  if (hello.version() != GrpcNetwork::kProtocolVersion) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(options_.self_name, " speaks version ", GrpcNetwork::kProtocolVersion,
-                     " of the peer protocol, ", hello.from(), " speaks ", hello.version()));
-  }
-  if (hello.to() != options_.self_name) {
-    return absl::FailedPreconditionError(absl::StrCat("this is ", options_.self_name,
-                                                      ", but raft.peers of ", hello.from(),
-                                                      " has this address for ", hello.to()));
-  }
-  const auto found =
-      std::find(options_.peer_names.begin(), options_.peer_names.end(), hello.from());
-  if (found == options_.peer_names.end() || hello.from() == options_.self_name) {
-    return absl::FailedPreconditionError(absl::StrCat("raft.peers of ", options_.self_name, " (",
-                                                      ours, ") has no other node ", hello.from()));
-  }
-  return NodeId(static_cast<uint32_t>(found - options_.peer_names.begin()));
+void PeerServiceImpl::LogRefusal(const std::string& why) {
+  if (std::exchange(last_refusal_, why) == why) return;
+  options_.log->Log(env::LogLevel::kError, "rpc", absl::StrCat("refused a peer: ", why));
 }
 
 bool PeerServiceImpl::Start(grpc::ServerBuilder* builder, const std::string& address,
                             std::shared_ptr<grpc::ServerCredentials> credentials) {
-  builder->AddListeningPort(address, std::move(credentials), &port_);
+  credentials_ = std::move(credentials);
+  builder->AddListeningPort(address, credentials_, &port_);
   builder->RegisterService(&service_);
   arrivals_ = builder->AddCompletionQueue();
   server_ = builder->BuildAndStart();

@@ -13,18 +13,19 @@
 #include "core/env/network.h"
 #include "prod/rpc/corked_socket.h"
 #include "prod/rpc/peer_link.h"
+#include "prod/rpc/peer_trust.h"
 #include "prod/rpc/queue_loop.h"
 #include "proto/service.grpc.pb.h"
 
 namespace graphdb::prod {
 
 struct PeerServiceOptions {
-  std::string self_name;
-  std::vector<std::string> peer_names;  // in the order of raft.peers
+  const PeerTrust* trust = nullptr;
   QueueLoop* loop = nullptr;
   env::EventLog* log = nullptr;
   TransportCounters* counters = nullptr;
-  std::shared_ptr<env::Network::Receiver> receiver;  // used on the loop only
+  std::shared_ptr<env::Network::Receiver> receiver;   // used on the loop only
+  std::shared_ptr<env::Network::Receiver> strangers;  // likewise; `receiver` stands in while empty
 };
 
 class PeerServiceImpl {
@@ -39,8 +40,8 @@ class PeerServiceImpl {
 
  private:
   class Incoming;
-  // The sender, or why it is refused.
-  absl::StatusOr<NodeId> CheckHello(const v1::PeerHello& hello) const;
+  // Says each reason once in a row.
+  void LogRefusal(const std::string& why);
   void TakeNewStreams();
   void Tick();
 
@@ -49,7 +50,10 @@ class PeerServiceImpl {
   // Announces new streams only; their reads and writes complete on the loop's queue. A thread that
   // waited on it would take over the sockets, so the loop looks into it from time to time.
   std::unique_ptr<grpc::ServerCompletionQueue> arrivals_;
+  std::shared_ptr<grpc::ServerCredentials> credentials_;
   std::unique_ptr<grpc::Server> server_;
+  std::string last_refusal_;
+  size_t strangers_ = 0;  // open streams that have not proved the cluster key
   int port_ = 0;
   std::set<const CorkedSocket*> corked_;
   size_t streams_ = 0;  // objects, also the one that waits for a peer

@@ -36,6 +36,7 @@ class ServerCall : public std::enable_shared_from_this<ServerCall> {
   virtual void OnClosed() {}
 
   grpc::ServerContext* context() { return &context_; }
+  const grpc::ServerContext* context() const { return &context_; }
   QueueTag* WriteTag() { return written_.Arm(shared_from_this()); }
   bool writing() const { return written_.pending(); }
 

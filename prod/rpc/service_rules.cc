@@ -4,8 +4,11 @@
 
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/client_service.h"
+#include "prod/rpc/connection_limit.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::prod {
@@ -15,6 +18,11 @@ using SystemTime = std::chrono::system_clock::time_point;
 
 // Above the limit that we name ourselves, so that the refusal can name it.
 constexpr int kReceiveBytesMax = 64 << 20;
+// Likewise.
+constexpr int kStreamsPerConnectionMax = 2 * ClientService::kRequestsInFlightMax;
+constexpr size_t kConnectionsMax = 10'000;
+// Of all connections together. Near it, gRPC slows senders and then ends streams.
+constexpr size_t kBufferBytesMax = size_t{1} << 30;
 
 // The operation of a unary call that has none set would reach the node as nonsense.
 bool IsComplete(const v1::ClientRequest& request) {
@@ -45,6 +53,18 @@ v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight) {
   return {};
 }
 
+void TakeAuthorization(absl::string_view header, v1::ClientRequest* request) {
+  std::string pair;
+  if (request->has_credentials() || !absl::StartsWithIgnoreCase(header, "basic ") ||
+      !absl::Base64Unescape(header.substr(header.find(' ') + 1), &pair)) {
+    return;
+  }
+  const size_t colon = std::min(pair.find(':'), pair.size());
+  // The proxy sends the request on, and a string field has to be UTF-8.
+  request->mutable_credentials()->set_user(absl::CHexEscape(pair.substr(0, colon)));
+  request->mutable_credentials()->set_password(pair.substr(std::min(colon + 1, pair.size())));
+}
+
 void BoundTimeout(SystemTime deadline, v1::ClientRequest* request) {
   if (deadline == SystemTime::max()) return;
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -68,7 +88,8 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
                                 waiting_bytes, " bytes are waiting"));
 }
 
-void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
+void ConfigureClientPort(const std::string& address,
+                         std::shared_ptr<grpc::ServerCredentials> credentials,
                          grpc::ServerBuilder* builder) {
   builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
@@ -79,7 +100,11 @@ void ConfigureClientPort(const std::string& address, const std::optional<ServerT
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
   builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
   builder->SetMaxSendMessageSize(-1);
-  builder->AddListeningPort(address, ServerCredentials(tls));
+  builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
+  builder->AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
+  builder->SetResourceQuota(grpc::ResourceQuota("clients").Resize(kBufferBytesMax));
+  LimitConnections(kConnectionsMax, /*share=*/2, builder);
+  builder->AddListeningPort(address, std::move(credentials));
 }
 
 }  // namespace graphdb::prod

@@ -25,6 +25,9 @@ inline constexpr char kGraphServiceName[] = "graphdb.v1.GraphService";
 // Returns code 0, or why the request cannot be passed on. `in_flight` includes its own call.
 v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight);
 
+// Fills the request's credentials from an `authorization` header, unless it has its own.
+void TakeAuthorization(absl::string_view header, v1::ClientRequest* request);
+
 // Lowers the request's own time limit to the call's deadline.
 void BoundTimeout(std::chrono::system_clock::time_point deadline, v1::ClientRequest* request);
 
@@ -33,7 +36,8 @@ grpc::Status ToGrpc(v1::ErrorInfo error);
 // The error for a stream whose client has left more than kStreamBufferBytesMax unread.
 v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
 
-void ConfigureClientPort(const std::string& address, const std::optional<ServerTls>& tls,
+void ConfigureClientPort(const std::string& address,
+                         std::shared_ptr<grpc::ServerCredentials> credentials,
                          grpc::ServerBuilder* builder);
 
 }  // namespace graphdb::prod

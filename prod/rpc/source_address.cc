@@ -10,23 +10,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-
-// Declared by gRPC 1.51's library but by none of its installed headers.
-struct grpc_socket_mutator;
-struct grpc_mutate_socket_info;
-struct grpc_socket_mutator_vtable {
-  bool (*mutate_fd)(int fd, grpc_socket_mutator* mutator);
-  int (*compare)(grpc_socket_mutator* a, grpc_socket_mutator* b);
-  void (*destroy)(grpc_socket_mutator* mutator);
-  bool (*mutate_fd_2)(const grpc_mutate_socket_info* info, grpc_socket_mutator* mutator);
-};
-struct grpc_socket_mutator {
-  const grpc_socket_mutator_vtable* vtable;
-  gpr_refcount refcount;
-};
-void grpc_socket_mutator_init(grpc_socket_mutator* mutator,
-                              const grpc_socket_mutator_vtable* vtable);
-void grpc_socket_mutator_unref(grpc_socket_mutator* mutator);
+#include "prod/rpc/socket_mutator.h"
 
 namespace graphdb::prod {
 namespace {

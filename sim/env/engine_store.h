@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/check.h"
+#include "core/base/cover.h"
 #include "core/env/kv_engine.h"
 #include "core/env/random.h"
 #include "core/env/time.h"
@@ -37,6 +39,30 @@ struct KvFaults {
   friend bool operator==(const KvFaults&, const KvFaults&) = default;
 };
 
+class BatchLoad final : public env::SortedLoad {
+ public:
+  absl::Status Add(absl::string_view key, absl::string_view value) override {
+    if (!batch_.empty() && key <= batch_.ops().back().key) {
+      return absl::InvalidArgumentError("the keys of a load must ascend");
+    }
+    batch_.Put(std::string(key), std::string(value));
+    ended_ = false;
+    return absl::OkStatus();
+  }
+  absl::Status EndRun() override {
+    ended_ = true;
+    return absl::OkStatus();
+  }
+  env::KvBatch Take() {
+    GRAPHDB_CHECK(ended_) << "the last run of a load was not ended";
+    return std::move(batch_);
+  }
+
+ private:
+  env::KvBatch batch_;
+  bool ended_ = true;
+};
+
 // An engine in a simulated world, which watches it.
 class SimEngine : public env::KvEngine {
  public:
@@ -48,6 +74,13 @@ class SimEngine : public env::KvEngine {
   virtual bool met_damage() const { return false; }
   // Whether it was written to although it had been Stalled since an earlier event.
   virtual bool written_while_stalled() const { return false; }
+  // A load is one batch here.
+  std::unique_ptr<env::SortedLoad> NewLoad() override { return std::make_unique<BatchLoad>(); }
+  void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
+              Done done) override {
+    GRAPHDB_COVER("sim_kv.ingested");
+    done(Write(shard, index, static_cast<BatchLoad&>(*load).Take()));
+  }
 
  protected:
   WriteListener write_listener_;

@@ -62,6 +62,7 @@ struct DiskFaults {
   // others: who acknowledges on a lying log loses what was acknowledged.
   uint32_t corrupt_ppm = 0;
   uint64_t capacity_bytes = ~uint64_t{0};  // kResourceExhausted beyond it
+  uint64_t free_bytes = ~uint64_t{0};      // what the disk reports
 
   friend bool operator==(const DiskFaults&, const DiskFaults&) = default;
 };
@@ -205,6 +206,7 @@ class SimDisk : public env::Disk {
   absl::StatusOr<std::string> Read(const std::string& name, uint64_t offset,
                                    uint64_t bytes) override;
   absl::StatusOr<uint64_t> Size(const std::string& name) override;
+  uint64_t FreeBytes() override { return faults_.free_bytes; }
 
   const DiskStats& stats() const { return stats_; }
   // What is asked for and not answered: writes and syncs; changes of names.

@@ -13,7 +13,7 @@
 // what was sent before. A message outlives its sender's incarnation.
 //
 // Invariants:
-//   1. No message is changed; none is delivered that wasn't sent.
+//   1. No message is changed; none is delivered that wasn't sent or forged.
 //   2. At most queue_messages_max are under way on a link, beside those that the network
 //      holds back; what is more is dropped, or the oldest for it.
 //
@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/check.h"
 #include "core/env/network.h"
 #include "core/env/random.h"
 #include "sim/env/event_loop.h"
@@ -88,7 +89,15 @@ class SimFabric final : public EventLoop::MessageSink {
   // Hears of every message that is sent, whatever becomes of it.
   using SendListener = std::function<void(NodeId from, NodeId to, absl::string_view message)>;
   void SetSendListener(SendListener listener) { send_listener_ = std::move(listener); }
+  // Also forgets the node's receiver for strangers.
   void SetReceiver(NodeId node, env::Network::Receiver receiver);
+  void SetStrangerReceiver(NodeId node, env::Network::Receiver receiver) {
+    ends_[node.value()].strangers = std::move(receiver);
+  }
+  void SetClusterKey(NodeId node, const std::string& key);
+  void ForgetClusterKey(NodeId node) { ends_[node.value()].key = 0; }
+  // Sends a message in the name of `from`, without its key.
+  void Forge(NodeId from, NodeId to, std::string message);
   void Arrive(ActorId from, ActorId to, uint64_t number, std::string message) override;
   // Null: nobody listens. It outlives the fabric.
   void SetRecorder(Recorder* recorder) { recorder_ = recorder; }
@@ -114,6 +123,11 @@ class SimFabric final : public EventLoop::MessageSink {
     uint64_t number = 0;
     // The network holds it back: it takes no place in the sender's queue.
     bool late = false;
+    uint64_t key = 0;  // of its sender
+  };
+  struct End {
+    uint64_t key = 0;  // a hash of the cluster key; 0: none
+    env::Network::Receiver strangers;
   };
   struct Link {
     LinkProfile profile;
@@ -159,6 +173,7 @@ class SimFabric final : public EventLoop::MessageSink {
   const uint32_t node_count_;
   std::vector<Link> links_;
   std::vector<env::Network::Receiver> receivers_;
+  std::vector<End> ends_{node_count_};
   NetworkCounters counters_;
   Recorder* recorder_ = nullptr;
   SendListener send_listener_;
@@ -177,6 +192,16 @@ class SimNetwork final : public env::Network {
   }
   void SetReceiver(Receiver receiver) override {
     fabric_.SetReceiver(NodeOf(life_.actor), std::move(receiver));
+  }
+  void SetStrangerReceiver(Receiver receiver) override {
+    fabric_.SetStrangerReceiver(NodeOf(life_.actor), std::move(receiver));
+  }
+  void SetClusterKey(const std::string& key) override {
+    fabric_.SetClusterKey(NodeOf(life_.actor), key);
+  }
+  // Links are by slot. Every run lists its nodes in that order, so the numbers never change.
+  void SetPeers(NodeId self, const std::vector<Peer>&) override {
+    GRAPHDB_CHECK_EQ(self, NodeOf(life_.actor));
   }
 
  private:

@@ -132,7 +132,7 @@ const middle = (m) => {
   return [(x1 + x2) / 2, (y1 + y2) / 2];
 };
 const m = drawnMessages().drawn.find((m) => m.fate === 1 && m.at > view.from && m.until < view.to &&
-  Math.abs(m.from - m.to) === 1 && isThere(m, ...middle(m)));
+  isThere(m, ...middle(m)));
 return m ? [m.id, m.text, ...pointOn(...middle(m))] : null;
 """
 A_HIT = POINT_OF + """

@@ -32,6 +32,7 @@ Durability::Durability(World& world) : nodes_(world.options().nodes) {
         Node& of = nodes_[node.value()];
         if (file.empty()) {
           of.wiped = std::exchange(of.log, DurableLog());
+          of.problem.clear();
           return;
         }
         const std::string problem = of.log.OnDurable(file, offset, bytes);
@@ -44,6 +45,13 @@ void Durability::OnStart(NodeId node) {
   of.groups.clear();
   of.at_start = of.log;
   of.commit_at_start.clear();
+}
+
+void Durability::OnDeleted(NodeId node, ShardId group) {
+  Node& of = nodes_[node.value()];
+  of.groups[group] = Seen();
+  of.groups[group].looked = true;
+  of.commit_at_start[group] = LogIndex(0);
 }
 
 bool Durability::Voted(NodeId voter, const ReplicaView& leader) const {

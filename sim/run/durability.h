@@ -34,6 +34,8 @@ class Durability {
 
   // `node` has begun another incarnation.
   void OnStart(NodeId node);
+  // The node has deleted its replica of the group, and has begun another.
+  void OnDeleted(NodeId node, ShardId group);
   // After each event of the node.
   MaybeViolation Look(NodeId node, const ReplicaView& view);
   // The node's engine begins to take a snapshot at `index` in.

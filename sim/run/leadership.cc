@@ -108,7 +108,7 @@ void Leadership::LookAtReplicas() {
       replica.present = true;
       replica.leads = view.is_leader;
       replica.follows = view.is_leader || view.knows_leader;
-      replica.all_vote = view.voters == count_;
+      replica.all_vote = view.voters == count_ && !world_.reshaping();
       replica.term = view.term;
       Keep(view.is_leader, &replica.leading);
       Keep(view.knows_leader && !view.is_leader, &replica.following);

@@ -132,6 +132,14 @@ MaybeViolation Observer::LookAtProposals(NodeId node, const ReplicaView& view) {
 }
 
 MaybeViolation Observer::LookAtReplica(NodeId node, const ReplicaView& view, Seen* seen) {
+  if (view.generation != seen->generation) {
+    // The host outlives its replicas, and so does its record of the last read that it answered.
+    const Timestamp newest_read = seen->reads.newest_read;
+    *seen = Seen();
+    seen->reads.newest_read = newest_read;
+    seen->generation = view.generation;
+    durability_.OnDeleted(node, view.group);
+  }
   if (auto v = LookAtProposals(node, view)) return v;
   // Of a read it matters what was committed before it was asked for.
   if (auto v = reads_.Look(node, view, &seen->reads)) return v;

@@ -101,6 +101,7 @@ class Observer {
     Term term;
     ReplicaId vote;
     ReadWatch::Replica reads;
+    uint32_t generation = 0;
   };
   struct Node {
     uint64_t incarnation = 0;

@@ -74,6 +74,7 @@ class Run final : public PresentRun {
 
   // False where the run ended early, with the verdict set.
   bool Phases() {
+    world_.SetReshaping(options_.reshape_mean > Duration());
     world_.StartAll();
     forms_cluster_ = world_.program(NodeId(0))->FormsCluster();
     if (!forms_cluster_) stepper_.AllowUnansweredRequests();
@@ -105,13 +106,14 @@ class Run final : public PresentRun {
       world_.Play(options_.plan);
     }
     driver_.StartLoad();
+    stepper_.reshaper().Start();
     const Duration lull = std::min(options_.lull, options_.duration);
     if (!stepper_.StepFor(options_.duration - lull)) return false;
     driver_.StopLoad();
     if (!stepper_.StepFor(lull)) return false;
     world_.EndFaults();
     result_.leader_changes = observer_.leaders_seen() - leaders_before;
-    if (!EveryShardAcknowledges()) return false;
+    if (!RegainsItsShape() || !EveryShardAcknowledges()) return false;
     if (!Until("answered what was under way", options_.final_limit,
                [&] { return driver_.idle() && world_.AllUp(); })) {
       return false;
@@ -131,6 +133,14 @@ class Run final : public PresentRun {
     if (!SwitchesVersion() || !ComesToRest()) return false;
     return Until("settled", options_.final_limit, [&] { return observer_.Settled(counts); }) &&
            NoMistakenMember();
+  }
+
+  bool RegainsItsShape() {
+    const Reshaper& reshaper = stepper_.reshaper();
+    if (reshaper.done()) return true;
+    const Waited waited = stepper_.WaitFor(Reshaper::kLimit, [&] { return reshaper.done(); });
+    if (waited != Waited::kTooLong) return waited == Waited::kMet;
+    return Fail("liveness", reshaper.Describe() + observer_.Describe());
   }
 
   // Rule I1: who has another config than the others was refused before it was started again.

@@ -95,7 +95,10 @@ bool Fits(const v1::ClusterStatus& status, const Truth& truth, const RunOptions&
   const bool counts = status.configured() == options.nodes && status.voters() == options.nodes &&
                       status.num_shards() == options.shards &&
                       status.nodes_size() == static_cast<int>(options.nodes);
-  if (!counts || status.preferred_leaders() != AllPreferred(truth, options)) return false;
+  // A change of the members also changes which leaders are preferred.
+  const bool reshaped = options.reshape_mean > Duration();
+  if (!counts || (!reshaped && status.preferred_leaders() != AllPreferred(truth, options)))
+    return false;
   size_t led = 0;
   for (const v1::NodeStatus& node : status.nodes()) {
     // One with a slow disk is degraded.

@@ -75,6 +75,7 @@ bool Stepper::Step() {
 MaybeViolation Stepper::RunPeriodicOracles() {
   if (world_.loop().now() < next_periodic_check_) return std::nullopt;
   next_periodic_check_ = world_.loop().now() + kLeadershipPoll;
+  if (auto violation = reshaper_.Look()) return violation;
   if (auto violation = observer_.leadership().Look()) return violation;
   if (auto violation = observer_.LookAtPrepared()) return violation;
   return checks_answers_ ? answers_.Look() : std::nullopt;

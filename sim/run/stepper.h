@@ -23,6 +23,7 @@
 #include "sim/env/buggify.h"
 #include "sim/run/answer_watch.h"
 #include "sim/run/observer.h"
+#include "sim/run/reshaper.h"
 #include "sim/run/run.h"
 #include "sim/world/world.h"
 
@@ -45,6 +46,7 @@ class Stepper {
 
   World& world() { return world_; }
   Observer& observer() { return observer_; }
+  Reshaper& reshaper() { return reshaper_; }
   RunResult& result() { return result_; }
   bool ended() const { return result_.verdict != RunResult::Verdict::kOk; }
   std::optional<uint64_t> event_under_way() const { return event_under_way_; }
@@ -75,6 +77,7 @@ class Stepper {
   Buggify buggify_;
   Observer observer_;
   AnswerWatch answers_;
+  Reshaper reshaper_{world_};
   RunResult result_;
   std::optional<uint64_t> event_under_way_;  // also read by a signal handler
   Duration elsewhere_;

@@ -26,9 +26,8 @@ MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
   if (decision.version == 0) return std::nullopt;
   Group& seen = groups_[group];
   if (decision.version <= seen.version) return std::nullopt;  // proposed twice
-  // A cluster that is restored with indexes begins at their version.
-  const bool restored = decision.founded_bound != Timestamp();
-  if (decision.version != seen.version + 1 && !restored) {
+  // A cluster may be founded at any version.
+  if (decision.version != seen.version + 1 && !decision.founds) {
     return Wrong(absl::StrCat(GroupName(group), " switches from version ", seen.version, " to ",
                               decision.version));
   }

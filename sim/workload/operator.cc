@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/shard/cluster_version.h"
 #include "core/storage/slots.h"
 #include "sim/workload/batches.h"
 #include "sim/workload/generators.h"
@@ -171,9 +172,12 @@ void OperatorWorkload::Judge(uint32_t client, const OpOutcome& outcome) {
 }
 
 void OperatorWorkload::JudgeStatus(uint32_t client, const v1::ClusterStatus& status) {
-  bool sound = status.nodes_size() == static_cast<int>(status.configured());
+  // Nodes that are being drained are listed but not counted.
+  const bool may_drain = status.cluster_version() >= shard::kMembershipClusterVersion;
+  const auto counted = static_cast<int>(status.configured());
+  bool sound = status.nodes_size() == counted || (may_drain && status.nodes_size() > counted);
   for (const v1::NodeStatus& node : status.nodes()) {
-    const bool votes = node.groups_voting() == status.num_shards() + 1;
+    const bool votes = node.groups_voting() >= node.groups_expected();
     sound = sound && (votes || node.health() != v1::HEALTHY);
   }
   if (!sound)

@@ -155,7 +155,7 @@ void Session::OnAnswer(v1::ClientResponse response) {
   const bool insist = policy_.attempts_max == 0;
   if (reason == v1::OUTCOME_UNKNOWN) return Again(/*maybe_ran=*/true);
   // Over pages of one entry a statement of several hops takes thousands of round trips.
-  // A commit in pieces of a few keys takes dozens, and each lost message costs 600 ms.
+  // A commit in pieces of a few keys takes dozens of round trips. Each lost message adds 600 ms.
   const bool tiny_pieces = world_.options().knobs.piece_keys < NodeKnobs().piece_keys;
   if (insist && reason == v1::TIMED_OUT && (request_.has_query() || tiny_pieces)) {
     policy_.timeout = policy_.timeout * 2;

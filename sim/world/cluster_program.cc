@@ -30,6 +30,8 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.apply_bytes_max = knobs.apply_bytes_max;
   tuning.snapshot_piece_bytes = knobs.snapshot_piece_bytes;
   tuning.install_step_bytes = knobs.install_step_bytes;
+  tuning.snapshot_window = knobs.snapshot_window;
+  tuning.ingests_snapshots = knobs.ingests_snapshots;
   tuning.read_entries_max = knobs.read_entries_max;
   tuning.read_bytes_max = knobs.read_bytes_max;
   tuning.scan_page_nodes = knobs.scan_page_nodes;
@@ -84,6 +86,9 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   if (options.mistake == Mistake::kShards) node.num_shards += 1;
   if (options.mistake == Mistake::kBootstrap) node.bootstrap = true;
   node.newest_version = options.version;
+  node.replication_factor = options.replication_factor;
+  node.min_free_bytes = kMinFreeBytes;
+  node.transfer_bytes_per_second = options.knobs.transfer_bytes_per_second;
   node.log_segment_bytes = options.knobs.log_segment_bytes;
   node.log_bytes_max = options.knobs.log_bytes_max;
   node.log_entries_kept = options.knobs.log_entries_kept;
@@ -130,6 +135,8 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
     }
     decision.version = meta.cluster_version().version();
     if (meta.found().has_indexes()) decision.version = shard::kIndexClusterVersion;
+    if (meta.found().has_topology()) decision.version = shard::kMembershipClusterVersion;
+    decision.founds = meta.has_found();
     for (const v1::MetaMember& member : meta.found().members()) {
       decision.member = NodeId(member.node());
     }
@@ -245,7 +252,9 @@ class ClusterProgram final : public Program {
                      .reads_asked = group.raft->reads().asked(),
                      .reads_waiting = group.raft->reads().size(),
                      .reads_index = group.raft->reads().confirmed(),
-                     .unanswered = group.unanswered};
+                     .unanswered = group.unanswered,
+                     .generation = group.generation,
+                     .is_voter = config.IsVoter(group.raft->options().self)};
     const raft::ReadQueue::Witnessed& witnessed = group.raft->reads().witnessed();
     view.witnessed = {witnessed.count, config.NodeOf(witnessed.witness.replica),
                       witnessed.witness.term, witnessed.index};

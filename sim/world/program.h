@@ -53,6 +53,7 @@ struct DecisionView {
   uint32_t pieces = 0;
   uint32_t version = 0;                   // the cluster version that it switches to; 0: none
   std::optional<NodeId> member = {};      // of the meta group: takes this node in
+  bool founds = false;                    // of the meta group
   std::optional<VotersView> voters = {};  // of an entry that changes the config
 };
 
@@ -108,7 +109,9 @@ struct ReplicaView {
   Timestamp newest_read = {};  // of a shard's leader: the newest that it has answered
   // Likewise, the floor that it takes timestamps for commits by, once it has one.
   std::optional<Timestamp> commit_floor = {};
-  size_t unanswered = 0;  // requests of nodes that wait here for their answer
+  size_t unanswered = 0;    // requests of nodes that wait here for their answer
+  uint32_t generation = 0;  // replicas of the group that this incarnation has deleted
+  bool is_voter = false;    // in its own config
 };
 
 class Program {
@@ -135,6 +138,9 @@ class Program {
   virtual bool FormsCluster() const { return true; }
 };
 
+// storage.min_free of every node.
+inline constexpr uint64_t kMinFreeBytes = 64u << 20;
+
 struct ProgramOptions {
   NodeId self;
   uint32_t nodes = 3;
@@ -142,6 +148,7 @@ struct ProgramOptions {
   NodeId founder;
   Mistake mistake = Mistake::kNone;  // in this node's config
   NodeKnobs knobs;
+  uint32_t replication_factor = 0;
   uint32_t version = shard::kNewestClusterVersion;  // the newest cluster version it knows
 };
 

@@ -176,7 +176,7 @@ TEST_F(RefusalTest, AMemberThatLostItsDiskStops) {
   ExpectStopped(trace, "refused by the cluster: node3 has store ");
   EXPECT_TRUE(absl::StrContains(trace,
                                 "its data folders were emptied or replaced. Start it with its "
-                                "original folders; this version cannot replace a member"))
+                                "original folders. If they are lost: "))
       << trace;
   SetActiveMutant("rule-I1.wiped-member");
   (void)Form(edit, /*wipe=*/true);

@@ -66,6 +66,9 @@ struct NodeKnobs {
   uint64_t apply_bytes_max = 4u << 20;
   uint64_t snapshot_piece_bytes = 256u << 10;
   uint64_t install_step_bytes = 256u << 10;
+  uint32_t snapshot_window = 8;
+  bool ingests_snapshots = false;          // unlike the server, as follower_apply_ms
+  uint64_t transfer_bytes_per_second = 0;  // as in cluster::NodeOptions
   uint32_t read_entries_max = 10'000;
   uint64_t read_bytes_max = 4u << 20;
   uint32_t scan_page_nodes = 1'000;
@@ -160,6 +163,9 @@ struct RunOptions {
   // A node that would be lost for good, with the majority of a group, is lost when the group
   // can do without it: liveness can be asked of that alone.
   bool spares_majorities = false;
+  // Mean time between an operator's changes of the members (sim/run/reshaper.h); 0: none.
+  Duration reshape_mean;
+  uint32_t replication_factor = 0;  // at founding, if members are changed; 0: every node
   Mistake mistake = Mistake::kNone;
   // The newest cluster version that the program of every node knows at first.
   uint32_t version = shard::kFirstClusterVersion;

@@ -9,6 +9,7 @@
 #include "sim/world/swarm_draw.h"
 #include "sim/world/swarm_engine.h"
 #include "sim/world/swarm_forever.h"
+#include "sim/world/swarm_members.h"
 #include "sim/world/swarm_upgrades.h"
 
 namespace graphdb::sim {
@@ -451,6 +452,7 @@ RunOptions DrawAll(uint64_t seed) {
   DrawUpgrades(seed, &options);
   DrawLongStaleness(seed, &options);
   DrawSecondFounder(seed, &options);
+  DrawReshaping(seed, &options);
   return options;
 }
 
@@ -487,6 +489,8 @@ RunOptions DrawStoreOptions(uint64_t seed) {
 
 void DropStatements(RunOptions* options) {
   options->migration.reset();
+  options->reshape_mean = Duration();
+  options->replication_factor = 0;
   // A toy tells one request from another by its session.
   options->clients.anonymous_ppm = 0;
   for (FaultPlan* plan : {&options->forming_plan, &options->plan}) {

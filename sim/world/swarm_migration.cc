@@ -2,6 +2,7 @@
 #include "sim/world/live_draw.h"
 #include "sim/world/migration_draw.h"
 #include "sim/world/swarm_draw.h"
+#include "sim/world/swarm_members.h"
 
 namespace graphdb::sim {
 namespace {
@@ -23,6 +24,7 @@ void DrawLive(uint64_t seed, RunOptions* options) {
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
   DrawSmallNodes(seed, rng, options);
+  DrawReshaping(seed, options);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
+#include "core/cluster/api/repair.h"
 #include "sim/env/mixing.h"
 #include "sim/env/sim_workers.h"
 #include "sim/world/halt_reason.h"
@@ -195,11 +196,42 @@ void World::StartWhoIsDown() {
 void World::Wipe(NodeId node) {
   Say(env::LogLevel::kWarning, NodeActor(node), "its disk is wiped");
   Crash(node, /*power=*/true);
+  EmptyFolders(node);
+  Start(node);
+}
+
+World::Folders World::CopyFolders(NodeId node) {
+  Say(env::LogLevel::kInfo, NodeActor(node), "its folders are copied");
+  Crash(node, /*power=*/true);
+  Folders folders;
+  Start(node, [&folders](Incarnation& live) {
+    const absl::StatusOr<std::vector<std::string>> names = live.disk.List();
+    for (const std::string& name : *names) {
+      folders.files.emplace_back(name, *live.disk.Read(name, 0, *live.disk.Size(name)));
+    }
+    for (auto it = live.kv->Iterate("", "\xff"); it->Valid(); it->Next()) {
+      folders.engine.Put(std::string(it->key()), std::string(it->value()));
+    }
+  });
+  return folders;
+}
+
+void World::PutBack(NodeId node, const Folders& folders) {
+  Say(env::LogLevel::kWarning, NodeActor(node), "an older copy of its folders is put back");
+  Crash(node, /*power=*/true);
+  EmptyFolders(node);
+  for (const auto& [name, bytes] : folders.files)
+    slots_[node.value()].disk_state.Install(name, bytes);
+  Start(node, [&folders](Incarnation& live) {
+    GRAPHDB_CHECK_OK(live.kv->Write(kMetaGroup, LogIndex(0), folders.engine));
+  });
+}
+
+void World::EmptyFolders(NodeId node) {
   slots_[node.value()].disk_state = SimDiskState();
   slots_[node.value()].engine_store = engines_();
   if (durable_listener_) durable_listener_(node, "", 0, "");
   ListenToDisk(node);
-  Start(node);
 }
 
 void World::SetDurableListener(DurableListener listener) {
@@ -226,7 +258,7 @@ bool World::RunsMistaken(NodeId node) const {
   return node.value() + (founds ? 1 : 0) == last && slots_[node.value()].starts <= 1;
 }
 
-void World::Start(NodeId node) {
+void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare) {
   Slot& slot = slots_[node.value()];
   if (slot.lost || slot.gone) return;
   slot.wanted_up = true;
@@ -242,7 +274,9 @@ void World::Start(NodeId node) {
   slot.live = std::make_unique<Incarnation>(*this, slot, life, model);
   Say(env::LogLevel::kInfo, life.actor, absl::StrCat("starts, incarnation ", life.incarnation));
   Record(TraceEvent::Kind::kStart, life.actor, life.incarnation, "");
+  if (prepare != nullptr) prepare(*slot.live);
   ProgramOptions program_options;
+  program_options.replication_factor = options_.replication_factor;
   program_options.self = node;
   program_options.nodes = options_.nodes;
   program_options.shards = options_.shards;
@@ -357,8 +391,10 @@ void World::BuryTheHalted() {
     ++self_halts_;
     GiveUpIfLost(NodeId(n), reason);
     NoteIfTooOld(NodeId(n), reason);
+    const bool replaced = cluster::IsReplaced(reason);
     // What made the node stop often takes the machine with it.
     Bury(NodeId(n), /*power=*/faults_on_ && loop_.Draw(kWorldActor) % 4 == 0);
+    if (replaced) EmptyFolders(NodeId(n));  // as the server does
     if (slot.wanted_up) ScheduleStart(NodeId(n), options_.supervisor_delay);
   }
 }
@@ -377,6 +413,7 @@ void World::Bury(NodeId node, bool power) {
     Settle(id, std::move(broken), "client.broken", id);
   }
   fabric_.SetReceiver(node, nullptr);
+  fabric_.ForgetClusterKey(node);
   loop_.PurgeEnded();
   slot.live.reset();
   Random rng(
@@ -476,7 +513,7 @@ void World::OnReply(uint64_t call, v1::ClientResponse response) {
 }
 
 bool World::ClientFault(uint32_t client, ChoiceKind kind, uint32_t ppm) {
-  if (!faults_on_) return false;
+  if (!faults_on_ || client == kReliableClient) return false;
   const ActorId actor = ClientActor(client);
   const bool drawn = ppm != 0 && loop_.Draw(actor) % 1'000'000 < ppm;
   return loop_.choices().Happens(kind, actor, kWorldActor, client_questions_[client]++, drawn);

@@ -59,6 +59,9 @@ struct CallResult {
   v1::ClientResponse response;  // kAnswered; all parts merged, the last one's error
 };
 
+// Calls of this client meet no ClientFaults.
+inline constexpr uint32_t kReliableClient = 900;
+
 class World {
  public:
   using Done = absl::AnyInvocable<void(CallResult)>;
@@ -88,6 +91,20 @@ class World {
   void StartWhoIsDown();
   // The node dies and comes back at once with an empty disk and engine.
   void Wipe(NodeId node);
+  // What the folders of a node held when it was stopped.
+  struct Folders {
+    std::vector<std::pair<std::string, std::string>> files;
+    env::KvBatch engine;
+  };
+  // Both restart the node. They require that no device fails.
+  Folders CopyFolders(NodeId node);
+  void PutBack(NodeId node, const Folders& folders);
+  void ReportFreeBytes(NodeId node, uint64_t bytes) {
+    slots_[node.value()].disk_faults.free_bytes = bytes;
+  }
+  // While set, a group's config need not be what the number of its voters suggests.
+  void SetReshaping(bool reshaping) { reshaping_ = reshaping; }
+  bool reshaping() const { return reshaping_; }
   uint32_t ever_started_count() const;
   bool Up(NodeId node) const;
   // Whether RunOptions::mistake is in its config: until it starts for a second time.
@@ -236,7 +253,9 @@ class World {
   };
 
   void ListenToDisk(NodeId node);
-  void Start(NodeId node);
+  void EmptyFolders(NodeId node);
+  // `prepare` runs before the program is made.
+  void Start(NodeId node, const std::function<void(Incarnation&)>& prepare = nullptr);
   void ScheduleStart(NodeId node, Duration delay);
   void StartOnceFormed(NodeId node);
   void Crash(NodeId node, bool power);
@@ -325,6 +344,7 @@ class World {
   uint64_t next_call_ = 1;
   bool faults_on_ = true;
   bool devices_fail_ = true;
+  bool reshaping_ = false;
   uint32_t armed_count_ = 0;
   std::optional<Milestones> milestones_;  // where somebody asks for them
   std::vector<FaultAction> waiting_;      // for their triggers

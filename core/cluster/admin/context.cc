@@ -16,6 +16,9 @@ std::string Context::NodeName(NodeId node) const {
 }
 
 Task<NodeAnswer> Context::AskNode(NodeId node, v1::NodeRequest request, Duration timeout) const {
+  if (node.value() >= options.peers.size() || options.peers[node.value()].removed) {
+    co_return absl::NotFoundError("the node is not a member");
+  }
   const CallResult answer = co_await router.ReachNode(node, request.SerializeAsString(), timeout);
   if (!answer.ok()) co_return answer.status();
   if (!answer->status.ok()) co_return answer->status;

@@ -35,6 +35,16 @@ class AdminHost {
   virtual uint64_t LogSegments() const = 0;
   // Flushes the engine, then drops the log entries that no reachable follower needs.
   virtual void CompactLog(absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // kNoNode if this node does not know.
+  virtual NodeId LeaderOf(ShardId group) const = 0;
+  // An encoded LiveRole of a shard in which this node has no vote; null if none was announced.
+  virtual const std::string* AnnouncedRole(ShardId shard) const = 0;
+  // As Node::Ailment.
+  virtual std::string Ailment() const = 0;
+  virtual bool HasStoppedAsOutdated(NodeId node) const = 0;
+  // No client is admitted until this node has applied that revision.
+  virtual void ExpectUsers(uint64_t revision) = 0;
+  virtual absl::Status ForceAlone(ShardId group, Term term, std::string command) = 0;
 };
 
 namespace admin {
@@ -53,7 +63,8 @@ struct Context {
 
   std::string NodeName(NodeId node) const;
   Task<NodeAnswer> AskNode(NodeId node, v1::NodeRequest request, Duration timeout) const;
-  // Asks all nodes at once. The answers are in the order of raft.peers.
+  // Asks all nodes at once. The answers are by node number, with an error for each number that
+  // is not in use.
   std::vector<Completion<NodeAnswer>> AskAll(const v1::NodeRequest& request,
                                              Duration timeout) const;
   // A linearizable read of the meta group's state.

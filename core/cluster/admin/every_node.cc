@@ -47,6 +47,7 @@ JobResult CompactLog(JobRef job) {
   v1::ClientResponse response;
   for (uint32_t i = 0; i < answers.size(); ++i) {
     const NodeAnswer answer = co_await answers[i];
+    if (job->context.options.peers[i].removed) continue;
     v1::CompactedLog* const log = response.mutable_admin()->mutable_compact_log()->add_nodes();
     if (answer.ok()) *log = answer->compacted_log();
     log->set_node(job->context.NodeName(NodeId(i)));
@@ -67,6 +68,7 @@ JobResult AskNodes(JobRef job) {
   v1::ClientResponse response;
   for (uint32_t i = 0; i < answers.size(); ++i) {
     const NodeAnswer answer = co_await answers[i];
+    if (job->context.options.peers[i].removed) continue;
     const PeerSpec& peer = job->context.options.peers[i];
     v1::NodeAnswer* const node = response.mutable_admin()->mutable_node_answers()->add_nodes();
     node->set_node(peer.name);

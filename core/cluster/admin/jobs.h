@@ -37,6 +37,17 @@ JobResult Holds(JobRef job);
 // scan.cc
 JobResult Scan(JobRef job);
 
+// membership.cc
+JobResult Membership(JobRef job);
+
+// users.cc
+JobResult Users(JobRef job);
+
+// recover.cc
+v1::ReplicaLogs OwnReplicaLogs(const Context& context);
+absl::Status ForceOwnGroup(const Context& context, const v1::ForceGroup& force);
+JobResult Recover(JobRef job);
+
 // import.cc
 JobResult Import(JobRef job);
 // Lets the shards resume service after an import whose coordinator failed just before its end.

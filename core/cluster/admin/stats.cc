@@ -11,6 +11,7 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/replica_scan.h"
+#include "core/shard/meta_members.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -74,8 +75,7 @@ Task<NodeAnswer> AskForScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan
 // kNoNode if no node claims the shard. A leader whose heartbeats do not reach this node is still
 // known to itself.
 Task<NodeId> LeaderOf(const Context& context, ShardId shard) {
-  const GroupHost* group = context.host.Group(shard);
-  if (group != nullptr && group->leader_node() != kNoNode) co_return group->leader_node();
+  if (const NodeId known = context.host.LeaderOf(shard); known != kNoNode) co_return known;
   v1::NodeRequest request;
   request.mutable_status();
   std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
@@ -99,16 +99,15 @@ Task<std::optional<v1::ShardStats>> MaintainedCounts(const Context& context, Sha
   const absl::StatusOr<v1::ShardResponse> answer =
       co_await context.router.Send(shard, std::move(request));
   const GroupHost* const group = context.host.Group(shard);
-  if (!answer.ok() || answer->read().counts_size() != 2 || group == nullptr ||
-      group->leader_node() == kNoNode) {
+  const NodeId leader = context.host.LeaderOf(shard);
+  if (!answer.ok() || answer->read().counts_size() != 2 || leader == kNoNode)
     co_return std::nullopt;
-  }
   v1::ShardStats stats;
   stats.set_shard(shard.value());
-  stats.set_node(context.NodeName(group->leader_node()));
+  stats.set_node(context.NodeName(leader));
   stats.set_nodes(answer->read().counts(0));
   stats.set_edges(answer->read().counts(1));
-  stats.set_applied_index(group->applied().index.value());
+  if (group != nullptr) stats.set_applied_index(group->applied().index.value());
   co_return stats;
 }
 
@@ -168,14 +167,24 @@ bool SameContent(const v1::ShardStats& a, const v1::ShardStats& b) {
          (!comparable || (a.in_ends() == b.in_ends() && a.record_ends() == b.record_ends()));
 }
 
+std::vector<NodeId> HoldersOf(const Context& context, uint32_t shard) {
+  const v1::MetaStateView& meta = context.host.Meta();
+  if (!shard::HasTopology(meta)) return AllPeers(context.options);
+  const auto& nodes = meta.topology().shards(static_cast<int>(shard)).nodes();
+  std::vector<NodeId> holders(nodes.begin(), nodes.end());
+  std::sort(holders.begin(), holders.end());
+  return holders;
+}
+
 // Compares the other replicas of the shard with its leader's.
 Task<bool> ScanFollowers(JobRef job, v1::ReplicaScanRequest scan, v1::ShardStats leader,
                          GivenUp* given_up, v1::Stats* stats) {
   scan.set_applied(leader.applied_index());
-  for (uint32_t i = 0; i < job->context.options.peers.size(); ++i) {
-    const std::string name = job->context.NodeName(NodeId(i));
+  const std::vector<NodeId> holders = HoldersOf(job->context, scan.shard());
+  for (const NodeId node : holders) {
+    const std::string name = job->context.NodeName(node);
     if (name == leader.node()) continue;
-    const NodeAnswer answer = co_await AskFollower(job, NodeId(i), scan, given_up);
+    const NodeAnswer answer = co_await AskFollower(job, node, scan, given_up);
     if (!answer.ok() || !SameContent(answer->scan(), leader)) stats->set_replicas_equal(false);
     if (answer.ok()) {
       *stats->add_shards() = answer->scan();

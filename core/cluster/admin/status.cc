@@ -1,15 +1,19 @@
 // The jobs behind `cluster status` and `raft stats`.
 #include <algorithm>
 #include <map>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/member_names.h"
+#include "core/cluster/api/repair.h"
 #include "core/cluster/live/route.h"
 #include "core/cluster/membership.h"
 #include "core/cluster/schema/definitions.h"
-#include "core/cluster/shard_host.h"
+#include "core/shard/shard_state_machine.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -52,6 +56,56 @@ void DescribeOrigin(const v1::CopyState& copy, v1::ClusterStatus* status) {
   origin->set_records_done(copy.records_done());
 }
 
+// The groups in which this node should vote.
+std::vector<ShardId> ExpectedGroups(const Context& context) {
+  const v1::MetaStateView& meta = context.host.Meta();
+  const ReplicaId self(context.identity.store.value());
+  std::vector<ShardId> groups = {kMetaGroup};
+  for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) groups.emplace_back(shard);
+  if (!HasTopology(meta) || shard::FindMember(meta, context.options.self) == nullptr) return groups;
+  std::erase_if(groups, [&](ShardId group) { return Wanted(group, meta).voters.count(self) == 0; });
+  return groups;
+}
+
+bool IsLeaving(const v1::MetaStateView& meta, NodeId node) {
+  const auto index = static_cast<int>(node.value());
+  return index < meta.topology().members_size() &&
+         meta.topology().members(index).standing() == v1::Member::DRAINING;
+}
+
+void AddHealth(const Context& context, v1::NodeStatus* status) {
+  const std::vector<ShardId> expected = ExpectedGroups(context);
+  status->set_groups_expected(static_cast<uint32_t>(expected.size()));
+  size_t missing = 0;
+  bool led = context.host.LeaderOf(kMetaGroup) != kNoNode;
+  for (const ShardId group : expected) {
+    const GroupHost* const host = context.host.Group(group);
+    const bool votes = host != nullptr && host->running() &&
+                       host->raft()->config().IsVoter(ReplicaId(context.identity.store.value()));
+    missing += votes ? 0 : 1;
+    led = led && votes && host->leader_node() != kNoNode;
+  }
+  status->set_note(context.host.Ailment());
+  const bool complete = led && status->note().empty() && !context.host.declines_leadership();
+  status->set_health(complete ? v1::HEALTHY : v1::DEGRADED);
+  if (context.host.draining()) status->set_health(v1::NODE_DRAINING);
+  if (!status->note().empty() || !context.host.Meta().topology().edited()) return;
+  if (IsLeaving(context.host.Meta(), context.options.self)) {
+    status->set_note("`node drain` has been run; it receives no replicas");
+  } else if (missing > 0) {
+    status->set_note(
+        absl::StrCat("it is receiving ", missing, " of its ", expected.size(), " replicas"));
+  }
+}
+
+std::string WhyUnreachable(const Context& context, NodeId node) {
+  const v1::MetaStateView& meta = context.host.Meta();
+  if (meta.topology().edited() && shard::FindMember(meta, node) == nullptr) {
+    return "it has not started since `node add` or `node replace`";
+  }
+  return context.host.HasStoppedAsOutdated(node) ? OutdatedText(context.NodeName(node)) : "";
+}
+
 }  // namespace
 
 v1::NodeStatus OwnStatus(const Context& context) {
@@ -60,21 +114,22 @@ v1::NodeStatus OwnStatus(const Context& context) {
   status.set_name(context.identity.node);
   status.set_store_id(context.identity.store.value());
   status.set_client_address(options.peers[options.self.value()].client_address);
-  uint32_t leaderless = 0;
   context.host.VisitHosts([&](const GroupHost& host) {
     if (host.is_leader() && host.group() == kMetaGroup) status.set_meta_leader(true);
     if (host.is_leader() && host.group() != kMetaGroup) status.add_shards_led(host.group().value());
     if (!host.running()) return;
-    if (host.leader_node() == kNoNode) ++leaderless;
+    host.AddTransfers(&status);
     if (host.raft()->config().IsVoter(ReplicaId(context.identity.store.value()))) {
       status.set_groups_voting(status.groups_voting() + 1);
     }
   });
   std::sort(status.mutable_shards_led()->begin(), status.mutable_shards_led()->end());
-  const bool complete = status.groups_voting() == options.num_shards + 1u && leaderless == 0 &&
-                        !context.host.declines_leadership();
-  status.set_health(complete ? v1::HEALTHY : v1::DEGRADED);
-  if (context.host.draining()) status.set_health(v1::NODE_DRAINING);
+  AddHealth(context, &status);
+  for (const std::string& warning : options.security_warnings)
+    status.add_security_warnings(warning);
+  if (context.host.Meta().users().users().empty() && !options.warning_without_users.empty()) {
+    status.add_security_warnings(options.warning_without_users);
+  }
   AddFences(context, &status);
   return status;
 }
@@ -85,22 +140,27 @@ JobResult ClusterStatus(JobRef job) {
   v1::ClientResponse response;
   v1::ClusterStatus* status = response.mutable_admin()->mutable_cluster_status();
   status->set_cluster_id(absl::BytesToHexString(context.identity.cluster_id));
-  status->set_configured(static_cast<uint32_t>(options.peers.size()));
+  const std::vector<NodeId> nodes = AllPeers(options);
+  const auto stays = [&context](NodeId node) { return !IsLeaving(context.host.Meta(), node); };
+  status->set_configured(static_cast<uint32_t>(std::count_if(nodes.begin(), nodes.end(), stays)));
   status->set_num_shards(options.num_shards);
   const GroupHost* meta = context.host.Group(kMetaGroup);
   const size_t voters =
       meta != nullptr && meta->running() ? meta->raft()->config().voters.size() : 0;
   status->set_voters(static_cast<uint32_t>(voters));
-  const bool forming = voters < MajorityOf(options.peers.size());
+  const bool forming =
+      voters < VotersToServe(kMetaGroup, context.host.Meta(), options.peers.size());
   std::map<uint32_t, NodeId> leaders;
   v1::NodeRequest request;
   request.mutable_status();
   std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
-  for (uint32_t i = 0; i < options.peers.size(); ++i) {
+  for (const NodeId id : nodes) {
+    const uint32_t i = id.value();
     v1::NodeStatus* node = status->add_nodes();
     node->set_name(options.peers[i].name);
     node->set_client_address(options.peers[i].client_address);
     node->set_health(v1::UNREACHABLE);
+    node->set_note(WhyUnreachable(context, id));
     const NodeAnswer answer = co_await answers[i];
     if (!answer.ok() || !answer->has_status()) continue;
     *node = answer->status();
@@ -142,6 +202,7 @@ JobResult RaftStats(JobRef job) {
     group->set_term(status.term.value());
     group->set_commit(status.commit.value());
     group->set_applied(status.applied.value());
+    group->set_lag(host.lag());
     group->set_first_index(status.first.value());
     group->set_last_index(status.last.value());
     group->set_leader(context.NodeName(host.leader_node()));

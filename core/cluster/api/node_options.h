@@ -24,6 +24,7 @@ struct PeerSpec {
   std::string name;            // node_id
   std::string raft_address;    // as configured: part of what all nodes must agree on
   std::string client_address;  // sharding.cluster_nodes; shown to clients as leader hint
+  bool removed = false;        // it has left the cluster; only its number is kept
 };
 
 // What a founder starts from: 0 on a fresh disk; on a disk that was restored
@@ -70,9 +71,18 @@ using AnswerQuestion =
     std::function<void(std::string question, absl::AnyInvocable<void(std::string)> done)>;
 
 struct NodeOptions {
-  NodeId self;                  // place in `peers`
-  std::vector<PeerSpec> peers;  // one entry: a single node (Milestone 2 mode)
+  // These two seed the first start. In the node's own copy, Roster keeps them equal to the
+  // cluster's members, so `peers` may grow between any two events.
+  NodeId self;  // place in `peers`
+  std::vector<PeerSpec> peers;
+  bool standalone = false;  // Milestone 2 mode: there is no port for peers
   bool bootstrap = false;
+  uint32_t replication_factor = 0;         // of a cluster that this node founds; 0: every node
+  bool replication_factor_given = false;   // `shard balance` applies it to a cluster that has none
+  uint64_t min_free_bytes = 0;             // storage.min_free
+  uint64_t transfer_bytes_per_second = 0;  // raft.transfer_rate; 0: no limit
+  std::vector<std::string> security_warnings;  // about the config; shown in the cluster status
+  std::string warning_without_users;           // likewise, while there is no user
   uint16_t num_shards = 9;
   uint32_t max_append_entries = 1024;        // raft.max_append_entries
   uint64_t adjacency_cache_lists = 100'000;  // storage.cache_size
@@ -98,5 +108,20 @@ struct NodeOptions {
   AnswerQuestion answer_question;  // null: questions are refused
   Tuning tuning;
 };
+
+// The peers that have not been removed, in order.
+inline std::vector<NodeId> AllPeers(const NodeOptions& options) {
+  std::vector<NodeId> nodes;
+  for (uint32_t i = 0; i < options.peers.size(); ++i) {
+    if (!options.peers[i].removed) nodes.emplace_back(i);
+  }
+  return nodes;
+}
+
+inline std::vector<NodeId> OtherPeers(const NodeOptions& options) {
+  std::vector<NodeId> nodes = AllPeers(options);
+  std::erase(nodes, options.self);
+  return nodes;
+}
 
 }  // namespace graphdb::cluster

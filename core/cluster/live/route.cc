@@ -16,8 +16,11 @@ v1::MigrationRoute OwnRole(const admin::Context& context) {
   for (uint16_t number = 0; number < context.options.num_shards; ++number) {
     const auto state = shard::GetRecord<v1::ShardStateRecord>(context.env.kv, "shard state",
                                                               shard::StateKey(ShardId(number)));
-    if (!state.ok() || !state->has_value()) continue;
-    const v1::LiveRole& role = (*state)->live().role();
+    v1::LiveRole announced;
+    const std::string* const bytes = context.host.AnnouncedRole(ShardId(number));
+    const bool elsewhere = bytes != nullptr && announced.ParseFromString(*bytes);
+    if (!elsewhere && (!state.ok() || !state->has_value())) continue;
+    const v1::LiveRole& role = elsewhere ? announced : (*state)->live().role();
     all_serve = all_serve && shard::ServesClients(role.mode());
     if (role.epoch() > newest.epoch()) newest = role;
   }

@@ -47,7 +47,9 @@ v1::AssignRole AssignmentOf(const Context& context, const v1::LiveState& state, 
       role->add_other_side(std::move(address));
     }
   } else {
-    for (const PeerSpec& peer : context.options.peers) role->add_other_side(peer.client_address);
+    for (const NodeId node : AllPeers(context.options)) {
+      role->add_other_side(context.options.peers[node.value()].client_address);
+    }
   }
   // After a switch, a source without this migration is not the database that took part in it.
   set->set_attach(state.switches() == 0);

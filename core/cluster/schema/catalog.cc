@@ -51,13 +51,19 @@ const graph::Catalog& CatalogCache::Get() {
 
 void CatalogCache::ReadCounts() {
   shard::CountMap counts;
+  int64_t held = 0;
   for (uint16_t shard = 0; shard < context_.options.num_shards; ++shard) {
+    const GroupHost* const group = context_.host.Group(ShardId(shard));
+    if (group == nullptr || group->applied().index == LogIndex(0)) continue;
+    ++held;
     if (!shard::AddEstimates(context_.env.kv, ShardId(shard), &counts).ok()) return;
   }
   graph::Catalog now;
   for (const auto& [what, count] : counts) {
     const auto& [relationships, name] = what;
-    const auto estimate = static_cast<uint64_t>(std::max<int64_t>(count, 0));
+    // Elements are spread evenly, so the shards on this node stand for all.
+    const auto estimate =
+        static_cast<uint64_t>(std::max<int64_t>(count, 0) * context_.options.num_shards / held);
     if (name.empty()) {
       (relationships ? now.relationships : now.nodes) = estimate;
     } else {

@@ -69,6 +69,8 @@ void NodeLog::Adopt(LogImage image) {
                                 SegmentName(image.cut_segment), " offset ", image.cut_offset));
   }
   recovered_.cut_bytes = image.cut_bytes;
+  // The image ends before the last block, whose number is used again.
+  recovered_.sequence = image.last_sequence + 1;
   for (const SegmentEnd& segment : image.segments) {
     const uint64_t bytes = image.segment_bytes[segment.segment];
     segments_[segment.segment] = Segment{bytes, segment.end, segment.last_sequence};

@@ -91,6 +91,7 @@ struct RecoveredLog {
   std::map<ShardId, RecoveredGroup> groups;
   // Bytes of a torn last flush that were cut; 0: it was whole.
   uint64_t cut_bytes = 0;
+  uint64_t sequence = 0;  // of the last block that was read
 };
 
 class NodeLog {
@@ -131,11 +132,14 @@ class NodeLog {
   // Of all segment files.
   uint64_t total_bytes() const { return total_bytes_; }
   size_t segment_count() const { return segments_.size(); }
+  bool HasGroup(ShardId shard) const { return groups_.count(shard) > 0; }
   // The group's entries begin after it.
   LogIndex start_index(ShardId shard) const;
   // The group's last entry in the oldest segments, which have to go for the log to be half as
   // long as its size bound. (With fewer each new one would ask for a flush.) 0: it has none.
   LogIndex LastToGo(ShardId shard) const;
+  // Numbers the blocks over all incarnations, so it never falls on a disk that loses nothing.
+  uint64_t durable_sequence() const { return durable_sequence_; }
   const NodeLogStats& stats() const { return stats_; }
   const absl::Status& health() const { return poison_; }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/check.h"
 #include "sim/migrate/live/deferred_steps.h"
 #include "sim/migrate/live/live_ending.h"
@@ -64,6 +65,9 @@ size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
   parts.sides.SayPhase(DescribePhase(parts.watch.state()));
   parts.clients.Start();
   parts.schema.Start();
+  // The members of a cluster that is gone cannot be changed.
+  const auto loses = [](const LiveStep& step) { return step.action == Action::kLoseCluster; };
+  if (absl::c_none_of(parts.plan.steps, loses)) parts.sides.reshaper().Start();
   parts.clients.Hurry();
   parts.sides.For(Duration::Milliseconds(parts.migration.load_ms));
   for (const LiveStep& step : parts.plan.steps) {
@@ -89,7 +93,7 @@ LiveResult RunLiveMigration(const RunOptions& source, const RunOptions& cluster,
   if (!parts.sides.ended()) {
     parts.sides.EndFaults();
     parts.proxies.StartAll();
-    const bool passed = EndMigration(parts);
+    const bool passed = parts.sides.AwaitReshaper() && EndMigration(parts);
     GRAPHDB_CHECK(passed != parts.sides.ended()) << "a step failed without a verdict";
   }
   RunResult result = parts.sides.SoFar();

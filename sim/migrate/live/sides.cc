@@ -62,6 +62,15 @@ void Sides::EndFaults() {
   }
 }
 
+bool Sides::AwaitReshaper() {
+  const Duration end = now() + Reshaper::kLimit;
+  while (!ended() && !reshaper().done()) {
+    if (now() > end) return FailToProgress(reshaper().Describe());
+    Step();
+  }
+  return !ended();
+}
+
 RunResult Sides::SoFar() {
   cluster_.Collect();
   source_.Collect();

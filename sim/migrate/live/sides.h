@@ -45,6 +45,9 @@ class Sides final : public PresentRun {
   Duration now() { return outside().now(); }
   bool faults_on() const { return faults_on_; }
   void EndFaults();
+  // Changes the members of the cluster, if the options say so, until the faults end.
+  Reshaper& reshaper() { return cluster_.reshaper(); }
+  bool AwaitReshaper();
 
   uint64_t seed() const override { return seed_; }
   EventLoop& loop() override { return active_->world().loop(); }

@@ -1,0 +1,183 @@
+// The job behind the `node` commands, `shard move` and `shard balance`.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/topology_store.h"
+#include "core/cluster/members/edits.h"
+#include "core/cluster/members/placement.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+const std::string& NameOf(const v1::Topology& topology, uint32_t node) {
+  return topology.members(static_cast<int>(node)).name();
+}
+
+// A node's replica of the meta group may lag, which only delays the answer `false`.
+bool VotesInMeta(const Context& context, NodeId node) {
+  const GroupHost* const meta = context.host.Group(kMetaGroup);
+  if (meta == nullptr || !meta->running()) return true;
+  const raft::Config& config = meta->raft()->config();
+  const auto on_node = [node](const auto& voter) { return voter.second == node; };
+  return absl::c_any_of(config.voters, on_node) || absl::c_any_of(config.outgoing, on_node);
+}
+
+v1::ShardPlacement DescribeShard(const v1::MetaStateView& meta, int shard,
+                                 std::vector<v1::MemberInfo>* nodes) {
+  const v1::Topology& topology = meta.topology();
+  const v1::ReplicaReport& report = meta.replicas(shard);
+  v1::ShardPlacement out;
+  out.set_shard(static_cast<uint32_t>(shard));
+  for (const uint32_t node : topology.shards(shard).nodes()) {
+    v1::MemberInfo& info = (*nodes)[node];
+    if (out.target().empty()) info.set_preferred_leaders(info.preferred_leaders() + 1);
+    info.set_target_replicas(info.target_replicas() + 1);
+    out.add_target(info.name());
+  }
+  for (const v1::Replica& voter : report.voters()) {
+    if (IsRetired(meta, NodeId(voter.node()), ReplicaId(voter.store()))) continue;
+    v1::MemberInfo& info = (*nodes)[voter.node()];
+    info.set_replicas(info.replicas() + 1);
+    out.add_voters(info.name());
+  }
+  for (const v1::Replica& learner : report.learners()) {
+    out.add_learners(NameOf(topology, learner.node()));
+  }
+  absl::c_sort(*out.mutable_voters());
+  out.set_settled(out.learners().empty() && out.voters_size() == report.voters_size() &&
+                  absl::c_is_permutation(out.voters(), out.target()));
+  return out;
+}
+
+v1::MembershipState Describe(const Context& context, const v1::MetaStateView& meta) {
+  const v1::Topology& topology = meta.topology();
+  v1::MembershipState state;
+  state.set_replication_factor(topology.replication_factor());
+  std::vector<v1::MemberInfo> nodes;
+  for (const v1::Member& member : topology.members()) {
+    v1::MemberInfo& info = nodes.emplace_back();
+    info.set_name(member.name());
+    info.set_raft_address(member.raft_address());
+    info.set_client_address(member.client_address());
+  }
+  for (int shard = 0; shard < topology.shards_size(); ++shard) {
+    *state.add_shards() = DescribeShard(meta, shard, &nodes);
+  }
+  for (uint32_t i = 0; i < nodes.size(); ++i) {
+    const v1::Member::Standing standing = topology.members(static_cast<int>(i)).standing();
+    if (standing == v1::Member::REMOVED) continue;
+    v1::MemberInfo& info = *state.add_nodes() = nodes[i];
+    const v1::MetaMember* const member = shard::FindMember(meta, NodeId(i));
+    if (member != nullptr) info.set_store_id(member->store_id());
+    if (standing == v1::Member::DRAINING) {
+      const bool drained = info.replicas() == 0 && !VotesInMeta(context, NodeId(i));
+      info.set_state(drained ? v1::MemberInfo::DRAINED : v1::MemberInfo::DRAINING);
+    } else if (member == nullptr) {
+      const bool replacing = AwaitsReplacement(meta, NodeId(i)) && info.target_replicas() > 0;
+      info.set_state(replacing ? v1::MemberInfo::REPLACING : v1::MemberInfo::JOINING);
+    }
+  }
+  return state;
+}
+
+void DescribeChange(const v1::Topology& before, const v1::Topology& after,
+                    v1::MembershipState* state) {
+  state->set_changed(before.SerializeAsString() != after.SerializeAsString());
+  for (int shard = 0; shard < after.shards_size(); ++shard) {
+    const auto only_in = [&](const v1::Topology& one, const v1::Topology& other) {
+      std::vector<std::string> names;
+      for (const uint32_t node : one.shards(shard).nodes()) {
+        if (!absl::c_linear_search(other.shards(shard).nodes(), node)) {
+          names.push_back(NameOf(after, node));
+        }
+      }
+      return names;
+    };
+    const auto add = [shard](const std::string& from, const std::string& to,
+                             v1::ReplicaMove* move) {
+      move->set_shard(static_cast<uint32_t>(shard));
+      move->set_from(from);
+      move->set_to(to);
+    };
+    std::vector<std::string> from = only_in(before, after);
+    std::vector<std::string> to = only_in(after, before);
+    from.resize(std::max(from.size(), to.size()));
+    to.resize(from.size());
+    for (size_t i = 0; i < from.size(); ++i) add(from[i], to[i], state->add_moves());
+    const std::string& old_leader = NameOf(after, before.shards(shard).nodes(0));
+    const std::string& new_leader = NameOf(after, after.shards(shard).nodes(0));
+    if (old_leader != new_leader) add(old_leader, new_leader, state->add_leader_moves());
+  }
+}
+
+// Binds the request to the present store, which must not be serving.
+Task<absl::Status> PrepareReplace(const Context& context, const v1::MetaStateView& meta,
+                                  v1::NodeChange* change) {
+  const int node = FindNode(meta.topology(), change->name());
+  const v1::MetaMember* const member = node < 0 ? nullptr : shard::FindMember(meta, NodeId(node));
+  if (member == nullptr) co_return absl::OkStatus();
+  if (change->store_id() == 0) change->set_store_id(member->store_id());
+  if (change->store_id() != member->store_id()) co_return absl::OkStatus();
+  v1::NodeRequest request;
+  request.mutable_status();
+  const NodeAnswer answer = co_await context.AskNode(NodeId(node), std::move(request), kAskNodeFor);
+  if (!answer.ok() || answer->status().store_id() != member->store_id()) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(absl::StrCat(
+      change->name(), " is running with its data; stop it first if that data is to be discarded"));
+}
+
+absl::Status Prepare(const Context& context, const v1::MetaStateView& meta,
+                     v1::MembershipRequest* request) {
+  const NodeOptions& options = context.options;
+  if (options.standalone && !request->has_list()) {
+    return absl::FailedPreconditionError(
+        "this node has no raft section, so it cannot have peers; migrate it to a cluster first");
+  }
+  const int removed = request->has_remove() ? FindNode(meta.topology(), request->remove()) : -1;
+  if (removed >= 0 && VotesInMeta(context, NodeId(removed))) {
+    return absl::FailedPreconditionError(absl::StrCat(request->remove(),
+                                                      " has not been drained; run `node drain ",
+                                                      request->remove(), "` first"));
+  }
+  const v1::BalanceShards& balance = request->balance();
+  if (request->has_balance() && balance.replication_factor() == 0 && !balance.on_every_node() &&
+      meta.topology().replication_factor() == 0 && options.replication_factor_given) {
+    request->mutable_balance()->set_replication_factor(options.replication_factor);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+JobResult Membership(JobRef job) {
+  const Context& context = job->context;
+  v1::MembershipRequest& request = *job->request.mutable_membership();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await MetaWithTopology(context));
+  GRAPHDB_CO_RETURN_IF_ERROR(Prepare(context, meta, &request));
+  if (request.has_replace()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareReplace(context, meta, request.mutable_replace()));
+  }
+  const v1::Topology before = meta.topology();
+  const TopologyEdit edit = [&request](const v1::MetaStateView& state, v1::Topology* topology) {
+    return EditTopology(request, state, topology);
+  };
+  if (request.balance().dry_run()) {
+    v1::Topology planned = before;
+    GRAPHDB_CO_RETURN_IF_ERROR(edit(meta, &planned));
+    *meta.mutable_topology() = std::move(planned);
+  } else {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await UpdateTopology(context, meta, edit));
+  }
+  v1::ClientResponse response;
+  v1::MembershipState& state = *response.mutable_admin()->mutable_membership();
+  state = Describe(context, meta);
+  DescribeChange(before, meta.topology(), &state);
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin

@@ -1,0 +1,141 @@
+// The job behind the `user` commands.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/password_hash.h"
+#include "core/base/status_macros.h"
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/topology_store.h"
+
+namespace graphdb::cluster::admin {
+namespace {
+
+constexpr int kUsersMax = 1000;
+constexpr size_t kNameBytesMax = 64;
+constexpr int kOffersMax = 20;
+
+absl::Status CheckName(const std::string& name) {
+  const auto allowed = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("._-@", c);
+  };
+  if (!name.empty() && name.size() <= kNameBytesMax && absl::c_all_of(name, allowed)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("user name: got '", absl::Utf8SafeCHexEscape(name.substr(0, kNameBytesMax * 2)),
+                   "', expected 1 to 64 letters, digits, '.', '_', '-' and '@'"));
+}
+
+absl::Status Check(const v1::UserRequest& request) {
+  if (request.has_list()) return absl::OkStatus();
+  if (request.has_remove()) return CheckName(request.remove());
+  const v1::UserChange& change = request.has_add() ? request.add() : request.set_password();
+  GRAPHDB_RETURN_IF_ERROR(CheckName(change.name()));
+  if (request.has_add() && (change.role() < v1::ROLE_READER || change.role() > v1::ROLE_ADMIN)) {
+    return absl::InvalidArgumentError("role: expected reader, writer or admin");
+  }
+  if (change.password_hash().empty() || ParsePasswordHash(change.password_hash()).has_value()) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "password_hash: expected $scrypt$ln=N,r=8,p=P$SALT$HASH with N from 14 to 17 and P from 1 to "
+      "4");
+}
+
+// Leaves `users` as it is if the request has already taken effect.
+absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users* users) {
+  if (request.has_list()) return absl::OkStatus();
+  const v1::UserChange& change = request.has_add() ? request.add() : request.set_password();
+  const std::string& name = request.has_remove() ? request.remove() : change.name();
+  auto& all = *users->mutable_users();
+  const auto known =
+      absl::c_find_if(all, [&](const v1::User& user) { return user.name() == name; });
+  if (known == all.end() && !request.has_add()) {
+    if (removed_before) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat("no user is named ", name));
+  }
+  if (request.has_remove()) {
+    all.erase(known);
+  } else if (request.has_set_password()) {
+    known->set_password_hash(change.password_hash());
+  } else if (known != all.end()) {
+    // The salt makes the hash unique, so an equal one belongs to a repeated request.
+    if (known->role() == change.role() && known->password_hash() == change.password_hash()) {
+      return absl::OkStatus();
+    }
+    return absl::FailedPreconditionError(
+        absl::StrCat("user ", name, " already exists; use `user passwd` to change the password"));
+  } else if (all.size() >= kUsersMax) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("security.users_max: there are already ", kUsersMax, " users"));
+  } else {
+    v1::User* const user = all.Add();
+    user->set_name(name);
+    user->set_role(change.role());
+    user->set_password_hash(change.password_hash());
+    absl::c_sort(all, [](const v1::User& a, const v1::User& b) { return a.name() < b.name(); });
+  }
+  const auto is_admin = [](const v1::User& user) { return user.role() == v1::ROLE_ADMIN; };
+  if (all.empty() || absl::c_any_of(all, is_admin)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      request.has_add()
+          ? "the first user must have the role admin"
+          : name + " is the last admin; add another, or remove the other users first");
+}
+
+// From its answer on, a node admits no client under the older list of users.
+Task<bool> TellNodes(const Context& context, uint64_t revision, v1::UserList* list) {
+  v1::NodeRequest request;
+  request.mutable_status()->set_users_revision(revision);
+  const std::vector<NodeId> nodes = AllPeers(context.options);
+  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  for (const NodeId node : nodes) {
+    const NodeAnswer answer = co_await answers[node.value()];
+    if (!answer.ok()) list->add_nodes_not_reached(context.NodeName(node));
+  }
+  co_return true;
+}
+
+}  // namespace
+
+JobResult Users(JobRef job) {
+  const Context& context = job->context;
+  const v1::UserRequest& request = job->request.user();
+  GRAPHDB_CO_RETURN_IF_ERROR(Check(request));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await MetaWithTopology(context));
+  v1::ClientResponse response;
+  v1::UserList* const list = response.mutable_admin()->mutable_users();
+  for (int offer = 0;; ++offer) {
+    v1::MetaRequest put;
+    v1::Users& next = *put.mutable_put_users() = meta.users();
+    GRAPHDB_CO_RETURN_IF_ERROR(Edit(request, offer > 0 && request.has_remove(), &next));
+    if (next.SerializeAsString() == meta.users().SerializeAsString()) break;
+    if (offer == kOffersMax) {
+      co_return absl::UnavailableError("other commands keep changing the users; try again");
+    }
+    next.set_revision(next.revision() + 1);
+    list->set_changed(true);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaResponse answer,
+                                co_await context.router.AskMeta(std::move(put)));
+    meta = std::move(*answer.mutable_state());
+  }
+  if (!request.has_list()) (void)co_await TellNodes(context, meta.users().revision(), list);
+  // Any user may change their own password, but only an admin sees the others.
+  if (request.has_set_password()) co_return response;
+  for (const v1::User& user : meta.users().users()) {
+    v1::UserInfo* const info = list->add_users();
+    info->set_name(user.name());
+    info->set_role(user.role());
+    info->set_has_password(!user.password_hash().empty());
+  }
+  co_return response;
+}
+
+}  // namespace graphdb::cluster::admin

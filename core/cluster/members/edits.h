@@ -1,0 +1,28 @@
+// What each membership command does to the topology.
+//
+// Pure functions.
+#pragma once
+
+#include "absl/status/status.h"
+#include "proto/client.pb.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::cluster {
+
+inline constexpr int kMembersMax = 64;
+// Including those that have been removed.
+inline constexpr int kMemberNamesMax = 1024;
+
+// Changes `*topology`, a copy of the one in `meta`. If the request has already taken effect, it is
+// left as it is. Errors: kInvalidArgument, and kFailedPrecondition if it does not fit the cluster.
+absl::Status EditTopology(const v1::MembershipRequest& request, const v1::MetaStateView& meta,
+                          v1::Topology* topology);
+
+// Retires the node's store, if it has one.
+void RetireStore(const v1::MetaStateView& meta, int node, v1::Topology* topology);
+
+// Returns the node's number, or -1 if no member has that name.
+int FindNode(const v1::Topology& topology, const std::string& name);
+absl::Status NoSuchNode(const v1::Topology& topology, const std::string& name);
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,82 @@
+// Presence: what the members tell each other apart from Raft, since cluster version 4: how far
+// their logs are (store_check.h), which shards they lead, and whether their disks are nearly full.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "core/cluster/group_table.h"
+#include "core/cluster/members/roster.h"
+#include "core/cluster/members/store_check.h"
+#include "core/cluster/peer_link.h"
+
+namespace graphdb::cluster {
+
+class Presence {
+ public:
+  static constexpr Duration kEvery = Duration::Milliseconds(500);
+  static constexpr Duration kValidFor = Duration::Milliseconds(1500);
+  // How long a member that starts waits for peers that do not answer.
+  static constexpr Duration kCheckFor = Duration::Seconds(1);
+
+  Presence(const NodeOptions& options, env::Env& env, const Identity& identity, PeerLink& link,
+           Roster& roster, const GroupTable& groups);
+
+  // Runs `passed` once no peer has shown that this store is an older copy. Otherwise the node
+  // halts.
+  void CheckStore(uint64_t recovered_sequence, absl::AnyInvocable<void()> passed);
+  // Called once per heartbeat interval.
+  void Tick(bool disk_low);
+  void OnPresence(NodeId from, const v1::Presence& presence);
+
+  // What the leader of a shard in which this node has no vote has said lately; otherwise kNoNode
+  // and null.
+  NodeId LeaderOf(ShardId shard) const;
+  const std::string* LiveRoleOf(ShardId shard) const;
+  bool IsHeard(NodeId node) const;
+  bool IsDiskLow(NodeId node) const;
+  bool IsAnyDiskLow() const;
+  bool HasStoppedAsOutdated(NodeId node) const;
+  uint64_t users_revision() const { return users_revision_; }
+
+ private:
+  struct Said {
+    Instant at;
+    bool disk_low = false;
+    bool outdated = false;
+  };
+  struct Leader {
+    NodeId node;
+    Instant at;
+    v1::Presence::Led led;
+  };
+
+  v1::Presence Compose(NodeId to) const;
+  void Send(NodeId to, v1::Presence presence);
+  void SendToAll();
+  void PassIfAllHaveAnswered();
+  void Pass();
+  void StopAsOutdated(NodeId witness);
+  const Leader* FindLeader(ShardId shard) const;
+  bool IsRecent(Instant at) const { return env_.clock.Monotonic() - at <= kValidFor; }
+
+  const NodeOptions& options_;
+  env::Env& env_;
+  const Identity& identity_;
+  PeerLink& link_;
+  Roster& roster_;
+  const GroupTable& groups_;
+  StoreCheck check_;
+  absl::AnyInvocable<void()> passed_;  // set while the check runs
+  std::string summary_;                // of what was sent last
+  Instant next_;
+  bool disk_low_ = false;
+  uint64_t users_revision_ = 0;  // the highest that a peer has named
+  std::map<NodeId, Said> said_;
+  std::map<ShardId, Leader> leaders_;
+};
+
+}  // namespace graphdb::cluster

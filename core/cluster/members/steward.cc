@@ -1,0 +1,111 @@
+#include "core/cluster/members/steward.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/cluster/members/placement.h"
+
+namespace graphdb::cluster {
+
+void Steward::Admit(NodeId node, StoreId store) {
+  if (store == StoreId() || !admitting_.insert(node).second) return;
+  Spawn(RecordAndAdmit(node, store), [this, node](bool) { admitting_.erase(node); });
+}
+
+Task<bool> Steward::RecordAndAdmit(NodeId node, StoreId store) {
+  v1::MetaRequest request;
+  *request.mutable_put_member()->mutable_member() = MemberOf(options_, node, store);
+  const absl::StatusOr<v1::MetaResponse> answer = co_await router_.AskMeta(std::move(request));
+  if (!answer.ok()) co_return false;
+  const v1::MetaStateView& meta = answer->state();
+  const v1::MetaMember* const member = shard::FindMember(meta, node);
+  if (member == nullptr || member->store_id() != store.value() || member->has_key())
+    co_return false;
+  env_.log.Log(env::LogLevel::kInfo, "admission", absl::StrCat("admitting ", member->name()));
+  v1::PeerMessage message;
+  v1::Admit* const admit = message.mutable_admit();
+  admit->set_cluster_id(meta.cluster_id());
+  admit->set_num_shards(meta.num_shards());
+  admit->set_store_id(store.value());
+  v1::MemberRecord* const record = admit->mutable_record();
+  record->set_cluster_key(meta.cluster_key());
+  record->set_key_enforced(meta.key_enforced());
+  record->set_self(node.value());
+  *record->mutable_roster() = meta.topology().members();
+  record->set_roster_revision(meta.topology().revision());
+  record->set_users_revision(meta.users().revision());
+  link_.Send(node, std::move(message));
+  co_return true;
+}
+
+void Steward::Dismiss(NodeId node, StoreId store) {
+  const Instant now = env_.clock.Monotonic();
+  const auto [last, first] = dismissed_.emplace(node, now);
+  if (!first && now - last->second < kDismissEvery) return;
+  last->second = now;
+  GRAPHDB_COVER("members.retired_store_dismissed");
+  const std::string& name = options_.peers[node.value()].name;
+  v1::PeerMessage message;
+  v1::Refuse* const refuse = message.mutable_refuse();
+  refuse->set_store_id(store.value());
+  refuse->set_cluster_id(link_.cluster_id());
+  refuse->set_other_store(true);
+  refuse->set_replaced(!roster_.IsRemoved(node));
+  refuse->set_reason(roster_.IsRemoved(node)
+                         ? absl::StrCat(name, " has been removed; to use it again, run ",
+                                        "`graphdb-cli node add ", name, "` and start it")
+                         : absl::StrCat(name, " has been replaced, so its data is obsolete"));
+  link_.Send(node, std::move(message));
+}
+
+void Steward::Tick() {
+  const v1::MetaStateView& meta = groups_.meta();
+  if (!groups_.LeadsMeta() || meta.cluster_version() < shard::kMembershipClusterVersion) return;
+  if (!HasTopology(meta)) {
+    v1::MetaCommand command;
+    *command.mutable_put_topology()->mutable_topology() = FirstTopology(options_, 0);
+    command.mutable_put_topology()->set_cluster_key(env_.random.Secret(kClusterKeyBytes));
+    return groups_.meta_host()->Propose(std::move(command));
+  }
+  if (roster_.has_durable_key()) ConfirmKey(options_.self, groups_.store());
+  if (const auto addresses = roster_.NewerOwnAddresses(meta)) {
+    ChangeAddresses(options_.self, *addresses);
+  }
+}
+
+void Steward::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
+  if (!groups_.LeadsMeta() || !HasTopology(groups_.meta())) return;
+  if (presence.has_key()) ConfirmKey(from, store);
+  if (presence.has_addresses()) ChangeAddresses(from, presence.addresses());
+}
+
+void Steward::ConfirmKey(NodeId node, StoreId store) {
+  const v1::MetaMember* const member = shard::FindMember(groups_.meta(), node);
+  if (member == nullptr || member->has_key() || member->store_id() != store.value()) return;
+  v1::MetaCommand command;
+  *command.mutable_put_member()->mutable_member() = *member;
+  command.mutable_put_member()->mutable_member()->set_has_key(true);
+  groups_.meta_host()->Propose(std::move(command));
+}
+
+void Steward::ChangeAddresses(NodeId node, const v1::Member& addresses) {
+  v1::MetaCommand command;
+  v1::Topology* const topology = command.mutable_put_topology()->mutable_topology();
+  *topology = groups_.meta().topology();
+  if (node.value() >= static_cast<uint32_t>(topology->members_size())) return;
+  v1::Member* const member = topology->mutable_members(static_cast<int>(node.value()));
+  if (member->address_revision() != addresses.address_revision()) return;
+  env_.log.Log(env::LogLevel::kInfo, "cluster",
+               absl::StrCat(member->name(), " is now at ", addresses.raft_address(),
+                            ", and for clients at ", addresses.client_address()));
+  topology->set_revision(topology->revision() + 1);
+  if (member->raft_address() != addresses.raft_address()) topology->set_edited(true);
+  member->set_raft_address(addresses.raft_address());
+  member->set_client_address(addresses.client_address());
+  member->set_address_revision(member->address_revision() + 1);
+  groups_.meta_host()->Propose(std::move(command));
+}
+
+}  // namespace graphdb::cluster

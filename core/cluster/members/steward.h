@@ -1,0 +1,57 @@
+// Steward: keeps the meta group's record of the members current. It admits a store and hands it the
+// cluster key (rule A1), gives an upgraded cluster its topology, and notes keys and new addresses.
+//
+// Invariants:
+//   1. The key is sent only to a store that the meta group has recorded for that node, and only
+//      until that store has confirmed it.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "core/cluster/group_table.h"
+#include "core/cluster/members/roster.h"
+#include "core/cluster/router.h"
+
+namespace graphdb::cluster {
+
+class Steward {
+ public:
+  Steward(const NodeOptions& options, env::Env& env, PeerLink& link, Router& router,
+          const Roster& roster, GroupTable& groups)
+      : options_(options),
+        env_(env),
+        link_(link),
+        router_(router),
+        roster_(roster),
+        groups_(groups) {}
+
+  // On any member. Requires a topology.
+  void Admit(NodeId node, StoreId store);
+  // Tells a retired store to stop.
+  void Dismiss(NodeId node, StoreId store);
+
+  // These do nothing unless this node leads the meta group.
+  void Tick();
+  void OnPresence(NodeId from, StoreId store, const v1::Presence& presence);
+
+ private:
+  static constexpr Duration kDismissEvery = Duration::Milliseconds(250);
+
+  Task<bool> RecordAndAdmit(NodeId node, StoreId store);
+  void ConfirmKey(NodeId node, StoreId store);
+  void ChangeAddresses(NodeId node, const v1::Member& addresses);
+
+  const NodeOptions& options_;
+  env::Env& env_;
+  PeerLink& link_;
+  Router& router_;
+  const Roster& roster_;
+  GroupTable& groups_;
+  std::set<NodeId> admitting_;
+  std::map<NodeId, Instant> dismissed_;
+};
+
+}  // namespace graphdb::cluster

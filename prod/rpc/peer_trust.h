@@ -1,0 +1,56 @@
+// PeerTrust: which nodes may speak on the Raft port, and how a stream proves who opened it.
+//
+// The receiver of a stream sends a random challenge. The sender answers with an HMAC of it and of
+// both names, so a proof is of no use on any other stream.
+//
+// Private to prod/rpc. The loop's thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/env/network.h"
+#include "proto/service.pb.h"
+
+namespace graphdb::prod {
+
+class PeerTrust {
+ public:
+  using Peer = env::Network::Peer;
+
+  PeerTrust(std::string self_name, std::string join_secret)
+      : self_name_(std::move(self_name)), join_secret_(std::move(join_secret)) {}
+
+  void SetPeers(std::vector<Peer> peers);
+  void SetClusterKey(std::string key);
+  // Changes with each call of the two above.
+  uint64_t revision() const { return revision_; }
+  const std::string& self_name() const { return self_name_; }
+  const std::vector<Peer>& peers() const { return peers_; }
+  // kNoNode if there is no other node of that name.
+  NodeId Find(const std::string& name) const;
+
+  // `certificate_pem` is empty without TLS. The error is meant for the operators of both nodes.
+  absl::Status CheckHello(const v1::PeerHello& hello, const std::string& certificate_pem) const;
+
+  v1::PeerProof Prove(const std::string& challenge, const std::string& to) const;
+  bool ProvesKey(const v1::PeerProof& proof, const std::string& challenge,
+                 const std::string& from) const;
+  // Whether a sender without the key may speak at all.
+  bool AllowsStranger(const v1::PeerProof& proof, const std::string& challenge,
+                      const std::string& from) const;
+
+ private:
+  absl::Status CheckCertificate(const Peer& peer, const std::string& pem) const;
+
+  const std::string self_name_;
+  const std::string join_secret_;  // may be empty
+  std::string cluster_key_;
+  std::vector<Peer> peers_;
+  uint64_t revision_ = 1;
+};
+
+}  // namespace graphdb::prod

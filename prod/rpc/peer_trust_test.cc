@@ -1,0 +1,37 @@
+// Goal: a proof is valid only for its key, its challenge and its pair of nodes.
+#include "prod/rpc/peer_trust.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace graphdb::prod {
+namespace {
+
+PeerTrust With(const std::string& name, const std::string& key, const std::string& secret = "") {
+  PeerTrust trust(name, secret);
+  trust.SetClusterKey(key);
+  return trust;
+}
+
+TEST(PeerTrustTest, AProofCannotBeUsedElsewhere) {
+  const v1::PeerProof proof = With("a", "key").Prove("challenge", "b");
+  EXPECT_TRUE(With("b", "key").ProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "other").ProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "key").ProvesKey(proof, "another", "a"));
+  EXPECT_FALSE(With("b", "key").ProvesKey(proof, "challenge", "c"));
+  EXPECT_FALSE(With("c", "key").ProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("a", "key").ProvesKey(proof, "challenge", "b"));
+  EXPECT_FALSE(With("b", "").ProvesKey({}, "challenge", "a"));
+}
+
+TEST(PeerTrustTest, AJoinSecretIsNotTheKey) {
+  const v1::PeerProof proof = With("a", "", "secret").Prove("challenge", "b");
+  EXPECT_TRUE(With("b", "key", "secret").AllowsStranger(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "key", "secret").ProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "key", "other").AllowsStranger(proof, "challenge", "a"));
+  EXPECT_TRUE(With("b", "key").AllowsStranger({}, "challenge", "a"));
+}
+
+}  // namespace
+}  // namespace graphdb::prod

@@ -1,0 +1,82 @@
+// Reshaper: an operator who changes the members while the faults last. It replaces, drains, removes
+// and adds nodes, moves replicas, fills disks and forges messages. When the faults have ended, it
+// gives every node every shard again, so that the final oracles apply unchanged.
+//
+// As an oracle it checks that:
+//   1. A forged message stops no member.
+//   2. A node on an older copy of its folders starts no replica while a peer can tell.
+//   3. Writes are refused by name while every disk is full.
+//   4. Every change completes, and a node that has lost a shard holds none of its keys.
+//
+// It destroys a disk only while every group can do without it, and never the founder's, whose
+// config could found a second cluster.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/env/random.h"
+#include "core/env/task.h"
+#include "proto/client.pb.h"
+#include "sim/check/history.h"
+#include "sim/world/world.h"
+
+namespace graphdb::sim {
+
+class Reshaper {
+ public:
+  // From the end of the faults until done().
+  static constexpr Duration kLimit = Duration::Seconds(180);
+
+  explicit Reshaper(World& world);
+
+  // Does nothing unless RunOptions::reshape_mean is set.
+  void Start();
+  bool done() const { return !running_; }
+  // Called periodically.
+  MaybeViolation Look();
+  std::string Describe() const;
+
+ private:
+  // Unset if the request was refused for good.
+  using State = std::optional<v1::MembershipState>;
+
+  Task<bool> Run();
+  Task<bool> Step(bool may_destroy);
+  Task<bool> Finish();
+
+  Task<bool> Move(v1::MembershipState state);
+  Task<bool> Balance(uint32_t factor);
+  Task<bool> Drain(std::string name, bool remove);
+  Task<bool> Replace(NodeId node, bool from_old_copy);
+  Task<bool> FillDisks();
+  Task<bool> CheckRefusalOfWrites();
+  Task<bool> AwaitDeletions(v1::MembershipState state);
+  void Forge(NodeId target);
+
+  Task<State> Ask(v1::MembershipRequest request);
+  Task<v1::MembershipState> List();
+  Task<v1::MembershipState> AwaitSettled();
+  Completion<CallResult> Call(NodeId gateway, const v1::ClientRequest& request);
+  Completion<bool> Sleep(Duration time);
+
+  bool CanLoseADisk() const;
+  bool IsCalm() const;
+  NodeId DrawNode();
+  NodeId DrawOtherThanFounder();
+  void Note(std::string doing);
+  void Fail(NodeId node, const std::string& what);
+
+  World& world_;
+  Random rng_;
+  bool running_ = false;
+  std::string doing_;
+  std::string last_answer_;
+  std::string cluster_id_;
+  std::optional<std::pair<NodeId, StoreId>> outdated_;
+  MaybeViolation violation_;
+};
+
+}  // namespace graphdb::sim
