@@ -10,7 +10,7 @@
 namespace graphdb::prod {
 namespace {
 
-constexpr int kThreads = 2;
+constexpr int kThreads = 4;
 constexpr char kText[] = "text/plain; charset=utf-8";
 constexpr char kPrometheusText[] = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -59,6 +59,15 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
              [ready = pages.ready](const httplib::Request&, httplib::Response& response) {
                Say(ready(), &response);
              });
+  if (pages.status != nullptr) {
+    server.Get("/", [status = pages.status](const httplib::Request&, httplib::Response& response) {
+      response.set_header("Content-Security-Policy",
+                          "default-src 'none'; style-src 'unsafe-inline'");
+      response.set_header("X-Content-Type-Options", "nosniff");
+      response.set_header("Cache-Control", "no-store");
+      response.set_content(status(), "text/html; charset=utf-8");
+    });
+  }
   // The library's own default lets a second process share the port.
   server.set_socket_options([](socket_t socket) {
     const int on = 1;

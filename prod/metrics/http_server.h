@@ -3,6 +3,7 @@
 //   /metrics  200 and the text of `metrics`; 503 where it is not to be had
 //   /healthz  200 "ok" where `healthy` says so, else 503 and why
 //   /readyz   the same with `ready`
+//   /         the HTML of `status`, if that is set
 //
 // The functions are called on this server's threads, several at a time.
 #pragma once
@@ -22,6 +23,7 @@ class HttpServer {
     std::function<absl::StatusOr<std::string>()> metrics;
     std::function<absl::Status()> healthy;
     std::function<absl::Status()> ready;
+    std::function<std::string()> status = nullptr;
   };
 
   // kUnavailable where the address can't be listened on.

@@ -5,6 +5,7 @@
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
 #include "prod/metrics/sample.h"
+#include "prod/metrics/status_page.h"
 #include "prod/testing/loopback.h"
 
 namespace graphdb::prod {
@@ -56,6 +57,39 @@ TEST(HttpServerTest, AnswersAndRefusesATakenPort) {
   EXPECT_EQ(client.Get("/readyz")->status, 200);
   EXPECT_EQ(client.Get("/other")->status, 404);
   EXPECT_FALSE(HttpServer::Start("127.0.0.1", ports.port(0), pages).ok());
+}
+
+TEST(StatusPageTest, TextStaysText) {
+  const std::string text = "<x a='\"&";
+  StatusView view;
+  view.node = view.version = view.problem = text;
+  view.cluster.set_cluster_id(text);
+  view.cluster.set_num_shards(1);
+  v1::NodeStatus* const node = view.cluster.add_nodes();
+  node->set_name(text);
+  node->set_client_address(text);
+  node->set_note(text);
+  node->add_transfers()->set_to(text);
+  view.members.add_shards();
+  view.migration.set_phase(v1::MIGRATION_STOPPED);
+  view.migration.set_source(text);
+  view.migration.set_problem(text);
+  const std::string page = StatusPage(view);
+  EXPECT_EQ(page.find("<x"), std::string::npos);
+  EXPECT_NE(page.find("to &lt;x a=&#39;&quot;&amp;"), std::string::npos);
+}
+
+TEST(HistoryTest, APointDescribesOnlyItsOwnPeriod) {
+  RequestMetrics requests;
+  History history;
+  for (const int microseconds : {900'000, 900}) {
+    for (int i = 0; i < 100; ++i) requests.CountOperation(/*write=*/true, 0, microseconds);
+    history.Add(requests.Operations(false), requests.Operations(true), Duration::Seconds(2));
+  }
+  EXPECT_EQ(history.points().front().writes.p99_ms, 1000);
+  EXPECT_EQ(history.points().back().writes.p99_ms, 1);
+  EXPECT_EQ(history.points().back().writes.per_second, 50);
+  EXPECT_EQ(history.points().back().reads.per_second, 0);
 }
 
 }  // namespace

@@ -27,6 +27,10 @@ void AddRaft(const v1::RaftStats& raft, Families* out) {
             [](const Group& g) { return g.applied(); });
   per_group("graphdb_raft_last_index", "Last index of the log",
             [](const Group& g) { return g.last_index(); });
+  per_group("graphdb_raft_lag_entries", "Committed entries that this replica has not applied",
+            [](const Group& g) { return g.lag(); });
+  per_group("graphdb_raft_has_leader", "1 if this replica knows a leader",
+            [](const Group& g) { return g.leader().empty() ? 0 : 1; });
   out->Gauge("graphdb_raft_log_bytes", "Bytes of the node-wide log",
              static_cast<double>(raft.log_bytes()));
   out->Gauge("graphdb_raft_log_segments", "Segments of the node-wide log",
@@ -78,6 +82,8 @@ std::string SampleText(const Sample& sample) {
               static_cast<double>(sample.peer_messages_dropped));
   out.Gauge("graphdb_peers_connected", "Peers to which this node is connected",
             static_cast<double>(sample.peers_connected));
+  out.Gauge("graphdb_peers", "Other members of the cluster",
+            static_cast<double>(sample.peers_configured));
   out.Counter("graphdb_loop_events_total", "Events run by the event loop",
               static_cast<double>(sample.loop_events));
   out.Gauge("graphdb_loop_longest_event_seconds",

@@ -38,6 +38,8 @@ struct Sample {
   uint64_t slow_statements = 0;
   uint64_t worker_jobs_queued = 0;
   bool write_stall = false;
+  std::string ailment;  // why clients should prefer another node; may be empty
+  uint64_t peers_configured = 0;
   v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };
 

@@ -69,7 +69,7 @@ Latency ProbeTcp(const std::string& address) {
 }
 
 Latency Handshake(v1::PeerService::Stub* stub, const std::string& self, const std::string& peer,
-                  std::chrono::system_clock::time_point deadline) {
+                  std::chrono::system_clock::time_point deadline, v1::PeerWelcome* welcome) {
   grpc::ClientContext context;
   context.set_deadline(deadline);
   v1::PeerFrame frame;
@@ -82,7 +82,10 @@ Latency Handshake(v1::PeerService::Stub* stub, const std::string& self, const st
   const Clock::duration took = Clock::now() - begin;
   stream->WritesDone();
   const grpc::Status status = stream->Finish();
-  if (welcomed) return took;
+  if (welcomed) {
+    *welcome = frame.welcome();
+    return took;
+  }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) return TimedOut();
   if (status.ok() || status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
     return absl::UnavailableError("this is not a Raft port; check raft.peers");
@@ -93,7 +96,8 @@ Latency Handshake(v1::PeerService::Stub* stub, const std::string& self, const st
   return absl::UnavailableError(cause == std::string::npos ? text : text.substr(cause + 12));
 }
 
-Latency ProbeRaft(const ConnectivityOptions& options, const ConnectivityOptions::Peer& peer) {
+Latency ProbeRaft(const ConnectivityOptions& options, const ConnectivityOptions::Peer& peer,
+                  v1::PeerWelcome* welcome) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
@@ -105,9 +109,9 @@ Latency ProbeRaft(const ConnectivityOptions& options, const ConnectivityOptions:
       peer.raft_address, ChannelCredentials(options.raft_tls), arguments));
   const auto deadline = std::chrono::system_clock::now() + kProbeTimeout;
   // The first handshake sets up the connection, so the second measures one round trip.
-  Latency first = Handshake(stub.get(), options.self, peer.name, deadline);
+  Latency first = Handshake(stub.get(), options.self, peer.name, deadline, welcome);
   if (!first.ok()) return first;
-  return Handshake(stub.get(), options.self, peer.name, deadline);
+  return Handshake(stub.get(), options.self, peer.name, deadline, welcome);
 }
 
 int64_t UnixSeconds(const ASN1_TIME* time) {
@@ -136,6 +140,16 @@ void AddValidity(const ConnectivityOptions::Certificate& file, v1::ConnectivityA
 
 }  // namespace
 
+bool AwaitsReplacement(const ConnectivityOptions& options) {
+  for (const ConnectivityOptions::Peer& peer : options.peers) {
+    v1::PeerWelcome welcome;
+    if (!peer.raft_address.empty() && ProbeRaft(options, peer, &welcome).ok() &&
+        welcome.awaits_replacement())
+      return true;
+  }
+  return false;
+}
+
 void CheckConnectivity(const ConnectivityOptions& options,
                        absl::FunctionRef<void(v1::ConnectivityAnswer)> done) {
   const Clock::time_point deadline = Clock::now() + kProbeTimeout + kGrace;
@@ -151,7 +165,8 @@ void CheckConnectivity(const ConnectivityOptions& options,
       // If no thread can be started, the probe runs in this one instead of throwing.
       results.push_back(
           std::async(std::launch::async | std::launch::deferred, [&options, &peer, raft] {
-            return raft ? ProbeRaft(options, peer) : ProbeTcp(peer.client_address);
+            v1::PeerWelcome welcome;
+            return raft ? ProbeRaft(options, peer, &welcome) : ProbeTcp(peer.client_address);
           }));
     }
   }

@@ -37,6 +37,9 @@ struct ConnectivityOptions {
   std::vector<Certificate> certificates;
 };
 
+// Whether some peer says that `node replace` has been run for this node.
+bool AwaitsReplacement(const ConnectivityOptions& options);
+
 // Probes all ports at once and calls `done` shortly after kProbeTimeout at the latest. It may
 // return later, because a DNS lookup cannot be cancelled.
 void CheckConnectivity(const ConnectivityOptions& options,

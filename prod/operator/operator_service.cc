@@ -13,7 +13,7 @@ static_assert(static_cast<int>(env::LogLevel::kDebug) == v1::SEVERITY_DEBUG &&
               static_cast<int>(env::LogLevel::kError) == v1::SEVERITY_ERROR);
 
 OperatorService::OperatorService(EventLoop* loop, MetricsSource metrics,
-                                 ConnectivityOptions connectivity)
+                                 ConnectivitySource connectivity)
     : loop_(loop),
       metrics_(std::move(metrics)),
       connectivity_(std::move(connectivity)),
@@ -86,8 +86,8 @@ void OperatorService::Connectivity(Done done) {
   }
   if (waiting_.empty()) {
     try {
-      round_ = std::async(std::launch::async, [this] {
-        CheckConnectivity(connectivity_, [this](v1::ConnectivityAnswer result) {
+      round_ = std::async(std::launch::async, [this, options = connectivity_()] {
+        CheckConnectivity(options, [this](v1::ConnectivityAnswer result) {
           loop_->Post("operator.probed",
                       [this, result = std::move(result)]() mutable { Probed(std::move(result)); });
         });

@@ -28,8 +28,9 @@ class OperatorService {
 
   using Done = absl::AnyInvocable<void(std::string)>;
   using MetricsSource = std::function<void(absl::AnyInvocable<void(v1::MetricsAnswer)>)>;
+  using ConnectivitySource = std::function<ConnectivityOptions()>;
 
-  OperatorService(EventLoop* loop, MetricsSource metrics, ConnectivityOptions connectivity);
+  OperatorService(EventLoop* loop, MetricsSource metrics, ConnectivitySource connectivity);
 
   // Calls `done` with a serialised OperatorAnswer.
   void Answer(const std::string& question, Done done);
@@ -43,7 +44,7 @@ class OperatorService {
 
   EventLoop* const loop_;
   const MetricsSource metrics_;
-  const ConnectivityOptions connectivity_;
+  const ConnectivitySource connectivity_;
   const uint64_t process_;
   std::vector<Done> waiting_;
   std::future<void> round_;  // last, so that its destructor waits before the others are destroyed

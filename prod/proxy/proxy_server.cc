@@ -27,6 +27,7 @@
 #include "prod/server/endpoints.h"
 #include "prod/server/process_setup.h"
 #include "prod/server/process_stats.h"
+#include "prod/server/reloaded.h"
 
 namespace graphdb::prod {
 namespace {
@@ -44,6 +45,7 @@ constexpr Duration kLoopCheckEvery = Duration::Milliseconds(100);
 struct ProxyTls {
   std::optional<ServerTls> clients;
   std::map<std::string, std::optional<ChannelTls>> by_address;
+  std::map<std::string, std::string> authorization;  // by address
 };
 
 absl::StatusOr<ProxyTls> LoadProxyTls(const config::ProxyConfig& config) {
@@ -53,11 +55,14 @@ absl::StatusOr<ProxyTls> LoadProxyTls(const config::ProxyConfig& config) {
     GRAPHDB_ASSIGN_OR_RETURN(out.clients, LoadServerTls(at, config.tls, "tls"));
   }
   for (const auto& [side, key] :
-       {std::pair(&config.primary, "primary.tls"), std::pair(&config.shadow, "shadow.tls")}) {
+       {std::pair(&config.primary, "primary"), std::pair(&config.shadow, "shadow")}) {
     GRAPHDB_ASSIGN_OR_RETURN(const std::optional<ChannelTls> tls,
-                             LoadClientTls(at, side->tls, key));
-    for (const config::HostPort& address : side->addresses)
+                             LoadClientTls(at, side->tls, absl::StrCat(key, ".tls")));
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string authorization, LoadLogin(at, side->login, key));
+    for (const config::HostPort& address : side->addresses) {
       out.by_address[address.ToString()] = tls;
+      out.authorization[address.ToString()] = authorization;
+    }
   }
   return out;
 }
@@ -83,7 +88,9 @@ class ProxyServer {
         remote_(
             {.clock = &clock_,
              .loop = &loop_,
-             .tls_for = [tls](const std::string& address) { return tls.by_address.at(address); }}),
+             .tls_for = [tls](const std::string& address) { return tls.by_address.at(address); },
+             .authorization_for =
+                 [tls](const std::string& address) { return tls.authorization.at(address); }}),
         proxy_(OptionsOf(config), clock_, loop_, remote_, random_, log_) {}
 
   absl::Status Run();
@@ -116,9 +123,17 @@ absl::Status ProxyServer::Run() {
   service.listen_address = config_.listen_addr.ToString();
   service.listen_key = "listen_addr";
   service.tls = server_tls_;
+  if (server_tls_.has_value()) {
+    const KeyPlace at = [this](const std::string& key) { return config_.At(key); };
+    const auto files = std::make_shared<Reloaded<ServerTls>>(
+        *server_tls_, [this, at] { return LoadServerTls(at, config_.tls, "tls"); }, &log_);
+    service.tls->reload = [files] { return files->Get(); };
+  }
   service.loop = &loop_;
   service.handler = [this](v1::ClientRequest request, ClientService::Reply reply,
                            ClientService::Backlog backlog) {
+    // Even if they are empty, so that the proxy's own login never applies to a client's request.
+    request.mutable_credentials();
     proxy_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
   };
   service.observer = [this](const char* method, int code, int64_t microseconds) {

@@ -301,6 +301,40 @@ absl::StatusOr<DataFolder> DataFolder::OpenForRestore(const std::string& data_di
   return folder;
 }
 
+bool DataFolder::MayBeSetAside(const config::Config& config) {
+  const Folders folders = FoldersOf(config);
+  const auto fits = [&folders](const std::string& folder, absl::string_view kind) {
+    const absl::StatusOr<std::optional<FolderMarker>> read = ReadMarker(folder);
+    if (!read.ok()) return absl::IsDataLoss(read.status());
+    return !read->has_value() || ((*read)->node == folders.node && (*read)->kind == kind);
+  };
+  const bool empty =
+      IsEmptyOrMissing(folders.data + "/engine") && IsEmptyOrMissing(folders.log + "/log");
+  return !empty && fits(folders.data, "data") && fits(folders.log, "log");
+}
+
+absl::Status DataFolder::SetAside(const config::Config& config, const std::string& name) {
+  const Folders folders = FoldersOf(config);
+  DataFolder locks;
+  GRAPHDB_RETURN_IF_ERROR(locks.Take(folders.data_key, folders.data));
+  GRAPHDB_RETURN_IF_ERROR(locks.Take(folders.log_key, folders.log));
+  // The log goes last. Whatever a crash leaves behind is refused, and set aside at the next start.
+  for (const auto& [folder, entry] :
+       {std::pair<std::string, std::string>(folders.data, kMarkerName),
+        {folders.log, kMarkerName},
+        {folders.data, "engine"},
+        {folders.log, "log"}}) {
+    const std::string from = absl::StrCat(folder, "/", entry);
+    if (access(from.c_str(), F_OK) != 0) continue;
+    GRAPHDB_RETURN_IF_ERROR(MakeFolder(folders.data_key, absl::StrCat(folder, "/", name)));
+    if (rename(from.c_str(), absl::StrCat(folder, "/", name, "/", entry).c_str()) != 0) {
+      const int error = errno;
+      return SystemError(error, absl::StrCat("cannot move ", from));
+    }
+  }
+  return absl::OkStatus();
+}
+
 bool DataFolder::HasEngine() const { return !IsEmptyOrMissing(engine_folder()); }
 
 }  // namespace graphdb::prod

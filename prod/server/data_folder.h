@@ -29,6 +29,9 @@ inline constexpr char kMarkerName[] = "GRAPHDB-FOLDER";
 inline constexpr char kLockName[] = "LOCK";
 // In the data folder while a restore runs, and after one was killed.
 inline constexpr char kStagingName[] = "graphdb-restore.tmp";
+// Optional files of the data folder; see warnings.h and disk_space.h.
+inline constexpr char kUsersNoteName[] = "USERS-EXIST";
+inline constexpr char kReserveName[] = "RESERVE";
 inline constexpr int kFolderFormat = 1;
 
 struct FolderMarker {
@@ -63,6 +66,11 @@ class DataFolder {
   // For `graphdb restore`: creates and locks the data folder alone, and refuses it if a node has
   // run on it. Apart from the lock file, nothing in it is changed.
   static absl::StatusOr<DataFolder> OpenForRestore(const std::string& data_dir);
+  // False if the folders hold what is not a former store of this node: another node's data, a
+  // restore, or a newer format.
+  static bool MayBeSetAside(const config::Config& config);
+  // Moves the store into a sub-folder `name` of each folder, so that the node starts as a new one.
+  static absl::Status SetAside(const config::Config& config, const std::string& name);
   // Whether the engine's folder holds any file.
   bool HasEngine() const;
   ~DataFolder();

@@ -7,7 +7,10 @@
 #include <cerrno>
 #include <cstring>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "prod/security/secrets.h"
 
 namespace graphdb::prod {
 
@@ -26,6 +29,11 @@ absl::StatusOr<ServerTls> LoadServerTls(const KeyPlace& at, const config::TlsCon
   out.key_pem = *private_key;
   const absl::Status pair = CheckKeyPair(out, tls.cert_file, tls.key_file);
   if (!pair.ok()) return in_key("key_file", pair);
+  if (tls.client_ca_file.empty()) return out;
+  const absl::StatusOr<std::string> ca = ReadCertificateFile(tls.client_ca_file);
+  if (!ca.ok()) return in_key("client_ca_file", ca.status());
+  out.client_ca_pem = *ca;
+  out.client_cert_optional = true;
   return out;
 }
 
@@ -43,6 +51,25 @@ absl::StatusOr<std::optional<ChannelTls>> LoadClientTls(const KeyPlace& at,
   ChannelTls out;
   (pinned ? out.pinned_pem : out.ca_pem) = *pem;
   return std::optional<ChannelTls>(out);
+}
+
+absl::StatusOr<std::string> LoadSecret(const KeyPlace& at, const std::string& file,
+                                       const std::string& key, size_t bytes_min) {
+  if (file.empty()) return std::string();
+  absl::StatusOr<std::string> secret = security::ReadSecretFile(file);
+  if (secret.ok() && secret->size() >= bytes_min) return secret;
+  return absl::InvalidArgumentError(
+      absl::StrCat(at(key), ": ",
+                   secret.ok() ? absl::StrCat(file, " has fewer than ", bytes_min, " characters")
+                               : std::string(secret.status().message())));
+}
+
+absl::StatusOr<std::string> LoadLogin(const KeyPlace& at, const config::LoginConfig& login,
+                                      const std::string& key) {
+  if (login.user.empty()) return std::string();
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string password,
+                           LoadSecret(at, login.password_file, key + ".password_file"));
+  return "Basic " + absl::Base64Escape(absl::StrCat(login.user, ":", password));
 }
 
 absl::Status TryBind(const std::string& host, const std::string& port, bool listening) {

@@ -26,6 +26,13 @@ absl::StatusOr<std::optional<ChannelTls>> LoadClientTls(const KeyPlace& at,
                                                         const config::ClientTlsConfig& tls,
                                                         const std::string& key);
 
+// Returns the value of an `authorization` header; empty if no user is configured.
+absl::StatusOr<std::string> LoadLogin(const KeyPlace& at, const config::LoginConfig& login,
+                                      const std::string& key);
+// Empty if `file` is. `key` is its path in the config.
+absl::StatusOr<std::string> LoadSecret(const KeyPlace& at, const std::string& file,
+                                       const std::string& key, size_t bytes_min = 1);
+
 // Binds the address and releases it again.
 absl::Status TryBind(const std::string& host, const std::string& port, bool listening);
 absl::Status CheckListenAddress(const std::string& place, const config::HostPort& address);

@@ -27,8 +27,10 @@
 #include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
 #include "prod/server/process_setup.h"
+#include "prod/server/rebuild.h"
 #include "prod/server/restore_flags.h"
 #include "prod/server/server.h"
+#include "prod/server/warnings.h"
 
 namespace graphdb::prod {
 namespace {
@@ -105,13 +107,27 @@ int CheckConfig(const Flags& flags) {
   for (const std::string& warning : config->warnings) {
     std::fprintf(stderr, "graphdb: warning: %s\n", warning.c_str());
   }
-  if (const absl::Status checked = CheckMachine(*config).status(); !checked.ok()) {
+  const absl::StatusOr<TlsMaterial> tls = CheckMachine(*config);
+  if (const absl::Status& checked = tls.status(); !checked.ok()) {
     const int code = Report(checked);
     // An address that is not up does not fit this machine now, which is what was asked.
     return absl::IsUnavailable(checked) ? kUsage : code;
   }
+  for (const std::string& warning : StartWarnings(*config, *tls)) {
+    std::fprintf(stderr, "graphdb: warning: %s\n", warning.c_str());
+  }
   std::fputs(config::Describe(*config).c_str(), stdout);
   return kOk;
+}
+
+// For a node that cannot start. Does not return if the node has been replaced.
+int ReportStart(const config::Config& config, const absl::Status& status, env::EventLog& log) {
+  RestartIfReplaced(config, status, log);
+  const std::string advice = RepairAdvice(config);
+  const bool damaged = absl::IsDataLoss(status) ||
+                       (DataFolder::Check(config) == status && DataFolder::MayBeSetAside(config));
+  if (!damaged || absl::StrContains(status.message(), advice)) return Report(status);
+  return Report(absl::Status(status.code(), absl::StrCat(status.message(), "; ", advice)));
 }
 
 // Sleeps for a second. Returns false if SIGTERM or SIGINT, which are blocked, arrived first.
@@ -133,7 +149,7 @@ std::optional<int> WaitForMachine(const config::Config& config, int timeout_s, e
     const absl::Status status = CheckStart(config);
     if (status.ok()) return std::nullopt;
     if (!absl::IsUnavailable(status) || std::chrono::steady_clock::now() >= deadline) {
-      return Report(status);
+      return ReportStart(config, status, log);
     }
     if (!logged) {
       log.Log(env::LogLevel::kWarning, "server",
@@ -153,9 +169,11 @@ int RunServer(const Flags& flags) {
   // For as long as the process: the libraries' threads outlive the server.
   static StderrEventLog libraries(config->node_id, env::LogLevel::kWarning);
   SendLibraryLogs(&libraries);
+  if (const absl::Status moved = SetAsideIfReplaced(*config, libraries); !moved.ok())
+    return Report(moved);
   if (const auto code = WaitForMachine(*config, flags.start_timeout_s, libraries)) return *code;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(*config);
-  if (!server.ok()) return Report(server.status());
+  if (!server.ok()) return ReportStart(*config, server.status(), libraries);
   (*server)->Run();
   return kOk;
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "prod/server/data_folder.h"
+#include "prod/server/disk_space.h"
 #include "prod/server/endpoints.h"
 
 namespace graphdb::prod {
@@ -81,7 +82,18 @@ absl::Status CheckRoom(const config::Config& config, const char* key, const std:
 }  // namespace
 
 absl::StatusOr<TlsMaterial> LoadTls(const config::Config& config) {
+  constexpr size_t kSecretBytesMin = 16;
   TlsMaterial out;
+  const KeyPlace at = PlacesOf(config);
+  GRAPHDB_ASSIGN_OR_RETURN(out.migration_authorization,
+                           LoadLogin(at, config.migration_login, "migration"));
+  GRAPHDB_ASSIGN_OR_RETURN(out.recovery_password,
+                           LoadSecret(at, config.security.recovery_password_file,
+                                      "security.recovery_password_file", kSecretBytesMin));
+  if (config.raft.has_value()) {
+    GRAPHDB_ASSIGN_OR_RETURN(out.join_secret, LoadSecret(at, config.raft->join_secret_file,
+                                                         "raft.join_secret_file", kSecretBytesMin));
+  }
   GRAPHDB_ASSIGN_OR_RETURN(out.migration,
                            LoadClientTls(PlacesOf(config), config.migration_tls, "migration.tls"));
   if (config.grpc.tls.enabled) {
@@ -125,6 +137,18 @@ absl::Status CheckFolders(const config::Config& config) {
     GRAPHDB_RETURN_IF_ERROR(
         CheckFolder(config, "raft.data_dir", config.raft->data_dir, config.storage.data_dir));
   }
+  if (config.security.audit_log.empty()) return DataFolder::Check(config);
+  const std::filesystem::path audit = Whole(config.security.audit_log);
+  if (audit.parent_path() != Whole(config.storage.data_dir)) {
+    std::error_code error;
+    const std::filesystem::path target =
+        std::filesystem::exists(audit, error) ? audit : audit.parent_path();
+    if (std::filesystem::is_directory(audit, error) || access(target.c_str(), W_OK) != 0) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(config.At("security.audit_log"), ": ", config.security.audit_log,
+                       ": expected a file that the user who runs graphdb can write or create"));
+    }
+  }
   return DataFolder::Check(config);
 }
 
@@ -150,6 +174,7 @@ absl::Status CheckPorts(const config::Config& config) {
 }
 
 absl::Status CheckDiskSpace(const config::Config& config) {
+  DiskSpace(config).ReleaseIfLow();
   GRAPHDB_RETURN_IF_ERROR(CheckRoom(config, "storage.data_dir", config.storage.data_dir));
   if (!config.raft.has_value()) return absl::OkStatus();
   return CheckRoom(config, "raft.data_dir", config.raft->data_dir);

@@ -23,6 +23,10 @@ struct TlsMaterial {
   std::optional<ServerTls> raft_server;
   std::optional<ChannelTls> raft_channel;
   std::optional<ChannelTls> migration;
+  // Each may be empty.
+  std::string migration_authorization;
+  std::string join_secret;
+  std::string recovery_password;
 };
 
 // Reads and checks the files that the config names.

@@ -1,0 +1,127 @@
+#include "prod/frontend/frontend.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "prod/rpc/errors.h"
+
+namespace graphdb::prod {
+namespace {
+
+class SavedOrigin final : public ClientService::Origin {
+ public:
+  explicit SavedOrigin(std::string peer) : peer_(std::move(peer)) {}
+  std::string Peer() const override { return peer_; }
+  std::string CertificateName() const override { return ""; }
+
+ private:
+  std::string peer_;
+};
+
+bool HasCode(const v1::ErrorInfo& error, absl::StatusCode code) {
+  return static_cast<absl::StatusCode>(error.code()) == code;
+}
+
+bool IsRefusal(const v1::ErrorInfo& error) {
+  return HasCode(error, absl::StatusCode::kUnauthenticated) ||
+         HasCode(error, absl::StatusCode::kPermissionDenied);
+}
+
+}  // namespace
+
+Frontend::Frontend(Options options)
+    : options_(std::move(options)), authenticator_(options_.logins) {}
+
+void Frontend::Handle(v1::ClientRequest request, const Origin& origin, Reply reply,
+                      Backlog backlog) {
+  const std::unique_ptr<v1::Credentials> credentials(request.release_credentials());
+  Call call{std::move(request), std::move(reply), std::move(backlog)};
+  const bool recovery = credentials != nullptr && authenticator_.IsRecovery(credentials->user());
+  // Applications can be given their passwords before the first user is added.
+  if (!recovery && !options_.has_users()) return Pass(std::move(call), origin, {});
+  if (credentials == nullptr)
+    return Pass(std::move(call), origin, {.user = origin.CertificateName()});
+  // The write proxy sends these for a client that has none.
+  if (credentials->user().empty()) return Pass(std::move(call), origin, {});
+  if (const auto verdict = authenticator_.Recall(*credentials, origin)) {
+    return Continue(std::move(call), origin, credentials->user(), *verdict);
+  }
+  const std::string peer = origin.Peer();
+  authenticator_.Verify(*credentials, peer,
+                        [this, call = std::move(call), peer, user = credentials->user()](
+                            const Authenticator::Verdict& verdict) mutable {
+                          Continue(std::move(call), SavedOrigin(peer), user, verdict);
+                        });
+}
+
+void Frontend::Continue(Call call, const Origin& origin, const std::string& user,
+                        const Authenticator::Verdict& verdict) {
+  if (verdict.ok()) return Pass(std::move(call), origin, *verdict);
+  const bool wrong = absl::IsUnauthenticated(verdict.status());
+  // A refusal settles nothing about the earlier attempts of a retried write.
+  const v1::ErrorReason reason = call.request.retry() ? v1::OUTCOME_UNKNOWN : v1::NOT_LOGGED_IN;
+  v1::ClientResponse response;
+  response.set_last(true);
+  *response.mutable_error() = MakeError(
+      verdict.status().code(), wrong ? reason : v1::UNAVAILABLE_SHARD, verdict.status().message());
+  if (wrong) NoteRefusal({&origin, &user}, response.error());
+  call.reply(std::move(response));
+}
+
+void Frontend::Pass(Call call, const Origin& origin, const cluster::Principal& principal) {
+  if (options_.has_users()) {
+    call.reply = [this, reply = std::move(call.reply)](v1::ClientResponse response) mutable {
+      if (caller_.origin != nullptr && IsRefusal(response.error()))
+        NoteRefusal(caller_, response.error());
+      reply(std::move(response));
+    };
+  }
+  if (call.request.admin().has_migrate() && !principal.user.empty()) {
+    call.request.mutable_admin()->mutable_migrate()->set_actor(principal.user);
+  }
+  const std::optional<std::string> action =
+      call.request.has_admin() ? AuditedAction(call.request.admin()) : std::nullopt;
+  caller_ = {&origin, &principal.user};
+  if (action.has_value()) {
+    PassAudited(std::move(call), {"admin", principal.user, origin.Peer(), *action, "started"},
+                principal);
+  } else {
+    options_.node(std::move(call.request), std::move(call.reply), std::move(call.backlog),
+                  principal);
+  }
+  caller_ = {};
+}
+
+void Frontend::PassAudited(Call call, const AuditLog::Record& record,
+                           const cluster::Principal& principal) {
+  const auto ended = std::make_shared<bool>(false);
+  auto reply = [this, result = record, ended,
+                next = std::move(call.reply)](v1::ClientResponse response) mutable {
+    *ended = response.last();
+    if (response.last() && !IsRefusal(response.error())) {
+      result.outcome = response.error().code() == 0
+                           ? "done"
+                           : absl::StrCat("failed: ", response.error().message());
+      options_.audit->Write(result);
+    }
+    next(std::move(response));
+  };
+  options_.node(std::move(call.request), std::move(reply), std::move(call.backlog), principal);
+  // The action may take effect although this process does not live to see its end.
+  if (!*ended) options_.audit->Write(record);
+}
+
+void Frontend::NoteRefusal(const Caller& caller, const v1::ErrorInfo& error) {
+  const bool login = HasCode(error, absl::StatusCode::kUnauthenticated);
+  if (login) failed_logins_.fetch_add(1, std::memory_order_relaxed);
+  // A name that does not exist may be a password that was typed into the wrong field.
+  const bool known =
+      options_.logins.hash_of(*caller.user).has_value() || authenticator_.IsRecovery(*caller.user);
+  const std::string user = known || caller.user->empty() ? *caller.user : "(unknown)";
+  options_.audit->WriteRefusal(
+      {login ? "login_failed" : "denied", user, caller.origin->Peer(), "", error.message()});
+}
+
+}  // namespace graphdb::prod

@@ -1,0 +1,61 @@
+// Frontend: establishes who has sent a request, passes it to the node, and keeps the audit log.
+//
+// Invariant: the node never sees a password.
+//
+// The loop's thread only, except failed_logins.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "core/cluster/node.h"
+#include "prod/frontend/audit_log.h"
+#include "prod/frontend/authenticator.h"
+#include "prod/rpc/client_service.h"
+
+namespace graphdb::prod {
+
+class Frontend {
+ public:
+  using Reply = ClientService::Reply;
+  using Backlog = ClientService::Backlog;
+  using Origin = ClientService::Origin;
+
+  struct Options {
+    Authenticator::Options logins;
+    AuditLog* audit = nullptr;
+    std::function<bool()> has_users;
+    std::function<void(v1::ClientRequest, Reply, Backlog, const cluster::Principal&)> node;
+  };
+
+  explicit Frontend(Options options);
+
+  void Handle(v1::ClientRequest request, const Origin& origin, Reply reply, Backlog backlog);
+  uint64_t failed_logins() const { return failed_logins_.load(std::memory_order_relaxed); }
+
+ private:
+  struct Call {
+    v1::ClientRequest request;
+    Reply reply;
+    Backlog backlog;
+  };
+  struct Caller {
+    const Origin* origin = nullptr;
+    const std::string* user = nullptr;
+  };
+
+  void Continue(Call call, const Origin& origin, const std::string& user,
+                const Authenticator::Verdict& verdict);
+  void Pass(Call call, const Origin& origin, const cluster::Principal& principal);
+  void PassAudited(Call call, const AuditLog::Record& record, const cluster::Principal& principal);
+  void NoteRefusal(const Caller& caller, const v1::ErrorInfo& error);
+
+  const Options options_;
+  Authenticator authenticator_;
+  Caller caller_;  // set while the node is being called, which is when it refuses access
+  std::atomic<uint64_t> failed_logins_{0};
+};
+
+}  // namespace graphdb::prod

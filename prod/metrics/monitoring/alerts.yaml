@@ -1,0 +1,157 @@
+# Prometheus alert rules for GraphDB. Scrape each cluster in its own job, whose name begins with
+# "graphdb". docs/operating/troubleshooting.md says what to do about an alert.
+groups:
+  - name: graphdb
+    rules:
+      - alert: GraphDBNodeDown
+        expr: >-
+          up{job=~"graphdb.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+      - alert: GraphDBNodeNotReady
+        expr: >-
+          graphdb_ready == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is not serving"
+      - alert: GraphDBGroupWithoutLeader
+        expr: >-
+          sum by (job, group) (graphdb_raft_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has no leader"
+      - alert: GraphDBPeerUnreachable
+        expr: >-
+          graphdb_peers_connected < graphdb_peers
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lost a peer"
+      - alert: GraphDBLeadersUnstable
+        expr: >-
+          increase(graphdb_raft_elections_total[10m]) > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Leaders keep changing"
+      - alert: GraphDBReplicaLags
+        expr: >-
+          graphdb_raft_lag_entries > 5000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} lags on {{ $labels.instance }}"
+      - alert: GraphDBReadsSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, le)
+          (rate(graphdb_operation_seconds_bucket{kind="read"}[5m]))) > 0.02
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of reads is above 20 ms"
+      - alert: GraphDBWritesSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, le)
+          (rate(graphdb_operation_seconds_bucket{kind="write"}[5m]))) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of writes is above 50 ms"
+      - alert: GraphDBWritesVerySlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, le)
+          (rate(graphdb_operation_seconds_bucket{kind="write"}[5m]))) > 0.1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The 99th percentile of writes is above 100 ms"
+      - alert: GraphDBRequestsFail
+        expr: >-
+          sum by (job) (rate(graphdb_operation_errors_total[5m]))
+          > 0.01 * sum by (job) (rate(graphdb_operation_seconds_count[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of requests fail"
+      - alert: GraphDBDiskFilling
+        expr: >-
+          graphdb_disk_free_bytes < 4 * graphdb_disk_min_free_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full"
+      - alert: GraphDBDiskFull
+        expr: >-
+          graphdb_disk_free_bytes < graphdb_disk_min_free_bytes
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full"
+      - alert: GraphDBDiskSlow
+        expr: >-
+          histogram_quantile(0.99, rate(graphdb_fsync_seconds_bucket[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs on {{ $labels.instance }} take more than 50 ms"
+      - alert: GraphDBWritesStall
+        expr: >-
+          avg_over_time(graphdb_storage_write_stall[5m]) > 0.2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Compaction on {{ $labels.instance }} cannot keep up"
+      - alert: GraphDBEventLoopBlocked
+        expr: >-
+          graphdb_loop_blocked_seconds > 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The event loop of {{ $labels.instance }} is blocked"
+      - alert: GraphDBMemoryBudgetReached
+        expr: >-
+          increase(graphdb_query_memory_refusals_total[10m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Statements fail at query.memory_budget"
+      - alert: GraphDBCertificateExpires
+        expr: >-
+          graphdb_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.key }} of {{ $labels.instance }} expires within 30 days"
+      - alert: GraphDBLoginsFail
+        expr: >-
+          increase(graphdb_failed_logins_total[10m]) > 20
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Logins fail on {{ $labels.instance }}; see its audit log"
+      - alert: GraphDBMigrationLags
+        expr: >-
+          graphdb_migration_lag_seconds > 5
+          and on (instance) graphdb_migration_phase{phase="streaming"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The follower of the live migration is more than 5 s behind"
+      - alert: GraphDBMigrationStopped
+        expr: >-
+          graphdb_migration_phase{phase="stopped"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The live migration has stopped"
+      - alert: GraphDBMigrationReadsDiffer
+        expr: >-
+          increase(graphdb_migration_read_mismatches_total[10m]) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The two sides of the live migration return different results"

@@ -1,0 +1,28 @@
+# For `promtool test rules`.
+rule_files: [alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - series: graphdb_disk_free_bytes{instance="a"}
+        values: 900 900 50 50 50
+      - series: graphdb_disk_min_free_bytes{instance="a"}
+        values: 100+0x4
+      - series: graphdb_operation_seconds_bucket{job="graphdb", kind="write", le="0.05"}
+        values: 0+95x30
+      - series: graphdb_operation_seconds_bucket{job="graphdb", kind="write", le="0.1"}
+        values: 0+100x30
+      - series: graphdb_operation_seconds_bucket{job="graphdb", kind="write", le="+Inf"}
+        values: 0+100x30
+    alert_rule_test:
+      - {eval_time: 1m, alertname: GraphDBDiskFull, exp_alerts: []}
+      - eval_time: 4m
+        alertname: GraphDBDiskFull
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations: {summary: The disk of a is full}
+      - {eval_time: 20m, alertname: GraphDBWritesVerySlow, exp_alerts: []}
+      - eval_time: 20m
+        alertname: GraphDBWritesSlow
+        exp_alerts:
+          - exp_labels: {job: graphdb, severity: warning}
+            exp_annotations: {summary: The 99th percentile of writes is above 50 ms}

@@ -1,0 +1,218 @@
+#include "prod/metrics/status_page.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+
+namespace graphdb::prod {
+namespace {
+
+constexpr char kHead[] = R"(<!DOCTYPE html>
+<html lang="en"><head><meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="refresh" content="5">
+<style>
+:root { color-scheme: light dark; --line: #8884; --good: #1a7f37; --bad: #cf222e;
+  --reads: #0969da; --writes: #bc4c00; }
+@media (prefers-color-scheme: dark) {
+  :root { --good: #3fb950; --bad: #ff7b72; --reads: #58a6ff; --writes: #f0883e; } }
+body { font: 15px/1.45 system-ui, sans-serif; max-width: 68rem; margin: 1.5rem auto;
+  padding: 0 1rem; overflow-wrap: anywhere; }
+h1 { font-size: 1.5rem; margin: 0; } h2 { font-size: 1.1rem; margin: 1.8rem 0 .5rem; }
+.scroll { overflow-x: auto; } table { border-collapse: collapse; overflow-wrap: normal; }
+th, td { padding: .3rem .7rem; border-bottom: 1px solid var(--line); text-align: left; }
+#shards td { text-align: center; font-weight: 600; border: 1px solid var(--line); }
+th { white-space: nowrap; } .good { color: var(--good); } .bad { color: var(--bad); }
+.leader { background: #0969da; color: #fff; } .replica { background: #0969da33; }
+.moving { background: #d4a72c66; } .quiet { opacity: .75; }
+.charts { display: flex; flex-wrap: wrap; gap: 1.5rem; } figure { margin: 0; flex: 1 1 20rem; }
+svg text { fill: currentColor; font-size: 12px; } svg line { stroke: var(--line); }
+polyline { fill: none; stroke: currentColor; stroke-width: 2; }
+.reads { color: var(--reads); } .writes { color: var(--writes); } progress { width: 16rem; }
+</style>
+)";
+
+std::string Text(absl::string_view text) {
+  return absl::StrReplaceAll(
+      text, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"'", "&#39;"}});
+}
+
+std::string Word(absl::string_view name, absl::string_view prefix) {
+  return absl::AsciiStrToLower(absl::StripPrefix(name, prefix));
+}
+
+v1::MemberInfo MemberOf(const StatusView& view, const std::string& name) {
+  for (const v1::MemberInfo& member : view.members.nodes()) {
+    if (member.name() == name) return member;
+  }
+  return {};
+}
+
+std::string Nodes(const StatusView& view) {
+  std::string out = "<h2>Nodes</h2>\n";
+  if (view.cluster.nodes().empty())
+    return out + "<p>The state of the cluster is not available.</p>\n";
+  out +=
+      "<div class=scroll><table id=nodes><tr><th>Node<th>Client address<th>Health<th>Membership"
+      "<th>Shards led<th>Note\n";
+  for (const v1::NodeStatus& node : view.cluster.nodes()) {
+    absl::StrAppend(&out, "<tr><th>", Text(node.name()),
+                    node.meta_leader() ? " <span class=quiet>(meta leader)</span>" : "", "<td>",
+                    Text(node.client_address()),
+                    "<td class=", node.health() == v1::HEALTHY ? "good>" : "bad>",
+                    Word(v1::NodeHealth_Name(node.health()), "NODE_"), "<td>",
+                    Word(v1::MemberInfo::State_Name(MemberOf(view, node.name()).state()), ""),
+                    "<td>", node.shards_led_size(), "<td>", Text(node.note()), "\n");
+  }
+  return out + "</table></div>\n";
+}
+
+const char* Cell(const StatusView& view, const v1::NodeStatus& node, uint32_t shard) {
+  if (absl::c_linear_search(node.shards_led(), shard)) return "<td class=leader>L";
+  // Before cluster version 4, every node holds every shard.
+  if (static_cast<int>(shard) >= view.members.shards_size()) return "<td class=quiet>?";
+  const v1::ShardPlacement& placement = view.members.shards(static_cast<int>(shard));
+  const bool wanted = absl::c_linear_search(placement.target(), node.name());
+  if (absl::c_linear_search(placement.voters(), node.name())) {
+    return wanted ? "<td class=replica>R" : "<td class=moving>&minus;";
+  }
+  return wanted ? "<td class=moving>+" : "<td>";
+}
+
+std::string Shards(const StatusView& view) {
+  if (view.cluster.nodes().empty()) return "";
+  std::string out = "<h2>Shards</h2>\n<div class=scroll><table id=shards><tr><th>";
+  for (uint32_t shard = 0; shard < view.cluster.num_shards(); ++shard)
+    absl::StrAppend(&out, "<th>", shard);
+  for (const v1::NodeStatus& node : view.cluster.nodes()) {
+    absl::StrAppend(&out, "\n<tr><th>", Text(node.name()));
+    for (uint32_t shard = 0; shard < view.cluster.num_shards(); ++shard)
+      out += Cell(view, node, shard);
+  }
+  return out +
+         "</table></div>\n<p class=quiet>L leader, R replica, + replica being added, "
+         "&minus; replica being removed, ? not known</p>\n";
+}
+
+std::string Moves(const StatusView& view) {
+  const int shards = view.members.shards_size();
+  const auto settled = absl::c_count_if(
+      view.members.shards(), [](const v1::ShardPlacement& shard) { return shard.settled(); });
+  if (settled == shards) return "";
+  std::string out =
+      absl::StrCat("<h2>Moves</h2>\n<p id=moves><progress max=", shards, " value=", settled,
+                   "></progress> ", settled, " of ", shards, " shards are in place</p>\n<ul>");
+  for (const v1::NodeStatus& node : view.cluster.nodes()) {
+    for (const v1::ReplicaTransfer& transfer : node.transfers()) {
+      const bool meta = transfer.group() >= view.cluster.num_shards();
+      absl::StrAppendFormat(&out, "<li>%s from %s to %s: %.1f MiB copied\n",
+                            meta ? "Meta group" : absl::StrCat("Shard ", transfer.group()),
+                            Text(node.name()), Text(transfer.to()),
+                            static_cast<double>(transfer.bytes()) / (1 << 20));
+    }
+  }
+  return out + "</ul>\n";
+}
+
+std::string Migration(const v1::MigrationStatus& status) {
+  if (status.phase() == v1::MIGRATION_NONE) return "";
+  std::string out =
+      absl::StrCat("<h2>Live migration</h2>\n<p id=migration>From ", Text(status.source()), ": <b>",
+                   Word(v1::MigrationPhase_Name(status.phase()), "MIGRATION_"), "</b>",
+                   status.paused() ? " (paused)" : "", ". The primary is the ",
+                   status.cluster_is_primary() ? "cluster" : "source", ".</p>\n");
+  if (status.phase() == v1::MIGRATION_BACKFILLING && status.keys_total() > 0) {
+    absl::StrAppend(&out, "<p><progress max=", status.keys_total(), " value=", status.keys_copied(),
+                    "></progress> ", status.keys_copied(), " of ", status.keys_total(),
+                    " keys copied</p>\n");
+  }
+  if (status.phase() == v1::MIGRATION_STREAMING) {
+    absl::StrAppend(&out, "<p>The follower is ", status.lag_ms(), " ms behind; ",
+                    status.read_percent(), " % of reads are shifted.</p>\n");
+  }
+  if (!status.problem().empty())
+    absl::StrAppend(&out, "<p class=bad>", Text(status.problem()), "</p>\n");
+  return out;
+}
+
+// The smallest of 1, 2, 5, 10, 20, ... that is at least `value`.
+double AxisTop(double value) {
+  const double power = std::pow(10, std::floor(std::log10(std::max(value, 1.0))));
+  for (const double step : {1, 2, 5}) {
+    if (step * power >= value) return step * power;
+  }
+  return 10 * power;
+}
+
+std::string Chart(const char* title, const std::deque<History::Point>& history,
+                  double History::Load::*value) {
+  constexpr int kLeft = 56;
+  constexpr int kRight = 476;
+  constexpr int kBottom = 130;
+  constexpr int kHeight = 120;
+  constexpr size_t kPointsMin = 30;
+  double highest = 0;
+  for (const History::Point& point : history)
+    highest = std::max({highest, point.reads.*value, point.writes.*value});
+  const double top = AxisTop(highest);
+  const size_t span = std::max(history.size(), kPointsMin);
+  const History::Point last = history.empty() ? History::Point() : history.back();
+  std::string out = absl::StrFormat(
+      "<figure><figcaption>%s: <b class=reads>reads %g</b>, <b class=writes>writes "
+      "%g</b></figcaption>\n"
+      "<svg viewBox='0 0 480 150' role=img aria-label='%s'>",
+      title, std::round(last.reads.*value * 100) / 100, std::round(last.writes.*value * 100) / 100,
+      title);
+  for (const int half : {0, 1, 2}) {
+    const int y = kBottom - half * kHeight / 2;
+    absl::StrAppendFormat(
+        &out,
+        "<line x1='%d' x2='%d' y1='%d' y2='%d'/><text x='%d' y='%d' text-anchor='end'>%g</text>",
+        kLeft, kRight, y, y, kLeft - 6, y + 4, top * half / 2);
+  }
+  absl::StrAppendFormat(
+      &out, "<text x='%d' y='146'>%d s ago</text><text x='%d' y='146' text-anchor='end'>now</text>",
+      kLeft, static_cast<int64_t>(span) * History::kPeriod.milliseconds() / 1000, kRight);
+  for (const bool writes : {false, true}) {
+    absl::StrAppend(&out, "\n<polyline class=", writes ? "writes" : "reads", " points='");
+    size_t age = history.size();
+    for (const History::Point& point : history) {
+      const double x =
+          kRight - static_cast<double>(--age * (kRight - kLeft)) / static_cast<double>(span - 1);
+      absl::StrAppendFormat(&out, "%.1f,%.1f ", x,
+                            kBottom - (writes ? point.writes : point.reads).*value / top * kHeight);
+    }
+    out += "'/>";
+  }
+  return out + "</svg></figure>\n";
+}
+
+}  // namespace
+
+std::string StatusPage(const StatusView& view) {
+  const std::string node = Text(view.node);
+  return absl::StrCat(kHead, "<title>", node, " - GraphDB</title></head><body>\n<h1>GraphDB ", node,
+                      "</h1>\n<p id=state>",
+                      view.problem.empty()
+                          ? "<b class=good>Ready</b>"
+                          : absl::StrCat("<b class=bad>Not ready: ", Text(view.problem), "</b>"),
+                      " <span class=quiet>&middot; version ", Text(view.version),
+                      view.cluster.cluster_id().empty()
+                          ? ""
+                          : absl::StrCat(" &middot; cluster ", Text(view.cluster.cluster_id())),
+                      "</span></p>\n", Nodes(view), Shards(view), Moves(view),
+                      Migration(view.migration), "<h2>Load on this node</h2>\n<div class=charts>",
+                      Chart("Requests per second", view.history, &History::Load::per_second),
+                      Chart("99th percentile latency in ms", view.history, &History::Load::p99_ms),
+                      "</div>\n<p class=quiet><a href=metrics>Metrics</a> &middot; This page "
+                      "reloads every 5 seconds.</p>\n</body></html>\n");
+}
+
+}  // namespace graphdb::prod
