@@ -69,6 +69,10 @@ ExitCode Report(const absl::Status& status, const Console& console) {
   PrintAnswerError(error.message(), console);
   const ExitCode code = prod::ExitCodeOfAnswer(status);
   if (code == kUnavailable) HintAtTls(error.message(), console);
+  if (absl::IsUnauthenticated(status)) {
+    console.err << "Log in with GRAPHDB_USER and GRAPHDB_PASSWORD, with --user and "
+                   "--password-file, or with a context.\n";
+  }
   if (absl::IsDeadlineExceeded(status)) console.err << "Raise --timeout to allow more time.\n";
   if (absl::IsDeadlineExceeded(status) || absl::StrContains(error.message(), "no leader")) {
     console.err << "A shard is available only while a majority of its replicas is up; check "

@@ -43,17 +43,31 @@ absl::Status SystemError(absl::string_view action, const std::string& path) {
       absl::StrCat("cannot ", action, " ", path, ": ", std::strerror(errno)));
 }
 
+// In the order of the file.
+std::vector<std::pair<std::string, std::string*>> FieldsOf(Context* context) {
+  Login& login = context->login;
+  return {{"address", &context->address},  {"user", &login.user},
+          {"ca_file", &context->ca_file},  {"password_file", &login.password_file},
+          {"cert_file", &login.cert_file}, {"key_file", &login.key_file}};
+}
+
 absl::StatusOr<Context> ParseContext(const std::string& path, const YAML::Node& name,
                                      const YAML::Node& node) {
   if (!node.IsMap()) return Invalid(path, name.Mark(), "expected 'address: HOST:PORT' below this");
   Context context;
+  const auto fields = FieldsOf(&context);
   for (const auto& field : node) {
     const std::string& key = field.first.Scalar();
     const YAML::Mark mark = field.first.Mark();
-    if (key != "address" && key != "ca_file") {
-      return Invalid(path, mark, "unknown key '" + key + "'; expected address or ca_file");
+    const auto known =
+        absl::c_find_if(fields, [&key](const auto& one) { return one.first == key; });
+    if (known == fields.end()) {
+      return Invalid(
+          path, mark,
+          "unknown key '" + key +
+              "'; expected address, ca_file, user, password_file, cert_file or key_file");
     }
-    std::string& value = key == "address" ? context.address : context.ca_file;
+    std::string& value = *known->second;
     if (!value.empty()) return Invalid(path, mark, "'" + key + "' appears twice");
     if (!field.second.IsScalar())
       return Invalid(path, mark, "the value of " + key + " is missing or is a list");
@@ -61,7 +75,10 @@ absl::StatusOr<Context> ParseContext(const std::string& path, const YAML::Node& 
   }
   const absl::Status address = SplitAddresses(context.address, "address").status();
   if (!address.ok()) return Invalid(path, name.Mark(), address.message());
-  if (!context.ca_file.empty()) context.ca_file = fs::path(path).parent_path() / context.ca_file;
+  for (const auto& [key, value] : fields) {
+    if (absl::EndsWith(key, "_file") && !value->empty())
+      *value = fs::path(path).parent_path() / *value;
+  }
   return context;
 }
 
@@ -89,9 +106,11 @@ absl::Status ParseContexts(const std::string& path, const YAML::Node& root, Cont
 std::string ToYaml(const Contexts& contexts) {
   YAML::Emitter out;
   out << YAML::BeginMap << "contexts" << YAML::BeginMap;
-  for (const auto& [name, context] : contexts) {
-    out << name << YAML::BeginMap << "address" << context.address;
-    if (!context.ca_file.empty()) out << "ca_file" << context.ca_file;
+  for (auto [name, context] : contexts) {
+    out << name << YAML::BeginMap;
+    for (const auto& [key, value] : FieldsOf(&context)) {
+      if (!value->empty()) out << key << *value;
+    }
     out << YAML::EndMap;
   }
   out << YAML::EndMap << YAML::EndMap;
@@ -210,7 +229,8 @@ absl::StatusOr<std::optional<Context>> ResolveContext(const Contexts& contexts,
   for (std::string& address : addresses) {
     address = absl::StrCat(address.substr(0, address.rfind(':') + 1), given->port);
   }
-  return std::optional(Context{absl::StrJoin(addresses, ","), named->second.ca_file});
+  return std::optional(
+      Context{absl::StrJoin(addresses, ","), named->second.ca_file, named->second.login});
 }
 
 }  // namespace graphdb::cli

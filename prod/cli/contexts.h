@@ -4,6 +4,8 @@
 //     new:
 //       address: 10.0.1.10:9000,10.0.1.11:9000
 //       ca_file: /etc/graphdb/ca.crt
+//       user: ada
+//       password_file: new.password
 //
 // Thread-safe (no state).
 #pragma once
@@ -14,12 +16,14 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "prod/cli/global_flags.h"
 
 namespace graphdb::cli {
 
 struct Context {
   std::string address;  // HOST:PORT, or several separated by commas
   std::string ca_file;  // empty for a connection without TLS
+  Login login = {};
 };
 
 using Contexts = std::map<std::string, Context>;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "prod/cli/contexts.h"
+#include "prod/cli/login.h"
 #include "prod/cli/target.h"
 
 namespace graphdb::cli {
@@ -69,7 +70,9 @@ absl::StatusOr<Target> ResolveTarget(const ConnectOptions& options, const Global
     inputs.ca_flag = flags.ca_file;
     inputs.no_tls = flags.no_tls;
   }
-  return ChooseTarget(inputs);
+  GRAPHDB_ASSIGN_OR_RETURN(Target target, ChooseTarget(inputs));
+  target.login = context->login;
+  return target;
 }
 
 absl::StatusOr<std::optional<prod::ChannelTls>> TlsOf(const Target& target) {
@@ -136,14 +139,26 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
   const absl::StatusOr<Target> target = ResolveTarget(options, flags_, console_);
   absl::StatusOr<std::optional<prod::ChannelTls>> tls =
       target.ok() ? TlsOf(*target) : target.status();
-  if (!tls.ok()) {
+  // As with trust, a command with two targets applies the flags only if the context names nobody.
+  const bool own_login = target.ok() && !options.cluster.empty() &&
+                         (!target->login.user.empty() || !target->login.cert_file.empty());
+  const absl::StatusOr<Credentials> credentials =
+      tls.ok() ? LoadCredentials(own_login ? Login() : flags_.login, target->login, target->tls)
+               : tls.status();
+  if (!credentials.ok()) {
     // A config file's error has one line for each mistake.
-    for (const absl::string_view line : absl::StrSplit(tls.status().message(), '\n')) {
+    for (const absl::string_view line : absl::StrSplit(credentials.status().message(), '\n')) {
       PrintError(line, console_);
     }
     return nullptr;
   }
+  if (tls->has_value()) {
+    (*tls)->cert_pem = credentials->cert_pem;
+    (*tls)->key_pem = credentials->key_pem;
+  }
   client::ClientOptions client_options;
+  client_options.user = credentials->user;
+  client_options.password = credentials->password;
   client_options.addresses = target->addresses;
   client_options.timeout = options.timeout.value_or(timeout());
   if (options.long_running && !flags_.timeout_s.has_value()) {

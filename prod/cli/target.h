@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "prod/cli/global_flags.h"
 #include "prod/config/config.h"
 
 namespace graphdb::cli {
@@ -33,6 +34,7 @@ struct Target {
   bool tls = false;
   std::string ca_file;      // trust this CA, or
   std::string pinned_file;  // exactly this certificate
+  Login login = {};         // of the context, if the target is one
 };
 
 // Parses HOST:PORT addresses separated by commas. An error begins with `source`.

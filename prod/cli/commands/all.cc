@@ -1,5 +1,6 @@
 #include "prod/cli/commands/all.h"
 
+#include "prod/cli/commands/cert.h"
 #include "prod/cli/commands/cluster.h"
 #include "prod/cli/commands/compare.h"
 #include "prod/cli/commands/connectivity.h"
@@ -9,13 +10,17 @@
 #include "prod/cli/commands/import.h"
 #include "prod/cli/commands/logs.h"
 #include "prod/cli/commands/metrics.h"
+#include "prod/cli/commands/node.h"
 #include "prod/cli/commands/query.h"
 #include "prod/cli/commands/raft.h"
 #include "prod/cli/commands/readonly.h"
+#include "prod/cli/commands/recover.h"
 #include "prod/cli/commands/shard.h"
+#include "prod/cli/commands/shard_move.h"
 #include "prod/cli/commands/shard_validate.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
+#include "prod/cli/commands/user.h"
 #include "prod/cli/load_test/command.h"
 #include "prod/cli/migrate/commands.h"
 
@@ -27,7 +32,10 @@ CommandSet AllCommands() {
   AddStatsCommand(&set);
   AddClusterCommands(&set);
   AddConnectivityCommand(&set);
+  AddRecoverCommand(&set);
+  AddNodeCommands(&set);
   AddShardCommands(&set);
+  AddShardMoveCommands(&set);
   AddShardValidateCommands(&set);
   AddRaftCommands(&set);
   AddLogsCommand(&set);
@@ -40,6 +48,8 @@ CommandSet AllCommands() {
   AddReadOnlyCommands(&set);
   AddCompareCommands(&set);
   AddMigrateCommands(&set);
+  AddUserCommands(&set);
+  AddCertCommands(&set);
   AddContextCommands(&set);
   return set;
 }

@@ -133,6 +133,7 @@ ExitCode WaitHealthy(Invocation& call) {
     if (answer.ok() && IsHealthy(answer->cluster_status())) {
       return PrintStatus(call, answer->cluster_status());
     }
+    if (absl::IsUnauthenticated(answer.status())) return Report(answer.status(), call.console());
     const std::string last = answer.ok()
                                  ? StatusText(answer->cluster_status())
                                  : terminal::EscapeControl(answer.status().message()) + "\n";
@@ -197,6 +198,7 @@ Json StatusJson(const v1::ClusterStatus& status) {
     line["store_id"] = absl::StrFormat("%016x", node.store_id());
     line["groups_voting"] = node.groups_voting();
     line["note"] = node.note();
+    line["security_warnings"] = List(node.security_warnings());
     out["nodes"].push_back(std::move(line));
   }
   return out;

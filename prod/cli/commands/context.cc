@@ -9,6 +9,7 @@
 #include "nlohmann/json.hpp"
 #include "prod/cli/contexts.h"
 #include "prod/cli/invocation.h"
+#include "prod/cli/login.h"
 #include "prod/cli/table.h"
 #include "prod/cli/target.h"
 #include "prod/cli/text.h"
@@ -19,9 +20,17 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 Json ToJson(const std::string& name, const Context& context) {
-  return {{"name", name},
-          {"address", context.address},
-          {"ca_file", context.ca_file.empty() ? Json(nullptr) : Json(context.ca_file)}};
+  Json json = {{"name", name},
+               {"address", context.address},
+               {"ca_file", context.ca_file.empty() ? Json(nullptr) : Json(context.ca_file)}};
+  const Login& login = context.login;
+  for (const auto& [key, value] : {std::pair("user", login.user),
+                                   {"password_file", login.password_file},
+                                   {"cert_file", login.cert_file},
+                                   {"key_file", login.key_file}}) {
+    if (!value.empty()) json[key] = value;
+  }
+  return json;
 }
 
 std::string ToTable(const Contexts& contexts) {
@@ -55,6 +64,11 @@ absl::StatusOr<Context> ContextOfFlags(const GlobalFlags& flags) {
   inputs.no_tls = flags.no_tls;
   GRAPHDB_ASSIGN_OR_RETURN(const Target target, ChooseTarget(inputs));
   Context context{absl::StrJoin(target.addresses, ","), ""};
+  Login& login = context.login = flags.login;
+  GRAPHDB_RETURN_IF_ERROR(CheckLoginFiles(login, target.tls));
+  for (std::string* const file : {&login.password_file, &login.cert_file, &login.key_file}) {
+    if (!file->empty()) *file = std::filesystem::absolute(*file);
+  }
   if (target.ca_file.empty()) return context;
   GRAPHDB_RETURN_IF_ERROR(prod::ReadCertificateFile(target.ca_file).status());
   context.ca_file = std::filesystem::absolute(target.ca_file);
@@ -115,7 +129,7 @@ void AddContextCommands(CommandSet* set) {
   set->AddGroup("context", "Name clusters for --cluster, --old, --new, --source and --target.");
   set->Add(
       {.name = "context set",
-       .summary = "Store --address and --ca-file under a name.",
+       .summary = "Store --address, --ca-file and the login flags under a name.",
        .details = "A context without a CA file connects without TLS. Contexts are stored in\n"
                   "$XDG_CONFIG_HOME/graphdb/contexts.yaml (default: ~/.config).",
        .examples = {"context set old --address 10.0.0.5:9000",

@@ -60,7 +60,7 @@ Json ShardMapJson(const v1::ShardMap& map) {
 }
 
 void AddShardCommands(CommandSet* set) {
-  set->AddGroup("shard", "Inspect and validate the shards.");
+  set->AddGroup("shard", "Inspect, validate and move the shards.");
   set->Add({.name = "shard map",
             .summary = "Show the slots, leader and replicas of each shard.",
             .examples = {"shard map", "shard map --format json"},

@@ -214,6 +214,19 @@ void AddLoadLines(Observation* seen, std::vector<ChecklistLine>* lines) {
                     [seen] { return seen->Latency(&Activity::writes, kWriteTargetMs); }});
 }
 
+// These are not lines of the checklist, because a cluster on a trusted network may do without.
+void WarnAboutSecurity(client::Client* cluster, const Console& console) {
+  v1::AdminRequest request;
+  request.mutable_cluster_status();
+  const absl::StatusOr<v1::AdminResponse> response = cluster->Admin(request);
+  if (!response.ok()) return;
+  for (const v1::NodeStatus& node : response->cluster_status().nodes()) {
+    for (const std::string& warning : node.security_warnings()) {
+      PrintError(absl::StrCat("warning: ", node.name(), ": ", warning), console);
+    }
+  }
+}
+
 ExitCode Run(Invocation& call, const PostflightFlags& flags) {
   const Console& console = call.console();
   const absl::StatusOr<Duration> period = ParsePeriod(flags.observe, "--observe");
@@ -245,6 +258,7 @@ ExitCode Run(Invocation& call, const PostflightFlags& flags) {
   lines.push_back({"leaders", "The Raft leaders are stable", "0 elections in " + text(*period),
                    "look for the cause with `logs` and `cluster connectivity`",
                    [&seen] { return seen.Elections(); }});
+  WarnAboutSecurity(cluster, console);
   return RunChecklist(lines, flags.skip, console);
 }
 

@@ -1,0 +1,10 @@
+// `cluster recover`.
+#pragma once
+
+#include "prod/cli/command.h"
+
+namespace graphdb::cli {
+
+void AddRecoverCommand(CommandSet* set);
+
+}  // namespace graphdb::cli
