@@ -1,0 +1,165 @@
+#!/usr/bin/env python3
+"""The runbooks of docs/operating/nodes.md."""
+
+import shutil
+
+from cluster import ClusterTest, eventually, main
+
+FILL = "UNWIND range(1, 20000) AS i CREATE (:P {i: i})-[:K]->(:Q {text: toString(i) + 'abcdefgh'})"
+
+
+class MembershipTest(ClusterTest):
+    def expect_whole(self, cluster, pairs=20000):
+        cluster.settle()
+        self.assertEqual(cluster.value("MATCH (:P)-[:K]->(:Q) RETURN count(*)"), pairs)
+        self.assertTrue(cluster.json("stats", "--digest")["replicas_equal"])
+        cluster.cli("shard", "validate")
+
+    def filled(self, **shape):
+        cluster = self.cluster(**shape)
+        cluster.start()
+        cluster.cli("exec", FILL)
+        return cluster
+
+    def test_grow_balance_replace_and_shrink_under_writes(self):
+        cluster = self.filled(shards=10)
+        cluster.cli("exec", "CREATE INDEX FOR (p:P) ON (p.i)")
+        writer = self.writer(cluster, at=cluster.addresses())
+        added = [cluster.add(), cluster.add()]
+        cluster.settle()
+        self.assertEqual(len(cluster.json("shard", "balance", "--dry-run")["moves"]), 12)
+        self.assertEqual([n["replicas"] for n in cluster.settle()["nodes"]], [10, 10, 10, 0, 0])
+        state = cluster.json("shard", "balance")
+        self.assertEqual([(n["replicas"], n["preferred_leaders"]) for n in state["nodes"]],
+                         [(6, 2)] * 5)
+        self.assertFalse(cluster.json("shard", "balance")["changed"])
+
+        holders = state["shards"][0]["target"]
+        other = next(node.name for node in cluster.nodes if node.name not in holders)
+        moved = cluster.json("shard", "move", 0, "--from", holders[0], "--to", other)
+        self.assertEqual(moved["shards"][0]["voters"], sorted([other, *holders[1:]]))
+
+        lost = cluster.nodes[1]
+        lost.kill()
+        lost.wipe()
+        cluster.cli("node", "replace", lost.name)
+        lost.start()
+        cluster.settle()
+
+        cluster.cli("node", "remove", added[0].name, at=added[0].client)
+        self.assertEqual(added[0].wait(), 2)
+        self.assertIn("removed", added[0].log())
+        added[1].kill()
+        cluster.cli("node", "remove", added[1].name)
+        self.refused(cluster.attempt("node", "remove", "node3"), 1, "replication factor is 3")
+        writer.finish(self)
+        self.assertEqual([n["replicas"] for n in cluster.settle()["nodes"]], [10, 10, 10])
+        self.expect_whole(cluster)
+        self.assertEqual(cluster.value("MATCH (p:P {i: 777}) RETURN count(p)"), 1)
+        # The config files still name the nodes that have left.
+        for node in cluster.nodes[:3]:
+            node.stop()
+            cluster.configure(node)
+            node.start()
+        self.expect_whole(cluster)
+
+    def test_a_wiped_founder_waits_for_replace(self):
+        cluster = self.filled()
+        founder = cluster.nodes[0]
+        self.refused(cluster.attempt("node", "replace", "node1"), 1, "stop it first")
+        founder.kill()
+        founder.wipe()
+        founder.start()
+        self.assertEqual(founder.wait(), 2)
+        self.assertIn("graphdb-cli node replace node1", founder.log())
+        cluster.cli("node", "replace", "node1")
+        founder.start()
+        self.expect_whole(cluster)
+
+    def test_damage_names_the_repair_and_old_files_are_kept(self):
+        cluster = self.filled()
+        node = cluster.nodes[2]
+
+        def flip(pattern):
+            path = max(node.home.glob(pattern), key=lambda each: each.stat().st_size)
+            data = bytearray(path.read_bytes())
+            data[-20 if path.suffix == ".sst" else 20] ^= 0xff
+            data[-3] ^= 0xff
+            path.write_bytes(data)
+        for count, damage in enumerate([lambda: flip("raft/log/*"),
+                                        lambda: flip("data/engine/*.sst"),
+                                        lambda: shutil.rmtree(node.home / "raft" / "log")], 1):
+            cluster.cli("raft", "snapshot")
+            node.stop()
+            damage()
+            (node.home / "stderr.log").unlink()
+            node.start()
+            self.assertNotEqual(node.wait(), 0)
+            self.assertIn("graphdb-cli node replace node3", node.log())
+            cluster.cli("node", "replace", "node3")
+            node.start()
+            self.expect_whole(cluster)
+            self.assertEqual(len(list(node.home.glob("data/replaced-*/engine"))), count)
+
+    def test_an_older_copy_is_detected_and_rebuilt(self):
+        cluster = self.filled()
+        node = cluster.nodes[1]
+        node.stop()
+        for name in ("data", "raft"):
+            shutil.copytree(node.home / name, node.home / "copy" / name)
+        node.start()
+        cluster.wait_healthy()
+        cluster.cli("exec", FILL)
+        cluster.settle()
+        node.stop()
+        node.wipe()
+        for name in ("data", "raft"):
+            shutil.copytree(node.home / "copy" / name, node.home / name)
+        node.start()
+        self.assertNotEqual(node.wait(), 0)
+        self.assertIn("older copy", node.log())
+        self.assertIn("node replace node2", cluster.cli("cluster", "status"))
+        cluster.cli("node", "replace", "node2")
+        node.start()
+        self.expect_whole(cluster, 40000)
+
+    def test_addresses_change_by_command_or_in_the_config_files(self):
+        cluster = self.filled()
+        node = cluster.nodes[2]
+        node.stop()
+        node.move()
+        cluster.cli("node", "set-address", node.name, "--raft-address", node.raft,
+                    "--client-address", node.client)
+        cluster.configure(node)
+        node.start()
+        self.expect_whole(cluster)
+        for node in cluster.nodes:
+            node.stop()
+            node.move()
+        cluster.start()
+        eventually("the members have the new addresses", lambda: [
+            (n["raft_address"], n["client_address"]) for n in cluster.settle()["nodes"]
+        ] == [(n.raft, n.client) for n in cluster.nodes])
+        self.expect_whole(cluster)
+
+    def test_recovery_from_a_single_survivor(self):
+        cluster = self.filled()
+        self.expect_whole(cluster)
+        recover = ("cluster", "recover", "--lost", "node1,node2")
+        self.refused(cluster.attempt(*recover), 1, "it is running")
+        wiped, returning, survivor = cluster.nodes
+        wiped.kill()
+        returning.kill()
+        self.refused(cluster.attempt(*recover), 2, "even if it was acknowledged")
+        self.assertTrue(cluster.json(*recover, "--accept-data-loss")["applied"])
+        cluster.cli("exec", "CREATE (:P)-[:K]->(:Q)")
+        self.assertEqual([line["outcome"] for line in survivor.audit()
+                          if "recover" in line["action"]], ["started", "done"])
+        wiped.wipe()
+        wiped.start()
+        returning.start()
+        self.expect_whole(cluster, 20001)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""The alert rules, the dashboard and the status page against running nodes."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+from cluster import ClusterTest, eventually, main
+
+FILES = Path("prod/metrics/monitoring").resolve()
+
+
+def panel_queries():
+    panels = json.loads((FILES / "dashboard.json").read_text())["panels"]
+    return [target["expr"] for panel in panels for target in panel.get("targets", [])]
+
+
+class MonitoringTest(ClusterTest):
+    def promtool(self, *words, stdin=""):
+        if shutil.which("promtool") is None:
+            self.skipTest("skipped: promtool is not installed")
+        result = subprocess.run(["promtool", *words], input=stdin, capture_output=True, text=True,
+                                check=False)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
+    def test_promtool_accepts_the_rules_and_the_queries(self):
+        self.promtool("check", "rules", FILES / "alerts.yaml")
+        self.promtool("test", "rules", FILES / "alerts_test.yaml")
+        rules = [{"record": f"panel:q{i}", "expr": query.replace("$__rate_interval", "1m")}
+                 for i, query in enumerate(panel_queries())]
+        path = self.folder() / "panels.yaml"
+        path.write_text(json.dumps({"groups": [{"name": "panels", "rules": rules}]}))
+        self.promtool("check", "rules", path)
+
+    def browse(self, node, name):
+        folder = self.folder()
+        picture = Path(os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR", folder)) / f"{name}.png"
+        return subprocess.run(
+            ["chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--no-proxy-server",
+             "--disable-dev-shm-usage", "--disable-background-networking",
+             f"--user-data-dir={folder}", "--window-size=1200,1100", f"--screenshot={picture}",
+             "--dump-dom", f"http://{node.metrics}/"],
+            env={**os.environ, "HOME": str(folder), "TMPDIR": "/tmp"},
+            capture_output=True, text=True, check=True, timeout=120).stdout
+
+    def test_metrics_and_the_page_during_a_move_and_a_migration(self):
+        old, new = self.cluster(size=1), self.cluster(shards=6)
+        certs = new.folder / "certs"
+        new.cli("cert", "ca", "--dir", certs)
+        for node in new.nodes:
+            new.cli("cert", "node", node.name, "--host", node.host, "--dir", certs)
+        new.more = lambda node: {"raft": {"tls": {
+            "enabled": True, "cert_file": f"{certs}/{node.name}.crt",
+            "key_file": f"{certs}/{node.name}.key", "ca_file": f"{certs}/ca.crt"}}}
+        old.start()
+        new.start()
+        old.cli("exec", "UNWIND range(1, 3000) AS i CREATE (:P {i: i})")
+        new.cli("migrate", "start", "--source", old.addresses())
+        new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
+        node = new.nodes[0]
+        eventually("the migration is seen", lambda: "migration_lag" in node.get("/metrics")[1])
+        text = node.get("/metrics")[1]
+        exported = set(re.findall(r"^\w+", text, re.M))
+        used = " ".join([(FILES / "alerts.yaml").read_text(), *panel_queries()])
+        self.assertEqual(set(re.findall(r"\b(?:graphdb|process)_\w+", used)) - exported, set())
+        self.assertNotIn("graphdb_fsync_seconds_count 0\n", text)
+
+        new.nodes[2].kill()
+        new.cli("node", "replace", "node3")
+        self.writer(old)
+        page = self.browse(node, "status")
+        self.assertEqual(len(re.findall(r'class="leader"', page)), 6)
+        for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline"):
+            self.assertIn(part, page)
+        self.assertNotRegex(page, r"<script|\bsrc=|https?://")
+        self.promtool("check", "metrics", stdin=text)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,225 @@
+#!/usr/bin/env python3
+"""docs/operating/security.md. The roles of each RPC are in prod/testing/access_test.cc."""
+
+import json
+import resource
+import socket
+import ssl
+import subprocess
+
+from cluster import PROXY, SERVER, ClusterTest, Node, eventually, main
+from nodes import free_addresses
+
+PASSWORD = "correct horse \u00e9"
+ADA = {"GRAPHDB_USER": "ada", "GRAPHDB_PASSWORD": PASSWORD}
+
+
+def add_admin(cluster):
+    cluster.cli("user", "add", "ada", "--role", "admin", "--password-stdin", stdin=PASSWORD + "\n")
+    cluster.env.update(ADA)
+
+
+def make_certificates(cluster):
+    folder = cluster.folder / "certs"
+    cluster.cli("cert", "ca", "--dir", folder)
+    for node in cluster.nodes:
+        cluster.cli("cert", "node", node.name, "--host", node.host, "--dir", folder)
+    cluster.env["GRAPHDB_CA_FILE"] = str(folder / "ca.crt")
+    return folder
+
+
+def tls_of(folder, name, **more):
+    return {"tls": {"enabled": True, "cert_file": f"{folder}/{name}.crt",
+                    "key_file": f"{folder}/{name}.key", "ca_file": f"{folder}/ca.crt", **more}}
+
+
+class SecurityTest(ClusterTest):
+    def test_users_passwords_and_the_audit_log(self):
+        cluster = self.cluster()
+        cluster.start()
+        first = cluster.nodes[0]
+        add = ("user", "add", "app", "--role", "writer", "--password-stdin")
+        self.refused(cluster.attempt(*add, stdin="x"), 1, "must have the role admin")
+        add_admin(cluster)
+        for node in cluster.nodes:
+            self.refused(cluster.attempt("stats", at=node.client, GRAPHDB_USER=""), 1, "requires")
+        cluster.cli(*add, stdin="\ufeffapp secret\r\n")
+        app = {"GRAPHDB_USER": "app", "GRAPHDB_PASSWORD": "app secret"}
+        cluster.cli("exec", "CREATE (:A)", **app)
+        self.refused(cluster.attempt("user", "list", **app), 1, "needs the role admin")
+        cluster.cli("user", "passwd", "app", "--password-stdin", stdin="second secret", **app)
+        self.refused(cluster.attempt("stats", **app), 1, "wrong user name or password")
+
+        (cluster.folder / "password").write_text("second secret\n")
+        cluster.cli("context", "set", "prod", "--address", first.client, "--user", "app",
+                    "--password-file", cluster.folder / "password")
+        self.refused(cluster.attempt("--cluster", "prod", "user", "list"), 1, "user app has")
+        for guess in range(9):
+            last = cluster.attempt("stats", GRAPHDB_USER="app", GRAPHDB_PASSWORD=f"guess{guess}")
+        self.refused(last, 1, "too many failed logins")
+        self.refused(cluster.attempt("user", "remove", "ada"), 1, "last admin")
+        cluster.cli("user", "remove", "app")
+
+        lines = first.audit()
+        self.assertEqual({line["event"] for line in lines}, {"admin", "denied", "login_failed"})
+        self.assertEqual((lines[-1]["user"], lines[-1]["action"], lines[-1]["outcome"]),
+                         ("ada", 'user { remove: "app" }', "done"))
+        self.assertNotRegex(json.dumps(lines) + first.log(), "horse|secret|guess|scrypt")
+
+        # Without a quorum, a restarted node still lets nobody in.
+        for node in cluster.nodes:
+            node.kill()
+        first.start()
+        self.refused(cluster.attempt("cluster", "status", GRAPHDB_USER=""), 1, "requires")
+
+    def test_a_lost_admin_password_is_regained(self):
+        cluster = self.cluster(size=1)
+        cluster.start()
+        add_admin(cluster)
+        node = cluster.nodes[0]
+        node.stop()
+        (node.home / "recovery").write_text("a long recovery password")
+        cluster.more = lambda node: {
+            "security": {"recovery_password_file": str(node.home / "recovery")}}
+        cluster.start()
+        cluster.cli("user", "passwd", "ada", "--password-stdin", stdin="new one",
+                    GRAPHDB_USER="recovery", GRAPHDB_PASSWORD="a long recovery password")
+        cluster.cli("stats", GRAPHDB_PASSWORD="new one")
+        self.assertIn("recovery_password_file", node.log())
+
+    def test_check_config_warns_beyond_loopback(self):
+        cluster = self.cluster(size=1)
+        node = cluster.nodes[0]
+
+        def warnings(listen):
+            cluster.more = lambda node: {"grpc": {"listen_addr": listen}}
+            cluster.configure(node)
+            return subprocess.run([SERVER, "--check-config", "--config", node.home / "config.yaml"],
+                                  capture_output=True, text=True, check=True).stderr
+        self.assertRegex(warnings("0.0.0.0:9000"), "(?s)graphdb-cli cert.*graphdb-cli user add")
+        self.assertEqual(warnings(node.client), "")
+        cluster.start()
+        add_admin(cluster)
+        eventually("no warning about users", lambda: "user add" not in warnings("0.0.0.0:9000"))
+
+    def test_idle_connections_cannot_use_up_the_file_descriptors(self):
+        cluster = self.cluster(size=1)
+        cluster.start()
+        node = cluster.nodes[0]
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (300, 300))
+        host, port = node.client.split(":")
+        idle = [socket.create_connection((host, int(port))) for _ in range(400)]
+        eventually("the limit is logged", lambda: "limit of 150" in node.log(), 20)
+        self.assertEqual(node.get("/readyz")[0], 200)
+        for each in idle:
+            each.close()
+        cluster.cli("exec", "CREATE ()")
+        self.assertNotIn("accept4", node.log())
+
+    def test_certificates(self):
+        cluster = self.cluster()
+        certs = make_certificates(cluster)
+        cluster.more = lambda node: {
+            "raft": tls_of(certs, node.name),
+            "grpc": tls_of(certs, node.name, client_ca_file=f"{certs}/ca.crt")}
+        cluster.start()
+        add_admin(cluster)
+        cluster.cli("user", "add", "bot", "--role", "reader", "--no-password")
+        cluster.cli("cert", "client", "bot", "--dir", certs)
+        bot = ("--cert-file", certs / "bot.crt", "--key-file", certs / "bot.key")
+        cluster.cli(*bot, "stats")
+        self.refused(cluster.attempt(*bot, "exec", "CREATE ()"), 1, "user bot has the role reader")
+
+        cluster.cli("cert", "ca", "--dir", certs / "other")
+        for flags, reason in [(("--no-tls",), "TLS"),
+                              (("--ca-file", certs / "other/ca.crt"), "certificate")]:
+            result = cluster.attempt("--timeout", 600, *flags, "stats")
+            self.refused(result, 3, reason)
+            self.assertNotIn("still trying", result.stderr)
+
+        node = cluster.nodes[0]
+        renew = ("cert", "node", "node1", "--host", node.host, "--dir", certs, "--days", 5)
+        self.refused(cluster.attempt(*renew), 2, "--overwrite")
+        before = node.get("/metrics")[1]
+        cluster.cli(*renew, "--overwrite")
+        host, port = node.client.split(":")
+        eventually("the new certificate is served", lambda: ssl.get_server_certificate(
+            (host, int(port))) == (certs / "node1.crt").read_text())
+
+        def expiry(text):
+            return float(text.split('seconds{key="grpc.tls.cert_file"} ')[1].split()[0])
+        self.assertLess(expiry(node.get("/metrics")[1]), expiry(before) - 800 * 86400)
+        (certs / "node1.key").write_text("half a file")
+        eventually("the error is logged", lambda: node.get("/metrics") and "keeping" in node.log())
+        cluster.cli("stats", at=node.client)
+
+        # A certificate of the same CA does not let a node claim another name.
+        third = cluster.nodes[2]
+        third.stop()
+        cluster.more = lambda node: {"raft": tls_of(certs, "node2")}
+        cluster.configure(third)
+        third.start()
+        eventually("refused", lambda: "does not belong to node3" in node.log())
+
+    def test_a_stranger_changes_nothing_and_a_join_needs_the_secret(self):
+        cluster = self.cluster()
+        secret = cluster.folder / "join"
+        secret.write_text("sixteen characters or more\n")
+        protected = {"raft": {"join_secret_file": str(secret)}}
+        cluster.more = lambda node: protected
+        cluster.start()
+        writer = self.writer(cluster, at=cluster.addresses())
+        cluster.more = lambda node: {}
+        new = cluster.add()
+        eventually("refused", lambda: "join secret" in cluster.nodes[0].log()
+                   or "join_secret" in cluster.nodes[0].log())
+        self.assertEqual(cluster.json("node", "list")["nodes"][3]["state"], "joining")
+        new.kill()
+        cluster.more = lambda node: protected
+        cluster.configure(new)
+        new.start()
+        cluster.settle()
+
+        impostor = Node(cluster.folder / "elsewhere", "node1")
+        cluster.nodes.append(impostor)
+        cluster.members[0], real = impostor, cluster.members[0]
+        cluster.configure(impostor)
+        cluster.members[0] = real
+        impostor.start()
+        eventually("it has tried", lambda: "listening" in impostor.log() or not impostor.running())
+        writer.finish(self)
+        cluster.wait_healthy()
+        self.assertTrue(all(node.running() for node in cluster.members))
+
+    def test_live_migration_through_the_proxy(self):
+        old, new = self.cluster(size=1), self.cluster()
+        password = new.folder / "password"
+        password.write_text(PASSWORD)
+        login = {"user": "ada", "password_file": str(password)}
+        new.more = lambda node: {"migration": login}
+        for side in (old, new):
+            side.start()
+            add_admin(side)
+        listen = free_addresses(1)[0]
+        (new.folder / "proxy.yaml").write_text(json.dumps({
+            "listen_addr": listen, "primary": {"addresses": [old.addresses()], **login},
+            "shadow": {"addresses": new.addresses().split(","), **login}}))
+        proxy = subprocess.Popen([PROXY, "--config", new.folder / "proxy.yaml"],
+                                 stderr=subprocess.DEVNULL)
+        self.addCleanup(proxy.wait)
+        self.addCleanup(proxy.kill)
+        writer = self.writer(old, at=listen)
+        new.cli("migrate", "start", "--source", old.addresses())
+        new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
+        new.cli("migrate", "verify")
+        for _ in range(2):
+            self.refused(old.attempt("exec", "CREATE ()", at=listen, GRAPHDB_USER=""), 1,
+                         "requires")
+            new.attempt("migrate", "cutover")
+        self.assertIn("Migration: primary", new.cli("cluster", "status"))
+        writer.finish(self)
+        self.assertIn("ada", new.cli("migrate", "audit"))
+
+
+if __name__ == "__main__":
+    main()
