@@ -3,12 +3,14 @@
 // each. Every client has keys of its own, so writes do not conflict.
 //
 // After the warm-up it prints "begin", and after the measurement one line of JSON. The operations
-// "etcd-fill" and "fill" instead create every key once. Calls are not retried.
+// "etcd-fill" and "fill" instead create every key once. Calls are not retried. The variable
+// POINT_LOAD_AUTHORIZATION is sent as the header `authorization`.
 #include <grpcpp/grpcpp.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <functional>
 #include <iostream>
@@ -52,6 +54,8 @@ class Call {
  public:
   explicit Call(Client* owner) : client(owner) {
     context.set_deadline(std::chrono::system_clock::now() + kCallTimeout);
+    static const char* const authorization = std::getenv("POINT_LOAD_AUTHORIZATION");
+    if (authorization != nullptr) context.AddMetadata("authorization", authorization);
   }
   virtual ~Call() = default;
   // Handles one event of the queue. Returns true when the call has ended.
