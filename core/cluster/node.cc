@@ -449,7 +449,7 @@ bool Node::Impl::NeedsMore(const v1::AdminRequest& request, bool forming) const 
 void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
                               const Principal& principal) {
   if (!principal.trusted && !KnowsUsers()) {
-    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
+    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                                absl::StrCat(identity_.node, " is catching up; try again")));
   }
   if (auto refusal = CheckAccess(Meta().users(), principal, request, gateway_)) {
@@ -472,9 +472,10 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
                         absl::StrCat(identity_.node, " is shutting down; try another node")));
     return;
   }
-  // A member that has just started is not forming; it is only checking its store.
+  // A member that has just started is not forming; it is only checking its store. With DRAINING,
+  // every client retries and the write proxy holds the request.
   if (!groups_.started() && roster_.has_key()) {
-    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
+    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                                absl::StrCat(identity_.node, " is starting; try again")));
   }
   if (!groups_.started() || !Group(kMetaGroup) || forming || Map().empty()) return reply(Forming());

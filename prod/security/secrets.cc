@@ -10,8 +10,10 @@
 #include <fstream>
 #include <optional>
 #include <system_error>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/check.h"
 #include "core/base/password_hash.h"
@@ -88,13 +90,13 @@ absl::StatusOr<std::string> ParseSecret(absl::string_view text, absl::string_vie
   absl::ConsumePrefix(&text, "\xef\xbb\xbf");
   if (text.find('\0') != absl::string_view::npos)
     return invalid("contains a zero byte; save it as UTF-8");
-  const size_t begin = text.find_first_not_of("\r\n");
-  if (begin == absl::string_view::npos) return invalid("is empty");
-  text = text.substr(begin, text.find_last_not_of("\r\n") + 1 - begin);
+  const std::vector<absl::string_view> lines =
+      absl::StrSplit(text, absl::ByAnyChar("\r\n"), absl::SkipWhitespace());
+  if (lines.empty()) return invalid("is empty");
+  if (lines.size() > 1) return invalid("has more than one line");
+  text = lines.front();
   if (text.size() > kSecretBytesMax)
     return invalid(absl::StrCat("has more than ", kSecretBytesMax, " bytes"));
-  if (text.find_first_of("\r\n") != absl::string_view::npos)
-    return invalid("has more than one line");
   return std::string(text);
 }
 

@@ -23,7 +23,7 @@ bool SecretsEqual(absl::string_view a, absl::string_view b);
 std::string HashPassword(absl::string_view password);
 bool PasswordMatches(absl::string_view password, absl::string_view hash);
 
-// Returns the one line of `text`, without a byte order mark and the line ends around it. Errors
+// Returns the one line of `text`, without a byte order mark and the blank lines around it. Errors
 // begin with `source` and never show the text.
 absl::StatusOr<std::string> ParseSecret(absl::string_view text, absl::string_view source);
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path);

@@ -47,5 +47,7 @@ add_name() { echo "127.0.0.1 late.invalid" >hosts; }
 
 starts_late 10.0.1.10 "Cannot assign requested address" ip address add 10.0.1.10/32 dev lo
 starts_late late.invalid "the name does not resolve" add_name
+# With its reserve, the node would start.
+rm disk/data/RESERVE
 fallocate -l "$(($(stat -f -c '%a * %S' disk) - 40000))" disk/filler
 starts_late 127.0.0.1 "No space left on device" rm disk/filler

@@ -42,9 +42,9 @@ RunResult RunWith(FaultKind kind, uint64_t seed, const std::string& mutant) {
 }
 
 // How often the runs of the first seeds, which have to be sound, reach the probe.
-uint64_t SoundRunsReach(FaultKind kind, const std::string& probe) {
+uint64_t SoundRunsReach(FaultKind kind, const std::string& probe, uint64_t seeds = kSeeds) {
   uint64_t reached = 0;
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const RunResult result = RunWith(kind, seed, "");
     EXPECT_EQ(result.oracle, "") << FaultKindName(kind) << ", seed " << seed << ": "
                                  << result.message;
@@ -73,7 +73,8 @@ TEST(DamageTest, ADamagedNodeStopsAndTheOthersGoOn) {
 }
 
 TEST(DamageTest, ANodeStopsWhenItReadsWhereItsEngineIsDamaged) {
-  EXPECT_GT(SoundRunsReach(FaultKind::kRotEngine, "world.node_with_rotten_engine_stopped"), 0u);
+  // Only some runs read the key that is damaged.
+  EXPECT_GT(SoundRunsReach(FaultKind::kRotEngine, "world.node_with_rotten_engine_stopped", 25), 0u);
   EXPECT_TRUE(IsSeen(FaultKind::kRotEngine, "storage.damage-is-absence"));
 }
 

@@ -1,6 +1,8 @@
 #include "sim/run/reshaper.h"
 
+#include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -65,7 +67,28 @@ MaybeViolation Reshaper::Look() {
       Fail(outdated_->first, "runs a replica from an older copy of its folders");
     });
   }
+  if (running_ && only_moves_) CheckVoters();
   return violation_;
+}
+
+void Reshaper::CheckVoters() {
+  std::map<ShardId, std::tuple<LogIndex, uint32_t, NodeId>> newest;
+  for (uint32_t n = 0; n < world_.options().nodes; ++n) {
+    if (!world_.Up(NodeId(n))) return;
+    bool started = false;
+    world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      started = true;
+      newest[view.group] =
+          std::max(newest[view.group], {view.config_epoch, view.voters, NodeId(n)});
+    });
+    if (!started) return;
+  }
+  for (const auto& [group, config] : newest) {
+    const auto& [epoch, voters, node] = config;
+    if (voters == 0 || voters >= kCopiesMin) continue;
+    Fail(node, absl::StrCat("has a config of ", GroupName(group), " with only ", voters,
+                            " voters during a move"));
+  }
 }
 
 std::string Reshaper::Describe() const {
@@ -104,6 +127,7 @@ Task<bool> Reshaper::Step(bool may_destroy) {
   const uint64_t dice = rng_.Below(12);
   const NodeId node = DrawOtherThanFounder();
   const v1::MembershipState state = co_await List();
+  only_moves_ = only_moves_ || (IsSettled(state) && CanLoseADisk());
   if (dice < 4) co_return co_await Move(state);
   if (dice < 5) {
     const auto factor = static_cast<uint32_t>(rng_.Between(kCopiesMin, world_.options().nodes));
@@ -168,6 +192,7 @@ Task<bool> Reshaper::Balance(uint32_t factor) {
 
 Task<bool> Reshaper::Drain(std::string name, bool remove) {
   Note(absl::StrCat("node drain ", name));
+  only_moves_ = false;
   v1::MembershipRequest request;
   request.set_drain(name);
   const State draining = co_await Ask(request);
@@ -204,6 +229,7 @@ Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy) {
   const v1::MemberInfo& member = state.nodes(static_cast<int>(node.value()));
   if (!IsSettled(state) || !CanLoseADisk()) co_return false;
   Note(absl::StrCat("node replace ", member.name(), from_old_copy ? " after an older copy" : ""));
+  only_moves_ = false;
   if (from_old_copy) {
     GRAPHDB_COVER("reshaper.older_copy");
     const World::Folders copy = world_.CopyFolders(node);

@@ -7,6 +7,7 @@
 //   2. A node on an older copy of its folders starts no replica while a peer can tell.
 //   3. Writes are refused by name while every disk is full.
 //   4. Every change completes, and a node that has lost a shard holds none of its keys.
+//   5. A move never leaves a shard with fewer voters than its replication factor.
 //
 // It destroys a disk only while every group can do without it, and never the founder's, whose
 // config could found a second cluster.
@@ -62,6 +63,7 @@ class Reshaper {
   Completion<CallResult> Call(NodeId gateway, const v1::ClientRequest& request);
   Completion<bool> Sleep(Duration time);
 
+  void CheckVoters();
   bool CanLoseADisk() const;
   bool IsCalm() const;
   NodeId DrawNode();
@@ -72,6 +74,8 @@ class Reshaper {
   World& world_;
   Random rng_;
   bool running_ = false;
+  bool only_moves_ =
+      false;  // no node has been drained or replaced since all replicas were in place
   std::string doing_;
   std::string last_answer_;
   std::string cluster_id_;

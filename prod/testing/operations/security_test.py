@@ -108,7 +108,12 @@ class SecurityTest(ClusterTest):
         node = cluster.nodes[0]
         resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (300, 300))
         host, port = node.client.split(":")
-        idle = [socket.create_connection((host, int(port))) for _ in range(400)]
+        idle = []
+        for count in range(400):
+            idle.append(socket.create_connection((host, int(port))))
+            # gRPC releases a refused descriptor only after it has accepted all that are waiting.
+            if count % 25 == 0:
+                node.get("/healthz")
         eventually("the limit is logged", lambda: "limit of 150" in node.log(), 20)
         self.assertEqual(node.get("/readyz")[0], 200)
         for each in idle:
