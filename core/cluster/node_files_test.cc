@@ -115,9 +115,10 @@ TEST_F(NodeFilesTest, AnInstallEndsOnlyWithTheBytesThatWereStaged) {
     if (damaged) file[file.size() - 1] ^= 1;
     disk_.files[kStaged] = file;
     absl::Status ended = absl::UnknownError("not yet");
+    Tuning tuning;
+    tuning.install_step_bytes = 8;
     SnapshotInstall install(env_, ShardId(0), staged, AppliedRecord{LogIndex(5), Term(1), {}}, {},
-                            Tuning{.install_step_bytes = 8},
-                            [&ended](absl::Status status) { ended = status; });
+                            tuning, [&ended](absl::Status status) { ended = status; });
     install.Start();
     while (scheduler_.RunOne()) {
     }
