@@ -138,8 +138,8 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
     const bool here = leader == options_.self;
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
     Completion<CallResult> call = CallOnce(leader, helper, group, body);
-    // After one failure, an election is likely, and a dead leader is not worth the whole wait.
-    if (!last.ok() && leader != kNoNode && !here) {
+    // An election is likely, and a dead leader is not worth the whole wait.
+    if (leader != kNoNode && !here && (!last.ok() || !host_.Hears(leader))) {
       call = Abandonable(std::move(call));
       FailIfLeaderChanges(&env_.scheduler, &host_, group, leader, call);
     }
