@@ -170,6 +170,8 @@ class Node::Impl final : public PeerHandler,
 
   raft::RecoveredLog recovered_;
   uint64_t users_expected_ = 0;
+  // A store id that a crash could still lose must not be known to any peer.
+  bool store_unsaved_ = false;
 };
 
 Node::Impl::Impl(NodeOptions options, env::Env& env)
@@ -194,6 +196,7 @@ absl::Status Node::Impl::Start() {
     GRAPHDB_RETURN_IF_ERROR(CheckRestored(options_, env_.kv));
   }
   if (identity_.store.value() == 0) {
+    store_unsaved_ = !GRAPHDB_MUTANT("rule-I1.store-saved-first");
     Random rng = env_.random.Stream("cluster.store", 0);
     identity_.store = StoreId(rng.Next() | 1);  // never 0
     identity_.node = options_.peers[options_.self.value()].name;
@@ -213,6 +216,7 @@ absl::Status Node::Impl::Start() {
       [this](ShardId shard, LogIndex through) { groups_.OnEngineDurable(shard, through); });
   SaveIdentity(env_.disk, identity_, [this](absl::Status status) {
     if (!status.ok()) return env_.process.Halt(status);
+    store_unsaved_ = false;
     groups_.log().Open(
         [this](absl::StatusOr<raft::RecoveredLog> recovered) { OnLogOpen(std::move(recovered)); });
   });
@@ -252,10 +256,12 @@ void Node::Impl::WriteFirstState() {
 
 void Node::Impl::AdoptRecord() {
   roster_.Adopt();
-  if (groups_.started()) roster_.SaveNewKey();
+  if (groups_.started()) return roster_.SaveNewKey();
+  if (!GRAPHDB_MUTANT("rule-A2.key-saved-first")) roster_.set_key_unsaved(true);
 }
 
 void Node::Impl::BecameMember() {
+  roster_.set_key_unsaved(false);
   env_.log.Log(env::LogLevel::kInfo, "cluster",
                absl::StrCat(identity_.node, " is in cluster ",
                             absl::BytesToHexString(identity_.cluster_id)));
@@ -310,7 +316,7 @@ void Node::Impl::SlowTick() {
 // ---- peers -----------------------------------------------------------------
 
 void Node::Impl::Receive(NodeId from, absl::string_view message, bool has_key) {
-  if (from.value() >= options_.peers.size()) return;
+  if (from.value() >= options_.peers.size() || store_unsaved_) return;
   if (!has_key && roster_.record().key_enforced() && !GRAPHDB_MUTANT("rule-A2.key-required")) {
     return link_.OnStranger(from, message);
   }

@@ -34,6 +34,8 @@ class Roster {
   void Adopt();
   // For a running member that has received its record from a peer.
   void SaveNewKey();
+  // For a node that is being admitted, whose identity the caller saves.
+  void set_key_unsaved(bool unsaved) { key_unsaved_ = unsaved; }
   // Takes what is new in this node's view of the meta group, and saves it.
   void Follow(const v1::MetaStateView& meta);
 
