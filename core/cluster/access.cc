@@ -19,6 +19,9 @@ v1::Role RequiredRole(const v1::User& user, const v1::ClientRequest& request, Ga
   if (request.has_batch())
     return txn::OnlyReads(request.batch()) ? v1::ROLE_READER : v1::ROLE_WRITER;
   if (request.has_query()) return gateway.RequiredRole(request.query());
+  if (request.has_begin() || request.has_rollback()) return v1::ROLE_READER;
+  // A retry fences the session that it names.
+  if (request.has_commit()) return request.retry() ? v1::ROLE_WRITER : v1::ROLE_READER;
   const v1::UserRequest& change = request.admin().user();
   if (change.has_set_password() && change.set_password().name() == user.name()) {
     return v1::ROLE_READER;

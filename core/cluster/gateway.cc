@@ -6,6 +6,7 @@
 #include "core/cluster/query_runner.h"
 #include "core/cluster/schema/catalog.h"
 #include "core/cluster/schema/commands.h"
+#include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/registry.h"
 #include "core/txn/shard_leader.h"
 
@@ -68,7 +69,8 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
       transactions_(shards, env.random.Stream("txn.gateway", 0), LimitsOf(options),
                     txn::CommitOptions{.attempts_max = options.tuning.commit_attempts_max}),
       plans_(options.tuning.plans_kept),
-      registry_(std::make_unique<statement::Registry>(options, env)) {}
+      registry_(std::make_unique<statement::Registry>(options, env)),
+      open_(std::make_unique<statement::OpenTransactions>(env, transactions_)) {}
 
 Gateway::~Gateway() = default;
 
@@ -79,6 +81,7 @@ void Gateway::Attach(const admin::Context& cluster) {
 
 PlanOr Gateway::PlanOf(const std::string& text) {
   cypher::PrepareOptions options;
+  options.procedures = options_.procedures;
   if (catalog_ != nullptr) options.catalog = &catalog_->Get();
   return plans_.Get(text, options);
 }
@@ -93,20 +96,23 @@ v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
 }
 
 bool Gateway::OnlyReads(const v1::ClientRequest& request) {
+  if (request.has_transaction()) return false;
   if (request.has_batch()) return txn::OnlyReads(request.batch());
   if (!request.has_query()) return false;
   const PlanOr plan = PlanOf(request.query().text());
-  return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system();
+  return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system() && !(*plan)->reads_files();
 }
 
 v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
   const PlanOr plan = PlanOf(query.text());
   if (!plan.ok()) return v1::ROLE_READER;  // it fails without running
   if ((*plan)->is_on_transactions()) return v1::ROLE_ADMIN;
-  return (*plan)->is_write() ? v1::ROLE_WRITER : v1::ROLE_READER;
+  return (*plan)->is_write() || (*plan)->reads_files() ? v1::ROLE_WRITER : v1::ROLE_READER;
 }
 
 void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  if (request.has_rollback()) return reply(open_->Rollback(request.transaction()));
+  if (request.has_transaction() && !request.has_commit()) request.set_retry(false);
   if (running() >= kRequestsInFlightMax) {
     // Not a limit of the request's own: a retry has to go on until a node settles it.
     reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
@@ -119,23 +125,54 @@ void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog ba
   if (request.has_query()) {
     return RunStatement(std::move(request), std::move(reply), std::move(backlog));
   }
+  if (request.has_begin()) return Begin(std::move(request), std::move(reply), std::move(backlog));
+  if (request.has_commit()) return Commit(std::move(request), std::move(reply));
   reply(ErrorResponse(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
                       "a request holds a query, a batch or an admin request"));
+}
+
+void Gateway::Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  request.set_retry(false);
+  request.clear_routing();
+  auto client =
+      ClientOf(request, !request.begin().read_only(), std::move(reply), std::move(backlog));
+  client.holds_transaction = true;
+  registry_->Start(std::move(request), std::move(client),
+                   [this](statement::Statement& statement, const v1::ClientRequest& admitted) {
+                     return open_->Hold(statement, RunRequestOf(admitted, statement));
+                   });
+}
+
+// A commit goes on even if its client has gone, so it has no backlog.
+void Gateway::Commit(v1::ClientRequest request, Node::Reply reply) {
+  request.clear_routing();
+  auto client = ClientOf(request, /*may_write=*/true, std::move(reply), nullptr);
+  client.holds_transaction = true;
+  registry_->Start(std::move(request), std::move(client),
+                   [this](statement::Statement& statement, const v1::ClientRequest& admitted) {
+                     return admitted.retry() ? open_->Settle(RunRequestOf(admitted, statement))
+                                             : open_->Commit(statement, admitted.transaction());
+                   });
 }
 
 void Gateway::RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
   auto client =
       ClientOf(request, !txn::OnlyReads(request.batch()), std::move(reply), std::move(backlog));
-  registry_->Start(std::move(request), std::move(client),
-                   [this](statement::Statement& statement, v1::ClientRequest admitted) {
-                     return txn::ExecuteBatch(
-                         transactions_, std::move(admitted),
-                         [&statement] {
-                           (void)statement.Unread();
-                           return statement.stopped().ok();
-                         },
-                         statement.control());
-                   });
+  auto run = [this](statement::Statement& statement, v1::ClientRequest admitted) {
+    if (admitted.has_transaction()) {
+      auto step = [this, batch = std::move(*admitted.mutable_batch())](
+                      txn::GraphTransaction& transaction) mutable {
+        return txn::ExecuteBatchStep(transaction, transactions_.limits(), std::move(batch));
+      };
+      return open_->RunStep(statement, admitted.transaction(), std::move(step));
+    }
+    const auto awaited = [&statement] {
+      (void)statement.Unread();
+      return statement.stopped().ok();
+    };
+    return txn::ExecuteBatch(transactions_, std::move(admitted), awaited, statement.control());
+  };
+  registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 
 void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
@@ -145,6 +182,8 @@ void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::B
   auto run = [this, plan = std::move(plan)](statement::Statement& statement,
                                             v1::ClientRequest admitted) mutable {
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
+    hooks.csv_files = env_.csv_files;
+    hooks.unix_ms = env_.clock.WallUnixMilliseconds();
     if (cluster_ != nullptr && plan.ok() && (*plan)->is_system()) {
       txn::RunRequest identity = RunRequestOf(admitted, statement);
       // The schema recognizes a request by its session, so one that has none gets its own.
@@ -152,8 +191,18 @@ void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::B
       hooks.schema = schema::MakeCommands(*cluster_, std::move(identity));
       hooks.transactions = statement::ClusterCommands(*cluster_);
     }
-    return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
-                    std::move(hooks));
+    if (!admitted.has_transaction()) {
+      return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
+                      std::move(hooks));
+    }
+    v1::TransactionRef ref = admitted.transaction();
+    auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
+                 hooks = std::move(hooks)](txn::GraphTransaction& transaction) mutable {
+      hooks.open = &transaction;
+      return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
+                      std::move(hooks));
+    };
+    return open_->RunStep(statement, std::move(ref), std::move(step));
   };
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }

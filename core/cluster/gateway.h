@@ -39,8 +39,9 @@ namespace schema {
 class CatalogCache;
 }
 namespace statement {
+class OpenTransactions;
 class Registry;
-}
+}  // namespace statement
 
 class Gateway {
  public:
@@ -51,7 +52,8 @@ class Gateway {
 
   void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog = nullptr);
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
-  // False also for a statement that cannot be planned.
+  // Whether it is a read that another database with the same graph could answer. False also for a
+  // statement that cannot be planned.
   bool OnlyReads(const v1::ClientRequest& request);
   v1::Role RequiredRole(const v1::QueryRequest& query);
   size_t running() const;
@@ -62,12 +64,15 @@ class Gateway {
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const std::string& text);
   void RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
   void RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void Commit(v1::ClientRequest request, Node::Reply reply);
 
   const NodeOptions& options_;
   env::Env& env_;
   txn::TransactionManager transactions_;
   cypher::PlanCache plans_;
   const std::unique_ptr<statement::Registry> registry_;
+  const std::unique_ptr<statement::OpenTransactions> open_;
   const admin::Context* cluster_ = nullptr;
   std::unique_ptr<schema::CatalogCache> catalog_;
   uint64_t statements_ = 0;

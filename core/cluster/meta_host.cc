@@ -82,6 +82,9 @@ void MetaHost::ProposeFounding() {
     found->set_cluster_key(env_.random.Secret(kClusterKeyBytes));
     found->mutable_members(0)->set_has_key(true);  // it is in this node's log
   }
+  if (options_.newest_version >= shard::kTemporalClusterVersion) {
+    found->set_cluster_version(shard::kTemporalClusterVersion);
+  }
   Propose(std::move(command));
 }
 

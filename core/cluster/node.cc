@@ -473,7 +473,7 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
     admin_.Run(std::move(request), std::move(reply), std::move(backlog));
     return;
   }
-  if (drainer_.started()) {
+  if (drainer_.started() && (!request.has_transaction() || request.retry())) {
     reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                         absl::StrCat(identity_.node, " is shutting down; try another node")));
     return;

@@ -91,6 +91,13 @@ bool SamePattern(const PathPattern& a, const PathPattern& b) {
 
 }  // namespace
 
+bool IsUpdate(const Clause& clause) {
+  const auto& body = clause.body;
+  return std::holds_alternative<CreateClause>(body) || std::holds_alternative<MergeClause>(body) ||
+         std::holds_alternative<SetClause>(body) || std::holds_alternative<RemoveClause>(body) ||
+         std::holds_alternative<DeleteClause>(body) || std::holds_alternative<ForeachClause>(body);
+}
+
 ExprPtr Clone(const Expr& from) {
   GRAPHDB_CHECK(from.subquery == nullptr) << "a subquery is not cloned";
   auto to = std::make_unique<Expr>();

@@ -60,11 +60,12 @@ enum class ExprKind : uint8_t {
   kListComprehension,     // name IN args[0] WHERE args[1] | args[2]; 1 and 2 may be null
   kQuantifier,            // name = all, any, none, single; names[0] IN args[0] WHERE args[1]
   kReduce,                // names[0] = args[0], names[1] IN args[1] | args[2]
-  kMapProjection,         // args[0] { names: args } ; an empty name is .*
+  kMapProjection,         // args[0] { names[i]: args[i + 1] }; a null argument is .*
   kPatternPredicate,      // pattern
   kPatternComprehension,  // pattern WHERE args[0] | args[1]; args[0] may be null
-  kSubquery,              // name = exists, count; subquery
+  kSubquery,              // name = exists, count, collect; subquery
   kSlot,                  // made by Analyze: the value of `slot`
+  kOuter,  // made by Analyze: `slot` of the outer row of the subquery with the number `slot2`
 };
 
 enum class Op : uint8_t {
@@ -94,7 +95,7 @@ struct Expr {
   uint32_t end = 0;
   int slot = kNoSlot;   // of a variable; of a comprehension its element; of a pattern its result
   int slot2 = kNoSlot;  // of reduce: the accumulator; of a subquery: the row number
-  // Of a comprehension or quantifier whose variable a pattern inside uses: a
+  // Of a comprehension, quantifier or reduce() whose variable a pattern inside uses: a
   // plan computes it into result_slot (of a quantifier: its predicate's values).
   bool planned = false;
   int result_slot = kNoSlot;
@@ -210,6 +211,7 @@ struct SetItem {
   std::vector<std::string> labels;
   ExprPtr value;
   uint32_t begin = 0;
+  bool begins_clause = false;  // MERGE joins the items of its SET clauses
 };
 
 struct SetClause {
@@ -224,6 +226,7 @@ struct MergeClause {
   PathPattern path;
   std::vector<SetItem> on_create;
   std::vector<SetItem> on_match;
+  std::vector<UnwindClause> hoisted;  // by Analyze: values of properties that hold patterns
 };
 
 struct DeleteClause {
@@ -270,6 +273,44 @@ struct CallClause {
   };
   std::vector<Yield> yields;
   ExprPtr where;
+  std::unique_ptr<Query> body;  // set by Analyze for a built-in procedure
+};
+
+struct InTransactions {
+  enum class OnError : uint8_t { kFail, kContinue, kBreak };
+  ExprPtr rows;  // null: the default
+  OnError on_error = OnError::kFail;
+  std::string status;  // the variable of REPORT STATUS, if there is one
+  int status_slot = kNoSlot;
+};
+
+// CALL { } or CALL (variables) { }.
+struct SubqueryClause {
+  bool optional = false;
+  bool has_scope = false;  // otherwise a leading WITH imports variables
+  bool imports_all = false;
+  std::vector<ExprPtr> imports;
+  std::unique_ptr<Query> query;
+  std::optional<InTransactions> batches;
+  // Set by Analyze.
+  bool writes = false;
+  std::vector<int> slots;  // of the columns of `query`
+};
+
+struct ForeachClause {
+  std::string variable;
+  int slot = kNoSlot;
+  ExprPtr list;
+  std::unique_ptr<Query> body;  // of one part
+};
+
+struct LoadCsvClause {
+  bool has_headers = false;
+  ExprPtr url;
+  std::string variable;
+  std::optional<char> delimiter;
+  int slot = kNoSlot;
+  int line_slot = kNoSlot;  // for linenumber()
 };
 
 // An index, constraint or transaction command. It is the first clause of its statement.
@@ -298,9 +339,13 @@ struct CommandClause {
 struct Clause {
   uint32_t begin = 0;
   std::variant<MatchClause, UnwindClause, CreateClause, SetClause, RemoveClause, MergeClause,
-               DeleteClause, ProjectionClause, CallClause, CommandClause>
+               DeleteClause, ProjectionClause, CallClause, CommandClause, SubqueryClause,
+               ForeachClause, LoadCsvClause>
       body;
 };
+
+// Whether it is CREATE, MERGE, SET, REMOVE, DELETE or FOREACH.
+bool IsUpdate(const Clause& clause);
 
 struct SingleQuery {
   std::vector<Clause> clauses;
@@ -311,6 +356,10 @@ struct Query {
   std::vector<SingleQuery> parts;  // of UNION
   bool union_all = false;
   uint32_t begin = 0;
+  // Set by Analyze.
+  std::vector<std::string> columns;
+  int number = 0;            // of a subquery
+  std::vector<int> imports;  // the slots of the outer row that a subquery may read
 };
 
 struct ParameterUse {

@@ -102,6 +102,9 @@ std::optional<int> ComparableOrder(const Datum& a, const Datum& b) {
       return Sign(a.bytes().compare(b.bytes()));
     case Datum::Kind::kList:
       return CompareLists(a.list(), b.list());
+    case Datum::Kind::kTemporal:
+      if (a.temporal().kind != b.temporal().kind || a.is_duration()) return std::nullopt;
+      return Sign(graph::CompareTemporal(a.temporal(), b.temporal()));
     default:
       return std::nullopt;
   }
@@ -122,17 +125,21 @@ int OrderRank(const Datum& datum) {
       return 4;
     case Datum::Kind::kBytes:
       return 5;
-    case Datum::Kind::kString:
+    case Datum::Kind::kPoint:
       return 6;
-    case Datum::Kind::kBoolean:
+    case Datum::Kind::kTemporal:
       return 7;
+    case Datum::Kind::kString:
+      return 8;
+    case Datum::Kind::kBoolean:
+      return 9;
     case Datum::Kind::kInteger:
     case Datum::Kind::kFloat:
-      return 8;
+      return 10;
     case Datum::Kind::kNull:
-      return 9;
+      break;
   }
-  return 9;
+  return 11;
 }
 
 int OrderPaths(const PathData& a, const PathData& b) {
@@ -230,6 +237,10 @@ Ternary Equals(const Datum& a, const Datum& b) {
       return FromBool(a.relationship()->relationship.id == b.relationship()->relationship.id);
     case Datum::Kind::kPath:
       return FromBool(SamePath(a.path(), b.path()));
+    case Datum::Kind::kTemporal:
+      return FromBool(a.temporal() == b.temporal());
+    case Datum::Kind::kPoint:
+      return FromBool(a.point() == b.point());
     default:
       return Ternary::kUnknown;
   }
@@ -271,6 +282,10 @@ int OrderCompare(const Datum& a, const Datum& b) {
       return OrderLists(a.list(), b.list());
     case Datum::Kind::kPath:
       return OrderPaths(a.path(), b.path());
+    case Datum::Kind::kTemporal:
+      return Sign(graph::CompareTemporal(a.temporal(), b.temporal()));
+    case Datum::Kind::kPoint:
+      return ThreeWay(a.point(), b.point());
     default:
       return ComparableOrder(a, b).value_or(0);
   }
@@ -321,6 +336,12 @@ void AppendGroupKey(const Datum& datum, std::string& out) {
       out += 'p';
       AppendPathKey(datum.path(), out);
       return;
+    case Datum::Kind::kTemporal:
+      out.append({'d', static_cast<char>(datum.temporal().kind)});
+      return graph::AppendSortKey(datum.temporal(), &out);
+    case Datum::Kind::kPoint:
+      out += 'x';
+      return AppendSized(graph::PointText(datum.point()), out);
   }
 }
 

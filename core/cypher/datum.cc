@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/graph/temporal_text.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -19,6 +20,8 @@ constexpr int kTextDepthMax = 200;
 // beyond any limit, and many of it still have a sum.
 constexpr size_t kBytesMax = size_t{1} << 40;
 
+constexpr size_t kTemporalOrPointBytes = 96;
+
 size_t BytesOf(const graph::PropertyMap& properties);
 
 // Beyond the graph::Value itself.
@@ -26,6 +29,7 @@ size_t BytesOf(const graph::Value& value) {
   if (value.is_string()) return value.string().size();
   if (value.is_bytes()) return value.bytes().size();
   if (value.is_map()) return BytesOf(value.map());
+  if (value.is_temporal() || value.is_point()) return kTemporalOrPointBytes;
   if (!value.is_list()) return 0;
   size_t bytes = 0;
   for (const graph::Value& item : value.list()) bytes += sizeof(item) + BytesOf(item);
@@ -158,6 +162,12 @@ void AppendText(const Datum& datum, int depth, std::string& out) {
     case Datum::Kind::kPath:
       AppendPath(datum.path(), out);
       break;
+    case Datum::Kind::kTemporal:
+      AppendQuoted(graph::TemporalText(datum.temporal()), out);
+      break;
+    case Datum::Kind::kPoint:
+      out += graph::PointText(datum.point());
+      break;
   }
 }
 
@@ -210,6 +220,17 @@ Datum Datum::Path(PathData v) {
   return Datum(Rep(std::in_place_index<10>, std::make_shared<const PathData>(std::move(v))));
 }
 
+Datum Datum::OfTemporal(graph::Temporal v) {
+  return Datum(Rep(std::in_place_index<11>, std::make_shared<const graph::Temporal>(std::move(v))));
+}
+Datum Datum::OfPoint(graph::Point v) {
+  return Datum(Rep(std::in_place_index<12>, std::make_shared<const graph::Point>(v)));
+}
+
+long double Datum::exact_number() const {
+  return is_integer() ? static_cast<long double>(integer()) : float_value();
+}
+
 double Datum::number() const {
   return is_integer() ? static_cast<double>(integer()) : float_value();
 }
@@ -235,6 +256,9 @@ size_t Datum::MemoryBytes() const {
       return 160 + BytesOf(relationship()->relationship.properties);
     case Kind::kPath:
       return 96 + path().nodes.size() * 40;
+    case Kind::kTemporal:
+    case Kind::kPoint:
+      return kTemporalOrPointBytes;
     default:
       return 0;
   }
@@ -247,14 +271,15 @@ std::string Datum::ToString() const {
 }
 
 absl::string_view KindName(Datum::Kind kind) {
-  static constexpr absl::string_view kNames[] = {"Null",   "Boolean",      "Integer", "Float",
-                                                 "String", "Bytes",        "List",    "Map",
-                                                 "Node",   "Relationship", "Path"};
+  static constexpr absl::string_view kNames[] = {
+      "Null", "Boolean", "Integer",      "Float", "String",   "Bytes", "List",
+      "Map",  "Node",    "Relationship", "Path",  "Temporal", "Point"};
   return kNames[static_cast<size_t>(kind)];
 }
 
 std::string WithArticle(Datum::Kind kind) {
   if (kind == Datum::Kind::kNull) return "null";
+  if (kind == Datum::Kind::kTemporal) return "a temporal value";
   return absl::StrCat(kind == Datum::Kind::kInteger ? "an " : "a ",
                       absl::AsciiStrToLower(KindName(kind)));
 }
@@ -305,6 +330,10 @@ Datum FromGraphValue(const graph::Value& value) {
       for (const auto& [key, item] : value.map()) entries.emplace(key, FromGraphValue(item));
       return Datum::Map(std::move(entries));
     }
+    case graph::Value::Kind::kTemporal:
+      return Datum::OfTemporal(value.temporal());
+    case graph::Value::Kind::kPoint:
+      return Datum::OfPoint(value.point());
   }
   GRAPHDB_CHECK(false) << "unknown kind of value";
   __builtin_unreachable();
@@ -346,6 +375,12 @@ bool ToGraphValue(const Datum& datum, graph::Value* out) {
       *out = graph::Value::Map(std::move(entries));
       return true;
     }
+    case Datum::Kind::kTemporal:
+      *out = graph::Value::OfTemporal(datum.temporal());
+      return true;
+    case Datum::Kind::kPoint:
+      *out = graph::Value::OfPoint(datum.point());
+      return true;
     case Datum::Kind::kNode:
     case Datum::Kind::kRelationship:
     case Datum::Kind::kPath:

@@ -68,6 +68,8 @@ class Datum {
     kNode,
     kRelationship,
     kPath,
+    kTemporal,
+    kPoint,
   };
 
   Datum() = default;  // null
@@ -84,6 +86,9 @@ class Datum {
     return Datum(Rep(std::in_place_index<9>, std::move(v)));
   }
   static Datum Path(PathData v);
+  // Both require a valid argument.
+  static Datum OfTemporal(graph::Temporal v);
+  static Datum OfPoint(graph::Point v);
 
   Kind kind() const { return static_cast<Kind>(rep_.index()); }
   bool is_null() const { return kind() == Kind::kNull; }
@@ -98,12 +103,16 @@ class Datum {
   bool is_node() const { return kind() == Kind::kNode; }
   bool is_relationship() const { return kind() == Kind::kRelationship; }
   bool is_path() const { return kind() == Kind::kPath; }
+  bool is_temporal() const { return kind() == Kind::kTemporal; }
+  bool is_duration() const { return is_temporal() && temporal().is_duration(); }
+  bool is_point() const { return kind() == Kind::kPoint; }
 
   // Each CHECKs the kind.
   bool boolean() const { return Get<1>(); }
   int64_t integer() const { return Get<2>(); }
   double float_value() const { return Get<3>(); }
   double number() const;  // integer or float
+  long double exact_number() const;
   const std::string& string() const { return *Get<4>(); }
   const std::string& bytes() const { return *Get<5>(); }
   const DatumList& list() const;
@@ -111,6 +120,8 @@ class Datum {
   const NodeRef& node() const { return Get<8>(); }
   const RelationshipRef& relationship() const { return Get<9>(); }
   const PathData& path() const { return *Get<10>(); }
+  const graph::Temporal& temporal() const { return *Get<11>(); }
+  const graph::Point& point() const { return *Get<12>(); }
 
   // How deep lists and maps are nested: 0 of anything else. Who builds a list or
   // map refuses it above Limits::nesting_depth_max, because all that walks a
@@ -124,6 +135,7 @@ class Datum {
   size_t MemoryBytes() const;
 
   // As the TCK writes results: 'text', [1, 2], {a: 1}, (:A {x: 1}), [:T], <(a)-[:T]->(b)>.
+  // A temporal value is written as a quoted text.
   std::string ToString() const;
 
  private:
@@ -132,7 +144,8 @@ class Datum {
   using Rep =
       std::variant<std::monostate, bool, int64_t, double, std::shared_ptr<const std::string>,
                    std::shared_ptr<const std::string>, std::shared_ptr<const ListData>,
-                   std::shared_ptr<const MapData>, NodeRef, RelationshipRef, PathRef>;
+                   std::shared_ptr<const MapData>, NodeRef, RelationshipRef, PathRef,
+                   std::shared_ptr<const graph::Temporal>, std::shared_ptr<const graph::Point>>;
   explicit Datum(Rep rep) : rep_(std::move(rep)) {}
   template <size_t kIndex>
   const std::variant_alternative_t<kIndex, Rep>& Get() const {

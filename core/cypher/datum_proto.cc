@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
+#include "core/graph/proto_convert.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -64,6 +65,13 @@ absl::StatusOr<Datum> Convert(const v1::Value& value, uint32_t depth_left) {
       }
       return Datum::Map(std::move(entries));
     }
+    case v1::Value::kTemporalValue:
+    case v1::Value::kPointValue: {
+      const absl::StatusOr<graph::Value> checked = graph::FromProto(value);
+      if (checked.ok()) return FromGraphValue(*checked);
+      return RuntimeError("ArgumentError", "InvalidArgumentValue",
+                          std::string(checked.status().message()));
+    }
     default:
       return RuntimeError("TypeError", "InvalidArgumentType",
                           "a node, relationship or path can't be a parameter");
@@ -110,6 +118,10 @@ void ToProto(const Datum& datum, v1::Value* out) {
     case Datum::Kind::kRelationship:
       RelationshipToProto(datum.relationship()->relationship, out->mutable_relationship_value());
       return;
+    case Datum::Kind::kTemporal:
+      return graph::ToProto(datum.temporal(), out->mutable_temporal_value());
+    case Datum::Kind::kPoint:
+      return graph::ToProto(datum.point(), out->mutable_point_value());
     case Datum::Kind::kPath:
       for (const NodeRef& node : datum.path().nodes) {
         NodeToProto(node->node, out->mutable_path_value()->add_nodes());

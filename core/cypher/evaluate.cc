@@ -10,8 +10,11 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
+#include "core/cypher/regex.h"
+#include "core/cypher/temporal_fields.h"
 #include "core/cypher/text_search.h"
 #include "core/graph/codec.h"
+#include "core/graph/duration.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -110,6 +113,7 @@ Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
 Result EvaluateNegate(const Datum& value) {
   if (value.is_null()) return value;
   if (value.is_float()) return Datum::Float(-value.float_value());
+  if (value.is_duration()) return TemporalResult(graph::NegateDuration(value.temporal()));
   if (!value.is_integer()) return WrongType("'-' takes a number", value);
   if (value.integer() == INT64_MIN) {
     return RuntimeError("ArithmeticError", "IntegerOverflow", "'-' needs more than 64 bits");
@@ -136,6 +140,11 @@ Result EvaluateTextPredicate(ExprKind kind, const Datum& text, const Datum& part
                              EvalContext& context) {
   if (!text.is_string() || !part.is_string()) return Datum();
   GRAPHDB_RETURN_IF_ERROR(CountCopy(context, text));
+  if (kind == ExprKind::kRegex) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool matches,
+                             MatchesRegex(text.string(), part.string(), context));
+    return Datum::Boolean(matches);
+  }
   if (kind == ExprKind::kStartsWith) {
     return Datum::Boolean(absl::StartsWith(text.string(), part.string()));
   }
@@ -274,6 +283,28 @@ Result EvaluateMap(const Expr& expr, Datum* row, EvalContext& context) {
   return map;
 }
 
+// Entries that are named win over those of `.*`, wherever that stands.
+Result EvaluateMapProjection(const Expr& expr, Datum* row, EvalContext& context) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum base, Evaluate(*expr.args[0], row, context));
+  if (base.is_null()) return base;
+  DatumMap entries;
+  size_t bytes = 0;
+  if (std::find(expr.args.begin(), expr.args.end(), nullptr) != expr.args.end()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Datum all, AllProperties(context, base));
+    GRAPHDB_RETURN_IF_ERROR(CountCopy(context, all));
+    entries = all.map();
+  }
+  for (size_t i = 1; i < expr.args.size(); ++i) {
+    if (expr.args[i] == nullptr) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr.args[i], row, context));
+    GRAPHDB_RETURN_IF_ERROR(CountPart(value, context, &bytes));
+    entries[expr.names[i - 1]] = std::move(value);
+  }
+  Datum map = Datum::Map(std::move(entries));
+  GRAPHDB_RETURN_IF_ERROR(CheckValue(map, context));
+  return map;
+}
+
 Result EvaluateFunction(const Expr& expr, Datum* row, EvalContext& context) {
   const FunctionSpec& spec = FunctionAt(expr.function);
   constexpr size_t kFew = 4;
@@ -389,6 +420,7 @@ Result EvaluateQuantifier(const Expr& expr, Datum* row, EvalContext& context) {
 }
 
 Result EvaluateReduce(const Expr& expr, Datum* row, EvalContext& context) {
+  if (expr.planned) return row[expr.result_slot];
   GRAPHDB_ASSIGN_OR_RETURN(Datum accumulator, Evaluate(*expr.args[0], row, context));
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<Datum> list,
                            ListOfExpr(*expr.args[1], row, context));
@@ -472,6 +504,7 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
     case ExprKind::kStartsWith:
     case ExprKind::kEndsWith:
     case ExprKind::kContains:
+    case ExprKind::kRegex:
     case ExprKind::kIn:
       return EvaluateBinary(expr, row, context);
     case ExprKind::kProperty:
@@ -492,8 +525,10 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
       return EvaluateQuantifier(expr, row, context);
     case ExprKind::kReduce:
       return EvaluateReduce(expr, row, context);
-    case ExprKind::kRegex:
     case ExprKind::kMapProjection:
+      return EvaluateMapProjection(expr, row, context);
+    case ExprKind::kOuter:
+      return context.outer_rows.at(expr.slot2)[expr.slot];
     case ExprKind::kCountStar:
       break;
   }

@@ -1,5 +1,6 @@
 // Arithmetic, concatenation and access to parts of values.
 #include <cmath>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -7,7 +8,10 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
+#include "core/cypher/temporal_fields.h"
 #include "core/graph/codec.h"
+#include "core/graph/duration.h"
+#include "core/graph/temporal_math.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -99,6 +103,33 @@ Result ConcatenateText(const Datum& left, const Datum& right, EvalContext& conte
   return joined;
 }
 
+absl::StatusOr<graph::Temporal> AddOrSubtract(Op op, const graph::Temporal& left,
+                                              graph::Temporal duration) {
+  if (op == Op::kSubtract) {
+    GRAPHDB_ASSIGN_OR_RETURN(duration, graph::NegateDuration(duration));
+  }
+  return left.is_duration() ? graph::AddDurations(left, duration)
+                            : graph::AddDuration(left, duration);
+}
+
+// Unset if the operator does not take these operands.
+std::optional<absl::StatusOr<graph::Temporal>> TemporalArithmetic(Op op, const Datum& left,
+                                                                  const Datum& right) {
+  if ((op == Op::kAdd || op == Op::kSubtract) && left.is_temporal() && right.is_duration()) {
+    return AddOrSubtract(op, left.temporal(), right.temporal());
+  }
+  if (op == Op::kAdd && left.is_duration() && right.is_temporal()) {
+    return graph::AddDuration(right.temporal(), left.temporal());
+  }
+  if (op == Op::kMultiply && left.is_number() && right.is_duration()) {
+    return graph::MultiplyDuration(right.temporal(), left.exact_number());
+  }
+  if (!left.is_duration() || !right.is_number()) return std::nullopt;
+  if (op == Op::kMultiply) return graph::MultiplyDuration(left.temporal(), right.exact_number());
+  if (op == Op::kDivide) return graph::DivideDuration(left.temporal(), right.exact_number());
+  return std::nullopt;
+}
+
 absl::Status Deleted(absl::string_view what) {
   return RuntimeError("EntityNotFound", "DeletedEntityAccess",
                       absl::StrCat("this ", what, " was deleted by this statement"));
@@ -120,6 +151,7 @@ Result Arithmetic(Op op, const Datum& left, const Datum& right, EvalContext& con
   const bool text = (left.is_string() && (right.is_string() || right.is_number())) ||
                     (right.is_string() && left.is_number());
   if (op == Op::kAdd && text) return ConcatenateText(left, right, context);
+  if (auto value = TemporalArithmetic(op, left, right)) return TemporalResult(*std::move(value));
   return RuntimeError("TypeError", "InvalidArgumentType",
                       absl::StrCat("'", OpText(op), "' can't join ", WithArticle(left.kind()),
                                    " and ", WithArticle(right.kind())));
@@ -144,6 +176,7 @@ Result PropertyOf(const Datum& base, absl::string_view key, EvalContext& context
     return it == base.map().end() ? Datum() : it->second;
   }
   if (!base.is_node() && !base.is_relationship()) {
+    if (base.is_temporal() || base.is_point()) return ComponentOf(base, key);
     return RuntimeError("TypeError", "InvalidArgumentType",
                         absl::StrCat("", WithArticle(base.kind()), " has no property '", key, "'"));
   }

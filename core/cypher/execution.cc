@@ -61,6 +61,7 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.parameters = &parameters_;
   eval_.limits = &options_.limits;
   eval_.random = options_.random;
+  eval_.unix_ms = options_.unix_ms;
   eval_.wanted = &wanted_;
   eval_.owner = this;
   eval_.unfetched = [](void* owner, ElementId id) {
@@ -216,6 +217,14 @@ size_t ExecutionContext::SwitchTo(size_t profiled) {
   profile[running_].time_ns += static_cast<uint64_t>(now - switched_at_.value_or(now));
   switched_at_ = now;
   return std::exchange(running_, profiled);
+}
+
+absl::Status ExecutionContext::CheckDangling() const {
+  if (dangling.empty()) return absl::OkStatus();
+  return RuntimeError("ConstraintVerificationFailed", "DeleteConnectedNode",
+                      "a node that still has relationships can't be deleted; delete those "
+                      "first, or use DETACH DELETE",
+                      dangling.begin()->second);
 }
 
 absl::Status ExecutionContext::OutOfMemory() const {

@@ -114,6 +114,7 @@ class ExecutionContext {
   size_t buffer_bytes() const {
     return std::min(limits().adjacency_bytes_max, limits().memory_bytes_max / 8);
   }
+  size_t memory_used() const { return memory_used_; }
   size_t memory_peak() const { return memory_peak_; }
 
   // The rows an Apply gives to the leaf of its inner plan.
@@ -130,6 +131,7 @@ class ExecutionContext {
   // Relationships that a DELETE without DETACH left at a deleted node: at the
   // end of the statement all of them must be gone.
   std::map<RelationshipId, uint32_t> dangling;  // to the offset of the DELETE
+  absl::Status CheckDangling() const;
 
  private:
   static constexpr size_t kRecordBytes = 96;  // of an entry in a table of records

@@ -34,7 +34,7 @@ constexpr FunctionSpec kAggregates[] = {
     Aggregate("percentiledisc", 2, TypeOf(kAnyBits)),
 };
 
-constexpr int kParts = 5;
+constexpr int kParts = 8;
 
 absl::Span<const FunctionSpec> Part(int i) {
   switch (i) {
@@ -46,8 +46,14 @@ absl::Span<const FunctionSpec> Part(int i) {
       return ListFunctions();
     case 3:
       return StringFunctions();
-    default:
+    case 4:
       return MathFunctions();
+    case 5:
+      return TemporalFunctions();
+    case 6:
+      return SpatialFunctions();
+    default:
+      return ProcedureFunctions();
   }
 }
 

@@ -6,6 +6,8 @@
 // Pure; thread-safe.
 #pragma once
 
+#include <map>
+#include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -17,6 +19,8 @@
 #include "core/env/random.h"
 
 namespace graphdb::cypher {
+
+struct RegexCache;
 
 // What evaluation may use beside the row.
 struct EvalContext {
@@ -32,6 +36,9 @@ struct EvalContext {
   // The record of a node of which only the id is known.
   NodeRef (*unfetched)(void* owner, ElementId id) = nullptr;
   void* owner = nullptr;
+  int64_t unix_ms = 0;                     // the present, for the whole statement
+  std::map<int, const Datum*> outer_rows;  // of the subqueries that are running, by Query::number
+  std::shared_ptr<RegexCache> regexes;
 };
 
 // Counts `items` of work; LimitExceeded above expression_work_max.
@@ -45,6 +52,9 @@ absl::Status CountComparison(EvalContext& context, const Datum& value, size_t ti
                              const Datum& other);
 // The value of a property, copied and counted.
 absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property);
+
+// properties(value).
+absl::StatusOr<Datum> AllProperties(EvalContext& context, const Datum& value);
 
 // Says that `node` is not fetched: it is added to `wanted`, and the caller
 // fetches all of those at once and evaluates again.
@@ -71,6 +81,8 @@ struct FunctionSpec {
   bool takes_null = false;   // else null in any argument gives null
   bool first_value = false;  // its value is that of the first argument that isn't null
   bool shares = false;       // its value is an argument or a part of one: nothing is copied
+  bool on_shards = true;     // false: it needs the clock or the time zones, or older nodes lack it
+  bool internal = false;     // only built-in procedures may call it
 };
 
 // Index in the table, or -1; the case of letters doesn't matter.
@@ -82,5 +94,8 @@ absl::Span<const FunctionSpec> GraphFunctions();
 absl::Span<const FunctionSpec> ListFunctions();
 absl::Span<const FunctionSpec> StringFunctions();
 absl::Span<const FunctionSpec> MathFunctions();
+absl::Span<const FunctionSpec> TemporalFunctions();
+absl::Span<const FunctionSpec> SpatialFunctions();
+absl::Span<const FunctionSpec> ProcedureFunctions();
 
 }  // namespace graphdb::cypher

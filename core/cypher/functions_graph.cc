@@ -165,6 +165,10 @@ constexpr FunctionSpec kSpecs[] = {
 
 }  // namespace
 
+Result AllProperties(EvalContext& context, const Datum& value) {
+  return Properties(context, &value, 1);
+}
+
 absl::Span<const FunctionSpec> GraphFunctions() { return kSpecs; }
 
 }  // namespace graphdb::cypher

@@ -12,6 +12,7 @@
 #include "core/cypher/compare.h"
 #include "core/cypher/error.h"
 #include "core/cypher/functions.h"
+#include "core/graph/temporal_text.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -178,7 +179,10 @@ Result ToString(EvalContext&, const Datum* args, size_t) {
     case Datum::Kind::kBoolean:
     case Datum::Kind::kInteger:
     case Datum::Kind::kFloat:
+    case Datum::Kind::kPoint:
       return Datum::String(args[0].ToString());
+    case Datum::Kind::kTemporal:
+      return Datum::String(graph::TemporalText(args[0].temporal()));
     default:
       return BadArgument("toString()", args[0]);
   }

@@ -1,14 +1,14 @@
 // Functions of strings. Positions and lengths count code points.
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/cypher/error.h"
 #include "core/cypher/functions.h"
-#include "core/cypher/letter_case.h"
 #include "core/cypher/text_search.h"
+#include "core/cypher/unicode_text.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -123,28 +123,36 @@ Result Replace(EvalContext& context, const Datum* args, size_t) {
   return Datum::String(std::move(out));
 }
 
-template <typename F>
-Result Map(absl::string_view name, const Datum& arg, F f) {
-  if (!arg.is_string()) return Wrong(absl::StrCat(name, " takes a string"));
-  return Datum::String(std::string(f(arg.string())));
+Result Limited(std::string text, const EvalContext& context) {
+  if (text.size() <= context.limits->string_bytes_max) return Datum::String(std::move(text));
+  return LimitError("string_bytes_max", "the result has more bytes than string_bytes_max");
 }
 
-Result Trim(EvalContext&, const Datum* args, size_t) {
-  return Map("trim()", args[0], [](const std::string& s) { return absl::StripAsciiWhitespace(s); });
+template <bool kFront, bool kBack>
+Result Trim(EvalContext&, const Datum* args, size_t count) {
+  if (!args[0].is_string() || !args[count - 1].is_string()) return Wrong("trim() takes a string");
+  std::optional<absl::string_view> characters;
+  if (count > 1) characters = args[1].string();
+  return Datum::String(std::string(TrimText(args[0].string(), kFront, kBack, characters)));
 }
-Result TrimLeft(EvalContext&, const Datum* args, size_t) {
-  return Map("lTrim()", args[0],
-             [](const std::string& s) { return absl::StripLeadingAsciiWhitespace(s); });
+
+Result ToUpper(EvalContext& context, const Datum* args, size_t) {
+  if (!args[0].is_string()) return Wrong("toUpper() takes a string");
+  return Limited(ToUpperCase(args[0].string()), context);
 }
-Result TrimRight(EvalContext&, const Datum* args, size_t) {
-  return Map("rTrim()", args[0],
-             [](const std::string& s) { return absl::StripTrailingAsciiWhitespace(s); });
+
+Result ToLower(EvalContext& context, const Datum* args, size_t) {
+  if (!args[0].is_string()) return Wrong("toLower() takes a string");
+  return Limited(ToLowerCase(args[0].string()), context);
 }
-Result ToUpper(EvalContext&, const Datum* args, size_t) {
-  return Map("toUpper()", args[0], ToCapitals);
-}
-Result ToLower(EvalContext&, const Datum* args, size_t) {
-  return Map("toLower()", args[0], ToSmallLetters);
+
+Result Normalize(EvalContext& context, const Datum* args, size_t count) {
+  std::optional<std::string> text;
+  if (args[0].is_string() && args[count - 1].is_string()) {
+    text = NormalizeText(args[0].string(), count > 1 ? args[1].string() : "NFC");
+  }
+  if (!text.has_value()) return Wrong("normalize() takes a string and NFC, NFD, NFKC or NFKD");
+  return Limited(*std::move(text), context);
 }
 
 constexpr FunctionSpec Spec(absl::string_view name, int args_min, int args_max, FunctionBody body,
@@ -159,14 +167,26 @@ constexpr FunctionSpec Spec(absl::string_view name, int args_min, int args_max, 
   return spec;
 }
 
+constexpr FunctionSpec NotOnShards(FunctionSpec spec) {
+  spec.on_shards = false;
+  return spec;
+}
+
 constexpr FunctionSpec kSpecs[] = {
-    Spec("substring", 2, 3, Substring), Spec("left", 2, 2, Left),
-    Spec("right", 2, 2, Right),         Spec("split", 2, 2, Split, ListOf(kStringBit)),
-    Spec("replace", 3, 3, Replace),     Spec("trim", 1, 1, Trim),
-    Spec("btrim", 1, 1, Trim),          Spec("ltrim", 1, 1, TrimLeft),
-    Spec("rtrim", 1, 1, TrimRight),     Spec("toupper", 1, 1, ToUpper),
-    Spec("upper", 1, 1, ToUpper),       Spec("tolower", 1, 1, ToLower),
+    Spec("substring", 2, 3, Substring),
+    Spec("left", 2, 2, Left),
+    Spec("right", 2, 2, Right),
+    Spec("split", 2, 2, Split, ListOf(kStringBit)),
+    Spec("replace", 3, 3, Replace),
+    Spec("trim", 1, 1, Trim<true, true>),
+    NotOnShards(Spec("btrim", 1, 2, Trim<true, true>)),
+    NotOnShards(Spec("ltrim", 1, 2, Trim<true, false>)),
+    NotOnShards(Spec("rtrim", 1, 2, Trim<false, true>)),
+    Spec("toupper", 1, 1, ToUpper),
+    Spec("upper", 1, 1, ToUpper),
+    Spec("tolower", 1, 1, ToLower),
     Spec("lower", 1, 1, ToLower),
+    NotOnShards(Spec("normalize", 1, 2, Normalize)),
 };
 
 }  // namespace

@@ -77,13 +77,25 @@ absl::StatusOr<std::string> Parser::TakeName(absl::string_view what) {
                                                      : std::string(TextOf(token));
 }
 
+// CYPHER [version] [name=value ...], which tools put before a statement.
+void Parser::SkipOptions() {
+  if (!TryWord("CYPHER")) return;
+  if (!TryTake(TokenKind::kInteger)) TryTake(TokenKind::kFloat);
+  while (At(TokenKind::kIdentifier) && Peek(1).kind == TokenKind::kEqual &&
+         Peek(2).kind == TokenKind::kIdentifier) {
+    at_ += 3;
+  }
+}
+
 absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
   auto statement = std::make_unique<Statement>();
   statement->text = std::string(text_);
+  SkipOptions();
   if (AtKeyword(Keyword::kExplain) || AtKeyword(Keyword::kProfile)) {
     (AtKeyword(Keyword::kExplain) ? statement->explain : statement->profile) = true;
     Take();
   }
+  SkipOptions();
   statement->system = AtCommand();
   GRAPHDB_ASSIGN_OR_RETURN(statement->query, statement->system ? ParseCommand() : ParseQuery());
   TryTake(TokenKind::kSemicolon);
@@ -147,8 +159,9 @@ absl::Status Parser::CheckClauseOrder(const SingleQuery& query) const {
     const auto* projection = std::get_if<ProjectionClause>(&clause.body);
     const bool reads = std::holds_alternative<MatchClause>(clause.body) ||
                        std::holds_alternative<UnwindClause>(clause.body) ||
+                       std::holds_alternative<LoadCsvClause>(clause.body) ||
                        std::holds_alternative<CallClause>(clause.body);
-    if (projection != nullptr) {
+    if (projection != nullptr || std::holds_alternative<SubqueryClause>(clause.body)) {
       wrote = false;
     } else if (!reads) {
       wrote = true;
@@ -161,6 +174,7 @@ absl::Status Parser::CheckClauseOrder(const SingleQuery& query) const {
   const auto* projection = std::get_if<ProjectionClause>(&last.body);
   const bool only_reads = std::holds_alternative<MatchClause>(last.body) ||
                           std::holds_alternative<UnwindClause>(last.body) ||
+                          std::holds_alternative<LoadCsvClause>(last.body) ||
                           (projection != nullptr && !projection->is_return);
   if (only_reads && !in_subquery_) {
     return SyntaxError("InvalidClauseComposition", last.begin,
@@ -185,6 +199,7 @@ absl::StatusOr<Clause> Parser::ParseClause() {
     switch (Peek().keyword) {
       case Keyword::kOptional:
         Take();
+        if (TryKeyword(Keyword::kCall)) return put(ParseCallSubquery(true));
         GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kMatch, "MATCH after OPTIONAL"));
         return put(ParseMatch(true));
       case Keyword::kMatch:
@@ -193,12 +208,9 @@ absl::StatusOr<Clause> Parser::ParseClause() {
       case Keyword::kUnwind:
         Take();
         return put(ParseUnwind());
-      case Keyword::kCreate: {
+      case Keyword::kCreate:
         Take();
-        CreateClause create;
-        GRAPHDB_ASSIGN_OR_RETURN(create.paths, ParsePattern());
-        return put(absl::StatusOr<CreateClause>(std::move(create)));
-      }
+        return put(ParseCreate());
       case Keyword::kMerge:
         Take();
         return put(ParseMerge());
@@ -220,7 +232,7 @@ absl::StatusOr<Clause> Parser::ParseClause() {
         return put(ParseDelete(false));
       case Keyword::kCall:
         Take();
-        return put(ParseCall());
+        return AtName() ? put(ParseCall()) : put(ParseCallSubquery(false));
       case Keyword::kWith:
         Take();
         return put(ParseProjection(false));
@@ -228,9 +240,11 @@ absl::StatusOr<Clause> Parser::ParseClause() {
         Take();
         return put(ParseProjection(true));
       case Keyword::kForeach:
-        return NotSupported(Peek().begin, "FOREACH");
+        Take();
+        return put(ParseForeach());
       case Keyword::kLoad:
-        return NotSupported(Peek().begin, "LOAD CSV");
+        Take();
+        return put(ParseLoadCsv());
       default:
         break;
     }
@@ -246,6 +260,12 @@ absl::StatusOr<MatchClause> Parser::ParseMatch(bool optional) {
     GRAPHDB_ASSIGN_OR_RETURN(match.where, ParseExpression());
   }
   return match;
+}
+
+absl::StatusOr<CreateClause> Parser::ParseCreate() {
+  CreateClause create;
+  GRAPHDB_ASSIGN_OR_RETURN(create.paths, ParsePattern());
+  return create;
 }
 
 absl::StatusOr<UnwindClause> Parser::ParseUnwind() {
@@ -266,6 +286,7 @@ absl::StatusOr<MergeClause> Parser::ParseMerge() {
     GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kSet, "SET"));
     GRAPHDB_ASSIGN_OR_RETURN(std::vector<SetItem> items, ParseSetItems());
     std::vector<SetItem>& to = on_match ? merge.on_match : merge.on_create;
+    items.front().begins_clause = true;
     for (SetItem& item : items) to.push_back(std::move(item));
   }
   return merge;
@@ -339,7 +360,6 @@ absl::StatusOr<SetItem> Parser::ParseSetItem(bool remove) {
 absl::StatusOr<CallClause> Parser::ParseCall() {
   CallClause call;
   call.begin = Peek().begin;
-  if (At(TokenKind::kLeftBrace)) return NotSupported(call.begin, "CALL { subquery }");
   GRAPHDB_ASSIGN_OR_RETURN(call.procedure, TakeName("the name of a procedure"));
   while (TryTake(TokenKind::kDot)) {
     GRAPHDB_ASSIGN_OR_RETURN(const std::string part, TakeName("the name of a procedure"));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -346,6 +347,7 @@ Parser::ExprOr Parser::ParseWordAtom() {
     return Finish(std::move(expr));
   };
   if (AtShortest()) return ParseShortestExpression();
+  if (Peek(1).kind == TokenKind::kLeftBrace && AtWord("collect")) return ParseSubquery("collect");
   const bool call = Peek(1).kind == TokenKind::kLeftParen;
   switch (token.keyword) {
     case Keyword::kTrue:
@@ -404,7 +406,13 @@ Parser::ExprOr Parser::ParseFunction() {
   expr->distinct = TryKeyword(Keyword::kDistinct);
   if (!At(TokenKind::kRightParen)) {
     do {
+      const bool form = AtWord("NFC NFD NFKC NFKD") && expr->args.size() == 1 &&
+                        absl::EqualsIgnoreCase(expr->name, "normalize");
       GRAPHDB_ASSIGN_OR_RETURN(ExprPtr arg, ParseExpression());
+      if (form && arg->kind == ExprKind::kVariable) {
+        arg->kind = ExprKind::kLiteral;
+        arg->literal = Datum::String(arg->name);
+      }
       expr->args.push_back(std::move(arg));
     } while (TryTake(TokenKind::kComma));
   }
@@ -475,7 +483,35 @@ Parser::ExprOr Parser::ParseMap() {
 }
 
 Parser::ExprOr Parser::ParseMapProjection(ExprPtr base) {
-  return NotSupported(Peek().begin, "map projection");
+  ExprPtr expr = NewExpr(ExprKind::kMapProjection, base->begin);
+  expr->args.push_back(std::move(base));
+  Take();
+  while (!At(TokenKind::kRightBrace)) {
+    if (expr->args.size() > 1) GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kComma, "',' or '}'"));
+    GRAPHDB_RETURN_IF_ERROR(ParseProjectedEntry(*expr));
+  }
+  Take();
+  return Finish(std::move(expr));
+}
+
+// .*, .key, key: value, or a variable.
+absl::Status Parser::ParseProjectedEntry(Expr& projection) {
+  std::string& key = projection.names.emplace_back();
+  const Expr& base = *projection.args[0];
+  ExprPtr& value = projection.args.emplace_back();
+  const uint32_t begin = Peek().begin;
+  const bool selects = TryTake(TokenKind::kDot);
+  if (selects && TryTake(TokenKind::kStar)) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(key, TakeName("a property, a variable or a key"));
+  if (!selects && TryTake(TokenKind::kColon)) {
+    GRAPHDB_ASSIGN_OR_RETURN(value, ParseExpression());
+    return absl::OkStatus();
+  }
+  value = NewExpr(selects ? ExprKind::kProperty : ExprKind::kVariable, begin);
+  value->name = key;
+  if (selects) value->args.push_back(Clone(base));
+  GRAPHDB_ASSIGN_OR_RETURN(value, Finish(std::move(value)));
+  return absl::OkStatus();
 }
 
 Parser::ExprOr Parser::ParseCase() {

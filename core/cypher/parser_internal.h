@@ -65,8 +65,10 @@ class Parser {
   absl::StatusOr<Query> ParseQuery();
   absl::StatusOr<SingleQuery> ParseSingleQuery();
   absl::StatusOr<Clause> ParseClause();
+  void SkipOptions();
   absl::Status CheckClauseOrder(const SingleQuery& query) const;
   absl::StatusOr<MatchClause> ParseMatch(bool optional);
+  absl::StatusOr<CreateClause> ParseCreate();
   absl::StatusOr<UnwindClause> ParseUnwind();
   absl::StatusOr<MergeClause> ParseMerge();
   absl::StatusOr<DeleteClause> ParseDelete(bool detach);
@@ -77,6 +79,12 @@ class Parser {
   absl::Status ParseReturnItems(ProjectionClause& projection);
   absl::StatusOr<std::vector<SetItem>> ParseSetItems();
   absl::StatusOr<SetItem> ParseSetItem(bool remove);
+
+  // parser_subquery.cc
+  absl::StatusOr<SubqueryClause> ParseCallSubquery(bool optional);
+  absl::Status ParseInTransactions(InTransactions& batches);
+  absl::StatusOr<ForeachClause> ParseForeach();
+  absl::StatusOr<LoadCsvClause> ParseLoadCsv();
 
   // Commands (parser_command.cc). `words` are alternatives, separated by spaces.
   bool AtWord(absl::string_view words, size_t ahead = 0) const;
@@ -130,6 +138,7 @@ class Parser {
   ExprOr ParsePatternComprehension(uint32_t begin);
   ExprOr ParseMap();
   ExprOr ParseMapProjection(ExprPtr base);
+  absl::Status ParseProjectedEntry(Expr& projection);
   ExprOr ParseCase();
   ExprOr ParseQuantifier();
   ExprOr ParseReduce();

@@ -211,9 +211,6 @@ absl::Status Parser::ParseRelationshipDetail(RelationshipPattern& relationship) 
   }
   if (TryTake(TokenKind::kStar)) GRAPHDB_RETURN_IF_ERROR(ParseLength(relationship));
   GRAPHDB_ASSIGN_OR_RETURN(relationship.properties, ParsePatternProperties());
-  if (relationship.variable_length && AtKeyword(Keyword::kWhere)) {
-    return NotSupported(Peek().begin, "WHERE inside a relationship of variable length");
-  }
   if (TryKeyword(Keyword::kWhere)) {
     GRAPHDB_ASSIGN_OR_RETURN(relationship.where, ParseExpression());
   }

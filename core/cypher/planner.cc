@@ -61,7 +61,7 @@ absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& ana
 PlanPtr Planner::PlanQuery(const Query& query, int argument) {
   if (query.parts.size() == 1) return PlanSingle(query.parts[0], argument);
   auto all = std::make_unique<UnionNode>();
-  all->columns = analysis_.columns.size();
+  all->columns = query.columns.size();
   const std::set<int> bound = bound_;
   const double rows_before = rows_;
   double rows = 0;
@@ -72,10 +72,8 @@ PlanPtr Planner::PlanQuery(const Query& query, int argument) {
     rows += rows_;
   }
   if (statistics_.known()) all->estimate = rows;
-  // Of a subquery only whether there is a row matters.
-  if (argument != kNoArgument) all->columns = 0;
   all->width = all->columns;
-  if (query.union_all || argument != kNoArgument) return all;
+  if (query.union_all) return all;
   auto distinct = std::make_unique<DistinctNode>();
   distinct->columns = distinct->width = all->columns;
   distinct->estimate = all->estimate;
@@ -149,6 +147,7 @@ PlanPtr Planner::PlanSubqueries(PlanPtr plan, const std::vector<const Expr*>& ex
 }
 
 PlanPtr Planner::PlanSubquery(PlanPtr plan, const Expr& expr) {
+  if (expr.kind == ExprKind::kReduce) return PlanReduce(std::move(plan), expr);
   const std::set<int> bound = bound_;
   const int layout = layout_;
   const double rows = rows_;
@@ -162,7 +161,9 @@ PlanPtr Planner::PlanSubquery(PlanPtr plan, const Expr& expr) {
     inner = PlanComprehension(*apply, expr);
   } else if (expr.kind == ExprKind::kSubquery) {
     if (expr.name == "count") apply->mode = ApplyNode::Mode::kCount;
+    if (expr.name == "collect") apply->mode = ApplyNode::Mode::kCollect;
     apply->argument = arguments_++;
+    apply->query = expr.subquery.get();
     apply->row_by_row = HasProjection(*expr.subquery);
     inner = PlanQuery(*expr.subquery, apply->argument);
   } else {
@@ -256,11 +257,7 @@ PlanPtr Planner::Plan(PlanPtr plan, const RemoveClause& remove) {
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {
-  std::vector<const Expr*> exprs;
-  AppendExprs(merge.path, exprs);
-  AppendExprs(merge.on_create, exprs);
-  AppendExprs(merge.on_match, exprs);
-  plan = PlanSubqueries(std::move(plan), exprs);
+  for (const UnwindClause& value : merge.hoisted) plan = Plan(std::move(plan), value);
   auto node = Make<MergeNode>(std::move(plan));
   node->merge = &merge;
   const Expr* properties = merge.path.nodes[0].properties.get();
@@ -271,6 +268,8 @@ PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {
   node->children.push_back(PlanPattern(std::move(inner), {&merge.path}, nullptr));
   rows_ = rows;
   BindPath(merge.path);
+  node->on_create = PlanMergeItems(*node, merge.on_create);
+  node->on_match = PlanMergeItems(*node, merge.on_match);
   return node;
 }
 
@@ -283,17 +282,6 @@ PlanPtr Planner::Plan(PlanPtr plan, const DeleteClause& clause) {
   node->targets = std::move(exprs);
   node->offset = clause.targets[0]->begin;
   return node;
-}
-
-PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
-  std::vector<const Expr*> exprs;
-  for (const ExprPtr& argument : call.arguments) exprs.push_back(argument.get());
-  plan = PlanSubqueries(std::move(plan), exprs);
-  auto node = Make<CallNode>(std::move(plan));
-  node->procedure = options_.procedures->Find(call.procedure);
-  node->call = &call;
-  for (const CallClause::Yield& yield : call.yields) bound_.insert(yield.slot);
-  return PlanWhere(std::move(node), call.where.get());
 }
 
 // It is the first clause and has no input.
@@ -360,6 +348,7 @@ PlanPtr Planner::Plan(PlanPtr plan, const ProjectionClause& projection) {
     auto paginate = Make<PaginateNode>(std::move(plan));
     paginate->skip = projection.skip.get();
     paginate->limit = projection.limit.get();
+    paginate->drains = after_batches_;
     plan = std::move(paginate);
   }
   return PlanWhere(std::move(plan), projection.where.get());

@@ -128,7 +128,9 @@ class Printer {
       case ExprKind::kCountStar:
         return "count(*)";
       case ExprKind::kFunction:
-        if (FunctionAt(expr.function).random) return Refuse();
+        if (FunctionAt(expr.function).random || !FunctionAt(expr.function).on_shards) {
+          return Refuse();
+        }
         return absl::StrCat(FunctionAt(expr.function).name, "(", absl::StrJoin(args, ", "), ")");
       case ExprKind::kCase:
         return Case(expr, args);

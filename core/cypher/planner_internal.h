@@ -48,6 +48,16 @@ class Planner {
   PlanPtr Plan(PlanPtr plan, const ProjectionClause& projection);
   PlanPtr Plan(PlanPtr plan, const CallClause& call);
   PlanPtr Plan(PlanPtr plan, const CommandClause& command);
+  // planner_subquery.cc
+  PlanPtr Plan(PlanPtr plan, const SubqueryClause& call);
+  PlanPtr Plan(PlanPtr plan, const ForeachClause& loop);
+  PlanPtr Plan(PlanPtr plan, const LoadCsvClause& load);
+  // As PlanQuery, but it leaves the state of the outer query as it was.
+  PlanPtr PlanInner(const Query& query, int argument);
+  std::unique_ptr<SubqueryNode> PlanCalled(PlanPtr plan, const Query& query);
+  PlanPtr PlanReduce(PlanPtr plan, const Expr& reduce);
+  MergeNode::Patterns PlanMergeItems(MergeNode& merge, const std::vector<SetItem>& items);
+
   PlanPtr PlanProjected(PlanPtr plan, const ProjectionClause& projection);
   PlanPtr PlanWhere(PlanPtr plan, const Expr* where);
   PlanPtr ArgumentPlan(int* id);
@@ -83,7 +93,8 @@ class Planner {
   double rows_ = 1;  // estimated, of the plan so far
   int layout_ = 0;
   int arguments_ = 0;
-  std::set<int> bound_;  // slots of the current layout
+  bool after_batches_ = false;  // CALL { } IN TRANSACTIONS has been planned
+  std::set<int> bound_;         // slots of the current layout
   absl::Status status_;
 };
 

@@ -59,7 +59,8 @@ class Narrower {
         for (const PlanPtr& part : all->children) Walk(part.get(), demand);
         return;
       }
-      if (!VisitRows(node, demand) && !VisitHop(node, demand) && !VisitWrite(node, demand)) {
+      if (!VisitRows(node, demand) && !VisitHop(node, demand) && !VisitWrite(node, demand) &&
+          !VisitInner(node, demand)) {
         VisitSource(node, demand);
       }
       if (node->children.empty()) return;
@@ -130,10 +131,34 @@ class Narrower {
     if (apply.mode == ApplyNode::Mode::kOptional) inner = demand;
     if (apply.mode == ApplyNode::Mode::kExists) inner.counts = false;
     if (!apply.row_by_row) inner.Add(apply.row_slot, Use::kFull);
+    if (apply.row_by_row) demand.AddAll(apply.query->imports, Use::kFull);
+    if (apply.row_by_row && apply.mode == ApplyNode::Mode::kCollect) inner.AddFirst(1, Use::kFull);
     Read(apply.item, inner);
     Read(apply.list, demand);
     WalkInner(apply, apply.argument, std::move(inner), demand);
     demand.Take(apply.row_slot);
+  }
+
+  bool VisitInner(PlanNode* node, Demand& demand) {
+    Demand inner;
+    if (auto* call = As<SubqueryNode>(node)) {
+      for (const auto& [column, slot] : call->outputs) demand.Take(slot);
+      inner.AddFirst(call->query->columns.size(), Use::kFull);
+      demand.AddAll(call->query->imports, Use::kFull);
+      WalkInner(*call, call->argument, inner, demand);
+    } else if (auto* loop = As<ForeachNode>(node)) {
+      Read(loop->loop->list.get(), demand);
+      WalkInner(*loop, loop->argument, inner, demand);
+    } else if (auto* fold = As<ReduceNode>(node)) {
+      Read(fold->reduce, inner);
+      WalkInner(*fold, fold->argument, inner, demand);
+    } else if (const auto* load = As<LoadCsvNode>(node)) {
+      Read(load->load->url.get(), demand);
+    } else {
+      return false;
+    }
+    demand.counts = true;
+    return true;
   }
 
   // A statement that writes shares one record of a relationship, which must be complete.
@@ -214,6 +239,8 @@ class Narrower {
     }
     ReadAll(exprs, demand);
     demand.counts = true;
+    // The plans of the patterns in ON CREATE and ON MATCH may read anything.
+    if (merge != nullptr && merge->children.size() > 2) demand.AddFirst(merge->width, Use::kFull);
     if (merge != nullptr) WalkInner(*merge, merge->argument, demand, demand);
     return true;
   }

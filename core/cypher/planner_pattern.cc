@@ -114,8 +114,8 @@ class Collector {
       AppendAnd(node.where.get(), terms);
     }
     for (const RelationshipPattern& relationship : path.relationships) {
-      if (relationship.variable_length) continue;
-      add_properties(relationship.slot, relationship.properties.get());
+      if (!relationship.variable_length)
+        add_properties(relationship.slot, relationship.properties.get());
       AppendAnd(relationship.where.get(), terms);
     }
   }

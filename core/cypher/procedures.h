@@ -1,5 +1,4 @@
-// Procedures that CALL finds by name. Core has none of its own yet; tests
-// register tables.
+// Procedures that tests register beside the built-in ones (builtin_procedures.h).
 //
 // Pure interface; thread-safe where implementations are.
 #pragma once

@@ -52,6 +52,21 @@ void AppendProfile(const PlanNode& node, uint32_t depth, std::vector<OperatorPro
 
 }  // namespace
 
+Counters& Counters::operator+=(const Counters& other) {
+  nodes_created += other.nodes_created;
+  nodes_deleted += other.nodes_deleted;
+  relationships_created += other.relationships_created;
+  relationships_deleted += other.relationships_deleted;
+  properties_set += other.properties_set;
+  labels_added += other.labels_added;
+  labels_removed += other.labels_removed;
+  indexes_added += other.indexes_added;
+  indexes_removed += other.indexes_removed;
+  constraints_added += other.constraints_added;
+  constraints_removed += other.constraints_removed;
+  return *this;
+}
+
 Plan::Plan() = default;
 Plan::~Plan() = default;
 
@@ -85,6 +100,8 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   Number(*plan->root_, &lines);
   plan->columns_ = analysis.columns;
   plan->is_write_ = analysis.writes;
+  plan->has_inner_transactions_ = analysis.inner_transactions && !plan->statement_->explain;
+  plan->reads_files_ = analysis.reads_files;
   if (plan->statement_->explain) {
     plan->columns_ = {"plan"};
     plan->is_write_ = false;
@@ -99,7 +116,8 @@ class PlanRunner {
              RowSink& sink, ExecuteOptions options)
       : plan_(plan),
         sink_(sink),
-        context_(transaction, parameters, plan.is_write(), std::move(options)) {}
+        context_(transaction, parameters, plan.is_write() && !plan.has_inner_transactions(),
+                 std::move(options)) {}
 
   txn::AsyncOr<QuerySummary> Run() {
     if (plan_.explain()) {
@@ -114,7 +132,7 @@ class PlanRunner {
         if (!more) break;
         if (!plan_.columns().empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Emit(batch));
       }
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckDangling());
+      GRAPHDB_CO_RETURN_IF_ERROR(context_.CheckDangling());
       // Freeing what the operators hold is work, too.
       GRAPHDB_CO_RETURN_IF_ERROR(
           co_await context_.Work(context_.memory_peak() / kBytesFreedPerRow));
@@ -141,6 +159,10 @@ class PlanRunner {
   }
 
   absl::Status Explain() {
+    if (context_.options().plan_as_profile) {
+      AppendProfile(*plan_.root_, 0, context_.profile);
+      return absl::OkStatus();
+    }
     const std::string text = plan_.Describe();
     size_t begin = 0;
     while (begin < text.size()) {
@@ -174,14 +196,6 @@ class PlanRunner {
       GRAPHDB_CO_RETURN_IF_ERROR(sink_.OnRow(DatumList(row, row + columns)));
     }
     co_return co_await context_.Work(0);
-  }
-
-  absl::Status CheckDangling() const {
-    if (context_.dangling.empty()) return absl::OkStatus();
-    return RuntimeError("ConstraintVerificationFailed", "DeleteConnectedNode",
-                        "a node that still has relationships can't be deleted; delete those "
-                        "first, or use DETACH DELETE",
-                        context_.dangling.begin()->second);
   }
 
   const Plan& plan_;

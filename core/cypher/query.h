@@ -39,6 +39,10 @@
 #include "core/env/task.h"
 #include "core/txn/graph_transaction.h"
 
+namespace graphdb::env {
+class CsvFiles;
+}
+
 namespace graphdb::cypher {
 
 class PlanNode;
@@ -58,6 +62,8 @@ struct Counters {
   uint64_t indexes_removed = 0;
   uint64_t constraints_added = 0;
   uint64_t constraints_removed = 0;
+
+  Counters& operator+=(const Counters& other);
 };
 
 class Plan {
@@ -68,6 +74,9 @@ class Plan {
   const std::string& text() const;
   const std::vector<std::string>& columns() const { return columns_; }  // empty: no rows
   bool is_write() const { return is_write_; }
+  // It has CALL { } IN TRANSACTIONS, and only reads in the transaction that Execute is given.
+  bool has_inner_transactions() const { return has_inner_transactions_; }
+  bool reads_files() const { return reads_files_; }
   // An index, constraint or transaction command. It concerns the database that receives it and
   // does not use the graph transaction. CREATE and DROP are also writes.
   bool is_system() const;
@@ -86,6 +95,8 @@ class Plan {
   std::unique_ptr<PlanNode> root_;
   std::vector<std::string> columns_;
   bool is_write_ = false;
+  bool has_inner_transactions_ = false;
+  bool reads_files_ = false;
 };
 
 struct PrepareOptions {
@@ -117,6 +128,8 @@ class CollectRows : public RowSink {
   std::vector<DatumList> rows;
 };
 
+using InnerBody = std::function<Task<absl::Status>(txn::GraphTransaction&)>;
+
 struct ExecuteOptions {
   Limits limits;
   // Called every Limits::yield_rows rows of work; may suspend, and ends the
@@ -136,6 +149,11 @@ struct ExecuteOptions {
   // Where one is null, the statements that need it are refused.
   SchemaCommands* schema = nullptr;
   TransactionCommands* transactions = nullptr;
+  env::CsvFiles* csv_files = nullptr;
+  // Runs the body in a new transaction and commits that. It may repeat the body after a conflict.
+  std::function<Task<absl::Status>(InnerBody body)> run_transaction;
+  int64_t unix_ms = 0;           // what datetime() and timestamp() give
+  bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
 };
 
 // What one operator did under PROFILE. The fields are those of v1::OperatorProfile.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/builtin_procedures.h"
 #include "core/cypher/error.h"
 #include "core/cypher/semantics_internal.h"
 
@@ -17,7 +18,19 @@ absl::StatusOr<Analysis> Analyze(Statement& statement, const Limits& limits,
 }
 
 absl::StatusOr<Analysis> Analyzer::Run() {
-  GRAPHDB_RETURN_IF_ERROR(AnalyzeQuery(statement_.query, true));
+  for (SingleQuery& part : statement_.query.parts) {
+    scope_.clear();
+    NewLayout();
+    GRAPHDB_RETURN_IF_ERROR(AnalyzePart(statement_.query, part));
+  }
+  if (analysis_.inner_transactions && update_outside_batches_at_.has_value()) {
+    return SyntaxError("InvalidClauseComposition", *update_outside_batches_at_,
+                       "a statement with CALL { } IN TRANSACTIONS can write only inside it");
+  }
+  if (analysis_.writes && virtual_elements_at_.has_value()) {
+    return SyntaxError("InvalidClauseComposition", *virtual_elements_at_,
+                       "this procedure cannot be called by a statement that writes");
+  }
   return std::move(analysis_);
 }
 
@@ -57,35 +70,31 @@ absl::StatusOr<int> Analyzer::Declare(absl::string_view name, StaticType type, u
   return scope_.back().slot;
 }
 
-absl::Status Analyzer::AnalyzeQuery(Query& query, bool top) {
-  std::vector<std::string> columns;
-  for (size_t i = 0; i < query.parts.size(); ++i) {
-    SingleQuery& part = query.parts[i];
-    if (top) {
-      scope_.clear();
-      NewLayout();
-    }
-    const Scope outer = scope_;
-    const int outer_layout = layout_;
-    part.layout_in = layout_;
-    analysis_.columns.clear();
-    GRAPHDB_RETURN_IF_ERROR(AnalyzeSingle(part));
-    if (!top) {
-      scope_ = outer;
-      layout_ = outer_layout;
-    }
-    if (i > 0 && analysis_.columns != columns) {
-      return SyntaxError("DifferentColumnsInUnion", part.clauses.back().begin,
-                         "the parts of a UNION need the same columns in the same order");
-    }
-    columns = analysis_.columns;
+absl::Status Analyzer::AnalyzePart(Query& query, SingleQuery& part) {
+  part.layout_in = layout_;
+  analysis_.columns.clear();
+  GRAPHDB_RETURN_IF_ERROR(AnalyzeSingle(part));
+  if (&part != query.parts.data() && analysis_.columns != query.columns) {
+    return SyntaxError("DifferentColumnsInUnion", part.clauses.back().begin,
+                       "the parts of a UNION need the same columns in the same order");
+  }
+  query.columns = analysis_.columns;
+  const auto* call = std::get_if<SubqueryClause>(&part.clauses.back().body);
+  if (call != nullptr && !call->slots.empty() && subqueries_ == 0) {
+    return SyntaxError("InvalidClauseComposition", part.clauses.back().begin,
+                       "a query cannot end with a CALL { } that returns rows; add RETURN");
   }
   return absl::OkStatus();
 }
 
 absl::Status Analyzer::AnalyzeSingle(SingleQuery& query) {
-  for (Clause& clause : query.clauses) {
-    GRAPHDB_RETURN_IF_ERROR(AnalyzeClause(clause, query.clauses.size() == 1));
+  for (auto clause = query.clauses.begin(); clause != query.clauses.end(); ++clause) {
+    if (auto* projection = std::get_if<ProjectionClause>(&clause->body)) {
+      if (std::optional<ProjectionClause> with = SplitOffAggregation(*projection)) {
+        clause = query.clauses.insert(clause, Clause{clause->begin, *std::move(with)});
+      }
+    }
+    GRAPHDB_RETURN_IF_ERROR(AnalyzeClause(*clause, query.clauses.size() == 1));
   }
   return absl::OkStatus();
 }
@@ -96,19 +105,16 @@ absl::Status Analyzer::AnalyzeClause(Clause& clause, bool only) {
   inside_aggregate_ = false;
   predicate_position_ = false;
   const auto* command = std::get_if<CommandClause>(&clause.body);
-  const bool reads = (command != nullptr && !command->writes()) ||
-                     std::holds_alternative<MatchClause>(clause.body) ||
-                     std::holds_alternative<UnwindClause>(clause.body) ||
-                     std::holds_alternative<ProjectionClause>(clause.body) ||
-                     std::holds_alternative<CallClause>(clause.body);
-  if (!reads) {
+  if (IsUpdate(clause) || (command != nullptr && command->writes())) {
     if (subqueries_ > 0) {
       return SyntaxError("InvalidClauseComposition", clause.begin, "a subquery can't write");
     }
     analysis_.writes = true;
+    ++updates_;
+    if (!in_batches_) update_outside_batches_at_ = clause.begin;
   }
   if (auto* call = std::get_if<CallClause>(&clause.body)) {
-    call->stands_alone = only && subqueries_ == 0;
+    call->stands_alone = only && nesting_ == 0;
     if (call->yield_star && !call->stands_alone) {
       return SyntaxError("UnexpectedSyntax", clause.begin,
                          "YIELD * is for a CALL that stands alone");
@@ -168,16 +174,11 @@ absl::Status Analyzer::Visit(SetClause& set) { return CheckSetItems(set.items); 
 absl::Status Analyzer::Visit(RemoveClause& remove) { return CheckSetItems(remove.items); }
 
 absl::Status Analyzer::Visit(MergeClause& merge) {
+  merge.hoisted = HoistPatterns(merge.path);
+  for (UnwindClause& value : merge.hoisted) GRAPHDB_RETURN_IF_ERROR(Visit(value));
   GRAPHDB_RETURN_IF_ERROR(CheckPath(merge.path, PatternMode::kMerge));
-  for (std::vector<SetItem>* items : {&merge.on_create, &merge.on_match}) {
-    // Patterns are planned ahead of the MERGE, whose variables they may name.
-    for (const SetItem& item : *items) {
-      if (item.value == nullptr || !HoldsPattern(*item.value)) continue;
-      return NotSupported(item.value->begin, "a pattern or exists { } in ON CREATE or ON MATCH");
-    }
-    GRAPHDB_RETURN_IF_ERROR(CheckSetItems(*items));
-  }
-  return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(CheckSetItems(merge.on_create));
+  return CheckSetItems(merge.on_match);
 }
 
 absl::Status Analyzer::Visit(DeleteClause& clause) {
@@ -221,8 +222,7 @@ absl::Status Analyzer::CheckArguments(CallClause& call, const Procedure& procedu
   return absl::OkStatus();
 }
 
-absl::Status Analyzer::DeclareYields(CallClause& call, const Procedure& procedure) {
-  const std::vector<ProcedureField>& fields = procedure.results();
+absl::Status Analyzer::DeclareYields(CallClause& call, const std::vector<ProcedureField>& fields) {
   if (call.yield_star) {
     for (const ProcedureField& field : fields) {
       CallClause::Yield yield;
@@ -249,7 +249,7 @@ absl::Status Analyzer::DeclareYields(CallClause& call, const Procedure& procedur
         Declare(yield.variable, TypeOf(static_cast<KindMask>(it->kinds | kNullBit)), yield.begin));
     if (call.stands_alone) analysis_.columns.push_back(yield.variable);
   }
-  return absl::OkStatus();
+  return call.where == nullptr ? absl::OkStatus() : CheckPredicate(*call.where);
 }
 
 absl::Status Analyzer::Visit(CommandClause& command) {
@@ -268,7 +268,8 @@ absl::Status Analyzer::Visit(CommandClause& command) {
 
 absl::Status Analyzer::Visit(CallClause& call) {
   const Procedure* procedure = procedures_ == nullptr ? nullptr : procedures_->Find(call.procedure);
-  if (procedure == nullptr) {
+  const BuiltinProcedure* const builtin = FindBuiltinProcedure(call.procedure);
+  if (procedure == nullptr && builtin == nullptr) {
     Error error;
     error.type = "ProcedureError";
     error.detail = "ProcedureNotFound";
@@ -280,9 +281,9 @@ absl::Status Analyzer::Visit(CallClause& call) {
     return SyntaxError("InvalidArgumentPassingMode", call.begin,
                        "inside a query CALL needs its arguments in brackets");
   }
+  if (builtin != nullptr) return VisitBuiltin(call, *builtin);
   GRAPHDB_RETURN_IF_ERROR(CheckArguments(call, *procedure, !call.has_arguments));
-  GRAPHDB_RETURN_IF_ERROR(DeclareYields(call, *procedure));
-  return call.where == nullptr ? absl::OkStatus() : CheckPredicate(*call.where);
+  return DeclareYields(call, procedure->results());
 }
 
 }  // namespace graphdb::cypher

@@ -26,6 +26,8 @@ struct Analysis {
   std::vector<int> layout_widths;  // slots per layout id
   std::vector<std::string> columns;
   bool writes = false;
+  bool inner_transactions = false;
+  bool reads_files = false;
 };
 
 absl::StatusOr<Analysis> Analyze(Statement& statement, const Limits& limits,

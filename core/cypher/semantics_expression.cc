@@ -119,6 +119,7 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
       return TypeOf(Bit(expr.literal.kind()));
     case ExprKind::kParameter:
     case ExprKind::kSlot:
+    case ExprKind::kOuter:
       return StaticType();
     case ExprKind::kVariable:
       return CheckVariable(expr);
@@ -146,6 +147,7 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
     case ExprKind::kStartsWith:
     case ExprKind::kEndsWith:
     case ExprKind::kContains:
+    case ExprKind::kRegex:
     case ExprKind::kIsNull:
     case ExprKind::kIsNotNull:
       return CheckChildren(expr, kBooleanOrNull);
@@ -169,17 +171,20 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
       return CheckPatternComprehension(expr);
     case ExprKind::kSubquery:
       return CheckSubquery(expr);
-    case ExprKind::kRegex:
-      return NotSupported(expr.begin, "=~");
     case ExprKind::kMapProjection:
-      return NotSupported(expr.begin, "map projection");
+      return CheckOperand(expr);
   }
   return StaticType();
 }
 
-// IN and label predicates: what stands on the right, or before the colon.
+// IN, label predicates and map projections, which restrict the kind of one operand.
 Analyzer::TypeOr Analyzer::CheckOperand(Expr& expr) {
   GRAPHDB_ASSIGN_OR_RETURN(const StaticType first, Check(*expr.args[0]));
+  if (expr.kind == ExprKind::kMapProjection) {
+    GRAPHDB_RETURN_IF_ERROR(Require(first, kMapBit | kNodeBit | kRelationshipBit, *expr.args[0],
+                                    "a map, a node or a relationship"));
+    return CheckChildren(expr, TypeOf(kMapBit | kNullBit));
+  }
   if (expr.kind == ExprKind::kHasLabels) {
     GRAPHDB_RETURN_IF_ERROR(
         Require(first, kNodeBit | kRelationshipBit, *expr.args[0], "a node or a relationship"));
@@ -207,14 +212,13 @@ absl::Status Analyzer::Undefined(const Expr& variable) {
                      absl::StrCat("variable '", variable.name, "' is not defined"));
 }
 
+void Analyzer::PlanComprehensions() {
+  for (Expr* comprehension : comprehensions_) comprehension->planned = true;
+}
+
 absl::StatusOr<int> Analyzer::Use(Symbol& symbol, uint32_t offset) {
   if (symbol.local && static_cast<size_t>(&symbol - scope_.data()) < local_barrier_) {
-    for (Expr* comprehension : comprehensions_) {
-      if (comprehension->kind == ExprKind::kReduce) {
-        return NotSupported(offset, "a pattern or subquery inside reduce()");
-      }
-      comprehension->planned = true;
-    }
+    PlanComprehensions();
   }
   if (symbol.carry) {
     GRAPHDB_ASSIGN_OR_RETURN(symbol.slot, Carry(symbol, *carrying_, offset));
@@ -239,7 +243,9 @@ Analyzer::TypeOr Analyzer::CheckVariable(Expr& expr) {
 
 Analyzer::TypeOr Analyzer::CheckProperty(Expr& expr) {
   GRAPHDB_ASSIGN_OR_RETURN(const StaticType base, Check(*expr.args[0]));
-  if (base.Admits(kMapBit | kNodeBit | kRelationshipBit)) return StaticType();
+  if (base.Admits(kMapBit | kNodeBit | kRelationshipBit | kTemporalBit | kPointBit)) {
+    return StaticType();
+  }
   Error error;
   error.type = base.mask == kPathBit ? "SyntaxError" : "TypeError";
   error.detail = "InvalidArgumentType";
@@ -273,10 +279,11 @@ Analyzer::TypeOr Analyzer::CheckArithmetic(Expr& expr) {
   for (size_t i = 0; i < expr.args.size(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const StaticType type, Check(*expr.args[i]));
     // `+` also joins strings and lists, and a list with anything.
-    const bool adds =
-        expr.kind == ExprKind::kArithmetic && (i == 0 ? expr.ops[0] : expr.ops[i - 1]) == Op::kAdd;
-    if (!adds) {
-      GRAPHDB_RETURN_IF_ERROR(Require(type, kNumberBits, *expr.args[i], "a number"));
+    const Op op = expr.ops.empty() ? Op::kSubtract : expr.ops[i == 0 ? 0 : i - 1];
+    if (op != Op::kAdd) {
+      const bool durations = op != Op::kModulo && op != Op::kPower;
+      GRAPHDB_RETURN_IF_ERROR(Require(type, durations ? kNumberBits | kTemporalBit : kNumberBits,
+                                      *expr.args[i], "a number"));
     }
     only_numbers = only_numbers && (type.mask & ~(kNumberBits | kNullBit)) == 0;
     lists = lists || type.mask == kListBit;
@@ -288,8 +295,13 @@ Analyzer::TypeOr Analyzer::CheckArithmetic(Expr& expr) {
 }
 
 Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
+  if (absl::EqualsIgnoreCase(expr.name, "linenumber") && expr.args.empty()) {
+    expr.name = HiddenName("linenumber");
+    expr.kind = Find(expr.name) != nullptr ? ExprKind::kVariable : ExprKind::kLiteral;
+    return Check(expr);
+  }
   expr.function = FindFunction(expr.name);
-  if (expr.function < 0) {
+  if (expr.function < 0 || (FunctionAt(expr.function).internal && !in_builtin_)) {
     return SyntaxError("UnknownFunction", expr.begin,
                        absl::StrCat("there is no function ", expr.name, "()"));
   }
@@ -384,6 +396,9 @@ Analyzer::TypeOr Analyzer::CheckReduce(Expr& expr) {
   GRAPHDB_RETURN_IF_ERROR(Check(*expr.args[2]).status());
   comprehensions_.pop_back();
   scope_.resize(scope_size);
+  if (expr.planned) {
+    GRAPHDB_ASSIGN_OR_RETURN(expr.result_slot, NewSlot(expr.begin));
+  }
   return StaticType();
 }
 
@@ -437,36 +452,6 @@ Analyzer::TypeOr Analyzer::CheckPatternComprehension(Expr& expr) {
   scope_.resize(scope_size);
   local_barrier_ = barrier;
   return ListOf(item.mask);
-}
-
-Analyzer::TypeOr Analyzer::CheckSubquery(Expr& expr) {
-  const bool counts = expr.name == "count";
-  if (counts && expr.subquery->parts.size() > 1)
-    return NotSupported(expr.begin, "count { ... UNION ... }");
-  const Restore no_aggregates(aggregates_allowed_, false);
-  const Restore no_outer_aggregate(inside_aggregate_, false);
-  const size_t barrier = std::exchange(local_barrier_, scope_.size());
-  GRAPHDB_ASSIGN_OR_RETURN(expr.slot, NewSlot(expr.begin));
-  GRAPHDB_ASSIGN_OR_RETURN(expr.slot2, NewSlot(expr.begin));
-  const std::vector<std::string> columns = analysis_.columns;
-  ProjectionClause* const carrying = std::exchange(carrying_, nullptr);
-  if (carrying != nullptr) {
-    // Nothing tells before which outer names the subquery will use.
-    for (Symbol& symbol : scope_) {
-      if (!symbol.carry) continue;
-      GRAPHDB_ASSIGN_OR_RETURN(symbol.slot, Carry(symbol, *carrying, expr.begin));
-      symbol.carry = false;
-    }
-  }
-  const int clause = clause_number_;
-  ++subqueries_;
-  GRAPHDB_RETURN_IF_ERROR(AnalyzeQuery(*expr.subquery, false));
-  --subqueries_;
-  clause_number_ = clause;
-  carrying_ = carrying;
-  analysis_.columns = columns;
-  local_barrier_ = barrier;
-  return TypeOf(counts ? kIntegerBit : kBooleanBit);
 }
 
 }  // namespace graphdb::cypher

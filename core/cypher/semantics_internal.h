@@ -5,7 +5,9 @@
 // One object per statement; not thread-safe.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,10 +28,13 @@ struct Symbol {
   StaticType type;
   bool local = false;   // of a comprehension or quantifier
   bool carry = false;   // lives in the layout before a projection, see Carry()
+  bool pinned = false;  // imported into a subquery for its whole length
   int declared_by = 0;  // number of the clause
 };
 
 using Scope = std::vector<Symbol>;
+
+struct BuiltinProcedure;
 
 enum class PatternMode : uint8_t { kMatch, kCreate, kMerge, kPredicate, kComprehension };
 
@@ -53,7 +58,7 @@ class Analyzer {
                               bool local = false);
 
   // Clauses.
-  absl::Status AnalyzeQuery(Query& query, bool top);
+  absl::Status AnalyzePart(Query& query, SingleQuery& part);
   absl::Status AnalyzeSingle(SingleQuery& query);
   absl::Status AnalyzeClause(Clause& clause, bool only);
   absl::Status Visit(MatchClause& match);
@@ -68,7 +73,27 @@ class Analyzer {
   absl::Status Visit(CommandClause& command);
   absl::Status CheckSetItems(std::vector<SetItem>& items);
   absl::Status CheckArguments(CallClause& call, const Procedure& procedure, bool implicit);
-  absl::Status DeclareYields(CallClause& call, const Procedure& procedure);
+  absl::Status DeclareYields(CallClause& call, const std::vector<ProcedureField>& fields);
+
+  // semantics_subquery.cc
+  using ImportsOf = std::function<absl::StatusOr<Scope>(const SingleQuery&, const Scope& outer)>;
+  struct Pins {
+    Scope symbols;  // with their slots in the outer row
+    int query = 0;
+  };
+  absl::Status Visit(SubqueryClause& call);
+  absl::Status Visit(ForeachClause& loop);
+  absl::Status Visit(LoadCsvClause& load);
+  absl::Status VisitBuiltin(CallClause& call, const BuiltinProcedure& procedure);
+  absl::Status AnalyzeInner(Query& query, bool pins, const ImportsOf& imports);
+  absl::StatusOr<Scope> Imported(const SubqueryClause& call, const SingleQuery& part,
+                                 const Scope& outer);
+  // Adds the pinned variables to the columns of a WITH.
+  absl::Status Repin(ProjectionClause& projection, Scope& columns);
+  absl::Status CheckBatches(InTransactions& batches, uint32_t offset);
+  absl::StatusOr<int> DeclareNew(const std::string& name, StaticType type, uint32_t offset);
+  // Marks the comprehensions around what is checked as computed by a plan.
+  void PlanComprehensions();
 
   // Patterns.
   absl::Status CheckPath(PathPattern& path, PatternMode mode);
@@ -127,6 +152,14 @@ class Analyzer {
   int layout_ = 0;
   int clause_number_ = 0;
   int subqueries_ = 0;  // nesting of exists { } and count { }
+  int nesting_ = 0;     // of those and of CALL { }
+  int queries_ = 0;
+  int updates_ = 0;  // writing clauses so far
+  Pins pins_;
+  bool in_batches_ = false;  // of CALL { } IN TRANSACTIONS
+  bool in_builtin_ = false;
+  std::optional<uint32_t> update_outside_batches_at_;
+  std::optional<uint32_t> virtual_elements_at_;
   uint32_t matched_nodes_ = 0;
   bool aggregates_allowed_ = false;
   bool inside_aggregate_ = false;
@@ -145,5 +178,19 @@ bool HoldsSubquery(const Expr& expr);
 
 // Does it hold a pattern or a subquery, which a plan has to match first?
 bool HoldsPattern(const Expr& expr);
+
+// semantics_rewrite.cc
+
+// Variables that the analysis introduces begin with this, and `*` leaves them out.
+inline constexpr absl::string_view kHiddenPrefix = "\x01";
+std::string HiddenName(absl::string_view name);
+// For a matched path whose elements have their slots: properties that hold patterns become
+// conditions, and the condition of a hop of variable length applies to each of its relationships.
+void MoveConditionsToWhere(PathPattern& path);
+// Replaces each value that holds a pattern by a variable, and returns the clauses that bind those.
+std::vector<UnwindClause> HoistPatterns(PathPattern& merged);
+// If a column has both an aggregation and a pattern: the WITH that must come before `projection`,
+// which then no longer aggregates.
+std::optional<ProjectionClause> SplitOffAggregation(ProjectionClause& projection);
 
 }  // namespace graphdb::cypher

@@ -34,6 +34,11 @@ absl::Status CheckWritten(const Element& element) {
 
 absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   const bool alone = path.relationships.empty();
+  if (analysis_.inner_transactions && !in_batches_ && !Writes(mode)) {
+    return SyntaxError("InvalidClauseComposition", path.begin,
+                       "a pattern after CALL { } IN TRANSACTIONS would not see what that has "
+                       "written; match it in a statement of its own");
+  }
   if (path.shortest != Shortest::kNo) {
     if (Writes(mode)) {
       return SyntaxError("UnexpectedSyntax", path.begin,
@@ -165,14 +170,11 @@ absl::Status Analyzer::CheckPatternProperties(Expr* properties, PatternMode mode
     return SyntaxError("InvalidParameterUse", properties->begin,
                        "a parameter can't stand for all properties here, only in CREATE");
   }
-  if (mode != PatternMode::kCreate && HoldsPattern(*properties)) {
-    return NotSupported(properties->begin,
-                        "a pattern or exists { } among the properties of a pattern");
-  }
   return Check(*properties).status();
 }
 
 absl::Status Analyzer::CheckMatchConditions(PathPattern& path) {
+  MoveConditionsToWhere(path);
   const auto check = [this](auto& element) -> absl::Status {
     GRAPHDB_RETURN_IF_ERROR(CheckPatternProperties(element.properties.get(), PatternMode::kMatch));
     return element.where == nullptr ? absl::OkStatus() : CheckPredicate(*element.where);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
@@ -98,9 +99,12 @@ std::vector<std::string> Renamed(const ProjectionClause& projection,
 absl::Status Analyzer::ExpandStar(ProjectionClause& projection) {
   if (!projection.star) return absl::OkStatus();
   std::vector<std::string> names;
-  for (const Symbol& symbol : scope_) names.push_back(symbol.name);
+  for (const Symbol& symbol : scope_) {
+    if (!symbol.pinned && !absl::StartsWith(symbol.name, kHiddenPrefix))
+      names.push_back(symbol.name);
+  }
   std::sort(names.begin(), names.end());
-  if (names.empty() && projection.is_return) {
+  if (names.empty() && projection.is_return && subqueries_ == 0) {
     return SyntaxError("NoVariablesInScope", statement_.query.begin,
                        "RETURN * needs at least one variable");
   }
@@ -204,10 +208,6 @@ absl::Status Analyzer::RewriteGrouped(ExprPtr& expr, ProjectionClause& projectio
     }
     expr->slot = local_slots[expr->slot];
     return absl::OkStatus();
-  }
-  if (expr->kind == ExprKind::kPatternPredicate || expr->kind == ExprKind::kSubquery ||
-      expr->kind == ExprKind::kPatternComprehension) {
-    return NotSupported(expr->begin, "a pattern or subquery beside an aggregation");
   }
   for (int* slot : {&expr->slot, &expr->slot2}) {  // of comprehensions and reduce
     if (*slot == kNoSlot || expr->kind == ExprKind::kSlot) continue;
@@ -377,6 +377,7 @@ absl::Status Analyzer::Visit(ProjectionClause& projection) {
     GRAPHDB_RETURN_IF_ERROR(
         Declare(projection.items[i].alias, types[i], projection.items[i].begin).status());
   }
+  if (!projection.is_return) GRAPHDB_RETURN_IF_ERROR(Repin(projection, scope_));
   columns = scope_;
   if (!projection.aggregates && !projection.distinct) {
     scope_.clear();

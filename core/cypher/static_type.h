@@ -27,7 +27,9 @@ inline constexpr KindMask kMapBit = Bit(Datum::Kind::kMap);
 inline constexpr KindMask kNodeBit = Bit(Datum::Kind::kNode);
 inline constexpr KindMask kRelationshipBit = Bit(Datum::Kind::kRelationship);
 inline constexpr KindMask kPathBit = Bit(Datum::Kind::kPath);
-inline constexpr KindMask kAnyBits = 0x7ff;
+inline constexpr KindMask kTemporalBit = Bit(Datum::Kind::kTemporal);
+inline constexpr KindMask kPointBit = Bit(Datum::Kind::kPoint);
+inline constexpr KindMask kAnyBits = 0x1fff;
 
 struct StaticType {
   KindMask mask = kAnyBits;

@@ -17,6 +17,7 @@
 
 namespace graphdb::env {
 
+class CsvFiles;
 class Workers;
 
 // Ends this incarnation of the node.
@@ -38,8 +39,9 @@ struct Env {
   RandomSource& random;
   EventLog& log;
   Process& process;
-  Remote* remote = nullptr;    // null if the process cannot call another database
-  Workers* workers = nullptr;  // null: all work runs on the deterministic thread
+  Remote* remote = nullptr;       // null if the process cannot call another database
+  Workers* workers = nullptr;     // null: all work runs on the deterministic thread
+  CsvFiles* csv_files = nullptr;  // null: LOAD CSV is refused
 };
 
 }  // namespace graphdb::env

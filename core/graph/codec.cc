@@ -75,6 +75,70 @@ absl::StatusOr<Value> DecodeFloat(ByteReader* in) {
   return Value::Float(v);
 }
 
+// Zigzag coding: small numbers of either sign are short.
+void PutSigned(std::string* out, int64_t value) {
+  PutVarint64(out, (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63));
+}
+
+template <typename Integer>
+absl::Status ReadSigned(ByteReader* in, Integer* value) {
+  uint64_t bits = 0;
+  GRAPHDB_RETURN_IF_ERROR(ReadCount(in, &bits));
+  const auto number = static_cast<int64_t>((bits >> 1) ^ (0 - (bits & 1)));
+  *value = static_cast<Integer>(number);
+  return *value == number ? absl::OkStatus() : Damaged("a number is out of range");
+}
+
+void EncodeTemporal(std::string* out, const Temporal& value) {
+  out->push_back(static_cast<char>(value.kind));
+  if (value.is_duration()) PutSigned(out, value.months);
+  if (value.is_duration() || HasDate(value.kind)) PutSigned(out, value.days);
+  if (value.kind == TemporalKind::kDate) return;
+  PutSigned(out, value.seconds);
+  PutSigned(out, value.nanos);
+  if (HasZone(value.kind)) PutSigned(out, value.offset);
+  if (value.kind == TemporalKind::kDateTime) PutBytes(out, value.zone);
+}
+
+absl::StatusOr<Value> DecodeTemporal(ByteReader* in) {
+  uint8_t kind = 0;
+  if (!in->Fixed8(&kind)) return Damaged("a temporal value is cut short");
+  Temporal value{.kind = static_cast<TemporalKind>(kind)};
+  if (value.is_duration()) GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &value.months));
+  if (value.is_duration() || HasDate(value.kind)) {
+    GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &value.days));
+  }
+  if (value.kind != TemporalKind::kDate) {
+    GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &value.seconds));
+    GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &value.nanos));
+  }
+  if (HasZone(value.kind)) GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &value.offset));
+  if (value.kind == TemporalKind::kDateTime) GRAPHDB_RETURN_IF_ERROR(ReadText(in, &value.zone));
+  const absl::Status valid = CheckTemporal(value);
+  if (!valid.ok()) return Damaged(valid.message());
+  return Value::OfTemporal(std::move(value));
+}
+
+void EncodePoint(std::string* out, const Point& point) {
+  PutSigned(out, point.srid);
+  PutFixed64(out, FloatBits(point.x));
+  PutFixed64(out, FloatBits(point.y));
+  if (point.is_3d()) PutFixed64(out, FloatBits(point.z));
+}
+
+absl::StatusOr<Value> DecodePoint(ByteReader* in) {
+  Point point;
+  GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &point.srid));
+  for (double* coordinate : {&point.x, &point.y, &point.z}) {
+    if (coordinate == &point.z && !point.is_3d()) break;
+    GRAPHDB_ASSIGN_OR_RETURN(const Value number, DecodeFloat(in));
+    *coordinate = number.float_value();
+  }
+  const absl::Status valid = CheckPoint(point);
+  if (!valid.ok()) return Damaged(valid.message());
+  return Value::OfPoint(point);
+}
+
 absl::StatusOr<Value> DecodeList(ByteReader* in, int depth) {
   uint64_t count = 0;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
@@ -119,6 +183,10 @@ absl::StatusOr<Value> DecodeNested(ByteReader* in, int depth) {
       GRAPHDB_ASSIGN_OR_RETURN(PropertyMap map, DecodeMap(in, depth + 1));
       return Value::Map(std::move(map));
     }
+    case Value::Kind::kTemporal:
+      return DecodeTemporal(in);
+    case Value::Kind::kPoint:
+      return DecodePoint(in);
   }
   return Damaged(absl::StrCat("unknown kind of value ", kind));
 }
@@ -166,6 +234,10 @@ void EncodeNested(std::string* out, const Value& value, int depth) {
         EncodeNested(out, item, depth + 1);
       }
       return;
+    case Value::Kind::kTemporal:
+      return EncodeTemporal(out, value.temporal());
+    case Value::Kind::kPoint:
+      return EncodePoint(out, value.point());
   }
 }
 
@@ -215,9 +287,9 @@ absl::Status ValidateProperties(const PropertyMap& properties) {
           "property ", Shown(key), " is not valid UTF-8; expected UTF-8 text, or bytes"));
     }
     if (!IsStorable(value)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("property ", Shown(key), " is a ", std::string(KindName(value.kind())),
-                       "; expected a boolean, number, string, bytes or a list of these"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "property ", Shown(key), " is a ", std::string(KindName(value.kind())),
+          "; expected a boolean, number, string, bytes, temporal value, point or a list of these"));
     }
   }
   return absl::OkStatus();

@@ -18,6 +18,8 @@ constexpr char kEnd = 0x00;
 constexpr char kMap = 0x10;
 constexpr char kList = 0x20;
 constexpr char kBytes = 0x30;
+constexpr char kPoint = 0x40;
+constexpr char kFirstTemporal = 0x41;  // one byte for each kind, by SortRank
 constexpr char kString = 0x50;
 constexpr char kBoolean = 0x60;
 constexpr char kNumber = 0x70;
@@ -35,6 +37,10 @@ char KindByte(const Value& value) {
       return kList;
     case Value::Kind::kBytes:
       return kBytes;
+    case Value::Kind::kPoint:
+      return kPoint;
+    case Value::Kind::kTemporal:
+      return static_cast<char>(kFirstTemporal + SortRank(value.temporal().kind));
     case Value::Kind::kString:
       return kString;
     case Value::Kind::kBoolean:
@@ -87,6 +93,14 @@ void AppendExact(const Value& value, std::string* out) {
   if (value.is_boolean()) out->push_back(value.boolean() ? 1 : 0);
   if (value.is_string()) AppendText(value.string(), out);
   if (value.is_bytes()) AppendText(value.bytes(), out);
+  if (value.is_temporal()) AppendSortKey(value.temporal(), out);
+  if (value.is_point()) {
+    const Point& point = value.point();
+    PutBig16(out, static_cast<uint16_t>(point.srid));
+    for (const double coordinate : {point.x, point.y, point.z}) {
+      AppendNumber(Value::Float(coordinate), out);
+    }
+  }
   if (value.is_list()) {
     for (const Value& item : value.list()) AppendExact(item, out);
     out->push_back(kEnd);

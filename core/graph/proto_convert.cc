@@ -58,6 +58,14 @@ absl::StatusOr<Value> FromNested(const v1::Value& value, int depth) {
       GRAPHDB_ASSIGN_OR_RETURN(PropertyMap map, MapFrom(value.map_value(), depth + 1));
       return Value::Map(std::move(map));
     }
+    case v1::Value::kTemporalValue: {
+      GRAPHDB_ASSIGN_OR_RETURN(Temporal temporal, FromProto(value.temporal_value()));
+      return Value::OfTemporal(std::move(temporal));
+    }
+    case v1::Value::kPointValue: {
+      GRAPHDB_ASSIGN_OR_RETURN(const Point point, FromProto(value.point_value()));
+      return Value::OfPoint(point);
+    }
     case v1::Value::kNodeValue:
     case v1::Value::kRelationshipValue:
     case v1::Value::kPathValue:
@@ -90,7 +98,41 @@ void ToProto(const Value& value, v1::Value* out) {
     }
     case Value::Kind::kMap:
       return ToProto(value.map(), out->mutable_map_value());
+    case Value::Kind::kTemporal:
+      return ToProto(value.temporal(), out->mutable_temporal_value());
+    case Value::Kind::kPoint:
+      return ToProto(value.point(), out->mutable_point_value());
   }
+}
+
+void ToProto(const Temporal& value, v1::TemporalValue* out) {
+  out->set_kind(static_cast<v1::TemporalValue::Kind>(value.kind));
+  out->set_months(value.months);
+  out->set_days(value.days);
+  out->set_seconds(value.seconds);
+  out->set_nanos(value.nanos);
+  out->set_offset_seconds(value.offset);
+  out->set_zone(value.zone);
+}
+
+void ToProto(const Point& point, v1::PointValue* out) {
+  out->set_srid(point.srid);
+  out->set_x(point.x);
+  out->set_y(point.y);
+  out->set_z(point.z);
+}
+
+absl::StatusOr<Temporal> FromProto(const v1::TemporalValue& value) {
+  const int kind = v1::TemporalValue::Kind_IsValid(value.kind()) ? value.kind() : 0;
+  Temporal out{
+      static_cast<TemporalKind>(kind), value.months(), value.days(), value.seconds(), value.nanos(),
+      value.offset_seconds(),          value.zone()};
+  GRAPHDB_RETURN_IF_ERROR(CheckTemporal(out));
+  return out;
+}
+
+absl::StatusOr<Point> FromProto(const v1::PointValue& point) {
+  return MakePoint(Point{point.srid(), point.x(), point.y(), point.z()});
 }
 
 void ToProto(const PropertyMap& map, v1::MapValue* out) {

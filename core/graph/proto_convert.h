@@ -15,6 +15,8 @@
 namespace graphdb::graph {
 
 void ToProto(const Value& value, v1::Value* out);
+void ToProto(const Temporal& value, v1::TemporalValue* out);
+void ToProto(const Point& point, v1::PointValue* out);
 void ToProto(const PropertyMap& map, v1::MapValue* out);
 void ToProto(const Node& node, v1::NodeValue* out);
 void ToProto(const Relationship& relationship, v1::RelationshipValue* out);
@@ -22,6 +24,8 @@ void ToProto(const Relationship& relationship, v1::RelationshipValue* out);
 absl::StatusOr<Value> FromProto(const v1::Value& value);
 // Entries may stand in any order here (a client builds them); twice the same
 // key is refused.
+absl::StatusOr<Temporal> FromProto(const v1::TemporalValue& value);
+absl::StatusOr<Point> FromProto(const v1::PointValue& point);
 absl::StatusOr<PropertyMap> FromProto(const v1::MapValue& map);
 
 }  // namespace graphdb::graph

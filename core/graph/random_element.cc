@@ -5,6 +5,8 @@
 #include <set>
 #include <string>
 
+#include "core/graph/temporal_math.h"
+
 namespace graphdb::graph {
 namespace {
 
@@ -67,6 +69,35 @@ std::string RandomBytes(Random* random) {
   return out;
 }
 
+// Valid ones, whose offset need not be that of their zone.
+Value RandomTemporal(Random* random) {
+  constexpr int64_t kDays[] = {0, -1, 16'637, -719'528, -365'243'219'162, 365'241'780'471};
+  constexpr int64_t kSeconds[] = {0, 60, 45'074, 86'399};
+  constexpr int32_t kNanos[] = {0, 1, 645'000'000, 999'999'999};
+  constexpr int32_t kOffsets[] = {0, 3600, -7559, kOffsetSecondsMax};
+  constexpr absl::string_view kZones[] = {"", "Europe/Stockholm", "Future/Zone"};
+  Temporal value{.kind = Pick(random, kTemporalKinds)};
+  value.days = Pick(random, kDays);
+  value.seconds = Pick(random, kSeconds);
+  value.nanos = Pick(random, kNanos);
+  if (value.is_duration()) {
+    value.months = static_cast<int64_t>(random->Below(30)) - 15;
+    if (random->Chance(1, 2)) value.seconds = -value.seconds;
+    return Value::OfTemporal(value);
+  }
+  value.offset = Pick(random, kOffsets);
+  value.zone = std::string(Pick(random, kZones));
+  return Value::OfTemporal(Narrow(value, value.kind));
+}
+
+Value RandomPoint(Random* random) {
+  constexpr uint32_t kSystems[] = {kWgs84, kWgs84In3d, kCartesian, kCartesianIn3d};
+  constexpr double kCoordinates[] = {0, -90, 12.78, 0.1, 5e-324};
+  Point point{Pick(random, kSystems), Pick(random, kCoordinates), Pick(random, kCoordinates)};
+  if (point.is_3d()) point.z = Pick(random, kCoordinates);
+  return Value::OfPoint(point);
+}
+
 ValueList RandomItems(Random* random) {
   ValueList list;
   const uint64_t size = random->Below(4);
@@ -87,7 +118,9 @@ PropertyMap RandomProperties(Random* random) {
 }  // namespace
 
 Value RandomScalar(Random* random) {
-  switch (random->Below(6)) {
+  switch (random->Below(7)) {
+    case 6:
+      return random->Chance(1, 4) ? RandomPoint(random) : RandomTemporal(random);
     case 0:
       return Value::Boolean(random->Chance(1, 2));
     case 1:

@@ -1,5 +1,6 @@
 #include "core/graph/value.h"
 
+#include <algorithm>
 #include <bit>
 #include <charconv>
 #include <cmath>
@@ -7,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/graph/temporal_text.h"
 
 namespace graphdb::graph {
 namespace {
@@ -75,6 +77,13 @@ void AppendText(std::string* out, const Value& value) {
       return AppendListText(out, value.list());
     case Value::Kind::kMap:
       return AppendMapText(out, value.map());
+    case Value::Kind::kTemporal:
+      absl::StrAppend(out, TemporalKindName(value.temporal().kind), "('",
+                      TemporalText(value.temporal()), "')");
+      return;
+    case Value::Kind::kPoint:
+      absl::StrAppend(out, PointText(value.point()));
+      return;
   }
 }
 
@@ -86,6 +95,22 @@ Value Value::List(ValueList v) {
 
 Value Value::Map(PropertyMap v) {
   return Value(Rep(std::make_shared<const PropertyMap>(std::move(v))));
+}
+
+Value Value::OfTemporal(Temporal v) {
+  return Value(Rep(std::make_shared<const Temporal>(std::move(v))));
+}
+
+Value Value::OfPoint(Point v) { return Value(Rep(std::make_shared<const Point>(v))); }
+
+const Temporal& Value::temporal() const {
+  GRAPHDB_CHECK(is_temporal()) << KindName(kind());
+  return *std::get<std::shared_ptr<const Temporal>>(rep_);
+}
+
+const Point& Value::point() const {
+  GRAPHDB_CHECK(is_point()) << KindName(kind());
+  return *std::get<std::shared_ptr<const Point>>(rep_);
 }
 
 bool Value::boolean() const {
@@ -142,6 +167,10 @@ bool operator==(const Value& a, const Value& b) {
       return a.list() == b.list();
     case Value::Kind::kMap:
       return a.map() == b.map();
+    case Value::Kind::kTemporal:
+      return a.temporal() == b.temporal();
+    case Value::Kind::kPoint:
+      return a.point() == b.point();
   }
   return false;
 }
@@ -170,6 +199,10 @@ absl::string_view KindName(Value::Kind kind) {
       return "List";
     case Value::Kind::kMap:
       return "Map";
+    case Value::Kind::kTemporal:
+      return "Temporal";
+    case Value::Kind::kPoint:
+      return "Point";
   }
   return "Unknown";
 }
@@ -181,6 +214,15 @@ bool IsStorable(const Value& value) {
     if (item.is_null() || item.is_map() || item.is_list()) return false;
   }
   return true;
+}
+
+bool HasTemporalOrPoint(const PropertyMap& properties) {
+  const auto is_one = [](const Value& value) { return value.is_temporal() || value.is_point(); };
+  return std::any_of(properties.begin(), properties.end(), [&](const auto& property) {
+    const Value& value = property.second;
+    return value.is_list() ? std::any_of(value.list().begin(), value.list().end(), is_one)
+                           : is_one(value);
+  });
 }
 
 }  // namespace graphdb::graph

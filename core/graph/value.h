@@ -1,6 +1,5 @@
 // Value: a property value or a value of a query: null, boolean, integer, float,
-// string, bytes, list or map. (Temporal and spatial values join later as kinds
-// of their own.)
+// string, bytes, list, map, temporal value or point.
 //
 //   Value v = Value::List({Value::Integer(1), Value::String("a")});
 //   if (v.is_list()) for (const Value& item : v.list()) ...
@@ -24,6 +23,8 @@
 
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
+#include "core/graph/point.h"
+#include "core/graph/temporal.h"
 
 namespace graphdb::graph {
 
@@ -47,6 +48,8 @@ class Value {
     kBytes = 5,
     kList = 6,
     kMap = 7,
+    kTemporal = 8,
+    kPoint = 9,
   };
 
   Value() = default;  // null
@@ -58,6 +61,9 @@ class Value {
   static Value OfBytes(std::string v) { return Value(Rep(Bytes{std::move(v)})); }
   static Value List(ValueList v);
   static Value Map(PropertyMap v);
+  // Both require a valid argument (CheckTemporal, CheckPoint).
+  static Value OfTemporal(Temporal v);
+  static Value OfPoint(Point v);
 
   Kind kind() const { return static_cast<Kind>(rep_.index()); }
   bool is_null() const { return kind() == Kind::kNull; }
@@ -69,6 +75,8 @@ class Value {
   bool is_bytes() const { return kind() == Kind::kBytes; }
   bool is_list() const { return kind() == Kind::kList; }
   bool is_map() const { return kind() == Kind::kMap; }
+  bool is_temporal() const { return kind() == Kind::kTemporal; }
+  bool is_point() const { return kind() == Kind::kPoint; }
 
   // Each CHECKs the kind.
   bool boolean() const;
@@ -78,6 +86,8 @@ class Value {
   const std::string& bytes() const;
   const ValueList& list() const;
   const PropertyMap& map() const;
+  const Temporal& temporal() const;
+  const Point& point() const;
 
   friend bool operator==(const Value& a, const Value& b);
 
@@ -86,7 +96,8 @@ class Value {
 
  private:
   using Rep = std::variant<std::monostate, bool, int64_t, double, std::string, Bytes,
-                           std::shared_ptr<const ValueList>, std::shared_ptr<const PropertyMap>>;
+                           std::shared_ptr<const ValueList>, std::shared_ptr<const PropertyMap>,
+                           std::shared_ptr<const Temporal>, std::shared_ptr<const Point>>;
   explicit Value(Rep rep) : rep_(std::move(rep)) {}
   Rep rep_;
 };
@@ -97,5 +108,8 @@ absl::string_view KindName(Value::Kind kind);
 // Can it be stored as a property? Null, maps and lists that hold null, maps or
 // lists can't.
 bool IsStorable(const Value& value);
+
+// Whether a property is or lists a temporal value or a point. Storing one needs cluster version 5.
+bool HasTemporalOrPoint(const PropertyMap& properties);
 
 }  // namespace graphdb::graph

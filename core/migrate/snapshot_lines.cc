@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "core/base/check.h"
 #include "core/base/sha256.h"
+#include "core/graph/temporal_text.h"
 
 namespace graphdb::migrate {
 namespace {
@@ -97,6 +98,13 @@ void AppendValue(std::string* out, const graph::Value& value) {
     case graph::Value::Kind::kBytes:
       absl::StrAppend(out, "{\"$b\":\"", absl::Base64Escape(value.bytes()), "\"}");
       return;
+    case graph::Value::Kind::kTemporal:
+      absl::StrAppend(out, "{\"$", graph::TemporalKindName(value.temporal().kind), "\":\"",
+                      graph::TemporalText(value.temporal()), "\"}");
+      return;
+    case graph::Value::Kind::kPoint:
+      absl::StrAppend(out, "{\"$point\":\"", graph::PointText(value.point()), "\"}");
+      return;
     case graph::Value::Kind::kList: {
       const char* separator = "[";
       for (const graph::Value& item : value.list()) {
@@ -159,6 +167,19 @@ void Field(std::string* out, absl::string_view name, const std::vector<std::stri
 }
 
 }  // namespace
+
+std::optional<graph::Value> ParseTemporalOrPoint(absl::string_view name, absl::string_view text) {
+  if (name == "point") {
+    const absl::StatusOr<graph::Point> point = graph::ParsePoint(text);
+    if (point.ok()) return graph::Value::OfPoint(*point);
+  }
+  for (const graph::TemporalKind kind : graph::kTemporalKinds) {
+    if (name != graph::TemporalKindName(kind)) continue;
+    absl::StatusOr<graph::Temporal> value = graph::ParseStoredTemporal(kind, text);
+    if (value.ok()) return graph::Value::OfTemporal(*std::move(value));
+  }
+  return std::nullopt;
+}
 
 void AppendValueText(std::string* out, const graph::Value& value) { AppendValue(out, value); }
 

@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -118,6 +119,8 @@ using SnapshotLine = std::variant<SnapshotHeader, SectionLine, NodeLine, EdgeLin
 
 // Appends the canonical text of a property value. Requires graph::IsStorable.
 void AppendValueText(std::string* out, const graph::Value& value);
+// The temporal value or point that is written as {"$name":"text"}; unset if it is none.
+std::optional<graph::Value> ParseTemporalOrPoint(absl::string_view name, absl::string_view text);
 
 // Appends the line with its LF.
 void AppendLine(std::string* out, const SnapshotHeader& line);

@@ -72,8 +72,14 @@ absl::StatusOr<graph::Value> ReadWrapped(absl::string_view field, const Json& js
     if (*name == "nan") return graph::Value::Float(Limits::quiet_NaN());
     if (*name == "inf") return graph::Value::Float(Limits::infinity());
     if (*name == "-inf") return graph::Value::Float(-Limits::infinity());
+  } else if (json.size() == 1 && json.begin().key().starts_with('$') && json.begin()->is_string()) {
+    std::optional<graph::Value> value =
+        ParseTemporalOrPoint(json.begin().key().substr(1), json.begin()->get<std::string>());
+    if (value.has_value()) return *std::move(value);
   }
-  return Expected(field, json, "{\"$i\": integer}, {\"$b\": base64} or {\"$f\": nan, inf or -inf}");
+  return Expected(field, json,
+                  "{\"$i\": integer}, {\"$b\": base64} or {\"$f\": nan, inf or -inf}, or a "
+                  "temporal value or point such as {\"$date\": \"2015-07-21\"}");
 }
 
 absl::StatusOr<graph::Value> ReadScalar(absl::string_view field, const Json& json) {

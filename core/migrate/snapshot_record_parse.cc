@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <charconv>
 #include <cstring>
 #include <limits>
@@ -146,6 +147,7 @@ class RecordParser {
     if (Peek() == '"') return String();
     if (Take(R"({"$i":")")) return Integer(/*wrapped=*/true) && Take(R"("})");
     if (Take(R"({"$b":)")) return Bytes(begin);
+    if (Take(R"({"$)")) return TemporalOrPoint(begin);
     if (Take("true") || Take("false")) return Printed(begin, graph::Value::Boolean(*begin == 't'));
     if (Integer(/*wrapped=*/false)) return true;
     double value = 0;
@@ -200,6 +202,16 @@ class RecordParser {
     std::string bytes;
     return PlainText(&base64) && Take('}') && absl::Base64Unescape(base64, &bytes) &&
            Printed(begin, graph::Value::OfBytes(std::move(bytes)));
+  }
+
+  bool TemporalOrPoint(const char* begin) {
+    const char* const name = at_;
+    at_ = std::find(at_, end_, '"');
+    const absl::string_view kind = Since(name);
+    absl::string_view text;
+    if (!Take(R"(":)") || !PlainText(&text) || !Take('}')) return false;
+    const std::optional<graph::Value> value = ParseTemporalOrPoint(kind, text);
+    return value.has_value() && Printed(begin, *value);
   }
 
   // Appends `value` if the text since `begin` is its canonical form.

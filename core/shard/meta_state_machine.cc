@@ -42,7 +42,7 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   // A program that would not enforce the restored constraints must not join.
   state->set_cluster_version(found.has_indexes() ? kIndexClusterVersion : kFirstClusterVersion);
   if (found.has_topology()) {
-    state->set_cluster_version(kMembershipClusterVersion);
+    state->set_cluster_version(std::max(found.cluster_version(), kMembershipClusterVersion));
     v1::PutTopology put;
     *put.mutable_topology() = found.topology();
     ApplyTopology(put, state);
@@ -174,7 +174,8 @@ absl::StatusOr<MetaApplyResult> MetaStateMachine::Apply(Term term, LogIndex inde
         CheckClusterVersion("the cluster", parsed.cluster_version().version(), newest_));
   }
   if (parsed.found().has_topology()) {
-    GRAPHDB_RETURN_IF_ERROR(CheckClusterVersion("the cluster", kMembershipClusterVersion, newest_));
+    const uint32_t version = std::max(parsed.found().cluster_version(), kMembershipClusterVersion);
+    GRAPHDB_RETURN_IF_ERROR(CheckClusterVersion("the cluster", version, newest_));
   }
   MetaApplyResult result;
   result.proposer_term = Term(parsed.proposer_term());

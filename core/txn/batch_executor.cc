@@ -384,6 +384,11 @@ AsyncOr<std::string> RunBatch(const v1::BatchRequest& batch, GraphTransaction& t
   co_return attempted->bytes;
 }
 
+absl::Status TooManyOps() {
+  return absl::ResourceExhaustedError(
+      absl::StrCat("limit batch.ops_max (", kBatchOpsMax, ") is exceeded"));
+}
+
 // Under an outage such work would keep a node from all other.
 AsyncOr<std::string> GiveUp() {
   co_return absl::DeadlineExceededError("nobody waits for the answer any more");
@@ -447,8 +452,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   response.set_last(true);
   const v1::BatchRequest& batch = request.batch();
   if (batch.ops_size() > kBatchOpsMax) {
-    *response.mutable_error() = ToErrorInfo(absl::ResourceExhaustedError(
-        absl::StrCat("limit batch.ops_max (", kBatchOpsMax, ") is exceeded")));
+    *response.mutable_error() = ToErrorInfo(TooManyOps());
     co_return response;
   }
   RunRequest run;
@@ -475,6 +479,20 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   } else if (!ParseStoredResult(outcome->result, response.mutable_batch())) {
     *response.mutable_error() = ToErrorInfo(absl::DataLossError("stored results are malformed"));
   }
+  co_return response;
+}
+
+Task<v1::ClientResponse> ExecuteBatchStep(GraphTransaction& transaction,
+                                          const TransactionLimits& limits, v1::BatchRequest batch) {
+  Attempted attempted;
+  absl::Status status = TooManyOps();
+  if (batch.ops_size() <= kBatchOpsMax) {
+    status = (co_await RunBatch(batch, transaction, limits, &attempted)).status();
+  }
+  v1::ClientResponse response;
+  response.set_last(true);
+  if (status.ok()) *response.mutable_batch() = std::move(attempted.result);
+  if (!status.ok()) *response.mutable_error() = ToErrorInfo(status);
   co_return response;
 }
 

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/storage/slots.h"
 #include "core/txn/commit_coordinator.h"
@@ -15,6 +16,30 @@
 #include "core/txn/writes_disabled.h"
 
 namespace graphdb::txn {
+namespace {
+
+// A replica that runs an older program could not decode the new kinds of value.
+absl::Status CheckVersion(const graph::PropertyMap& properties, ShardClient& client) {
+  if (!graph::HasTemporalOrPoint(properties) ||
+      client.ClusterVersion() >= shard::kTemporalClusterVersion) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("temporal values and points can be stored from cluster version ",
+                   shard::kTemporalClusterVersion, "; finish upgrading every node first"));
+}
+
+absl::Status Validate(const graph::Node& node, ShardClient& client) {
+  GRAPHDB_RETURN_IF_ERROR(graph::ValidateNode(node));
+  return CheckVersion(node.properties, client);
+}
+
+absl::Status Validate(const graph::Relationship& relationship, ShardClient& client) {
+  GRAPHDB_RETURN_IF_ERROR(graph::ValidateRelationship(relationship));
+  return CheckVersion(relationship.properties, client);
+}
+
+}  // namespace
 
 AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
   if (node.id.value() == 0) {
@@ -23,7 +48,7 @@ AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
     node.id = ElementId(*id);
     chosen_keys_.push_back(storage::NodeKey(node.id));
   }
-  const absl::Status sound = graph::ValidateNode(node);
+  const absl::Status sound = Validate(node, manager_.client());
   if (!sound.ok()) co_return sound;
   std::string key = storage::NodeKey(node.id);
   const auto own = writes_.find(key);
@@ -47,7 +72,7 @@ AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
     const uint64_t id = storage::UnmixToId(slot, *counter);
     if (storage::IsPlacedId(id)) relationship.id = RelationshipId(id);
   }
-  const absl::Status sound = graph::ValidateRelationship(relationship);
+  const absl::Status sound = Validate(relationship, manager_.client());
   if (!sound.ok()) co_return sound;
   const graph::RelationshipEnds ends{relationship.type, relationship.start, relationship.end};
   absl::Status put = Put(storage::RelationshipKey(relationship.id), graph::EncodeEnds(ends), true);
@@ -61,7 +86,7 @@ AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
 }
 
 AsyncOr<bool> DistributedTransaction::UpdateNode(graph::Node node) {
-  const absl::Status sound = graph::ValidateNode(node);
+  const absl::Status sound = Validate(node, manager_.client());
   if (!sound.ok()) co_return sound;
   const absl::Status put = Put(storage::NodeKey(node.id), graph::EncodeNode(node), false);
   if (!put.ok()) co_return put;
@@ -69,7 +94,7 @@ AsyncOr<bool> DistributedTransaction::UpdateNode(graph::Node node) {
 }
 
 AsyncOr<bool> DistributedTransaction::UpdateRelationship(graph::Relationship relationship) {
-  const absl::Status sound = graph::ValidateRelationship(relationship);
+  const absl::Status sound = Validate(relationship, manager_.client());
   if (!sound.ok()) co_return sound;
   const absl::Status put = Put(storage::OutKey(relationship),
                                graph::EncodeRelationshipProperties(relationship.properties), false);

@@ -41,6 +41,7 @@ struct TransactionManager::Attempts {
   bool queues = false;   // conflicts are retried in turns until the deadline
   std::string key = {};  // the first that the last attempt wrote
   bool has_turn = false;
+  bool kept_alive = false;
 };
 
 struct TransactionManager::Running {
@@ -202,6 +203,8 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
 AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunRequest request,
                                                     Body body) {
   Attempts attempts{request.read_only, std::move(body), {request.control, std::nullopt}};
+  attempts.kept_alive = !request.read_only || request.once;
+  if (request.once) co_return co_await RunOnce(std::move(identity), &attempts);
   attempts.queues =
       !request.read_only && request.control != nullptr && request.control->deadline.has_value();
   if (attempts.queues) {
@@ -270,7 +273,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
   txn.SetGuard(attempts->guard);
   txn.SetSpareTimestamps(block->spares);
-  if (!attempts->read_only) running_->writers.emplace(start, client_.Now());
+  if (attempts->kept_alive) running_->writers.emplace(start, client_.Now());
   // What others commit meanwhile is newer than all that it may see.
   if (GRAPHDB_BUGGIFY("txn.reads_late")) co_await client_.Sleep(Backoff(kLongBackoff));
   absl::StatusOr<std::string> result = co_await attempts->body(txn);

@@ -84,6 +84,9 @@ struct RunRequest {
   bool read_only = false;  // commits nothing: `result` is not stored
   Timestamp read_at;       // with read_only: as in MigrationRouting; 0: the present
   std::shared_ptr<RunControl> control = {};  // may be null
+  // The body runs at most once, so a conflict is the caller's. Its snapshot is kept for up to
+  // TransactionLimits::kept_life even if it only reads.
+  bool once = false;
 };
 
 struct RunOutcome {

@@ -114,6 +114,7 @@ v1::NodeStatus OwnStatus(const Context& context) {
   status.set_name(context.identity.node);
   status.set_store_id(context.identity.store.value());
   status.set_client_address(options.peers[options.self.value()].client_address);
+  status.set_bolt_address(options.bolt_address);
   context.host.VisitHosts([&](const GroupHost& host) {
     if (host.is_leader() && host.group() == kMetaGroup) status.set_meta_leader(true);
     if (host.is_leader() && host.group() != kMetaGroup) status.add_shards_led(host.group().value());

@@ -18,6 +18,10 @@
 #include "core/graph/schema.h"
 #include "core/shard/cluster_version.h"
 
+namespace graphdb::cypher {
+class ProcedureRegistry;
+}
+
 namespace graphdb::cluster {
 
 struct PeerSpec {
@@ -83,6 +87,7 @@ struct NodeOptions {
   uint64_t transfer_bytes_per_second = 0;  // raft.transfer_rate; 0: no limit
   std::vector<std::string> security_warnings;  // about the config; shown in the cluster status
   std::string warning_without_users;           // likewise, while there is no user
+  std::string bolt_address;  // as drivers reach this node; empty: it does not serve Bolt
   uint16_t num_shards = 9;
   uint32_t max_append_entries = 1024;        // raft.max_append_entries
   uint64_t adjacency_cache_lists = 100'000;  // storage.cache_size
@@ -106,6 +111,8 @@ struct NodeOptions {
   HoldOptions holds;
   LiveOptions live;
   AnswerQuestion answer_question;  // null: questions are refused
+  // Procedures beside the built-in ones, for tests. May be null.
+  const cypher::ProcedureRegistry* procedures = nullptr;
   Tuning tuning;
 };
 

@@ -25,10 +25,12 @@ constexpr uint32_t kCompareOneInDefault = 100;
 constexpr int kComparisonsMax = 16;  // running at once
 constexpr Duration kReportEvery = Duration::Milliseconds(200);
 
-// The order of rows depends on the number of shards, and a plan on their statistics, so a
-// statement with one of these words may rightly have two results.
-constexpr absl::string_view kUnrepeatable[] = {
-    "rand", "limit", "skip", "collect", "sum", "avg", "stdev", "shortest", "percentile", "explain"};
+// The order of rows depends on the number of shards, and a plan on their statistics, and the
+// two sides have different clocks. So a statement with one of these words may rightly have two
+// results.
+constexpr absl::string_view kUnrepeatable[] = {"rand", "limit", "skip",     "collect",    "sum",
+                                               "avg",  "stdev", "shortest", "percentile", "explain",
+                                               "date", "time",  "call"};
 
 bool IsRepeatable(const v1::ClientRequest& request) {
   const std::string text = absl::AsciiStrToLower(request.query().text());

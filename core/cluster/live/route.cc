@@ -26,6 +26,7 @@ v1::MigrationRoute OwnRole(const admin::Context& context) {
   }
   route.set_migration_id(newest.migration_id());
   *route.mutable_other_side() = newest.other_side();
+  *route.mutable_other_side_bolt() = newest.other_side_bolt();
   if (all_serve) {
     if (newest.mode() == v1::LIVE_PRIMARY) route.set_role(v1::MigrationRoute::PRIMARY);
   } else if (newest.mode() == v1::LIVE_FOLLOWER ||

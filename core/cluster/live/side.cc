@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/hold.h"
+#include "core/cluster/live/bolt_addresses.h"
 #include "core/cluster/live/side_changes.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/shard/import_target.h"
@@ -38,7 +39,8 @@ void AddHold(const v1::ShardControlReply& shard, v1::SideState* state) {
   if (found && hold->over_budget()) state->set_hold_lost("they exceeded holds.budget");
 }
 
-SideResult Describe(const Context& context, uint64_t covering) {
+SideResult Describe(const Context& context, v1::DescribeSide request) {
+  const uint64_t covering = request.hold_covering();
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
                               co_await admin::ControlAll(context, nothing));
@@ -50,6 +52,7 @@ SideResult Describe(const Context& context, uint64_t covering) {
       reply.set_covering_hold(info.id());
     }
   }
+  if (request.bolt_addresses()) (void)co_await AddBoltAddresses(context, reply.mutable_state());
   co_return reply;
 }
 
@@ -298,7 +301,7 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
   }
   switch (request.call_case()) {
     case v1::SideRequest::kDescribe:
-      co_return co_await Describe(context, request.describe().hold_covering());
+      co_return co_await Describe(context, request.describe());
     case v1::SideRequest::kAssign:
       co_return co_await Assign(job, request.assign());
     case v1::SideRequest::kPull:

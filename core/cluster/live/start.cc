@@ -41,6 +41,7 @@ absl::Status CheckSource(const std::string& source) {
 SideResult Describe(Link& link, SourceName source, Side side, uint64_t hold_covering) {
   v1::SideRequest request;
   request.mutable_describe()->set_hold_covering(hold_covering);
+  request.mutable_describe()->set_bolt_addresses(hold_covering == 0);
   return link.Call(std::move(source), side, std::move(request));
 }
 
@@ -148,6 +149,8 @@ Task<absl::StatusOr<v1::LiveState>> PlanMigration(const Context& context, Link& 
   state.set_migration_id(absl::StrFormat("%016x%016x", high, random.Next()));
   state.set_source(source);
   state.set_source_cluster(other.cluster_id());
+  *state.mutable_source_bolt() = other.bolt_addresses();
+  *state.mutable_cluster_bolt() = own.state().bolt_addresses();
   state.set_epoch(std::max({previous.epoch(), own.state().role().epoch(), other.role().epoch()}));
   state.set_throttle(previous.throttle());
   *state.mutable_audit() = previous.audit();

@@ -51,6 +51,8 @@ v1::AssignRole AssignmentOf(const Context& context, const v1::LiveState& state, 
       role->add_other_side(context.options.peers[node.value()].client_address);
     }
   }
+  *role->mutable_other_side_bolt() =
+      side == Side::kCluster ? state.source_bolt() : state.cluster_bolt();
   // After a switch, a source without this migration is not the database that took part in it.
   set->set_attach(state.switches() == 0);
   set->set_base(state.stream().base());

@@ -50,11 +50,13 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   const auto entry = std::make_shared<Entry>(env_, budget_, std::move(client));
   entry->number = ++last_number_;
   entry->is_query = request.has_query();
-  entry->text = Shortened(request.query().text());
+  entry->is_begin = request.has_begin();
+  entry->text = entry->is_begin ? "BEGIN" : Shortened(request.query().text());
   entry->started = env_.clock.Monotonic();
   entry->default_timeout = request.timeout_ms() == 0;
+  const uint32_t default_ms = entry->is_begin ? kTimeoutMsMax : kDefaultTimeoutMs;
   entry->timeout_ms =
-      entry->default_timeout ? kDefaultTimeoutMs : std::min(request.timeout_ms(), kTimeoutMsMax);
+      entry->default_timeout ? default_ms : std::min(request.timeout_ms(), kTimeoutMsMax);
   const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
   entry->statement.control()->deadline = entry->started + timeout;
   entry->timer =
@@ -181,7 +183,7 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
   const Instant now = env_.clock.Monotonic();
   const int64_t now_unix_ms = env_.clock.WallUnixMilliseconds();
   for (const auto& [number, entry] : entries_) {
-    if (!entry->is_query) continue;
+    if (!entry->is_query && !entry->is_begin) continue;
     const int64_t elapsed_ms = (now - entry->started).milliseconds();
     v1::RunningStatement* const shown = list.add_statements();
     shown->set_id(IdOf(*entry));
@@ -196,11 +198,14 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
 
 std::string Registry::Terminate(const std::string& id) {
   const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const auto& numbered) {
-    return numbered.second->is_query && IdOf(*numbered.second) == id;
+    const Entry& listed = *numbered.second;
+    return (listed.is_query || listed.is_begin) && IdOf(listed) == id;
   });
   if (found == entries_.end()) return "Transaction not found.";
   const EntryRef entry = found->second;
-  if (entry->statement.may_commit()) return "The transaction is committing and cannot be stopped.";
+  if (entry->statement.may_commit() && !entry->statement.has_partial_effect()) {
+    return "The transaction is committing and cannot be stopped.";
+  }
   env_.log.Log(env::LogLevel::kInfo, "query", absl::StrCat("terminating statement ", id));
   entry->statement.Terminate();
   return "Transaction terminated.";

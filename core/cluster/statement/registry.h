@@ -49,6 +49,7 @@ class Registry {
     Statement statement;
     uint64_t number = 0;
     bool is_query = false;
+    bool is_begin = false;
     std::string text;  // shortened
     Instant started;
     env::TimerId timer = env::kNoTimer;

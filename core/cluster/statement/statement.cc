@@ -74,20 +74,31 @@ void Statement::Terminate() {
   Stop(absl::StatusCode::kCancelled, v1::TERMINATED, "was stopped by TERMINATE TRANSACTION");
 }
 
+void Statement::StopWithTransaction() {
+  Stop(absl::StatusCode::kAborted, v1::CONFLICT, "was stopped because its transaction has ended");
+}
+
 void Statement::Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what) {
   if (outcome_.has_value()) return;
   if (!client_.may_write || !GRAPHDB_MUTANT("statement.stop-prevents-commit")) {
     control_->stop = absl::Status(code, "the request was stopped");
   }
+  const char* const subject = client_.holds_transaction ? "the transaction "
+                              : client_.may_write       ? "the write "
+                                                        : "the read ";
   if (!client_.may_write) {
-    Answer(ErrorResponse(code, reason, absl::StrCat("the read ", what)));
+    Answer(ErrorResponse(code, reason, absl::StrCat(subject, what)));
+  } else if (partial_effect_) {
+    Answer(ErrorResponse(code, v1::PARTIALLY_APPLIED,
+                         absl::StrCat(subject, what, "; its earlier transactions stay committed")));
   } else if (may_commit() && !GRAPHDB_MUTANT("statement.stop-reports-commit")) {
     Answer(ErrorResponse(code, v1::OUTCOME_UNKNOWN,
-                         absl::StrCat("the write ", what, " and may still commit")));
+                         absl::StrCat(subject, what, " and may still commit")));
   } else {
     GRAPHDB_COVER("statement.write_stopped");
-    Answer(ErrorResponse(code, reason, absl::StrCat("the write ", what, "; it had no effect")));
+    Answer(ErrorResponse(code, reason, absl::StrCat(subject, what, "; it had no effect")));
   }
+  if (on_stop_ != nullptr) std::exchange(on_stop_, nullptr)();
 }
 
 void Statement::SetPhase(Phase phase) {

@@ -33,6 +33,7 @@ class Statement {
     Node::Backlog backlog;  // may be null
     bool may_write = false;
     bool retry = false;
+    bool holds_transaction = false;
   };
 
   class Hop {
@@ -72,6 +73,9 @@ class Statement {
   // Each of these answers the client and makes the statement end at its next step.
   void TimeOut(uint32_t timeout_ms);
   void Terminate();
+  void StopWithTransaction();
+  // `stopped` is called once after the client has been answered. It may be null.
+  void OnStop(absl::AnyInvocable<void()> stopped) { on_stop_ = std::move(stopped); }
 
   // The statement's error once it has been stopped.
   const absl::Status& stopped() const { return control_->stop; }
@@ -80,6 +84,9 @@ class Statement {
   bool may_commit() const { return client_.may_write && (control_->may_commit || changes_schema_); }
   // From now on the statement may have an effect outside its transaction.
   void NoteSchemaChange() { changes_schema_ = true; }
+  // From now on, transactions of CALL { } IN TRANSACTIONS may have committed.
+  void NotePartialEffect() { partial_effect_ = true; }
+  bool has_partial_effect() const { return partial_effect_; }
 
   Phase phase() const { return phase_; }
   void SetPhase(Phase phase);
@@ -99,6 +106,8 @@ class Statement {
   Reservation memory_;
   const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();
   bool changes_schema_ = false;
+  bool partial_effect_ = false;
+  absl::AnyInvocable<void()> on_stop_;
   std::optional<v1::ErrorInfo> outcome_;
 
   bool on_worker_ = false;             // written on the loop only

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -13,6 +14,8 @@
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/functions.h"
+#include "core/cypher/temporal_fields.h"
+#include "core/graph/duration.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -47,13 +50,35 @@ absl::Status CheckNumber(absl::string_view function, const Datum& value) {
                       absl::StrCat(function, " takes numbers, not ", WithArticle(value.kind())));
 }
 
+// The durations among the values of sum() or avg().
+class DurationTotal {
+ public:
+  absl::Status Add(const graph::Temporal& duration) {
+    absl::StatusOr<graph::Temporal> sum = sum_ ? graph::AddDurations(*sum_, duration) : duration;
+    if (!sum.ok()) return AsArgumentError(sum.status());
+    sum_ = *std::move(sum);
+    return absl::OkStatus();
+  }
+  bool empty() const { return !sum_.has_value(); }
+  // `numbers` is the sum of the other values. It may be the 0 of a shard without values.
+  absl::StatusOr<Datum> Finish(double numbers, double divisor) const {
+    if (numbers == 0) return TemporalResult(graph::DivideDuration(*sum_, divisor));
+    return RuntimeError("TypeError", "InvalidArgumentType",
+                        "numbers and durations cannot be added");
+  }
+
+ private:
+  std::optional<graph::Temporal> sum_;
+};
+
 class Sum : public Aggregator {
  public:
   explicit Sum(bool average) : average_(average) {}
   absl::Status Add(const Datum* args, MemoryCharge&) override {
     if (args[0].is_null()) return absl::OkStatus();
-    GRAPHDB_RETURN_IF_ERROR(CheckNumber(average_ ? "avg()" : "sum()", args[0]));
     ++count_;
+    if (args[0].is_duration()) return durations_.Add(args[0].temporal());
+    GRAPHDB_RETURN_IF_ERROR(CheckNumber(average_ ? "avg()" : "sum()", args[0]));
     float_sum_ += args[0].number();
     if (args[0].is_float()) {
       floats_ = true;
@@ -65,6 +90,9 @@ class Sum : public Aggregator {
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Finish() override {
+    if (!durations_.empty()) {
+      return durations_.Finish(float_sum_, average_ ? static_cast<double>(count_) : 1);
+    }
     if (average_) {
       return count_ == 0 ? Datum() : Datum::Float(float_sum_ / static_cast<double>(count_));
     }
@@ -76,24 +104,28 @@ class Sum : public Aggregator {
   bool floats_ = false;
   int64_t sum_ = 0;
   double float_sum_ = 0;
+  DurationTotal durations_;
   int64_t count_ = 0;
 };
 
 class AverageOfParts : public Aggregator {
  public:
   absl::Status Add(const Datum* args, MemoryCharge&) override {
-    GRAPHDB_RETURN_IF_ERROR(CheckNumber("avg()", args[0]));
     GRAPHDB_RETURN_IF_ERROR(CheckNumber("avg()", args[1]));
-    sum_ += args[0].number();
     count_ += args[1].number();
+    if (args[0].is_duration()) return durations_.Add(args[0].temporal());
+    GRAPHDB_RETURN_IF_ERROR(CheckNumber("avg()", args[0]));
+    sum_ += args[0].number();
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Finish() override {
+    if (!durations_.empty()) return durations_.Finish(sum_, count_);
     return count_ == 0 ? Datum() : Datum::Float(sum_ / count_);
   }
 
  private:
   double sum_ = 0;
+  DurationTotal durations_;
   double count_ = 0;
 };
 

@@ -154,19 +154,27 @@ class Apply : public Operator {
 
   // With projections inside: one run per row, of exists { } until its first row.
   Task<absl::Status> RunRows(Batch& outer) {
+    const bool collects = plan_.mode == ApplyNode::Mode::kCollect;
     for (size_t i = 0; i < outer.rows(); ++i) {
       Batch one(outer.width());
-      one.Add(outer.row(i));
+      context_.eval().outer_rows[plan_.query->number] = one.Add(outer.row(i));
       context_.SetArgument(plan_.argument, &one);
       const std::unique_ptr<Operator> inner = plan_.OpenChild(context_, 1);
       int64_t rows = 0;
       bool more = true;
-      while (more && (rows == 0 || plan_.mode == ApplyNode::Mode::kCount)) {
+      DatumList items;
+      while (more && (rows == 0 || plan_.mode != ApplyNode::Mode::kExists)) {
         Batch batch;
         GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await inner->Next(&batch));
         if (more) rows += static_cast<int64_t>(batch.rows());
+        for (size_t k = 0; more && collects && k < batch.rows(); ++k) {
+          const Datum& item = items.emplace_back(std::move(batch.row(k)[0]));
+          GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(sizeof(Datum) + item.MemoryBytes()));
+        }
       }
-      outer.row(i)[plan_.result_slot] = ResultOf(rows);
+      Datum& result = outer.row(i)[plan_.result_slot];
+      result = collects ? Datum::List(std::move(items)) : ResultOf(rows);
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckValue(result, context_.eval()));
     }
     results_.push_back(std::move(outer));
     co_return absl::OkStatus();

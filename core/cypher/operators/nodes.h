@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/cypher/ast.h"
@@ -207,6 +208,7 @@ struct SortNode : PlanNode {
 struct PaginateNode : PlanNode {
   const Expr* skip = nullptr;
   const Expr* limit = nullptr;
+  bool drains = false;  // it reads all of its input, which has effects
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -231,8 +233,9 @@ struct ApplyNode : PlanNode {
   int result_slot = 0;
   const Expr* item = nullptr;
   ExprPtr owned_item;
-  const Expr* list = nullptr;  // of kCollect: null there gives null
-  bool row_by_row = false;     // the inner plan has projections: it loses row_slot
+  const Expr* list = nullptr;    // of kCollect: null there gives null
+  bool row_by_row = false;       // the inner plan has projections: it loses row_slot
+  const Query* query = nullptr;  // of exists { }, count { } and collect { }
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -256,6 +259,13 @@ struct DeleteNode : PlanNode {
 
 // The second child matches the pattern for one row.
 struct MergeNode : PlanNode {
+  // The child that computes the patterns in some SET items; 0 if they have none.
+  struct Patterns {
+    size_t child = 0;
+    int argument = 0;
+  };
+  Patterns on_create;
+  Patterns on_match;
   int argument = 0;
   const MergeClause* merge = nullptr;
   bool batched = false;  // the pattern is one node with properties: a batch is searched at once
@@ -270,6 +280,37 @@ struct UnionNode : PlanNode {
 struct CallNode : PlanNode {
   const Procedure* procedure = nullptr;
   const CallClause* call = nullptr;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// Runs the second child once for each row of the first.
+struct SubqueryNode : PlanNode {
+  const Query* query = nullptr;
+  int argument = 0;
+  // Columns of the inner plan with their slots. Without any, each outer row passes once.
+  std::vector<std::pair<size_t, int>> outputs;
+  bool optional = false;
+  bool writes = false;
+  const InTransactions* batches = nullptr;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// Runs the second child once for each item of each row.
+struct ForeachNode : PlanNode {
+  const ForeachClause* loop = nullptr;
+  int argument = 0;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// The second child computes the patterns inside reduce() for one item.
+struct ReduceNode : PlanNode {
+  const Expr* reduce = nullptr;
+  int argument = 0;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+struct LoadCsvNode : PlanNode {
+  const LoadCsvClause* load = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
 };
 

@@ -31,6 +31,16 @@ absl::StatusOr<graph::Node> NodeOf(const v1::NodeValue& value) {
   return node;
 }
 
+// During a rolling upgrade, a shard may run a program that would read these as null.
+bool HoldsTemporalOrPoint(const Datum& value) {
+  if (value.is_list()) {
+    return std::any_of(value.list().begin(), value.list().end(), HoldsTemporalOrPoint);
+  }
+  if (!value.is_map()) return value.is_temporal() || value.is_point();
+  return std::any_of(value.map().begin(), value.map().end(),
+                     [](const auto& entry) { return HoldsTemporalOrPoint(entry.second); });
+}
+
 class OnShards : public Operator {
  public:
   OnShards(ExecutionContext& context, const FragmentNode& plan)
@@ -97,7 +107,7 @@ class OnShards : public Operator {
   static bool AddParameter(absl::string_view name, const Datum& value, v1::QueryRequest& request) {
     graph::Value plain;
     if (value.depth() > kFragmentDepthMax || value.MemoryBytes() > kFragmentProgramBytesMax ||
-        !ToGraphValue(value, &plain)) {
+        !ToGraphValue(value, &plain) || HoldsTemporalOrPoint(value)) {
       return false;
     }
     v1::MapEntry* entry = request.mutable_parameters()->add_entries();

@@ -46,6 +46,17 @@ Task<absl::Status> Drain(ExecutionContext& context, Operator& from, MemoryCharge
   }
 }
 
+Task<absl::Status> PassThrough(ExecutionContext& context, const PlanNode& node, size_t child,
+                               int argument, Batch* one) {
+  context.SetArgument(argument, one);
+  const std::unique_ptr<Operator> inner = node.OpenChild(context, child);
+  MemoryCharge charge(context);
+  std::vector<Batch> rows;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Drain(context, *inner, charge, rows));
+  if (!rows.empty()) *one = std::move(rows.front());
+  co_return absl::OkStatus();
+}
+
 txn::AsyncOr<bool> NextHeld(Operator& from, MemoryCharge& charge, Batch* rows) {
   charge.Clear();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await from.Next(rows));

@@ -62,6 +62,10 @@ using PlanPtr = std::unique_ptr<PlanNode>;
 Task<absl::Status> Drain(ExecutionContext& context, Operator& from, MemoryCharge& charge,
                          std::vector<Batch>& to);
 
+// Runs a child of `node` to its end on the single row of `one`. Its first rows replace that row.
+Task<absl::Status> PassThrough(ExecutionContext& context, const PlanNode& node, size_t child,
+                               int argument, Batch* one);
+
 // Reads the next batch, which the caller holds while it gives rows for it: its cells are what
 // `charge` holds from here on.
 txn::AsyncOr<bool> NextHeld(Operator& from, MemoryCharge& charge, Batch* rows);

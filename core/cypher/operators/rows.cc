@@ -170,7 +170,7 @@ class Paginate : public Operator {
     }
     // A writing clause below does all its work when it is first asked, and does it
     // even if nobody wants its rows.
-    while (left_ > 0 || (context_.writes() && !asked_)) {
+    while (left_ > 0 || (context_.writes() && !asked_) || plan_.drains) {
       asked_ = true;
       GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(out));
       if (!more) co_return false;
@@ -194,7 +194,7 @@ class Paginate : public Operator {
   absl::Status Start() {
     GRAPHDB_RETURN_IF_ERROR(Read(plan_.skip, "SKIP", &skip_));
     GRAPHDB_RETURN_IF_ERROR(Read(plan_.limit, "LIMIT", &left_));
-    if (plan_.limit != nullptr) input_->TakeAtMost(skip_ + left_);
+    if (plan_.limit != nullptr && !plan_.drains) input_->TakeAtMost(skip_ + left_);
     return absl::OkStatus();
   }
 

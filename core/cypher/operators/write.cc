@@ -308,12 +308,14 @@ class Merge : public EagerOperator {
     if (found.empty()) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.CreatePath(merge.path, one.row(0)));
       if (plan_.batched) matches_.Note(one.row(0)[node_.slot].node());
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(merge.on_create, false, one.row(0)));
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          co_await Set(writer, merge.on_create, plan_.on_create, one.row(0)));
       found.push_back(std::move(one));
     } else {
       for (Batch& batch : found) {
         for (size_t i = 0; i < batch.rows(); ++i) {
-          GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(merge.on_match, false, batch.row(i)));
+          GRAPHDB_CO_RETURN_IF_ERROR(
+              co_await Set(writer, merge.on_match, plan_.on_match, batch.row(i)));
         }
       }
     }
@@ -329,6 +331,16 @@ class Merge : public EagerOperator {
       if (plan_.batched) matches_.Note(node);
     }
     co_return co_await writer.Flush();
+  }
+
+  Task<absl::Status> Set(Writer& writer, const std::vector<SetItem>& items,
+                         MergeNode::Patterns patterns, Datum* row) {
+    if (patterns.child == 0) co_return co_await writer.Set(items, false, row);
+    Batch one(plan_.width);
+    one.Add(row);
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        co_await PassThrough(context_, plan_, patterns.child, patterns.argument, &one));
+    co_return co_await writer.Set(items, false, one.row(0));
   }
 
   // Null equals nothing: such a MERGE would create a new element every time.

@@ -165,19 +165,12 @@ absl::Status Writer::SetProperty(graph::PropertyMap& properties, const std::stri
 
 absl::Status Writer::SetProperties(graph::PropertyMap& properties, const Datum& value,
                                    bool replace) {
-  DatumMap from;
-  if (value.is_map()) {
-    from = value.map();
-  } else if (value.is_node() || value.is_relationship()) {
-    const graph::PropertyMap& other = value.is_node()
-                                          ? value.node()->node.properties
-                                          : value.relationship()->relationship.properties;
-    for (const auto& [key, item] : other) from.emplace(key, FromGraphValue(item));
-  } else {
+  if (!value.is_map()) {
     return RuntimeError("TypeError", "InvalidArgumentType",
                         absl::StrCat("SET takes a map, a node or a relationship here, not ",
                                      WithArticle(value.kind())));
   }
+  const DatumMap& from = value.map();
   if (replace) {
     for (auto it = properties.begin(); it != properties.end();) {
       const bool stays = from.find(it->first) != from.end();
@@ -206,15 +199,23 @@ void Writer::SetLabels(const NodeRef& node, const std::vector<std::string>& labe
   }
 }
 
-Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum target, co_await Value(*item.target, row));
-  Datum value;
-  if (item.value != nullptr) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(value, co_await Value(*item.value, row));
+// An element stands for a copy of its properties.
+txn::AsyncOr<Datum> Writer::RightSide(const SetItem& item, Datum* row) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Datum value, co_await Value(*item.value, row));
+  if (item.kind == SetItem::Kind::kProperty || !(value.is_node() || value.is_relationship())) {
+    co_return value;
   }
+  context_.WantAll(value);
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
+  co_return FromGraphValue(graph::Value::Map(value.is_node()
+                                                 ? value.node()->node.properties
+                                                 : value.relationship()->relationship.properties));
+}
+
+Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, Datum value) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum target, co_await Value(*item.target, row));
   if (target.is_null()) co_return absl::OkStatus();
   context_.WantAll(target);
-  context_.WantAll(value);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
   graph::PropertyMap* properties = nullptr;
   if (target.is_node()) {
@@ -244,9 +245,16 @@ Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row) 
 }
 
 Task<absl::Status> Writer::Set(const std::vector<SetItem>& items, bool remove, Datum* row) {
-  for (const SetItem& item : items) {
-    absl::Status status = co_await SetOne(item, remove, row);
-    if (!status.ok()) co_return WithOffset(status, item.begin);
+  DatumList values(items.size());
+  for (size_t first = 0, end = 0; first < items.size(); first = end) {
+    for (; end < items.size() && (end == first || !items[end].begins_clause); ++end) {
+      if (items[end].value == nullptr) continue;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(values[end], co_await RightSide(items[end], row));
+    }
+    for (size_t i = first; i < end; ++i) {
+      absl::Status status = co_await SetOne(items[i], remove, row, std::move(values[i]));
+      if (!status.ok()) co_return WithOffset(status, items[i].begin);
+    }
   }
   co_return absl::OkStatus();
 }

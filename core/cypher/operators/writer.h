@@ -28,6 +28,7 @@ class Writer {
   // Creates what is not bound and fills the slots of `row`.
   Task<absl::Status> CreatePath(const PathPattern& path, Datum* row);
 
+  // Evaluates all right sides of a clause before it changes anything.
   Task<absl::Status> Set(const std::vector<SetItem>& items, bool remove, Datum* row);
   // Sends the elements that Set changed.
   Task<absl::Status> Flush();
@@ -37,7 +38,8 @@ class Writer {
   Task<absl::Status> CreateNode(const NodePattern& pattern, Datum* row);
   Task<absl::Status> CreateRelationship(const PathPattern& path, size_t i, Datum* row);
   txn::AsyncOr<graph::PropertyMap> Properties(const Expr* expr, Datum* row);
-  Task<absl::Status> SetOne(const SetItem& item, bool remove, Datum* row);
+  Task<absl::Status> SetOne(const SetItem& item, bool remove, Datum* row, Datum value);
+  txn::AsyncOr<Datum> RightSide(const SetItem& item, Datum* row);
   absl::Status SetProperty(graph::PropertyMap& properties, const std::string& key,
                            const Datum& value);
   absl::Status SetProperties(graph::PropertyMap& properties, const Datum& value, bool replace);

@@ -16,10 +16,17 @@ Task<absl::StatusOr<QuerySummary>> ExecuteAndCommit(std::shared_ptr<const Plan> 
                                                     ExecuteOptions options) {
   absl::StatusOr<QuerySummary> summary =
       co_await Execute(plan, std::move(parameters), transaction, sink, std::move(options));
-  if (!summary.ok() || !plan->is_write()) co_return summary;
+  if (!summary.ok() || !plan->is_write() || plan->has_inner_transactions()) co_return summary;
   const absl::StatusOr<txn::CommitOutcome> outcome = co_await transaction.Commit();
   if (!outcome.ok()) co_return outcome.status();
   co_return summary;
+}
+
+Task<absl::Status> RunAndCommit(MemoryGraph& graph, InnerBody body) {
+  MemoryTransaction transaction(graph);
+  const absl::Status status = co_await body(transaction);
+  if (!status.ok()) co_return status;
+  co_return (co_await transaction.Commit()).status();
 }
 
 size_t WidthOf(const std::string& text) {
@@ -39,6 +46,9 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
   MemorySchema schema(graph);
   ExecuteOptions execute = options.execute;
   execute.schema = &schema;
+  execute.run_transaction = [&graph](InnerBody body) {
+    return RunAndCommit(graph, std::move(body));
+  };
   MemoryTransaction transaction(graph);
   CollectRows sink;
   std::optional<absl::StatusOr<QuerySummary>> summary;

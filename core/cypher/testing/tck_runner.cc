@@ -127,21 +127,22 @@ absl::Status Wrong(std::string message) { return absl::FailedPreconditionError(m
 
 class Runner {
  public:
-  explicit Runner(const NamedGraphs& graphs) : graphs_(graphs) {
-    options_.prepare.procedures = &procedures_;
-    options_.execute.random = &random_;
-  }
+  Runner(const NamedGraphs& graphs, TckBackend& backend) : graphs_(graphs), backend_(backend) {}
+
+  absl::Status Start() { return backend_.Reset(&procedures_); }
 
   absl::Status Do(const Step& step) {
     const std::string& text = step.text;
     if (text == "an empty graph" || text == "any graph") return absl::OkStatus();
     if (absl::StartsWith(text, "the ") && absl::EndsWith(text, " graph")) return NamedGraph(text);
-    if (text == "having executed:") return RunQuery(graph_, step.doc, options_).status();
+    if (text == "having executed:") return backend_.Run(step.doc, parameters_).status();
     if (text == "parameters are:") return Parameters(step);
     if (absl::StartsWith(text, "there exists a procedure ")) return DefineProcedure(step);
     if (text == "executing query:" || text == "executing control query:") {
-      before_ = std::make_unique<Snapshot>(graph_.state);
-      result_ = RunQuery(graph_, step.doc, options_);
+      GRAPHDB_ASSIGN_OR_RETURN(const GraphState before, backend_.State());
+      result_ = backend_.Run(step.doc, parameters_);
+      GRAPHDB_ASSIGN_OR_RETURN(const GraphState after, backend_.State());
+      effects_ = Effects(Snapshot(before), Snapshot(after));
       return absl::OkStatus();
     }
     if (absl::StartsWith(text, "a ") || absl::StartsWith(text, "an ")) return CheckError(text);
@@ -158,12 +159,12 @@ class Runner {
  private:
   absl::Status NamedGraph(const std::string& text) {
     const std::string name = text.substr(4, text.size() - 10);
-    return RunQuery(graph_, graphs_(name), options_).status();
+    return backend_.Run(graphs_(name), parameters_).status();
   }
 
   absl::Status Parameters(const Step& step) {
     for (const auto& row : step.table) {
-      GRAPHDB_ASSIGN_OR_RETURN(options_.parameters[row[0]], ParseTckValue(row[1]));
+      GRAPHDB_ASSIGN_OR_RETURN(parameters_[row[0]], ParseTckValue(row[1]));
     }
     return absl::OkStatus();
   }
@@ -205,7 +206,7 @@ class Runner {
       return Wrong(
           absl::StrCat(runtime ? "runtime " : "compile time ", result_.status().ToString()));
     }
-    if (!Effects(*before_, Snapshot(graph_.state)).empty()) return Wrong("an error with effects");
+    if (!effects_.empty()) return Wrong("an error with effects");
     return absl::OkStatus();
   }
 
@@ -216,9 +217,9 @@ class Runner {
       if (!absl::SimpleAtoi(row[1], &count)) return Wrong("effects");
       if (count != 0) expected[row[0]] = count;
     }
-    const std::map<std::string, int> actual = Effects(*before_, Snapshot(graph_.state));
-    if (actual == expected) return absl::OkStatus();
-    return Wrong(absl::StrCat("effects: ", absl::StrJoin(actual, ", ", absl::PairFormatter(" "))));
+    if (effects_ == expected) return absl::OkStatus();
+    return Wrong(
+        absl::StrCat("effects: ", absl::StrJoin(effects_, ", ", absl::PairFormatter(" "))));
   }
 
   absl::Status CheckRows(const Step& step) {
@@ -254,18 +255,18 @@ class Runner {
   }
 
   const NamedGraphs& graphs_;
-  MemoryGraph graph_;
+  TckBackend& backend_;
   Procedures procedures_;
-  Random random_{1};
-  RunOptions options_;
+  DatumMap parameters_;
   absl::StatusOr<QueryResult> result_;
-  std::unique_ptr<Snapshot> before_;
+  std::map<std::string, int> effects_;
 };
 
 }  // namespace
 
-absl::Status RunScenario(const Scenario& scenario, const NamedGraphs& graphs) {
-  Runner runner(graphs);
+absl::Status RunScenario(const Scenario& scenario, const NamedGraphs& graphs, TckBackend& backend) {
+  Runner runner(graphs, backend);
+  GRAPHDB_RETURN_IF_ERROR(runner.Start());
   for (const Step& step : scenario.steps) {
     absl::Status status = runner.Do(step);
     if (!status.ok()) {

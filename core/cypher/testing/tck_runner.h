@@ -1,5 +1,5 @@
-// TckRunner: one scenario of openCypher's TCK against the query engine on a
-// MemoryGraph, judged strictly: type, phase and detail of errors, side effects,
+// TckRunner: one scenario of openCypher's TCK against a
+// TckBackend, judged strictly: type, phase and detail of errors, side effects,
 // column names.
 //
 // Tests only.
@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/cypher/testing/gherkin.h"
+#include "core/cypher/testing/tck_backend.h"
 
 namespace graphdb::cypher {
 
@@ -18,6 +19,6 @@ namespace graphdb::cypher {
 using NamedGraphs = std::function<std::string(const std::string& name)>;
 
 // OK, or what was wrong.
-absl::Status RunScenario(const Scenario& scenario, const NamedGraphs& graphs);
+absl::Status RunScenario(const Scenario& scenario, const NamedGraphs& graphs, TckBackend& backend);
 
 }  // namespace graphdb::cypher

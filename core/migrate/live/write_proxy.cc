@@ -11,6 +11,7 @@
 #include "core/client/wire.h"
 #include "core/cluster/gateway.h"
 #include "core/cypher/plan_cache.h"
+#include "core/migrate/live/proxy_transactions.h"
 #include "core/migrate/live/route_poller.h"
 #include "core/migrate/live/route_table.h"
 #include "core/txn/batch_executor.h"
@@ -63,7 +64,9 @@ Duration TimeoutOf(const v1::ClientRequest& message) {
   if (message.has_admin()) {
     return given_ms == 0 ? kAdminTimeoutDefault : Duration::Milliseconds(given_ms);
   }
-  return Duration::Milliseconds(given_ms == 0 ? cluster::kDefaultTimeoutMs
+  const uint32_t default_ms =
+      message.has_begin() ? cluster::kTimeoutMsMax : cluster::kDefaultTimeoutMs;
+  return Duration::Milliseconds(given_ms == 0 ? default_ms
                                               : std::min(given_ms, cluster::kTimeoutMsMax));
 }
 
@@ -162,6 +165,7 @@ class WriteProxy::Impl {
   RouteTable routes_;
   RoutePoller poller_;
   cypher::PlanCache plans_;
+  ProxyTransactions transactions_{ports_.remote};
   WriteProxyCounters counters_;
   uint64_t requests_ = 0;
   std::map<uint64_t, RequestPtr> held_;  // by id, so the oldest is first
@@ -176,11 +180,16 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
     return reply(
         ErrorResponse(absl::StatusCode::kFailedPrecondition, v1::WRONG_CLUSTER, kIsProxyMessage));
   }
+  if (message.has_transaction() && !(message.has_commit() && message.retry())) {
+    return transactions_.Pass(message, TimeoutOf(message) + kWayBackMax, std::move(reply),
+                              std::move(backlog));
+  }
   const auto request = std::make_shared<Request>();
   request->id = ++requests_;
   request->deadline = ports_.clock.Monotonic() + TimeoutOf(message);
   request->may_write =
       message.has_batch() ? !txn::OnlyReads(message.batch()) : !message.query().read_only();
+  if (message.has_begin()) request->may_write = false;
   request->message = std::move(message);
   request->reply = std::move(reply);
   request->backlog = std::move(backlog);
@@ -202,14 +211,14 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
 
 bool WriteProxy::Impl::Shifts(Request& request) {
   const uint32_t percent = routes_.ReadPercent();
-  if (percent == 0) return false;
+  if (percent == 0 || request.message.has_begin()) return false;
   const uint64_t session = request.message.session();
   const uint64_t draw = session == 0 ? random_.Next() : StreamSeed(session, "proxy.share", 0);
   if (draw % 100 >= percent) return false;
   if (request.message.has_query()) {
     const auto plan = plans_.Get(request.message.query().text(), cypher::PrepareOptions());
     request.may_write = request.may_write && (!plan.ok() || (*plan)->is_write());
-    if (plan.ok() && (*plan)->is_system()) return false;
+    if (plan.ok() && ((*plan)->is_system() || (*plan)->reads_files())) return false;
   }
   return !request.may_write;
 }
@@ -264,6 +273,14 @@ void WriteProxy::Impl::Received(const RequestPtr& request, const std::string& by
   }
   if (response.last()) return Answered(request, std::move(response));
   request->delivered = true;
+  if (const std::string& id = response.transaction_id(); !id.empty()) {
+    transactions_.Begun(id, routes_.Address(request->target));
+    request->reply = [this, id,
+                      next = std::move(request->reply)](v1::ClientResponse later) mutable {
+      if (later.last()) transactions_.Ended(id);
+      next(std::move(later));
+    };
+  }
   request->reply(std::move(response));
 }
 

@@ -1,0 +1,30 @@
+// The Bolt addresses of this database, which the other side of a live migration gives to drivers
+// once this side is the primary.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "core/cluster/admin/context.h"
+#include "proto/live.pb.h"
+
+namespace graphdb::cluster::live {
+
+// Adds those of the nodes that answer. Asks nobody unless this node serves Bolt itself.
+inline Task<bool> AddBoltAddresses(const admin::Context& context, v1::SideState* state) {
+  if (context.options.bolt_address.empty()) co_return false;
+  v1::NodeRequest request;
+  request.mutable_status();
+  std::vector<Completion<admin::NodeAnswer>> answers = context.AskAll(request, admin::kAskNodeFor);
+  for (Completion<admin::NodeAnswer>& pending : answers) {
+    const admin::NodeAnswer answer = co_await pending;
+    if (answer.ok() && !answer->status().bolt_address().empty()) {
+      state->add_bolt_addresses(answer->status().bolt_address());
+    }
+  }
+  co_return true;
+}
+
+}  // namespace graphdb::cluster::live

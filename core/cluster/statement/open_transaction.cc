@@ -1,0 +1,174 @@
+#include "core/cluster/statement/open_transaction.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/cluster/gateway.h"
+#include "core/cypher/co_status.h"
+#include "core/txn/batch_executor.h"
+
+namespace graphdb::cluster::statement {
+namespace {
+
+constexpr size_t kIdBytes = 16;
+constexpr char kStopped[] = "the transaction has timed out or has been stopped";
+
+v1::ClientResponse ResponseOf(const absl::StatusOr<txn::RunOutcome>& outcome) {
+  v1::ClientResponse response;
+  response.set_last(true);
+  if (outcome.ok()) response.set_commit_timestamp(outcome->commit_ts.value());
+  if (!outcome.ok()) *response.mutable_error() = txn::ToErrorInfo(outcome.status());
+  return response;
+}
+
+txn::AsyncOr<std::string> NeverCommitted(txn::GraphTransaction&) {
+  co_return absl::AbortedError("the transaction did not commit; run it again");
+}
+
+}  // namespace
+
+struct OpenTransactions::Open {
+  explicit Open(Statement& statement) : holder(statement) {}
+
+  Statement& holder;
+  std::string id;
+  txn::GraphTransaction* transaction = nullptr;
+  uint64_t steps = 0;
+  Statement* running_step = nullptr;
+  std::optional<absl::Status> end;
+  bool rolled_back_by_client = false;
+  Completion<bool> may_end;  // `end` is set and no step runs
+  Completion<v1::ClientResponse> outcome;
+};
+
+Task<v1::ClientResponse> OpenTransactions::Hold(Statement& statement, txn::RunRequest how) {
+  if (open_.size() >= kOpenTransactionsMax) {
+    co_return ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
+                            absl::StrCat("txn.open_max: ", kOpenTransactionsMax,
+                                         " transactions are open on this node; try again"));
+  }
+  const auto open = std::make_shared<Open>(statement);
+  how.once = true;
+  const txn::TransactionManager::Body body = [this, open](txn::GraphTransaction& transaction) {
+    return AwaitEnd(open, transaction);
+  };
+  absl::StatusOr<txn::RunOutcome> outcome = co_await manager_.Run(std::move(how), body);
+  // The holder was stopped during the commit, and has had its own answer.
+  if (absl::IsCancelled(outcome.status())) outcome = absl::AbortedError(kStopped);
+  v1::ClientResponse response = ResponseOf(outcome);
+  open->outcome.Resolve(response);
+  if (open->rolled_back_by_client) response.clear_error();
+  co_return response;
+}
+
+txn::AsyncOr<std::string> OpenTransactions::AwaitEnd(OpenRef open,
+                                                     txn::GraphTransaction& transaction) {
+  GRAPHDB_CO_RETURN_IF_ERROR(open->holder.stopped());
+  open->id = absl::StrCat(env_.random.Secret(kIdBytes), ++begun_);
+  open->transaction = &transaction;
+  open_.emplace(open->id, open);
+  open->holder.OnStop([this, open] { End(open, absl::AbortedError(kStopped)); });
+  v1::ClientResponse begun;
+  begun.set_transaction_id(open->id);
+  open->holder.Send(std::move(begun));
+  Completion<bool> may_end = open->may_end;
+  (void)co_await may_end;
+  open->holder.OnStop(nullptr);
+  // The caller of End is still on the stack, and may use the holder.
+  if (!open->end->ok()) (void)co_await open->holder.Pause(Duration());
+  GRAPHDB_CO_RETURN_IF_ERROR(*open->end);
+  co_return std::string();
+}
+
+void OpenTransactions::End(const OpenRef& open, absl::Status how) {
+  if (open->end.has_value()) return;
+  open->end = std::move(how);
+  open_.erase(open->id);
+  if (open->running_step == nullptr) return open->may_end.Resolve(true);
+  open->running_step->StopWithTransaction();
+}
+
+absl::StatusOr<OpenTransactions::OpenRef> OpenTransactions::Advance(const v1::TransactionRef& ref) {
+  const auto found = open_.find(ref.id());
+  if (found == open_.end()) {
+    return absl::AbortedError(
+        "the transaction is not open on this node: it has ended, failed or timed out");
+  }
+  const OpenRef open = found->second;
+  ++open->steps;
+  const bool in_order =
+      ref.step() == 0 || ref.step() == open->steps || GRAPHDB_MUTANT("rule-T9.steps-in-order");
+  if (open->running_step == nullptr && in_order) return open;
+  GRAPHDB_COVER("txn.step_out_of_order");
+  const absl::Status refusal = absl::AbortedError(
+      "the transaction was rolled back, because its requests did not arrive one after the other");
+  End(open, refusal);
+  return refusal;
+}
+
+Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::TransactionRef ref,
+                                                   Step step) {
+  const absl::StatusOr<OpenRef> next = Advance(ref);
+  if (!next.ok()) co_return ResponseOf(next.status());
+  const OpenRef& open = *next;
+  if (statement.may_write() && !open->holder.may_write()) {
+    End(open, absl::AbortedError("the transaction was rolled back, because a statement failed"));
+    co_return ErrorResponse(absl::StatusCode::kPermissionDenied, v1::READ_ONLY,
+                            "the statement writes, but its transaction is read-only");
+  }
+  GRAPHDB_COVER("txn.step");
+  // While it runs, the step accounts for the transaction's buffers.
+  Reservation& memory = open->holder.memory();
+  (void)memory.Hold(Reservation::Part::kTransaction, 0);
+  open->running_step = &statement;
+  v1::ClientResponse response = co_await step(*open->transaction);
+  open->running_step = nullptr;
+  (void)statement.memory().Hold(Reservation::Part::kTransaction, 0);
+  const absl::Status held =
+      memory.Hold(Reservation::Part::kTransaction, open->transaction->MemoryBytes());
+  if (response.error().code() == 0 && !held.ok()) response = ResponseOf(held);
+  const bool failed = response.error().code() != 0 || !statement.stopped().ok();
+  if (open->end.has_value()) {
+    open->may_end.Resolve(true);
+  } else if (failed) {
+    End(open, absl::AbortedError("the transaction was rolled back, because a statement failed"));
+  }
+  co_return response;
+}
+
+Task<v1::ClientResponse> OpenTransactions::Commit(Statement& statement, v1::TransactionRef ref) {
+  const absl::StatusOr<OpenRef> next = Advance(ref);
+  if (!next.ok()) co_return ResponseOf(next.status());
+  const OpenRef& open = *next;
+  statement.control()->may_commit = open->transaction->has_writes();
+  End(open, absl::OkStatus());
+  Completion<v1::ClientResponse> outcome = open->outcome;
+  co_return co_await outcome;
+}
+
+Task<v1::ClientResponse> OpenTransactions::Settle(txn::RunRequest how) {
+  if (how.session == 0) {
+    co_return ResponseOf(absl::UnknownError(
+        "the outcome of a transaction can be learned only if it was begun with a session"));
+  }
+  GRAPHDB_COVER("txn.commit_settled");
+  how.once = true;
+  const txn::TransactionManager::Body body = NeverCommitted;
+  co_return ResponseOf(co_await manager_.Run(std::move(how), body));
+}
+
+v1::ClientResponse OpenTransactions::Rollback(const v1::TransactionRef& ref) {
+  if (const auto found = open_.find(ref.id()); found != open_.end()) {
+    const OpenRef open = found->second;
+    open->rolled_back_by_client = true;
+    End(open, absl::AbortedError("the transaction was rolled back"));
+  }
+  v1::ClientResponse response;
+  response.set_last(true);
+  return response;
+}
+
+}  // namespace graphdb::cluster::statement

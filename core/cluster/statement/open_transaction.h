@@ -1,0 +1,63 @@
+// OpenTransactions: the transactions of several statements that are open on this node (ADR 0076).
+//
+// The request that begins one stays running as its holder, so the transaction has that request's
+// timeout and memory, appears in SHOW TRANSACTIONS, and is rolled back when its client disappears.
+// Each step and the commit are requests of their own.
+//
+// Invariants:
+//   1. At most one step of a transaction runs at a time, and the holder outlives it.
+//   2. A transaction commits only if every step has succeeded and, where the client numbers its
+//      steps, none is missing.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "core/cluster/statement/statement.h"
+#include "core/txn/transaction_manager.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::cluster::statement {
+
+inline constexpr size_t kOpenTransactionsMax = 2'000;  // txn.open_max
+
+class OpenTransactions {
+ public:
+  using Step = absl::AnyInvocable<Task<v1::ClientResponse>(txn::GraphTransaction&)>;
+
+  OpenTransactions(env::Env& env, txn::TransactionManager& manager)
+      : env_(env), manager_(manager) {}
+
+  // Each returns the last response of `statement`, which outlives the task.
+  Task<v1::ClientResponse> Hold(Statement& statement, txn::RunRequest how);
+  Task<v1::ClientResponse> RunStep(Statement& statement, v1::TransactionRef ref, Step step);
+  Task<v1::ClientResponse> Commit(Statement& statement, v1::TransactionRef ref);
+  // Learns whether the transaction with this session and sequence has committed, and otherwise
+  // makes sure that it never will. Any node can do this.
+  Task<v1::ClientResponse> Settle(txn::RunRequest how);
+
+  // Succeeds also if the transaction is not open.
+  v1::ClientResponse Rollback(const v1::TransactionRef& ref);
+
+ private:
+  struct Open;
+  using OpenRef = std::shared_ptr<Open>;
+
+  txn::AsyncOr<std::string> AwaitEnd(OpenRef open, txn::GraphTransaction& transaction);
+  // The transaction, if `ref` is its next step. Any other step rolls it back.
+  absl::StatusOr<OpenRef> Advance(const v1::TransactionRef& ref);
+  // OK commits. Has no effect if the end has already been decided.
+  void End(const OpenRef& open, absl::Status how);
+
+  env::Env& env_;
+  txn::TransactionManager& manager_;
+  std::map<std::string, OpenRef> open_;  // by id
+  uint64_t begun_ = 0;
+};
+
+}  // namespace graphdb::cluster::statement

@@ -1,0 +1,111 @@
+// CALL, FOREACH, LOAD CSV, and reduce() with a pattern inside.
+#include <algorithm>
+#include <utility>
+
+#include "core/cypher/operators/writer.h"
+#include "core/cypher/planner_internal.h"
+#include "core/cypher/planner_passes.h"
+
+namespace graphdb::cypher {
+
+PlanPtr Planner::PlanInner(const Query& query, int argument) {
+  const std::set<int> bound = bound_;
+  const int layout = layout_;
+  const double rows = std::exchange(rows_, 1);
+  PlanPtr inner = PlanQuery(query, argument);
+  if (argument == kNoArgument && options_.optimize) {
+    RewriteStart(inner, statistics_, analysis_.writes);
+  }
+  bound_ = bound;
+  layout_ = layout;
+  rows_ = rows;
+  return inner;
+}
+
+std::unique_ptr<SubqueryNode> Planner::PlanCalled(PlanPtr plan, const Query& query) {
+  auto node = Make<SubqueryNode>(std::move(plan));
+  node->query = &query;
+  node->argument = arguments_++;
+  // One that imports nothing begins like a statement, so the shards can compute its start.
+  node->children.push_back(PlanInner(query, query.imports.empty() ? kNoArgument : node->argument));
+  return node;
+}
+
+PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
+  std::unique_ptr<SubqueryNode> node = PlanCalled(std::move(plan), *call.query);
+  node->optional = call.optional;
+  node->writes = call.writes;
+  for (size_t i = 0; i < call.slots.size(); ++i) node->outputs.emplace_back(i, call.slots[i]);
+  bound_.insert(call.slots.begin(), call.slots.end());
+  if (call.batches.has_value()) {
+    node->batches = &*call.batches;
+    bound_.insert(call.batches->status_slot);
+    after_batches_ = true;
+  }
+  return node;
+}
+
+PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
+  if (call.body != nullptr) {
+    std::unique_ptr<SubqueryNode> node = PlanCalled(std::move(plan), *call.body);
+    for (const CallClause::Yield& yield : call.yields) {
+      node->outputs.emplace_back(yield.field_index, yield.slot);
+    }
+    plan = std::move(node);
+  } else {
+    std::vector<const Expr*> exprs;
+    exprs.reserve(call.arguments.size());
+    for (const ExprPtr& argument : call.arguments) exprs.push_back(argument.get());
+    auto node = Make<CallNode>(PlanSubqueries(std::move(plan), exprs));
+    node->procedure = options_.procedures->Find(call.procedure);
+    node->call = &call;
+    plan = std::move(node);
+  }
+  for (const CallClause::Yield& yield : call.yields) bound_.insert(yield.slot);
+  return PlanWhere(std::move(plan), call.where.get());
+}
+
+PlanPtr Planner::Plan(PlanPtr plan, const ForeachClause& loop) {
+  auto node = Make<ForeachNode>(PlanSubqueries(std::move(plan), {loop.list.get()}));
+  node->loop = &loop;
+  node->argument = arguments_++;
+  bound_.insert(loop.slot);
+  node->children.push_back(PlanInner(*loop.body, node->argument));
+  return node;
+}
+
+PlanPtr Planner::Plan(PlanPtr plan, const LoadCsvClause& load) {
+  constexpr double kRowsPerFile = 10'000;
+  plan = PlanSubqueries(std::move(plan), {load.url.get()});
+  rows_ = std::min(rows_ * kRowsPerFile, kRowsMax);
+  auto node = Make<LoadCsvNode>(std::move(plan));
+  node->load = &load;
+  bound_.insert({load.slot, load.line_slot});
+  return node;
+}
+
+PlanPtr Planner::PlanReduce(PlanPtr plan, const Expr& reduce) {
+  plan = PlanSubqueries(std::move(plan), {reduce.args[0].get(), reduce.args[1].get()});
+  auto node = Make<ReduceNode>(std::move(plan));
+  node->reduce = &reduce;
+  const std::set<int> bound = bound_;
+  bound_.insert({reduce.slot, reduce.slot2});
+  node->children.push_back(PlanSubqueries(ArgumentPlan(&node->argument), {reduce.args[2].get()}));
+  bound_ = bound;
+  return node;
+}
+
+// The items may name what the MERGE binds, so their patterns are computed after it has matched.
+MergeNode::Patterns Planner::PlanMergeItems(MergeNode& merge, const std::vector<SetItem>& items) {
+  std::vector<const Expr*> exprs;
+  AppendExprs(items, exprs);
+  MergeNode::Patterns patterns;
+  if (std::none_of(exprs.begin(), exprs.end(), [](const Expr* expr) { return NeedsPlan(*expr); })) {
+    return patterns;
+  }
+  patterns.child = merge.children.size();
+  merge.children.push_back(PlanSubqueries(ArgumentPlan(&patterns.argument), exprs));
+  return patterns;
+}
+
+}  // namespace graphdb::cypher

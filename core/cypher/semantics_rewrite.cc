@@ -1,0 +1,141 @@
+// Rewrites that move a pattern or a subquery to a place where a plan can compute it.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/cypher/functions.h"
+#include "core/cypher/semantics_internal.h"
+
+namespace graphdb::cypher {
+namespace {
+
+ExprPtr NewExpr(ExprKind kind, uint32_t offset, std::string name = "") {
+  auto expr = std::make_unique<Expr>();
+  expr->kind = kind;
+  expr->begin = expr->end = offset;
+  expr->name = std::move(name);
+  return expr;
+}
+
+ExprPtr SlotAt(int slot, uint32_t offset) {
+  ExprPtr expr = NewExpr(ExprKind::kSlot, offset);
+  expr->slot = slot;
+  return expr;
+}
+
+// Turns {key: value} into `element.key = value` in `where`, if a value holds a pattern.
+void MoveProperties(ExprPtr& properties, const Expr& element, ExprPtr& where) {
+  if (properties == nullptr || !HoldsPattern(*properties)) return;
+  ExprPtr all = NewExpr(ExprKind::kAnd, properties->begin);
+  for (size_t i = 0; i < properties->args.size(); ++i) {
+    Expr& test = *all->args.emplace_back(NewExpr(ExprKind::kComparison, all->begin));
+    test.ops = {Op::kEqual};
+    test.args.push_back(NewExpr(ExprKind::kProperty, all->begin, properties->names[i]));
+    test.args[0]->args.push_back(Clone(element));
+    test.args.push_back(std::move(properties->args[i]));
+  }
+  if (where != nullptr) all->args.push_back(std::move(where));
+  where = std::move(all);
+  properties = nullptr;
+}
+
+bool IsAggregate(const Expr& expr) {
+  const int function = expr.kind == ExprKind::kFunction ? FindFunction(expr.name) : -1;
+  return expr.kind == ExprKind::kCountStar ||
+         (function >= 0 && FunctionAt(function).kind == FunctionKind::kAggregate);
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+bool HoldsPatternOutsideAggregates(const Expr& expr) {
+  if (IsAggregate(expr)) return false;
+  if (expr.pattern != nullptr || expr.subquery != nullptr) return true;
+  for (const ExprPtr& arg : expr.args) {
+    if (arg != nullptr && HoldsPatternOutsideAggregates(*arg)) return true;
+  }
+  return false;
+}
+
+// Makes `expr` a column of `with`, and a reference to that column.
+void MoveToColumn(ExprPtr& expr, ProjectionClause& with) {
+  const bool variable = expr->kind == ExprKind::kVariable;
+  const std::string name = variable ? expr->name : HiddenName(absl::StrCat(with.items.size()));
+  const uint32_t begin = expr->begin;
+  const auto same = [&name](const ReturnItem& item) { return item.alias == name; };
+  if (!(variable && with.star) && std::none_of(with.items.begin(), with.items.end(), same)) {
+    with.items.push_back({std::move(expr), name, true, begin});
+  }
+  expr = NewExpr(ExprKind::kVariable, begin, name);
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+void MoveAggregates(ExprPtr& expr, ProjectionClause& with) {
+  if (IsAggregate(*expr)) return MoveToColumn(expr, with);
+  for (ExprPtr& arg : expr->args) {
+    if (arg != nullptr) MoveAggregates(arg, with);
+  }
+}
+
+}  // namespace
+
+std::string HiddenName(absl::string_view name) { return absl::StrCat(kHiddenPrefix, name); }
+
+void MoveConditionsToWhere(PathPattern& path) {
+  for (NodePattern& node : path.nodes) {
+    MoveProperties(node.properties, *SlotAt(node.slot, node.begin), node.where);
+  }
+  for (RelationshipPattern& hop : path.relationships) {
+    ExprPtr slot = SlotAt(hop.slot, hop.begin);
+    if (!hop.variable_length) {
+      MoveProperties(hop.properties, *slot, hop.where);
+      continue;
+    }
+    const std::string each = hop.variable.empty() ? HiddenName("hop") : hop.variable;
+    MoveProperties(hop.properties, *NewExpr(ExprKind::kVariable, hop.begin, each), hop.where);
+    if (hop.where == nullptr) continue;
+    hop.variable = each;
+    ExprPtr all = NewExpr(ExprKind::kQuantifier, hop.begin, "all");
+    all->names = {each};
+    all->args.push_back(std::move(slot));
+    all->args.push_back(std::move(hop.where));
+    hop.where = std::move(all);
+  }
+}
+
+std::vector<UnwindClause> HoistPatterns(PathPattern& merged) {
+  std::vector<UnwindClause> hoisted;
+  const auto hoist = [&hoisted](const ExprPtr& properties) {
+    for (size_t i = 0; properties != nullptr && i < properties->args.size(); ++i) {
+      ExprPtr& value = properties->args[i];
+      if (!HoldsPattern(*value)) continue;
+      const uint32_t begin = value->begin;
+      UnwindClause& one = hoisted.emplace_back();
+      one.variable = HiddenName(absl::StrCat("value at ", begin));
+      one.list = NewExpr(ExprKind::kList, begin);
+      one.list->args.push_back(
+          std::exchange(value, NewExpr(ExprKind::kVariable, begin, one.variable)));
+    }
+  };
+  for (const NodePattern& node : merged.nodes) hoist(node.properties);
+  for (const RelationshipPattern& hop : merged.relationships) hoist(hop.properties);
+  return hoisted;
+}
+
+std::optional<ProjectionClause> SplitOffAggregation(ProjectionClause& projection) {
+  const auto mixes = [](const ReturnItem& item) {
+    return HasAggregate(*item.expr) && HoldsPatternOutsideAggregates(*item.expr);
+  };
+  if (std::none_of(projection.items.begin(), projection.items.end(), mixes)) return std::nullopt;
+  ProjectionClause with;
+  with.star = projection.star;
+  for (ReturnItem& item : projection.items) {
+    if (HasAggregate(*item.expr)) {
+      MoveAggregates(item.expr, with);
+    } else {
+      MoveToColumn(item.expr, with);
+    }
+  }
+  for (SortItem& item : projection.order_by) MoveAggregates(item.expr, with);
+  return with;
+}
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,227 @@
+// Queries inside queries: CALL { }, exists { }, count { }, collect { }, FOREACH and the built-in
+// procedures; and LOAD CSV.
+//
+// A subquery begins in the row layout of the clause around it. Variables that it imports for its
+// whole length are pinned: after each WITH they are read again from the outer row (kOuter).
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/builtin_procedures.h"
+#include "core/cypher/error.h"
+#include "core/cypher/parser.h"
+#include "core/cypher/semantics_internal.h"
+
+namespace graphdb::cypher {
+namespace {
+
+bool IsPlainVariable(const ReturnItem& item) {
+  return item.expr->kind == ExprKind::kVariable && item.expr->name == item.alias;
+}
+
+// The WITH by which a part of CALL { } without a list of variables imports some; null if none.
+absl::StatusOr<const ProjectionClause*> ImportingWith(const SingleQuery& part) {
+  const auto* with = std::get_if<ProjectionClause>(&part.clauses.front().body);
+  if (with == nullptr || with->is_return) return nullptr;
+  const auto& items = with->items;
+  if (!with->star && std::none_of(items.begin(), items.end(), IsPlainVariable)) return nullptr;
+  if (std::all_of(items.begin(), items.end(), IsPlainVariable) && !with->distinct &&
+      with->order_by.empty() && !with->skip && !with->limit && !with->where) {
+    return with;
+  }
+  return SyntaxError("InvalidClauseComposition", part.clauses.front().begin,
+                     "a WITH that imports variables into CALL { } can only list them; put the "
+                     "rest into a second WITH");
+}
+
+absl::Status CheckColumnNames(const SingleQuery& part) {
+  const auto* last = std::get_if<ProjectionClause>(&part.clauses.back().body);
+  for (size_t i = 0; last != nullptr && i < last->items.size(); ++i) {
+    if (last->items[i].has_alias) continue;
+    return SyntaxError("NoExpressionAlias", last->items[i].begin,
+                       "an expression that CALL { } returns needs a name: add AS and a variable");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<int> Analyzer::DeclareNew(const std::string& name, StaticType type,
+                                         uint32_t offset) {
+  if (Find(name) == nullptr) return Declare(name, type, offset);
+  return SyntaxError("VariableAlreadyBound", offset,
+                     absl::StrCat("variable '", name, "' is already bound"));
+}
+
+// Analyzes each part with the scope that `imports` gives it, and then restores the outer one.
+absl::Status Analyzer::AnalyzeInner(Query& query, bool pins, const ImportsOf& imports) {
+  const Scope outer = scope_;
+  const int layout = layout_;
+  const std::vector<std::string> columns = analysis_.columns;
+  Pins outer_pins = std::exchange(pins_, {});
+  query.number = queries_++;
+  ++nesting_;
+  for (SingleQuery& part : query.parts) {
+    GRAPHDB_ASSIGN_OR_RETURN(scope_, imports(part, outer));
+    for (Symbol& symbol : scope_) {
+      symbol.pinned = pins;
+      query.imports.push_back(symbol.slot);
+    }
+    pins_ = {pins ? scope_ : Scope(), query.number};
+    layout_ = layout;
+    GRAPHDB_RETURN_IF_ERROR(AnalyzePart(query, part));
+  }
+  --nesting_;
+  pins_ = std::move(outer_pins);
+  analysis_.columns = columns;
+  scope_ = outer;
+  layout_ = layout;
+  return absl::OkStatus();
+}
+
+absl::Status Analyzer::Repin(ProjectionClause& projection, Scope& columns) {
+  const size_t own = columns.size();
+  // Backwards, so that the innermost variable of a name is the one that stays.
+  for (auto pin = pins_.symbols.rbegin(); pin != pins_.symbols.rend(); ++pin) {
+    const auto same = [&pin](const Symbol& column) { return column.name == pin->name; };
+    if (std::any_of(columns.begin(), columns.end(), same)) continue;
+    if (pin->local) PlanComprehensions();
+    Symbol& symbol = *columns.insert(columns.end() - static_cast<ptrdiff_t>(own), *pin);
+    symbol.local = false;
+    GRAPHDB_ASSIGN_OR_RETURN(symbol.slot, Carry(*pin, projection, 0));
+    projection.hidden.back()->kind = ExprKind::kOuter;
+    projection.hidden.back()->slot2 = pins_.query;
+  }
+  return absl::OkStatus();
+}
+
+Analyzer::TypeOr Analyzer::CheckSubquery(Expr& expr) {
+  const bool allowed = std::exchange(aggregates_allowed_, false);
+  const bool inside = std::exchange(inside_aggregate_, false);
+  const size_t barrier = std::exchange(local_barrier_, scope_.size());
+  GRAPHDB_ASSIGN_OR_RETURN(expr.slot, NewSlot(expr.begin));
+  GRAPHDB_ASSIGN_OR_RETURN(expr.slot2, NewSlot(expr.begin));
+  ProjectionClause* const carrying = std::exchange(carrying_, nullptr);
+  // Nothing tells in advance which outer names the subquery will use.
+  for (Symbol& symbol : scope_) {
+    if (carrying == nullptr || !symbol.carry) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(symbol.slot, Carry(symbol, *carrying, expr.begin));
+    symbol.carry = false;
+  }
+  const int clause = clause_number_;
+  ++subqueries_;
+  GRAPHDB_RETURN_IF_ERROR(AnalyzeInner(*expr.subquery, /*pins=*/true,
+                                       [](const SingleQuery&, const Scope& all) { return all; }));
+  --subqueries_;
+  clause_number_ = clause;
+  carrying_ = carrying;
+  local_barrier_ = barrier;
+  inside_aggregate_ = inside;
+  aggregates_allowed_ = allowed;
+  if (expr.name != "collect") return TypeOf(expr.name == "count" ? kIntegerBit : kBooleanBit);
+  if (expr.subquery->columns.size() == 1) return ListOf(kAnyBits);
+  return SyntaxError("InvalidClauseComposition", expr.begin,
+                     "collect { } must end with a RETURN of one column");
+}
+
+absl::StatusOr<Scope> Analyzer::Imported(const SubqueryClause& call, const SingleQuery& part,
+                                         const Scope& outer) {
+  GRAPHDB_RETURN_IF_ERROR(CheckColumnNames(part));
+  std::vector<const Expr*> names;
+  for (const ExprPtr& name : call.imports) names.push_back(name.get());
+  bool all = call.imports_all;
+  if (!call.has_scope) {
+    GRAPHDB_ASSIGN_OR_RETURN(const ProjectionClause* with, ImportingWith(part));
+    if (with == nullptr) return Scope();
+    all = with->star;
+    for (const ReturnItem& item : with->items) names.push_back(item.expr.get());
+  }
+  if (all) return outer;
+  Scope imported;
+  for (const Expr* name : names) {
+    const auto found = std::find_if(outer.rbegin(), outer.rend(), [name](const Symbol& symbol) {
+      return symbol.name == name->name;
+    });
+    if (found == outer.rend()) return Undefined(*name);
+    if (found->local) PlanComprehensions();
+    imported.push_back(*found);
+  }
+  return imported;
+}
+
+absl::Status Analyzer::CheckBatches(InTransactions& batches, uint32_t offset) {
+  if (nesting_ > 0 || statement_.query.parts.size() > 1) {
+    return SyntaxError("InvalidClauseComposition", offset,
+                       "CALL { } IN TRANSACTIONS cannot be part of a subquery or a UNION");
+  }
+  analysis_.inner_transactions = analysis_.writes = true;
+  return CheckPagination(batches.rows.get(), "OF ... ROWS");
+}
+
+absl::Status Analyzer::Visit(SubqueryClause& call) {
+  const uint32_t begin = call.query->begin;
+  if (call.batches.has_value()) GRAPHDB_RETURN_IF_ERROR(CheckBatches(*call.batches, begin));
+  const bool in_batches = std::exchange(in_batches_, in_batches_ || call.batches.has_value());
+  const int updates = updates_;
+  GRAPHDB_RETURN_IF_ERROR(AnalyzeInner(
+      *call.query, call.has_scope,
+      [&](const SingleQuery& part, const Scope& outer) { return Imported(call, part, outer); }));
+  call.writes = updates_ > updates;
+  in_batches_ = in_batches;
+  for (const std::string& column : call.query->columns) {
+    GRAPHDB_ASSIGN_OR_RETURN(call.slots.emplace_back(), DeclareNew(column, StaticType(), begin));
+  }
+  if (call.batches.has_value() && !call.batches->status.empty()) {
+    GRAPHDB_ASSIGN_OR_RETURN(call.batches->status_slot,
+                             DeclareNew(call.batches->status, TypeOf(kMapBit), begin));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Analyzer::VisitBuiltin(CallClause& call, const BuiltinProcedure& procedure) {
+  if (call.arguments.size() > procedure.ignored_arguments_max) {
+    return SyntaxError("InvalidNumberOfArguments", call.begin,
+                       absl::StrCat(call.procedure, " takes ", procedure.ignored_arguments_max,
+                                    " arguments, not ", call.arguments.size()));
+  }
+  for (const ExprPtr& argument : call.arguments) GRAPHDB_RETURN_IF_ERROR(Check(*argument).status());
+  if (procedure.makes_elements) virtual_elements_at_ = call.begin;
+  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<Statement> body, Parse(procedure.query, limits_));
+  call.body = std::make_unique<Query>(std::move(body->query));
+  const bool outer = std::exchange(in_builtin_, true);
+  GRAPHDB_RETURN_IF_ERROR(AnalyzeInner(*call.body, /*pins=*/false,
+                                       [](const SingleQuery&, const Scope&) { return Scope(); }));
+  in_builtin_ = outer;
+  std::vector<ProcedureField> fields;
+  for (const std::string& column : call.body->columns) {
+    if (procedure.yields) fields.push_back({column});
+  }
+  return DeclareYields(call, fields);
+}
+
+absl::Status Analyzer::Visit(ForeachClause& loop) {
+  GRAPHDB_ASSIGN_OR_RETURN(const StaticType list, Check(*loop.list));
+  GRAPHDB_RETURN_IF_ERROR(Require(list, kListBit, *loop.list, "a list"));
+  const size_t scope_size = scope_.size();
+  GRAPHDB_ASSIGN_OR_RETURN(loop.slot, Declare(loop.variable, StaticType(), loop.list->begin));
+  SingleQuery& body = loop.body->parts.front();
+  body.layout_in = layout_;
+  GRAPHDB_RETURN_IF_ERROR(AnalyzeSingle(body));
+  scope_.resize(scope_size);
+  return absl::OkStatus();
+}
+
+absl::Status Analyzer::Visit(LoadCsvClause& load) {
+  const uint32_t begin = load.url->begin;
+  analysis_.reads_files = true;
+  GRAPHDB_ASSIGN_OR_RETURN(const StaticType url, Check(*load.url));
+  GRAPHDB_RETURN_IF_ERROR(Require(url, kStringBit, *load.url, "a string"));
+  const StaticType row = load.has_headers ? TypeOf(kMapBit) : ListOf(kStringBit | kNullBit);
+  GRAPHDB_ASSIGN_OR_RETURN(load.slot, DeclareNew(load.variable, row, begin));
+  GRAPHDB_ASSIGN_OR_RETURN(load.line_slot,
+                           Declare(HiddenName("linenumber"), TypeOf(kIntegerBit), begin));
+  return absl::OkStatus();
+}
+
+}  // namespace graphdb::cypher

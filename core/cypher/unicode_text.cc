@@ -1,0 +1,79 @@
+#include "core/cypher/unicode_text.h"
+
+#include <unicode/bytestream.h>
+#include <unicode/casemap.h>
+#include <unicode/normalizer2.h>
+#include <unicode/uchar.h>
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/match.h"
+#include "core/base/check.h"
+#include "core/base/utf8.h"
+
+namespace graphdb::cypher {
+namespace {
+
+// Calls convert(source, sink, error). Limits::string_bytes_max keeps the size within 32 bits.
+template <typename Convert>
+std::string Converted(absl::string_view text, const Convert& convert) {
+  std::string out;
+  icu::StringByteSink<std::string> sink(&out, static_cast<int32_t>(text.size()));
+  UErrorCode error = U_ZERO_ERROR;
+  convert(icu::StringPiece(text.data(), static_cast<int32_t>(text.size())), sink, error);
+  GRAPHDB_CHECK(U_SUCCESS(error) != 0) << u_errorName(error);
+  return out;
+}
+
+}  // namespace
+
+std::string ToUpperCase(absl::string_view text) {
+  return Converted(text, [](icu::StringPiece source, icu::ByteSink& sink, UErrorCode& error) {
+    icu::CaseMap::utf8ToUpper("", 0, source, sink, nullptr, error);
+  });
+}
+
+std::string ToLowerCase(absl::string_view text) {
+  return Converted(text, [](icu::StringPiece source, icu::ByteSink& sink, UErrorCode& error) {
+    icu::CaseMap::utf8ToLower("", 0, source, sink, nullptr, error);
+  });
+}
+
+absl::string_view TrimText(absl::string_view text, bool front, bool back,
+                           std::optional<absl::string_view> characters) {
+  std::set<uint32_t> listed;
+  for (absl::string_view rest = characters.value_or(""); !rest.empty();) {
+    const CodePoint point = DecodeUtf8(rest);
+    listed.insert(point.value);
+    rest.remove_prefix(std::max(point.bytes, 1u));
+  }
+  const auto removed = [&](CodePoint point) {
+    if (point.bytes == 0) return false;
+    return characters.has_value() ? listed.count(point.value) > 0
+                                  : u_isUWhiteSpace(static_cast<UChar32>(point.value)) != 0;
+  };
+  while (front && !text.empty() && removed(DecodeUtf8(text))) {
+    text.remove_prefix(DecodeUtf8(text).bytes);
+  }
+  while (back && !text.empty()) {
+    size_t last = text.size() - 1;
+    while (last > 0 && (static_cast<unsigned char>(text[last]) & 0xc0) == 0x80) --last;
+    if (!removed(DecodeUtf8(text.substr(last)))) break;
+    text = text.substr(0, last);
+  }
+  return text;
+}
+
+std::optional<std::string> NormalizeText(absl::string_view text, absl::string_view form) {
+  const auto is = [form](absl::string_view name) { return absl::EqualsIgnoreCase(form, name); };
+  if (!is("NFC") && !is("NFD") && !is("NFKC") && !is("NFKD")) return std::nullopt;
+  const char* const data = is("NFC") || is("NFD") ? "nfc" : "nfkc";
+  const UNormalization2Mode mode = is("NFC") || is("NFKC") ? UNORM2_COMPOSE : UNORM2_DECOMPOSE;
+  return Converted(text, [&](icu::StringPiece source, icu::ByteSink& sink, UErrorCode& error) {
+    const icu::Normalizer2* const forms = icu::Normalizer2::getInstance(nullptr, data, mode, error);
+    if (forms != nullptr) forms->normalizeUTF8(0, source, sink, nullptr, error);
+  });
+}
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,24 @@
+// Operations on UTF-8 text that follow Unicode, through ICU. None depends on a locale.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+
+namespace graphdb::cypher {
+
+// Full case mapping, so the length may change.
+std::string ToUpperCase(absl::string_view text);
+std::string ToLowerCase(absl::string_view text);
+
+// Removes the code points of `characters`, or white space if that is unset.
+absl::string_view TrimText(absl::string_view text, bool front, bool back,
+                           std::optional<absl::string_view> characters);
+
+// Unset unless `form` is NFC, NFD, NFKC or NFKD.
+std::optional<std::string> NormalizeText(absl::string_view text, absl::string_view form);
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,56 @@
+// Point: a position in one of four coordinate reference systems.
+//
+// Invariant of a valid point (CheckPoint): its coordinates are finite, none is -0.0, and `z` is 0
+// in two dimensions. Equal points therefore have equal bytes.
+//
+// Value type and pure functions; thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace graphdb::graph {
+
+inline constexpr uint32_t kWgs84 = 4326;
+inline constexpr uint32_t kWgs84In3d = 4979;
+inline constexpr uint32_t kCartesian = 7203;
+inline constexpr uint32_t kCartesianIn3d = 9157;
+
+struct Point {
+  uint32_t srid = kCartesian;
+  double x = 0;  // the longitude of a geographic point, in degrees
+  double y = 0;  // its latitude
+  double z = 0;  // its height in meters
+
+  bool is_geographic() const { return srid == kWgs84 || srid == kWgs84In3d; }
+  bool is_3d() const { return srid == kWgs84In3d || srid == kCartesianIn3d; }
+
+  friend auto operator<=>(const Point&, const Point&) = default;
+};
+
+absl::Status CheckPoint(const Point& point);
+// Wraps a longitude into [-180, 180] and replaces -0.0, then checks the point.
+absl::StatusOr<Point> MakePoint(Point point);
+
+// What point() takes: numbers by lower-case name, and optionally the name of a reference system.
+struct PointFields {
+  std::map<std::string, double> numbers;
+  std::string crs;
+};
+absl::StatusOr<Point> MakePoint(PointFields fields);
+
+absl::string_view CrsName(const Point& point);
+// point({x: 1.0, y: 2.0, crs: 'cartesian'})
+std::string PointText(const Point& point);
+// Takes what PointText writes, or only its map.
+absl::StatusOr<Point> ParsePoint(absl::string_view text);
+
+// In meters on a sphere for geographic points. Unset if the reference systems differ.
+std::optional<double> Distance(const Point& a, const Point& b);
+
+}  // namespace graphdb::graph
