@@ -73,11 +73,9 @@ void Change::Create(const std::vector<NaivePattern>& patterns, NaiveRow* row) {
   }
 }
 
-void Change::SetOne(const NaiveSet& set, bool remove, const NaiveRow& row) {
+void Change::SetOne(const NaiveSet& set, bool remove, const NaiveRow& row,
+                    const NaiveValue& value) {
   const NaiveValue* target = Find(row, set.target);
-  const NaiveValue value = remove || set.kind == NaiveSet::Kind::kLabel
-                               ? NaiveValue()
-                               : Evaluate(set.value, row, context_);
   const NaiveNode* node = target->As<NaiveNode>();
   const NaiveEdge* edge = target->As<NaiveEdge>();
   if (node == nullptr && edge == nullptr) return;  // null: nothing to change
@@ -101,7 +99,12 @@ void Change::SetOne(const NaiveSet& set, bool remove, const NaiveRow& row) {
 }
 
 void Change::Set(const std::vector<NaiveSet>& sets, bool remove, const NaiveRow& row) {
-  for (const NaiveSet& set : sets) SetOne(set, remove, row);
+  std::vector<NaiveValue> values;
+  for (const NaiveSet& set : sets) {
+    const bool has_value = !remove && set.kind != NaiveSet::Kind::kLabel;
+    values.push_back(has_value ? Evaluate(set.value, row, context_) : NaiveValue());
+  }
+  for (size_t i = 0; i < sets.size(); ++i) SetOne(sets[i], remove, row, values[i]);
 }
 
 void Change::Delete(const NaiveClause& clause, const std::vector<NaiveRow>& rows) {

@@ -164,7 +164,7 @@ class Change {
  private:
   NaiveMap Properties(const NaivePlace& place, const NaiveRow& row);
   void SetProperty(const std::string& name, const NaiveValue& value, NaiveMap* properties);
-  void SetOne(const NaiveSet& set, bool remove, const NaiveRow& row);
+  void SetOne(const NaiveSet& set, bool remove, const NaiveRow& row, const NaiveValue& value);
 
   NaiveGraph& graph_;
   NaiveContext& context_;

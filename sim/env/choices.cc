@@ -7,11 +7,11 @@ namespace graphdb::sim {
 
 const char* ChoiceKindName(ChoiceKind kind) {
   static constexpr const char* kNames[kChoiceKindCount] = {
-      "tie",         "drop",         "duplicate",   "tail",         "stale",     "stall",
-      "write-error", "sync-error",   "read-error",  "name-error",   "corrupt",   "torn",
-      "garbage",     "engine-error", "flush-error", "lost",         "late",      "impatient",
-      "patient",     "copy",         "reset",       "tardy",        "anonymous", "buggify",
-      "engine-read", "engine-stall", "short-read",  "engine-behind"};
+      "tie",         "drop",         "duplicate",   "tail",          "stale",     "stall",
+      "write-error", "sync-error",   "read-error",  "name-error",    "corrupt",   "torn",
+      "garbage",     "engine-error", "flush-error", "lost",          "late",      "impatient",
+      "patient",     "copy",         "reset",       "tardy",         "anonymous", "buggify",
+      "engine-read", "engine-stall", "short-read",  "engine-behind", "stepwise"};
   return kNames[static_cast<int>(kind)];
 }
 

@@ -55,8 +55,9 @@ enum class ChoiceKind : uint8_t {
   kEngineStall,   // a write to it takes up to stall_max, and the whole program waits
   kShortRead,     // a read of a disk brings less than there is
   kEngineBehind,  // the engine reports a write stall for up to behind_max
+  kStepwise,      // a client makes a request as a transaction of several steps
 };
-inline constexpr int kChoiceKindCount = 28;
+inline constexpr int kChoiceKindCount = 29;
 const char* ChoiceKindName(ChoiceKind kind);  // "drop", as in a scenario file
 
 struct Choice {

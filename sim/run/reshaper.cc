@@ -68,7 +68,23 @@ MaybeViolation Reshaper::Look() {
     });
   }
   if (running_ && only_moves_) CheckVoters();
+  if (running_) CheckTerms();
   return violation_;
+}
+
+// Rule P3. A restart may lose a term that was not durable yet, so each incarnation starts afresh.
+void Reshaper::CheckTerms() {
+  for (uint32_t n = 0; n < world_.options().nodes; ++n) {
+    const NodeId node(n);
+    world_.VisitReplicas(node, [&](const ReplicaView& view) {
+      Term& highest = terms_[{node, world_.incarnation(node), view.group}];
+      if (view.term < highest) {
+        Fail(node, absl::StrCat("has a replica of ", GroupName(view.group), " in term ",
+                                view.term.value(), " after one in term ", highest.value()));
+      }
+      highest = std::max(highest, view.term);
+    });
+  }
 }
 
 void Reshaper::CheckVoters() {

@@ -15,6 +15,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -64,6 +65,7 @@ class Reshaper {
   Completion<bool> Sleep(Duration time);
 
   void CheckVoters();
+  void CheckTerms();
   bool CanLoseADisk() const;
   bool IsCalm() const;
   NodeId DrawNode();
@@ -80,6 +82,8 @@ class Reshaper {
   std::string last_answer_;
   std::string cluster_id_;
   std::optional<std::pair<NodeId, StoreId>> outdated_;
+  // The highest term of each group that a node has shown, by node and its incarnation.
+  std::map<std::tuple<NodeId, uint64_t, ShardId>, Term> terms_;
   MaybeViolation violation_;
 };
 

@@ -75,6 +75,7 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   policy_ = policy;
   maybe_ran_ = false;
   attempts_ = 0;
+  steps_ = nullptr;
   last_refusal_ = "none";
   done_ = std::move(done);
   invoked_ = world_.loop().now();
@@ -110,14 +111,29 @@ bool Session::Happens(ChoiceKind kind, uint32_t ppm) {
                                          drawn);
 }
 
+void Session::Send(World::Done done) {
+  if (steps_ != nullptr) {
+    // The outcome of its commit is unknown.
+    v1::ClientRequest settle = request_;
+    settle.mutable_commit();
+    return world_.Call(client_, gateway_, settle, write_, std::move(done));
+  }
+  const uint32_t stepwise_ppm = world_.options().clients.stepwise_ppm;
+  const bool may = stepwise_ppm != 0 && attempts_ == 1 && policy_.attempts_max > 0;
+  if (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm)) {
+    return world_.Call(client_, gateway_, request_, write_, std::move(done));
+  }
+  steps_ = std::make_shared<Stepwise>(world_, client_, gateway_, Random(rng_.Below(UINT64_MAX)));
+  steps_->Start(request_, write_, std::move(done));
+}
+
 void Session::Attempt() {
   ++attempts_;
   ++counters_.attempts;
   if (request_.retry()) ++counters_.retried;
   const uint64_t attempt = ++attempt_id_;
   Record(TraceEvent::Kind::kAttempt, gateway_, request_.retry() ? "retry" : "");
-  world_.Call(client_, gateway_, request_, write_,
-              [this, attempt](CallResult result) { OnResult(attempt, std::move(result)); });
+  Send([this, attempt](CallResult result) { OnResult(attempt, std::move(result)); });
   Duration patience = policy_.timeout + kGrace;
   const uint32_t impatient_ppm = world_.options().clients.impatient_ppm;
   if (Happens(ChoiceKind::kImpatient, impatient_ppm)) {
@@ -135,6 +151,15 @@ void Session::OnResult(uint64_t attempt, CallResult result) {
   if (attempt != attempt_id_ || !busy()) return;  // too late: it was given up
   ++attempt_id_;
   world_.loop().Cancel(timer_);
+  if (steps_ != nullptr) {
+    steps_->Abandon();
+    const bool answered = result.kind == CallResult::Kind::kAnswered;
+    if (answered && result.response.error().code() == 0) {
+      result.response = steps_->Result(result.response);
+    } else if (!answered && !(write_ && steps_->commit_sent())) {
+      return Finish(Outcome::kFail, v1::OUTCOME_UNKNOWN, {});
+    }
+  }
   switch (result.kind) {
     case CallResult::Kind::kAnswered:
       return OnAnswer(std::move(result.response));

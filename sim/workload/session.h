@@ -13,11 +13,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "core/env/random.h"
+#include "sim/workload/stepwise.h"
 #include "sim/workload/workload.h"
 #include "sim/world/world.h"
 
@@ -60,6 +62,7 @@ class Session {
   // Whether the client behaves unlike others, now.
   bool Happens(ChoiceKind kind, uint32_t ppm);
   void Attempt();
+  void Send(World::Done done);
   // Asks the gateway so many nodes further on from now on.
   void TurnTo(uint64_t step);
   void OnResult(uint64_t attempt, CallResult result);
@@ -74,6 +77,7 @@ class Session {
   SessionCounters& counters_;
   NodeId gateway_;
   v1::ClientRequest request_;
+  std::shared_ptr<Stepwise> steps_;  // if the request is made as a transaction
   bool write_ = false;
   bool maybe_ran_ = false;  // an attempt of this request may have had its effect
   SessionPolicy policy_;

@@ -231,7 +231,9 @@ class Writer {
 
   void AddSets(absl::string_view word, const std::vector<NaiveSet>& sets, bool remove) {
     for (const NaiveSet& set : sets) {
-      AddWord(&set == &sets.front() ? word : ", ");
+      // The model numbers a relationship when it is created, so later items must see its number.
+      const bool after_number = !remove && &set == sets.data() + 1 && sets.front().name == "e";
+      AddWord(&set == &sets.front() || after_number ? word : ", ");
       AddName(set.target);
       AddLabels(set.labels);
       if (set.kind == NaiveSet::Kind::kProperty) AddProperty(set.name);

@@ -136,6 +136,7 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
     decision.version = meta.cluster_version().version();
     if (meta.found().has_indexes()) decision.version = shard::kIndexClusterVersion;
     if (meta.found().has_topology()) decision.version = shard::kMembershipClusterVersion;
+    decision.version = std::max(decision.version, meta.found().cluster_version());
     decision.founds = meta.has_found();
     for (const v1::MetaMember& member : meta.found().members()) {
       decision.member = NodeId(member.node());

@@ -38,6 +38,7 @@ struct ClientFaults {
   uint32_t tardy_ppm = 0;      // of retries: they come up to tardy_max later
   Duration tardy_max = Duration::Seconds(30);
   uint32_t anonymous_ppm = 0;  // of writes: sent without a session, so never asked for again
+  uint32_t stepwise_ppm = 0;   // of requests: made as a transaction of several steps
 
   friend bool operator==(const ClientFaults&, const ClientFaults&) = default;
 };

@@ -94,6 +94,12 @@ void DrawAnonymity(uint64_t seed, RunOptions* options) {
   options->clients.anonymous_ppm = static_cast<uint32_t>(rng.Between(50'000, 500'000));
 }
 
+void DrawSteps(uint64_t seed, RunOptions* options) {
+  Random rng(StreamSeed(seed, "swarm.steps", 0));
+  if (!rng.Chance(1, 3)) return;
+  options->clients.stepwise_ppm = static_cast<uint32_t>(rng.Between(50'000, 700'000));
+}
+
 // Connections that break, and networks too narrow for what goes over them, or with
 // room for little of it.
 void DrawStreams(uint64_t seed, RunOptions* options) {
@@ -382,6 +388,7 @@ void DrawFocused(uint64_t seed, Random& rng, RunOptions* options) {
   DrawCrowd(seed, options);
   DrawTardiness(seed, options);
   DrawAnonymity(seed, options);
+  DrawSteps(seed, options);
   DrawFocusedPlan(seed, options);
   DrawRetention(seed, &options->knobs);
   DrawBuggify(seed, options);
@@ -493,6 +500,7 @@ void DropStatements(RunOptions* options) {
   options->replication_factor = 0;
   // A toy tells one request from another by its session.
   options->clients.anonymous_ppm = 0;
+  options->clients.stepwise_ppm = 0;
   for (FaultPlan* plan : {&options->forming_plan, &options->plan}) {
     std::erase_if(*plan, [](const FaultAction& action) { return action.forever.has_value(); });
   }

@@ -40,7 +40,8 @@ struct World::Incarnation {
         log(world.trace_, life.actor),
         process(world.loop_, life),
         workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
-        env{clock, scheduler, network, disk, *kv, streams, log, process, nullptr, &workers} {}
+        env{clock,   scheduler, network,          disk, *kv, streams, log, process,
+            nullptr, &workers,  &world.csv_files_} {}
 
   const Life life;
   SimClock clock;
@@ -439,10 +440,11 @@ Life World::ClientLife(uint32_t client) {
 }
 
 void World::Call(uint32_t client, NodeId gateway, const v1::ClientRequest& request, bool write,
-                 Done done) {
+                 Done done, Done begun) {
   ClientLife(client);
   const uint64_t id = next_call_++;
-  calls_.emplace(id, PendingCall{client, gateway, write, {}, {}, std::move(done)});
+  calls_.emplace(id,
+                 PendingCall{client, gateway, write, {}, {}, std::move(done), std::move(begun)});
   const ActorId actor = ClientActor(client);
   const uint64_t payload = HashBytes(request.SerializeAsString());
   const ClientFaults& faults = options_.clients;
@@ -496,6 +498,15 @@ void World::OnReply(uint64_t call, v1::ClientResponse response) {
   if (found == calls_.end()) return;  // its gateway died meanwhile
   // It halted in this very event: nothing leaves it any more, and Bury breaks the call.
   if (!loop_.HasLife(NodeActor(found->second.gateway))) return;
+  if (!response.last() && found->second.begun != nullptr) {
+    const uint32_t client = found->second.client;
+    loop_.After(ClientDelay(ClientActor(client)), ClientLife(client), "client.begun",
+                [begun = std::exchange(found->second.begun, nullptr),
+                 first = CallResult{.response = std::move(response)}]() mutable {
+                  begun(std::move(first));
+                });
+    return;
+  }
   if (!response.last()) {
     Merge(std::move(response), &found->second.merged);
     return;

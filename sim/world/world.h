@@ -37,6 +37,7 @@
 #include "core/env/env.h"
 #include "sim/env/event_loop.h"
 #include "sim/env/sim_clock.h"
+#include "sim/env/sim_csv_files.h"
 #include "sim/env/sim_disk.h"
 #include "sim/env/sim_fabric.h"
 #include "sim/env/sim_kv.h"
@@ -173,9 +174,12 @@ class World {
   bool faults_on() const { return faults_on_; }
   void Apply(const FaultAction& action);
 
-  // From client number `client`; `write` marks what a gateway crash may hit.
+  // From client number `client`; `write` marks what a gateway crash may hit. If the request
+  // opens a transaction, `begun` receives the response with its id before `done` is called.
   void Call(uint32_t client, NodeId gateway, const v1::ClientRequest& request, bool write,
-            Done done);
+            Done done, Done begun = nullptr);
+  // What LOAD CSV reads, on every node.
+  SimCsvFiles& csv_files() { return csv_files_; }
 
   // A batch or statement that its gateway has, and has not answered yet.
   struct WaitingCall {
@@ -250,6 +254,7 @@ class World {
     std::optional<Duration> timeout;  // once the gateway has it, where it has one
     v1::ClientResponse merged;
     Done done;
+    Done begun;
   };
 
   void ListenToDisk(NodeId node);
@@ -328,6 +333,7 @@ class World {
   EventLoop loop_;
   TraceLog trace_;
   SimFabric fabric_;
+  SimCsvFiles csv_files_;
   LinkProfile links_;                                     // of the links that nothing slows
   std::map<std::pair<NodeId, NodeId>, Slowness> slowed_;  // by a fault
   // Links that stay cut, and the node to blame.

@@ -1,0 +1,56 @@
+// TestCluster: a simulated cluster of three nodes and nine shards, with calls that block.
+//
+// Tests only.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/check.h"
+#include "sim/world/cluster_program.h"
+#include "sim/world/world.h"
+
+namespace graphdb::sim {
+
+class TestCluster {
+ public:
+  static constexpr uint32_t kNodes = 3;
+
+  explicit TestCluster(
+      RunOptions options = {}, ConfigEdit edit = [](cluster::NodeOptions*) {})
+      : world_(Shaped(std::move(options)), EditedClusterProgramFactory(std::move(edit))) {
+    world_.StartAll();
+    RunFor(Duration::Seconds(20));
+  }
+
+  World& world() { return world_; }
+
+  void RunFor(Duration time) {
+    const auto over = std::make_shared<bool>(false);
+    world_.loop().After(time, world_.ClientLife(0), "test.wait", [over] { *over = true; });
+    while (!*over) GRAPHDB_CHECK(world_.Step());
+  }
+
+  // Returns the last response, or the first one of a request that opens a transaction.
+  CallResult Call(NodeId gateway, const v1::ClientRequest& request) {
+    const auto answer = std::make_shared<std::optional<CallResult>>();
+    const auto keep = [answer](CallResult result) { *answer = std::move(result); };
+    world_.Call(0, gateway, request, true, keep, request.has_begin() ? World::Done(keep) : nullptr);
+    while (!answer->has_value()) GRAPHDB_CHECK(world_.Step());
+    return std::move(**answer);
+  }
+
+ private:
+  static RunOptions Shaped(RunOptions options) {
+    options.nodes = kNodes;
+    options.shards = 9;
+    options.version = shard::kTemporalClusterVersion;
+    return options;
+  }
+
+  World world_;
+};
+
+}  // namespace graphdb::sim

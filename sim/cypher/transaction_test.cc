@@ -1,0 +1,286 @@
+// Transactions of several statements on a simulated cluster. The first part has one test for each
+// anomaly of the LDBC ACID suite, with the interleaving that would show it.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "sim/cypher/test_cluster.h"
+#include "sim/env/mutants_on.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr int64_t kFailed = -1;
+
+int64_t NumberIn(const v1::ClientResponse& response) {
+  EXPECT_EQ(response.error().message(), "");
+  const auto& rows = response.rows().rows();
+  return rows.size() == 1 ? rows[0].values(0).int_value() : kFailed;
+}
+
+class Txn {
+ public:
+  Txn(TestCluster& cluster, uint32_t node, uint32_t timeout_ms = 30'000)
+      : cluster_(cluster), node_(node) {
+    begin_.mutable_begin();
+    begin_.set_session(static_cast<uint64_t>(cluster.world().now().nanoseconds()));
+    begin_.set_sequence(1);
+    begin_.set_timeout_ms(timeout_ms);
+    ref_.set_id(cluster.Call(node_, begin_).response.transaction_id());
+    EXPECT_NE(ref_.id(), "");
+  }
+
+  v1::ClientResponse Try(const std::string& text) {
+    v1::ClientRequest request;
+    request.mutable_query()->set_text(text);
+    return Send(request);
+  }
+  int64_t Run(const std::string& text) { return NumberIn(Try(text)); }
+
+  v1::ClientResponse Commit() {
+    v1::ClientRequest request;
+    request.mutable_commit();
+    return Send(request);
+  }
+  // The only acceptable failure is a conflict.
+  bool Commits() { return Succeeded(Commit()); }
+  bool HasCommittedAccordingTo(uint32_t node) {
+    v1::ClientRequest request = begin_;
+    request.mutable_commit();
+    request.set_retry(true);
+    request.set_attempt(1);
+    return Succeeded(cluster_.Call(NodeId(node), request).response);
+  }
+  void Rollback() {
+    v1::ClientRequest request;
+    request.mutable_rollback();
+    EXPECT_TRUE(Succeeded(Send(request)));
+  }
+  void LoseAStep() { ref_.set_step(ref_.step() + 1); }
+
+ private:
+  static bool Succeeded(const v1::ClientResponse& response) {
+    if (response.error().code() == 0) return true;
+    EXPECT_EQ(response.error().reason(), v1::CONFLICT) << response.error().message();
+    return false;
+  }
+  v1::ClientResponse Send(v1::ClientRequest request) {
+    ref_.set_step(ref_.step() + 1);
+    *request.mutable_transaction() = ref_;
+    return cluster_.Call(node_, request).response;
+  }
+
+  TestCluster& cluster_;
+  const NodeId node_;
+  v1::ClientRequest begin_;
+  v1::TransactionRef ref_;
+};
+
+constexpr char kA[] = "MATCH (p:P {id: 1}) ";
+constexpr char kB[] = "MATCH (p:P {id: 2}) ";
+constexpr char kReadA[] = "MATCH (p:P {id: 1}) RETURN p.v";
+constexpr char kReadB[] = "MATCH (p:P {id: 2}) RETURN p.v";
+constexpr char kSum[] = "MATCH (p:P) RETURN sum(p.v)";
+
+std::string Set(const char* match, int value) {
+  return match + ("SET p.v = " + std::to_string(value));
+}
+
+class TransactionTest : public ::testing::Test {
+ protected:
+  // Separate statements, so that the nodes lie in different shards.
+  TransactionTest() {
+    for (int id = 1; id <= 4; ++id) Run("CREATE (:P {id: " + std::to_string(id) + ", v: 1})");
+    Run("MATCH (a:P), (b:P) WHERE b.id = a.id % 4 + 1 CREATE (a)-[:KNOWS]->(b)");
+  }
+  ~TransactionTest() override { SetActiveMutant(""); }
+
+  v1::ClientResponse Try(const std::string& text) {
+    v1::ClientRequest request;
+    request.mutable_query()->set_text(text);
+    return cluster_.Call(NodeId(2), request).response;
+  }
+  int64_t Run(const std::string& text) { return NumberIn(Try(text)); }
+
+  Txn Begin(uint32_t node) { return {cluster_, node}; }
+
+  TestCluster cluster_;
+};
+
+TEST_F(TransactionTest, AtomicityOfCommit) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 10));
+  t.Run(kB + std::string("CREATE (p)-[:KNOWS]->(:P {id: 5, v: 100})"));
+  EXPECT_EQ(t.Run(kSum), 113);
+  EXPECT_EQ(Run(kSum), 4);
+  EXPECT_TRUE(t.Commits());
+  EXPECT_EQ(Run(kSum), 113);
+}
+
+TEST_F(TransactionTest, AtomicityOfRollback) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 10));
+  t.Run("CREATE (:P {v: 100})");
+  t.Rollback();
+  EXPECT_FALSE(t.Commits());
+  EXPECT_EQ(Run(kSum), 4);
+}
+
+TEST_F(TransactionTest, NoDirtyWriteG0) {
+  Txn t = Begin(0);
+  Txn u = Begin(1);
+  t.Run(Set(kA, 10));
+  u.Run(Set(kA, 20));
+  u.Run(Set(kB, 20));
+  t.Run(Set(kB, 10));
+  EXPECT_TRUE(t.Commits());
+  const int64_t last = u.Commits() ? 20 : 10;
+  EXPECT_EQ(Run(kReadA), last);
+  EXPECT_EQ(Run(kReadB), last);
+}
+
+TEST_F(TransactionTest, NoAbortedReadG1a) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 2));
+  EXPECT_EQ(Begin(0).Run(kReadA), 1);
+  t.Rollback();
+  EXPECT_EQ(Begin(0).Run(kReadA), 1);
+}
+
+TEST_F(TransactionTest, NoIntermediateReadG1b) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 2));
+  EXPECT_EQ(Begin(0).Run(kReadA), 1);
+  t.Run(Set(kA, 3));
+  EXPECT_TRUE(t.Commits());
+  EXPECT_EQ(Begin(1).Run(kReadA), 3);
+}
+
+TEST_F(TransactionTest, NoCircularInformationFlowG1c) {
+  Txn t = Begin(0);
+  Txn u = Begin(1);
+  t.Run(Set(kA, 10));
+  u.Run(Set(kB, 20));
+  EXPECT_EQ(t.Run(kReadB), 1);
+  EXPECT_EQ(u.Run(kReadA), 1);
+  EXPECT_TRUE(t.Commits());
+  EXPECT_FALSE(u.Commits());
+}
+
+TEST_F(TransactionTest, NoItemManyPreceders) {
+  Txn t = Begin(0);
+  EXPECT_EQ(t.Run(kReadA), 1);
+  Run(Set(kA, 2));
+  EXPECT_EQ(t.Run(kReadA), 1);
+  EXPECT_TRUE(t.Commits());
+}
+
+TEST_F(TransactionTest, NoPredicateManyPreceders) {
+  const std::string likes = kA + std::string("MATCH (p)<-[:LIKES]-(q) RETURN count(q)");
+  Txn t = Begin(0);
+  EXPECT_EQ(t.Run(likes), 0);
+  Run(kA + std::string("CREATE (p)<-[:LIKES]-()"));
+  EXPECT_EQ(t.Run(likes), 0);
+  EXPECT_EQ(Run(likes), 1);
+}
+
+TEST_F(TransactionTest, NoObservedTransactionVanishes) {
+  Run("MATCH (p:P) SET p.v = 2");
+  Txn t = Begin(0);
+  EXPECT_EQ(t.Run(kReadA), 2);
+  Run("MATCH (p:P) SET p.v = 3");
+  EXPECT_EQ(t.Run(kA + std::string("MATCH (p)-[:KNOWS*1..4]->(q) RETURN sum(q.v)")), 8);
+}
+
+TEST_F(TransactionTest, NoFracturedRead) {
+  Txn t = Begin(0);
+  EXPECT_EQ(t.Run(kReadA), 1);
+  Txn u = Begin(1);
+  u.Run(Set(kA, 2));
+  u.Run(Set(kB, 2));
+  EXPECT_TRUE(u.Commits());
+  EXPECT_EQ(t.Run(kReadB), 1);
+}
+
+TEST_F(TransactionTest, NoLostUpdate) {
+  Txn t = Begin(0);
+  Txn u = Begin(1);
+  for (Txn* each : {&t, &u}) each->Run(kA + std::string("SET p.v = p.v + 1"));
+  EXPECT_TRUE(t.Commits());
+  EXPECT_FALSE(u.Commits());
+  EXPECT_EQ(Run(kReadA), 2);
+}
+
+// Each of these reads is planned in another way. Every one must be validated at the commit.
+TEST_F(TransactionTest, NoWriteSkew) {
+  Run("CREATE INDEX FOR (p:P) ON (p.on)");
+  const char* const reads[] = {"MATCH (n) RETURN count(n)",
+                               "MATCH (p:P) RETURN count(*)",
+                               "MATCH (p:P) WHERE p.v > 0 RETURN sum(p.v)",
+                               "MATCH (p:P {on: date('2024-02-29')}) RETURN count(p)",
+                               "MATCH ()-[r]->() RETURN count(r)",
+                               "MATCH ()-[r:KNOWS]->() RETURN count(*)",
+                               "MATCH (p:P {id: 1})-[:KNOWS]->() RETURN count(*)",
+                               "MATCH (p:P {id: 1})-[*1..2]->(q) RETURN count(DISTINCT q)",
+                               "CALL db.labels() YIELD label RETURN count(label)"};
+  const std::string write =
+      kA + std::string("CREATE (p)-[:KNOWS]->(:P {v: 1, on: date('2024-02-29')})");
+  for (const char* read : reads) {
+    Txn t = Begin(0);
+    t.Run(read);
+    Run(write);
+    t.Run("CREATE (:Conclusion)");
+    EXPECT_FALSE(t.Commits()) << read;
+  }
+}
+
+TEST_F(TransactionTest, AFailedStatementEndsTheTransaction) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 10));
+  EXPECT_NE(t.Try("RETURN 1 / 0").error().code(), 0);
+  EXPECT_FALSE(t.Commits());
+  EXPECT_EQ(Run(kReadA), 1);
+}
+
+TEST_F(TransactionTest, ItIsRolledBackWhenItsTimeIsUp) {
+  Txn t(cluster_, 0, 1'000);
+  t.Run(Set(kA, 10));
+  EXPECT_EQ(Try("SHOW TRANSACTIONS").rows().rows_size(), 2);
+  cluster_.RunFor(Duration::Seconds(2));
+  EXPECT_EQ(Try("SHOW TRANSACTIONS").rows().rows_size(), 1);
+  EXPECT_FALSE(t.Commits());
+}
+
+TEST_F(TransactionTest, ItDoesNotCommitWithoutOneOfItsSteps) {
+  for (const bool mutated : {false, true}) {
+    SetActiveMutant(mutated ? "rule-T9.steps-in-order" : "");
+    Txn t = Begin(0);
+    t.Run(Set(kA, 10));
+    t.LoseAStep();
+    EXPECT_EQ(t.Commits(), mutated);
+  }
+}
+
+TEST_F(TransactionTest, AnotherNodeSettlesTheOutcome) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 10));
+  EXPECT_TRUE(t.Commits());
+  EXPECT_TRUE(t.HasCommittedAccordingTo(1));
+  Txn late = Begin(0);
+  late.Run(Set(kA, 20));
+  EXPECT_FALSE(late.HasCommittedAccordingTo(1));
+  EXPECT_NE(late.Commit().error().code(), 0);
+  EXPECT_EQ(Run(kReadA), 10);
+}
+
+TEST_F(TransactionTest, BatchesBeforeADamagedRowStayCommitted) {
+  cluster_.world().csv_files().Put("v.csv", SimCsvFiles::Rows(2999, {"x"}), /*damaged=*/true);
+  const std::string load = "LOAD CSV FROM 'file:///v.csv' AS r CALL (r) { CREATE (:Q {v: r[0]}) }";
+  EXPECT_NE(Try(load).error().code(), 0);
+  EXPECT_EQ(Run("MATCH (q:Q) RETURN count(q)"), 0);
+  EXPECT_EQ(Try(load + " IN TRANSACTIONS OF 1500 ROWS").error().reason(), v1::PARTIALLY_APPLIED);
+  EXPECT_EQ(Run("MATCH (q:Q) RETURN count(q)"), 1500);
+}
+
+}  // namespace
+}  // namespace graphdb::sim
