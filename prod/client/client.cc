@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
+#include "core/base/status_macros.h"
 #include "core/base/utf8.h"
 #include "prod/env/os_random.h"
 #include "prod/rpc/errors.h"
@@ -32,6 +33,12 @@ uint64_t DrawSession(Random* random) { return random->Next() | 1; }
 // became of a request comes before the call's deadline.
 constexpr Duration kWayBackMax = Duration::Milliseconds(500);
 Duration NodesShare(Duration timeout) { return timeout - std::min(timeout / 10, kWayBackMax); }
+
+Duration AttemptTimeout(const ClientOptions& options, Duration left) {
+  const Duration timeout = std::max(left, Duration::Milliseconds(1));
+  return options.attempt_timeout > Duration() ? std::min(timeout, options.attempt_timeout)
+                                              : timeout;
+}
 
 // What a request went through until it was given up.
 struct Tried {
@@ -139,33 +146,31 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
   Instant settle_by = deadline;
   backoff_ = kBackoffMin;
   for (;;) {
-    Duration timeout = std::max(deadline - Now(), Duration::Milliseconds(1));
-    if (options_.attempt_timeout > Duration())
-      timeout = std::min(timeout, options_.attempt_timeout);
+    const Duration timeout = AttemptTimeout(options_, deadline - Now());
     request.set_timeout_ms(
         static_cast<uint32_t>(std::max<int64_t>(NodesShare(timeout).milliseconds(), 1)));
     request.set_retry(unknown);
     request.set_attempt(first_attempt + tried.attempts++);
     ++stats_.attempts;
     const std::string& address = addresses_[current_];
-    if (absl::c_find(tried.addresses, address) == tried.addresses.end()) {
-      tried.addresses.push_back(address);
-    }
+    if (!absl::c_linear_search(tried.addresses, address)) tried.addresses.push_back(address);
+    const auto take = [&](const v1::ClientResponse& response) {
+      delivered = !request.has_query();  // Query starts over with each attempt
+      return on_response(response);
+    };
     const Attempt attempt =
-        transport_->Call(address, request, timeout, [&](const v1::ClientResponse& response) {
-          delivered = !request.has_query();  // Query starts over with each attempt
-          return on_response(response);
-        });
+        transport_->CallUnlessCancelled(address, request, timeout, take, options_.cancellation);
     const Next next = WhatNext(attempt, write);
     if (next == Next::kDone) return absl::OkStatus();
     unknown = unknown || next == Next::kSettle;
+    if (IsCancelled()) return Cancelled(unknown);
     if (unknown && options_.settle_for > Duration()) {
       settle_by = std::min(settle_by, Now() + options_.settle_for);
     }
     if (attempt.error.reason() == v1::CONFLICT) ++stats_.conflicts;
     // What a node says of a retried write is the outcome: the fence came first. What others
     // say, gRPC or a proxy, leaves open what became of the attempts before.
-    const bool failed = next == Next::kFail;
+    const bool failed = next == Next::kFail || (next == Next::kAgain && request.has_commit());
     if (failed && (attempt.said_by_node || !unknown)) return ToStatus(attempt.error);
     // A node that restarts reports FORMING for a moment, possibly after a long wait for it.
     if (attempt.error.reason() == v1::FORMING && !forming_since.has_value()) forming_since = Now();
@@ -194,8 +199,31 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
   }
 }
 
-absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue parameters,
-                                          bool read_only) {
+bool Client::IsCancelled() const {
+  return options_.cancellation != nullptr && options_.cancellation->cancelled();
+}
+
+absl::Status Client::Cancelled(bool may_have_written) {
+  if (!may_have_written) {
+    return ToStatus(MakeError(absl::StatusCode::kCancelled, v1::TERMINATED, "cancelled"));
+  }
+  return ToStatus(MakeError(absl::StatusCode::kCancelled, v1::OUTCOME_UNKNOWN,
+                            "cancelled; a write has no effect unless it had begun to commit"));
+}
+
+void Client::AddResponse(const v1::ClientResponse& response, QueryResult* result) {
+  const v1::QueryRows& rows = response.rows();
+  if (rows.columns_size() > 0) result->columns = {rows.columns().begin(), rows.columns().end()};
+  result->rows.insert(result->rows.end(), rows.rows().begin(), rows.rows().end());
+  if (!response.last()) return;
+  result->counters = rows.counters();
+  result->timestamp = response.commit_timestamp();
+  result->kind = response.statement_kind();
+  result->profile = {rows.profile().begin(), rows.profile().end()};
+}
+
+absl::StatusOr<v1::ClientRequest> Client::QueryOf(absl::string_view text, v1::MapValue parameters,
+                                                  bool read_only) {
   if (const auto bad = FirstInvalidUtf8(text)) {
     // gRPC would refuse it without a word of why.
     return ToStatus(
@@ -206,19 +234,19 @@ absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue p
   request.mutable_query()->set_text(std::string(text));
   *request.mutable_query()->mutable_parameters() = std::move(parameters);
   request.mutable_query()->set_read_only(read_only);
+  return request;
+}
+
+absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue parameters,
+                                          bool read_only) {
+  GRAPHDB_ASSIGN_OR_RETURN(v1::ClientRequest request,
+                           QueryOf(text, std::move(parameters), read_only));
   QueryResult result;
   uint64_t attempt = 0;  // whose rows are in the result
   const absl::Status status =
       Call(std::move(request), !read_only, [&](const v1::ClientResponse& response) {
         if (std::exchange(attempt, stats_.attempts) != stats_.attempts) result = QueryResult();
-        const v1::QueryRows& rows = response.rows();
-        if (rows.columns_size() > 0)
-          result.columns = {rows.columns().begin(), rows.columns().end()};
-        result.rows.insert(result.rows.end(), rows.rows().begin(), rows.rows().end());
-        if (response.last()) {
-          result.counters = rows.counters();
-          result.timestamp = response.commit_timestamp();
-        }
+        AddResponse(response, &result);
         return true;
       });
   if (!status.ok()) return status;

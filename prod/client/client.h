@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,13 +50,25 @@ struct ClientOptions {
   // Sent with every request if `user` is not empty.
   std::string user = {};
   std::string password = {};
+  // Lets another thread end a call, which then fails with TERMINATED, or with OUTCOME_UNKNOWN if
+  // it may have written. May be null.
+  Cancellation* cancellation = nullptr;
 };
+
+struct TransactionOptions {
+  bool read_only = false;
+  Duration timeout = Duration::Seconds(600);  // of the whole transaction; the server allows no more
+};
+
+class Transaction;
 
 struct QueryResult {
   std::vector<std::string> columns;
   std::vector<v1::Row> rows;
   v1::QueryCounters counters;
   uint64_t timestamp = 0;
+  v1::StatementKind kind = v1::STATEMENT_UNSPECIFIED;
+  std::vector<v1::OperatorProfile> profile = {};  // of PROFILE
 };
 
 // How a call went, for load generators.
@@ -77,6 +90,11 @@ class Client {
   absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters,
                                     bool read_only);
   absl::StatusOr<v1::ClientResponse> Batch(v1::BatchRequest batch);
+  // Transactions of several statements (transaction.h). Transact commits if `body` succeeds, and
+  // runs it again after retryable errors until ClientOptions::timeout has passed.
+  absl::StatusOr<std::unique_ptr<Transaction>> Begin(const TransactionOptions& options = {});
+  absl::Status Transact(absl::FunctionRef<absl::Status(Transaction&)> body,
+                        const TransactionOptions& options = {});
   absl::StatusOr<v1::AdminResponse> Admin(v1::AdminRequest request);
   // The chunks of an administrative answer, as they come. Not retried once the
   // first has come. `on_chunk` returns false to stop.
@@ -93,14 +111,22 @@ class Client {
 
   const CallStats& stats() const { return stats_; }
   uint64_t session() const { return session_; }
+  uint64_t sequence() const { return sequence_; }  // of the last write
 
  private:
+  friend class Transaction;
+
   struct Resume {
     uint64_t session = 0;
     uint64_t sequence = 0;
     uint32_t attempt = 0;
   };
 
+  static absl::StatusOr<v1::ClientRequest> QueryOf(absl::string_view text, v1::MapValue parameters,
+                                                   bool read_only);
+  static void AddResponse(const v1::ClientResponse& response, QueryResult* result);
+  static absl::Status Cancelled(bool may_have_written);
+  bool IsCancelled() const;
   // Adds the credentials, and a write's session and sequence. Returns the number of the first
   // attempt.
   uint32_t Identify(v1::ClientRequest* request, bool write);

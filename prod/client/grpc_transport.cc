@@ -35,7 +35,12 @@ class GrpcTransport : public Transport {
   explicit GrpcTransport(std::optional<prod::ChannelTls> tls) : tls_(std::move(tls)) {}
 
   Attempt Call(const std::string& address, const v1::ClientRequest& request, Duration timeout,
-               OnResponse on_response) override;
+               OnResponse on_response) override {
+    return CallUnlessCancelled(address, request, timeout, on_response, nullptr);
+  }
+  Attempt CallUnlessCancelled(const std::string& address, const v1::ClientRequest& request,
+                              Duration timeout, OnResponse on_response,
+                              Cancellation* cancellation) override;
 
  private:
   std::shared_ptr<grpc::Channel> ChannelTo(const std::string& address);
@@ -99,11 +104,19 @@ bool Decode(grpc::ByteBuffer* buffer, v1::ClientResponse* response) {
   return bytes.status().ok() && response->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
 }
 
+const char* MethodOf(const v1::ClientRequest& request) {
+  if (request.has_admin()) return "/graphdb.v1.GraphService/Admin";
+  if (request.has_batch()) return "/graphdb.v1.GraphService/Batch";
+  if (request.has_begin()) return "/graphdb.v1.GraphService/Begin";
+  if (request.has_commit()) return "/graphdb.v1.GraphService/Commit";
+  if (request.has_rollback()) return "/graphdb.v1.GraphService/Rollback";
+  return "/graphdb.v1.GraphService/Query";
+}
+
 Attempt Streamed(grpc::Channel* channel, grpc::ClientContext* context,
                  const v1::ClientRequest& request, Transport::OnResponse on_response) {
-  const grpc::internal::RpcMethod method(
-      request.has_admin() ? "/graphdb.v1.GraphService/Admin" : "/graphdb.v1.GraphService/Query",
-      grpc::internal::RpcMethod::SERVER_STREAMING);
+  const grpc::internal::RpcMethod method(MethodOf(request),
+                                         grpc::internal::RpcMethod::SERVER_STREAMING);
   const std::unique_ptr<grpc::ClientReader<grpc::ByteBuffer>> reader(
       grpc::internal::ClientReaderFactory<grpc::ByteBuffer>::Create(channel, method, context,
                                                                     request));
@@ -127,8 +140,7 @@ Attempt Streamed(grpc::Channel* channel, grpc::ClientContext* context,
 
 Attempt Unary(grpc::Channel* channel, grpc::ClientContext* context,
               const v1::ClientRequest& request, Transport::OnResponse on_response) {
-  const grpc::internal::RpcMethod method("/graphdb.v1.GraphService/Batch",
-                                         grpc::internal::RpcMethod::NORMAL_RPC);
+  const grpc::internal::RpcMethod method(MethodOf(request), grpc::internal::RpcMethod::NORMAL_RPC);
   grpc::ByteBuffer buffer;
   const grpc::Status status =
       grpc::internal::BlockingUnaryCall(channel, method, context, request, &buffer);
@@ -150,6 +162,9 @@ void ExplainRejection(const std::string& address, const v1::ClientRequest& reque
         absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
         "the server cannot decode the request: a value is nested too deeply (over about 30 maps or "
         "45 lists), or a string is not UTF-8");
+  } else if (code == absl::StatusCode::kUnimplemented && request.has_begin()) {
+    attempt->error.set_message(
+        absl::StrCat(address, " runs a release without transactions of several statements"));
   } else if (code == absl::StatusCode::kUnimplemented) {
     attempt->error.set_message(
         absl::StrCat(address,
@@ -167,8 +182,9 @@ bool FailsToConnect(grpc::Channel* channel, std::chrono::system_clock::time_poin
   }
 }
 
-Attempt GrpcTransport::Call(const std::string& address, const v1::ClientRequest& request,
-                            Duration timeout, OnResponse on_response) {
+Attempt GrpcTransport::CallUnlessCancelled(const std::string& address,
+                                           const v1::ClientRequest& request, Duration timeout,
+                                           OnResponse on_response, Cancellation* cancellation) {
   const std::shared_ptr<grpc::Channel> channel = ChannelTo(address);
   // What was never connected never ran: worth knowing before a write is sent.
   const auto connect_by = DeadlineIn(std::min(timeout, kConnectTimeout));
@@ -184,8 +200,11 @@ Attempt GrpcTransport::Call(const std::string& address, const v1::ClientRequest&
   }
   grpc::ClientContext context;
   context.set_deadline(DeadlineIn(timeout));
-  Attempt attempt = request.has_batch() ? Unary(channel.get(), &context, request, on_response)
-                                        : Streamed(channel.get(), &context, request, on_response);
+  if (cancellation != nullptr) cancellation->SetAction([&context] { context.TryCancel(); });
+  const bool unary = request.has_batch() || request.has_commit() || request.has_rollback();
+  Attempt attempt = unary ? Unary(channel.get(), &context, request, on_response)
+                          : Streamed(channel.get(), &context, request, on_response);
+  if (cancellation != nullptr) cancellation->SetAction(nullptr);
   if (!attempt.said_by_node) ExplainRejection(address, request, &attempt);
   return attempt;
 }

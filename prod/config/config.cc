@@ -170,6 +170,25 @@ void ReadSingleNode(const Sections& in, Mistakes* mistakes, Config* config) {
   config->client_addresses = {advertised.ToString()};
 }
 
+// After the client addresses are known.
+void ReadBolt(const YamlSection& bolt, Mistakes* mistakes, Config* config) {
+  if (!bolt.present()) return;
+  bolt.Require("listen_addr", "0.0.0.0:7687");
+  BoltConfig& out = config->bolt.emplace();
+  bolt.Address("listen_addr", &out.listen_addr);
+  out.advertised_addr = out.listen_addr;
+  if (config->node_index < config->client_addresses.size() && out.listen_addr.is_any_host()) {
+    out.advertised_addr.host =
+        ParseHostPort(config->AdvertisedClientAddress()).value_or(HostPort()).host;
+  }
+  bolt.Address("advertised_addr", &out.advertised_addr);
+  if (bolt.Has("advertised_addr") && out.advertised_addr.is_any_host()) {
+    bolt.AddValue("advertised_addr", "an address that drivers can connect to");
+  }
+  out.has_own_tls = bolt.Has("tls");
+  out.tls = out.has_own_tls ? ReadTls(bolt, false, mistakes) : config->grpc.tls;
+}
+
 std::string DescribeTls(const TlsConfig& tls) {
   if (!tls.enabled) return "no TLS";
   return absl::StrCat("TLS with ", tls.cert_file, tls.ca_file.empty() ? "" : ", CA ", tls.ca_file);
@@ -197,19 +216,23 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   if (storage.present()) ReadStorage(storage, &mistakes, &config.storage);
   ReadMetrics(metrics, &config.metrics);
   ReadHolds(root.Section("holds"), &config.holds);
-  config.resources = ReadResources(storage, root.Section("query"));
+  const YamlSection query = root.Section("query");
+  config.resources = ReadResources(storage, query);
+  query.String("import_dir", &config.import_dir);
   const YamlSection migration = root.Section("migration");
   config.migration_tls = ReadClientTls(migration, &mistakes);
   config.migration_login = ReadLogin(migration);
   const YamlSection security = root.Section("security");
   security.String("audit_log", &config.security.audit_log);
   security.String("recovery_password_file", &config.security.recovery_password_file);
-  const Sections sections{root, raft, grpc, storage, sharding, metrics};
+  const YamlSection bolt = root.Section("bolt");
+  const Sections sections{root, raft, grpc, storage, sharding, metrics, bolt};
   if (raft.present()) {
     ReadCluster(sections, &mistakes, &config);
   } else {
     ReadSingleNode(sections, &mistakes, &config);
   }
+  ReadBolt(bolt, &mistakes, &config);
   CheckListenAddresses(sections, &mistakes, config);
   CheckFolders(sections, &mistakes, config);
   if (!mistakes.empty()) return mistakes.ToStatus();
@@ -310,6 +333,12 @@ std::vector<std::string> SecurityWarnings(const Config& config) {
                                     "cross the network in plain text; create certificates with "
                                     "`graphdb-cli cert` and set grpc.tls"));
   }
+  if (config.bolt.has_value() && !config.bolt->tls.enabled &&
+      !IsLoopback(config.bolt->listen_addr)) {
+    warnings.push_back(absl::StrCat("the Bolt port ", config.bolt->listen_addr.ToString(),
+                                    " has no TLS, so data and passwords cross the network in plain "
+                                    "text; set grpc.tls or bolt.tls"));
+  }
   if (config.raft.has_value() && !config.raft->tls.enabled &&
       !IsLoopback(config.raft->listen_addr)) {
     warnings.push_back(absl::StrCat("the Raft port ", config.raft->listen_addr.ToString(),
@@ -326,9 +355,11 @@ std::vector<std::string> SecurityWarnings(const Config& config) {
 }
 
 std::string NoUsersWarning(const Config& config) {
-  if (IsLoopback(config.grpc.listen_addr)) return "";
+  const bool by_bolt = IsLoopback(config.grpc.listen_addr) && config.bolt.has_value();
+  const HostPort& address = by_bolt ? config.bolt->listen_addr : config.grpc.listen_addr;
+  if (IsLoopback(address)) return "";
   return absl::StrCat(
-      "there are no users, so anyone who can reach ", config.grpc.listen_addr.ToString(),
+      "there are no users, so anyone who can reach ", address.ToString(),
       " can read and change everything; run `graphdb-cli user add NAME --role admin ",
       "--password-stdin`");
 }
@@ -345,6 +376,12 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "node      ", config.node_id, "\n");
   absl::StrAppend(&out, "clients   ", config.grpc.listen_addr.ToString(), ", reached at ",
                   config.AdvertisedClientAddress(), ", ", DescribeTls(config.grpc.tls), "\n");
+  if (config.bolt.has_value()) {
+    absl::StrAppend(&out, "bolt      ", config.bolt->listen_addr.ToString(), ", reached at ",
+                    config.bolt->advertised_addr.ToString(), ", ", DescribeTls(config.bolt->tls),
+                    "\n");
+  }
+  if (!config.import_dir.empty()) absl::StrAppend(&out, "import    ", config.import_dir, "\n");
   if (!config.milestone2()) {
     absl::StrAppend(&out, "peers     ", config.raft->listen_addr.ToString(), ", ",
                     DescribeTls(config.raft->tls), "\n");

@@ -96,6 +96,13 @@ struct GrpcConfig {
   TlsConfig tls;
 };
 
+struct BoltConfig {
+  HostPort listen_addr;
+  HostPort advertised_addr;  // in routing tables
+  TlsConfig tls;             // that of gRPC unless bolt.tls is given
+  bool has_own_tls = false;
+};
+
 struct StorageConfig {
   std::string data_dir;
   bool disk_backed_edges = true;
@@ -129,6 +136,8 @@ struct Config {
   std::string bind_addr;  // may be empty
   std::optional<RaftConfig> raft;
   GrpcConfig grpc;
+  std::optional<BoltConfig> bolt;
+  std::string import_dir;  // query.import_dir; empty: LOAD CSV is refused
   StorageConfig storage;
   MetricsConfig metrics;
   HoldsConfig holds;

@@ -200,6 +200,10 @@ void CheckListenAddresses(const Sections& in, Mistakes* mistakes, const Config& 
                          config.raft->listen_addr});
   }
   listeners.push_back({"grpc.listen_addr", in.grpc.Find("listen_addr"), config.grpc.listen_addr});
+  if (config.bolt.has_value()) {
+    listeners.push_back(
+        {"bolt.listen_addr", in.bolt.Find("listen_addr"), config.bolt->listen_addr});
+  }
   if (config.metrics.listen_addr.has_value()) {
     listeners.push_back(
         {"metrics.listen_addr", in.metrics.Find("listen_addr"), *config.metrics.listen_addr});

@@ -13,6 +13,7 @@ struct Sections {
   const YamlSection& storage;
   const YamlSection& sharding;
   const YamlSection& metrics;
+  const YamlSection& bolt;
 };
 
 // raft.peers, a list of maps with one key each.

@@ -145,20 +145,34 @@ class Call : public ServerCall, public ClientService::Origin {
   bool ended_ = false;
 };
 
+// A body of another kind is refused as an empty one is. The write proxy sends all calls about
+// transactions through Query.
+bool Accepts(absl::string_view method, const v1::ClientRequest& request) {
+  if (request.has_admin()) return method == "Admin";
+  if (request.has_batch()) return method == "Batch";
+  return method == "Query" || (method == "Begin" && request.has_begin()) ||
+         (method == "Commit" && request.has_commit()) ||
+         (method == "Rollback" && request.has_rollback());
+}
+
 class StreamCall final : public Call {
  public:
-  StreamCall(GraphPort* port, bool admin)
-      : Call(port, admin ? "Admin" : "Query"), admin_(admin), writer_(context()) {}
+  using Writer = grpc::ServerAsyncWriter<v1::ClientResponse>;
+  using Requester = void (Service::*)(grpc::ServerContext*, v1::ClientRequest*, Writer*,
+                                      grpc::CompletionQueue*, grpc::ServerCompletionQueue*, void*);
+
+  StreamCall(GraphPort* port, const char* method, Requester requester)
+      : Call(port, method), requester_(requester), writer_(context()) {}
 
  private:
   void Request(QueueTag* tag) override {
-    const auto request = admin_ ? &Service::RequestAdmin : &Service::RequestQuery;
-    (port()->service.*request)(context(), &request_, &writer_, queue(), queue(), tag);
+    (port()->service.*requester_)(context(), &request_, &writer_, queue(), queue(), tag);
   }
-  void WaitForNext() const override { std::make_shared<StreamCall>(port(), admin_)->Wait(); }
+  void WaitForNext() const override {
+    std::make_shared<StreamCall>(port(), method(), requester_)->Wait();
+  }
   v1::ClientRequest TakeRequest() override {
-    // A body of another kind is refused as an empty one is.
-    if (admin_ ? !request_.has_admin() : !request_.has_query()) request_.clear_body();
+    if (!Accepts(method(), request_)) request_.clear_body();
     return std::move(request_);
   }
   size_t QueuedBytes() const override { return queued_bytes_; }
@@ -189,9 +203,9 @@ class StreamCall final : public Call {
     writer_.WriteAndFinish(response, grpc::WriteOptions(), grpc::Status::OK, WriteTag());
   }
 
-  const bool admin_;
+  const Requester requester_;
   v1::ClientRequest request_;
-  grpc::ServerAsyncWriter<v1::ClientResponse> writer_;
+  Writer writer_;
   std::list<v1::ClientResponse> queue_;
   size_t queued_bytes_ = 0;
 };
@@ -215,7 +229,7 @@ class UnaryCall final : public Call {
   }
   v1::ClientRequest TakeRequest() override {
     if constexpr (std::is_same_v<In, v1::ClientRequest>) {
-      if (!request_.has_batch()) request_.clear_body();
+      if (!Accepts(method(), request_)) request_.clear_body();
       return std::move(request_);
     } else {
       return ToBatch(request_);
@@ -243,8 +257,11 @@ void WaitForUnary(GraphPort* port, const char* method,
 }
 
 void WaitForEachMethod(GraphPort* port) {
-  std::make_shared<StreamCall>(port, /*admin=*/false)->Wait();
-  std::make_shared<StreamCall>(port, /*admin=*/true)->Wait();
+  std::make_shared<StreamCall>(port, "Query", &Service::RequestQuery)->Wait();
+  std::make_shared<StreamCall>(port, "Admin", &Service::RequestAdmin)->Wait();
+  std::make_shared<StreamCall>(port, "Begin", &Service::RequestBegin)->Wait();
+  WaitForUnary<v1::ClientRequest, v1::ClientResponse>(port, "Commit", &Service::RequestCommit);
+  WaitForUnary<v1::ClientRequest, v1::ClientResponse>(port, "Rollback", &Service::RequestRollback);
   WaitForUnary<v1::ClientRequest, v1::ClientResponse>(port, "Batch", &Service::RequestBatch);
   WaitForUnary<v1::CreateNodeRequest, v1::CreateNodeResponse>(port, "CreateNode",
                                                               &Service::RequestCreateNode);

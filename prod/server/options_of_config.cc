@@ -36,6 +36,7 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
   options.holds.budget_bytes = config.holds.budget_bytes;
   migrate::FillNodeSeams(absl::StrCat("graphdb ", VersionOf(config)), &options);
+  if (config.bolt.has_value()) options.bolt_address = config.bolt->advertised_addr.ToString();
   options.security_warnings = config::SecurityWarnings(config);
   options.warning_without_users = config::NoUsersWarning(config);
   if (config.milestone2()) {

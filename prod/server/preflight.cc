@@ -100,6 +100,11 @@ absl::StatusOr<TlsMaterial> LoadTls(const config::Config& config) {
     GRAPHDB_ASSIGN_OR_RETURN(out.grpc,
                              LoadServerTls(PlacesOf(config), config.grpc.tls, "grpc.tls"));
   }
+  if (config.bolt.has_value() && config.bolt->tls.enabled) {
+    GRAPHDB_ASSIGN_OR_RETURN(
+        out.bolt,
+        LoadServerTls(at, config.bolt->tls, config.bolt->has_own_tls ? "bolt.tls" : "grpc.tls"));
+  }
   if (!config.grpc.tls.ca_file.empty()) {
     // The server doesn't use it, the CLI beside it does: better said now.
     const absl::StatusOr<std::string> ca = ReadCertificateFile(config.grpc.tls.ca_file);
@@ -167,6 +172,9 @@ absl::Status CheckPorts(const config::Config& config) {
         CheckFree(config, as_known ? "raft.raft_addr" : "raft.listen_addr", address));
   }
   GRAPHDB_RETURN_IF_ERROR(CheckFree(config, "grpc.listen_addr", config.grpc.listen_addr));
+  if (config.bolt.has_value()) {
+    GRAPHDB_RETURN_IF_ERROR(CheckFree(config, "bolt.listen_addr", config.bolt->listen_addr));
+  }
   if (config.metrics.listen_addr.has_value()) {
     GRAPHDB_RETURN_IF_ERROR(CheckFree(config, "metrics.listen_addr", *config.metrics.listen_addr));
   }

@@ -20,6 +20,7 @@ namespace graphdb::prod {
 
 struct TlsMaterial {
   std::optional<ServerTls> grpc;
+  std::optional<ServerTls> bolt;
   std::optional<ServerTls> raft_server;
   std::optional<ChannelTls> raft_channel;
   std::optional<ChannelTls> migration;

@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/node.h"
 #include "core/env/env.h"
+#include "prod/bolt/server.h"
 #include "prod/env/os_random.h"
 #include "prod/env/posix_disk.h"
 #include "prod/env/prod_process.h"
@@ -31,6 +32,7 @@
 #include "prod/rpc/queue_loop.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/disk_space.h"
+#include "prod/server/import_folder.h"
 #include "prod/server/monitor.h"
 #include "prod/server/options_of_config.h"
 #include "prod/server/preflight.h"
@@ -58,6 +60,7 @@ struct Server::Impl {
   absl::Status OpenNetwork();
   absl::Status StartNode();
   absl::Status OpenServices();
+  absl::Status OpenBolt(const ClientService::Options& like);
   void Handle(v1::ClientRequest request, ClientService::Reply reply, ClientService::Backlog backlog,
               const cluster::Principal& principal);
   // Null stays null.
@@ -70,6 +73,8 @@ struct Server::Impl {
   void Drain();
 
   const config::Config config;
+  const cypher::ProcedureRegistry* procedures = nullptr;
+  ImportFolder import_folder{config.import_dir};
   SystemClock clock;
   StderrEventLog log;
   ProdProcess process;
@@ -96,6 +101,7 @@ struct Server::Impl {
   std::optional<ThreadPool> login_worker;
   std::optional<Frontend> frontend;
   std::unique_ptr<ClientService> service;
+  std::unique_ptr<bolt::Server> bolt_server;
   std::unique_ptr<HttpServer> http;
   std::thread signals;
   std::optional<bool> has_users;
@@ -206,10 +212,22 @@ absl::Status Server::Impl::OpenServices() {
   options.operation_observer = [this](bool write, int code, int64_t microseconds) {
     request_metrics.CountOperation(write, code, microseconds);
   };
+  if (config.bolt.has_value()) GRAPHDB_RETURN_IF_ERROR(OpenBolt(options));
   GRAPHDB_ASSIGN_OR_RETURN(service, ClientService::Start(std::move(options)));
   if (!config.metrics.listen_addr.has_value()) return absl::OkStatus();
   const config::HostPort& address = *config.metrics.listen_addr;
   GRAPHDB_ASSIGN_OR_RETURN(http, HttpServer::Start(address.host, address.port, monitor->Pages()));
+  return absl::OkStatus();
+}
+
+absl::Status Server::Impl::OpenBolt(const ClientService::Options& like) {
+  const config::HostPort& address = config.bolt->listen_addr;
+  GRAPHDB_ASSIGN_OR_RETURN(
+      bolt_server,
+      bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt), &clock, &loop,
+                           like.origin_handler, like.observer, like.operation_observer}));
+  log.Log(env::LogLevel::kInfo, "server",
+          absl::StrCat("listening for Bolt on ", address.ToString()));
   return absl::OkStatus();
 }
 
@@ -245,6 +263,7 @@ absl::Status Server::Impl::StartNode() {
       &loop, [this](auto done) { monitor->Metrics(std::move(done)); },
       [this] { return ConnectivityOptionsOf(config, tls->Get(), node->peers()); });
   cluster::NodeOptions options = NodeOptionsOf(config);
+  options.procedures = procedures;
   options.min_free_bytes = space->min_free();
   options.answer_question = [this](const std::string& question, OperatorService::Done done) {
     operator_service->Answer(question, std::move(done));
@@ -306,6 +325,7 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Server::~Server() {
   // Stops from the outside in; a dropped reply ends its call.
+  if (impl_->bolt_server != nullptr) impl_->bolt_server->Stop();
   if (impl_->workers.has_value()) impl_->workers->Stop();
   if (impl_->login_worker.has_value()) impl_->login_worker->Stop();
   impl_->loop.DropAll();
@@ -315,9 +335,11 @@ Server::~Server() {
   if (impl_->grpc_network != nullptr) impl_->grpc_network->Stop();
 }
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& config) {
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& config,
+                                                      const cypher::ProcedureRegistry* procedures) {
   auto server = std::unique_ptr<Server>(new Server(std::make_unique<Impl>(config)));
   Impl& impl = *server->impl_;
+  impl.procedures = procedures;
   GRAPHDB_ASSIGN_OR_RETURN(const TlsMaterial tls, CheckMachine(config));
   GRAPHDB_RETURN_IF_ERROR(CheckPorts(config));
   impl.log.Log(env::LogLevel::kInfo, "server",
@@ -336,7 +358,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
       impl.loopback != nullptr ? static_cast<env::Network&>(*impl.loopback) : *impl.grpc_network;
   impl.workers.emplace(&impl.loop, config.resources.worker_threads);
   impl.env.emplace(env::Env{impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random,
-                            impl.log, impl.process, impl.remote.get(), &*impl.workers});
+                            impl.log, impl.process, impl.remote.get(), &*impl.workers,
+                            config.import_dir.empty() ? nullptr : &impl.import_folder});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices());
   impl.WatchReadiness();

@@ -18,6 +18,10 @@
 #include "core/env/time.h"
 #include "prod/config/config.h"
 
+namespace graphdb::cypher {
+class ProcedureRegistry;
+}
+
 namespace graphdb::prod {
 
 class Server {
@@ -25,7 +29,9 @@ class Server {
   // How long a drain may take before the process ends all the same.
   static constexpr Duration kDrainLimit = Duration::Seconds(10);
 
-  static absl::StatusOr<std::unique_ptr<Server>> Start(const config::Config& config);
+  // `procedures` is for tests, and outlives the server.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(
+      const config::Config& config, const cypher::ProcedureRegistry* procedures = nullptr);
   ~Server();
   void Run();
 

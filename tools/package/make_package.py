@@ -24,7 +24,7 @@ Version: {version}
 Architecture: {architecture}
 Maintainer: GraphDB maintainers <maintainers@graphdb.invalid>
 Installed-Size: {kibibytes}
-Depends: libc6 (>= 2.36), libgcc-s1, libstdc++6 (>= 12), passwd
+Depends: libc6 (>= 2.36), libgcc-s1, libstdc++6 (>= 12), passwd, tzdata
 Section: database
 Priority: optional
 Description: distributed graph database

@@ -1,0 +1,28 @@
+// Any bytes as a Bolt message: they are refused with a message, or what was decoded is encoded to
+// bytes that decode to the same.
+#include <cstdint>
+
+#include "core/base/check.h"
+#include "prod/bolt/packstream.h"
+
+namespace {
+
+std::string Encode(const graphdb::bolt::Message& message) {
+  graphdb::bolt::Packer packer;
+  packer.Structure(message.tag, message.fields.size());
+  for (const graphdb::v1::Value& field : message.fields) packer.Value(field);
+  return packer.bytes();
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const auto message = graphdb::bolt::Decode({reinterpret_cast<const char*>(data), size});
+  GRAPHDB_CHECK(message.ok() || !message.status().message().empty());
+  if (!message.ok()) return 0;
+  const std::string bytes = Encode(*message);
+  const auto again = graphdb::bolt::Decode(bytes);
+  GRAPHDB_CHECK(again.ok()) << again.status();
+  GRAPHDB_CHECK(Encode(*again) == bytes);
+  return 0;
+}

@@ -1,0 +1,127 @@
+// What real drivers do not send: malformed bytes, and messages at awkward moments.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/escaping.h"
+#include "prod/bolt/test_host.h"
+
+namespace graphdb::bolt {
+namespace {
+
+using ::testing::HasSubstr;
+
+std::string Hex(absl::string_view digits) { return absl::HexStringToBytes(digits); }
+
+TEST(PackStreamTest, RefusesWhatIsMalformedOrTooLarge) {
+  for (const char* message :
+       {"", "b110", "b110d6ffffffff", "b110d2ffffffff", "b110daffffffff", "b11081ff", "b110a10101",
+        "b110c7", "b0100f", "b110b14401ff", "b110b144cb7fffffffffffffff", "b110b34e0190a0"}) {
+    EXPECT_FALSE(Decode(Hex(message)).ok()) << message;
+  }
+  const auto nested = [](size_t depth) { return Hex("b110") + std::string(depth, '\x91') + '\1'; };
+  EXPECT_TRUE(Decode(nested(kNestingMax - 1)).ok());
+  EXPECT_THAT(Decode(nested(1'000'000)).status().ToString(), HasSubstr("bolt.nesting_max"));
+  const std::string many = Hex("b110d600400000") + std::string(4u << 20, '\1');
+  EXPECT_THAT(Decode(many).status().ToString(), HasSubstr("bolt.values_max"));
+}
+
+TEST(FramingTest, AMessageArrivesInAnyPiecesUpToTheLimit) {
+  const std::string message(70'000, 'x');
+  std::string wire = Hex("0000");  // a keep-alive
+  AppendChunked(message, &wire);
+  Dechunker dechunker;
+  std::optional<std::string> taken;
+  for (const char& byte : wire) {
+    absl::string_view piece(&byte, 1);
+    taken = dechunker.Take(&piece).value();
+  }
+  EXPECT_EQ(taken, message);
+  wire.clear();
+  AppendChunked(std::string(kMessageBytesMax + 1, 'x'), &wire);
+  absl::string_view all = wire;
+  EXPECT_THAT(dechunker.Take(&all).status().ToString(), HasSubstr("bolt.message_bytes_max"));
+}
+
+TEST(FramingTest, ChoosesTheNewestCommonVersion) {
+  EXPECT_EQ(Negotiate(Hex("6060b017000001ff000808050002040400000003")), 8);
+  EXPECT_EQ(Negotiate(Hex("6060b01700020404000000030000000000000000")), std::nullopt);
+}
+
+class SessionTest : public ::testing::Test {
+ protected:
+  SessionTest() {
+    host_.Receive(Hex("b101a0"));
+    End();
+  }
+
+  void End(v1::ErrorReason reason = v1::REASON_NONE) {
+    v1::ClientResponse response;
+    response.set_last(true);
+    response.mutable_error()->set_reason(reason);
+    response.mutable_error()->set_code(reason == v1::REASON_NONE ? 0 : 2);
+    host_.Answer(response);
+  }
+  void RunAndPull() {
+    host_.Receive(Hex("b3108178a0a0"));
+    host_.Receive(Hex("b13fa1816eff"));
+  }
+  void Rows() {
+    v1::ClientResponse response;
+    response.mutable_rows()->add_rows()->add_values();
+    host_.Answer(response);
+  }
+
+  TestHost host_{0};
+};
+
+TEST(LoginTest, NothingRunsBeforeIt) {
+  TestHost host(4);
+  host.Receive(Hex("b101a0"));
+  host.Receive(Hex("b3108178a0a0"));
+  EXPECT_EQ(host.sent(), "SF");
+  EXPECT_TRUE(host.closed());
+}
+
+TEST_F(SessionTest, ResetInterruptsAStatement) {
+  RunAndPull();
+  host_.Receive(Hex("b00f"));
+  EXPECT_EQ(host_.sent(), "SFIS");
+  EXPECT_EQ(host_.requests().front().backlog(), std::nullopt);
+}
+
+TEST_F(SessionTest, ASlowReaderShowsAsBacklog) {
+  RunAndPull();
+  Rows();
+  host_.SetCongested(true);
+  Rows();
+  EXPECT_EQ(host_.sent(), "SSR");
+  EXPECT_GT(host_.requests().front().backlog(), 0u);
+  host_.SetCongested(false);
+  EXPECT_EQ(host_.requests().front().backlog(), 0u);
+}
+
+TEST_F(SessionTest, AnUnknownOutcomeIsSettledInsteadOfBeingRetriedByTheDriver) {
+  RunAndPull();
+  const uint64_t sequence = host_.requests().front().request.sequence();
+  End(v1::OUTCOME_UNKNOWN);
+  End(v1::UNAVAILABLE_SHARD);
+  EXPECT_EQ(host_.sent(), "S");
+  EXPECT_TRUE(host_.requests().front().request.retry());
+  EXPECT_EQ(host_.requests().front().request.sequence(), sequence);
+  End();
+  EXPECT_EQ(host_.sent(), "SSS");
+}
+
+TEST(FailureTest, OnlyErrorsWithoutAnEffectAreTransient) {
+  for (int number = v1::ErrorReason_MIN; number <= v1::ErrorReason_MAX; ++number) {
+    v1::ErrorInfo error;
+    error.set_reason(static_cast<v1::ErrorReason>(number));
+    const bool passes = number == v1::CONFLICT || number == v1::NOT_LEADER ||
+                        number == v1::FORMING || number == v1::UNAVAILABLE_SHARD ||
+                        number == v1::DRAINING;
+    EXPECT_EQ(FailureOf(error).code.starts_with("Neo.Transient"), passes) << number;
+  }
+}
+
+}  // namespace
+}  // namespace graphdb::bolt

@@ -1,0 +1,220 @@
+// Decode and Entry.
+// NOLINTBEGIN(misc-no-recursion): kNestingMax limits the depth.
+#include <bit>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/base/utf8.h"
+#include "core/graph/calendar.h"
+#include "core/graph/duration.h"
+#include "core/graph/proto_convert.h"
+#include "core/graph/temporal_math.h"
+#include "core/graph/time_zone.h"
+#include "prod/bolt/packstream.h"
+
+namespace graphdb::bolt {
+namespace {
+
+using graph::kNanosPerSecond;
+using graph::Temporal;
+using Kind = graph::TemporalKind;
+using Fields = std::vector<v1::Value>;
+
+absl::Status Malformed(absl::string_view what) {
+  return absl::InvalidArgumentError(absl::StrCat("malformed message: ", what));
+}
+
+// `shape` has a letter for each field: i for an integer, f for a float and s for a string.
+bool HasShape(const Fields& fields, absl::string_view shape) {
+  if (fields.size() != shape.size()) return false;
+  for (size_t i = 0; i < shape.size(); ++i) {
+    const bool fits = shape[i] == 'i'   ? fields[i].has_int_value()
+                      : shape[i] == 'f' ? fields[i].has_float_value()
+                                        : fields[i].has_string_value();
+    if (!fits) return false;
+  }
+  return true;
+}
+
+absl::StatusOr<graph::Zone> ZoneOf(const v1::Value& field) {
+  if (field.has_string_value()) return graph::NamedZone(field.string_value());
+  GRAPHDB_RETURN_IF_ERROR(graph::CheckField("an offset in seconds", field.int_value(),
+                                            -graph::kOffsetSecondsMax, graph::kOffsetSecondsMax));
+  return graph::Zone{static_cast<int32_t>(field.int_value())};
+}
+
+absl::StatusOr<Temporal> TemporalOf(uint8_t tag, const Fields& fields) {
+  const auto is = [&](char wanted, absl::string_view shape) {
+    return tag == wanted && HasShape(fields, shape);
+  };
+  const auto number = [&fields](size_t i) { return fields[i].int_value(); };
+  if (is('D', "i")) return Temporal{.kind = Kind::kDate, .days = number(0)};
+  if (is('E', "iiii")) {
+    return graph::MakeDuration({absl::int128(number(0)) * graph::kNanosPerMonth,
+                                absl::int128(number(1)) * graph::kNanosPerDay,
+                                absl::int128(number(2)) * kNanosPerSecond + number(3)});
+  }
+  const bool time = is('t', "i") || is('T', "ii");
+  if (!time && !is('d', "ii") && !is('I', "iii") && !is('i', "iis")) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a structure with the tag ", tag, " and these fields cannot be a parameter; only temporal ",
+        "values and points can"));
+  }
+  const bool zoned = tag != 't' && tag != 'd';
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::Zone zone, ZoneOf(zoned ? fields.back() : v1::Value()));
+  if (time) {
+    return Temporal{.kind = zoned ? Kind::kTime : Kind::kLocalTime,
+                    .seconds = number(0) / kNanosPerSecond,
+                    .nanos = static_cast<int32_t>(number(0) % kNanosPerSecond),
+                    .offset = zone.offset};
+  }
+  GRAPHDB_RETURN_IF_ERROR(graph::CheckField("nanoseconds", number(1), 0, kNanosPerSecond - 1));
+  return Narrow(graph::AtInstant(number(0), static_cast<int32_t>(number(1)), zone),
+                zoned ? Kind::kDateTime : Kind::kLocalDateTime);
+}
+
+absl::Status ToValue(uint8_t tag, const Fields& fields, v1::Value* out) {
+  if ((tag == 'X' && HasShape(fields, "iff")) || (tag == 'Y' && HasShape(fields, "ifff"))) {
+    GRAPHDB_RETURN_IF_ERROR(graph::CheckField("srid", fields[0].int_value(), 0, UINT16_MAX));
+    GRAPHDB_ASSIGN_OR_RETURN(
+        const graph::Point point,
+        graph::MakePoint(graph::Point{static_cast<uint32_t>(fields[0].int_value()),
+                                      fields[1].float_value(), fields[2].float_value(),
+                                      tag == 'Y' ? fields[3].float_value() : 0}));
+    if (point.is_3d() != (tag == 'Y')) return Malformed("a point does not fit its srid");
+    graph::ToProto(point, out->mutable_point_value());
+    return absl::OkStatus();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const Temporal temporal, TemporalOf(tag, fields));
+  GRAPHDB_RETURN_IF_ERROR(graph::CheckTemporal(temporal));
+  graph::ToProto(temporal, out->mutable_temporal_value());
+  return absl::OkStatus();
+}
+
+class Reader {
+ public:
+  explicit Reader(absl::string_view bytes) : rest_(bytes) {}
+
+  absl::StatusOr<Message> Whole() {
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
+    if (marker >> 4 != 0xb) return Malformed("it is not a structure");
+    GRAPHDB_ASSIGN_OR_RETURN(Message message, Structure(marker & 0xf, 0));
+    if (!rest_.empty()) return Malformed("bytes follow its last field");
+    return message;
+  }
+
+ private:
+  absl::StatusOr<absl::string_view> Raw(uint64_t size) {
+    if (size > rest_.size()) return Malformed("it ends inside a value");
+    const absl::string_view bytes = rest_.substr(0, size);
+    rest_.remove_prefix(size);
+    return bytes;
+  }
+
+  absl::StatusOr<uint64_t> Unsigned(size_t size) {
+    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, Raw(size));
+    uint64_t value = 0;
+    for (const char byte : bytes) value = value << 8 | static_cast<uint8_t>(byte);
+    return value;
+  }
+
+  absl::StatusOr<Message> Structure(uint64_t fields, int depth) {
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t tag, Unsigned(1));
+    Message message{static_cast<uint8_t>(tag), {}};
+    for (uint64_t i = 0; i < fields; ++i) {
+      GRAPHDB_RETURN_IF_ERROR(Value(&message.fields.emplace_back(), depth + 1));
+    }
+    return message;
+  }
+
+  // `kind` is the upper half of the marker of the short form.
+  absl::Status Sized(uint64_t kind, uint64_t size, v1::Value* out, int depth) {
+    if (size > rest_.size()) return Malformed("it ends inside a value");
+    if (kind == 0x8) {
+      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view text, Raw(size));
+      if (FirstInvalidUtf8(text).has_value()) return Malformed("a string is not valid UTF-8");
+      out->set_string_value(text.data(), text.size());
+    } else if (kind == 0x9) {
+      v1::ListValue* const list = out->mutable_list_value();
+      while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(Value(list->add_items(), depth + 1));
+    } else if (kind == 0xa) {
+      v1::MapValue* const map = out->mutable_map_value();
+      while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(MapEntry(map->add_entries(), depth + 1));
+    } else {
+      GRAPHDB_ASSIGN_OR_RETURN(const Message structure, Structure(size, depth));
+      return ToValue(structure.tag, structure.fields, out);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status MapEntry(v1::MapEntry* entry, int depth) {
+    v1::Value key;
+    GRAPHDB_RETURN_IF_ERROR(Value(&key, depth));
+    if (!key.has_string_value()) return Malformed("the key of a dictionary is not a string");
+    entry->set_key(std::move(*key.mutable_string_value()));
+    return Value(entry->mutable_value(), depth);
+  }
+
+  // The markers from C0 to DF. Their last two bits give the length of the number that follows.
+  absl::Status Marked(uint64_t marker, v1::Value* out, int depth) {
+    if (marker == 0xc0) return absl::OkStatus();
+    if (marker == 0xc2 || marker == 0xc3) {
+      out->set_bool_value(marker == 0xc3);
+      return absl::OkStatus();
+    }
+    const uint64_t family = marker & ~uint64_t{3};
+    const size_t size = marker == 0xc1 ? 8 : size_t{1} << (marker & 3);
+    if (family == 0xc4 || family == 0xdc || (family > 0xc8 && size == 8)) {
+      return Malformed(absl::StrCat("unknown marker ", marker));
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t number, Unsigned(size));
+    if (marker == 0xc1) {
+      out->set_float_value(std::bit_cast<double>(number));
+    } else if (family == 0xc8) {
+      const size_t unused = 64 - 8 * size;
+      out->set_int_value(static_cast<int64_t>(number << unused) >> unused);
+    } else if (family == 0xcc) {
+      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, Raw(number));
+      out->set_bytes_value(bytes.data(), bytes.size());
+    } else {
+      return Sized(0x8 + (family - 0xd0) / 4, number, out, depth);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Value(v1::Value* out, int depth) {
+    if (depth > kNestingMax) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("bolt.nesting_max: a value is nested deeper than ", kNestingMax));
+    }
+    if (++values_ > kValuesMax) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("bolt.values_max: a message has more than ", kValuesMax, " values"));
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
+    if (marker >= 0x80 && marker < 0xc0) return Sized(marker >> 4, marker & 0xf, out, depth);
+    if (marker >= 0xc0 && marker < 0xe0) return Marked(marker, out, depth);
+    if (marker >> 4 == 0xe) return Malformed(absl::StrCat("unknown marker ", marker));
+    out->set_int_value(static_cast<int8_t>(marker));
+    return absl::OkStatus();
+  }
+
+  absl::string_view rest_;
+  size_t values_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<Message> Decode(absl::string_view bytes) { return Reader(bytes).Whole(); }
+
+const v1::Value& Entry(const v1::Value& map, absl::string_view key) {
+  const v1::Value* found = &v1::Value::default_instance();
+  for (const v1::MapEntry& entry : map.map_value().entries()) {
+    if (entry.key() == key) found = &entry.value();
+  }
+  return *found;
+}
+
+}  // namespace graphdb::bolt
+// NOLINTEND(misc-no-recursion)

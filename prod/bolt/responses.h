@@ -1,0 +1,41 @@
+// The messages that a Bolt server sends, from the answers of the client API.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "prod/bolt/packstream.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::bolt {
+
+inline constexpr uint8_t kSuccess = 0x70;
+inline constexpr uint8_t kRecord = 0x71;
+inline constexpr uint8_t kIgnored = 0x7e;
+inline constexpr uint8_t kFailure = 0x7f;
+
+struct Failure {
+  std::string code;  // such as Neo.ClientError.Statement.SyntaxError
+  std::string message;
+};
+
+// Drivers repeat a transaction after a TransientError and after NotALeader. Only errors without
+// an effect that may pass get those codes (docs/developing/bolt.md).
+Failure FailureOf(const v1::ErrorInfo& error);
+Failure InvalidRequest(std::string message);
+
+// The head of a SUCCESS, to which the caller adds so many entries.
+Packer Success(size_t entries);
+Packer FailureMessage(const Failure& failure, int minor_version);
+std::string Bookmark(uint64_t timestamp);
+// What follows the last record. Only an auto-commit transaction has a bookmark here.
+Packer Summary(const v1::ClientResponse& last, const std::string& database, int64_t elapsed_ms,
+               bool with_bookmark);
+// `asked_address` is the one that the driver has connected to, or empty. Unset if no node serves.
+std::optional<Packer> RoutingTable(const v1::ClusterStatus& status, const std::string& database,
+                                   const std::string& asked_address);
+
+}  // namespace graphdb::bolt

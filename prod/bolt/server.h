@@ -1,0 +1,47 @@
+// The Bolt port (ADR 0077). One thread does the networking, and the sessions run on the event loop,
+// from where their requests take the same way as those of gRPC.
+//
+// The loop's thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/env/clock.h"
+#include "core/env/scheduler.h"
+#include "prod/rpc/client_service.h"
+
+namespace graphdb::bolt {
+
+class Server {
+ public:
+  struct Options {
+    std::string host;
+    uint16_t port = 0;
+    std::optional<prod::ServerTls> tls;
+    env::Clock* clock = nullptr;
+    env::Scheduler* loop = nullptr;  // its Post must be thread-safe
+    prod::ClientService::OriginHandler handler;
+    // Called when a statement or a commit has ended. May be empty.
+    prod::ClientService::Observer observer;
+    prod::ClientService::OperationObserver operation_observer;
+  };
+
+  // kUnavailable if the address cannot be listened on.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(Options options);
+  // The loop must have dropped its events after Stop.
+  ~Server();
+
+  // Ends the network thread, so that nothing more is posted to the loop.
+  void Stop();
+
+ private:
+  class Impl;
+  explicit Server(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace graphdb::bolt

@@ -1,0 +1,195 @@
+// The statements, results and transactions of a Session.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "prod/bolt/session.h"
+
+namespace graphdb::bolt {
+namespace {
+
+constexpr int64_t kTimeoutMsMax = 600'000;  // also without tx_timeout
+constexpr Duration kSettleFor = Duration::Seconds(30);
+constexpr Duration kSettlePause = Duration::Milliseconds(50);
+constexpr size_t kOpenResultsMax = 1000;  // bolt.open_results_max
+
+}  // namespace
+
+// Bookmarks need no wait: every transaction sees all that were committed before it began.
+std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientRequest* request) {
+  const int64_t timeout = Entry(extra, "tx_timeout").int_value();
+  request->set_timeout_ms(
+      static_cast<uint32_t>(timeout > 0 ? std::min(timeout, kTimeoutMsMax) : kTimeoutMsMax));
+  request->set_session(id_);
+  request->set_sequence(++sequence_);
+  const bool read_only = Entry(extra, "mode").string_value() == "r";
+  if (request->has_query()) request->mutable_query()->set_read_only(read_only);
+  if (request->has_begin()) request->mutable_begin()->set_read_only(read_only);
+  return ChooseDatabase(extra);
+}
+
+void Session::AddStep(v1::ClientRequest* request) {
+  request->set_timeout_ms(kTimeoutMsMax);
+  request->mutable_transaction()->set_id(transaction_->begin->first()->transaction_id());
+  request->mutable_transaction()->set_step(++transaction_->steps);
+}
+
+void Session::EndTransaction() {
+  results_.clear();
+  last_qid_ = -1;
+  const std::optional<Transaction> ended = std::exchange(transaction_, std::nullopt);
+  if (!ended.has_value() || ended->begin->last().has_value()) return;
+  v1::ClientRequest request;
+  request.mutable_rollback();
+  request.mutable_transaction()->set_id(ended->begin->first()->transaction_id());
+  (void)Send(std::move(request));
+}
+
+bool Session::Begin(const v1::Value& extra) {
+  if (progress_.call == nullptr) {
+    v1::ClientRequest request;
+    request.mutable_begin();
+    if (const auto failure = Prepare(extra, &request)) return Fail(*failure);
+    progress_.call = Send(std::move(request));
+  }
+  if (!progress_.call->first().has_value()) return false;
+  if (progress_.call->failed()) return Fail(progress_.call->last()->error());
+  transaction_ = {progress_.call};
+  return Answer(Success(1).String("db").String(database_));
+}
+
+bool Session::AwaitStatements() {
+  size_t bytes = 0;
+  for (const auto& [qid, result] : results_) {
+    if (result->failed()) return Fail(v1::ErrorInfo(result->last()->error()));
+    result->RunAhead();
+    bytes += result->bytes();
+  }
+  if (bytes > Call::kBufferedBytesMax || results_.size() >= kOpenResultsMax) {
+    return Fail({"Neo.ClientError.General.LimitExceeded",
+                 absl::StrCat("bolt.buffered_bytes_max: unread results may take ",
+                              Call::kBufferedBytesMax, " bytes and number ", kOpenResultsMax,
+                              "; read a result before running the next statement")});
+  }
+  return results_.empty() || results_.rbegin()->second->last().has_value();
+}
+
+// Bolt has no way to ask again, so the server settles the outcome itself (rule T7).
+bool Session::Settles() {
+  if (progress_.pausing) return true;
+  const v1::ErrorInfo& error = progress_.call->last()->error();
+  const auto code = static_cast<absl::StatusCode>(error.code());
+  if (!progress_.unsettled.has_value() || error.code() == 0) return false;
+  v1::ClientRequest& request = *progress_.unsettled;
+  // A refusal of a repeated request says nothing about the first one.
+  const bool refused = error.reason() == v1::DRAINING || error.reason() == v1::FORMING ||
+                       error.reason() == v1::UNAVAILABLE_SHARD;
+  if (error.reason() != v1::OUTCOME_UNKNOWN && !(request.retry() && refused)) return false;
+  if (!progress_.unknown_since.has_value()) progress_.unknown_since = host_.Now();
+  // Repeating a statement that has run out of time could run it again.
+  const bool late = request.has_query() && code == absl::StatusCode::kDeadlineExceeded;
+  if (late || host_.Now() - *progress_.unknown_since > kSettleFor) {
+    v1::ClientResponse unknown = *progress_.call->last();
+    unknown.mutable_error()->set_reason(v1::OUTCOME_UNKNOWN);
+    progress_.call->Add(std::move(unknown));
+    return false;
+  }
+  request.set_retry(true);
+  request.set_attempt(request.attempt() + 1);
+  progress_.pausing = true;
+  host_.After(kSettlePause, [self = weak_from_this(), call = std::weak_ptr(progress_.call)] {
+    const std::shared_ptr<Session> session = self.lock();
+    if (session == nullptr || call.expired()) return;
+    session->progress_.call = session->Send(*session->progress_.unsettled);
+    session->progress_.pausing = false;
+    session->Advance();
+  });
+  return true;
+}
+
+bool Session::Run(Message& message) {
+  if (progress_.call == nullptr) {
+    if (!AwaitStatements()) return false;
+    if (state_ != State::kReady) return true;
+    v1::ClientRequest request;
+    v1::QueryRequest* const query = request.mutable_query();
+    query->set_text(std::move(*message.fields[0].mutable_string_value()));
+    query->mutable_parameters()->Swap(message.fields[1].mutable_map_value());
+    query->set_plan_as_profile(true);
+    if (transaction_.has_value()) {
+      AddStep(&request);
+    } else {
+      if (const auto failure = Prepare(message.fields[2], &request)) return Fail(*failure);
+      if (!query->read_only()) progress_.unsettled = request;
+    }
+    progress_.began = host_.Now();
+    progress_.call = Send(std::move(request));
+  }
+  const CallRef call = progress_.call;
+  if (!call->first().has_value() || (call->last().has_value() && Settles())) return false;
+  if (call->failed() && !call->has_row()) return Fail(call->last()->error());
+  results_[++last_qid_] = call;
+  Packer success = Success(3);
+  success.String("fields").Strings(call->first()->rows().columns());
+  success.String("t_first").Integer((host_.Now() - progress_.began).milliseconds());
+  return Answer(transaction_.has_value() ? success.String("qid").Integer(last_qid_)
+                                         : success.String("db").String(database_));
+}
+
+bool Session::Pull(const v1::Value& extra, bool sends) {
+  const int64_t wanted = Entry(extra, "n").int_value();
+  const v1::Value& qid = Entry(extra, "qid");
+  const auto found =
+      results_.find(qid.has_int_value() && qid.int_value() != -1 ? qid.int_value() : last_qid_);
+  if (found == results_.end()) return Fail(InvalidRequest("there is no such open result"));
+  if (wanted < 1 && wanted != -1) return Fail(InvalidRequest("n must be positive or -1"));
+  if (progress_.call == nullptr) {
+    progress_.call = found->second;
+    progress_.began = host_.Now();
+  }
+  Call& result = *progress_.call;
+  Packer record;
+  for (; progress_.records != wanted && result.has_row(); result.PopRow()) {
+    if (sends && host_.IsCongested()) return false;
+    ++progress_.records;
+    if (!sends) continue;
+    record.Clear();
+    record.Structure(kRecord, 1).List(static_cast<size_t>(result.row().values_size()));
+    for (const v1::Value& value : result.row().values()) record.Value(value);
+    Write(record);
+  }
+  if (result.has_row() || !result.last().has_value()) {
+    return progress_.records == wanted && Answer(Success(1).String("has_more").Boolean(true));
+  }
+  if (result.failed()) return Fail(result.last()->error());
+  results_.erase(found);
+  return Answer(Summary(*result.last(), database_, (host_.Now() - progress_.began).milliseconds(),
+                        /*with_bookmark=*/!transaction_.has_value()));
+}
+
+bool Session::Commit() {
+  if (progress_.call == nullptr) {
+    if (!AwaitStatements()) return false;
+    if (state_ != State::kReady) return true;
+    v1::ClientRequest request;
+    request.mutable_commit();
+    request.set_session(id_);
+    request.set_sequence(sequence_);
+    AddStep(&request);
+    progress_.unsettled = request;
+    progress_.call = Send(std::move(request));
+  }
+  if (!progress_.call->last().has_value() || Settles()) return false;
+  const v1::ClientResponse& last = *progress_.call->last();
+  if (progress_.call->failed()) return Fail(last.error());
+  transaction_.reset();
+  EndTransaction();
+  return Answer(Success(1).String("bookmark").String(Bookmark(last.commit_timestamp())));
+}
+
+bool Session::Rollback() {
+  EndTransaction();
+  return Answer(Success(0));
+}
+
+}  // namespace graphdb::bolt

@@ -1,0 +1,93 @@
+// TestHost: runs a Session on bytes, and holds its requests until the test answers them.
+//
+// Tests only.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/check.h"
+#include "prod/bolt/framing.h"
+#include "prod/bolt/session.h"
+
+namespace graphdb::bolt {
+
+class TestHost final : public SessionHost {
+ public:
+  struct Request {
+    v1::ClientRequest request;
+    Reply reply;
+    Backlog backlog;
+  };
+
+  explicit TestHost(int minor_version)
+      : session_(std::make_shared<Session>(*this, minor_version, 1)) {}
+
+  void Receive(absl::string_view message) {
+    ++unreleased_;
+    session_->Receive({Decode(message), 1});
+    session_->Advance();
+  }
+  // Answers the oldest request, and lets the timers fire.
+  void Answer(v1::ClientResponse response) {
+    if (response.last()) {
+      Request oldest = std::move(requests_.front());
+      requests_.pop_front();
+      oldest.reply(std::move(response));
+    } else {
+      requests_.front().reply(std::move(response));
+      requests_.push_back(std::move(requests_.front()));
+      requests_.pop_front();
+    }
+    for (auto& timer : std::exchange(timers_, {})) timer();
+  }
+  void SetCongested(bool congested) {
+    congested_ = congested;
+    session_->Advance();
+  }
+
+  // One letter for each message sent so far: Success, Record, Ignored or Failure.
+  const std::string& sent() const { return sent_; }
+  const std::string& last_sent() const { return last_sent_; }
+  const std::deque<Request>& requests() const { return requests_; }
+  size_t unreleased() const { return unreleased_; }
+  bool closed() const { return closed_; }
+
+ private:
+  void Write(std::string bytes) override {
+    GRAPHDB_CHECK(!closed_);
+    for (absl::string_view rest = bytes; !rest.empty();) {
+      last_sent_ = dechunker_.Take(&rest).value().value();
+      const auto tag = static_cast<uint8_t>(last_sent_.at(1));
+      sent_ += tag == kSuccess ? 'S' : tag == kRecord ? 'R' : tag == kIgnored ? 'I' : 'F';
+    }
+  }
+  bool IsCongested() const override { return congested_; }
+  void Release(size_t bytes) override { unreleased_ -= bytes; }
+  void NoteLoggedIn() override { logged_in_ = true; }
+  void Close() override { closed_ = true; }
+  void Send(v1::ClientRequest request, Reply reply, Backlog backlog) override {
+    GRAPHDB_CHECK(logged_in_ || request.admin().has_raft_stats()) << "a request before the login";
+    requests_.push_back({std::move(request), std::move(reply), std::move(backlog)});
+  }
+  void After(Duration, absl::AnyInvocable<void()> callback) override {
+    timers_.push_back(std::move(callback));
+  }
+  Instant Now() const override { return {}; }
+
+  Dechunker dechunker_;
+  std::string sent_;
+  std::string last_sent_;
+  std::deque<Request> requests_;
+  std::vector<absl::AnyInvocable<void()>> timers_;
+  size_t unreleased_ = 0;
+  bool congested_ = false;
+  bool logged_in_ = false;
+  bool closed_ = false;
+  const std::shared_ptr<Session> session_;
+};
+
+}  // namespace graphdb::bolt
