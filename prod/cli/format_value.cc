@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/graph/proto_convert.h"
+#include "core/graph/temporal_text.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/table.h"
 
@@ -148,6 +150,9 @@ std::string TextAt(const v1::Value& value, int depth) {
       return RelationshipText(value.relationship_value(), depth);
     case v1::Value::kPathValue:
       return PathText(value.path_value(), depth);
+    case v1::Value::kTemporalValue:
+    case v1::Value::kPointValue:
+      return graph::FromProto(value).value_or(graph::Value()).ToString();
   }
   return "?";
 }
@@ -177,6 +182,12 @@ Json RelationshipJson(const v1::RelationshipValue& edge, int depth) {
   out["start"] = edge.start();
   out["end"] = edge.end();
   out["properties"] = MapJson(edge.properties(), depth);
+  return out;
+}
+
+Json PointJson(const v1::PointValue& point) {
+  Json out = {{"srid", point.srid()}, {"x", point.x()}, {"y", point.y()}};
+  if (graph::Point{point.srid()}.is_3d()) out["z"] = point.z();
   return out;
 }
 
@@ -221,6 +232,12 @@ Json JsonAt(const v1::Value& value, int depth) {
       return RelationshipJson(value.relationship_value(), depth);
     case v1::Value::kPathValue:
       return PathJson(value.path_value(), depth);
+    case v1::Value::kTemporalValue: {
+      const absl::StatusOr<graph::Temporal> temporal = graph::FromProto(value.temporal_value());
+      return temporal.ok() ? Json(graph::TemporalText(*temporal)) : Json();
+    }
+    case v1::Value::kPointValue:
+      return PointJson(value.point_value());
   }
   return nullptr;
 }
@@ -261,7 +278,7 @@ std::string ChangesText(const v1::QueryCounters& counters) {
   return changes.empty() ? "" : absl::StrJoin(changes, ", ") + "\n";
 }
 
-std::string ResultText(const client::QueryResult& result) {
+std::string ResultText(const client::QueryResult& result, size_t width) {
   std::string out;
   if (!result.columns.empty()) {
     std::vector<Column> columns;
@@ -273,7 +290,7 @@ std::string ResultText(const client::QueryResult& result) {
       cells.resize(columns.size());  // what came from the wire may be short or long
       table.AddRow(std::move(cells));
     }
-    out = table.ToString();
+    out = table.ToString(width);
     absl::StrAppend(&out, "(", result.rows.size(),
                     result.rows.size() == 1 ? " row)\n" : " rows)\n");
   }

@@ -24,7 +24,7 @@ nlohmann::ordered_json ValueJson(const v1::Value& value);
 // One line with the counters that are not 0, or nothing.
 std::string ChangesText(const v1::QueryCounters& counters);
 // A table with one line per row, and what was changed.
-std::string ResultText(const client::QueryResult& result);
+std::string ResultText(const client::QueryResult& result, size_t width = 0);
 nlohmann::ordered_json ResultJson(const client::QueryResult& result);
 
 }  // namespace graphdb::cli

@@ -160,6 +160,7 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
   client_options.user = credentials->user;
   client_options.password = credentials->password;
   client_options.addresses = target->addresses;
+  client_options.cancellation = options.cancellation;
   client_options.timeout = options.timeout.value_or(timeout());
   if (options.long_running && !flags_.timeout_s.has_value()) {
     client_options.retry_for = client_options.timeout;

@@ -48,6 +48,8 @@ struct ConnectOptions {
   size_t number = 0;
   // If set, sees every response before the client does.
   std::function<void(const v1::ClientResponse&)> observer = nullptr;
+  // If set, lets another thread end a call. It cannot be combined with `observer` or `read_at`.
+  client::Cancellation* cancellation = nullptr;
 };
 
 class Invocation {

@@ -51,12 +51,15 @@ std::string CsvCell(const v1::Value& value, const CsvStyle& style) {
       return CsvText(value.string_value(), style);
     case v1::Value::kBytesValue:
       return CsvText(absl::Base64Escape(value.bytes_value()), style);
+    case v1::Value::kTemporalValue:
+      return CsvText(ValueJson(value).is_string() ? ValueJson(value).get<std::string>() : "",
+                     style);
     default:
       return CsvText(ValueJson(value).dump(-1, ' ', false, Json::error_handler_t::replace), style);
   }
 }
 
-std::string ProfileText(const std::vector<v1::OperatorProfile>& profile) {
+std::string ProfileText(const std::vector<v1::OperatorProfile>& profile, size_t width = 0) {
   if (profile.empty()) return "";
   Table table({{"Operator"}, {"Estimated"}, {"Rows"}, {"Calls"}, {"Time"}, {"Details"}});
   for (const v1::OperatorProfile& step : profile) {
@@ -65,7 +68,7 @@ std::string ProfileText(const std::vector<v1::OperatorProfile>& profile) {
          absl::StrCat(step.estimated_rows()), absl::StrCat(step.rows()), absl::StrCat(step.calls()),
          absl::StrFormat("%.3f ms", static_cast<double>(step.time_ns()) / 1e6), step.details()});
   }
-  return "\n" + table.ToString();
+  return "\n" + table.ToString(width);
 }
 
 Json StatementJson(const StatementResult& statement) {
@@ -95,7 +98,7 @@ void ResultPrinter::Print(const StatementResult& statement) {
     if (script_) console_.out << (std::exchange(printed_, true) ? "," : "[");
     PrintJson(StatementJson(statement), console_);
   } else {
-    console_.out << ResultText(statement.result) << ProfileText(statement.profile);
+    console_.out << ResultText(statement.result, width_) << ProfileText(statement.profile, width_);
   }
   console_.out.flush();
 }

@@ -26,6 +26,8 @@ class ResultPrinter {
   // `format` is "table", "json" or "csv". The results of a script form one array in JSON.
   ResultPrinter(const Console& console, std::string format, bool script, CsvStyle style);
 
+  // Limits tables to this many columns of the terminal; 0: no limit.
+  void FitTo(size_t width) { width_ = width; }
   void Print(const StatementResult& statement);
   // Completes the output, also after a failure.
   void Finish();
@@ -37,6 +39,7 @@ class ResultPrinter {
   const std::string format_;
   const bool script_;
   const CsvStyle style_;
+  size_t width_ = 0;
   bool printed_ = false;
 };
 

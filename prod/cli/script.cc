@@ -10,7 +10,6 @@
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
-#include "prod/cli/table.h"
 #include "prod/files/text_input.h"
 
 namespace graphdb::cli {
@@ -31,7 +30,9 @@ class Positions {
       column_ = 1;
       passed.remove_prefix(newline + 1);
     }
-    column_ += DisplayWidth(passed);
+    column_ += static_cast<uint64_t>(std::count_if(passed.begin(), passed.end(), [](char c) {
+      return (static_cast<unsigned char>(c) & 0xc0) != 0x80;  // not a continuation byte
+    }));
     return {.text = "", .line = line_, .column = column_};
   }
 
@@ -96,7 +97,8 @@ std::string ScriptStatement::Locate(absl::string_view message) const {
                       own_line == 1 ? column + own_column - 1 : own_column, rest);
 }
 
-absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text) {
+absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text,
+                                                         ShellCommands commands) {
   Positions positions(text);
   if (const std::optional<size_t> bad = FirstInvalidUtf8(text)) {
     return positions.Error(*bad, absl::StrCat("the text is not UTF-8; ", prod::kEncodingAdvice));
@@ -109,6 +111,7 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text)
       if (begin != kNone) {
         statements.push_back(positions.At(begin));
         statements.back().text = std::string(text.substr(begin, end - begin));
+        statements.back().terminated = at < text.size();
       }
       begin = kNone;
       ++at;
@@ -119,9 +122,17 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text)
     at += space;
     if (space > 0) continue;
     if (begin == kNone && text[at] == ':') {
-      return positions.Error(at,
-                             "shell commands such as :begin are not supported; remove the line, "
-                             "because every statement is a transaction of its own");
+      if (commands == ShellCommands::kRefused) {
+        return positions.Error(at,
+                               "shell commands such as :begin are not supported here; run the "
+                               "script with `graphdb-cli shell <FILE`");
+      }
+      const absl::string_view line = text.substr(at, text.find('\n', at) - at);
+      statements.push_back(positions.At(at));
+      statements.back().text =
+          std::string(absl::StripSuffix(absl::StripTrailingAsciiWhitespace(line), ";"));
+      at += line.size();
+      continue;
     }
     const size_t token = TokenLength(text.substr(at));
     if (token == kNone) return positions.Error(at, "this quotation mark is not closed");
@@ -133,7 +144,7 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text)
 
 absl::StatusOr<std::vector<ScriptStatement>> ReadScript(const std::string& path,
                                                         const std::string& encoding,
-                                                        size_t bytes_max) {
+                                                        size_t bytes_max, ShellCommands commands) {
   prod::TextInput input(path, encoding, prod::TextInput::kOnce);
   std::string text;
   for (;;) {  // each round consumes input
@@ -147,7 +158,7 @@ absl::StatusOr<std::vector<ScriptStatement>> ReadScript(const std::string& path,
   }
   // With the line ends of the classic Mac OS, the first comment would reach to the end of the file.
   if (!absl::StrContains(text, '\n')) std::replace(text.begin(), text.end(), '\r', '\n');
-  absl::StatusOr<std::vector<ScriptStatement>> statements = SplitScript(text);
+  absl::StatusOr<std::vector<ScriptStatement>> statements = SplitScript(text, commands);
   if (statements.ok()) return statements;
   return absl::DataLossError(absl::StrCat(input.name(), ": ", statements.status().message()));
 }

@@ -1,17 +1,76 @@
 #include "prod/cli/table.h"
 
+#include <unicode/uchar.h>
+
 #include <algorithm>
+#include <numeric>
 
 #include "core/base/check.h"
+#include "core/base/utf8.h"
 #include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
+namespace {
 
-size_t DisplayWidth(absl::string_view text) {
-  return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xc0) != 0x80;  // not a continuation byte
-  }));
+constexpr size_t kGap = 2;
+constexpr size_t kWrappedWidthMin = 8;
+
+size_t WidthOf(CodePoint point) {
+  if (point.value < 0x300) return 1;
+  const auto character = static_cast<UChar32>(point.value);
+  const int32_t jamo = u_getIntPropertyValue(character, UCHAR_HANGUL_SYLLABLE_TYPE);
+  if ((U_GET_GC_MASK(character) & (U_GC_MN_MASK | U_GC_ME_MASK | U_GC_CF_MASK)) != 0 ||
+      jamo == U_HST_VOWEL_JAMO || jamo == U_HST_TRAILING_JAMO) {
+    return 0;
+  }
+  const int32_t width = u_getIntPropertyValue(character, UCHAR_EAST_ASIAN_WIDTH);
+  return width == U_EA_WIDE || width == U_EA_FULLWIDTH ? 2 : 1;
 }
+
+// Removes the characters that fit into `width` columns from `text`, and returns their width.
+size_t TakeFitting(absl::string_view* text, size_t width) {
+  size_t used = 0;
+  while (!text->empty()) {
+    const CodePoint point = DecodeUtf8(*text);
+    const size_t more = WidthOf(point);
+    if (used + more > width) break;
+    used += more;
+    text->remove_prefix(std::max<size_t>(point.bytes, 1));
+  }
+  return used;
+}
+
+void AddLines(const std::vector<std::string>& cells, const std::vector<size_t>& widths,
+              std::string* out) {
+  std::vector<absl::string_view> rest(cells.begin(), cells.end());
+  for (bool more = true; more;) {  // each round consumes text
+    more = false;
+    std::string line;
+    for (size_t i = 0; i < rest.size(); ++i) {
+      const absl::string_view before = rest[i];
+      const size_t used = TakeFitting(&rest[i], widths[i]);
+      line.append(before.data(), before.size() - rest[i].size());
+      line.append(widths[i] + kGap - used, ' ');
+      more = more || !rest[i].empty();
+    }
+    line.erase(line.find_last_not_of(' ') + 1);
+    *out += line + "\n";
+  }
+}
+
+// Narrows the widest columns. Returns false if they do not fit even so.
+bool Fit(size_t width_max, std::vector<size_t>* widths) {
+  for (size_t cap = width_max;; --cap) {
+    for (size_t& width : *widths) width = std::min(width, std::max(cap, kWrappedWidthMin));
+    const size_t total = std::accumulate(widths->begin(), widths->end(), widths->size() * kGap);
+    if (total <= width_max + kGap) return true;
+    if (cap <= kWrappedWidthMin) return false;
+  }
+}
+
+}  // namespace
+
+size_t DisplayWidth(absl::string_view text) { return TakeFitting(&text, SIZE_MAX / 2); }
 
 Table::Table(std::vector<Column> columns) : columns_(std::move(columns)) {
   for (Column& column : columns_) column.title = terminal::EscapeControl(column.title);
@@ -22,29 +81,32 @@ void Table::AddRow(std::vector<std::string> cells) {
   rows_.push_back(std::move(cells));
 }
 
-std::string Table::ToString() const {
+std::string Table::ToString(size_t width_max) const {
   std::vector<size_t> widths;
+  std::vector<std::string> titles;
   for (const Column& column : columns_) {
     widths.push_back(std::max(column.width_min, DisplayWidth(column.title)));
+    titles.push_back(column.title);
   }
   for (const std::vector<std::string>& row : rows_) {
     GRAPHDB_CHECK_EQ(row.size(), columns_.size());
     for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], DisplayWidth(row[i]));
   }
+  if (width_max != 0 && !Fit(width_max, &widths) && !rows_.empty()) return Transposed(width_max);
   std::string out;
-  const auto add_line = [&](const auto& cell_of) {
-    std::string line;
-    for (size_t i = 0; i < columns_.size(); ++i) {
-      const std::string& cell = cell_of(i);
-      line += cell;
-      line.append(widths[i] + 2 - DisplayWidth(cell), ' ');
-    }
-    line.erase(line.find_last_not_of(' ') + 1);
-    out += line + "\n";
-  };
-  add_line([&](size_t i) -> const std::string& { return columns_[i].title; });
+  AddLines(titles, widths, &out);
+  for (const std::vector<std::string>& row : rows_) AddLines(row, widths, &out);
+  return out;
+}
+
+std::string Table::Transposed(size_t width_max) const {
+  std::vector<size_t> widths = {0, width_max + kWrappedWidthMin};
+  for (const Column& column : columns_) widths[0] = std::max(widths[0], DisplayWidth(column.title));
+  Fit(width_max, &widths);
+  std::string out;
   for (const std::vector<std::string>& row : rows_) {
-    add_line([&](size_t i) -> const std::string& { return row[i]; });
+    if (!out.empty()) out += "\n";
+    for (size_t i = 0; i < row.size(); ++i) AddLines({columns_[i].title, row[i]}, widths, &out);
   }
   return out;
 }

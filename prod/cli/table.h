@@ -26,14 +26,18 @@ class Table {
   // One cell per column.
   void AddRow(std::vector<std::string> cells);
   // Header and rows, each line ended with a newline.
-  std::string ToString() const;
+  // Unless `width_max` is 0, long cells are wrapped, and if there are too many columns for that,
+  // each cell is printed below the previous one.
+  std::string ToString(size_t width_max = 0) const;
 
  private:
+  std::string Transposed(size_t width_max) const;
+
   std::vector<Column> columns_;
   std::vector<std::vector<std::string>> rows_;
 };
 
-// Places a text takes on a terminal: code points.
+// The columns that a text takes on a terminal: two for an East Asian character, none for a mark.
 size_t DisplayWidth(absl::string_view text);
 
 }  // namespace graphdb::cli

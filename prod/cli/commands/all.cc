@@ -23,12 +23,14 @@
 #include "prod/cli/commands/user.h"
 #include "prod/cli/load_test/command.h"
 #include "prod/cli/migrate/commands.h"
+#include "prod/cli/shell/command.h"
 
 namespace graphdb::cli {
 
 CommandSet AllCommands() {
   CommandSet set;
   AddQueryCommands(&set);
+  AddShellCommand(&set);
   AddStatsCommand(&set);
   AddClusterCommands(&set);
   AddConnectivityCommand(&set);

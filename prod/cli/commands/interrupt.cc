@@ -7,18 +7,15 @@
 #include <csignal>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "prod/cli/stop_write.h"
 
 namespace graphdb::cli {
 namespace {
 
 constexpr std::array<int, 3> kSignals = {SIGINT, SIGTERM, SIGHUP};
 constexpr Duration kSettleFor = Duration::Seconds(5);
-// It is planned as a write, so the cluster looks for earlier attempts of its request.
-constexpr char kEmptyWrite[] = "UNWIND [] AS nothing CREATE ()";
 
 // What the signal handler uses.
 sem_t wake;
@@ -42,15 +39,6 @@ void OnSignal(int signal) {
   }
   if (const std::string* const advice = unsettled_advice.exchange(nullptr)) Print(*advice);
   EndBy(signal);
-}
-
-// Such a statement takes effect outside a transaction, so its request id says nothing about it.
-bool MayChangeSchema(const std::string& text) {
-  const std::string head = absl::AsciiStrToLower(text.substr(0, text.find('(')));
-  for (const absl::string_view word : absl::StrSplit(head, absl::ByAnyChar(" \t\r\n`"))) {
-    if (word == "index" || word == "constraint") return true;
-  }
-  return false;
 }
 
 }  // namespace
@@ -89,21 +77,13 @@ void InterruptGuard::SettleIfSignalled() {
 }
 
 std::string InterruptGuard::Settle() {
-  if (MayChangeSchema(write_.text)) {
-    return "A change of an index or constraint goes on once it has begun; see SHOW INDEXES.\n" +
-           write_.place;
-  }
   client::Client* const client = call_.Connect({.timeout = kSettleFor, .number = 1});
   if (client == nullptr) return write_.advice;
   // Above the attempts of the command's own client, which may still be retrying.
   const uint32_t attempt = write_.id.AttemptAt(absl::ToUnixMillis(absl::Now())) + 1;
-  client->ResumeWrite(write_.id.session, write_.id.sequence, attempt);
-  const absl::StatusOr<client::QueryResult> result = client->Query(kEmptyWrite, {}, false);
-  if (!result.ok()) return write_.advice;
-  const bool committed = result->counters.ByteSizeLong() != 0 || !result->columns.empty();
-  return (committed ? "The write had already committed.\n"
-                    : "The statement was stopped, and nothing of it was committed.\n") +
-         write_.place;
+  const std::optional<std::string> outcome =
+      StopWrite(client, {write_.id.session, write_.id.sequence, attempt}, write_.text);
+  return outcome.has_value() ? *outcome + write_.place : write_.advice;
 }
 
 }  // namespace graphdb::cli

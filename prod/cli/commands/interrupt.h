@@ -1,9 +1,8 @@
 // InterruptGuard: while it exists, SIGINT, SIGTERM and SIGHUP settle a running write before they
 // end the process.
 //
-// It repeats the write's request id with a statement that changes nothing. The cluster then either
-// returns the result of the write, or makes sure that the write never commits (rule T7). The server
-// stops the statement when the process has ended. A second signal ends the process at once.
+// The server stops the statement when the process has ended. A second signal ends the process at
+// once.
 //
 // One guard exists at a time. Meanwhile the command's thread must not call `call.Connect`.
 #pragma once

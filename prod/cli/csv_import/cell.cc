@@ -12,6 +12,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/utf8.h"
+#include "core/graph/proto_convert.h"
+#include "core/graph/temporal_text.h"
 #include "prod/files/text_input.h"
 
 namespace graphdb::cli::csv {
@@ -76,6 +78,19 @@ absl::Status ParseBoolean(absl::string_view text, v1::Value* value) {
   return absl::OkStatus();
 }
 
+absl::Status ParseTemporalOrPoint(absl::string_view text, Type type, v1::Value* value) {
+  const auto store = [](const auto& parsed, auto* out) {
+    if (!parsed.ok()) return absl::DataLossError(absl::StrCat("but ", parsed.status().message()));
+    graph::ToProto(*parsed, out);
+    return absl::OkStatus();
+  };
+  text = absl::StripAsciiWhitespace(text);
+  if (type == Type::kPoint) return store(graph::ParsePoint(text), value->mutable_point_value());
+  const int kind = static_cast<int>(type) - static_cast<int>(Type::kDate);
+  return store(graph::ParseTemporal(graph::kTemporalKinds[kind], text),
+               value->mutable_temporal_value());
+}
+
 // Removes an exponent such as E-05.
 absl::string_view Mantissa(absl::string_view text) {
   const size_t mark = text.find_first_of("eE");
@@ -114,7 +129,9 @@ std::string Excerpt(absl::string_view text) {
 }
 
 const char* TypeName(Type type) {
-  constexpr const char* kNames[] = {"string", "integer", "float", "boolean"};
+  constexpr const char* kNames[] = {"string",   "integer",   "float", "boolean",
+                                    "date",     "localtime", "time",  "localdatetime",
+                                    "datetime", "duration",  "point"};
   return kNames[static_cast<size_t>(type)];
 }
 
@@ -123,6 +140,7 @@ absl::Status ParseCell(absl::string_view text, Type type, const CellOptions& opt
   if (type == Type::kInteger) return ParseInteger(text, value);
   if (type == Type::kFloat) return ParseFloat(text, options, value);
   if (type == Type::kBoolean) return ParseBoolean(text, value);
+  if (type != Type::kString) return ParseTemporalOrPoint(text, type, value);
   if (FirstInvalidUtf8(text).has_value()) {
     return absl::DataLossError(absl::StrCat("which is not UTF-8; ", prod::kEncodingAdvice));
   }

@@ -13,7 +13,20 @@
 
 namespace graphdb::cli::csv {
 
-enum class Type : uint8_t { kString, kInteger, kFloat, kBoolean };
+enum class Type : uint8_t {
+  kString,
+  kInteger,
+  kFloat,
+  kBoolean,
+  // In the order of graph::TemporalKind.
+  kDate,
+  kLocalTime,
+  kTime,
+  kLocalDateTime,
+  kDateTime,
+  kDuration,
+  kPoint
+};
 
 struct CellOptions {
   char array_delimiter = ';';

@@ -84,7 +84,7 @@ TEST_F(FileSetTest, ReadsNeo4jHeaders) {
   EXPECT_EQ(Read("id:ID,:LABEL,n:int,x:Double,b:boolean,l:long[],s,t:IGNORE,d:date\n"
                  "a,A;B,-3,1e3,TRUE,1;2,\"\",junk,2020-01-01\nb,,,,,,,,\n",
                  ":START_ID,:TYPE,:END_ID,w:float\na,T,b,0.5\nb,,a,\n"),
-            "1:A:B{b: true, d: '2020-01-01', id: 'a', l: [1, 2], n: -3, s: '', x: 1000.0} "
+            "1:A:B{b: true, d: date('2020-01-01'), id: 'a', l: [1, 2], n: -3, s: '', x: 1000.0} "
             "2:{id: 'b'} 1-T-2{w: 0.5} 2-R-1{}");
 }
 

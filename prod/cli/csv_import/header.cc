@@ -30,9 +30,10 @@ std::optional<Type> TypeNamed(absl::string_view name) {
   if (IsOneOf(name, {"int", "integer", "long", "short", "byte"})) return Type::kInteger;
   if (IsOneOf(name, {"float", "double"})) return Type::kFloat;
   if (IsOneOf(name, {"boolean", "bool"})) return Type::kBoolean;
-  if (IsOneOf(name, {"string", "char", "date", "time", "localtime", "datetime", "localdatetime",
-                     "duration", "point"})) {
-    return Type::kString;
+  if (IsOneOf(name, {"string", "char"})) return Type::kString;
+  for (const Type type : {Type::kDate, Type::kLocalTime, Type::kTime, Type::kLocalDateTime,
+                          Type::kDateTime, Type::kDuration, Type::kPoint}) {
+    if (IsOneOf(name, {TypeName(type)})) return type;
   }
   return std::nullopt;
 }
@@ -119,6 +120,10 @@ absl::StatusOr<bool> ParseColumn(const HeaderOptions& options, Column* column) {
         "one of ID, LABEL, START_ID, END_ID, TYPE and IGNORE");
   }
   if (name.empty()) return absl::DataLossError("expected a property name before the colon");
+  if (*type >= Type::kDate && !id_options.empty()) {
+    return absl::DataLossError(
+        "expected no options in braces; put the time zone or the reference system into each value");
+  }
   column->property = std::string(name);
   column->type = *type;
   return true;

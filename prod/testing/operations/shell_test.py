@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""graphdb-cli shell, through a pseudo-terminal and through a pipe."""
+
+import fcntl
+import os
+import re
+import select
+import struct
+import subprocess
+import termios
+import unicodedata
+
+from cluster import CLI, ClusterTest, eventually, main
+
+UP, INTERRUPT, END = "\x1b[A", "\x03", "\x04"
+ENDLESS = "UNWIND range(1, 100000) AS a UNWIND range(1, 100000) AS b RETURN sum(b);\r"
+
+
+def width(text):
+    return sum(2 if unicodedata.east_asian_width(c) in "WF" else 1 for c in text)
+
+
+class Terminal:
+    def __init__(self, cluster, columns=60):
+        self.master, slave = os.openpty()
+        fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
+        self.process = subprocess.Popen(
+            [CLI, "shell", "--address", cluster.addresses()], stdin=slave, stdout=slave,
+            stderr=slave, env={"TERM": "xterm", "HOME": str(cluster.folder)},
+            start_new_session=True, preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
+        os.close(slave)
+        self.type("", "graphdb> ")
+
+    def type(self, keys, until=r"\ngraphdb\W?> "):
+        """Returns what the terminal shows until `until` matches."""
+        os.write(self.master, keys.encode())
+        shown = b""
+        while not re.search(until, text := shown.decode(errors="replace").replace("\r", "")):
+            assert select.select([self.master], [], [], 30)[0], f"no {until!r} in {text!r}"
+            shown += os.read(self.master, 65536)
+        if text.endswith("> "):
+            eventually("it reads keys",
+                       lambda: not termios.tcgetattr(self.master)[3] & termios.ICANON)
+        return text
+
+    def run(self, keys):
+        return self.type(keys, r"(?s)(Time: |graphdb-cli: ).*\ngraphdb\W?> ")
+
+
+class ShellTest(ClusterTest):
+    def setUp(self):
+        self.db = self.cluster(size=1)
+        self.db.start()
+
+    def terminal(self):
+        terminal = Terminal(self.db)
+        self.addCleanup(terminal.process.wait)
+        self.addCleanup(terminal.process.kill)
+        return terminal
+
+    def test_editing_and_history(self):
+        shell = self.terminal()
+        self.assertRegex(shell.run("RETURN 'a;\rb' +\r'c' AS x;\r"), r"a;\\nbc")
+        # The arrow moves within the statement before it moves through the history.
+        self.assertIn("\n126\n", shell.run(f"RETURN 2\r+     105;{UP}1\r"))
+        shell.type("RETURN 'dropped" + INTERRUPT)
+        shell.type(END, "\n")
+        self.assertEqual(shell.process.wait(30), 0)
+        history = self.db.folder / ".local/state/graphdb/history"
+        self.assertEqual(history.stat().st_mode & 0o777, 0o600)
+        self.assertIn("\n126\n", self.terminal().run(UP + "\r"))
+
+    def test_completion(self):
+        self.db.cli("exec", "CREATE (:Person {name: 'Ada'})-[:OWNS]->(:Pet {name: 'Rex'})")
+        shell = self.terminal()
+        self.assertIn("Rex", shell.run("mat\t (:Per\t)-[:O\t]->(p) ret\t p.n\t;\r"))
+        shell.type("MATCH (:Pe\t", "Person  Pet")
+
+    def test_tables_fit_and_align(self):
+        shell = self.terminal()
+        shown = shell.run("UNWIND ['東京都', 'abcd'] AS city RETURN city, '|' AS bar;\r")
+        rows = [line for line in shown.splitlines() if re.match(r"\W?(東京都|abcd)", line)]
+        self.assertEqual(len(rows), 2, shown)
+        self.assertEqual(len({width(row) for row in rows}), 1, rows)
+        for columns in (2, 30):
+            items = ", ".join(f"t AS c{i}" for i in range(columns))
+            shown = shell.run(f"WITH reduce(s = '', i IN range(1, 70) | s + '語') AS t "
+                              f"RETURN {items};\r").split(";")[-1]
+            self.assertEqual(shown.count("語"), 70 * columns)
+            self.assertLessEqual(max(map(width, shown.splitlines()[1:])), 60, shown)
+
+    def test_parameters_transactions_and_files(self):
+        shell = self.terminal()
+        shell.type(":param day => date('2024-02-28') + duration('P1D')\r")
+        self.assertIn("2024-02-29", shell.run("RETURN $d\t;\r"))
+        shell.type(":begin\r", r"graphdb\*> ")
+        shell.run("CREATE (:T);\r")
+        self.assertEqual(self.db.value("MATCH (t:T) RETURN count(t)"), 0)
+        shell.type(":commit\r", "\ngraphdb> ")
+        shell.type(":begin\r")
+        self.assertIn("graphdb!> ", shell.run("RETURN 1 / 0;\r"))
+        self.assertIn("ignored", shell.run("CREATE (:T);\r"))
+        shell.type(":rollback\r", "\ngraphdb> ")
+        script = self.db.folder / "a script.cypher"
+        script.write_bytes(b"\xef\xbb\xbf:begin\r\nCREATE (:T);\r\n:commit\r\nRETRN;\r\nCREATE ()")
+        self.assertIn("line 4, column 1", shell.run(f":source {script}\r"))
+        self.assertEqual(self.db.value("MATCH (n) RETURN count(n)"), 2)
+
+    def test_ctrl_c_cancels_the_statement(self):
+        def running():
+            return len(self.db.json("query", "SHOW TRANSACTIONS")["rows"]) - 1
+        shell = self.terminal()
+        shell.type("CREATE (:T) WITH 1 AS one " + ENDLESS, ";")
+        eventually("it runs", lambda: running() == 1)
+        self.assertIn("nothing of it was committed", shell.run(INTERRUPT))
+        eventually("it has stopped", lambda: running() == 0)
+        self.assertIn("\n0\n", shell.run("MATCH (t:T) RETURN count(t);\r"))
+
+    def test_a_script_on_standard_input(self):
+        self.db.cli("shell", stdin=":param {n: 2}\n:begin\nCREATE (:T {n: $n});\n:commit\n")
+        self.refused(self.db.attempt("shell", stdin=":begin\nCREATE (:T {n: 9})"), 1, "rolled back")
+        self.refused(self.db.attempt("shell", stdin=":begn\n"), 1, "line 1: unknown command")
+        self.assertEqual(self.db.value("MATCH (t:T) RETURN collect(t.n)"), [2])
+
+
+if __name__ == "__main__":
+    main()
