@@ -59,10 +59,12 @@ Call Streaming(Method method, const std::string& text) {
 }
 
 std::map<std::string, Call> CallsWith(const std::string& text) {
-  return {{"Query", Streaming(&Stub::Query, text)}, {"Admin", Streaming(&Stub::Admin, text)},
-          {"Batch", Unary(&Stub::Batch, text)},     {"CreateNode", Unary(&Stub::CreateNode, text)},
-          {"GetNode", Unary(&Stub::GetNode, text)}, {"CreateEdge", Unary(&Stub::CreateEdge, text)},
-          {"Update", Unary(&Stub::Update, text)},   {"Delete", Unary(&Stub::Delete, text)}};
+  return {{"Query", Streaming(&Stub::Query, text)},  {"Admin", Streaming(&Stub::Admin, text)},
+          {"Batch", Unary(&Stub::Batch, text)},      {"CreateNode", Unary(&Stub::CreateNode, text)},
+          {"GetNode", Unary(&Stub::GetNode, text)},  {"CreateEdge", Unary(&Stub::CreateEdge, text)},
+          {"Update", Unary(&Stub::Update, text)},    {"Delete", Unary(&Stub::Delete, text)},
+          {"Begin", Streaming(&Stub::Begin, text)},  {"Commit", Unary(&Stub::Commit, text)},
+          {"Rollback", Unary(&Stub::Rollback, text)}};
 }
 
 std::vector<Case> Cases() {
@@ -79,6 +81,12 @@ std::vector<Case> Cases() {
       query("SHOW TRANSACTIONS", v1::ROLE_ADMIN),
       {"Batch", "batch { ops { get_node { id: 1 } } }", v1::ROLE_READER},
       {"Batch", "batch { ops { get_node { id: 1 } } ops { create_node {} } }", v1::ROLE_WRITER},
+      query("LOAD CSV FROM \"file:///a.csv\" AS row RETURN row", v1::ROLE_WRITER),
+      {"Begin", "begin {} timeout_ms: 50", v1::ROLE_READER},
+      {"Query", "transaction { id: 'x' } query { text: 'CREATE ()' }", v1::ROLE_WRITER},
+      {"Commit", "commit {} transaction { id: 'x' }", v1::ROLE_READER},
+      {"Commit", "commit {} session: 1 sequence: 1 retry: true", v1::ROLE_WRITER},
+      {"Rollback", "rollback {} transaction { id: 'x' }", v1::ROLE_READER},
       {"GetNode", "id: 1", v1::ROLE_READER},
       {"CreateNode", "node {}", v1::ROLE_WRITER},
       {"CreateEdge", "edge { type: 'T' }", v1::ROLE_WRITER},

@@ -6,8 +6,10 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/status_macros.h"
 #include "gtest/gtest.h"
 #include "prod/client/client.h"
+#include "prod/client/transaction.h"
 #include "prod/testing/fresh_folder.h"
 #include "prod/testing/test_cluster.h"
 
@@ -54,6 +56,29 @@ TEST_F(TransactionsTest, OneStatementDeletesManyNodesOnAllShards) {
   EXPECT_EQ(Number("UNWIND range(1, 30000) AS i CREATE (h:Husk) RETURN count(h)"), 30000);
   EXPECT_EQ(Number("MATCH (h:Husk) DETACH DELETE h RETURN count(*)", 1), 30000);
   EXPECT_EQ(Number("MATCH (h:Husk) RETURN count(h)", 2), 0);
+}
+
+TEST_F(TransactionsTest, ReadThenWriteLosesNoUpdateWhileANodeIsKilled) {
+  ASSERT_NO_FATAL_FAILURE(Start(3));
+  ASSERT_EQ(Number("CREATE (t:Tally {v: 0}) RETURN t.v"), 0);
+  const auto increment = [](client::Transaction& transaction) -> absl::Status {
+    GRAPHDB_ASSIGN_OR_RETURN(const auto read, transaction.Query("MATCH (t:Tally) RETURN t.v"));
+    const int64_t next = read.rows.at(0).values(0).int_value() + 1;
+    return transaction.Query("MATCH (t:Tally) SET t.v = " + std::to_string(next)).status();
+  };
+  const auto work = [&](bool kills) {
+    client::Client client({.addresses = cluster_->client_addresses()}, cluster_->transport());
+    for (int round = 0; round < 20; ++round) {
+      if (kills && round == 5) cluster_->Kill(0);
+      EXPECT_EQ(client.Transact(increment), absl::OkStatus());
+    }
+  };
+  std::thread first(work, false);
+  std::thread second(work, false);
+  work(true);
+  first.join();
+  second.join();
+  EXPECT_EQ(Number("MATCH (t:Tally) RETURN t.v", 1), 60);
 }
 
 TEST_F(TransactionsTest, ContendedIncrementsAllCommit) {

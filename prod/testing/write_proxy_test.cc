@@ -15,6 +15,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "prod/client/grpc_transport.h"
+#include "prod/client/transaction.h"
 #include "prod/rpc/errors.h"
 #include "prod/testing/fresh_folder.h"
 #include "prod/testing/test_cluster.h"
@@ -115,6 +116,21 @@ absl::StatusOr<Out> Call(v1::GraphService::Stub& stub,
   const grpc::Status status = (stub.*method)(&context, request, &out);
   if (status.ok()) return out;
   return absl::Status(static_cast<absl::StatusCode>(status.error_code()), status.error_message());
+}
+
+TEST_F(WriteProxyProgramTest, PassesTransactionsOfSeveralStatementsOn) {
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  ASSERT_NO_FATAL_FAILURE(StartProxy());
+  client::Client client = Connect();
+  for (const bool commits : {true, false}) {
+    const auto transaction = client.Begin();
+    ASSERT_EQ(transaction.status(), absl::OkStatus());
+    ASSERT_EQ((*transaction)->Query("CREATE (:A)").status(), absl::OkStatus());
+    ASSERT_EQ((*transaction)->Query("MATCH (a:A) CREATE (a)-[:R]->()").status(), absl::OkStatus());
+    if (!commits) continue;
+    EXPECT_EQ((*transaction)->Commit().status(), absl::OkStatus());
+  }
+  EXPECT_EQ(client.Query("MATCH (n) RETURN n", {}, true).value().rows.size(), 2u);
 }
 
 TEST_F(WriteProxyProgramTest, ServesTheElementCallsHealthAndReflection) {

@@ -16,7 +16,7 @@ sys.dont_write_bytecode = True
 
 from nodes import Failure, Nodes, Programs, expect_equal, free_addresses, retry  # noqa: E402
 
-_NEW_CLUSTER_VERSION = 4
+_NEW_CLUSTER_VERSION = 5
 
 
 class Writer(threading.Thread):

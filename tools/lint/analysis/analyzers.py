@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+_ZONE_NAMES = "core/graph/zone_names.inc"  # The build generates it; here one name is enough.
 _INCLUDE = re.compile(r'^#\s*include\s*"([^"]+)"', re.MULTILINE)
 _SOURCED = re.compile(r"# shellcheck source=(\S+)")
 _SHELL = re.compile(r"#!.*\b(?:ba|da)?sh\b|# shellcheck shell=")
@@ -105,7 +106,7 @@ class ClangTidy(Analyzer):
     def prepare(self) -> None:
         protos = sorted(f"{folder}/{file.name}" for folder in ("proto", "bench")
                         for file in self.root.glob(f"{folder}/*.proto"))
-        content = "\0".join(path + self.text(path) for path in protos)
+        content = "\0".join([_ZONE_NAMES, *(path + self.text(path) for path in protos)])
         self._generated = self.cache / f"proto-{hashlib.sha256(content.encode()).hexdigest()}"
         if self._generated.exists() or not protos:
             return
@@ -114,6 +115,8 @@ class ClangTidy(Analyzer):
             subprocess.run(["protoc", "-I.", f"--cpp_out={folder}", f"--grpc_out={folder}",
                             "--plugin=protoc-gen-grpc=/usr/bin/grpc_cpp_plugin", *protos],
                            cwd=self.root, check=True)
+            Path(folder, _ZONE_NAMES).parent.mkdir(parents=True)
+            Path(folder, _ZONE_NAMES).write_text('"UTC",\n')
             os.rename(folder, self._generated)
         except OSError:
             if not self._generated.exists():  # Otherwise a concurrent run was faster.

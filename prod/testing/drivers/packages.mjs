@@ -1,0 +1,5 @@
+// Loads the packages that tools/setup has installed into the folder GRAPHDB_DRIVERS.
+import { createRequire } from 'node:module';
+
+export const load = createRequire(`${process.env.GRAPHDB_DRIVERS}/`);
+export const neo4j = load(process.env.DRIVER ?? 'neo4j-driver');
