@@ -149,6 +149,16 @@ class Node:
         return result
 
 
+@contextlib.contextmanager
+def one_node(options: argparse.Namespace, config: dict[str, dict[str, str]]) -> Iterator[Node]:
+    with tempfile.TemporaryDirectory(dir=options.work) as folder:
+        node = Node(options, Path(folder, "node"), free_ports(1)[0])
+        storage = {**config.get("storage", {}), "data_dir": str(node.folder / "data")}
+        with node.running({**config, "storage": storage}):
+            node.wait_until("stats")
+            yield node
+
+
 def make_cluster(options: argparse.Namespace, folder: Path) -> list[Node]:
     return [Node(options, folder / f"node{i + 1}", port) for i, port in enumerate(free_ports(3))]
 

@@ -4,53 +4,15 @@
 //
 // The graph is already loaded. The timing loop and the samples are those of PEERS_FOLDER/lib.mjs,
 // which reads the first two arguments. The gRPC packages are installed in the current folder.
-import { randomInt } from 'node:crypto';
-import { createRequire } from 'node:module';
 import path from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
+import { TIMEOUT_MS, connect } from './grpc_client.mjs';
 
 const [peersFolder, address, selection] = process.argv.slice(4);
 const { op, done, ids, names, pairs } = await import(pathToFileURL(path.join(peersFolder, 'lib.mjs')));
-const require = createRequire(path.join(process.cwd(), 'package.json'));
-const grpc = require('@grpc/grpc-js');
-const loader = require('@grpc/proto-loader');
+const { emptyCall, query, close } = connect(address);
 
 const WARMUP_CALLS = 2000;
-const TIMEOUT_MS = 60_000;
-
-const repository = fileURLToPath(new URL('..', import.meta.url));
-const api = grpc.loadPackageDefinition(loader.loadSync(
-  ['proto/service.proto', 'proto/health.proto'], { includeDirs: [repository], longs: Number }));
-const graph = new api.graphdb.v1.GraphService(address, grpc.credentials.createInsecure(),
-  { 'grpc.enable_http_proxy': 0 });
-const health = new api.grpc.health.v1.Health(address, null, { channelOverride: graph.getChannel() });
-
-const session = randomInt(1, 2 ** 47);
-let sequence = 0;
-
-function emptyCall() {
-  return new Promise((resolve, reject) => {
-    health.Check({}, error => (error ? reject(error) : resolve()));
-  });
-}
-
-// Resolves to the first value of the result, or 0 if there is no row, and to the counters.
-function query(text, parameters, readOnly) {
-  const entries = Object.keys(parameters).sort().map(key => {
-    const value = parameters[key];
-    return { key, value: typeof value === 'string' ? { stringValue: value } : { intValue: value } };
-  });
-  const request = { timeoutMs: TIMEOUT_MS, query: { text, parameters: { entries }, readOnly } };
-  if (!readOnly) Object.assign(request, { session, sequence: ++sequence });
-  return new Promise((resolve, reject) => {
-    let first;
-    let counters;
-    graph.Query(request).on('error', reject).on('data', ({ rows }) => {
-      first ??= rows?.rows?.[0]?.values[0].intValue;
-      counters = rows?.counters;
-    }).on('end', () => resolve({ first: first ?? 0, counters }));
-  });
-}
 
 async function read(text, parameters) {
   return (await query(text, parameters, true)).first;
@@ -98,4 +60,4 @@ for (const [name, selections, samples, operation] of operations) {
   }
 }
 done('GraphDB');
-graph.close();
+close();
