@@ -384,13 +384,13 @@ AsyncOr<std::string> RunBatch(const v1::BatchRequest& batch, GraphTransaction& t
   co_return attempted->bytes;
 }
 
+// For a batch of its own, and for one that is a step of a transaction.
 absl::Status TooManyOps() {
   return absl::ResourceExhaustedError(
       absl::StrCat("limit batch.ops_max (", kBatchOpsMax, ") is exceeded"));
 }
 
-// Under an outage such work would keep a node from all other.
-AsyncOr<std::string> GiveUp() {
+AsyncOr<std::string> GiveUp() {  // Under an outage such work would keep a node from all other.
   co_return absl::DeadlineExceededError("nobody waits for the answer any more");
 }
 
