@@ -384,6 +384,14 @@ TEST(SwarmTest, SomeRunsReachTheFarEndsOfTheContracts) {
   for (const int runs : {clocks, tails, write_errors, stale_for_minutes}) EXPECT_GT(runs, 2);
 }
 
+// This seed draws nine shards, a link of 57 ms and a queue of three messages.
+TEST(SwarmTest, ASlowLinkCarriesEnoughForItsGroups) {
+  const RunOptions options = DrawSwarmOptions(3'003'644);
+  ASSERT_EQ(options.shards, 9u);
+  ASSERT_FALSE(options.slow_links.empty());
+  EXPECT_EQ(options.network.queue_messages_max, 11u);
+}
+
 TEST(SwarmTest, EachSiteIsOnInAQuarterOfTheRunsWithFaults) {
   constexpr int kSeeds = 2'000;
   std::map<std::string, int> on;

@@ -436,6 +436,18 @@ void DrawStormy(uint64_t seed, Random& rng, RunOptions* options) {
   DrawBuggify(seed, options);
 }
 
+// A message takes a place in its link's queue until it arrives, so a short queue on a slow link
+// limits the rate. Below this rate for each group, no commit on all shards finishes in time.
+void WidenSlowLinks(RunOptions* options) {
+  constexpr int64_t kMessagesPerSecond = 20;
+  uint32_t& queue = options->network.queue_messages_max;
+  for (const SlowLink& link : options->slow_links) {
+    const int64_t in_flight = link.delay_mean.milliseconds() * kMessagesPerSecond *
+                              (options->shards + 1) / Duration::Seconds(1).milliseconds();
+    queue = std::max(queue, static_cast<uint32_t>(in_flight));
+  }
+}
+
 RunOptions DrawAll(uint64_t seed) {
   Random rng(StreamSeed(seed, "swarm", 0));
   RunOptions options;
@@ -460,6 +472,7 @@ RunOptions DrawAll(uint64_t seed) {
   DrawLongStaleness(seed, &options);
   DrawSecondFounder(seed, &options);
   DrawReshaping(seed, &options);
+  WidenSlowLinks(&options);
   return options;
 }
 
