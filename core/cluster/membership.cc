@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
@@ -18,7 +19,25 @@ bool IsSurplus(const raft::Status& status, const v1::MetaStateView& meta, Replic
   return wanted.count(status.self) == 0 && wanted.count(successor) > 0;
 }
 
+Task<std::optional<uint64_t>> ReadTopologyRevision(Router& router) {
+  v1::MetaRequest request;
+  request.mutable_get_state();
+  const absl::StatusOr<v1::MetaResponse> answer = co_await router.AskMeta(std::move(request));
+  if (!answer.ok()) co_return std::nullopt;
+  co_return answer->state().topology().revision();
+}
+
+bool Promotes(const raft::Config& config, const raft::Config& next) {
+  return absl::c_any_of(next.voters,
+                        [&config](const auto& voter) { return !config.IsVoter(voter.first); });
+}
+
 }  // namespace
+
+Membership::Membership(const NodeOptions& options, env::Env& env, Router& router)
+    : options_(options), env_(env), sync_([&router](TopologySync::Done done) {
+        Spawn(ReadTopologyRevision(router), std::move(done));
+      }) {}
 
 bool Membership::Lately(const FlatMap<NodeId, Instant>& said, NodeId node) const {
   const auto it = said.find(node);
@@ -67,9 +86,14 @@ bool Membership::FollowTopology(GroupHost& group, const raft::Status& status,
                                 const v1::MetaStateView& meta) {
   const std::optional<raft::Config> next =
       NextConfig(status, meta, [this](NodeId node) { return Hears(node); });
+  if (!next.has_value()) return false;
+  // The meta group's leader has the topology in its own log. The others ask as soon as they add a
+  // learner, so that they need not wait when it has caught up.
+  const bool current = group.group() == kMetaGroup ||
+                       sync_.IsCurrent(group.group(), status.term, meta.topology().revision());
   // A refused proposal is repeated in the next period.
-  if (next.has_value()) group.ProposeConfig(*next).IgnoreError();
-  return next.has_value();
+  if (current || !Promotes(status.config, *next)) group.ProposeConfig(*next).IgnoreError();
+  return true;
 }
 
 bool Membership::TakeInMembers(GroupHost& group, const raft::Status& status,

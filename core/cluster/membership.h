@@ -18,7 +18,9 @@
 #include "core/base/flat_map.h"
 #include "core/cluster/group_host.h"
 #include "core/cluster/members/placement.h"
+#include "core/cluster/members/topology_sync.h"
 #include "core/cluster/node.h"
+#include "core/cluster/router.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster {
@@ -29,7 +31,7 @@ class Membership {
   static constexpr Duration kHeardWithin = Duration::Milliseconds(500);
   static constexpr Duration kTransferPause = Duration::Milliseconds(1500);
 
-  Membership(const NodeOptions& options, env::Env& env) : options_(options), env_(env) {}
+  Membership(const NodeOptions& options, env::Env& env, Router& router);
 
   void NoteHeard(NodeId node) { heard_[node] = env_.clock.Monotonic(); }
   bool Hears(NodeId node) const { return Lately(heard_, node); }
@@ -61,6 +63,7 @@ class Membership {
   FlatMap<NodeId, Instant> heard_;
   FlatMap<NodeId, Instant> declined_;
   std::map<ShardId, Instant> transfer_tried_;
+  TopologySync sync_;
 };
 
 }  // namespace graphdb::cluster

@@ -159,7 +159,7 @@ class Node::Impl final : public PeerHandler,
   Presence presence_{options_, env_, identity_, link_, roster_, groups_};
   Steward steward_{options_, env_, link_, router_, roster_, groups_};
   ReplicaKeeper keeper_{env_, router_, roster_, groups_};
-  Membership membership_{options_, env_};
+  Membership membership_{options_, env_, router_};
   Upgrade upgrade_{options_, env_};
   Fitness fitness_{env_};
   DiskWatch disk_{options_, env_};

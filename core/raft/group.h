@@ -200,6 +200,8 @@ class Group {
   // FailedPrecondition also: another change in progress, no own-term entry
   // committed yet. InvalidArgument: no voters, or a replica in both sets.
   absl::StatusOr<LogIndex> ProposeConfig(const Config& target, bool auto_leave = true);
+  // OK only on a leader that has applied every config entry of its log.
+  absl::Status MayProposeConfig() const;
   absl::StatusOr<LogIndex> LeaveJoint();
   // Answered by a Ready's reads or reads_failed. All reads asked for before the
   // next TakeReady share a round.
@@ -344,7 +346,6 @@ class Group {
   void MaybeFinishTransfer();
   void SyncProgress();
   absl::Status MayPropose() const;
-  absl::Status MayProposeConfig() const;
   absl::StatusOr<LogIndex> AppendConfig(Config config);
 
   // group_follower.cc

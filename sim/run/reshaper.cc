@@ -68,8 +68,46 @@ MaybeViolation Reshaper::Look() {
     });
   }
   if (running_ && only_moves_) CheckVoters();
-  if (running_) CheckTerms();
+  if (!running_) return violation_;
+  CheckTerms();
+  CheckDeletions();
+  CheckRemoved();
   return violation_;
+}
+
+bool Reshaper::Votes(NodeId node, ShardId group) const {
+  const auto config = configs_.find(group);
+  return config != configs_.end() && (config->second.second >> node.value() & 1) != 0;
+}
+
+// Rule P2. It uses the configs of the previous look, because the successor of a deleted replica may
+// have been promoted since.
+void Reshaper::CheckDeletions() {
+  for (uint32_t n = 0; n < world_.options().nodes; ++n) {
+    const NodeId node(n);
+    world_.VisitReplicas(node, [&](const ReplicaView& view) {
+      uint32_t& seen = generations_[{node, world_.incarnation(node), view.group}];
+      const bool deleted = std::exchange(seen, view.generation) < view.generation;
+      if (deleted && Votes(node, view.group)) {
+        Fail(node, absl::StrCat("has deleted its replica of ", GroupName(view.group),
+                                ", which still votes"));
+      }
+    });
+  }
+}
+
+// Rule P1.
+void Reshaper::CheckRemoved() {
+  for (uint32_t n = 0; n < world_.options().nodes; ++n) {
+    world_.VisitReplicas(NodeId(n), [this](const ReplicaView& view) {
+      configs_[view.group] = std::max(configs_[view.group], {view.config_epoch, view.voting_nodes});
+    });
+  }
+  if (!removed_.has_value()) return;
+  for (const auto& [group, config] : configs_) {
+    if (!Votes(*removed_, group)) continue;
+    Fail(*removed_, absl::StrCat("has been removed, but still votes in ", GroupName(group)));
+  }
 }
 
 // Rule P3. A restart may lose a term that was not durable yet, so each incarnation starts afresh.
@@ -230,7 +268,9 @@ Task<bool> Reshaper::Drain(std::string name, bool remove) {
     (void)co_await Sleep(kPoll);
   }
   GRAPHDB_COVER("reshaper.removed");
+  removed_ = node;
   (void)co_await Sleep(rng_.UniformDuration(kNewsSpread));
+  removed_.reset();
   // Otherwise the node discards its data itself when it learns that it has been added again.
   if (rng_.Chance(1, 2)) world_.Wipe(node);
   Note(absl::StrCat("node add ", name));

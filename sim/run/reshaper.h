@@ -8,6 +8,8 @@
 //   3. Writes are refused by name while every disk is full.
 //   4. Every change completes, and a node that has lost a shard holds none of its keys.
 //   5. A move never leaves a shard with fewer voters than its replication factor.
+//   6. A node that has been removed votes in no group.
+//   7. A node deletes no replica that votes.
 //
 // It destroys a disk only while every group can do without it, and never the founder's, whose
 // config could found a second cluster.
@@ -66,6 +68,9 @@ class Reshaper {
 
   void CheckVoters();
   void CheckTerms();
+  void CheckDeletions();
+  void CheckRemoved();
+  bool Votes(NodeId node, ShardId group) const;
   bool CanLoseADisk() const;
   bool IsCalm() const;
   NodeId DrawNode();
@@ -84,6 +89,11 @@ class Reshaper {
   std::optional<std::pair<NodeId, StoreId>> outdated_;
   // The highest term of each group that a node has shown, by node and its incarnation.
   std::map<std::tuple<NodeId, uint64_t, ShardId>, Term> terms_;
+  // The number of deletions of each group that a node has shown, likewise.
+  std::map<std::tuple<NodeId, uint64_t, ShardId>, uint32_t> generations_;
+  std::optional<NodeId> removed_;
+  // The epoch and the voting nodes of the newest config that each group has shown.
+  std::map<ShardId, std::pair<LogIndex, uint64_t>> configs_;
   MaybeViolation violation_;
 };
 

@@ -104,6 +104,14 @@ uint32_t VotersOf(const raft::Config& config) {
   return config.joint() ? 0 : static_cast<uint32_t>(config.voters.size());
 }
 
+uint64_t VotingNodesOf(const raft::Config& config) {
+  uint64_t nodes = 0;
+  for (const raft::MemberSet* const voters : {&config.voters, &config.outgoing}) {
+    for (const auto& [replica, node] : *voters) nodes |= uint64_t{1} << node.value();
+  }
+  return nodes;
+}
+
 bool HasMajority(const raft::MemberSet& members, absl::FunctionRef<bool(NodeId)> with) {
   size_t count = 0;
   for (const auto& [replica, node] : members) count += with(node) ? 1 : 0;
@@ -255,7 +263,8 @@ class ClusterProgram final : public Program {
                      .reads_index = group.raft->reads().confirmed(),
                      .unanswered = group.unanswered,
                      .generation = group.generation,
-                     .is_voter = config.IsVoter(group.raft->options().self)};
+                     .is_voter = config.IsVoter(group.raft->options().self),
+                     .voting_nodes = VotingNodesOf(config)};
     const raft::ReadQueue::Witnessed& witnessed = group.raft->reads().witnessed();
     view.witnessed = {witnessed.count, config.NodeOf(witnessed.witness.replica),
                       witnessed.witness.term, witnessed.index};

@@ -109,9 +109,10 @@ struct ReplicaView {
   Timestamp newest_read = {};  // of a shard's leader: the newest that it has answered
   // Likewise, the floor that it takes timestamps for commits by, once it has one.
   std::optional<Timestamp> commit_floor = {};
-  size_t unanswered = 0;    // requests of nodes that wait here for their answer
-  uint32_t generation = 0;  // replicas of the group that this incarnation has deleted
-  bool is_voter = false;    // in its own config
+  size_t unanswered = 0;      // requests of nodes that wait here for their answer
+  uint32_t generation = 0;    // replicas of the group that this incarnation has deleted
+  bool is_voter = false;      // in its own config
+  uint64_t voting_nodes = 0;  // one bit for each node that votes in its config, joint or not
 };
 
 class Program {

@@ -6,25 +6,40 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/group_text.h"
+#include "core/base/mutant.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
 #include "core/cluster/members/edits.h"
 #include "core/cluster/members/placement.h"
+#include "core/cluster/members/voter_census.h"
 
 namespace graphdb::cluster::admin {
 namespace {
+
+// A change of leaders after the drain must not make `node remove` fail.
+constexpr Duration kConfirmWithin = Duration::Seconds(3);
+constexpr Duration kCensusPause = Duration::Milliseconds(200);
 
 const std::string& NameOf(const v1::Topology& topology, uint32_t node) {
   return topology.members(static_cast<int>(node)).name();
 }
 
-// A node's replica of the meta group may lag, which only delays the answer `false`.
-bool VotesInMeta(const Context& context, NodeId node) {
-  const GroupHost* const meta = context.host.Group(kMetaGroup);
-  if (meta == nullptr || !meta->running()) return true;
-  const raft::Config& config = meta->raft()->config();
-  const auto on_node = [node](const auto& voter) { return voter.second == node; };
-  return absl::c_any_of(config.voters, on_node) || absl::c_any_of(config.outgoing, on_node);
+// Asks the nodes only if one of them is draining.
+Task<VoterCensus> TakeCensus(const Context& context, const v1::MetaStateView& meta) {
+  VoterCensus census(meta);
+  const auto drains = [](const v1::Member& node) {
+    return node.standing() == v1::Member::DRAINING;
+  };
+  if (absl::c_none_of(meta.topology().members(), drains)) co_return census;
+  v1::NodeRequest request;
+  request.set_replica_logs(true);
+  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  for (Completion<NodeAnswer>& pending : answers) {
+    NodeAnswer answer = co_await pending;
+    if (answer.ok()) census.Add(std::move(*answer->mutable_replica_logs()));
+  }
+  co_return census;
 }
 
 v1::ShardPlacement DescribeShard(const v1::MetaStateView& meta, int shard,
@@ -54,7 +69,7 @@ v1::ShardPlacement DescribeShard(const v1::MetaStateView& meta, int shard,
   return out;
 }
 
-v1::MembershipState Describe(const Context& context, const v1::MetaStateView& meta) {
+v1::MembershipState Describe(const v1::MetaStateView& meta, const VoterCensus& census) {
   const v1::Topology& topology = meta.topology();
   v1::MembershipState state;
   state.set_replication_factor(topology.replication_factor());
@@ -75,7 +90,7 @@ v1::MembershipState Describe(const Context& context, const v1::MetaStateView& me
     const v1::MetaMember* const member = shard::FindMember(meta, NodeId(i));
     if (member != nullptr) info.set_store_id(member->store_id());
     if (standing == v1::Member::DRAINING) {
-      const bool drained = info.replicas() == 0 && !VotesInMeta(context, NodeId(i));
+      const bool drained = info.replicas() == 0 && census.GroupsHolding(NodeId(i)).empty();
       info.set_state(drained ? v1::MemberInfo::DRAINED : v1::MemberInfo::DRAINING);
     } else if (member == nullptr) {
       const bool replacing = AwaitsReplacement(meta, NodeId(i)) && info.target_replicas() > 0;
@@ -131,18 +146,35 @@ Task<absl::Status> PrepareReplace(const Context& context, const v1::MetaStateVie
       change->name(), " is running with its data; stop it first if that data is to be discarded"));
 }
 
+Task<absl::Status> PrepareRemove(const Context& context, const v1::MetaStateView& meta,
+                                 std::string name) {
+  const int node = FindNode(meta.topology(), name);
+  // The edit refuses the other cases, or has nothing to do.
+  if (node < 0 || meta.topology().members(node).standing() != v1::Member::DRAINING ||
+      GRAPHDB_MUTANT("rule-P1.leaders-confirm")) {
+    co_return absl::OkStatus();
+  }
+  const Instant begun = context.env.clock.Monotonic();
+  for (;;) {  // ends with the time
+    const VoterCensus census = co_await TakeCensus(context, meta);
+    const std::vector<ShardId> groups = census.GroupsHolding(NodeId(node));
+    if (groups.empty()) co_return absl::OkStatus();
+    if (context.env.clock.Monotonic() - begun >= kConfirmWithin) {
+      co_return absl::FailedPreconditionError(
+          absl::StrCat(name, " has not been drained: the leader of ", GroupText(groups.front()),
+                       " has not confirmed that it no longer votes there; run `node drain ", name,
+                       "` to wait for that"));
+    }
+    (void)co_await context.router.Sleep(kCensusPause);
+  }
+}
+
 absl::Status Prepare(const Context& context, const v1::MetaStateView& meta,
                      v1::MembershipRequest* request) {
   const NodeOptions& options = context.options;
   if (options.standalone && !request->has_list()) {
     return absl::FailedPreconditionError(
         "this node has no raft section, so it cannot have peers; migrate it to a cluster first");
-  }
-  const int removed = request->has_remove() ? FindNode(meta.topology(), request->remove()) : -1;
-  if (removed >= 0 && VotesInMeta(context, NodeId(removed))) {
-    return absl::FailedPreconditionError(absl::StrCat(request->remove(),
-                                                      " has not been drained; run `node drain ",
-                                                      request->remove(), "` first"));
   }
   const v1::BalanceShards& balance = request->balance();
   if (request->has_balance() && balance.replication_factor() == 0 && !balance.on_every_node() &&
@@ -162,8 +194,17 @@ JobResult Membership(JobRef job) {
   if (request.has_replace()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareReplace(context, meta, request.mutable_replace()));
   }
+  if (request.has_remove()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareRemove(context, meta, request.remove()));
+  }
   const v1::Topology before = meta.topology();
-  const TopologyEdit edit = [&request](const v1::MetaStateView& state, v1::Topology* topology) {
+  const TopologyEdit edit = [&request, &before](const v1::MetaStateView& state,
+                                                v1::Topology* topology) {
+    // The drain may have been cancelled and begun again since the census.
+    if (request.has_remove() && topology->revision() != before.revision() &&
+        FindNode(*topology, request.remove()) >= 0) {
+      return absl::UnavailableError("another command has changed the members; try again");
+    }
     return EditTopology(request, state, topology);
   };
   if (request.balance().dry_run()) {
@@ -173,9 +214,10 @@ JobResult Membership(JobRef job) {
   } else {
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await UpdateTopology(context, meta, edit));
   }
+  const VoterCensus census = co_await TakeCensus(context, meta);
   v1::ClientResponse response;
   v1::MembershipState& state = *response.mutable_admin()->mutable_membership();
-  state = Describe(context, meta);
+  state = Describe(meta, census);
   DescribeChange(before, meta.topology(), &state);
   co_return response;
 }

@@ -145,6 +145,7 @@ Task<absl::Status> RetireLost(const Context& context, std::set<int> lost) {
 v1::ReplicaLogs OwnReplicaLogs(const Context& context) {
   v1::ReplicaLogs logs;
   logs.set_store(context.identity.store.value());
+  logs.set_topology_revision(context.host.Meta().topology().revision());
   context.host.VisitHosts([&logs](const GroupHost& host) {
     if (!host.running() || host.applied().index == LogIndex(0)) return;
     const raft::Group& raft = *host.raft();
@@ -157,6 +158,7 @@ v1::ReplicaLogs OwnReplicaLogs(const Context& context) {
     log->set_config_epoch(raft.config().epoch.value());
     AddReplicas(raft.config().voters, log->mutable_voters());
     AddReplicas(raft.config().outgoing, log->mutable_outgoing());
+    log->set_settled_leader(raft.MayProposeConfig().ok() && !raft.config().joint());
   });
   return logs;
 }

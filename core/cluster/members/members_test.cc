@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cluster/members/edits.h"
 #include "core/cluster/members/placement.h"
+#include "core/shard/meta_members.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -123,6 +124,17 @@ TEST_F(EditsTest, ARepeatedReplaceLeavesTheNewStoreAlone) {
   meta_.mutable_members(1)->set_store_id(500);
   EXPECT_EQ(Edit("replace { name: 'n2' store_id: 101 }"), "");
   EXPECT_THAT(meta_.topology().members(1).retired_stores(), ::testing::ElementsAre(101));
+}
+
+TEST_F(EditsTest, TheKeyIsEnforcedOnlyAfterEveryMemberHasConfirmedIt) {
+  Found(3, 3);
+  for (int node = 0; node < 3; ++node) {
+    EXPECT_FALSE(meta_.key_enforced()) << "after " << node << " confirmations";
+    v1::MetaMember confirmed = meta_.members(node);
+    confirmed.set_has_key(true);
+    shard::ApplyMember(confirmed, &meta_);
+  }
+  EXPECT_TRUE(meta_.key_enforced());
 }
 
 TEST_F(EditsTest, BadInputIsNamed) {
