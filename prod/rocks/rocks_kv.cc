@@ -12,7 +12,6 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
-#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -32,6 +31,7 @@
 #include "prod/rocks/info_log.h"
 #include "prod/rocks/iterator_pool.h"
 #include "prod/rocks/rocks_common.h"
+#include "prod/rocks/stall_watch.h"
 #include "prod/rocks/table_load.h"
 #include "prod/rocks/write_queue.h"
 
@@ -44,7 +44,6 @@ constexpr size_t kMarkerBytes = 16;
 constexpr absl::string_view kLoadPrefix = "load-";
 constexpr int kBloomBitsPerKey = 10;
 constexpr double kMemtableFilterShare = 0.02;
-constexpr int kWriteBuffersMax = 4;
 // Each shard of the block cache needs room for the index block of a table file.
 constexpr uint64_t kCacheShardBytesMin = uint64_t{4} << 20;
 constexpr int kCacheShardBitsMax = 4;
@@ -203,65 +202,6 @@ class FlushListener : public rocksdb::EventListener {
  private:
   const RocksKv::Post post_;
   const std::shared_ptr<Tokens> tokens_;
-};
-
-// Decides when flushes or compactions have fallen behind, in place of RocksDB's own write stalls.
-class StallWatch : public rocksdb::EventListener {
- public:
-  // Moves RocksDB's limits so far out that a caller who watches Stalled never meets them.
-  static void LiftLimits(rocksdb::Options* options) {
-    constexpr int kOutOfReach = 1 << 20;
-    options->max_write_buffer_number = kOutOfReach;
-    options->level0_slowdown_writes_trigger = kOutOfReach;
-    options->level0_stop_writes_trigger = kOutOfReach;
-    options->soft_pending_compaction_bytes_limit = 0;
-    options->hard_pending_compaction_bytes_limit = 0;
-  }
-
-  void OnMemTableSealed(const rocksdb::MemTableInfo&) override { changed_ = true; }
-  void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { changed_ = true; }
-  void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
-    ++compactions_;
-    changed_ = true;
-  }
-  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
-    failed_ = true;
-  }
-
-  // Deterministic thread only. After an error the next Write has to report it, so nothing stalls.
-  bool Stalled(rocksdb::DB& db) {
-    if (stalled_ || (changed_ && changed_.exchange(false))) {
-      const bool was_stalled = std::exchange(stalled_, !failed_ && IsBehind(db));
-      if (stalled_ && !was_stalled) ++stalls_;
-    }
-    return stalled_;
-  }
-
-  uint64_t compactions() const { return compactions_; }
-  uint64_t stalls() const { return stalls_; }
-
- private:
-  static constexpr uint64_t kLevel0FilesMax = 30;
-  static constexpr uint64_t kPendingCompactionBytesMax = uint64_t{64} << 30;
-
-  static bool IsBehind(rocksdb::DB& db) {
-    using Properties = rocksdb::DB::Properties;
-    uint64_t unflushed = 0;
-    uint64_t pending_bytes = 0;
-    uint64_t level0_files = 0;
-    std::string text;
-    db.GetIntProperty(Properties::kNumImmutableMemTable, &unflushed);
-    db.GetIntProperty(Properties::kEstimatePendingCompactionBytes, &pending_bytes);
-    db.GetProperty(Properties::kNumFilesAtLevelPrefix + "0", &text);
-    return unflushed + 1 >= kWriteBuffersMax || pending_bytes >= kPendingCompactionBytesMax ||
-           (absl::SimpleAtoi(text, &level0_files) && level0_files >= kLevel0FilesMax);
-  }
-
-  std::atomic<bool> changed_{true};
-  std::atomic<bool> failed_{false};
-  std::atomic<uint64_t> compactions_{0};
-  std::atomic<uint64_t> stalls_{0};
-  bool stalled_ = false;
 };
 
 // Whole and durable, or not there.

@@ -41,6 +41,7 @@ class RocksKvTest : public ::testing::Test {
                                    wake_.notify_one();
                                  },
                              .block_cache_bytes = block_cache_bytes_,
+                             .reports_stalls = reports_stalls_,
                              .queues_large_writes = as_server_,
                              .compacts_when_idle = as_server_});
     if (!kv.ok()) return kv.status();
@@ -81,6 +82,7 @@ class RocksKvTest : public ::testing::Test {
 
   uint64_t block_cache_bytes_ = RocksKv::Options().block_cache_bytes;
   bool as_server_ = false;
+  bool reports_stalls_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<RocksKv::Callback> queue_;
@@ -184,6 +186,48 @@ TEST_F(RocksKvTest, WhileFlushesHangItReportsAStallAndNoWriteWaits) {
   EXPECT_FALSE(kv_->Stalled());
   for (uint64_t i = 1; i <= 20; ++i) {
     EXPECT_TRUE(Put(0, i, std::to_string(i), std::string(100 << 10, 'x')).ok());
+  }
+  EXPECT_TRUE(kv_->Stalled());
+  release.set_value();
+  while (kv_->Stalled()) std::this_thread::yield();
+}
+
+TEST_F(RocksKvTest, OnlyOverlappingFilesInLevel0CauseAStall) {
+  reports_stalls_ = true;
+  ASSERT_TRUE(Open().ok());
+  std::promise<void> release;
+  std::shared_future<void> released = release.get_future().share();
+  rocksdb::Env* const env = rocksdb::Env::Default();
+  for (int i = 0; i < env->GetBackgroundThreads(rocksdb::Env::LOW); ++i) {
+    env->Schedule([](void* future) { static_cast<std::shared_future<void>*>(future)->wait(); },
+                  &released, rocksdb::Env::LOW);
+  }
+  const auto await = [this](const auto& start) {
+    bool done = false;
+    start([&done](const absl::Status& status) {
+      EXPECT_TRUE(status.ok()) << status;
+      done = true;
+    });
+    while (!done) RunOne();
+  };
+  const auto flush = [this](env::KvEngine::Done done) { kv_->RequestFlush(std::move(done)); };
+  // Each ingested file covers a key of a flushed one, and so has to stay in level 0.
+  uint64_t index = 0;
+  std::unique_ptr<env::SortedLoad> load = kv_->NewLoad();
+  for (int key = 10; key < 60; ++key) {
+    EXPECT_TRUE(Put(0, ++index, std::to_string(key), "old").ok());
+    EXPECT_TRUE(load->Add(std::to_string(key), "new").ok());
+    EXPECT_TRUE(load->EndRun().ok());
+  }
+  await(flush);
+  await([&](env::KvEngine::Done done) {
+    kv_->Ingest(ShardId(0), LogIndex(++index), std::move(load), std::move(done));
+  });
+  EXPECT_GT(kv_->statistics().level0_files, 50u);
+  for (int depth = 3; depth <= 30; ++depth) {
+    EXPECT_FALSE(kv_->Stalled()) << "at depth " << depth - 1;
+    EXPECT_TRUE(Put(0, ++index, "20", "newer").ok());
+    await(flush);
   }
   EXPECT_TRUE(kv_->Stalled());
   release.set_value();

@@ -1,0 +1,83 @@
+#include "prod/rocks/stall_watch.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+
+namespace graphdb::prod {
+namespace {
+
+using Properties = rocksdb::DB::Properties;
+
+// A lookup reads only the files that cover its key. The files of an ingested shard do not overlap,
+// so many more of them are harmless than of the files that flushes write.
+constexpr uint64_t kLevel0DepthMax = 30;
+constexpr uint64_t kLevel0FilesMax = 500;
+constexpr uint64_t kPendingCompactionBytesMax = uint64_t{64} << 30;
+
+uint64_t IntProperty(rocksdb::DB& db, const std::string& name) {
+  uint64_t value = 0;
+  db.GetIntProperty(name, &value);
+  return value;
+}
+
+// The largest number of files in level 0 that cover one key.
+uint64_t Level0Depth(rocksdb::DB& db) {
+  rocksdb::ColumnFamilyMetaData family;
+  db.GetColumnFamilyMetaData(&family);
+  std::vector<std::pair<std::string, bool>> bounds;  // true at the end of a file
+  for (const rocksdb::SstFileMetaData& file : family.levels.front().files) {
+    bounds.emplace_back(file.smallestkey, false);
+    bounds.emplace_back(file.largestkey, true);
+  }
+  std::sort(bounds.begin(), bounds.end());
+  uint64_t open = 0;
+  uint64_t depth = 0;
+  for (const auto& [key, ends] : bounds) {
+    open = ends ? open - 1 : open + 1;
+    depth = std::max(depth, open);
+  }
+  return depth;
+}
+
+}  // namespace
+
+void StallWatch::LiftLimits(rocksdb::Options* options) {
+  constexpr int kOutOfReach = 1 << 20;
+  options->max_write_buffer_number = kOutOfReach;
+  options->level0_slowdown_writes_trigger = kOutOfReach;
+  options->level0_stop_writes_trigger = kOutOfReach;
+  options->soft_pending_compaction_bytes_limit = 0;
+  options->hard_pending_compaction_bytes_limit = 0;
+}
+
+bool StallWatch::Stalled(rocksdb::DB& db) {
+  if (stalled_ || (changed_ && changed_.exchange(false))) {
+    const bool was_stalled = std::exchange(stalled_, !failed_ && IsBehind(db));
+    if (stalled_ && !was_stalled) ++stalls_;
+  }
+  return stalled_;
+}
+
+bool StallWatch::IsBehind(rocksdb::DB& db) {
+  return IntProperty(db, Properties::kNumImmutableMemTable) + 1 >= kWriteBuffersMax ||
+         IntProperty(db, Properties::kEstimatePendingCompactionBytes) >=
+             kPendingCompactionBytesMax ||
+         IsLevel0Full(db);
+}
+
+bool StallWatch::IsLevel0Full(rocksdb::DB& db) {
+  std::string text;
+  uint64_t files = 0;
+  db.GetProperty(Properties::kNumFilesAtLevelPrefix + "0", &text);
+  if (!absl::SimpleAtoi(text, &files) || files < kLevel0DepthMax) return false;
+  if (files >= kLevel0FilesMax) return true;
+  const uint64_t version = IntProperty(db, Properties::kCurrentSuperVersionNumber);
+  if (std::exchange(measured_version_, version) != version) level0_depth_ = Level0Depth(db);
+  return level0_depth_ >= kLevel0DepthMax;
+}
+
+}  // namespace graphdb::prod

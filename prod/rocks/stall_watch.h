@@ -1,0 +1,52 @@
+// StallWatch: decides when flushes or compactions have fallen behind, in place of RocksDB's own
+// write stalls.
+//
+// Private to this package. RocksDB calls the listener's methods on its own threads.
+#pragma once
+
+#include <rocksdb/db.h>
+#include <rocksdb/listener.h>
+
+#include <atomic>
+#include <cstdint>
+
+namespace graphdb::prod {
+
+inline constexpr int kWriteBuffersMax = 4;
+
+class StallWatch : public rocksdb::EventListener {
+ public:
+  // Moves RocksDB's limits so far out that a caller who watches Stalled never meets them.
+  static void LiftLimits(rocksdb::Options* options);
+
+  void OnMemTableSealed(const rocksdb::MemTableInfo&) override { changed_ = true; }
+  void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { changed_ = true; }
+  void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    ++compactions_;
+    changed_ = true;
+  }
+  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
+    failed_ = true;
+  }
+
+  // Deterministic thread only. After an error the next Write has to report it, so nothing stalls.
+  bool Stalled(rocksdb::DB& db);
+
+  uint64_t compactions() const { return compactions_; }
+  uint64_t stalls() const { return stalls_; }
+
+ private:
+  bool IsBehind(rocksdb::DB& db);
+  bool IsLevel0Full(rocksdb::DB& db);
+
+  std::atomic<bool> changed_{true};
+  std::atomic<bool> failed_{false};
+  std::atomic<uint64_t> compactions_{0};
+  std::atomic<uint64_t> stalls_{0};
+  bool stalled_ = false;
+  // Listing the files is slow, so the depth is kept until the set of files changes.
+  uint64_t measured_version_ = 0;
+  uint64_t level0_depth_ = 0;
+};
+
+}  // namespace graphdb::prod
