@@ -27,9 +27,11 @@ void Admission::Greet() {
   for (const NodeId node : AllPeers(options_)) {
     all_known = all_known && host_.MemberStore(node).has_value();
   }
-  env_.scheduler.After(all_known ? kGreetMembersEvery : kGreetEvery, "admission.greet",
-                       [this] { Greet(); });
-  if (!host_.LeadsMeta()) return;
+  // The short period runs on, so that a node that has just been added or replaced waits little.
+  env_.scheduler.After(kGreetEvery, "admission.greet", [this] { Greet(); });
+  const Instant now = env_.clock.Monotonic();
+  if (!host_.LeadsMeta() || (all_known && now < greet_members_at_)) return;
+  greet_members_at_ = now + kGreetMembersEvery;
   for (const NodeId node : OtherPeers(options_)) {
     v1::PeerMessage message;
     *message.mutable_hello()->mutable_identity() = ToProto(identity_, options_.bootstrap);

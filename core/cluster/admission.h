@@ -79,6 +79,7 @@ class Admission {
   AdmissionHost& host_;
   std::string OthersWithBootstrap() const;
 
+  Instant greet_members_at_;
   std::set<NodeId> with_bootstrap_;        // members that say they have it
   std::map<NodeId, std::string> refused_;  // last reason said, to say it once
 };
