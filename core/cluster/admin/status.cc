@@ -144,6 +144,7 @@ JobResult ClusterStatus(JobRef job) {
   const std::vector<NodeId> nodes = AllPeers(options);
   const auto stays = [&context](NodeId node) { return !IsLeaving(context.host.Meta(), node); };
   status->set_configured(static_cast<uint32_t>(std::count_if(nodes.begin(), nodes.end(), stays)));
+  status->set_members_edited(context.host.Meta().topology().edited());
   status->set_num_shards(options.num_shards);
   const GroupHost* meta = context.host.Group(kMetaGroup);
   const size_t voters =

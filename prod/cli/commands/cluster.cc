@@ -162,8 +162,10 @@ std::string StatusText(const v1::ClusterStatus& status) {
   }
   std::string out = table.ToString();
   if (status.voters() < status.configured()) {
-    absl::StrAppend(&out, "forming: ", status.voters(), " of ", status.configured(),
-                    " configured nodes are voters\n");
+    const bool edited = status.members_edited();
+    absl::StrAppend(&out, edited ? "changing members: " : "forming: ", status.voters(), " of ",
+                    status.configured(), " configured nodes are voters",
+                    edited ? "; `graphdb-cli node list` shows which are missing\n" : "\n");
   }
   for (const std::string& line : Remarks(status)) out += terminal::EscapeControl(line) + "\n";
   return out;

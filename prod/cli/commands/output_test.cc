@@ -49,6 +49,8 @@ TEST(FormatAdminTest, TroubleShows) {
   status.set_voters(1);
   EXPECT_FALSE(IsHealthy(status));
   EXPECT_THAT(StatusText(status), HasSubstr("forming: 1 of 3 configured nodes are voters\n"));
+  status.set_members_edited(true);
+  EXPECT_THAT(StatusText(status), HasSubstr("changing members: 1 of 3 configured nodes"));
   EXPECT_EQ(StatusJson(status)["nodes"][0]["shards"].dump(), "[0,3,6]");
 }
 
