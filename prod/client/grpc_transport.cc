@@ -188,9 +188,12 @@ Attempt GrpcTransport::CallUnlessCancelled(const std::string& address,
   const std::shared_ptr<grpc::Channel> channel = ChannelTo(address);
   // What was never connected never ran: worth knowing before a write is sent.
   const auto connect_by = DeadlineIn(std::min(timeout, kConnectTimeout));
-  const std::string mismatch =
-      FailsToConnect(channel.get(), connect_by) ? prod::DiagnoseTls(address, tls_) : "";
-  if (!mismatch.empty() || !channel->WaitForConnected(connect_by)) {
+  const bool first = channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_IDLE;
+  const bool failed = FailsToConnect(channel.get(), connect_by);
+  const std::string mismatch = failed ? prod::DiagnoseTls(address, tls_) : "";
+  // The first failure is reported at once, so that the client can try another node. Later calls
+  // wait for the node to come back.
+  if ((first && failed) || !mismatch.empty() || !channel->WaitForConnected(connect_by)) {
     Attempt attempt;
     attempt.error = prod::MakeError(
         absl::StatusCode::kUnavailable, mismatch.empty() ? v1::REASON_NONE : v1::WRONG_CLUSTER,

@@ -4,6 +4,10 @@
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/grpcpp.h>
 
+#include <chrono>
+#include <future>
+#include <thread>
+
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -101,6 +105,32 @@ TEST_F(GrpcTransportTest, RejectionsWithoutAMessageAreExplained) {
 TEST_F(GrpcTransportTest, ALongErrorOfAnOlderServerArrives) {
   status_ = grpc::Status(grpc::StatusCode::INVALID_ARGUMENT, std::string(10'000, 'x'));
   EXPECT_EQ(Call(query_).error.message(), status_.error_message());
+}
+
+TEST_F(GrpcTransportTest, OnlyALaterCallWaitsForANodeThatIsDown) {
+  server_.reset();
+  const std::string address = "127.0.0.1:" + std::to_string(port_);
+  grpc::CallbackGenericService unimplemented;
+  std::unique_ptr<grpc::Server> restarted;
+  std::promise<void> first_returned;
+  std::thread starter([&] {
+    first_returned.get_future().wait_for(std::chrono::milliseconds(1200));
+    grpc::ServerBuilder builder;
+    builder.AddListeningPort(address, grpc::InsecureServerCredentials());
+    builder.RegisterCallbackGenericService(&unimplemented);
+    restarted = builder.BuildAndStart();
+  });
+  const std::unique_ptr<Transport> transport = MakeGrpcTransport(std::nullopt);
+  const auto call = [&] {
+    return transport->Call(address, query_, Duration::Seconds(20),
+                           [](const auto&) { return true; });
+  };
+  const Attempt first = call();
+  first_returned.set_value();
+  starter.join();
+  EXPECT_THAT(first.error.message(), HasSubstr("cannot connect"));
+  EXPECT_FALSE(first.maybe_ran);
+  EXPECT_THAT(call().error.message(), HasSubstr("it may be the Raft port"));
 }
 
 }  // namespace
