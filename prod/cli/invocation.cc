@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <cstdlib>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -15,11 +14,6 @@
 
 namespace graphdb::cli {
 namespace {
-
-std::string Environment(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
 
 Format FormatOf(const std::string& name) {
   if (name == "json") return Format::kJson;

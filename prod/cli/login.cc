@@ -12,11 +12,6 @@
 namespace graphdb::cli {
 namespace {
 
-std::string Environment(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 bool NamesSomebody(const Login& login) {
   return !login.user.empty() || !login.cert_file.empty() || !login.key_file.empty();
 }
@@ -46,6 +41,11 @@ absl::StatusOr<Credentials> Read(const Login& login, bool tls) {
 }
 
 }  // namespace
+
+std::string Environment(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
 
 absl::Status CheckLoginFiles(const Login& login, bool tls) { return Read(login, tls).status(); }
 

@@ -10,6 +10,9 @@
 
 namespace graphdb::cli {
 
+// The value of an environment variable; empty if it is not set.
+std::string Environment(const char* name);
+
 struct Credentials {
   std::string user;
   std::string password;
