@@ -1,4 +1,6 @@
-// CALL { }, FOREACH and LOAD CSV.
+// CALL { }, subquery expressions, FOREACH and LOAD CSV.
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "core/base/status_macros.h"
@@ -103,6 +105,29 @@ absl::StatusOr<LoadCsvClause> Parser::ParseLoadCsv() {
   }
   load.delimiter = text[0];
   return load;
+}
+
+// exists { pattern WHERE ... } or exists { a whole query }; count { } likewise.
+Parser::ExprOr Parser::ParseSubquery(absl::string_view name) {
+  DepthScope scope(*this);
+  ExprPtr expr = NewExpr(ExprKind::kSubquery, Take().begin);
+  expr->name = std::string(name);
+  Take();  // {
+  expr->subquery = std::make_unique<Query>();
+  const bool outer = std::exchange(in_subquery_, true);
+  if (At(TokenKind::kLeftParen) || (AtVariable() && Peek(1).kind == TokenKind::kEqual)) {
+    NestingGuard guard(*this);
+    GRAPHDB_RETURN_IF_ERROR(guard.Check());
+    Clause clause;
+    clause.begin = Peek().begin;
+    GRAPHDB_ASSIGN_OR_RETURN(clause.body, ParseMatch(false));
+    expr->subquery->parts.emplace_back().clauses.push_back(std::move(clause));
+  } else {
+    GRAPHDB_ASSIGN_OR_RETURN(*expr->subquery, ParseQuery());
+  }
+  in_subquery_ = outer;
+  GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightBrace, "'}'"));
+  return Finish(std::move(expr), scope.deepest());
 }
 
 }  // namespace graphdb::cypher
