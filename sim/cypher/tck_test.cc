@@ -1,5 +1,6 @@
-// openCypher's TCK on nine shards with three replicas each, without faults and with them. Under
-// faults a statement is repeated after a retryable error, so every case must still pass.
+// openCypher's TCK on one shard, and on nine with three replicas each, without faults and with
+// them. Under faults a statement is repeated after a retryable error, so every case must still
+// pass.
 #include <gtest/gtest.h>
 
 #include <optional>
@@ -30,17 +31,20 @@ bool IsRetryable(const v1::ErrorInfo& error) {
 
 class SimulatedBackend final : public cypher::ClientBackend {
  public:
-  SimulatedBackend(RunOptions options, bool crashes)
-      : options_(std::move(options)), rng_(options_.seed), crashes_(crashes) {}
+  SimulatedBackend(RunOptions options, bool crashes, ClusterShape shape = {})
+      : options_(std::move(options)), shape_(shape), rng_(options_.seed), crashes_(crashes) {}
 
   // A new cluster from time to time, because every scan passes the nodes that have been deleted.
   absl::Status Reset(const cypher::ProcedureRegistry* registry) override {
     if (cases_++ % kCasesPerCluster == 0) {
       ++options_.seed;
-      cluster_.emplace(options_, [this](cluster::NodeOptions* node) {
-        node->procedures = procedures();
-        node->tuning = {};
-      });
+      cluster_.emplace(
+          options_,
+          [this](cluster::NodeOptions* node) {
+            node->procedures = procedures();
+            node->tuning = {};
+          },
+          shape_);
     }
     return ClientBackend::Reset(registry);
   }
@@ -48,7 +52,7 @@ class SimulatedBackend final : public cypher::ClientBackend {
   uint64_t retries() const { return retries_; }
 
  private:
-  NodeId AnyNode() { return NodeId(static_cast<uint32_t>(rng_.Below(TestCluster::kNodes))); }
+  NodeId AnyNode() { return NodeId(static_cast<uint32_t>(rng_.Below(shape_.nodes))); }
 
   // The node dies within the next few milliseconds, which is mostly during the statement.
   void ArmCrash() {
@@ -85,6 +89,7 @@ class SimulatedBackend final : public cypher::ClientBackend {
   }
 
   RunOptions options_;
+  const ClusterShape shape_;
   std::optional<TestCluster> cluster_;
   Random rng_;
   const bool crashes_;
@@ -93,13 +98,19 @@ class SimulatedBackend final : public cypher::ClientBackend {
   uint64_t retries_ = 0;
 };
 
-TEST(SimulatedTckTest, EveryCasePasses) {
-  SimulatedBackend backend({}, /*crashes=*/false);
+void ExpectEveryCasePasses(ClusterShape shape) {
+  SimulatedBackend backend({}, /*crashes=*/false, shape);
   const cypher::TckOutcome outcome = RunTck(backend, {});
   if (!outcome.found) GTEST_SKIP() << "no TCK";
   for (const std::string& failure : outcome.failures) ADD_FAILURE() << failure;
   EXPECT_GT(outcome.passed, 0);
 }
+
+TEST(SimulatedTckTest, EveryCasePassesOnOneShard) {
+  ExpectEveryCasePasses({.nodes = 1, .shards = 1});
+}
+
+TEST(SimulatedTckTest, EveryCasePassesOnNineShards) { ExpectEveryCasePasses({}); }
 
 TEST(SimulatedTckTest, EveryCasePassesUnderFaults) {
   RunOptions options;

@@ -1,4 +1,5 @@
-// TestCluster: a simulated cluster of three nodes and nine shards, with calls that block.
+// TestCluster: a simulated cluster, by default of three nodes and nine shards, with calls that
+// block.
 //
 // Tests only.
 #pragma once
@@ -14,13 +15,17 @@
 
 namespace graphdb::sim {
 
+struct ClusterShape {
+  uint32_t nodes = 3;
+  uint16_t shards = 9;
+};
+
 class TestCluster {
  public:
-  static constexpr uint32_t kNodes = 3;
-
   explicit TestCluster(
-      RunOptions options = {}, ConfigEdit edit = [](cluster::NodeOptions*) {})
-      : world_(Shaped(std::move(options)), EditedClusterProgramFactory(std::move(edit))) {
+      RunOptions options = {}, ConfigEdit edit = [](cluster::NodeOptions*) {},
+      ClusterShape shape = {})
+      : world_(Shaped(std::move(options), shape), EditedClusterProgramFactory(std::move(edit))) {
     world_.StartAll();
     RunFor(Duration::Seconds(20));
   }
@@ -43,9 +48,9 @@ class TestCluster {
   }
 
  private:
-  static RunOptions Shaped(RunOptions options) {
-    options.nodes = kNodes;
-    options.shards = 9;
+  static RunOptions Shaped(RunOptions options, ClusterShape shape) {
+    options.nodes = shape.nodes;
+    options.shards = shape.shards;
     options.version = shard::kTemporalClusterVersion;
     return options;
   }
