@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """The runbooks of docs/operating/nodes.md."""
 
+import os
 import shutil
+import subprocess
 
-from cluster import ClusterTest, eventually, main
+from cluster import CLI, ClusterTest, eventually, main
 
 FILL = "UNWIND range(1, 20000) AS i CREATE (:P {i: i})-[:K]->(:Q {text: toString(i) + 'abcdefgh'})"
 
@@ -62,6 +64,40 @@ class MembershipTest(ClusterTest):
             cluster.configure(node)
             node.start()
         self.expect_whole(cluster)
+
+    def test_a_follower_catches_up_with_one_copy_under_steady_writes(self):
+        cluster = self.cluster(shards=1)
+        cluster.more = lambda node: {"raft": {"transfer_rate": "1MiB"}}
+        cluster.start()
+        leader, _, follower = cluster.nodes
+
+        def index(node, which="applied"):
+            groups = cluster.json("raft", "stats", at=node.client)["groups"]
+            return next(group[which] for group in groups if group["group"] != "meta")
+        follower.stop()
+        # Random digits hardly compress, so the copy takes several seconds at that rate.
+        cluster.cli("exec", "UNWIND range(1, 800) AS i CREATE (:R {noise: "
+                            "reduce(s = '', j IN range(1, 500) | s + toString(rand()))})")
+        load = subprocess.Popen(
+            [CLI, "load", "--address", leader.client, "--mix", "write=1", "--clients", "4",
+             "--duration", "10m"],
+            stdout=subprocess.DEVNULL, env={**os.environ, **cluster.env})
+        self.addCleanup(load.wait)
+        self.addCleanup(load.kill)
+        left_at = index(leader)
+        eventually("the follower is far behind", lambda: index(leader) > left_at + 2000)
+        cluster.attempt("--timeout", 2, "raft", "snapshot")  # it waits for the follower in vain
+        eventually("the log has been cut", lambda: index(leader, "first_index") > left_at)
+        (follower.home / "stderr.log").unlink()
+        follower.start()
+        eventually("the copy is installed", lambda: "shard 0: installed" in follower.log())
+        # Followers apply in batches, so one that keeps pace is still a little behind.
+        eventually("the follower has caught up", lambda: index(leader) - index(follower) < 200)
+        self.assertIsNone(load.poll())
+        self.assertEqual(follower.log().count("shard 0: installed"), 1)
+        load.terminate()
+        load.wait()
+        self.assertTrue(cluster.json("stats", "--digest")["replicas_equal"])
 
     def test_a_wiped_founder_waits_for_replace(self):
         cluster = self.filled()
