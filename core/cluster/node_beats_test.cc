@@ -241,6 +241,18 @@ TEST_F(NodeBeatsTest, AtItsSizeBoundTheLogLetsGoOfItsOldestSegmentsAlone) {
   EXPECT_GE(log_.total_bytes(), kLogBytesMax / 2);
 }
 
+// Without a topology, Membership asks nothing of the meta group.
+class UnusedRouterHost final : public RouterHost {
+ public:
+  NodeId LeaderOf(ShardId) const override { return kNoNode; }
+  void ServeLocally(ShardId, std::string, absl::AnyInvocable<void(RpcResponse)>) override {}
+  const shard::ShardMap& Map() const override { return map_; }
+  bool Hears(NodeId) const override { return false; }
+
+ private:
+  shard::ShardMap map_;
+};
+
 // As where its orders to campaign get lost.
 TEST_F(NodeBeatsTest, AnUnfitLeaderThatNobodyRelievesTakesInMembers) {
   Lead();
@@ -249,7 +261,9 @@ TEST_F(NodeBeatsTest, AnUnfitLeaderThatNobodyRelievesTakesInMembers) {
   v1::MetaMember* const newcomer = meta.add_members();
   newcomer->set_node(3);
   newcomer->set_store_id(14);
-  Membership membership(options_, env_);
+  UnusedRouterHost router_host;
+  Router router(options_, env_, link_, router_host);
+  Membership membership(options_, env_, router);
   membership.NoteHeard(NodeId(1));
   membership.Advance(host_, meta, /*fit=*/false);
   EXPECT_TRUE(host_.raft()->transferring());
