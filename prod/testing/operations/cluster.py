@@ -201,7 +201,10 @@ class Writer(threading.Thread):
 
 class ClusterTest(unittest.TestCase):
     def folder(self) -> Path:
-        return Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
+        folder = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
+        # Every node preallocates tens of megabytes. This runs after the nodes have been killed.
+        self.addCleanup(shutil.rmtree, folder, ignore_errors=True)
+        return folder
 
     def cluster(self, size: int = 3, shards: int = 3) -> Cluster:
         cluster = Cluster(self.folder(), size, shards)
