@@ -1,11 +1,11 @@
 #include "prod/env/thread_pool.h"
 
 #include <pthread.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <utility>
+
+#include "prod/env/thread_priority.h"
 
 namespace graphdb::prod {
 namespace {
@@ -13,13 +13,6 @@ namespace {
 using SteadyClock = std::chrono::steady_clock;
 
 thread_local SteadyClock::time_point job_began;
-
-// On Linux the nice value belongs to the thread. If it cannot be raised, the pool still works.
-void LowerOwnPriority() {
-  const auto thread = static_cast<id_t>(gettid());
-  (void)setpriority(PRIO_PROCESS, thread,
-                    getpriority(PRIO_PROCESS, thread) + ThreadPool::kNiceIncrement);
-}
 
 }  // namespace
 
@@ -55,7 +48,7 @@ bool ThreadPool::Take(Queued* job) {
 
 void ThreadPool::Serve() {
   (void)pthread_setname_np(pthread_self(), "graphdb-worker");
-  LowerOwnPriority();
+  UseBackgroundPriority();
   for (Queued job; Take(&job);) {
     job_began = SteadyClock::now();
     job.work();

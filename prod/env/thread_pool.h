@@ -21,7 +21,6 @@ namespace graphdb::prod {
 class ThreadPool final : public env::Workers {
  public:
   static constexpr Duration kSlice = Duration::Milliseconds(5);
-  static constexpr int kNiceIncrement = 5;
 
   // `loop` outlives the pool.
   ThreadPool(EventLoop* loop, uint32_t threads);

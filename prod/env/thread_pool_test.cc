@@ -10,6 +10,7 @@
 
 #include "gtest/gtest.h"
 #include "prod/env/system_clock.h"
+#include "prod/env/thread_priority.h"
 
 namespace graphdb::prod {
 namespace {
@@ -23,7 +24,7 @@ TEST(ThreadPoolTest, JobsRunTogetherAtALowerPriorityAndCompleteOnTheLoop) {
   EventLoop loop(&clock);
   ThreadPool pool(&loop, 3);
   std::latch all_running(3);
-  const int nice = std::min(OwnNiceValue() + ThreadPool::kNiceIncrement, PRIO_MAX - 1);
+  const int nice = std::min(OwnNiceValue() + kBackgroundNiceIncrement, PRIO_MAX - 1);
   const std::thread::id loop_thread = std::this_thread::get_id();
   int completed = 0;
   for (int i = 0; i < 3; ++i) {

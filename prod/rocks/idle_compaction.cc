@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "prod/env/thread_priority.h"
+
 namespace graphdb::prod {
 namespace {
 
@@ -50,6 +52,7 @@ bool IdleCompaction::WaitOnePeriod() {
 }
 
 void IdleCompaction::Run(uint64_t compacted) {
+  UseBackgroundPriority();
   uint64_t written = compacted;
   while (WaitOnePeriod()) {
     const uint64_t before = std::exchange(written, db_.GetLatestSequenceNumber());

@@ -26,6 +26,7 @@
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
+#include "prod/env/thread_priority.h"
 #include "prod/rocks/btree_memtable.h"
 #include "prod/rocks/idle_compaction.h"
 #include "prod/rocks/info_log.h"
@@ -202,6 +203,14 @@ class FlushListener : public rocksdb::EventListener {
  private:
   const RocksKv::Post post_;
   const std::shared_ptr<Tokens> tokens_;
+};
+
+// At the default priority a compaction would take the processor from statements and logins.
+class CompactionPriority : public rocksdb::EventListener {
+ public:
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    UseBackgroundPriority();
+  }
 };
 
 // Whole and durable, or not there.
@@ -384,6 +393,7 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   impl->table_options = rocks;
   rocks.info_log = OpenInfoLog(options.folder);
   rocks.listeners.push_back(std::make_shared<FlushListener>(options.post, impl->tokens));
+  rocks.listeners.push_back(std::make_shared<CompactionPriority>());
   if (options.reports_stalls) {
     StallWatch::LiftLimits(&rocks);
     impl->stalls = std::make_shared<StallWatch>();

@@ -20,6 +20,7 @@
 
 #include "absl/strings/escaping.h"
 #include "core/env/random.h"
+#include "prod/env/thread_priority.h"
 
 namespace graphdb::prod {
 namespace {
@@ -235,6 +236,23 @@ TEST_F(RocksKvTest, OnlyOverlappingFilesInLevel0CauseAStall) {
 }
 
 // Iterators are reused, and ranges within the first 13 bytes of a key use Bloom filters.
+TEST_F(RocksKvTest, CompactionsRunAtThePriorityOfTheWorkers) {
+  reports_stalls_ = true;
+  ASSERT_TRUE(Open().ok());
+  for (uint64_t index = 1; kv_->statistics().compactions == 0; ++index) {
+    ASSERT_TRUE(Put(0, index, "key", std::to_string(index)).ok());
+    ASSERT_TRUE(Flush().ok());
+  }
+  std::promise<int> nice;
+  rocksdb::Env::Default()->Schedule(
+      [](void* promise) {
+        static_cast<std::promise<int>*>(promise)->set_value(getpriority(PRIO_PROCESS, 0));
+      },
+      &nice, rocksdb::Env::LOW);
+  EXPECT_EQ(nice.get_future().get(),
+            std::min(getpriority(PRIO_PROCESS, 0) + kBackgroundNiceIncrement, PRIO_MAX - 1));
+}
+
 TEST_F(RocksKvTest, RangesOfEveryShapeEqualThoseOfAMap) {
   ASSERT_TRUE(Open().ok());
   Random random(7);
