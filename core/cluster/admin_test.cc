@@ -70,6 +70,7 @@ class NoGroups final : public AdminHost {
   const GroupHost* Group(ShardId) const override { return nullptr; }
   void VisitHosts(absl::FunctionRef<void(const GroupHost&)>) const override {}
   const storage::AdjacencyCache& Adjacency() const override { return adjacency_; }
+  bool groups_started() const override { return true; }
   bool draining() const override { return false; }
   bool declines_leadership() const override { return false; }
   uint64_t LogBytes() const override { return 0; }

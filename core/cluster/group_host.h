@@ -69,6 +69,9 @@ class GroupHost {
   uint32_t generation() const { return generation_; }
 
   bool running() const { return raft_ != nullptr && !halted_; }
+  bool installs_snapshot() const {
+    return !halted_ && (staged_.has_value() || install_ != nullptr);
+  }
   void Tick();
   void OnRaftMessage(NodeId from, const raft::Message& message);
   // What NodeBeats asks for. What a round makes ready waits for PumpRound(), so

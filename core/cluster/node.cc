@@ -107,6 +107,7 @@ class Node::Impl final : public PeerHandler,
   const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
   // AdminHost
+  bool groups_started() const override { return groups_.started(); }
   bool draining() const override { return drainer_.started(); }
   const v1::MetaStateView& Meta() const override { return groups_.meta(); }
   const GroupHost* Group(ShardId group) const override { return groups_.Find(group); }

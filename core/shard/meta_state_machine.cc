@@ -73,6 +73,10 @@ void ApplyAllocate(const v1::AllocateIds& allocate, v1::MetaStateView* state,
 }
 
 void ApplyRaiseAllocators(const v1::RaiseAllocators& raise, v1::MetaStateView* state) {
+  if (const uint64_t skipped = raise.skipped_revisions(); skipped != 0) {
+    state->mutable_schema()->set_revision(state->schema().revision() + skipped);
+    state->mutable_users()->set_revision(state->users().revision() + skipped);
+  }
   if (!GRAPHDB_MUTANT("rule-M1.import-raises-oracle")) {
     state->set_oracle_bound(std::max(state->oracle_bound(), raise.timestamp() + 1));
   }

@@ -29,6 +29,7 @@ class AdminHost {
   virtual const GroupHost* Group(ShardId group) const = 0;
   virtual void VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) const = 0;
   virtual const storage::AdjacencyCache& Adjacency() const = 0;
+  virtual bool groups_started() const = 0;
   virtual bool draining() const = 0;
   virtual bool declines_leadership() const = 0;
   virtual uint64_t LogBytes() const = 0;

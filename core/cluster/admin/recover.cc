@@ -19,10 +19,12 @@
 namespace graphdb::cluster::admin {
 namespace {
 
-// The lost nodes may have issued timestamps and ids that no survivor knows of.
+// The lost nodes may have issued timestamps, ids and revisions that the meta group has lost.
 constexpr uint64_t kAllocatorMargin = uint64_t{1} << 30;
 constexpr Duration kMetaReturnsWithin = Duration::Seconds(30);
 constexpr Duration kAskSurvivorFor = Duration::Seconds(2);
+constexpr Duration kElectedWithin = Duration::Seconds(10);
+constexpr Duration kPoll = Duration::Milliseconds(100);
 
 struct Survivor {
   NodeId node;
@@ -49,7 +51,8 @@ Task<absl::StatusOr<Survey>> SurveyNodes(const Context& context, std::set<int> l
     const NodeAnswer answer = co_await answers[node.value()];
     const std::string name = context.NodeName(node);
     const bool is_lost = lost.contains(static_cast<int>(node.value()));
-    if (is_lost && answer.ok() && answer->replica_logs().logs_size() > 0 &&
+    const bool incomplete = answer.ok() && answer->replica_logs().incomplete();
+    if (is_lost && answer.ok() && (answer->replica_logs().logs_size() > 0 || incomplete) &&
         !AwaitsReplacement(context.host.Meta(), node)) {
       co_return absl::FailedPreconditionError(
           absl::StrCat(name, " is named as lost, but it is running; nothing was changed"));
@@ -59,6 +62,8 @@ Task<absl::StatusOr<Survey>> SurveyNodes(const Context& context, std::set<int> l
           name, " does not answer; start it, or name it as lost if its data is gone for good"));
     }
     if (!answer.ok() || is_lost) continue;
+    // It may have the best copy, which would then be overwritten.
+    if (incomplete) co_return absl::UnavailableError(name + " is still starting; try again");
     plan->add_survivors(name);
     survey.stores.insert(answer->replica_logs().store());
     for (const v1::ReplicaLog& log : answer->replica_logs().logs()) {
@@ -119,12 +124,38 @@ absl::Status PlanGroup(const Context& context, ShardId group, const Survey& surv
   return absl::OkStatus();
 }
 
-Task<absl::Status> Force(const Context& context, Takeover takeover) {
+// A crash can undo a takeover until it is durable. It is once the replica has won an election.
+Task<absl::Status> AwaitElection(const Context& context, Takeover takeover) {
   v1::NodeRequest request;
-  *request.mutable_force_group() = takeover.force;
-  const NodeAnswer answer =
-      co_await context.AskNode(takeover.node, std::move(request), kAskSurvivorFor);
-  co_return answer.status();
+  request.set_replica_logs(true);
+  const auto elected = [&force = takeover.force](const v1::ReplicaLog& log) {
+    return log.group() == force.group() && log.last_term() > force.term();
+  };
+  const Instant end = context.env.clock.Monotonic() + kElectedWithin;
+  while (context.env.clock.Monotonic() < end) {
+    const NodeAnswer answer = co_await context.AskNode(takeover.node, request, kAskSurvivorFor);
+    if (answer.ok() && absl::c_any_of(answer->replica_logs().logs(), elected)) {
+      co_return absl::OkStatus();
+    }
+    (void)co_await context.router.Sleep(kPoll);
+  }
+  co_return absl::UnavailableError(
+      absl::StrCat(context.NodeName(takeover.node), " has not taken over ",
+                   GroupText(ShardId(static_cast<uint16_t>(takeover.force.group()))),
+                   "; run the command again"));
+}
+
+Task<absl::Status> Force(const Context& context, std::vector<Takeover> takeovers) {
+  for (const Takeover& takeover : takeovers) {
+    v1::NodeRequest request;
+    *request.mutable_force_group() = takeover.force;
+    const NodeAnswer answer = co_await context.AskNode(takeover.node, request, kAskSurvivorFor);
+    GRAPHDB_CO_RETURN_IF_ERROR(answer.status());
+  }
+  for (const Takeover& takeover : takeovers) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitElection(context, takeover));
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> RetireLost(const Context& context, std::set<int> lost) {
@@ -146,7 +177,9 @@ v1::ReplicaLogs OwnReplicaLogs(const Context& context) {
   v1::ReplicaLogs logs;
   logs.set_store(context.identity.store.value());
   logs.set_topology_revision(context.host.Meta().topology().revision());
+  logs.set_incomplete(!context.host.groups_started());
   context.host.VisitHosts([&logs](const GroupHost& host) {
+    if (host.installs_snapshot()) logs.set_incomplete(true);
     if (!host.running() || host.applied().index == LogIndex(0)) return;
     const raft::Group& raft = *host.raft();
     v1::ReplicaLog* const log = logs.add_logs();
@@ -171,6 +204,7 @@ absl::Status ForceOwnGroup(const Context& context, const v1::ForceGroup& force) 
     const v1::MetaStateView& meta = context.host.Meta();
     command.mutable_raise_allocators()->set_timestamp(meta.oracle_bound() + kAllocatorMargin);
     command.mutable_raise_allocators()->set_id(meta.id_bound() + kAllocatorMargin);
+    command.mutable_raise_allocators()->set_skipped_revisions(kAllocatorMargin);
   }
   context.env.log.Log(
       env::LogLevel::kWarning, "cluster",
@@ -202,14 +236,10 @@ JobResult Recover(JobRef job) {
     GRAPHDB_CO_RETURN_IF_ERROR(PlanGroup(context, ShardId(shard), survey, plan, &of_shards));
   }
   if (!request.apply()) co_return response;
-  for (const Takeover& takeover : of_meta) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, takeover));
-  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, of_meta));
   // Before any shard serves again, so that a lost node that returns is turned away.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await RetireLost(context, lost));
-  for (const Takeover& takeover : of_shards) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, takeover));
-  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, of_shards));
   plan->set_applied(true);
   co_return response;
 }
