@@ -46,6 +46,7 @@ constexpr Command kCommands[] = {
     {Request::kMigrationLink, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::ServeLink},
     {Request::kMembership, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Membership},
     {Request::kUser, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Users},
+    {Request::kRepair, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Repair},
 };
 
 const Command* FindCommand(const Request& request) {

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
@@ -82,6 +83,7 @@ class NoGroups final : public AdminHost {
   bool HasStoppedAsOutdated(NodeId) const override { return false; }
   void ExpectUsers(uint64_t) override {}
   absl::Status ForceAlone(ShardId, Term, std::string) override { return absl::OkStatus(); }
+  txn::TransactionManager& transactions() override { std::abort(); }
 
  private:
   const v1::MetaStateView meta_;

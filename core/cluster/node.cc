@@ -131,6 +131,7 @@ class Node::Impl final : public PeerHandler,
     users_expected_ = std::max(users_expected_, revision);
   }
   absl::Status ForceAlone(ShardId group, Term term, std::string command) override;
+  txn::TransactionManager& transactions() override { return gateway_.transactions(); }
 
  private:
   void Receive(NodeId from, absl::string_view message, bool has_key);

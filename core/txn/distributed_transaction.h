@@ -50,6 +50,17 @@ struct CommitGuard {
   absl::Status Check(Instant now) const;
 };
 
+// One of the three keys of a relationship. The relationship's properties are not filled in.
+struct StoredPart {
+  std::string key;
+  graph::Relationship relationship;
+};
+
+struct Repaired {
+  StoredPart part;
+  bool kept = false;  // otherwise deleted
+};
+
 class DistributedTransaction final : public GraphTransaction {
  public:
   // `identity` is whole but for home_slot. One that is read_only commits nothing,
@@ -75,6 +86,11 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<bool> UpdateRelationship(graph::Relationship relationship) override;
   AsyncOr<bool> DeleteNode(ElementId id) override;
   AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) override;
+
+  // Restores invariant 3 after a shard has lost writes. A relationship is completed if its out edge
+  // and both nodes exist, and deleted otherwise. Of its keys, only the first that exists counts, so
+  // a caller who passes every key is told of each relationship once.
+  AsyncOr<std::vector<Repaired>> Repair(std::vector<StoredPart> parts);
 
   // The commit copies the buffer and the read set, so they count twice.
   size_t MemoryBytes() const override {
@@ -151,6 +167,9 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<bool> ChosenIdTaken();
   // Of one that its shards have refused as too old.
   absl::Status TooOld() const;
+
+  // Whether the relationship is kept; unset if nothing is written.
+  absl::StatusOr<std::optional<bool>> RepairOne(const StoredPart& part, const KeyValues& found);
 
   // distributed_transaction_search.cc
   NodeSearcher& Searcher();

@@ -29,7 +29,7 @@ bool IsAudited(const v1::AdminRequest& request) {
     return !migrate.has_status() && !migrate.has_route() && !migrate.has_audit();
   if (request.has_membership()) return !members.has_list() && !members.balance().dry_run();
   return request.has_snapshot() || request.has_read_only() || request.has_compact_log() ||
-         request.hold().has_release() || request.recover().apply();
+         request.hold().has_release() || request.recover().apply() || request.repair().apply();
 }
 
 }  // namespace

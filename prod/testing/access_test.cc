@@ -102,7 +102,7 @@ std::vector<Case> Cases() {
         "scan {}", "compact_log {}", "ask_nodes {}", "migrate { abort: true }",
         "migrate { audit: true }", "migration_link: ''", "membership { drain: 'x' }",
         "membership { balance {} }", "user { list: true }", "user { remove: 'x' }",
-        "user { set_password { name: 'x' } }", "recover { lost: 'x' }"}) {
+        "user { set_password { name: 'x' } }", "recover { lost: 'x' }", "repair { apply: true }"}) {
     cases.push_back({"Admin", absl::StrCat("admin { ", text, " }"), v1::ROLE_ADMIN});
   }
   return cases;

@@ -19,6 +19,10 @@
 #include "core/storage/adjacency_cache.h"
 #include "proto/peer.pb.h"
 
+namespace graphdb::txn {
+class TransactionManager;
+}
+
 namespace graphdb::cluster {
 
 // What the admin jobs need of the node.
@@ -46,6 +50,7 @@ class AdminHost {
   // No client is admitted until this node has applied that revision.
   virtual void ExpectUsers(uint64_t revision) = 0;
   virtual absl::Status ForceAlone(ShardId group, Term term, std::string command) = 0;
+  virtual txn::TransactionManager& transactions() = 0;
 };
 
 namespace admin {

@@ -48,6 +48,9 @@ v1::ReplicaLogs OwnReplicaLogs(const Context& context);
 absl::Status ForceOwnGroup(const Context& context, const v1::ForceGroup& force);
 JobResult Recover(JobRef job);
 
+// repair.cc
+JobResult Repair(JobRef job);
+
 // import.cc
 JobResult Import(JobRef job);
 // Lets the shards resume service after an import whose coordinator failed just before its end.

@@ -17,6 +17,7 @@
 #include "prod/cli/commands/recover.h"
 #include "prod/cli/commands/shard.h"
 #include "prod/cli/commands/shard_move.h"
+#include "prod/cli/commands/shard_repair.h"
 #include "prod/cli/commands/shard_validate.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
@@ -39,6 +40,7 @@ CommandSet AllCommands() {
   AddShardCommands(&set);
   AddShardMoveCommands(&set);
   AddShardValidateCommands(&set);
+  AddShardRepairCommand(&set);
   AddRaftCommands(&set);
   AddLogsCommand(&set);
   AddMetricsCommand(&set);

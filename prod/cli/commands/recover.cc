@@ -103,8 +103,9 @@ ExitCode Recover(Invocation& call, const RecoverFlags& flags) {
   if (code != kOk) return code;
   return Print(
       call, response.recovery(),
-      "The cluster has been recovered. Start each lost node on an empty disk, or remove it with\n"
-      "`graphdb-cli node remove`. Then check the graph with `graphdb-cli shard validate`.\n");
+      "The cluster has been recovered. Run `graphdb-cli shard repair` now: statements can fail\n"
+      "on a relationship that was lost in part. Then start each lost node on an empty disk, or\n"
+      "remove it with `graphdb-cli node remove`.\n");
 }
 
 }  // namespace

@@ -74,7 +74,8 @@ Validation Evaluate(const v1::Stats& stats) {
   }
   if (!stats.halves_equal()) {
     result.problems.emplace_back(
-        "some relationship is missing at its start node, at its end node or under its id");
+        "some relationship is missing at its start node, at its end node or under its id; "
+        "see `graphdb-cli shard repair`");
   }
   if (result.problems.empty() && stats.skipped().empty() && !stats.replicas_equal()) {
     result.problems.emplace_back("the server reports that replicas differ");

@@ -191,10 +191,38 @@ class MembershipTest(ClusterTest):
         cluster.cli("exec", "CREATE (:P)-[:K]->(:Q)")
         self.assertEqual([line["outcome"] for line in survivor.audit()
                           if "recover" in line["action"]], ["started", "done"])
+        self.assertIn("nothing was changed", cluster.cli("shard", "repair"))
         wiped.wipe()
         wiped.start()
         returning.start()
         self.expect_whole(cluster, 20001)
+
+    def test_repair_after_one_shard_has_lost_writes(self):
+        cluster = self.filled(size=5, shards=5)
+        holders = cluster.settle()["shards"][0]["target"]
+        behind, *lost = [node for node in cluster.nodes if node.name in holders]
+        self.expect_whole(cluster)
+        behind.stop()
+        cluster.cli("exec", "UNWIND range(1, 1000) AS i CREATE (:A)-[:TORN]->(:B)")
+        cluster.cli("exec", "MATCH (a:A), (p:P {i: 1}) CREATE (a)-[:TORN]->(p)")
+        for node in lost:
+            node.kill()
+        behind.start()
+        recover = ("cluster", "recover", "--lost", ",".join(node.name for node in lost))
+        eventually("the survivor answers",
+                   lambda: cluster.attempt(*recover, "--dry-run").returncode == 0)
+        cluster.cli(*recover, "--accept-data-loss")
+        self.assertIn("shard repair", cluster.attempt("shard", "validate").stdout)
+        planned = cluster.json("shard", "repair", "--dry-run")
+        self.assertGreater(planned["deleted"], 100)
+        self.assertEqual([one["type"] for one in planned["examples"]], ["TORN"] * 100)
+        self.assertIn(f"and deleted {planned['deleted']}.",
+                      cluster.cli("shard", "repair", at=behind.client))
+        self.assertIn("repair { apply: true }", [line["action"] for line in behind.audit()])
+        self.assertGreater(cluster.value("MATCH (:A)-[:TORN]->(:B) RETURN count(*)"), 0)
+        for node in lost:
+            node.start()
+        self.expect_whole(cluster)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,10 @@
+// `shard repair`.
+#pragma once
+
+#include "prod/cli/command.h"
+
+namespace graphdb::cli {
+
+void AddShardRepairCommand(CommandSet* set);
+
+}  // namespace graphdb::cli
