@@ -198,7 +198,9 @@ class ClusterProgram final : public Program {
   void HandleClient(v1::ClientRequest request, Reply reply) override {
     cluster::Node::Backlog backlog = nullptr;
     if (!request.has_admin()) backlog = UnsteadyReader;
-    node_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
+    // Passwords are checked in prod, so here the name suffices.
+    const cluster::Principal principal{.user = request.credentials().user()};
+    node_.HandleClient(std::move(request), std::move(reply), std::move(backlog), principal);
   }
 
   std::string AppliedRecordKey(ShardId group) const override {
