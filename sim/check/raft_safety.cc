@@ -48,9 +48,9 @@ MaybeViolation RaftSafety::OnLeader(ShardId group, Term term, NodeId node) {
 MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, const LogView& log) {
   const FlatMap<uint64_t, Commit>& commits = committed_[group];
   for (auto it = commits.lower_bound(log.first.value()); it != commits.end(); ++it) {
-    // An entry of a later term was committed after this leader's time.
+    // A late vote can elect the leader of an old term, which lacks what later terms have committed.
     const LogEntryView& committed = it->second.entry;
-    if (committed.term > term) continue;
+    if (it->second.term > term) continue;
     const LogEntryView* held = log.At(it->first);
     if (held != nullptr && *held == committed) continue;
     return Violation{
@@ -67,8 +67,9 @@ MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, co
 }
 
 MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex index,
-                                       const LogEntryView& entry) {
-  const auto [commit, inserted] = NoteAt(index, Commit{entry, node}, committed_[group]);
+                                       const LogEntryView& entry, Term leads) {
+  const auto [commit, inserted] =
+      NoteAt(index, Commit{entry, node, std::max(entry.term, leads)}, committed_[group]);
   if (inserted) ++committed_count_;
   if (inserted || commit->second.entry == entry) return std::nullopt;
   return Violation{

@@ -51,8 +51,9 @@ class RaftSafety {
   MaybeViolation OnLeader(ShardId group, Term term, NodeId node);
   // The log of the leader of `term`, taken when it was elected or later.
   MaybeViolation OnLeaderLog(ShardId group, Term term, NodeId node, const LogView& log);
-  // `node` knows `index` as committed, with this entry.
-  MaybeViolation OnCommitted(ShardId group, NodeId node, LogIndex index, const LogEntryView& entry);
+  // `node` knows `index` as committed, with this entry. `leads` is its term if it is the leader.
+  MaybeViolation OnCommitted(ShardId group, NodeId node, LogIndex index, const LogEntryView& entry,
+                             Term leads = Term(0));
   // What `node` wrote to its state for `index`, as a digest.
   MaybeViolation OnApplied(ShardId group, NodeId node, LogIndex index, uint64_t digest);
 
@@ -67,6 +68,7 @@ class RaftSafety {
   struct Commit {
     LogEntryView entry;
     NodeId first_seen_at;
+    Term term;  // in which it was committed; the entry's own if that is unknown
   };
   struct Digest {
     uint64_t value;

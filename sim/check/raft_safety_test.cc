@@ -47,6 +47,15 @@ TEST(RaftSafetyTest, LaterLeaderHoldsWhatWasCommitted) {
   EXPECT_TRUE(safety.OnLeaderLog(kGroup, Term(4), kB, other));
 }
 
+TEST(RaftSafetyTest, AnOldEntryBindsLeadersFromTheTermThatCommittedIt) {
+  RaftSafety safety;
+  safety.OnCommitted(kGroup, kA, LogIndex(5), Entry(3, 50), /*leads=*/Term(5));
+  const LogView other{LogIndex(5), {Entry(4, 51)}};
+  EXPECT_FALSE(safety.OnLeaderLog(kGroup, Term(4), kB, other));
+  EXPECT_TRUE(safety.OnLeaderLog(kGroup, Term(5), kB, other));
+  EXPECT_TRUE(safety.OnLeaderLog(kGroup, Term(6), kB, other));
+}
+
 TEST(RaftSafetyTest, ReplicasAreEqualAtEqualAppliedIndex) {
   RaftSafety safety;
   EXPECT_FALSE(safety.OnApplied(kGroup, kA, LogIndex(5), 77));

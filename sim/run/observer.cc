@@ -216,7 +216,8 @@ MaybeViolation Observer::LookAtCommits(NodeId node, const ReplicaView& view, See
   if (view.commit <= seen->commit) return std::nullopt;
   for (LogIndex i = std::max(seen->commit.Next(), view.first); i <= view.commit && i <= view.last;
        i = i.Next()) {
-    if (auto v = safety_.OnCommitted(view.group, node, i, view.entry(i))) return v;
+    const Term leads = view.is_leader ? view.term : Term(0);
+    if (auto v = safety_.OnCommitted(view.group, node, i, view.entry(i), leads)) return v;
     if (auto v = CheckCommitOrder(view, i)) return v;
   }
   seen->commit = view.commit;
