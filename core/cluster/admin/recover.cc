@@ -62,7 +62,7 @@ Task<absl::StatusOr<Survey>> SurveyNodes(const Context& context, std::set<int> l
           name, " does not answer; start it, or name it as lost if its data is gone for good"));
     }
     if (!answer.ok() || is_lost) continue;
-    // It may have the best copy, which would then be overwritten.
+    // Its replicas may be the best ones, so no plan is made without them.
     if (incomplete) co_return absl::UnavailableError(name + " is still starting; try again");
     plan->add_survivors(name);
     survey.stores.insert(answer->replica_logs().store());
@@ -124,7 +124,7 @@ absl::Status PlanGroup(const Context& context, ShardId group, const Survey& surv
   return absl::OkStatus();
 }
 
-// A crash can undo a takeover until it is durable. It is once the replica has won an election.
+// A crash can undo a takeover until the replica has won an election, which makes it durable.
 Task<absl::Status> AwaitElection(const Context& context, Takeover takeover) {
   v1::NodeRequest request;
   request.set_replica_logs(true);
