@@ -130,7 +130,7 @@ Task<absl::Status> Hold::Take(Timestamp timestamp) {
 }
 
 void Hold::TakeIfSlow(Timestamp timestamp) {
-  if (context_.host.Meta().cluster_version() < shard::kMigrationClusterVersion) return;
+  if (context_.router.ClusterVersion() < shard::kMigrationClusterVersion) return;
   const Duration retention =
       txn::ShardLeaderOptions().janitor_period * context_.options.tuning.version_retention_periods;
   timer_ = context_.env.scheduler.After(std::min(kSlowReaderAfter, retention / 2), "admin.hold",

@@ -1,9 +1,11 @@
 // The job behind `hold list` and `hold release`, and the holds that a comparison takes.
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/live/follower_reads.h"
+#include "core/cluster/live/route.h"
 #include "core/shard/live_side.h"
 
 namespace graphdb::cluster::admin {
@@ -29,17 +31,26 @@ Task<absl::StatusOr<v1::HoldList>> Release(const Context& context, std::string i
   co_return list;
 }
 
-// This node's replicas may lag behind a change of roles. The client would then hold a timestamp at
-// which no shard will ever answer it.
-Task<absl::Status> ConfirmServing(const Context& context) {
+// Returns the live migration in which the shards have a role, or an empty id.
+//
+// `copied` comes from this node's replicas, which may lag behind a change of roles. The client
+// would then hold a timestamp at which no shard will ever answer it.
+Task<absl::StatusOr<std::string>> ConfirmRole(const Context& context, bool copied) {
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context, nothing));
+  std::string migration_id;
   for (const v1::ShardControlReply& shard : replies) {
-    if (!shard::ServesClients(shard.live().role().mode())) {
+    const v1::LiveRole& role = shard.live().role();
+    if (!copied && !shard::ServesClients(role.mode())) {
       co_return absl::UnavailableError("the migration is changing its roles");
     }
+    if (role.mode() != v1::LIVE_NONE) migration_id = role.migration_id();
   }
-  co_return absl::OkStatus();
+  if (GRAPHDB_MUTANT("prop-P30.leaders-name-migration")) {
+    const v1::MigrationRoute own = live::OwnRoute(context);
+    if (own.role() == v1::MigrationRoute::NONE) migration_id.clear();
+  }
+  co_return migration_id;
 }
 
 // The client renews the hold. Below cluster version 2 it gets a timestamp without a hold.
@@ -54,8 +65,10 @@ Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timest
   info->set_kind(v1::HOLD_READER);
   info->set_timestamp(timestamp.value());
   info->set_copied(now.copied);
-  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) co_return list;
-  if (!now.copied) GRAPHDB_CO_RETURN_IF_ERROR(co_await ConfirmServing(context));
+  // The router learns the version with each timestamp, so it is ahead of a lagging meta replica.
+  if (context.router.ClusterVersion() < shard::kMigrationClusterVersion) co_return list;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*info->mutable_migration_id(),
+                              co_await ConfirmRole(context, now.copied));
   const std::shared_ptr<Hold> hold = Hold::ForReader(context, now.copied);
   const absl::Status taken = co_await hold->Take(timestamp);
   hold->StopRenewing();

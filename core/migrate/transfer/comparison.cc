@@ -13,6 +13,7 @@ namespace graphdb::migrate {
 namespace {
 
 constexpr uint64_t kRenewalsPerLease = 4;
+constexpr int kOpensMax = 3;
 
 // One database's elements in key order.
 class Side {
@@ -29,20 +30,13 @@ class Side {
     return absl::OkStatus();
   }
 
-  // Empty unless the database is a side of a live migration.
-  absl::StatusOr<std::string> MigrationId() {
-    v1::AdminRequest request;
-    request.mutable_cluster_status();
-    GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, call_(std::move(request)));
-    return response.cluster_status().migration().migration_id();
-  }
-
   // A hold that cannot be released ends with its lease.
   void Close() {
     if (hold_.id().empty()) return;
     v1::AdminRequest request;
     request.mutable_hold()->set_release(hold_.id());
     call_(std::move(request)).IgnoreError();
+    hold_.clear_id();
   }
 
   void Rewind(bool relationships) {
@@ -71,6 +65,8 @@ class Side {
 
   uint64_t timestamp() const { return hold_.timestamp(); }
   bool follows() const { return hold_.copied(); }
+  // Empty unless the database is a side of a live migration.
+  const std::string& migration_id() const { return hold_.migration_id(); }
   double done() const { return page_.done(); }
 
   std::function<absl::Status()> after_page;
@@ -155,17 +151,32 @@ absl::Status Merge(Side* source, Side* target, bool relationships, const Compari
   }
 }
 
+bool InOneMigration(const Side& source, const Side& target) {
+  return !source.migration_id().empty() && source.migration_id() == target.migration_id();
+}
+
+// A cutover or rollback between the two calls makes both sides of a migration report the same role.
+absl::Status OpenEach(Side* source, Side* target, uint64_t source_timestamp) {
+  for (int attempt = 0; attempt < kOpensMax; ++attempt) {
+    GRAPHDB_RETURN_IF_ERROR(source->Open(source_timestamp));
+    GRAPHDB_RETURN_IF_ERROR(target->Open(0));
+    if (source_timestamp != 0 || !InOneMigration(*source, *target) ||
+        source->follows() != target->follows()) {
+      return absl::OkStatus();
+    }
+    source->Close();
+    target->Close();
+  }
+  return absl::UnavailableError("the migration is changing its roles");
+}
+
 // The follower of a live migration determines the timestamp of both sides, so that writes during
 // the comparison cause no differences.
 absl::Status OpenBoth(Side* source, Side* target, uint64_t source_timestamp) {
-  GRAPHDB_RETURN_IF_ERROR(source->Open(source_timestamp));
-  GRAPHDB_RETURN_IF_ERROR(target->Open(0));
+  GRAPHDB_RETURN_IF_ERROR(OpenEach(source, target, source_timestamp));
   source->copied = source->follows();
   target->copied = target->follows();
-  if (source->follows() == target->follows() || source_timestamp != 0) return absl::OkStatus();
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string source_migration, source->MigrationId());
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string target_migration, target->MigrationId());
-  if (source_migration != target_migration) return absl::OkStatus();
+  if (source_timestamp != 0 || !InOneMigration(*source, *target)) return absl::OkStatus();
   Side* const primary = source->follows() ? target : source;
   const Side* const follower = source->follows() ? source : target;
   if (GRAPHDB_MUTANT("prop-P30.same-timestamp")) return absl::OkStatus();
