@@ -228,9 +228,8 @@ Progress Begin(JobRef job) {
   const Context& context = job->context;
   const uint64_t run = job->request.import().run();
   GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(job->request.import().begin()));
-  if (live::OwnRole(context).role() != v1::MigrationRoute::NONE) {
-    co_return co_await live::ImportByFollowing(job);
-  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await live::ConfirmedRole(context));
+  if (role.role() != v1::MigrationRoute::NONE) co_return co_await live::ImportByFollowing(job);
   if (job->request.import().begin().has_indexes()) {
     GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context)).status());
   }

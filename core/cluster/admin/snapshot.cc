@@ -141,10 +141,17 @@ JobResult Snapshot(JobRef job) {
   if (request.incremental() && !request.resume_id().empty()) {
     co_return absl::InvalidArgumentError("only a full export can be resumed");
   }
-  if (live::OwnRole(job->context).role() == v1::MigrationRoute::FOLLOWER) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role,
+                              co_await live::ConfirmedRole(job->context));
+  if (role.role() == v1::MigrationRoute::FOLLOWER) {
     co_return absl::FailedPreconditionError(
         "this database is not the primary of its live migration; take the snapshot or export from "
         "the primary, which `graphdb-cli cluster status` names");
+  }
+  if (role.role() == v1::MigrationRoute::PAUSED) {
+    co_return absl::UnavailableError(
+        "a live migration has paused this database to switch its primary; if that does not end, "
+        "see `graphdb-cli migrate status` on the new cluster");
   }
   Plan plan;
   absl::StatusOr<v1::ClientResponse> last = co_await PlanAndWrite(job, &plan);

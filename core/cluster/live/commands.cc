@@ -283,6 +283,17 @@ Task<absl::StatusOr<v1::DriverReply>> Serve(Driver& driver, v1::DriverRequest re
   co_return reply;
 }
 
+// Asks the shards only before a refusal, so that `migrate status` works while one is down.
+Task<absl::Status> CheckIsNoSource(const admin::Context& context, StateStore* store) {
+  if (!IsSource(OwnRole(context), store->Known())) co_return absl::OkStatus();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await ConfirmedRole(context));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await store->Refresh());
+  if (!IsSource(role, store->Known())) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(absl::StrCat(
+      "this database is the source of migration ", role.migration_id(),
+      "; send `migrate` commands to the new cluster at ", absl::StrJoin(role.other_side(), ",")));
+}
+
 }  // namespace
 
 Task<std::string> ServeAtDriver(Driver& driver, std::string request) {
@@ -319,20 +330,13 @@ admin::JobResult Migrate(admin::JobRef job) {
   GRAPHDB_CO_RETURN_IF_ERROR(Validate(command));
   v1::ClientResponse response;
   v1::MigrateResponse* const result = response.mutable_admin()->mutable_migrate();
-  const v1::MigrationRoute route = OwnRoute(context);
   if (command.has_route()) {
-    *result->mutable_route() = route;
+    *result->mutable_route() = OwnRoute(context);
     co_return response;
   }
   StateStore store(context);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await store.Refresh());
-  if (route.role() != v1::MigrationRoute::NONE && !IsActive(store.Known()) &&
-      route.migration_id() != store.Known().migration_id()) {
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("this database is the source of migration ", route.migration_id(),
-                     "; send `migrate` commands to the new cluster at ",
-                     absl::StrJoin(route.other_side(), ",")));
-  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckIsNoSource(context, &store));
   v1::DriverRequest request;
   *request.mutable_command() = command;
   request.set_audit_number(LastAuditNumber(store.Known()));

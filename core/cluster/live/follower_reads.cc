@@ -39,13 +39,15 @@ Task<Timestamp> FreshTimestamp(const Context& context) {
 }
 
 Task<absl::StatusOr<ReadPoint>> Present(const Context& context) {
-  const v1::MigrationRoute route = OwnRoute(context);
-  if (route.role() != v1::MigrationRoute::FOLLOWER) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await ConfirmedRole(context));
+  if (role.role() != v1::MigrationRoute::FOLLOWER) {
     const absl::StatusOr<Timestamp> now = co_await context.router.GetTimestamp();
     if (!now.ok()) co_return absl::UnavailableError(now.status().message());
     co_return ReadPoint{*now, false};
   }
-  if (route.phase() == v1::MIGRATION_ABORTED) {
+  StateStore store(context);
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await store.Refresh());
+  if (store.Known().phase() == v1::MIGRATION_ABORTED && !IsSource(role, store.Known())) {
     co_return absl::FailedPreconditionError(
         "this cluster's migration was aborted, so its graph is out of date and is not served");
   }

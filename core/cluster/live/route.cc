@@ -1,29 +1,25 @@
 #include "core/cluster/live/route.h"
 
+#include <vector>
+
 #include "absl/strings/escaping.h"
+#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/live/state.h"
 #include "core/shard/live_side.h"
 #include "core/shard/records.h"
-#include "proto/live.pb.h"
 
 namespace graphdb::cluster::live {
+namespace {
 
-v1::MigrationRoute OwnRole(const admin::Context& context) {
-  v1::MigrationRoute route;
-  route.set_cluster_id(absl::BytesToHexString(context.identity.cluster_id));
-  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) return route;
+v1::MigrationRoute RouteOf(const admin::Context& context, const std::vector<v1::LiveRole>& roles) {
   v1::LiveRole newest;
   bool all_serve = true;
-  for (uint16_t number = 0; number < context.options.num_shards; ++number) {
-    const auto state = shard::GetRecord<v1::ShardStateRecord>(context.env.kv, "shard state",
-                                                              shard::StateKey(ShardId(number)));
-    v1::LiveRole announced;
-    const std::string* const bytes = context.host.AnnouncedRole(ShardId(number));
-    const bool elsewhere = bytes != nullptr && announced.ParseFromString(*bytes);
-    if (!elsewhere && (!state.ok() || !state->has_value())) continue;
-    const v1::LiveRole& role = elsewhere ? announced : (*state)->live().role();
+  for (const v1::LiveRole& role : roles) {
     all_serve = all_serve && shard::ServesClients(role.mode());
     if (role.epoch() > newest.epoch()) newest = role;
   }
+  v1::MigrationRoute route;
+  route.set_cluster_id(absl::BytesToHexString(context.identity.cluster_id));
   route.set_migration_id(newest.migration_id());
   *route.mutable_other_side() = newest.other_side();
   *route.mutable_other_side_bolt() = newest.other_side_bolt();
@@ -38,14 +34,47 @@ v1::MigrationRoute OwnRole(const admin::Context& context) {
   return route;
 }
 
+}  // namespace
+
+v1::MigrationRoute OwnRole(const admin::Context& context) {
+  std::vector<v1::LiveRole> roles;
+  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
+    return RouteOf(context, roles);
+  }
+  for (uint16_t number = 0; number < context.options.num_shards; ++number) {
+    const auto state = shard::GetRecord<v1::ShardStateRecord>(context.env.kv, "shard state",
+                                                              shard::StateKey(ShardId(number)));
+    v1::LiveRole announced;
+    const std::string* const bytes = context.host.AnnouncedRole(ShardId(number));
+    const bool elsewhere = bytes != nullptr && announced.ParseFromString(*bytes);
+    if (!elsewhere && (!state.ok() || !state->has_value())) continue;
+    roles.push_back(elsewhere ? announced : (*state)->live().role());
+  }
+  return RouteOf(context, roles);
+}
+
+Task<absl::StatusOr<v1::MigrationRoute>> ConfirmedRole(const admin::Context& context) {
+  if (v1::MigrationRoute own = OwnRole(context); own.role() == v1::MigrationRoute::NONE) {
+    co_return own;
+  }
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const admin::ControlReplies replies,
+                              co_await admin::ControlAll(context, nothing));
+  std::vector<v1::LiveRole> roles;
+  for (const v1::ShardControlReply& shard : replies) roles.push_back(shard.live().role());
+  co_return RouteOf(context, roles);
+}
+
+bool IsSource(const v1::MigrationRoute& role, const v1::LiveState& state) {
+  return role.role() != v1::MigrationRoute::NONE && role.migration_id() != state.migration_id() &&
+         MayBeSource(state);
+}
+
 v1::MigrationRoute OwnRoute(const admin::Context& context) {
   v1::MigrationRoute route = OwnRole(context);
   v1::LiveState state;
   if (!state.ParseFromString(context.host.Meta().live().state())) return route;
-  // A cluster that has completed its own migration may be the source of another.
-  const bool is_source =
-      route.role() != v1::MigrationRoute::NONE && route.migration_id() != state.migration_id();
-  if (state.migration_id().empty() || is_source) return route;
+  if (state.migration_id().empty() || IsSource(route, state)) return route;
   route.set_migration_id(state.migration_id());
   route.set_source_cluster(state.source_cluster());
   route.set_phase(state.phase());

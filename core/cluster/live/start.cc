@@ -109,6 +109,7 @@ absl::Status CheckRoles(const v1::LiveState& previous, const v1::SideState& own,
   if (source.importing()) return Refuse("an import into the source is unfinished");
   if (own.role().mode() == v1::LIVE_NONE) return absl::OkStatus();
   if (own.role().migration_id() != previous.migration_id()) {
+    if (!MayBeSource(previous)) return absl::UnavailableError("the last migration is still ending");
     return Refuse("this database is the source of migration ", own.role().migration_id(),
                   "; send `migrate` commands to that migration's new cluster");
   }

@@ -23,6 +23,10 @@ v1::LiveMode ModeOf(const v1::LiveState& state, Side side) {
 
 }  // namespace
 
+bool MayBeSource(const v1::LiveState& state) {
+  return state.migration_id().empty() || ModeOf(state, Side::kCluster) == v1::LIVE_NONE;
+}
+
 std::string PhaseName(v1::MigrationPhase phase) {
   return absl::AsciiStrToLower(absl::StripPrefix(v1::MigrationPhase_Name(phase), "MIGRATION_"));
 }
