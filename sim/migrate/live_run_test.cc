@@ -222,5 +222,29 @@ TEST(LiveHistoryTest, AWriteWithoutACommitAndACommitWithoutAWriteAreReported) {
   EXPECT_THAT(history.Check(&graph)->message, testing::HasSubstr("never committed"));
 }
 
+// A write fails, the source keeps the cluster's writes through 50, and the write commits at 70.
+MaybeViolation CheckLateCommit(const std::vector<LiveHistory::Commit>& fences) {
+  LiveHistory history;
+  LiveHistory::Request write;
+  write.write = true;
+  write.session = write.sequence = 1;
+  const size_t number = history.Begin(write);
+  for (const LiveHistory::Commit& fence : fences) history.OnFence(1, 1, fence);
+  history.End(number, Duration(), Outcome::kFail, {});
+  history.LoseCluster();
+  history.KeepThrough(Timestamp(50), Duration::Seconds(1));
+  EXPECT_FALSE(history.OnCommit(1, 1, {false, Timestamp(70), {}}, "").has_value());
+  LedgerGraph graph;
+  return history.Check(&graph);
+}
+
+TEST(LiveHistoryTest, AFailedWriteMayCommitOnlyIfEveryFenceWasLostWithTheCluster) {
+  const LiveHistory::Commit lost{true, Timestamp(51), {}};
+  EXPECT_FALSE(CheckLateCommit({lost}).has_value());
+  EXPECT_TRUE(CheckLateCommit({}).has_value());
+  EXPECT_TRUE(CheckLateCommit({lost, {true, Timestamp(50), {}}}).has_value());
+  EXPECT_TRUE(CheckLateCommit({lost, {false, Timestamp(60), {}}}).has_value());
+}
+
 }  // namespace
 }  // namespace graphdb::sim

@@ -63,6 +63,14 @@ MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit
   return Twice(write, write.commits[0], write.commits[1]);
 }
 
+void LiveHistory::OnFence(uint64_t session, uint64_t sequence, Commit fence) {
+  const auto known = writes_.find({session, sequence});
+  if (known == writes_.end()) return;
+  // A late attempt writes a fence too, but the reported failure did not rest on that one.
+  Request& write = requests_[known->second];
+  if (write.outcome != Outcome::kFail) write.fences.push_back(std::move(fence));
+}
+
 bool LiveHistory::IsLost(const Commit& commit) const {
   return loss_.has_value() && commit.on_cluster && commit.ts > loss_->kept;
 }
@@ -76,6 +84,13 @@ bool LiveHistory::IsLost(const Request& request) const {
          request.response.commit_timestamp() > loss_->kept.value();
 }
 
+bool LiveHistory::FencesAreLost(const Request& write, const Commit& commit) const {
+  return loss_.has_value() && !commit.on_cluster && commit.ts > loss_->kept &&
+         !write.fences.empty() &&
+         std::all_of(write.fences.begin(), write.fences.end(),
+                     [this](const Commit& fence) { return IsLost(fence); });
+}
+
 MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
   const Commit* kept = nullptr;
   bool reported = false;
@@ -87,7 +102,7 @@ MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
     if (kept != nullptr) return Twice(write, *kept, commit);
     kept = &commit;
   }
-  if (write.outcome == Outcome::kFail && kept != nullptr) {
+  if (write.outcome == Outcome::kFail && kept != nullptr && !FencesAreLost(write, *kept)) {
     return Violation{"exactly-once", absl::StrCat(NameOf(write), " was reported as failed (",
                                                   write.response.error().message(),
                                                   "), but was committed ", Where(*kept))};

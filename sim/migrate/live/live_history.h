@@ -3,7 +3,8 @@
 //
 //   - An acknowledged write committed once, at the timestamp and with the result that it reported.
 //   - A write that was reported as failed never commits, and one with an unknown outcome commits at
-//     most once. Nothing else commits.
+//     most once. Nothing else commits. The exception is a failure whose retry fence was among the
+//     writes that were lost with the cluster.
 //   - In the order of their timestamps the commits form a valid history of one graph, in which the
 //     database never chose an id twice.
 //   - Every read returned that graph at its timestamp.
@@ -47,6 +48,7 @@ class LiveHistory {
     Outcome outcome = Outcome::kInfo;
     v1::ClientResponse response;
     std::vector<Commit> commits;
+    std::vector<Commit> fences;  // of its retries, against earlier attempts; they have no result
   };
 
   // The number of the next request.
@@ -57,6 +59,7 @@ class LiveHistory {
   // `result` is encoded as in the retry record.
   MaybeViolation OnCommit(uint64_t session, uint64_t sequence, Commit commit,
                           const std::string& result);
+  void OnFence(uint64_t session, uint64_t sequence, Commit fence);
   Timestamp newest_commit() const { return newest_commit_; }
 
   // The cluster is lost for good. From now on a write that it committed may commit again.
@@ -76,6 +79,8 @@ class LiveHistory {
   bool IsLost(const Commit& commit) const;
   // Whether the answer may stem from the part of the cluster's history that was lost.
   bool IsLost(const Request& request) const;
+  // Whether every fence against `commit` was lost with the cluster before the source made it.
+  bool FencesAreLost(const Request& write, const Commit& commit) const;
   MaybeViolation CheckOutcome(const Request& write) const;
   MaybeViolation CheckIds() const;
   MaybeViolation Replay(LedgerGraph* graph) const;

@@ -119,6 +119,11 @@ void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& b
   std::vector<RetryWatch::Commit> commits;
   const v1::LiveMode mode = committed(side).shards()[shard.value()].live().role().mode();
   sides_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
+  if (mode != v1::LIVE_FOLLOWER) {
+    for (const shard::RequestAge& fence : RetryWatch::FencesIn(shard, batch)) {
+      history_.OnFence(fence.session, fence.sequence, {side == Side::kCluster, fence.ts, {}});
+    }
+  }
   for (const auto& [session, sequence, record] : commits) {
     if (side != primary() && !abandoned_) {
       Clue clue = ClueOf(side, shard);

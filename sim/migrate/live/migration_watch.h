@@ -59,6 +59,7 @@ class MigrationWatch {
   // Is called at each step of the protocol: a change of the state or of a shard's role, and an
   // entry that the follower applies during a switch.
   void SetStepListener(std::function<void()> listener) { on_step_ = std::move(listener); }
+  bool Serves(Side side) const;
 
  private:
   void OnBatch(Side side, ShardId group, LogIndex index, const env::KvBatch& batch);
@@ -70,7 +71,6 @@ class MigrationWatch {
   void CheckSwitch(const v1::LiveState& next);
   void CheckCheckpoint(const v1::LiveState& next);
   void CheckDigest(Side side, ShardId shard);
-  bool Serves(Side side) const;
 
   Sides& sides_;
   LiveHistory& history_;

@@ -9,13 +9,14 @@ namespace {
 
 using Request = std::pair<uint64_t, uint64_t>;
 
-std::vector<Request> RequestsPutIn(const storage::KeyRange& ages, const env::KvBatch& batch) {
-  std::vector<Request> requests;
+std::vector<shard::RequestAge> RequestsPutIn(const storage::KeyRange& ages,
+                                             const env::KvBatch& batch) {
+  std::vector<shard::RequestAge> requests;
   for (const env::KvBatch::Op& op : batch.ops()) {
     if (op.kind != env::KvBatch::Kind::kPut || op.key < ages.begin || op.key >= ages.end) continue;
     const absl::StatusOr<shard::RequestAge> age = shard::ParseAgeKey(op.key);
     GRAPHDB_CHECK(age.ok()) << age.status();
-    requests.emplace_back(age->session, age->sequence);
+    requests.push_back(*age);
   }
   return requests;
 }
@@ -54,18 +55,23 @@ Violation About(Request request, absl::string_view what) {
 
 MaybeViolation RetryWatch::OnBatch(ShardId shard, v1::LiveMode mode, const env::KvBatch& batch,
                                    std::vector<Commit>* commits) {
-  for (const auto& [session, sequence] : RequestsPutIn(shard::DedupeAgeRange(shard), batch)) {
+  for (const auto& [ts, session, sequence] : RequestsPutIn(shard::DedupeAgeRange(shard), batch)) {
     v1::DedupeRecord record = FindResult(batch, shard::DedupeKey(shard, session, sequence));
     if (record.start_ts() == 0) continue;  // it was copied from the other side
     committed_.emplace(session, sequence);
     commits->push_back({session, sequence, std::move(record)});
   }
   if (mode == v1::LIVE_FOLLOWER) return std::nullopt;
-  for (const Request& request : RequestsPutIn(shard::FenceAgeRange(shard), batch)) {
+  for (const shard::RequestAge& fence : FencesIn(shard, batch)) {
+    const Request request(fence.session, fence.sequence);
     if (mode == v1::LIVE_FENCED) return About(request, "was settled by a side that does not serve");
     fenced_.insert(request);
   }
   return std::nullopt;
+}
+
+std::vector<shard::RequestAge> RetryWatch::FencesIn(ShardId shard, const env::KvBatch& batch) {
+  return RequestsPutIn(shard::FenceAgeRange(shard), batch);
 }
 
 MaybeViolation RetryWatch::CheckFollower(const CommittedState& follower) const {

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/shard/records.h"
 #include "sim/check/history.h"
 #include "sim/migrate/live/committed_state.h"
 
@@ -30,6 +31,8 @@ class RetryWatch {
   // Adds the transactions that the batch commits to `commits`. `mode` is the shard's role.
   MaybeViolation OnBatch(ShardId shard, v1::LiveMode mode, const env::KvBatch& batch,
                          std::vector<Commit>* commits);
+  // The retry fences that the batch writes.
+  static std::vector<shard::RequestAge> FencesIn(ShardId shard, const env::KvBatch& batch);
   MaybeViolation CheckFollower(const CommittedState& follower) const;
 
  private:

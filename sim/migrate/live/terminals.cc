@@ -59,7 +59,11 @@ std::optional<bool> IsGoal(const LiveStep& step, const v1::LiveState& state) {
 std::optional<v1::ClientResponse> Terminals::Ask(Side side, const v1::ClientRequest& request) {
   const std::vector<Host> nodes = network_.NodesOf(side);
   const Duration begun = sides_.now();
-  const auto lost = [&] { return side == Side::kCluster && cluster_lost_; };
+  // A source that was paused for a switch gives no snapshot until it has left the migration.
+  const auto lost = [&] {
+    return cluster_lost_ && (side == Side::kCluster ||
+                             (request.admin().has_snapshot() && !watch_.Serves(Side::kSource)));
+  };
   while (!sides_.ended() && !lost()) {
     const auto answer = std::make_shared<std::optional<v1::ClientResponse>>();
     network_.Ask({Host::Kind::kClient, kFirstTerminal}, nodes[gateway_ % nodes.size()], request,
