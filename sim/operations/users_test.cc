@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/operations/faulty_cluster.h"
 
@@ -179,6 +180,54 @@ TEST(UsersTest, AChangeHoldsOnEveryNodeThatItReached) {
         removals += run.removals();
       });
   EXPECT_GT(removals, seeds);
+}
+
+// The last node hears of a change of users from its peers, but never receives it from the leader.
+// Returns false if it leads the meta group or receives the change after an election.
+bool LoseAChangeOfUsers(FaultyCluster& cluster, NodeId survivor) {
+  NodeId leader = survivor;
+  for (uint32_t n = 0; n < cluster.nodes(); ++n) {
+    cluster.world().VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      if (view.group == kMetaGroup && view.is_leader) leader = NodeId(n);
+    });
+  }
+  if (leader == survivor) return false;
+  cluster.Cut(leader, survivor);
+  cluster.Send(NodeId(1 - leader.value()), Remove("ada"));
+  cluster.RunFor(Duration::Milliseconds(200));
+  for (uint32_t n = 0; n < survivor.value(); ++n) cluster.Crash(NodeId(n));
+  cluster.HealNetwork();
+  v1::ClientRequest stats;
+  stats.mutable_admin()->mutable_raft_stats();
+  const CallResult result = cluster.Call(survivor, As("root", stats));
+  return absl::StrContains(result.response.error().message(), "is catching up");
+}
+
+// The advice of docs/operating/nodes.md for a survivor that refuses every client.
+TEST(UsersTest, ASurvivorThatHasLostAChangeCanBeRecoveredAfterARestart) {
+  int recovered = 0;
+  ForEachSeed(nullptr, 20, [&recovered](FaultyCluster& cluster) {
+    const NodeId survivor(2);
+    if (cluster.nodes() != 3) return;
+    ASSERT_TRUE(cluster.AwaitSettled());
+    ASSERT_TRUE(Succeeded(cluster.Insist(Add("root", v1::ROLE_ADMIN))));
+    ASSERT_TRUE(Succeeded(cluster.Insist(Add("ada"))));
+    cluster.RunFor(kStoredWithin * 2);
+    if (!LoseAChangeOfUsers(cluster, survivor)) return;
+    cluster.Crash(survivor);
+    cluster.Restart(survivor);
+    v1::ClientRequest request;
+    v1::RecoverRequest* const recover = request.mutable_admin()->mutable_recover();
+    for (const uint32_t n : {0, 1}) recover->add_lost(NodeName(NodeId(n)));
+    recover->set_apply(true);
+    ASSERT_TRUE(Succeeded(cluster.Insist(As("root", request), survivor)));
+    EXPECT_TRUE(Succeeded(cluster.Insist(Remove("ada"), survivor))) << "the removal was not lost";
+    const v1::ClientRequest read = Statement("MATCH (n) RETURN count(n)");
+    EXPECT_TRUE(Succeeded(cluster.Insist(As("root", read), survivor)));
+    EXPECT_EQ(cluster.Call(survivor, As("ada", read)).response.error().reason(), v1::NOT_LOGGED_IN);
+    ++recovered;
+  });
+  EXPECT_GT(recovered, 0);
 }
 
 }  // namespace

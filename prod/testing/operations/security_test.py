@@ -87,6 +87,27 @@ class SecurityTest(ClusterTest):
         cluster.cli("stats", GRAPHDB_PASSWORD="new one")
         self.assertIn("recovery_password_file", node.log())
 
+    def test_a_recovery_password_can_recover_from_a_lost_majority(self):
+        cluster = self.cluster()
+        cluster.start()
+        add_admin(cluster)
+        cluster.cli("exec", "CREATE (:P)")
+        self.assertTrue(cluster.json("stats", "--digest")["replicas_equal"])
+        for node in cluster.nodes:
+            node.stop()
+        survivor = cluster.nodes[2]
+        (survivor.home / "recovery").write_text("a long recovery password")
+        cluster.more = lambda node: {
+            "security": {"recovery_password_file": str(node.home / "recovery")}}
+        cluster.configure(survivor)
+        survivor.start()
+        recover = ("cluster", "recover", "--lost", "node1,node2")
+        login = {"GRAPHDB_USER": "recovery", "GRAPHDB_PASSWORD": "a long recovery password"}
+        eventually("the survivor answers",
+                   lambda: cluster.attempt(*recover, "--dry-run", **login).returncode == 0)
+        cluster.cli(*recover, "--accept-data-loss", **login)
+        self.assertEqual(cluster.value("MATCH (p:P) RETURN count(p)"), 1)
+
     def test_check_config_warns_beyond_loopback(self):
         cluster = self.cluster(size=1)
         node = cluster.nodes[0]
