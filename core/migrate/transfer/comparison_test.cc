@@ -61,7 +61,7 @@ class FakeDatabase {
 };
 
 absl::Status Compare(FakeDatabase& source, FakeDatabase& target) {
-  const absl::Status status = CompareGraphs(source.Call(), target.Call(), {}).status();
+  absl::Status status = CompareGraphs(source.Call(), target.Call(), {}).status();
   EXPECT_TRUE(source.holds().empty());
   EXPECT_TRUE(target.holds().empty());
   return status;
