@@ -43,7 +43,8 @@ std::vector<Driver::Assignment> Driver::MakeAssignments(const RunOptions& option
   std::vector<Assignment> assignments;
   uint32_t index = 0;
   for (const WorkloadSpec& spec : options.workloads) {
-    std::unique_ptr<Workload> workload = MakeWorkload(spec.name, index++);
+    std::unique_ptr<Workload> workload =
+        MakeWorkload(spec.name, index++, options.knobs.write_keys_max);
     GRAPHDB_CHECK(workload != nullptr) << "no workload " << spec.name;
     assignments.push_back({std::move(workload), spec.clients});
   }

@@ -360,7 +360,13 @@ void ElementsWorkload::Judge(const v1::BatchRequest& batch, const OpOutcome& out
   ElementsRegion after = *region;
   ElementsModel model(batch, answered ? &outcome.result : nullptr, &after);
   const Carried verdict = model.Carry();
-  if (answered && verdict != Carried::kFits) {
+  const bool too_large = model.KeysWritten() > write_keys_max_;
+  if (too_large && !answered && outcome.reason == v1::LIMIT) return;
+  if (too_large && answered && verdict == Carried::kFits) {
+    violation_ = Violation{
+        "elements", absl::StrCat("a batch that writes ", model.KeysWritten(),
+                                 " keys was accepted; txn.write_keys_max is ", write_keys_max_)};
+  } else if (answered && verdict != Carried::kFits) {
     violation_ = Violation{
         "elements", absl::StrCat(model.about(),
                                  verdict == Carried::kRefused ? " should have been refused" : "")};

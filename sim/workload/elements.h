@@ -24,7 +24,8 @@ namespace graphdb::sim {
 
 class ElementsWorkload final : public Workload {
  public:
-  explicit ElementsWorkload(uint64_t first_id) : first_(first_id) {}
+  ElementsWorkload(uint64_t first_id, uint64_t write_keys_max)
+      : first_(first_id), write_keys_max_(write_keys_max) {}
 
   const char* name() const override { return "elements"; }
   std::vector<v1::BatchRequest> Setup() override { return {}; }
@@ -46,6 +47,7 @@ class ElementsWorkload final : public Workload {
   void Judge(const v1::BatchRequest& batch, const OpOutcome& outcome, ElementsRegion* region);
 
   const uint64_t first_;
+  const uint64_t write_keys_max_;
   std::map<uint32_t, ElementsRegion> regions_;  // by client
   std::vector<uint32_t> finals_;
   v1::BatchRequest final_batch_;

@@ -11,6 +11,7 @@ namespace {
 
 constexpr uint64_t kMadeUp = uint64_t{1} << 63;
 constexpr size_t kNameBytesMax = 1024;
+constexpr uint64_t kKeysPerEdge = 3;
 
 void Change(const v1::MapValue& changes, v1::MapValue* properties) {
   std::map<std::string, v1::Value> all;
@@ -125,6 +126,7 @@ ElementsModel::Verdict ElementsModel::CreateNode(const v1::CreateNode& create, i
   Change(create.properties(), node.mutable_properties());
   if (!IsSound(node.labels(), node.properties())) return Refuse(v1::SEMANTIC);
   created_[place] = node.id();
+  written_nodes_.insert(node.id());
   region_.nodes[node.id()] = node;
   if (actual_ == nullptr) return Verdict::kFits;
   return Compare(node, ResultAt(*actual_, place).node());
@@ -184,11 +186,13 @@ ElementsModel::Verdict ElementsModel::DeleteNode(const v1::DeleteNode& gone) {
     if (!touches || !gone.detach()) return false;
     refused = refused || !HadItsEnds(edge);
     region_.gone_edges.push_back(entry.first);
+    written_edge_keys_[entry.first] = kKeysPerEdge;
     return true;
   };
   std::erase_if(region_.edges, goes);
   if (refused) return Verdict::kRefused;
   region_.nodes.erase(gone.id());
+  written_nodes_.insert(gone.id());
   region_.gone_nodes.push_back(gone.id());
   return Verdict::kFits;
 }
@@ -205,6 +209,7 @@ ElementsModel::Verdict ElementsModel::CreateEdge(const v1::CreateEdge& create, i
   Change(create.properties(), edge.mutable_properties());
   if (!IsSound(std::vector{edge.type()}, edge.properties())) return Refuse(v1::SEMANTIC);
   made_[edge.id()] = region_.gone_nodes.size();
+  written_edge_keys_[edge.id()] = kKeysPerEdge;
   const bool is_new = edge.id() != 0 && region_.edges.emplace(edge.id(), edge).second;
   if (!is_new) {
     about_ = absl::StrCat("the assigned id ", edge.id(), " is zero or already in use");
@@ -231,7 +236,9 @@ ElementsModel::Verdict ElementsModel::ChangeEdge(const v1::ElementOp& op, int pl
     if (!IsSound(std::vector<std::string>(), found->second.properties())) {
       return Refuse(v1::SEMANTIC);
     }
+    written_edge_keys_.try_emplace(id, 1);
   } else {
+    written_edge_keys_[id] = kKeysPerEdge;
     region_.edges.erase(found);
     region_.gone_edges.push_back(id);
   }
@@ -268,7 +275,15 @@ ElementsModel::Verdict ElementsModel::CarryOne(int place) {
     return actual_ == nullptr ? Verdict::kFits : Compare(expected, ResultAt(*actual_, place));
   }
   if (found == region_.nodes.end()) return Refuse(v1::NO_SUCH_ELEMENT);
-  return ChangeNode(op, place, &found->second);
+  const Verdict verdict = ChangeNode(op, place, &found->second);
+  if (verdict == Verdict::kFits) written_nodes_.insert(found->first);
+  return verdict;
+}
+
+uint64_t ElementsModel::KeysWritten() const {
+  uint64_t keys = written_nodes_.size();
+  for (const auto& [id, count] : written_edge_keys_) keys += count;
+  return keys;
 }
 
 ElementsModel::Verdict ElementsModel::Carry() {

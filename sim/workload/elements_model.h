@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,8 @@ class ElementsModel {
   const std::string& about() const { return about_; }
   // Of kRefused: what a client is told. REASON_NONE: it depends on what is looked at first.
   v1::ErrorReason reason() const { return reason_; }
+  // What the operations carried out so far count against txn.write_keys_max.
+  uint64_t KeysWritten() const;
 
  private:
   Verdict CarryOne(int place);
@@ -71,6 +74,9 @@ class ElementsModel {
   std::map<int, uint64_t> created_;  // nodes, by the place of the operation
   // Relationships, and how many nodes had gone when each was made.
   std::map<uint64_t, size_t> made_;
+  std::set<uint64_t> written_nodes_;
+  // By relationship: three if it is created or deleted, and one if only its properties change.
+  std::map<uint64_t, uint64_t> written_edge_keys_;
   std::string about_;
   v1::ErrorReason reason_ = v1::REASON_NONE;
 };

@@ -247,14 +247,16 @@ class RegisterWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index) {
+std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
+                                       uint64_t write_keys_max) {
   if (name == "bank") return std::make_unique<BankWorkload>(index);
   if (name == "append") return std::make_unique<AppendWorkload>(index);
   if (name == "register") return std::make_unique<RegisterWorkload>(index);
   if (name == "skew") return std::make_unique<SkewWorkload>(FirstIdOf(index));
   if (name == "bulk") return std::make_unique<BulkWorkload>(FirstIdOf(index));
   if (name == "edges") return std::make_unique<EdgesWorkload>(FirstIdOf(index));
-  if (name == "elements") return std::make_unique<ElementsWorkload>(FirstIdOf(index));
+  if (name == "elements")
+    return std::make_unique<ElementsWorkload>(FirstIdOf(index), write_keys_max);
   if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
   if (name == "leaves") return std::make_unique<LeavesWorkload>(FirstIdOf(index));
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));

@@ -2,7 +2,7 @@
 // relationships (edges.h), the ring (ring.h), MERGE (unique.h), random queries
 // (queries.h) and others have files of their own.
 //
-//   std::unique_ptr<Workload> w = MakeWorkload("bank", /*index=*/0);
+//   std::unique_ptr<Workload> w = MakeWorkload("bank", /*index=*/0, write_keys_max);
 //
 // Each workload has its own range of node ids, from 1 + index * kIdsPerWorkload,
 // chosen by it, so that its nodes are known before anything is acknowledged.
@@ -33,6 +33,7 @@ inline constexpr int64_t UniqueValue(uint32_t client, uint64_t number, uint64_t 
 }
 
 // Null for a name that is none.
-std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index);
+std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
+                                       uint64_t write_keys_max);
 
 }  // namespace graphdb::sim
