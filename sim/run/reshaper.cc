@@ -140,6 +140,8 @@ void Reshaper::CheckVoters() {
   for (const auto& [group, config] : newest) {
     const auto& [epoch, voters, node] = config;
     if (voters == 0 || voters >= kCopiesMin) continue;
+    // Restarted replicas pass through old configs while they replay their logs (rule L1).
+    if (epoch < configs_[group].first) continue;
     Fail(node, absl::StrCat("has a config of ", GroupName(group), " with only ", voters,
                             " voters during a move"));
   }
