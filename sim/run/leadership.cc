@@ -22,6 +22,10 @@ constexpr Duration kNextAttempt = Duration::Milliseconds(1'300);
 
 // A node whose disk takes longer may still write down a term when others give it up.
 constexpr Duration kSyncMax = Duration::Milliseconds(1'500);
+// A follower answers in a new term only once that term is durable. At worst it waits for the two
+// syncs of a block in flight, two that create the next log segment, and two of its own block.
+constexpr int64_t kSyncsPerTerm = 6;
+constexpr Duration kElectionTimeout = Duration::Milliseconds(500);
 // Five messages of half a second are never all lost.
 constexpr uint32_t kGoodLossPpm = 2'000;
 constexpr Duration kGoodDelay = Duration::Milliseconds(10);
@@ -195,15 +199,16 @@ MaybeViolation Leadership::JudgeDeposed(ShardId id, Group* group) const {
     Keep(stays && whole && group->replicas[*newest].all_vote, &group->calm);
     return std::nullopt;
   }
-  const bool was_calm = Held(group->calm, kCalmBefore);
-  group->calm.reset();
-  if (!was_calm) return std::nullopt;
+  const Since calm = std::exchange(group->calm, std::nullopt);
+  if (!Held(calm, kCalmBefore)) return std::nullopt;
   if (group->handed_over && MayStillObey(*group->handed_over)) return std::nullopt;
   // A single node is its own quorum, but only while it is running.
   if (!Held(nodes_[*before].able, kCalmBefore)) return std::nullopt;
   uint32_t heard = 1;
   for (uint32_t n = 0; n < count_; ++n) {
-    if (n != *before && GoodBothWays(n, *before, kCalmBefore)) ++heard;
+    const bool has_term =
+        Held(calm, world_.SlowestSync(NodeId(n)) * kSyncsPerTerm + kElectionTimeout);
+    if (n != *before && has_term && GoodBothWays(n, *before, kCalmBefore)) ++heard;
   }
   if (heard <= count_ / 2) return std::nullopt;
   return Violation{
