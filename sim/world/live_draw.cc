@@ -231,6 +231,22 @@ void DrawSizes(Dice dice, LivePlan* live) {
   live->cluster_oracle = OneOf<uint32_t>(dice, {0, 100, 90'000'000});
 }
 
+// The operator asks a node that is behind. If its disk is slow and the operator is in a hurry, it
+// has not even seen the start when the cutover is complete.
+void DrawLaggard(Dice dice, LivePlan* live) {
+  live->ask_laggard = OneIn(dice, 3) ? 1 : 0;
+  const LiveStep slow_disk{.action = Action::kFault,
+                           .fault = Kind::kSlowDisk,
+                           .who = Who::kOther,
+                           .after = 1,
+                           .for_ms = 100 + dice(OneOf<uint32_t>(dice, {500, 4'000}))};
+  const Steps hurried = {slow_disk,           Do(Action::kStart),
+                         Do(Action::kSync),   Do(Action::kCutover),
+                         Do(Action::kVerify), Do(Action::kRollback)};
+  const Steps first = OneOf<Steps>(dice, {{}, {}, {slow_disk}, hurried});
+  if (live->ask_laggard != 0) live->steps.insert(live->steps.begin(), first.begin(), first.end());
+}
+
 }  // namespace
 
 MigrationPlan DrawLivePlan(Dice dice) {
@@ -254,8 +270,9 @@ MigrationPlan DrawLivePlan(Dice dice) {
   if (OneIn(dice, 3) && live.end_abort) live.steps.push_back(Do(Action::kReuse));
   live.stray_proxy = OneIn(dice, 8) ? 1 : 0;
   live.broken_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 10, 50});
-  plan.live = LivePlanText(live);
   plan.schema_ms = OneOf<uint32_t>(dice, {0, 0, 1000, 200, 30});
+  DrawLaggard(dice, &live);
+  plan.live = LivePlanText(live);
   return plan;
 }
 

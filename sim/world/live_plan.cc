@@ -39,6 +39,7 @@ struct Number {
 constexpr Number kNumbers[] = {{"proxies", &LivePlan::proxies, 1, kProxiesMax},
                                {"held_max", &LivePlan::held_max, 1, kAny},
                                {"stray_proxy", &LivePlan::stray_proxy, 0, 1},
+                               {"ask_laggard", &LivePlan::ask_laggard, 0, 1},
                                {"pace_ms", &LivePlan::pace_ms, 1, kMsMax},
                                {"timeout_ms", &LivePlan::timeout_ms, 100, kMsMax},
                                {"read_percent", &LivePlan::read_percent, 0, 100},

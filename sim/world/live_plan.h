@@ -85,6 +85,8 @@ struct LivePlan {
   uint32_t held_max = 4000;  // requests that a proxy may hold
   // 1: another proxy has the cluster's addresses, but an unrelated database as its source.
   uint32_t stray_proxy = 0;
+  // 1: the operator sends each request first to the node that is furthest behind.
+  uint32_t ask_laggard = 0;
 
   uint32_t pace_ms = 200;  // at most, between two requests of a client; less during a command
   uint32_t timeout_ms = 2000;

@@ -43,7 +43,7 @@ LiveParts::LiveParts(const RunOptions& source, const RunOptions& cluster, RunTra
       watch(sides, history),
       proxies(sides, network, plan),
       clients(sides, network, watch, history, migration),
-      terminals(sides, network, watch),
+      terminals(sides, network, watch, plan.ask_laggard != 0),
       schema(sides.outside(), migration.seed, migration.schema_ms,
              SendToEitherSide(network, watch)) {}
 

@@ -1,9 +1,11 @@
 #include "sim/migrate/live/terminals.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -54,11 +56,31 @@ std::optional<bool> IsGoal(const LiveStep& step, const v1::LiveState& state) {
   }
 }
 
+// The node that has the most entries left to apply, of those that run.
+uint32_t LaggardOf(const World& world) {
+  std::map<ShardId, LogIndex> newest;
+  const uint32_t nodes = world.options().nodes;
+  for (uint32_t n = 0; n < nodes; ++n) {
+    world.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      newest[view.group] = std::max(newest[view.group], view.applied);
+    });
+  }
+  std::vector<uint64_t> lags(nodes);
+  for (uint32_t n = 0; n < nodes; ++n) {
+    if (!world.Awake(NodeId(n))) continue;
+    world.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      lags[n] += newest[view.group].value() - view.applied.value();
+    });
+  }
+  return static_cast<uint32_t>(std::max_element(lags.begin(), lags.end()) - lags.begin());
+}
+
 }  // namespace
 
 std::optional<v1::ClientResponse> Terminals::Ask(Side side, const v1::ClientRequest& request) {
   const std::vector<Host> nodes = network_.NodesOf(side);
   const Duration begun = sides_.now();
+  if (ask_laggard_) gateway_ = LaggardOf(sides_.world(side));
   // A source that was paused for a switch gives no snapshot until it has left the migration.
   const auto lost = [&] {
     return cluster_lost_ && (side == Side::kCluster ||

@@ -20,8 +20,8 @@ namespace graphdb::sim {
 
 class Terminals {
  public:
-  Terminals(Sides& sides, RemoteNetwork& network, const MigrationWatch& watch)
-      : sides_(sides), network_(network), watch_(watch) {}
+  Terminals(Sides& sides, RemoteNetwork& network, const MigrationWatch& watch, bool ask_laggard)
+      : sides_(sides), network_(network), watch_(watch), ask_laggard_(ask_laggard) {}
 
   // The answer, which may be a refusal. It is unset if the run has ended, or if the operator has
   // given up during the faults. After the faults, giving up ends the run.
@@ -55,6 +55,7 @@ class Terminals {
   Sides& sides_;
   RemoteNetwork& network_;
   const MigrationWatch& watch_;
+  const bool ask_laggard_;  // as in LivePlan
   uint32_t gateway_ = 0;
   uint32_t in_background_ = 0;
   std::optional<Duration> interrupted_;
