@@ -2,6 +2,9 @@
 
 #include <httplib.h>
 
+#include <condition_variable>
+#include <functional>
+#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -11,6 +14,7 @@ namespace graphdb::prod {
 namespace {
 
 constexpr int kThreads = 4;
+constexpr int kConnectionsMax = 32;
 constexpr char kText[] = "text/plain; charset=utf-8";
 constexpr char kPrometheusText[] = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -18,6 +22,30 @@ void Say(const absl::Status& status, httplib::Response* response) {
   response->status = status.ok() ? 200 : 503;
   response->set_content(status.ok() ? "ok\n" : absl::StrCat(status.message(), "\n"), kText);
 }
+
+// The library's pool queues any number of connections, and each holds a file descriptor. This one
+// makes the accepting thread wait, so that further connections stay in the kernel's queue.
+class BoundedPool final : public httplib::TaskQueue {
+ public:
+  void enqueue(std::function<void()> serve) override {
+    std::unique_lock<std::mutex> lock(mutex_);
+    ++open_;
+    pool_.enqueue([this, serve = std::move(serve)] {
+      serve();
+      const std::lock_guard<std::mutex> served(mutex_);
+      --open_;
+      closed_.notify_one();
+    });
+    closed_.wait(lock, [this] { return open_ < kConnectionsMax; });
+  }
+  void shutdown() override { pool_.shutdown(); }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable closed_;
+  int open_ = 0;  // guarded by mutex_
+  httplib::ThreadPool pool_{kThreads};
+};
 
 }  // namespace
 
@@ -37,7 +65,7 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
                                                               Pages pages) {
   auto impl = std::make_unique<Impl>();
   httplib::Server& server = impl->server;
-  server.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
+  server.new_task_queue = [] { return new BoundedPool; };
   server.set_payload_max_length(64 << 10);
   server.set_read_timeout(5);
   server.set_write_timeout(5);

@@ -187,9 +187,6 @@ absl::StatusOr<ProxySample> ProxyServer::TakeSample() {
 absl::Status ProxyServer::Readiness() {
   GRAPHDB_ASSIGN_OR_RETURN(const ProxySample sample, TakeSample());
   if (draining_) return absl::UnavailableError("the proxy is draining");
-  if (PortGivenUp()) {
-    return absl::UnavailableError("the port has stopped accepting connections; restart the proxy");
-  }
   const bool reachable = sample.view.primary == migrate::ProxySide::kSource
                              ? sample.view.source_reachable
                              : sample.view.cluster_reachable;

@@ -20,6 +20,7 @@ struct ClientService::Impl {
   HealthService health;
   std::shared_ptr<grpc::ServerCredentials> credentials;
   std::unique_ptr<grpc::Server> server;
+  std::unique_ptr<GrpcListener> listener;
   // gRPC's Shutdown blocks until the loop has ended the calls, so it needs another thread.
   std::thread shutdown;
   std::atomic<bool> shut_down{false};
@@ -40,14 +41,16 @@ absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options opti
   const Options& in = impl->port.options;
   grpc::ServerBuilder* const builder = in.loop->builder();
   impl->credentials = ServerCredentials(in.tls);
-  ConfigureClientPort(in.listen_address, impl->credentials, builder);
+  const std::string failure = absl::StrCat(in.listen_key, ": cannot listen on ", in.listen_address);
+  auto listener = OpenClientPort(in.listen_address, impl->credentials, builder);
+  if (!listener.ok())
+    return absl::UnavailableError(absl::StrCat(failure, ": ", listener.status().message()));
+  impl->listener = *std::move(listener);
   builder->RegisterService(&impl->port.service);
   builder->RegisterService(impl->health.service());
   impl->server = builder->BuildAndStart();
-  if (impl->server == nullptr) {
-    return absl::UnavailableError(
-        absl::StrCat(in.listen_key, ": cannot listen on ", in.listen_address));
-  }
+  if (impl->server == nullptr) return absl::UnavailableError(failure);
+  impl->listener->Start();
   WaitForGraphCalls(&impl->port);
   impl->health.Start(in.loop->queue());
   return std::unique_ptr<ClientService>(new ClientService(std::move(impl)));
@@ -58,6 +61,7 @@ void ClientService::SetServing(bool serving) { impl_->health.SetServing(serving)
 void ClientService::Drain(Duration grace, absl::AnyInvocable<void()> done) {
   if (impl_->shutdown.joinable()) return;
   impl_->health.Stop();
+  impl_->listener->Stop();
   impl_->shutdown = std::thread([impl = impl_.get(), grace, done = std::move(done)]() mutable {
     impl->server->Shutdown(std::chrono::system_clock::now() +
                            std::chrono::milliseconds(grace.milliseconds()));

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "prod/rpc/connection_limit.h"
+#include "prod/rpc/grpc_listener.h"
 #include "prod/rpc/loopback_network.h"
 #include "prod/rpc/peer_link.h"
 #include "prod/rpc/peer_service.h"
@@ -101,8 +101,6 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   impl->service = std::make_unique<PeerServiceImpl>(PeerServiceOptions{
       &impl->trust, in.loop, in.log, &impl->counters, impl->receiver, impl->strangers});
   grpc::ServerBuilder builder;
-  // Without this a second server could share the port and take half the connections.
-  builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveMs);
@@ -110,11 +108,16 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeMs);
   builder.SetResourceQuota(grpc::ResourceQuota("peers").Resize(kBufferBytesMax));
-  LimitConnections(kConnectionsMax, /*share=*/4, &builder);
   builder.SetMaxReceiveMessageSize(kFrameBytesMax);
-  if (!impl->service->Start(&builder, in.listen_address, ServerCredentials(in.server_tls))) {
-    return absl::UnavailableError(
-        absl::StrCat("raft.raft_addr: cannot listen on ", in.listen_address));
+  const absl::Status started =
+      impl->service->Start(&builder, {.address = in.listen_address,
+                                      .credentials = ServerCredentials(in.server_tls),
+                                      .connections_max = kConnectionsMax,
+                                      .files_share = 4,
+                                      .unacknowledged_ms_max = kKeepaliveMs});
+  if (!started.ok()) {
+    return absl::UnavailableError(absl::StrCat("raft.raft_addr: cannot listen on ",
+                                               in.listen_address, ": ", started.message()));
   }
   std::vector<Peer> peers;
   for (const GrpcNetworkOptions::Peer& peer : in.peers) peers.push_back({peer.name, peer.address});

@@ -13,7 +13,6 @@ namespace graphdb::prod {
 namespace {
 
 std::atomic<env::EventLog*> log_of_all{nullptr};
-std::atomic<bool> port_given_up{false};
 
 void Say(env::LogLevel level, absl::string_view component, absl::string_view text) {
   env::EventLog* const log = log_of_all;
@@ -26,9 +25,10 @@ void OnGrpc(gpr_log_func_args* args) {
                                                                         : env::LogLevel::kDebug;
   // gRPC's errors are of connections, which come and go.
   const absl::string_view text = args->message;
-  if (absl::StartsWith(text, "Failed accept4:")) port_given_up = true;
-  // A client that connects by the server's address names no server: no error.
-  const bool usual = absl::StartsWith(text, "No match found for server name:");
+  // A client that connects by the server's address names no server, and a port scanner resets its
+  // connection at once. Neither is an error.
+  const bool usual = absl::StartsWith(text, "No match found for server name:") ||
+                     absl::StartsWith(text, "Failed getpeername:");
   Say(usual ? env::LogLevel::kDebug : level, "grpc", text);
 }
 
@@ -46,7 +46,5 @@ void SendLibraryLogs(env::EventLog* log) {
   gpr_set_log_function(&OnGrpc);
   google::protobuf::SetLogHandler(&OnProtobuf);
 }
-
-bool PortGivenUp() { return port_given_up; }
 
 }  // namespace graphdb::prod

@@ -14,8 +14,4 @@ namespace graphdb::prod {
 // `log` outlives all use of the libraries; from any thread.
 void SendLibraryLogs(env::EventLog* log);
 
-// Whether gRPC has given up one of its ports: it does so for good where the machine refuses
-// it a connection that waits, for example at the limit of open files. Known by what it logs.
-bool PortGivenUp();
-
 }  // namespace graphdb::prod

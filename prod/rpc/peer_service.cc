@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/status_macros.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/queue_tag.h"
 #include "prod/security/secrets.h"
@@ -104,7 +105,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     if (in_.has_proof()) return ReadNext();
     if (!in_.has_batch()) return Finish({grpc::StatusCode::INVALID_ARGUMENT, "expected a batch"});
     if (!urgent_ && !socket_.has_value()) {
-      service_->corked_.insert(&socket_.emplace(context_.peer(), service_->port_));
+      service_->corked_.insert(&socket_.emplace(context_.peer(), service_->listener_->port()));
     }
     Deliver();
     ReadNext();
@@ -195,17 +196,17 @@ void PeerServiceImpl::LogRefusal(const std::string& why) {
   options_.log->Log(env::LogLevel::kError, "rpc", absl::StrCat("refused a peer: ", why));
 }
 
-bool PeerServiceImpl::Start(grpc::ServerBuilder* builder, const std::string& address,
-                            std::shared_ptr<grpc::ServerCredentials> credentials) {
-  credentials_ = std::move(credentials);
-  builder->AddListeningPort(address, credentials_, &port_);
+absl::Status PeerServiceImpl::Start(grpc::ServerBuilder* builder, GrpcListener::Options port) {
+  credentials_ = port.credentials;
+  GRAPHDB_ASSIGN_OR_RETURN(listener_, GrpcListener::Open(std::move(port), builder));
   builder->RegisterService(&service_);
   arrivals_ = builder->AddCompletionQueue();
   server_ = builder->BuildAndStart();
-  if (server_ == nullptr) return false;
+  if (server_ == nullptr) return absl::UnavailableError("the gRPC server did not start");
+  listener_->Start();
   std::make_shared<Incoming>(this)->Wait();
   Tick();
-  return true;
+  return absl::OkStatus();
 }
 
 void PeerServiceImpl::TakeNewStreams() {
@@ -225,6 +226,7 @@ void PeerServiceImpl::Tick() {
 
 PeerServiceImpl::~PeerServiceImpl() {
   if (server_ != nullptr) {
+    listener_->Stop();
     // Shutdown blocks until this thread has ended the streams.
     std::atomic<bool> shut_down = false;
     const std::jthread shutdown([&] {

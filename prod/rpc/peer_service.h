@@ -12,6 +12,7 @@
 #include "core/env/event_log.h"
 #include "core/env/network.h"
 #include "prod/rpc/corked_socket.h"
+#include "prod/rpc/grpc_listener.h"
 #include "prod/rpc/peer_link.h"
 #include "prod/rpc/peer_trust.h"
 #include "prod/rpc/queue_loop.h"
@@ -34,9 +35,8 @@ class PeerServiceImpl {
   // Ends the streams. The loop must have dropped its events.
   ~PeerServiceImpl();
 
-  // `builder` has the settings of the port. Returns false if the port cannot be opened.
-  bool Start(grpc::ServerBuilder* builder, const std::string& address,
-             std::shared_ptr<grpc::ServerCredentials> credentials);
+  // `builder` has the settings of the server. Fails if the port cannot be opened.
+  absl::Status Start(grpc::ServerBuilder* builder, GrpcListener::Options port);
 
  private:
   class Incoming;
@@ -52,9 +52,9 @@ class PeerServiceImpl {
   std::unique_ptr<grpc::ServerCompletionQueue> arrivals_;
   std::shared_ptr<grpc::ServerCredentials> credentials_;
   std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<GrpcListener> listener_;
   std::string last_refusal_;
   size_t strangers_ = 0;  // open streams that have not proved the cluster key
-  int port_ = 0;
   std::set<const CorkedSocket*> corked_;
   size_t streams_ = 0;  // objects, also the one that waits for a peer
 };

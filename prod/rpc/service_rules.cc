@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/client_service.h"
-#include "prod/rpc/connection_limit.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::prod {
@@ -21,6 +20,8 @@ constexpr int kReceiveBytesMax = 64 << 20;
 // Likewise.
 constexpr int kStreamsPerConnectionMax = 2 * ClientService::kRequestsInFlightMax;
 constexpr size_t kConnectionsMax = 10'000;
+// A client that is busy with its answer looks at the connection every 5 s.
+constexpr int kKeepaliveTimeoutMs = 7'000;
 // Of all connections together. Near it, gRPC slows senders and then ends streams.
 constexpr size_t kBufferBytesMax = size_t{1} << 30;
 
@@ -88,14 +89,12 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
                                 waiting_bytes, " bytes are waiting"));
 }
 
-void ConfigureClientPort(const std::string& address,
-                         std::shared_ptr<grpc::ServerCredentials> credentials,
-                         grpc::ServerBuilder* builder) {
-  builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
+    const std::string& address, std::shared_ptr<grpc::ServerCredentials> credentials,
+    grpc::ServerBuilder* builder) {
   builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
-  // A client that is busy with its answer looks at the connection every 5 s.
-  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 7'000);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
   builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
@@ -103,8 +102,12 @@ void ConfigureClientPort(const std::string& address,
   builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
   builder->AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
   builder->SetResourceQuota(grpc::ResourceQuota("clients").Resize(kBufferBytesMax));
-  LimitConnections(kConnectionsMax, /*share=*/2, builder);
-  builder->AddListeningPort(address, std::move(credentials));
+  return GrpcListener::Open({.address = address,
+                             .credentials = std::move(credentials),
+                             .connections_max = kConnectionsMax,
+                             .files_share = 2,
+                             .unacknowledged_ms_max = kKeepaliveTimeoutMs},
+                            builder);
 }
 
 }  // namespace graphdb::prod

@@ -10,7 +10,9 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "prod/rpc/credentials.h"
+#include "prod/rpc/grpc_listener.h"
 #include "proto/client.pb.h"
 
 namespace grpc {
@@ -36,8 +38,8 @@ grpc::Status ToGrpc(v1::ErrorInfo error);
 // The error for a stream whose client has left more than kStreamBufferBytesMax unread.
 v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
 
-void ConfigureClientPort(const std::string& address,
-                         std::shared_ptr<grpc::ServerCredentials> credentials,
-                         grpc::ServerBuilder* builder);
+absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
+    const std::string& address, std::shared_ptr<grpc::ServerCredentials> credentials,
+    grpc::ServerBuilder* builder);
 
 }  // namespace graphdb::prod

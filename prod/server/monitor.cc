@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "prod/rpc/library_logs.h"
 #include "prod/server/process_stats.h"
 
 namespace graphdb::prod {
@@ -50,10 +49,6 @@ void AddNode(const cluster::Node& node, Sample* sample) {
 
 // Empty if the node is ready.
 std::string Problem(const Sample& sample) {
-  if (PortGivenUp()) {
-    return "a port has stopped accepting connections; see 'Failed accept4' in the log and restart "
-           "the node";
-  }
   if (!sample.ailment.empty()) return sample.ailment;
   return sample.ready ? "" : "the node is forming, has no leader, or is draining";
 }

@@ -309,7 +309,7 @@ TEST_F(SingleNodeTest, ASlowReaderGetsALargeSnapshotWhole) {
   EXPECT_GT(bytes, kStatements * 60 * kTextBytes);
 }
 
-TEST_F(SingleNodeTest, APortThatAcceptsNobodyAnyMoreIsNotReady) {
+TEST_F(SingleNodeTest, APortAcceptsAgainAfterItRanOutOfFiles) {
   const std::unique_ptr<TestCluster> cluster = StartOne();
   httplib::Client http("http://" + cluster->metrics_address(0));
   ASSERT_EQ(http.Get("/readyz")->status, 200);
@@ -318,12 +318,13 @@ TEST_F(SingleNodeTest, APortThatAcceptsNobodyAnyMoreIsNotReady) {
   ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, nullptr, &before), 0);
   const rlimit none{.rlim_cur = 1, .rlim_max = before.rlim_max};
   ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, &none, nullptr), 0);
+  // A waiting accept() has reserved a descriptor, so one more connection can succeed.
+  (void)Cli(*cluster, {"--timeout", "1", "cluster", "status"});
   EXPECT_EQ(Cli(*cluster, {"--timeout", "1", "cluster", "status"}).code, 3);
   ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, &before, nullptr), 0);
-  const auto answer = http.Get("/readyz");
-  EXPECT_EQ(answer->status, 503);
-  EXPECT_THAT(answer->body, HasSubstr("a port has stopped accepting connections"))
-      << cluster->log(0);
+  EXPECT_EQ(Cli(*cluster, {"cluster", "status"}).code, 0) << cluster->log(0);
+  EXPECT_EQ(http.Get("/readyz")->status, 200);
+  EXPECT_THAT(cluster->log(0), HasSubstr("Too many open files; retrying"));
 }
 
 TEST_F(SingleNodeTest, AnOversizedRequestIsRefusedByName) {

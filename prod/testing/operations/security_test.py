@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """docs/operating/security.md. The roles of each RPC are in prod/testing/access_test.cc."""
 
+import contextlib
 import json
+import os
 import resource
+import signal
 import socket
 import ssl
 import subprocess
+import time
 
 from cluster import PROXY, SERVER, ClusterTest, Node, eventually, main
 from nodes import free_addresses
@@ -31,6 +35,22 @@ def make_certificates(cluster):
 def tls_of(folder, name, **more):
     return {"tls": {"enabled": True, "cert_file": f"{folder}/{name}.crt",
                     "key_file": f"{folder}/{name}.key", "ca_file": f"{folder}/ca.crt", **more}}
+
+
+def begin_connecting(address):
+    host, port = address.split(":")
+    connection = socket.socket()
+    connection.setblocking(False)
+    connection.connect_ex((host, int(port)))
+    return connection
+
+
+def count_sockets(node):
+    count = 0
+    for entry in os.scandir(f"/proc/{node.process.pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):
+            count += os.readlink(entry).startswith("socket:")
+    return count
 
 
 class SecurityTest(ClusterTest):
@@ -123,24 +143,35 @@ class SecurityTest(ClusterTest):
         add_admin(cluster)
         eventually("no warning about users", lambda: "user add" not in warnings("0.0.0.0:9000"))
 
-    def test_idle_connections_cannot_use_up_the_file_descriptors(self):
-        cluster = self.cluster(size=1)
+    def test_a_burst_of_connections_cannot_use_up_the_file_descriptors(self):
+        cluster = self.cluster()
         cluster.start()
         node = cluster.nodes[0]
         resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (300, 300))
-        host, port = node.client.split(":")
-        idle = []
-        for count in range(400):
-            idle.append(socket.create_connection((host, int(port))))
-            # gRPC releases a refused descriptor only after it has accepted all that are waiting.
-            if count % 25 == 0:
-                node.get("/healthz")
-        eventually("the limit is logged", lambda: "limit of 150" in node.log(), 20)
-        self.assertEqual(node.get("/readyz")[0], 200)
-        for each in idle:
-            each.close()
-        cluster.cli("exec", "CREATE ()")
-        self.assertNotIn("accept4", node.log())
+        for address, limit in [(node.client, 150), (node.raft, 75)]:
+            with contextlib.ExitStack() as idle:
+                # A stopped server finds all connections waiting at once.
+                node.process.send_signal(signal.SIGSTOP)
+                for _ in range(400):
+                    idle.enter_context(begin_connecting(address))
+                node.process.send_signal(signal.SIGCONT)
+                eventually("the limit is logged",
+                           lambda: f"{address} has reached its limit of {limit}" in node.log(), 20)
+                self.assertEqual(node.get("/healthz")[0], 200)
+            cluster.cli("exec", "CREATE ()", at=node.client)
+        self.assertNotIn("Too many open files", node.log())
+
+    def test_the_metrics_port_limits_its_connections(self):
+        cluster = self.cluster(size=1)
+        cluster.start()
+        node = cluster.nodes[0]
+        before = count_sockets(node)
+        with contextlib.ExitStack() as idle:
+            for _ in range(100):
+                idle.enter_context(begin_connecting(node.metrics))
+                time.sleep(0.005)
+            self.assertLessEqual(count_sockets(node) - before, 32)
+        eventually("the port answers", lambda: node.get("/healthz")[0] == 200)
 
     def test_certificates(self):
         cluster = self.cluster()
