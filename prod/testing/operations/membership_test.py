@@ -1,13 +1,43 @@
 #!/usr/bin/env python3
 """The runbooks of docs/operating/nodes.md."""
 
+import json
 import os
 import shutil
 import subprocess
 
-from cluster import CLI, ClusterTest, eventually, main
+from cluster import CLI, SERVER, ClusterTest, eventually, main
 
 FILL = "UNWIND range(1, 20000) AS i CREATE (:P {i: i})-[:K]->(:Q {text: toString(i) + 'abcdefgh'})"
+
+
+def lose_writes_of_shard_zero(cluster, *statements):
+    """Returns the surviving holder of the shard, which has missed the writes, and the others."""
+    holders = cluster.settle()["shards"][0]["target"]
+    behind, *lost = [node for node in cluster.nodes if node.name in holders]
+    behind.stop()
+    for statement in statements:
+        cluster.cli("exec", statement)
+    for node in lost:
+        node.kill()
+    behind.start()
+    recover = ("cluster", "recover", "--lost", ",".join(node.name for node in lost))
+    eventually("the survivor answers",
+               lambda: cluster.attempt(*recover, "--dry-run").returncode == 0)
+    cluster.cli(*recover, "--accept-data-loss")
+    return behind, lost
+
+
+def restore_loops(cluster, nodes, loops):
+    """Relationships of the original Milestone 2 keep their ids, which may hash to any shard."""
+    graph = {"Nodes": {n: {"ID": n, "Labels": ["N"]} for n in range(1, nodes + 1)},
+             "Edges": {n: {"ID": n, "Type": "LOOP", "FromNodeID": n % nodes + 1,
+                           "ToNodeID": n % nodes + 1} for n in range(1, loops + 1)},
+             "NextNodeID": nodes + 1, "NextEdgeID": loops + 1}
+    file = cluster.folder / "loops.json"
+    file.write_text(json.dumps(graph))
+    subprocess.run([SERVER, "restore", "--snapshot", file,
+                    "--data-dir", cluster.nodes[0].home / "data"], check=True, capture_output=True)
 
 
 class MembershipTest(ClusterTest):
@@ -199,19 +229,10 @@ class MembershipTest(ClusterTest):
 
     def test_repair_after_one_shard_has_lost_writes(self):
         cluster = self.filled(size=5, shards=5)
-        holders = cluster.settle()["shards"][0]["target"]
-        behind, *lost = [node for node in cluster.nodes if node.name in holders]
         self.expect_whole(cluster)
-        behind.stop()
-        cluster.cli("exec", "UNWIND range(1, 1000) AS i CREATE (:A)-[:TORN]->(:B)")
-        cluster.cli("exec", "MATCH (a:A), (p:P {i: 1}) CREATE (a)-[:TORN]->(p)")
-        for node in lost:
-            node.kill()
-        behind.start()
-        recover = ("cluster", "recover", "--lost", ",".join(node.name for node in lost))
-        eventually("the survivor answers",
-                   lambda: cluster.attempt(*recover, "--dry-run").returncode == 0)
-        cluster.cli(*recover, "--accept-data-loss")
+        behind, lost = lose_writes_of_shard_zero(
+            cluster, "UNWIND range(1, 1000) AS i CREATE (:A)-[:TORN]->(:B)",
+            "MATCH (a:A), (p:P {i: 1}) CREATE (a)-[:TORN]->(p)")
         self.assertIn("shard repair", cluster.attempt("shard", "validate").stdout)
         planned = cluster.json("shard", "repair", "--dry-run")
         self.assertGreater(planned["deleted"], 100)
@@ -223,6 +244,22 @@ class MembershipTest(ClusterTest):
         for node in lost:
             node.start()
         self.expect_whole(cluster)
+
+    def test_repair_of_ids_that_lie_on_another_shard_than_their_relationships(self):
+        cluster = self.cluster(size=5, shards=5)
+        restore_loops(cluster, nodes=30, loops=600)
+        cluster.start()
+        cluster.settle()
+        self.assertTrue(cluster.json("stats", "--digest")["replicas_equal"])
+        lose_writes_of_shard_zero(cluster, "MATCH ()-[r]->() DELETE r")
+        # Both halves of a loop are on one shard, so only the key of its id can disagree with them.
+        repaired = cluster.json("shard", "repair")
+        self.assertGreater(repaired["completed"], 0)
+        self.assertGreater(repaired["deleted"], 0)
+        self.assertIn("nothing was changed", cluster.cli("shard", "repair"))
+        # The nodes of shard 0 keep all their loops, and the others have none.
+        self.assertEqual(cluster.value(
+            "MATCH (n:N)-[r]->() WITH n, count(r) AS loops RETURN collect(DISTINCT loops)"), [20])
 
 
 if __name__ == "__main__":
