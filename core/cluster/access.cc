@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/admin.h"
-#include "core/txn/batch_executor.h"
+#include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster {
 namespace {

@@ -8,7 +8,7 @@
 #include "core/cluster/schema/commands.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/registry.h"
-#include "core/txn/shard_leader.h"
+#include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster {
 

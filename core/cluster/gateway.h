@@ -19,8 +19,8 @@
 #include "core/cluster/node.h"
 #include "core/cypher/plan_cache.h"
 #include "core/env/env.h"
-#include "core/txn/batch_executor.h"
-#include "core/txn/transaction_manager.h"
+#include "core/txn/client/batch_executor.h"
+#include "core/txn/client/transaction_manager.h"
 #include "proto/peer.pb.h"
 
 namespace graphdb::cluster {

@@ -14,7 +14,7 @@
 #include "core/cypher/datum_proto.h"
 #include "core/cypher/error.h"
 #include "core/cypher/query.h"
-#include "core/txn/batch_executor.h"
+#include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster {
 namespace {

@@ -19,7 +19,7 @@
 #include "core/cypher/query.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
-#include "core/txn/transaction_manager.h"
+#include "core/txn/client/transaction_manager.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster {

@@ -6,7 +6,7 @@
 //
 // Invariants:
 //   1. A request is sent again only after NOT_LEADER, BUSY or silence; every
-//      request may safely be sent twice (core/txn/shard_client.h).
+//      request may safely be sent twice (core/txn/client/shard_client.h).
 //   2. Timestamps are asked for in batches of those already waiting; none is
 //      kept in stock.
 //
@@ -24,7 +24,7 @@
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/shard/shard_map.h"
-#include "core/txn/shard_client.h"
+#include "core/txn/client/shard_client.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster {

@@ -12,7 +12,7 @@
 #include "core/cypher/fragment.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
-#include "core/txn/transaction_manager.h"
+#include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster {
 namespace {

@@ -1,6 +1,6 @@
 // ShardHost: the state machine and the serving side of one shard's replica,
 // hosted on its group: carries the effects of txn::ShardLeader out and brings
-// the answers back in (contract H1-H4 of core/txn/shard_leader.h).
+// the answers back in (contract H1-H4 of core/txn/leader/shard_leader.h).
 //
 // Invariants:
 //   1. The actor is stepped one event at a time; what a step causes at once is
@@ -24,7 +24,7 @@
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/adjacency_cache.h"
 #include "core/storage/node_cache.h"
-#include "core/txn/shard_leader.h"
+#include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
 #include "core/cluster/members/placement.h"
-#include "core/txn/batch_executor.h"
+#include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster {
 namespace {

@@ -32,7 +32,7 @@
 #include "core/cypher/limits.h"
 #include "core/cypher/query.h"
 #include "core/env/task.h"
-#include "core/txn/graph_transaction.h"
+#include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cypher {
 

@@ -37,7 +37,7 @@
 #include "core/cypher/system_commands.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
-#include "core/txn/graph_transaction.h"
+#include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::env {
 class CsvFiles;

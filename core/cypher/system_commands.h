@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/graph/schema.h"
-#include "core/txn/graph_transaction.h"
+#include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cypher {
 

@@ -2,7 +2,7 @@
 // (by its TimestampOracle), id blocks, and the state as of now; and proposes
 // what the host wants in the log (founding, members).
 //
-// Host contract, as for ShardLeader (core/txn/shard_leader.h): BecameLeader
+// Host contract, as for ShardLeader (core/txn/leader/shard_leader.h): BecameLeader
 // after the term's first own entry is applied; Applied for every entry, in
 // order, after its batch was written; one answer per effect unless leadership
 // is lost before. On a replica that does not lead, requests are answered

@@ -16,7 +16,7 @@
 #include "core/raft/codec.h"
 #include "core/raft/group.h"
 #include "core/shard/timestamp_oracle.h"
-#include "core/txn/shard_leader.h"
+#include "core/txn/leader/shard_leader.h"
 #include "proto/shard.pb.h"
 #include "sim/env/mixing.h"
 

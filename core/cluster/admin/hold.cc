@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/shard/hold_table.h"
-#include "core/txn/shard_leader.h"
+#include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster::admin {
 namespace {

@@ -7,7 +7,7 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/range_read.h"
 #include "core/graph/codec.h"
-#include "core/txn/distributed_transaction.h"
+#include "core/txn/client/distributed_transaction.h"
 
 namespace graphdb::cluster::admin {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/graph/codec.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/packed_versions.h"
-#include "core/txn/distributed_transaction.h"
+#include "core/txn/client/distributed_transaction.h"
 
 namespace graphdb::cluster::live {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
-#include "core/txn/shard_leader.h"
+#include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster::live {
 namespace {

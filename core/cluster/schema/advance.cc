@@ -11,8 +11,8 @@
 #include "core/base/mutant.h"
 #include "core/cluster/schema/store.h"
 #include "core/shard/node_filter.h"
-#include "core/txn/distributed_transaction.h"
-#include "core/txn/uniqueness.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/uniqueness.h"
 
 namespace graphdb::cluster::schema {
 namespace {

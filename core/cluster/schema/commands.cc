@@ -16,8 +16,8 @@
 #include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
-#include "core/txn/moved.h"
-#include "core/txn/writes_disabled.h"
+#include "core/txn/client/moved.h"
+#include "core/txn/client/writes_disabled.h"
 
 namespace graphdb::cluster::schema {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "core/cluster/admin/context.h"
 #include "core/cypher/system_commands.h"
-#include "core/txn/transaction_manager.h"
+#include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster::schema {
 

@@ -8,7 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/gateway.h"
 #include "core/cypher/co_status.h"
-#include "core/txn/batch_executor.h"
+#include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster::statement {
 namespace {

@@ -19,7 +19,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/cluster/statement/statement.h"
-#include "core/txn/transaction_manager.h"
+#include "core/txn/client/transaction_manager.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster::statement {

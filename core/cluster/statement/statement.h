@@ -21,7 +21,7 @@
 #include "core/cluster/statement/memory_budget.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
-#include "core/txn/transaction_manager.h"
+#include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster::statement {
 

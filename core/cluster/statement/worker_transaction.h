@@ -12,7 +12,7 @@
 
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/system_commands.h"
-#include "core/txn/graph_transaction.h"
+#include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cluster::statement {
 

@@ -19,7 +19,7 @@
 
 #include "core/cypher/execution.h"
 #include "core/env/task.h"
-#include "core/txn/graph_transaction.h"
+#include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cypher {
 

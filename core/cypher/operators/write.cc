@@ -11,7 +11,7 @@
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/writer.h"
-#include "core/txn/delete_in_parts.h"
+#include "core/txn/client/delete_in_parts.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "core/cypher/system_commands.h"
-#include "core/txn/graph_transaction.h"
+#include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cypher {
 

@@ -14,7 +14,7 @@
 #include "core/migrate/live/proxy_transactions.h"
 #include "core/migrate/live/route_poller.h"
 #include "core/migrate/live/route_table.h"
-#include "core/txn/batch_executor.h"
+#include "core/txn/client/batch_executor.h"
 
 namespace graphdb::migrate {
 namespace {

@@ -1,0 +1,238 @@
+// DistributedTransaction: a GraphTransaction over the shards of a cluster:
+// snapshot reads at start_ts with its own writes on top, everything read
+// remembered, everything written buffered, and one commit.
+//
+//   auto txn = co_await manager.Begin();
+//   auto nodes = co_await (*txn)->GetNodes(ids);
+//   auto outcome = co_await (*txn)->Commit();
+//
+// Beside the errors of GraphTransaction: kUnknown from Commit (the outcome could
+// not be settled; may have committed).
+//
+// Invariants:
+//   1. A key is read at start_ts or from the buffer, never at another time.
+//   2. What Commit sends is all that was touched (rule T1): keys and ranges
+//      read, keys written.
+//   3. A relationship is written as three keys, or none: out, in, by id (T8).
+//
+// Deterministic thread only; one call at a time. The client outlives it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/lookup_map.h"
+#include "core/env/task.h"
+#include "core/storage/keys.h"
+#include "core/txn/client/graph_transaction.h"
+#include "core/txn/client/read_cache.h"
+#include "core/txn/client/shard_client.h"
+#include "core/txn/client/transaction_manager.h"
+#include "core/txn/commit/commit_coordinator.h"
+
+namespace graphdb::txn {
+
+class NodeSearcher;
+class PieceCutter;
+
+// When a transaction may no longer decide to commit.
+struct CommitGuard {
+  std::shared_ptr<RunControl> control;  // may be null
+  std::optional<Instant> commit_by;
+
+  absl::Status Check(Instant now) const;
+};
+
+// One of the three keys of a relationship. The relationship's properties are not filled in.
+struct StoredPart {
+  std::string key;
+  graph::Relationship relationship;
+};
+
+struct Repaired {
+  StoredPart part;
+  bool kept = false;  // otherwise deleted
+};
+
+class DistributedTransaction final : public GraphTransaction {
+ public:
+  // `identity` is whole but for home_slot. One that is read_only commits nothing,
+  // and so keeps no account of what it has read.
+  DistributedTransaction(TransactionManager& manager, v1::TxnId identity, bool read_only = false);
+  // The start timestamp is one that both sides of a live migration have applied completely.
+  void ReadFromCopy() { copied_ = true; }
+
+  AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override;
+  AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids) override;
+  AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
+      std::vector<RelationshipId> ids) override;
+  AsyncOr<NodePage> FindNodes(NodeSearch search, std::optional<std::string> cursor) override;
+  AsyncOr<ReducedPage> ReduceNodes(NodeSearch search, std::string program,
+                                   std::optional<std::string> cursor) override;
+  AsyncOr<std::optional<uint64_t>> Count(CountSpec spec) override;
+  AsyncOr<NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) override;
+  AsyncOr<bool> Expand(ExpandSpec spec, RelationshipSink sink) override;
+
+  AsyncOr<ElementId> CreateNode(graph::Node node) override;
+  AsyncOr<RelationshipId> CreateRelationship(graph::Relationship relationship) override;
+  AsyncOr<bool> UpdateNode(graph::Node node) override;
+  AsyncOr<bool> UpdateRelationship(graph::Relationship relationship) override;
+  AsyncOr<bool> DeleteNode(ElementId id) override;
+  AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) override;
+
+  // Restores invariant 3 after a shard has lost writes. A relationship is completed if its out edge
+  // and both nodes exist, and deleted otherwise. Of its keys, only the first that exists counts, so
+  // a caller who passes every key is told of each relationship once.
+  AsyncOr<std::vector<Repaired>> Repair(std::vector<StoredPart> parts);
+
+  // The commit copies the buffer and the read set, so they count twice.
+  size_t MemoryBytes() const override {
+    constexpr size_t kEntryBytes = 128;
+    return 2 * (write_bytes_ +
+                (writes_.size() + read_keys_.size() + read_ranges_.size()) * kEntryBytes);
+  }
+  bool has_writes() const override { return last_write_ != 0; }
+  AsyncOr<CommitOutcome> Commit() override;
+  Timestamp start_ts() const override { return Timestamp(identity_.start_ts()); }
+
+  // What a retry of the request will be told.
+  void SetResult(std::string result) { result_ = std::move(result); }
+  void SetGuard(CommitGuard guard) { guard_ = std::move(guard); }
+  // This many timestamps after start_ts are its own. It gives them to the first shard whose keys it
+  // reads.
+  void SetSpareTimestamps(uint32_t spares) { spare_timestamps_ = spares; }
+  // Before Commit, if it has writes.
+  const std::string& first_written_key() const { return writes_.begin()->first; }
+  bool in_pieces() const { return in_pieces_; }
+  // Frees the buffers in bounded steps. The transaction cannot be used afterwards.
+  Task<bool> Discard();
+  // After Commit.
+  const CommitDecision& decision() const { return decision_; }
+
+ private:
+  struct Buffered {
+    std::optional<std::string> value;  // unset: deleted
+    bool create = false;
+    uint64_t number = 0;  // of the last write of the key, in the order of the writes
+  };
+  using KeyValues = LookupMap<std::string, std::string>;
+  // A range of edges on its way through pages.
+  struct EdgeJob {
+    storage::KeyRange range;
+    size_t from = 0;   // the place of its element in ExpandSpec::from
+    std::string rest;  // where to go on
+    bool done = false;
+    std::string page;  // packed: what the last round found, buffer included
+  };
+  struct FoundEdge {
+    size_t from = 0;
+    graph::Relationship relationship;
+  };
+
+  // Live keys among `keys`: snapshot and buffer.
+  AsyncOr<KeyValues> Fetch(std::vector<std::string> keys);
+  // Leaves the keys that neither buffer nor cache answers for. Notes all but the buffer's as read.
+  absl::Status TakeKnown(std::vector<std::string>* keys, KeyValues* found);
+  AsyncOr<bool> FetchRound(std::vector<std::string>* keys, KeyValues* found);
+  // Takes the answer for one of the keys; `value` is null if there is no such key.
+  using KeySink = std::function<void(size_t place, const absl::string_view* value)>;
+  // Asks each shard once for the keys at the places `open`, and leaves those without an answer.
+  AsyncOr<bool> ReadKeys(const std::vector<std::string>& keys, std::vector<size_t>* open,
+                         const KeySink& sink);
+  // Moves the first open jobs of every shard on by a page of at most `page_max`
+  // relationships, and notes what it has read; true: some are open still.
+  AsyncOr<bool> ScanRound(std::vector<EdgeJob>* jobs, size_t page_max);
+  absl::Status Advance(const v1::ReadRangeResult& result, EdgeJob* job);
+  // `result`: the first page of `range`.
+  absl::StatusOr<NodePage> NodesOf(const v1::ReadRangeResult& result, storage::KeyRange range,
+                                   absl::string_view label);
+  template <typename Found>
+  void Overlay(const storage::KeyRange& range, Found* found) const;
+  // Gives out edges to the sink and collects in edges, whose properties lie
+  // elsewhere.
+  absl::Status TakePage(const EdgeJob& job, bool loops_come_out, const RelationshipSink& sink,
+                        std::vector<FoundEdge>* in_edges) const;
+  AsyncOr<bool> FetchProperties(std::vector<FoundEdge> in_edges, const RelationshipSink& sink);
+
+  // `made`: the number of the write that made the relationship.
+  AsyncOr<bool> OwnEndsExisted(graph::Relationship relationship, uint64_t made);
+  // A client named the id of a node that the cluster chose for this transaction.
+  AsyncOr<bool> ChosenIdTaken();
+  // Of one that its shards have refused as too old.
+  absl::Status TooOld() const;
+
+  // Whether the relationship is kept; unset if nothing is written.
+  absl::StatusOr<std::optional<bool>> RepairOne(const StoredPart& part, const KeyValues& found);
+
+  // distributed_transaction_search.cc
+  NodeSearcher& Searcher();
+  bool ShardsCanSearch();
+  void NoteWriteForSearches(absl::string_view key);
+  // Rule X5; kFailedPrecondition for a violation. Sets `schema_revision_`.
+  AsyncOr<bool> CheckConstraints();
+  AsyncOr<bool> CheckConstraint(v1::IndexDefinition constraint);
+  AsyncOr<bool> DropUnchanged(v1::IndexDefinition constraint, std::vector<graph::Node>* nodes);
+  // Every shard has to validate each of them.
+  std::vector<v1::NodeFilter> ReadFilters() const;
+
+  absl::Status NoteRead(std::string key);
+  absl::Status NoteRange(storage::KeyRange range);
+  absl::Status Put(std::string key, std::optional<std::string> value, bool create);
+  std::vector<CommitPart> Parts(size_t* home);
+
+  // distributed_transaction_pieces.cc
+  bool MayCut() const;
+  // A limit of this transaction: `full`, or at most `one_entry` if it may not be cut.
+  size_t LimitOf(size_t full, size_t one_entry) const;
+  bool NeedsPieces() const;
+  // As Parts, in bounded steps. Empties the buffers.
+  Task<std::vector<CommitPart>> PartsInPieces(size_t* home);
+  Task<bool> CutReads(PieceCutter* cutter);
+  Task<bool> CutWrites(storage::Tag tag, PieceCutter* cutter);
+  bool DeletesNodeOf(const std::string& begin, const std::string& end) const;
+  // Counts one unit of work; true if the caller should now let other events run.
+  bool StepIsOver();
+  Task<bool> Yield() { return manager_.client().Sleep(Duration()); }
+
+  TransactionManager& manager_;
+  v1::TxnId identity_;
+  const bool read_only_;
+  const Instant begun_;
+  std::map<std::string, Buffered, std::less<>> writes_;
+  size_t write_bytes_ = 0;  // of what is in writes_
+  uint64_t last_write_ = 0;
+  std::vector<std::string> chosen_keys_;  // of nodes whose ids the cluster chose
+  std::set<std::string> read_keys_;
+  std::map<std::string, std::string> read_ranges_;  // begin -> the farthest end
+  ReadCache cache_;
+  std::shared_ptr<NodeSearcher> searcher_;  // null until the first search
+  std::optional<bool> shards_can_search_;
+  uint64_t schema_revision_ = 0;
+  std::string result_;
+  CommitDecision decision_;
+  CommitGuard guard_;
+  size_t work_ = 0;  // since the last yield
+  uint32_t spare_timestamps_ = 0;
+  bool in_pieces_ = false;
+  bool committed_ = false;
+  bool copied_ = false;
+};
+
+// Carries one coordinator's effects out over a client; lives until the last
+// answer is in.
+Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<CommitPart> parts,
+                               size_t home, std::string result, CommitOptions options,
+                               CommitGuard guard = {});
+
+// Sends all at once; answers in the order of the requests.
+Task<std::vector<absl::StatusOr<v1::ShardResponse>>> SendAll(
+    ShardClient& client, std::vector<std::pair<ShardId, v1::ShardRequest>> requests);
+
+}  // namespace graphdb::txn

@@ -1,0 +1,311 @@
+#include "core/txn/client/transaction_manager.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/txn/client/conflict_queue.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/moved.h"
+
+namespace graphdb::txn {
+namespace {
+
+constexpr Duration kBackoffFirst = Duration::Milliseconds(5);
+constexpr Duration kBackoffMax = Duration::Milliseconds(200);
+constexpr uint32_t kLongBackoff = 6;  // an attempt whose pause is the longest
+constexpr uint32_t kAttemptsPerTurn = 4;
+constexpr uint32_t kSpareTimestamps = 15;  // of a transaction that may write (rule T3)
+// txn.commit_reserve: the end of a timeout in which no commit starts.
+constexpr Duration kReserveMin = Duration::Milliseconds(100);
+constexpr int64_t kReserveCommits = 4;    // times the recent duration of a commit
+constexpr int64_t kReserveShareMax = 4;   // at most this fraction of the timeout
+constexpr int64_t kCommitTimeDecay = 16;  // commits
+
+uint64_t DrawSession(Random* random) {
+  uint64_t session = 0;
+  while (session == 0) session = random->Next();
+  return session;
+}
+
+}  // namespace
+
+struct TransactionManager::Attempts {
+  bool read_only = false;
+  Body body;
+  CommitGuard guard;
+  bool queues = false;   // conflicts are retried in turns until the deadline
+  std::string key = {};  // the first that the last attempt wrote
+  bool has_turn = false;
+  bool kept_alive = false;
+};
+
+struct TransactionManager::Running {
+  explicit Running(ShardClient& client) : queue(client) {}
+
+  // Follows a rise at once and a fall slowly.
+  void NoteCommit(Duration took) {
+    commit_time = std::max(took, commit_time - (commit_time - took) / kCommitTimeDecay);
+  }
+  Instant CommitBy(Instant now, Instant deadline) const {
+    const Duration wanted = kReserveMin + commit_time * kReserveCommits;
+    const Duration left = deadline - now;
+    return now + (left - std::min(wanted, left / kReserveShareMax));
+  }
+
+  ConflictQueue queue;
+  std::map<uint64_t, Instant> writers;  // when each running attempt began, by its start_ts
+  Instant kept_alive;
+  Duration commit_time;
+};
+
+TransactionManager::~TransactionManager() = default;
+
+TransactionManager::TransactionManager(ShardClient& client, Random random, TransactionLimits limits,
+                                       CommitOptions commit)
+    : client_(client),
+      random_(random),
+      limits_(limits),
+      commit_(commit),
+      own_session_(DrawSession(&random_)),
+      running_(std::make_unique<Running>(client)) {}
+
+// Holding the floors down for the oldest transaction protects the younger ones too.
+void TransactionManager::Tick() {
+  const Instant now = client_.Now();
+  const Duration period = limits_.life / 4;
+  const auto oldest =
+      std::find_if(running_->writers.begin(), running_->writers.end(),
+                   [&](const auto& writer) { return now - writer.second < limits_.kept_life; });
+  if (oldest == running_->writers.end() || now - oldest->second < period) return;
+  if (now - running_->kept_alive < period) return;
+  if (client_.ClusterVersion() < shard::kIndexClusterVersion) return;
+  GRAPHDB_COVER("txn.kept_alive");
+  running_->kept_alive = now;
+  v1::ShardRequest request;
+  request.mutable_keep_alive()->set_start_ts(oldest->first);
+  for (const shard::ShardEntry& entry : client_.map().shards()) {
+    Spawn(client_.Send(entry.shard, request), [](const absl::StatusOr<v1::ShardResponse>&) {});
+  }
+}
+
+AsyncOr<uint64_t> TransactionManager::NextIdCounter() {
+  while (ids_.count == 0 || ids_.first <= client_.IdFloor()) {  // a new block is above the floor
+    const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(limits_.id_block);
+    if (!block.ok()) co_return absl::UnavailableError(block.status().message());
+    // Two may have asked at once: the later block wins, the other's rest is lost.
+    ids_ = *block;
+  }
+  --ids_.count;
+  co_return ids_.first++;
+}
+
+AsyncOr<std::unique_ptr<DistributedTransaction>> TransactionManager::Begin() {
+  const absl::StatusOr<Timestamp> start = co_await client_.GetTimestamp();
+  if (!start.ok()) co_return absl::UnavailableError(start.status().message());
+  v1::TxnId identity;
+  identity.set_session(own_session_);
+  identity.set_sequence(++own_sequence_);
+  identity.set_start_ts(start->value());
+  co_return std::make_unique<DistributedTransaction>(*this, std::move(identity));
+}
+
+Duration TransactionManager::Backoff(uint32_t attempt) {
+  const Duration base =
+      std::min(kBackoffFirst * (int64_t{1} << std::min(attempt, 8u)), kBackoffMax);
+  return base + random_.UniformDuration(base);
+}
+
+AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
+  // What commits nothing can't happen twice: it needs no number of its client.
+  const bool own = request.session == 0 || request.read_only;
+  v1::TxnId identity;
+  identity.set_session(own ? own_session_ : request.session);
+  identity.set_sequence(own ? ++own_sequence_ : request.sequence);
+  if (identity.sequence() == 0) {
+    co_return absl::InvalidArgumentError("sequence: 0, expected the number of a write request");
+  }
+  if (request.read_at != Timestamp()) {
+    if (!request.read_only) co_return absl::InvalidArgumentError("routing.read_at is for reads");
+    identity.set_start_ts(request.read_at.value());
+    co_return co_await ReadCopy(std::move(identity), std::move(body));
+  }
+  const bool fence = request.retry && !own;
+  if (!fence || GRAPHDB_MUTANT("rule-T7.fence-first")) {
+    co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
+  }
+  if (request.control != nullptr) request.control->may_commit = true;
+  const absl::StatusOr<Timestamp> fence_ts = co_await client_.GetTimestamp();
+  if (!fence_ts.ok()) co_return absl::UnknownError("no timestamp to settle the earlier attempt");
+  const absl::StatusOr<v1::FenceResponse> fenced = co_await FenceEverywhere(request, *fence_ts);
+  if (!fenced.ok()) co_return fenced.status();
+  switch (fenced->state()) {
+    case v1::FENCE_FOUND: {
+      GRAPHDB_COVER("txn.retry_finds_commit");
+      RunOutcome outcome;
+      outcome.commit_ts = Timestamp(fenced->commit_ts());
+      outcome.result = fenced->result();
+      outcome.duplicate = true;
+      if (!GRAPHDB_MUTANT("rule-T7.found")) co_return outcome;
+      break;
+    }
+    case v1::FENCE_CLEAR:
+      break;
+    case v1::FENCE_MOVED:
+      co_return MovedError();
+    case v1::FENCE_UNKNOWN:
+      co_return absl::UnknownError("the retry is beyond txn.dedupe_retention");
+    default:
+      co_return absl::UnknownError("a newer attempt of this request has taken over");
+  }
+  if (request.control != nullptr) request.control->may_commit = false;
+  identity.set_attempt_ts(fence_ts->value());
+  identity.set_attempt(request.attempt);
+  co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
+}
+
+AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest request,
+                                                               Timestamp fence_ts) {
+  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  for (const shard::ShardEntry& entry : client_.map().shards()) {
+    v1::ShardRequest fence;
+    fence.mutable_fence()->set_session(request.session);
+    fence.mutable_fence()->set_sequence(request.sequence);
+    fence.mutable_fence()->set_fence_ts(fence_ts.value());
+    if (!GRAPHDB_MUTANT("rule-T7.attempts-in-order")) {
+      fence.mutable_fence()->set_attempt(request.attempt);
+    }
+    requests.emplace_back(entry.shard, std::move(fence));
+    if (GRAPHDB_MUTANT("rule-T7.every-shard")) break;
+  }
+  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
+      co_await SendAll(client_, std::move(requests));
+  v1::FenceResponse worst;
+  worst.set_state(v1::FENCE_CLEAR);
+  bool silent = false;
+  for (const absl::StatusOr<v1::ShardResponse>& answer : answers) {
+    if (!answer.ok() || answer->status() != v1::SHARD_OK) {
+      silent = true;
+      continue;
+    }
+    // Found on one shard settles it, whatever the others say.
+    if (answer->fence().state() == v1::FENCE_FOUND) co_return answer->fence();
+    if (answer->fence().state() != v1::FENCE_CLEAR) worst = answer->fence();
+  }
+  if (silent) co_return absl::UnknownError("a shard does not answer for the earlier attempt");
+  co_return worst;
+}
+
+AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunRequest request,
+                                                    Body body) {
+  Attempts attempts{request.read_only, std::move(body), {request.control, std::nullopt}};
+  attempts.kept_alive = !request.read_only || request.once;
+  if (request.once) co_return co_await RunOnce(std::move(identity), &attempts);
+  attempts.queues =
+      !request.read_only && request.control != nullptr && request.control->deadline.has_value();
+  if (attempts.queues) {
+    attempts.guard.commit_by = running_->CommitBy(client_.Now(), *request.control->deadline);
+  }
+  const std::function<bool()> over = [&] { return !attempts.guard.Check(client_.Now()).ok(); };
+  absl::Status last;
+  std::string turn;  // the key for which it has the turn
+  for (uint32_t attempt = 1;; ++attempt) {
+    const Instant begun = client_.Now();
+    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, &attempts);
+    const bool again = absl::IsAborted(outcome.status());
+    if (attempts.has_turn && (!again || attempt % kAttemptsPerTurn == 0)) {
+      attempts.has_turn = false;
+      running_->queue.Leave(turn);
+    }
+    const bool late = absl::IsDeadlineExceeded(outcome.status()) && !last.ok() && over();
+    if (!again && !late) co_return outcome;
+    GRAPHDB_COVER("txn.conflict_retried");
+    if (again) last = outcome.status();
+    if (!attempts.queues && attempt >= limits_.conflict_attempts_max) {
+      co_return absl::AbortedError(
+          absl::StrCat("txn.conflict_attempts_max reached; last: ", last.message()));
+    }
+    Duration pause = Backoff(attempts.queues ? attempt / kAttemptsPerTurn : attempt - 1);
+    if (attempts.queues && !attempts.has_turn && !attempts.key.empty()) {
+      // A pause as long as an attempt leaves a gap for the transactions of other gateways.
+      pause = std::max(pause, std::min(client_.Now() - begun, kBackoffMax));
+      pause = random_.UniformDuration(pause);
+      turn = attempts.key;
+      attempts.has_turn = co_await running_->queue.Enter(turn, over);
+    }
+    co_await client_.Sleep(pause);
+    if (!over()) continue;
+    if (attempts.has_turn) running_->queue.Leave(turn);
+    if (!request.control->stop.ok()) co_return request.control->stop;
+    co_return absl::AbortedError(absl::StrCat(
+        "conflicts lasted until the request's timeout (txn.commit_reserve); nothing was written "
+        "in ",
+        attempt, " attempts; last: ", last.message()));
+  }
+}
+
+AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) {
+  DistributedTransaction txn(*this, std::move(identity), /*read_only=*/true);
+  txn.ReadFromCopy();
+  absl::StatusOr<std::string> result = co_await body(txn);
+  if (!result.ok()) co_return result.status();
+  RunOutcome outcome;
+  outcome.commit_ts = txn.start_ts();
+  outcome.result = *std::move(result);
+  co_return outcome;
+}
+
+AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
+  const bool takes_spares = !attempts->read_only && !GRAPHDB_BUGGIFY("txn.no_spare_timestamps");
+  const absl::StatusOr<TimestampBlock> block =
+      co_await client_.GetTimestampBlock(takes_spares ? kSpareTimestamps : 0);
+  if (!block.ok()) co_return absl::UnavailableError(block.status().message());
+  const uint64_t start = block->first.value();
+  identity.set_start_ts(start);
+  if (GRAPHDB_MUTANT("rule-T7.first-attempt-is-oldest") && identity.attempt_ts() == 0) {
+    identity.set_attempt_ts(start);
+    identity.set_attempt(~uint32_t{0});
+  }
+  DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
+  txn.SetGuard(attempts->guard);
+  txn.SetSpareTimestamps(block->spares);
+  if (attempts->kept_alive) running_->writers.emplace(start, client_.Now());
+  // What others commit meanwhile is newer than all that it may see.
+  if (GRAPHDB_BUGGIFY("txn.reads_late")) co_await client_.Sleep(Backoff(kLongBackoff));
+  absl::StatusOr<std::string> result = co_await attempts->body(txn);
+  absl::Status status = result.status();
+  if (status.ok() && txn.has_writes()) {
+    attempts->key = txn.first_written_key();
+    if (result->size() > limits_.result_bytes_max) {
+      status = absl::ResourceExhaustedError(
+          absl::StrCat("limit txn.result_bytes_max (", limits_.result_bytes_max,
+                       ") is exceeded by the results of a request that writes"));
+    } else if (attempts->queues && !attempts->has_turn && running_->queue.Taken(attempts->key)) {
+      status = absl::AbortedError("conflict: earlier requests are waiting to write the same key");
+    }
+  }
+  RunOutcome outcome;
+  if (status.ok()) {
+    txn.SetResult(*result);
+    const Instant begun = client_.Now();
+    const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();
+    if (txn.has_writes() && !txn.in_pieces()) running_->NoteCommit(client_.Now() - begun);
+    status = committed.status();
+    if (committed.ok()) outcome.commit_ts = committed->commit_ts;
+    outcome.duplicate = txn.decision().duplicate;
+    outcome.result = outcome.duplicate ? txn.decision().result : *std::move(result);
+  }
+  if (attempts->guard.control != nullptr) {
+    attempts->guard.control->may_commit = status.ok() ? txn.has_writes() : absl::IsUnknown(status);
+  }
+  running_->writers.erase(start);
+  if (!attempts->read_only) co_await txn.Discard();
+  if (!status.ok()) co_return status;
+  co_return outcome;
+}
+
+}  // namespace graphdb::txn

@@ -1,0 +1,150 @@
+// How ShardLeader answers a read that may be served: on the deterministic thread if that takes few
+// steps of the engine, and otherwise from a snapshot on a worker.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/base/buggify.h"
+#include "core/base/cover.h"
+#include "core/storage/element_keys.h"
+#include "core/txn/leader/shard_leader_impl.h"
+
+namespace graphdb::txn {
+namespace {
+
+// A step is a search of the engine. These take about as long.
+constexpr size_t kEntriesPerStep = 16;  // that an iterator passes, or that the node cache has
+constexpr size_t kCachedBytesPerStep = 4u << 10;
+
+// A reader whose calls fail after a number of steps.
+class MeteredReader final : public env::KvReader {
+ public:
+  MeteredReader(const env::KvReader& inner, uint32_t steps)
+      : inner_(inner), entries_left_(static_cast<int64_t>(steps * kEntriesPerStep)) {}
+
+  absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
+    if (!Step()) return Exhausted();
+    return inner_.Get(key);
+  }
+  std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
+                                           absl::string_view upper) const override {
+    Step();
+    return std::make_unique<Iterator>(*this, inner_.Iterate(lower, upper));
+  }
+  bool exhausted() const { return entries_left_ < 0; }
+
+ private:
+  class Iterator final : public env::KvIterator {
+   public:
+    Iterator(const MeteredReader& meter, std::unique_ptr<env::KvIterator> inner)
+        : meter_(meter), inner_(std::move(inner)), cut_(meter.exhausted()) {}
+
+    void Seek(absl::string_view key) override {
+      cut_ = !meter_.Step();
+      if (!cut_) inner_->Seek(key);
+    }
+    bool Valid() const override { return !cut_ && inner_->Valid(); }
+    void Next() override {
+      cut_ = !meter_.Step(1);
+      if (!cut_) inner_->Next();
+    }
+    absl::string_view key() const override { return inner_->key(); }
+    absl::string_view value() const override { return inner_->value(); }
+    absl::Status status() const override { return cut_ ? Exhausted() : inner_->status(); }
+
+   private:
+    const MeteredReader& meter_;
+    const std::unique_ptr<env::KvIterator> inner_;
+    bool cut_;
+  };
+
+  static absl::Status Exhausted() { return absl::CancelledError(""); }
+  bool Step(int64_t entries = kEntriesPerStep) const { return (entries_left_ -= entries) >= 0; }
+
+  const env::KvReader& inner_;
+  mutable int64_t entries_left_;
+};
+
+bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOptions& options,
+                uint32_t steps_max) {
+  if (read.search.has_value() && !read.search->program().empty()) return false;
+  size_t steps = read.keys.size();
+  if (steps > 1 && options.nodes != nullptr) {
+    std::vector<ElementId> ids;
+    ids.reserve(steps);
+    for (const std::string& key : read.keys) {
+      if (storage::TagOfKey(key) == storage::Tag::kNode) ids.push_back(storage::NodeOfKey(key));
+    }
+    const size_t cached = options.nodes->Prefetch(ids);
+    steps -= cached - cached / kEntriesPerStep;
+  }
+  size_t cached_bytes = 0;
+  size_t scans = 0;
+  for (const storage::KeyRange& range : read.ranges) {
+    const std::optional<size_t> bytes = options.cache->BytesOf(range.begin, ts);
+    cached_bytes += bytes.value_or(0);
+    if (!bytes.has_value()) ++scans;
+  }
+  steps += scans + scans / 2;  // for lists of eight edges
+  return steps + cached_bytes / kCachedBytesPerStep <= steps_max;
+}
+
+v1::ShardResponse ResponseOf(absl::StatusOr<v1::ReadResponse> answer) {
+  v1::ShardResponse response;
+  if (answer.ok()) {
+    *response.mutable_read() = *std::move(answer);
+  } else {
+    response.set_status(v1::SHARD_INVALID);
+    response.set_message(std::string(answer.status().message()));
+  }
+  return response;
+}
+
+// Everything that the worker uses.
+struct LargeRead {
+  shard::StoredRead read;
+  shard::ReadOptions options;
+  std::unique_ptr<env::KvReader> snapshot;
+  std::unique_ptr<storage::AdjacencyCache> cache;
+  std::unique_ptr<storage::NodeCache> nodes;  // may be null
+};
+
+}  // namespace
+
+void ShardLeader::Impl::AnswerRead(uint64_t id, Read read, Timestamp ts) {
+  shard::ReadOptions options{.shard = options_.shard,
+                             .entries_max = options_.read_entries_max,
+                             .bytes_max = options_.read_bytes_max,
+                             .shortest = GRAPHDB_BUGGIFY("txn.short_read"),
+                             .run_program = options_.run_program,
+                             .cache = &cache_,
+                             .nodes = options_.nodes};
+  if (options_.take_snapshot == nullptr) {
+    return Emit(shard_effect::Reply{id, ResponseOf(shard::ReadStored(engine_, read, ts, options))});
+  }
+  if (MayBeSmall(read, ts, options, options_.inline_read_steps)) {
+    const MeteredReader metered(engine_, options_.inline_read_steps);
+    absl::StatusOr<v1::ReadResponse> answer = shard::ReadStored(metered, read, ts, options);
+    if (!metered.exhausted()) return Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
+  }
+  GRAPHDB_COVER("txn.read_on_worker");
+  const auto large = std::make_shared<LargeRead>();
+  large->snapshot = options_.take_snapshot();
+  large->cache = cache_.Lend(read.ranges, ts);
+  if (options_.nodes != nullptr) large->nodes = options_.nodes->Lend();
+  large->read = std::move(read);
+  large->options = std::move(options);
+  large->options.cache = large->cache.get();
+  large->options.nodes = large->nodes.get();
+  Emit(shard_effect::ReplyFromWorker{id,
+                                     [large, ts] {
+                                       return ResponseOf(shard::ReadStored(
+                                           *large->snapshot, large->read, ts, large->options));
+                                     },
+                                     [large, &cache = cache_, nodes = options_.nodes] {
+                                       cache.TakeBack(*large->cache);
+                                       if (nodes != nullptr) nodes->TakeBack(*large->nodes);
+                                     }});
+}
+
+}  // namespace graphdb::txn
