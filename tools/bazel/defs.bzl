@@ -1,6 +1,7 @@
 """The build macros of GraphDB: the same warnings and checks everywhere."""
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
+load(":joined_sources.bzl", "graphdb_joined_sources")
 
 _WARNINGS = [
     "-Wall",
@@ -23,22 +24,42 @@ _COPTS = _WARNINGS + [
 # What ships loses no bit by accident; tests may.
 _PRODUCT_COPTS = _COPTS + ["-Wconversion"]
 
-# The sources of tests compile faster at this level. The libraries that they test keep -O2.
-TEST_OPTIMIZATION = "-O1"
+# The sources of tests compile faster with these options. The libraries that they test keep -O2.
+TEST_COPTS = [
+    "-O1",
+    "-g0",
+]
 
-def _precompiled(name, copts, deps, more_copts = []):
-    """Returns `copts` and `deps` for a target that starts from //tools/bazel:NAME."""
-    header = "$(GENDIR)/tools/bazel/%s/headers.h" % name
+def _compiled(name, srcs, copts, deps, hdrs = [], testonly = False, is_test = False):
+    """Returns `srcs`, `copts` and `deps` for a target, with the shortcuts of a fast build.
+
+    A fast build joins the sources into few units, which start from a precompiled header.
+    """
+    if not [src for src in srcs if src.endswith(".cc")]:
+        return {"srcs": srcs, "copts": copts, "deps": deps}
+    precompiled = "for_tests" if is_test else "common"
+    graphdb_joined_sources(
+        name = name + "_joined",
+        srcs = srcs,
+        hdrs = hdrs,
+        prelude = "tools/bazel/%s/headers.h" % precompiled,
+        deps = deps,
+        tags = ["manual"],
+        testonly = testonly or is_test,
+        visibility = ["//visibility:private"],
+    )
+
+    # g++ takes the sources in a unit for headers, in which it warns of an unnamed namespace. The
+    # source lint forbids those in real headers.
+    fast_copts = ["-Wno-subobject-linkage"] + (TEST_COPTS if is_test else [])
     return {
-        "copts": copts + select({
-            "//tools/bazel:precompiles": more_copts + ["-include", header],
-            "//conditions:default": [],
-        }),
-        "deps": deps + select({
-            "//tools/bazel:precompiles": ["//tools/bazel:" + name],
-            "//conditions:default": [],
-        }),
+        "srcs": _if_fast([":" + name + "_joined"], srcs),
+        "copts": copts + _if_fast(fast_copts),
+        "deps": deps + _if_fast(["//tools/bazel:" + precompiled]),
     }
+
+def _if_fast(value, otherwise = []):
+    return select({"//tools/bazel:fast_build": value, "//conditions:default": otherwise})
 
 def _symbol_lint(name):
     """NAME_symbols_test reads what the library asks of the machine (net N2)."""
@@ -59,10 +80,10 @@ def _symbol_lint(name):
 
 def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):
     """A library; one of core has its symbols checked as well."""
-    kwargs.update(_precompiled("common", (_COPTS if testonly else _PRODUCT_COPTS) + copts, deps))
+    copts = (_COPTS if testonly else _PRODUCT_COPTS) + copts
+    kwargs.update(_compiled(name, srcs, copts, deps, kwargs.get("hdrs", []), testonly))
     cc_library(
         name = name,
-        srcs = srcs,
         linkstatic = True,
         testonly = testonly,
         **kwargs
@@ -71,27 +92,26 @@ def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False,
     if compiled and not testonly and native.package_name().startswith("core/"):
         _symbol_lint(name)
 
-def graphdb_cc_binary(name, copts = [], deps = [], **kwargs):
+def graphdb_cc_binary(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):
     """A program."""
-    kwargs.update(_precompiled("common", _COPTS + copts, deps))
-    cc_binary(name = name, **kwargs)
+    kwargs.update(_compiled(name, srcs, _COPTS + copts, deps, testonly = testonly))
+    cc_binary(name = name, testonly = testonly, **kwargs)
 
-def graphdb_cc_test(name, deps = [], copts = [], size = "small", main = True, **kwargs):
+def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", main = True, **kwargs):
     """A GoogleTest binary; gtest_main is linked unless main = False."""
     extra = ["//tools/third_party:gtest_main"] if main else ["//tools/third_party:gtest"]
-    kwargs.update(_precompiled("for_tests", _COPTS + copts, deps + extra, [TEST_OPTIMIZATION]))
+    kwargs.update(_compiled(name, srcs, _COPTS + copts, deps + extra, is_test = True))
     cc_test(name = name, size = size, **kwargs)
 
 def graphdb_property_test(name, deps = [], size = "medium", **kwargs):
     """A GoogleTest binary that uses rapidcheck."""
     graphdb_cc_test(name = name, deps = deps + ["//tools/third_party:rapidcheck"], size = size, **kwargs)
 
-def graphdb_cc_benchmark(name, deps = [], copts = [], **kwargs):
+def graphdb_cc_benchmark(name, deps = [], **kwargs):
     """A Google Benchmark binary; `_smoke_test` runs each benchmark once."""
-    cc_binary(
+    graphdb_cc_binary(
         name = name,
         deps = deps + ["//tools/third_party:benchmark_main"],
-        copts = _COPTS + copts,
         testonly = True,
         **kwargs
     )
@@ -105,15 +125,14 @@ def graphdb_cc_benchmark(name, deps = [], copts = [], **kwargs):
 
 def graphdb_fuzz_test(name, srcs, corpus, deps = [], **kwargs):
     """NAME_test replays the corpus with any compiler; NAME is the libFuzzer target (manual)."""
+    main = "//tools/bazel:fuzz_corpus_main.cc"
+    replay = _compiled(name + "_test", srcs + [main], _COPTS, deps, testonly = True)
     cc_test(
         name = name + "_test",
-        srcs = srcs + ["//tools/bazel:fuzz_corpus_main.cc"],
-        deps = deps,
-        copts = _COPTS,
         data = corpus,
         args = ["fuzz/corpus/" + name],
         size = "small",
-        **kwargs
+        **dict(kwargs, **replay)
     )
     cc_binary(
         name = name,

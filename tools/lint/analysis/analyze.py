@@ -20,7 +20,7 @@ import time
 from pathlib import Path
 
 _HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(_HERE), str(_HERE.parent)]
+sys.path[:0] = [str(_HERE), str(_HERE.parent), str(_HERE.parents[1] / "bazel")]
 sys.dont_write_bytecode = True
 
 from analyzers import ANALYZERS, Analyzer  # noqa: E402

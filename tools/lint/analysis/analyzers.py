@@ -8,6 +8,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import join_sources
+
 _ZONE_NAMES = "core/graph/zone_names.inc"  # The build generates it; here one name is enough.
 _INCLUDE = re.compile(r'^#\s*include\s*"([^"]+)"', re.MULTILINE)
 _SOURCED = re.compile(r"# shellcheck source=(\S+)")
@@ -15,11 +17,8 @@ _SHELL = re.compile(r"#!.*\b(?:ba|da)?sh\b|# shellcheck shell=")
 _PYTHON = re.compile(r"#!.*\bpython")
 _PYTHON_TEST = re.compile(r"test_.*|.*_test(?:\.py)?|.*selftest\.py")
 _DIAGNOSTIC = re.compile(r"^(?=(?:\S+:\d+:\d+: )?(?:warning|error): )", re.MULTILINE)
-# Names that a source defines for itself, roughly: types, constants and functions.
-_LOCAL_NAME = re.compile(r"^(?:class|struct|enum(?: class)?) (\w+) |^using (\w+) ="
-                         r"|^\w[^(\n]*? [*&]?(\w+)(?:\(| =|\[|\{)", re.MULTILINE)
 _CLASH = re.compile(r"error: .*(?:redefinition|ambiguous|conflict|differ|redeclar)")
-_GROUP_FILES_MAX = 12
+_GROUP_BYTES_MAX = 300_000
 
 
 class Analyzer:
@@ -126,29 +125,27 @@ class ClangTidy(Analyzer):
 
     def groups(self, paths: list[str]) -> list[list[str]]:
         # Nearly all the time goes into the included headers, so related sources share one run.
-        groups: list[tuple[str, set[str], list[str]]] = []
+        areas: dict[tuple[str, ...], list[join_sources.Source]] = {}
         for path in paths:
-            area = "/".join(Path(path).parent.parts[:2])
-            names = {"".join(match) for match in _LOCAL_NAME.findall(self.text(path))}
-            for other_area, taken, group in groups:
-                if other_area == area and len(group) < _GROUP_FILES_MAX and not names & taken:
-                    taken.update(names)
-                    group.append(path)
-                    break
-            else:
-                groups.append((area, names, [path]))
-        return [group for _, _, group in groups]
+            area = Path(path).parent.parts[:1]
+            areas.setdefault(area, []).append(join_sources.Source(self.root, path))
+        groups = [[source.path for source in unit] for sources in areas.values()
+                  for unit in join_sources.form_units(sources, _GROUP_BYTES_MAX)]
+        return sorted(groups, key=len, reverse=True)  # The short runs fill the gaps at the end.
 
     def check(self, group: list[str]) -> dict[str, str]:
-        """A group that has findings, or whose sources clash, is checked again in halves."""
+        """A source with findings is checked again alone, and sources that clash in halves."""
         if len(group) == 1:
             return super().check(group)
         with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=self.cache) as joined:
             joined.writelines(f'#include "{path}"\n' for path in group)
             joined.flush()
             result = self._run(self._arguments(joined.name, group))
-        if not self._findings_of(result) and not _CLASH.search(result.stdout):
-            return dict.fromkeys(group, "")
+        findings = self._findings_of(result)
+        named = {os.path.normpath(text.split(":")[0])
+                 for text in _DIAGNOSTIC.split(findings) if text.strip()}
+        if named <= set(group) and not _CLASH.search(result.stdout):
+            return dict.fromkeys(group, "") | super().check(sorted(named))
         half = len(group) // 2
         return self.check(group[:half]) | self.check(group[half:])
 

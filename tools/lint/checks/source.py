@@ -11,22 +11,25 @@ from tree import Finding
 
 # The wire replaces what the rules ban, and its fixture cheats on purpose.
 _NOT_THE_WORLD = ("sim/tripwire/",)
+_FOLDERS = ("core", "sim", "prod", "bench", "fuzz", "tools")
 _ESCAPE = re.compile(r"//\s*LINT-OK\((\w+)\)(:?)\s*(.*)")
 
 
 class Rule:
     """A banned pattern, what to use instead, and where it holds."""
 
-    def __init__(self, name, pattern, instead, folders=("core", "sim"), but=(), tests=True):
+    def __init__(self, name, pattern, instead, folders=("core", "sim"), but=(), tests=True,
+                 suffix=""):
         self.name = name
         self.pattern = re.compile(pattern)
         self.instead = instead
         self.folders = tuple(folder + "/" for folder in folders)
         self.but = tuple(but) + _NOT_THE_WORLD
         self.tests = tests
+        self.suffix = suffix
 
     def holds_for(self, path):
-        if _TEST.search(path) and not self.tests:
+        if (_TEST.search(path) and not self.tests) or not path.endswith(self.suffix):
             return False
         return path.startswith(self.folders) and not path.startswith(self.but)
 
@@ -93,6 +96,8 @@ RULES = [
     Rule("static", r"^\s+static\s+(?!const\b|constexpr\b|inline\b|constinit const\b)[\w:<>,\s*&]+"
                    r"\s\w+\s*(?:=|;|\{[^}]*\};)",
          "a member of the node, so that a crash forgets it", folders=("core",)),
+    Rule("unnamed", r"\bnamespace\s*\{", "a named namespace; each source would get its own copy",
+         folders=_FOLDERS, suffix=".h"),
 ]
 
 
@@ -128,7 +133,7 @@ def _escapes(lines):
 
 
 def check(tree):
-    for path in tree.sources("core", "sim"):
+    for path in tree.sources(*_FOLDERS):
         lines = tree.lines(path)
         allowed, bad = _escapes(lines)
         for number, message in bad:

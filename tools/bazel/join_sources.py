@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Joins C++ sources into fewer translation units, so that their headers are compiled once.
+
+    join_sources.py PRELUDE SOURCE OUTPUT [SOURCE OUTPUT]...
+
+Each unit begins by including the header PRELUDE, and is written to the OUTPUT of its first source.
+The outputs of its other sources are empty. Paths are relative to the root of the repository.
+
+Joining must not change what a name refers to. Two sources therefore share a unit only if neither
+mentions a name that is private to the other, and if the project headers of one do not declare a
+name that is private to the other. They must not both declare a public name, such as `main`. A
+source with a directive other than #include stays alone.
+"""
+
+import functools
+import re
+import sys
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+
+import cpp_names  # noqa: E402
+
+# A larger unit saves little more in a cold build, and makes the build after an edit slower.
+UNIT_BYTES_MAX = 100_000
+
+_INCLUDE = re.compile(r'^#include (?:<[^>]+>|"([^"]+\.h)")', re.MULTILINE)
+_OTHER_DIRECTIVE = re.compile(r"^#(?!include )\s*[a-z]", re.MULTILINE)
+
+
+@functools.cache
+def _text(path: Path) -> str:
+    """Generated headers are not in the source tree, and count as empty."""
+    return path.read_text(encoding="utf-8") if path.is_file() else ""
+
+
+@functools.cache
+def _included(path: Path) -> list[str]:
+    return [header for header in _INCLUDE.findall(_text(path)) if header]
+
+
+@functools.cache
+def _declared(path: Path) -> set[tuple[str, str]]:
+    return {(found.namespace, found.name)
+            for found in cpp_names.declarations(cpp_names.tokenize(_text(path)))}
+
+
+class Source:
+    """What decides whether a source file can share a unit with another."""
+
+    def __init__(self, root: Path, path: str) -> None:
+        self.path = path
+        self.text = _text(root / path)
+        tokens = cpp_names.tokenize(self.text)
+        self._alone = bool(_OTHER_DIRECTIVE.search(self.text))
+        declarations = set(cpp_names.declarations(tokens))
+        self._namespaces = {found.namespace + "::" for found in declarations}
+        self._private = {found for found in declarations if found.private and found.name}
+        self._public = {found for found in declarations - self._private if found.name}
+        self._aliases = {(found.namespace, found.alias) for found in self._private if found.alias}
+        self._mentioned = cpp_names.mentioned_names(tokens)
+        headers: set[str] = set()
+        waiting = [path]
+        while waiting:
+            found = set(_included(root / waiting.pop())) - headers
+            headers |= found
+            waiting += found
+        self._from_headers = set().union(*(_declared(root / header) for header in headers))
+
+    def _has_code_in(self, namespace: str) -> bool:
+        return not namespace or any(own.startswith(namespace + "::") for own in self._namespaces)
+
+    def _disturbs(self, other: "Source") -> bool:
+        for found in self._private:
+            scoped = (found.namespace, found.name)
+            if (found.name in other._mentioned and other._has_code_in(found.namespace)
+                    and (found.namespace, found.alias) not in other._aliases):
+                return True
+            if scoped in other._from_headers and scoped not in self._from_headers:
+                return True
+        return self._alone or bool(self._public & other._public)
+
+    def can_join(self, other: "Source") -> bool:
+        return not self._disturbs(other) and not other._disturbs(self)
+
+
+def form_units(sources: list[Source], bytes_max: int = UNIT_BYTES_MAX) -> list[list[Source]]:
+    """Puts each source into the first unit that can take it."""
+    units: list[list[Source]] = []
+    for source in sources:
+        for unit in units:
+            size = sum(len(member.text) for member in unit) + len(source.text)
+            if size <= bytes_max and all(source.can_join(member) for member in unit):
+                unit.append(source)
+                break
+        else:
+            units.append([source])
+    return units
+
+
+def _includes_of(unit: list[Source]) -> str:
+    """Returns the #include lines that precede a unit, so that no header sees a private name."""
+    return "".join(f'#line {source.text.count(chr(10), 0, match.start()) + 1} "{source.path}"\n'
+                   f"{match.group()}\n"
+                   for source in unit for match in _INCLUDE.finditer(source.text))
+
+
+def unit_text(prelude: str, unit: list[Source]) -> str:
+    """Diagnostics, __FILE__ and debug information name the original files and lines."""
+    bodies = "".join(f'#line 1 "{source.path}"\n{source.text}\n' for source in unit)
+    return f'#include "{prelude}"\n{_includes_of(unit) if len(unit) > 1 else ""}{bodies}'
+
+
+def main(arguments: list[str]) -> int:
+    if len(arguments) < 3 or len(arguments) % 2 == 0:
+        print(__doc__, file=sys.stderr)
+        return 2
+    outputs = dict(zip(arguments[1::2], arguments[2::2]))
+    units = form_units([Source(Path(), path) for path in outputs])
+    texts = {unit[0].path: unit_text(arguments[0], unit) for unit in units}
+    for path, output in outputs.items():
+        Path(output).write_text(texts.get(path, ""), encoding="utf-8")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Joins small sources, and checks which of them share a unit and what g++ makes of the result."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+_JOIN = Path(__file__).resolve().parent / "join_sources.py"
+_MAIN = """namespace a { int Run() { return Pick(0); } }
+int main() { printf("%d", a::Run()); }
+"""
+
+
+def private(code, namespace="a"):
+    return f"namespace {namespace} {{\nnamespace {{\n{code}\n}}\n}}\n"
+
+
+def public(code, namespace="a"):
+    return f"namespace {namespace} {{\n{code}\n}}\n"
+
+
+class JoinSourcesTest(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR"))
+        self.addCleanup(folder.cleanup)
+        self.root = Path(folder.name)
+        (self.root / "prelude.h").write_text("#include <cstdio>\n")
+
+    def join(self, *texts):
+        """Returns the number of units."""
+        arguments = []
+        for number, text in enumerate(texts):
+            (self.root / f"{number}.cc").write_text(text)
+            arguments += [f"{number}.cc", f"unit{number}.cc"]
+        subprocess.run([_JOIN, "prelude.h", *arguments], cwd=self.root, check=True)
+        self.units = arguments[1::2]
+        return sum(bool((self.root / unit).read_text()) for unit in self.units)
+
+    def output(self):
+        subprocess.run(["g++", "-std=c++20", *self.units, "-o", "program"], cwd=self.root,
+                       check=True)
+        return subprocess.check_output([self.root / "program"], text=True)
+
+    def test_a_unit_keeps_the_file_names_and_lines_of_its_sources(self):
+        (self.root / "f.h").write_text("#pragma once\nvoid F();\n")
+        self.assertEqual(1, self.join(
+            '#include <cstdio>\n\nvoid F() { printf("%s:%d ", __FILE__, __LINE__); }',
+            '#include "f.h"\nint main() { F(); printf("%s:%d", __FILE__, __LINE__); }\n'))
+        self.assertEqual("0.cc:3 1.cc:2", self.output())
+
+    def test_a_private_function_does_not_capture_a_call_in_another_source(self):
+        self.join(private("int Pick(int) { return 1; }"),
+                  private("int Pick(long) { return 2; }") + _MAIN)
+        self.assertEqual("2", self.output())
+
+    def test_a_header_of_another_source_does_not_capture_a_call(self):
+        (self.root / "pick.h").write_text('#pragma once\n#include "inner.h"\n')
+        (self.root / "inner.h").write_text("#pragma once\n" + public("int Pick(int);"))
+        self.join(private("int Pick(long) { return 2; }") + _MAIN, '#include "pick.h"\n')
+        self.assertEqual("2", self.output())
+
+    def test_every_kind_of_private_name_keeps_a_source_that_mentions_it_apart(self):
+        user = public("int Use() { return sizeof(X); }")
+        for text in (
+                private("struct X { int y; };"), private("class X final : public Y<int> {};"),
+                private("enum class X : int { kA };"), private("enum Y { kA = 1, X };"),
+                private("int X = 3;"), private("const char* const X[] = {};"),
+                private("constexpr int a = F(1, 2), X = 3;"), private("int X, b;"),
+                private("int a, *X;"),
+                private("std::map<int, Y<int>> X{};"), private("std::function<void(int)> X;"),
+                private("template <typename T = int>\nT X(T t) { return t; }"),
+                private("[[nodiscard]] Y<Z> X(int a = {}) { return {}; }"),
+                private("MATCHER_P(X, y, \"\") { return true; }"),
+                private("char F() { return '}'; }\nauto k = R\"(\"})\";  // }\nint X();"),
+                private("Y::Y() : a_{1}, b_(2) {}\nint X();"),
+                public("static int X() { return 0; }"), public("constexpr int X = 1'000;"),
+                public("using X = int;"), public("using b::X;"), public("namespace X = b::c;"),
+                "#define X int\n"):
+            with self.subTest(text):
+                self.assertEqual(2, self.join(text, user))
+                self.assertEqual(2, self.join(user, text))
+
+    def test_names_that_cannot_meet_do_not_keep_sources_apart(self):
+        for text, other in (
+                (private("int X();"), public('int F(Y y) { return y.X() + b::X("X"); }  // X')),
+                (private("int X();"), private("int X();", "b")),
+                (private("using b::X;"), private("using b::X;\nX x;")),
+                (private("TEST(A, B) {}"), private("TEST(A, C) {}")),
+                (public("int Y::X() { return 0; }"), public("int F() { return X(); }"))):
+            with self.subTest(text):
+                self.assertEqual(1, self.join(text, other))
+
+    def test_a_private_name_is_visible_in_a_nested_namespace(self):
+        self.assertEqual(2, self.join(private("int X();"), public("int y = X();", "a::b")))
+
+    def test_a_using_directive_does_not_reach_a_source_without_it(self):
+        self.assertEqual(2, self.join(public("using namespace b;"), public("int F();")))
+
+    def test_two_programs_stay_apart(self):
+        self.assertEqual(2, self.join("int main() {}\n", "int main() {}\n"))
+
+    def test_a_unit_has_a_limited_size(self):
+        self.assertEqual(2, self.join(*["// A comment.\n" * 3000] * 3))
+
+
+if __name__ == "__main__":
+    unittest.main()
