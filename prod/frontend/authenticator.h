@@ -15,7 +15,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "core/env/clock.h"
 #include "core/env/workers.h"
 #include "prod/frontend/login_throttle.h"

@@ -10,7 +10,7 @@
 #include <functional>
 #include <string>
 
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "prod/frontend/audit_log.h"
 #include "prod/frontend/authenticator.h"
 #include "prod/rpc/client_service.h"

@@ -16,7 +16,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "core/env/clock.h"
 #include "prod/env/event_loop.h"
 #include "prod/metrics/history.h"

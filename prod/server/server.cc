@@ -10,7 +10,7 @@
 #include "absl/functional/bind_front.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "core/env/env.h"
 #include "prod/bolt/server.h"
 #include "prod/env/os_random.h"

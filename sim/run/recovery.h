@@ -9,7 +9,7 @@
 // A group recovers where a majority of its voters (while they change, of both sets) is
 // sound and connected each with each. A node that lacks links may still lead it, as long
 // as it reaches a majority itself, and nothing in Raft ends that. Those that it does not
-// reach can't follow it, but others take their requests to it (core/cluster/detours.h).
+// reach can't follow it, but others take their requests to it (core/cluster/topology/detours.h).
 //
 // Who committed a change may be lost at once, or not be heard. The rest have the entry and don't
 // know that it counts: they need a majority of the voters before it as well (rule L1).

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {

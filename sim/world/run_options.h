@@ -61,7 +61,7 @@ struct NodeKnobs {
   uint64_t adjacency_cache_lists = 1000;
   uint32_t txn_life_periods = 60;  // of half a second
 
-  // As in cluster::Tuning (core/cluster/tuning.h).
+  // As in cluster::Tuning (core/cluster/api/tuning.h).
   uint64_t append_bytes_max = 1u << 20;
   uint64_t inflight_messages_max = 256;
   uint64_t apply_bytes_max = 4u << 20;

@@ -9,7 +9,7 @@
 
 #include <vector>
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 #include "core/graph/schema.h"
 
 namespace graphdb::cluster::admin {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/file_stream.h"
-#include "core/cluster/admin/hold.h"
+#include "core/cluster/control/hold.h"
 #include "core/env/workers.h"
 #include "core/shard/live_side.h"
 

@@ -3,8 +3,8 @@
 // Deterministic thread only.
 #pragma once
 
-#include "core/cluster/admin/context.h"
-#include "core/cluster/snapshot_service.h"
+#include "core/cluster/api/snapshot_service.h"
+#include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::admin {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "core/cluster/admin/context.h"
-#include "core/cluster/snapshot_service.h"
+#include "core/cluster/api/snapshot_service.h"
+#include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::admin {
 

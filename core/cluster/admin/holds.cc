@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/control/hold.h"
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/live/route.h"
 #include "core/shard/live_side.h"

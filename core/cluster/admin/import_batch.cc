@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
-#include "core/cluster/admin/range_read.h"
-#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/control/range_read.h"
+#include "core/cluster/control/shard_control.h"
 #include "core/graph/codec.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/elements.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::admin {
 

@@ -11,8 +11,8 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
 #include "core/cluster/members/edits.h"
-#include "core/cluster/members/placement.h"
 #include "core/cluster/members/voter_census.h"
+#include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster::admin {
 namespace {

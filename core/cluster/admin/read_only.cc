@@ -3,7 +3,7 @@
 
 #include "core/base/mutant.h"
 #include "core/cluster/admin/jobs.h"
-#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/control/shard_control.h"
 #include "core/cluster/live/leave.h"
 
 namespace graphdb::cluster::admin {

@@ -13,7 +13,7 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
 #include "core/cluster/members/edits.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 #include "core/shard/meta_state_machine.h"
 
 namespace graphdb::cluster::admin {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/cluster/admin/jobs.h"
-#include "core/cluster/admin/range_read.h"
+#include "core/cluster/control/range_read.h"
 #include "core/graph/codec.h"
 #include "core/txn/client/distributed_transaction.h"
 

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "core/cluster/admin/jobs.h"
-#include "core/cluster/admin/range_read.h"
+#include "core/cluster/control/range_read.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::admin {

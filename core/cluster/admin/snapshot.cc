@@ -11,11 +11,11 @@
 #include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/delta.h"
 #include "core/cluster/admin/file_stream.h"
-#include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/snapshot_source.h"
+#include "core/cluster/control/hold.h"
+#include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
-#include "core/cluster/schema/definitions.h"
-#include "core/cluster/snapshot_source.h"
 
 namespace graphdb::cluster::admin {
 namespace {

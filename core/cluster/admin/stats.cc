@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/admin/hold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/control/hold.h"
 #include "core/cluster/live/follower_reads.h"
-#include "core/cluster/replica_scan.h"
+#include "core/cluster/replica/replica_scan.h"
 #include "core/shard/meta_members.h"
 
 namespace graphdb::cluster::admin {

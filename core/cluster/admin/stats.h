@@ -3,7 +3,7 @@
 // Deterministic thread only.
 #pragma once
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::admin {
 

@@ -10,9 +10,9 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/member_names.h"
 #include "core/cluster/api/repair.h"
+#include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
-#include "core/cluster/membership.h"
-#include "core/cluster/schema/definitions.h"
+#include "core/cluster/members/membership.h"
 #include "core/shard/shard_state_machine.h"
 
 namespace graphdb::cluster::admin {

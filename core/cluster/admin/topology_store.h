@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::admin {
 

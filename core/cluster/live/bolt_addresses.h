@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 #include "proto/live.pb.h"
 
 namespace graphdb::cluster::live {

@@ -6,8 +6,8 @@
 
 #include <memory>
 
-#include "core/cluster/admin/context.h"
-#include "core/cluster/gateway.h"
+#include "core/cluster/control/context.h"
+#include "core/cluster/statement/gateway.h"
 
 namespace graphdb::cluster::live {
 

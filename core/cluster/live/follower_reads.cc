@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/control/shard_control.h"
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/leave.h"
 #include "core/cluster/live/route.h"

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "core/cluster/admin/context.h"
-#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/control/context.h"
+#include "core/cluster/control/shard_control.h"
 
 namespace graphdb::cluster::live {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/utf8.h"
-#include "core/cluster/gateway.h"
+#include "core/cluster/statement/gateway.h"
 
 namespace graphdb::cluster::live {
 namespace {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/control/shard_control.h"
 #include "core/cluster/live/state.h"
 #include "core/shard/live_side.h"
 #include "core/shard/records.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
-#include "core/cluster/admin/hold.h"
+#include "core/cluster/control/hold.h"
 #include "core/cluster/live/bolt_addresses.h"
 #include "core/cluster/live/side_changes.h"
 #include "core/cluster/live/side_indexes.h"

@@ -7,8 +7,8 @@
 
 #include <vector>
 
-#include "core/cluster/admin/context.h"
-#include "core/cluster/admin/shard_control.h"
+#include "core/cluster/control/context.h"
+#include "core/cluster/control/shard_control.h"
 #include "proto/live.pb.h"
 
 namespace graphdb::cluster::live {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
-#include "core/cluster/admin/range_read.h"
+#include "core/cluster/control/range_read.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/graph/codec.h"
 #include "core/storage/element_keys.h"

@@ -8,8 +8,8 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/carried_indexes.h"
-#include "core/cluster/schema/definitions.h"
-#include "core/cluster/schema/store.h"
+#include "core/cluster/control/schema_definitions.h"
+#include "core/cluster/control/schema_store.h"
 #include "core/graph/schema_rules.h"
 
 namespace graphdb::cluster::live {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/import_rules.h"
-#include "core/cluster/admin/range_read.h"
+#include "core/cluster/control/range_read.h"
 #include "core/cluster/live/audit.h"
 #include "core/cluster/live/side_indexes.h"
 

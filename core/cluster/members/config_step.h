@@ -12,7 +12,7 @@
 #include <optional>
 
 #include "absl/functional/function_ref.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 #include "core/raft/group.h"
 
 namespace graphdb::cluster {

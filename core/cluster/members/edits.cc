@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
 namespace {

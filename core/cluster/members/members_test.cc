@@ -12,7 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/cluster/members/edits.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 #include "core/shard/meta_members.h"
 
 namespace graphdb::cluster {

@@ -8,10 +8,10 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "core/cluster/group_table.h"
-#include "core/cluster/members/roster.h"
 #include "core/cluster/members/store_check.h"
-#include "core/cluster/peer_link.h"
+#include "core/cluster/peer/peer_link.h"
+#include "core/cluster/replica/group_table.h"
+#include "core/cluster/topology/roster.h"
 
 namespace graphdb::cluster {
 

@@ -9,7 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
 namespace {

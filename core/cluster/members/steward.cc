@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
 

@@ -11,9 +11,9 @@
 #include <map>
 #include <set>
 
-#include "core/cluster/group_table.h"
-#include "core/cluster/members/roster.h"
-#include "core/cluster/router.h"
+#include "core/cluster/replica/group_table.h"
+#include "core/cluster/topology/roster.h"
+#include "core/cluster/topology/router.h"
 
 namespace graphdb::cluster {
 

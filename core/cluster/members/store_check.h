@@ -15,7 +15,7 @@
 #include <set>
 
 #include "core/base/ids.h"
-#include "core/cluster/identity.h"
+#include "core/cluster/peer/identity.h"
 #include "proto/peer.pb.h"
 
 namespace graphdb::cluster {

@@ -2,7 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "core/base/mutant.h"
-#include "core/cluster/members/placement.h"
+#include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
 namespace {

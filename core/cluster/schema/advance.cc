@@ -9,7 +9,7 @@
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
-#include "core/cluster/schema/store.h"
+#include "core/cluster/control/schema_store.h"
 #include "core/shard/node_filter.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/uniqueness.h"

@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::schema {
 

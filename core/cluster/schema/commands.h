@@ -8,7 +8,7 @@
 
 #include <memory>
 
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 #include "core/cypher/system_commands.h"
 #include "core/txn/client/transaction_manager.h"
 

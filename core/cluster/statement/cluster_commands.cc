@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/admin/context.h"
+#include "core/cluster/control/context.h"
 #include "core/cluster/statement/registry.h"
 
 namespace graphdb::cluster::statement {

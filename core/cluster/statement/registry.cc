@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/gateway.h"
+#include "core/cluster/statement/gateway.h"
 
 namespace graphdb::cluster::statement {
 namespace {

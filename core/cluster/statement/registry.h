@@ -11,7 +11,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/system_commands.h"

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "core/cluster/api/tuning.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cluster/tuning.h"
 #include "core/cypher/query.h"
 #include "proto/client.pb.h"
 

@@ -17,7 +17,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/env/env.h"
 #include "core/env/task.h"

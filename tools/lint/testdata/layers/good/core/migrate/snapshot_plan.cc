@@ -1,2 +1,2 @@
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"
 #include "sim/world/world.h"

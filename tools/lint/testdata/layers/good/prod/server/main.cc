@@ -1,3 +1,3 @@
 #include <grpcpp/grpcpp.h>
 
-#include "core/cluster/node.h"
+#include "core/cluster/node/node.h"

@@ -1,0 +1,217 @@
+#include "core/cluster/admin/admin.h"
+
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/stats.h"
+#include "core/cluster/live/commands.h"
+#include "core/cluster/live/driver.h"
+#include "core/cluster/live/side.h"
+#include "core/cluster/replica/replica_scan.h"
+#include "core/cluster/schema/advance.h"
+#include "core/cluster/statement/gateway.h"
+
+namespace graphdb::cluster {
+namespace {
+
+using Request = v1::AdminRequest;
+using Requires = Admin::Requires;
+
+// Longer than a job that waits for a scan ever pauses between two status requests.
+constexpr Duration kScanAwaitedFor = admin::kSilentFor * 3;
+
+struct Command {
+  Request::RequestCase kind;
+  Requires requirement;
+  v1::Role role;
+  admin::JobResult (*run)(admin::JobRef);
+};
+
+constexpr Command kCommands[] = {
+    {Request::kClusterStatus, Requires::kNothing, v1::ROLE_READER, &admin::ClusterStatus},
+    {Request::kRaftStats, Requires::kNothing, v1::ROLE_READER, &admin::RaftStats},
+    {Request::kAskNodes, Requires::kNothing, v1::ROLE_ADMIN, &admin::AskNodes},
+    {Request::kShardMap, Requires::kMembership, v1::ROLE_READER, &admin::ShardMap},
+    {Request::kCheckShardMap, Requires::kMembership, v1::ROLE_READER, &admin::CheckShardMap},
+    {Request::kCompactLog, Requires::kMembership, v1::ROLE_ADMIN, &admin::CompactLog},
+    {Request::kRecover, Requires::kMembership, v1::ROLE_ADMIN, &admin::Recover},
+    {Request::kStats, Requires::kFormedCluster, v1::ROLE_READER, &admin::Stats},
+    {Request::kSnapshot, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Snapshot},
+    {Request::kReadOnly, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::ReadOnly},
+    {Request::kHold, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Holds},
+    {Request::kImport, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Import},
+    {Request::kScan, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Scan},
+    {Request::kMigrate, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::Migrate},
+    {Request::kMigrationLink, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::ServeLink},
+    {Request::kMembership, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Membership},
+    {Request::kUser, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Users},
+    {Request::kRepair, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Repair},
+};
+
+const Command* FindCommand(const Request& request) {
+  for (const Command& command : kCommands) {
+    if (command.kind == request.request_case()) return &command;
+  }
+  return nullptr;
+}
+
+v1::ErrorReason ReasonOf(absl::StatusCode code) {
+  switch (code) {
+    case absl::StatusCode::kDeadlineExceeded:
+      return v1::TIMED_OUT;
+    case absl::StatusCode::kFailedPrecondition:
+    case absl::StatusCode::kDataLoss:
+      return v1::WRONG_STATE;
+    case absl::StatusCode::kInvalidArgument:
+    case absl::StatusCode::kUnimplemented:
+      return v1::SEMANTIC;
+    default:
+      return v1::UNAVAILABLE_SHARD;
+  }
+}
+
+v1::ClientResponse Failed(const absl::Status& status) {
+  return ErrorResponse(status.code(), ReasonOf(status.code()), std::string(status.message()));
+}
+
+}  // namespace
+
+Admin::Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
+             AdminHost& host)
+    : context_{options, env, identity, router, host},
+      driver_(std::make_unique<live::Driver>(context_)) {}
+
+Admin::~Admin() = default;
+
+Admin::Requires Admin::RequirementOf(const v1::AdminRequest& request) {
+  const Command* const command = FindCommand(request);
+  return command == nullptr ? Requires::kFormedCluster : command->requirement;
+}
+
+v1::Role Admin::RequiredRole(const v1::AdminRequest& request) {
+  const bool looks = request.membership().has_list() || request.migrate().has_route() ||
+                     request.migrate().has_status();
+  if (looks) return v1::ROLE_READER;
+  const Command* const command = FindCommand(request);
+  return command == nullptr ? v1::ROLE_ADMIN : command->role;
+}
+
+void Admin::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  const Command* const command = FindCommand(request.admin());
+  if (command == nullptr) {
+    reply(Failed(absl::InvalidArgumentError("this server does not know the admin request")));
+    return;
+  }
+  admin::Caller caller{std::move(reply), std::move(backlog), std::nullopt};
+  if (request.timeout_ms() > 0) {
+    caller.end = context_.env.clock.Monotonic() + Duration::Milliseconds(request.timeout_ms());
+  }
+  const auto job = std::make_shared<admin::Job>(
+      admin::Job{context_, std::move(*request.mutable_admin()), std::move(caller)});
+  Spawn(command->run(job), [job](absl::StatusOr<v1::ClientResponse> result) {
+    v1::ClientResponse response = result.ok() ? *std::move(result) : Failed(result.status());
+    response.set_last(true);
+    job->caller.reply(std::move(response));
+  });
+}
+
+void Admin::TickAsMetaLeader() {
+  driver_->EnsureRunning();
+  if (!advancing_schema_ && !schema::AllOnline(context_.host.Meta().schema()) &&
+      !GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
+    advancing_schema_ = true;
+    Spawn(schema::AdvanceAll(context_), [this](const absl::Status&) { advancing_schema_ = false; });
+  }
+  if (ending_import_ || context_.host.Meta().copy().phase() != v1::COPY_ENDING) return;
+  ending_import_ = true;
+  Spawn(admin::EndDecidedImport(context_), [this](const absl::Status&) { ending_import_ = false; });
+}
+
+void Admin::Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeResponse)> reply) {
+  Spawn(Answer(std::move(request)), [reply = std::move(reply)](admin::NodeAnswer answer) mutable {
+    v1::NodeResponse refusal;
+    if (!answer.ok() && !GRAPHDB_MUTANT("cluster.scan-failure-lost")) {
+      refusal.set_refusal(std::string(answer.status().message()));
+    }
+    reply(answer.ok() ? *std::move(answer) : std::move(refusal));
+  });
+}
+
+Task<admin::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
+  v1::NodeResponse response;
+  if (request.has_status()) {
+    *response.mutable_status() = admin::OwnStatus(context_);
+    NoteAwaited(Timestamp(request.status().awaits_scans_at()));
+    context_.host.ExpectUsers(request.status().users_revision());
+  } else if (request.has_replica_logs() || request.has_force_group()) {
+    if (request.has_force_group()) {
+      GRAPHDB_CO_RETURN_IF_ERROR(admin::ForceOwnGroup(context_, request.force_group()));
+    }
+    *response.mutable_replica_logs() = admin::OwnReplicaLogs(context_);
+  } else if (request.has_scan()) {
+    NoteAwaited(Timestamp(request.scan().timestamp()));
+    co_return co_await ScanOrJoin(request.scan());
+  } else if (request.has_compact_log()) {
+    co_return co_await admin::CompactOwnLog(context_);
+  } else if (request.has_shard_map()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_shard_map(), admin::OwnShardMap(context_));
+  } else if (request.has_live()) {
+    response.set_live(co_await live::ServeAtDriver(*driver_, request.live()));
+  } else if (request.has_question() && context_.options.answer_question != nullptr) {
+    Completion<std::string> answered;
+    context_.options.answer_question(request.question(), [answered](std::string answer) mutable {
+      answered.Resolve(std::move(answer));
+    });
+    response.set_answer(co_await answered);
+  }
+  co_return response;
+}
+
+void Admin::NoteAwaited(Timestamp ts) {
+  std::erase_if(awaited_, [this](const auto& noted) { return !IsAwaited(noted.first); });
+  if (ts != Timestamp()) awaited_[ts] = context_.env.clock.Monotonic();
+}
+
+bool Admin::IsAwaited(Timestamp ts) const {
+  const auto noted = awaited_.find(ts);
+  return noted != awaited_.end() &&
+         context_.env.clock.Monotonic() - noted->second < kScanAwaitedFor;
+}
+
+Task<admin::NodeAnswer> Admin::ScanOrJoin(v1::ReplicaScanRequest request) {
+  const std::string key = request.SerializeAsString();
+  if (!scans_.try_emplace(key).second) {
+    Completion<admin::NodeAnswer> joined;
+    scans_[key].push_back(joined);
+    co_return co_await joined;
+  }
+  const admin::NodeAnswer answer = co_await Scan(std::move(request));
+  std::vector<Completion<admin::NodeAnswer>> waiting = std::move(scans_[key]);
+  scans_.erase(key);
+  for (Completion<admin::NodeAnswer>& joined : waiting) joined.Resolve(answer);
+  co_return answer;
+}
+
+Task<admin::NodeAnswer> Admin::Scan(v1::ReplicaScanRequest request) {
+  const ShardId shard(static_cast<uint16_t>(request.shard()));
+  const GroupHost* group = context_.host.Group(shard);
+  if (group == nullptr || !group->running()) co_return absl::UnavailableError("no such replica");
+  const Timestamp ts(request.timestamp());
+  ReplicaScan scan(context_.options, context_.env, context_.router, *group,
+                   request.newest() ? kMaxTimestamp : ts);
+  if (request.applied() == 0) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.SettleOnLeader(request.copied()));
+  } else {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.WaitApplied(LogIndex(request.applied())));
+  }
+  const std::function<bool()> awaited = [this, ts] { return IsAwaited(ts); };
+  v1::NodeResponse response;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_scan(),
+                              co_await scan.Run(awaited, request.structure()));
+  response.mutable_scan()->set_node(context_.identity.node);
+  response.mutable_scan()->set_leader(request.applied() == 0);
+  co_return response;
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,58 @@
+// Admin: runs operators' requests on this node, and answers the requests that such a job on
+// another node sends here. The jobs are in core/cluster/admin/.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "core/cluster/control/context.h"
+
+namespace graphdb::cluster {
+
+namespace live {
+class Driver;
+}
+
+class Admin {
+ public:
+  // How far the node must have come before a command can be answered.
+  enum class Requires { kNothing, kMembership, kFormedCluster };
+  static Requires RequirementOf(const v1::AdminRequest& request);
+  static v1::Role RequiredRole(const v1::AdminRequest& request);
+
+  Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
+        AdminHost& host);
+  ~Admin();
+
+  const admin::Context& context() const { return context_; }
+
+  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  // A request of another node's job to this node.
+  void Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeResponse)> reply);
+  // Called periodically on the leader of the meta group.
+  void TickAsMetaLeader();
+
+ private:
+  Task<admin::NodeAnswer> Answer(v1::NodeRequest request);
+  // A request that repeats a running one receives the same answer, without a second scan.
+  Task<admin::NodeAnswer> ScanOrJoin(v1::ReplicaScanRequest request);
+  Task<admin::NodeAnswer> Scan(v1::ReplicaScanRequest request);
+  // Some job waits for this node's scans at `ts`.
+  void NoteAwaited(Timestamp ts);
+  bool IsAwaited(Timestamp ts) const;
+
+  const admin::Context context_;
+  const std::unique_ptr<live::Driver> driver_;
+  std::map<Timestamp, Instant> awaited_;  // when that was said last
+  // The running scans, by their encoded request, with the repeated requests that wait for them.
+  std::map<std::string, std::vector<Completion<admin::NodeAnswer>>> scans_;
+  bool advancing_schema_ = false;
+  bool ending_import_ = false;
+};
+
+}  // namespace graphdb::cluster

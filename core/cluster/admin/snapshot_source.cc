@@ -1,0 +1,93 @@
+#include "core/cluster/admin/snapshot_source.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/env/workers.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/keys.h"
+
+namespace graphdb::cluster {
+namespace {
+
+storage::KeyRange RangeOf(storage::Tag tag, const shard::SlotSpan& span) {
+  return storage::LogicalRange(tag, storage::SlotRange{span.first, span.last});
+}
+
+}  // namespace
+
+std::string SnapshotSource::BeginOfRange() const {
+  const storage::Tag tag = phase_ == Phase::kNodes ? storage::Tag::kNode : storage::Tag::kEdge;
+  return RangeOf(tag, map_.shards()[shard_].slots[span_]).begin;
+}
+
+std::string SnapshotSource::EndOfRange() const {
+  const storage::Tag tag = phase_ == Phase::kNodes ? storage::Tag::kNode : storage::Tag::kEdge;
+  return RangeOf(tag, map_.shards()[shard_].slots[span_]).end;
+}
+
+void SnapshotSource::NextRange() {
+  resume_.clear();
+  if (++span_ < map_.shards()[shard_].slots.size()) return;
+  span_ = 0;
+  if (++shard_ < map_.shards().size()) return;
+  shard_ = 0;
+  phase_ = phase_ == Phase::kNodes ? Phase::kRelationships : Phase::kDone;
+}
+
+double SnapshotSource::PhaseDone() const {
+  if (phase_ == Phase::kDone) return 1;
+  const Slot slot =
+      resume_.empty() ? map_.shards()[shard_].slots[span_].first : storage::SlotOfKey(resume_);
+  return static_cast<double>(slot.value()) / kSlotCount;
+}
+
+Task<absl::Status> SnapshotSource::Next(Visit visit) {
+  const ShardId shard = map_.shards()[shard_].shard;
+  v1::ShardRequest request;
+  request.mutable_read()->set_read_ts(at_.value());
+  if (GRAPHDB_MUTANT("prop-P7.at-one-timestamp")) {
+    const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
+    if (now.ok()) request.mutable_read()->set_read_ts(now->value());
+  }
+  v1::ReadRange* range = request.mutable_read()->add_ranges();
+  range->set_limit(page_entries_);
+  range->mutable_range()->set_begin(resume_.empty() ? BeginOfRange() : resume_);
+  range->mutable_range()->set_end(EndOfRange());
+  v1::ShardResponse* const response = &response_;
+  const absl::Status sent = co_await router_.SendInto(shard, std::move(request), response);
+  if (!sent.ok()) co_return sent;
+  if (response->status() == v1::SHARD_TOO_OLD) {
+    co_return absl::AbortedError(
+        "the versions that the snapshot reads are no longer kept, because its hold has ended; "
+        "create the snapshot again");
+  }
+  if (response->status() != v1::SHARD_OK || response->read().ranges_size() != 1) {
+    co_return absl::UnavailableError(
+        absl::StrCat("shard ", shard.value(), ": ", response->message()));
+  }
+  const v1::ReadRangeResult& result = response->read().ranges(0);
+  int count = result.entries_size();
+  if (GRAPHDB_MUTANT("prop-P7.page-boundary") && !result.resume().empty()) --count;
+  const auto visit_all = [&]() -> absl::Status {
+    for (int i = 0; i < count; ++i) {
+      const v1::ReadEntry& entry = result.entries(i);
+      if (!storage::IsElementKey(entry.key())) continue;
+      GRAPHDB_RETURN_IF_ERROR(visit({entry.key(), Timestamp(entry.version()), entry.value()}));
+    }
+    return absl::OkStatus();
+  };
+  auto visited = OnWorker(workers_, env::Workers::Lane::kBackground, "snapshot.encode", visit_all);
+  const absl::Status status = co_await visited;
+  if (!status.ok()) co_return status;
+  if (result.resume().empty()) {
+    NextRange();
+  } else {
+    resume_ = result.resume();
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace graphdb::cluster

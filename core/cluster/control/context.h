@@ -1,0 +1,104 @@
+// What every admin job works with: the node it runs on, and the client it answers.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "core/cluster/node/node.h"
+#include "core/cluster/peer/identity.h"
+#include "core/cluster/replica/group_host.h"
+#include "core/cluster/topology/router.h"
+#include "core/cypher/co_status.h"
+#include "core/storage/adjacency_cache.h"
+#include "proto/peer.pb.h"
+
+namespace graphdb::txn {
+class TransactionManager;
+}
+
+namespace graphdb::cluster {
+
+// What the admin jobs need of the node.
+class AdminHost {
+ public:
+  virtual ~AdminHost() = default;
+  virtual const v1::MetaStateView& Meta() const = 0;
+  virtual const GroupHost* Group(ShardId group) const = 0;
+  virtual void VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) const = 0;
+  virtual const storage::AdjacencyCache& Adjacency() const = 0;
+  virtual bool groups_started() const = 0;
+  virtual bool draining() const = 0;
+  virtual bool declines_leadership() const = 0;
+  virtual uint64_t LogBytes() const = 0;
+  virtual uint64_t LogSegments() const = 0;
+  // Flushes the engine, then drops the log entries that no reachable follower needs.
+  virtual void CompactLog(absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // kNoNode if this node does not know.
+  virtual NodeId LeaderOf(ShardId group) const = 0;
+  // An encoded LiveRole of a shard in which this node has no vote; null if none was announced.
+  virtual const std::string* AnnouncedRole(ShardId shard) const = 0;
+  // As Node::Ailment.
+  virtual std::string Ailment() const = 0;
+  virtual bool HasStoppedAsOutdated(NodeId node) const = 0;
+  // No client is admitted until this node has applied that revision.
+  virtual void ExpectUsers(uint64_t revision) = 0;
+  virtual absl::Status ForceAlone(ShardId group, Term term, std::string command) = 0;
+  virtual txn::TransactionManager& transactions() = 0;
+};
+
+namespace admin {
+
+using NodeAnswer = absl::StatusOr<v1::NodeResponse>;
+
+inline constexpr Duration kAskNodeFor = Duration::Milliseconds(800);
+
+// Outlives every job.
+struct Context {
+  const NodeOptions& options;
+  env::Env& env;
+  const Identity& identity;
+  Router& router;
+  AdminHost& host;
+
+  std::string NodeName(NodeId node) const;
+  Task<NodeAnswer> AskNode(NodeId node, v1::NodeRequest request, Duration timeout) const;
+  // Asks all nodes at once. The answers are by node number, with an error for each number that
+  // is not in use.
+  std::vector<Completion<NodeAnswer>> AskAll(const v1::NodeRequest& request,
+                                             Duration timeout) const;
+  // A linearizable read of the meta group's state.
+  Task<absl::StatusOr<v1::MetaStateView>> MetaState() const;
+};
+
+// The client of a job.
+struct Caller {
+  Node::Reply reply;  // for the parts of an answer that precede the last one
+  Node::Backlog backlog;
+  std::optional<Instant> end;
+};
+
+// One admin request. A job returns the last response, or an error:
+//   kFailedPrecondition, kDataLoss  the request does not fit the database; retrying will not help
+//   kInvalidArgument                the request is malformed
+//   any other code                  the client may retry
+struct Job {
+  const Context& context;
+  v1::AdminRequest request;
+  Caller caller;
+
+  // Flow control for long jobs: waits until the client can take more. Fails if it has gone or its
+  // deadline has passed.
+  Task<absl::Status> WaitForCaller() const;
+};
+using JobRef = std::shared_ptr<Job>;
+using JobResult = Task<absl::StatusOr<v1::ClientResponse>>;
+
+}  // namespace admin
+}  // namespace graphdb::cluster

@@ -1,0 +1,45 @@
+#include "core/cluster/control/schema_definitions.h"
+
+#include "core/cluster/control/schema_store.h"
+#include "core/graph/schema_rules.h"
+
+namespace graphdb::cluster::schema {
+
+bool IsInForce(const v1::SchemaIndex& index) {
+  return !index.definition().unique() || index.phase() == v1::INDEX_ONLINE ||
+         index.phase() == v1::INDEX_REBUILDING;
+}
+
+bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next) {
+  const v1::Schema before = *next;
+  bool changed = static_cast<size_t>(before.indexes_size()) != definitions.size();
+  next->clear_indexes();
+  for (const graph::IndexDefinition& definition : definitions) {
+    v1::SchemaIndex* const index = next->add_indexes();
+    const v1::SchemaIndex* const known = FindIndex(before, definition.name);
+    if (known != nullptr && IsInForce(*known) && FromProto(known->definition()) == definition) {
+      *index = *known;
+      continue;
+    }
+    changed = true;
+    *index->mutable_definition() = ToProto(definition);
+    index->set_phase(v1::INDEX_REBUILDING);
+    index->set_created(next->revision());
+    if (definition.unique) next->set_enforced_since(next->revision());
+  }
+  return changed;
+}
+
+absl::Status CheckDefinition(const v1::IndexDefinition& definition) {
+  return graph::ValidateDefinition(FromProto(definition));
+}
+
+v1::IndexDefinitions InForce(const v1::Schema& schema) {
+  v1::IndexDefinitions out;
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (IsInForce(index)) *out.add_indexes() = index.definition();
+  }
+  return out;
+}
+
+}  // namespace graphdb::cluster::schema

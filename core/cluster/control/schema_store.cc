@@ -1,0 +1,82 @@
+#include "core/cluster/control/schema_store.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace graphdb::cluster::schema {
+namespace {
+
+// A new cluster switches to its newest version within a few seconds of its last member's arrival.
+constexpr Duration kVersionArrivesWithin = Duration::Seconds(6);
+constexpr Duration kPause = Duration::Milliseconds(50);
+
+}  // namespace
+
+Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const admin::Context& context) {
+  const Instant begun = context.env.clock.Monotonic();
+  while (context.env.clock.Monotonic() - begun < kVersionArrivesWithin) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
+    if (meta.cluster_version() >= shard::kIndexClusterVersion) co_return meta;
+    (void)co_await context.router.Sleep(kPause);
+  }
+  co_return absl::FailedPreconditionError(
+      "indexes and constraints need cluster version 3; the cluster switches to it once every node "
+      "is running and has been upgraded");
+}
+
+Task<absl::StatusOr<v1::Schema>> Update(const admin::Context& context, Edit edit) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
+  for (;;) {  // each round ends the loop, awaits the version, or follows a change of the schema
+    v1::MetaRequest request;
+    v1::Schema& next = *request.mutable_put_schema()->mutable_schema();
+    next = Successor(meta.schema());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changed, edit(&next));
+    if (!changed) co_return meta.schema();
+    if (meta.cluster_version() < shard::kIndexClusterVersion) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await AwaitIndexVersion(context));
+      continue;
+    }
+    std::sort(next.mutable_indexes()->begin(), next.mutable_indexes()->end(),
+              [](const v1::SchemaIndex& a, const v1::SchemaIndex& b) {
+                return a.definition().name() < b.definition().name();
+              });
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaResponse response,
+                                co_await context.router.AskMeta(std::move(request)));
+    meta = std::move(*response.mutable_state());
+  }
+}
+
+v1::Schema Successor(v1::Schema schema) {
+  schema.set_revision(schema.revision() + 1);
+  return schema;
+}
+
+Task<absl::Status> Offer(const admin::Context& context, v1::Schema next) {
+  v1::MetaRequest request;
+  *request.mutable_put_schema()->mutable_schema() = std::move(next);
+  co_return (co_await context.router.AskMeta(std::move(request))).status();
+}
+
+Task<absl::StatusOr<admin::ControlReplies>> Publish(const admin::Context& context,
+                                                    v1::Schema schema) {
+  v1::ShardControl control;
+  *control.mutable_schema() = std::move(schema);
+  control.mutable_schema()->clear_requests();
+  co_return co_await admin::ControlAll(context, std::move(control));
+}
+
+const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view name) {
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (index.definition().name() == name) return &index;
+  }
+  return nullptr;
+}
+
+void RemoveIndex(const std::string& name, v1::Schema* schema) {
+  auto& indexes = *schema->mutable_indexes();
+  indexes.erase(std::remove_if(indexes.begin(), indexes.end(),
+                               [&](const auto& one) { return one.definition().name() == name; }),
+                indexes.end());
+}
+
+}  // namespace graphdb::cluster::schema

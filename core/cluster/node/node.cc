@@ -1,0 +1,557 @@
+#include "core/cluster/node/node.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/group_text.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/cluster/admin/admin.h"
+#include "core/cluster/live/client_entry.h"
+#include "core/cluster/members/membership.h"
+#include "core/cluster/members/presence.h"
+#include "core/cluster/members/replica_keeper.h"
+#include "core/cluster/members/steward.h"
+#include "core/cluster/node/admission.h"
+#include "core/cluster/node/bootstrap.h"
+#include "core/cluster/node/drain.h"
+#include "core/cluster/node/first_state.h"
+#include "core/cluster/node/start_checks.h"
+#include "core/cluster/node/upgrade.h"
+#include "core/cluster/node/write_room.h"
+#include "core/cluster/peer/identity.h"
+#include "core/cluster/peer/peer_link.h"
+#include "core/cluster/replica/disk_watch.h"
+#include "core/cluster/replica/fitness.h"
+#include "core/cluster/replica/group_table.h"
+#include "core/cluster/replica/kv_guard.h"
+#include "core/cluster/replica/staged_snapshot.h"
+#include "core/cluster/statement/access.h"
+#include "core/cluster/statement/gateway.h"
+#include "core/cluster/topology/roster.h"
+#include "core/cluster/topology/router.h"
+
+namespace graphdb::cluster {
+namespace {
+
+// A deadline that is past, and stays so for another reason, doesn't spin.
+constexpr Duration kTickMin = Duration::Milliseconds(5);
+// A replica that is further behind makes its node unfit for clients.
+constexpr uint64_t kLagEntriesMax = 5'000;
+
+}  // namespace
+
+class Node::Impl final : public PeerHandler,
+                         public BootstrapHost,
+                         public AdmissionHost,
+                         public RouterHost,
+                         public AdminHost {
+ public:
+  Impl(NodeOptions options, env::Env& env);
+
+  absl::Status Start();
+  void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
+                    const Principal& principal);
+  Drainer& drainer() { return drainer_; }
+  const Gateway& gateway() const { return gateway_; }
+  GroupTable& groups() { return groups_; }
+  const NodeOptions& options() const { return options_; }
+  void HandLeadership(ShardId group, NodeId to);
+  StoreId member_store() const { return identity_.member_store(); }
+  bool ready() const;
+  // False while this node knows that its list of users is out of date.
+  bool KnowsUsers() const;
+
+  // PeerHandler and AdminHost
+  bool declines_leadership() const override { return drainer_.started() || !IsFit(); }
+  // PeerHandler
+  void OnDeclines(NodeId from) override { membership_.NoteDeclines(from); }
+  uint32_t newest_version() const override { return options_.newest_version; }
+  void OnNewest(NodeId from, uint32_t newest) override { upgrade_.NoteNewest(from, newest); }
+  void OnRaftMessage(NodeId from, absl::string_view bytes) override {
+    groups_.OnRaftMessage(from, bytes);
+  }
+  void OnHello(NodeId from, const v1::PeerMessage& message) override;
+  void OnStranger(NodeId from, const v1::PeerMessage& message) override;
+  bool Accepts(NodeId from, StoreId store) override;
+  void OnPresence(NodeId from, StoreId store, const v1::Presence& presence) override;
+  void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) override {
+    groups_.OnSnapshotPiece(from, piece);
+  }
+  void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) override;
+  void OnRequest(NodeId from, StoreId store, RpcRequest request) override;
+  // BootstrapHost
+  void WriteFirstState() override;
+  void BecameMember() override;
+  void AdoptRecord() override;
+  // AdmissionHost
+  bool LeadsMeta() const override { return groups_.LeadsMeta(); }
+  bool HasMajorityOfPeers() const override;
+  std::optional<StoreId> MemberStore(NodeId node) const override;
+  void ProposeMember(NodeId node, StoreId store) override {
+    groups_.meta_host()->ProposeMember(node, store);
+  }
+  uint32_t ClusterVersion() const override { return Meta().cluster_version(); }
+  void Admit(NodeId node, StoreId store) override { steward_.Admit(node, store); }
+  // RouterHost
+  NodeId LeaderOf(ShardId group) const override;
+  void ServeLocally(ShardId group, std::string body,
+                    absl::AnyInvocable<void(RpcResponse)> reply) override {
+    Serve(group, body, {}, std::move(reply));
+  }
+  Term TermOf(ShardId group) const override;
+  const shard::ShardMap& Map() const override { return groups_.map(); }
+  const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
+  bool Hears(NodeId node) const override { return membership_.Hears(node); }
+  // AdminHost
+  bool groups_started() const override { return groups_.started(); }
+  bool draining() const override { return drainer_.started(); }
+  const v1::MetaStateView& Meta() const override { return groups_.meta(); }
+  const GroupHost* Group(ShardId group) const override { return groups_.Find(group); }
+  const storage::AdjacencyCache& Adjacency() const override { return groups_.adjacency(); }
+  void VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) const override {
+    groups_.VisitHosts(visit);
+  }
+  uint64_t LogBytes() const override { return groups_.log().total_bytes(); }
+  uint64_t LogSegments() const override { return groups_.log().segment_count(); }
+  void CompactLog(absl::AnyInvocable<void(absl::Status)> done) override {
+    groups_.CompactLog(std::move(done));
+  }
+  const std::string* AnnouncedRole(ShardId shard) const override {
+    return presence_.LiveRoleOf(shard);
+  }
+  std::string Ailment() const override;
+  bool HasStoppedAsOutdated(NodeId node) const override {
+    return presence_.HasStoppedAsOutdated(node);
+  }
+  void ExpectUsers(uint64_t revision) override {
+    users_expected_ = std::max(users_expected_, revision);
+  }
+  absl::Status ForceAlone(ShardId group, Term term, std::string command) override;
+  txn::TransactionManager& transactions() override { return gateway_.transactions(); }
+
+ private:
+  void Receive(NodeId from, absl::string_view message, bool has_key);
+  void Serve(ShardId group, const std::string& body, const raft::Witness& witness,
+             absl::AnyInvocable<void(RpcResponse)> reply);
+  void OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered);
+  void StartGroups();
+  void OnMeta();
+  bool IsFit() const { return fitness_.fit() && !disk_.low(); }
+  v1::ClientResponse Forming() const;
+  // Whether an operator's question has no answer before the cluster is formed.
+  bool NeedsMore(const v1::AdminRequest& request, bool forming) const;
+  void Tick();
+  void SlowTick();
+  bool HandOver();
+
+  NodeOptions options_;
+  GuardedEnv guarded_;
+  env::Env& env_;
+  Identity identity_;
+  Roster roster_{options_, env_, identity_};
+  PeerLink link_{env_, identity_, *this};
+  Router router_{options_, env_, link_, *this};
+  GroupTable groups_{options_, env_, identity_, link_, router_, [this] { OnMeta(); }};
+  Bootstrap bootstrap_{options_, env_, link_, identity_, *this};
+  Admission admission_{options_, env_, link_, identity_, *this};
+  Presence presence_{options_, env_, identity_, link_, roster_, groups_};
+  Steward steward_{options_, env_, link_, router_, roster_, groups_};
+  ReplicaKeeper keeper_{env_, router_, roster_, groups_};
+  Membership membership_{options_, env_, router_};
+  Upgrade upgrade_{options_, env_};
+  Fitness fitness_{env_};
+  DiskWatch disk_{options_, env_};
+  Gateway gateway_{options_, env_, router_};
+  Admin admin_{options_, env_, identity_, router_, *this};
+  live::ClientEntry clients_{admin_.context(), gateway_};
+  Drainer drainer_{env_, [this] { return HandOver(); }};
+
+  raft::RecoveredLog recovered_;
+  uint64_t users_expected_ = 0;
+  // A store id that a crash could still lose must not be known to any peer.
+  bool store_unsaved_ = false;
+};
+
+Node::Impl::Impl(NodeOptions options, env::Env& env)
+    : options_(std::move(options)), guarded_(env), env_(guarded_.get()) {
+  gateway_.Attach(admin_.context());
+}
+
+// ---- start -----------------------------------------------------------------
+
+absl::Status Node::Impl::Start() {
+  GRAPHDB_CHECK_LT(options_.self.value(), options_.peers.size());
+  GRAPHDB_ASSIGN_OR_RETURN(std::optional<Identity> stored, LoadIdentity(env_.disk));
+  if (!stored.has_value()) GRAPHDB_RETURN_IF_ERROR(CheckNoLog(options_, env_.disk, env_.kv));
+  if (stored.has_value()) {
+    GRAPHDB_RETURN_IF_ERROR(CheckIdentity(options_, *stored));
+    GRAPHDB_RETURN_IF_ERROR(CheckVersions(options_, env_.kv));
+    identity_ = *std::move(stored);
+  }
+  if (identity_.state != Identity::State::kMember &&
+      !GRAPHDB_MUTANT("rule-M1.unfinished-refused")) {
+    // Before anything is written: the restore can still be finished here.
+    GRAPHDB_RETURN_IF_ERROR(CheckRestored(options_, env_.kv));
+  }
+  if (identity_.store.value() == 0) {
+    store_unsaved_ = !GRAPHDB_MUTANT("rule-I1.store-saved-first");
+    Random rng = env_.random.Stream("cluster.store", 0);
+    identity_.store = StoreId(rng.Next() | 1);  // never 0
+    identity_.node = options_.peers[options_.self.value()].name;
+  }
+  if (identity_.state == Identity::State::kAlone) {
+    identity_.num_shards = options_.num_shards;
+    identity_.peers = PeersText(options_);
+  }
+  ++identity_.starts;
+  roster_.Adopt();
+  groups_.beats().Start();
+  env_.network.SetReceiver(
+      [this](NodeId from, const std::string& message) { Receive(from, message, true); });
+  env_.network.SetStrangerReceiver(
+      [this](NodeId from, const std::string& message) { Receive(from, message, false); });
+  env_.kv.SetDurableListener(
+      [this](ShardId shard, LogIndex through) { groups_.OnEngineDurable(shard, through); });
+  SaveIdentity(env_.disk, identity_, [this](absl::Status status) {
+    if (!status.ok()) return env_.process.Halt(status);
+    store_unsaved_ = false;
+    groups_.log().Open(
+        [this](absl::StatusOr<raft::RecoveredLog> recovered) { OnLogOpen(std::move(recovered)); });
+  });
+  return absl::OkStatus();
+}
+
+void Node::Impl::OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered) {
+  if (!recovered.ok()) return env_.process.Halt(recovered.status());
+  recovered_ = *std::move(recovered);
+  if (!recovered_.groups.empty() && identity_.state == Identity::State::kAlone) {
+    env_.process.Halt(absl::FailedPreconditionError(
+        "the log holds groups, the identity belongs to no cluster: not this node's folder"));
+    return;
+  }
+  if (identity_.state == Identity::State::kMember) {
+    const absl::Status whole = CheckLogAgainstEngine(options_, recovered_, env_.kv);
+    if (!whole.ok()) return env_.process.Halt(whole);
+  }
+  RemoveCutOffSnapshots(env_.disk, recovered_);
+  Tick();
+  SlowTick();
+  bootstrap_.Start();
+}
+
+// Idempotent: a crash before the identity says kMember runs it again.
+void Node::Impl::WriteFirstState() {
+  raft::LogBatch batch;
+  const absl::Status made = MakeFirstState(options_, identity_.store, env_.kv, &recovered_, &batch);
+  if (!made.ok()) return env_.process.Halt(made);
+  groups_.Flush([this, batch = std::move(batch)](absl::Status flushed) mutable {
+    if (!flushed.ok()) return env_.process.Halt(flushed);
+    groups_.log().Append(std::move(batch), [this](absl::Status appended) {
+      if (appended.ok()) bootstrap_.Founded();
+    });
+  });
+}
+
+void Node::Impl::AdoptRecord() {
+  roster_.Adopt();
+  if (groups_.started()) return roster_.SaveNewKey();
+  if (!GRAPHDB_MUTANT("rule-A2.key-saved-first")) roster_.set_key_unsaved(true);
+}
+
+void Node::Impl::BecameMember() {
+  roster_.set_key_unsaved(false);
+  env_.log.Log(env::LogLevel::kInfo, "cluster",
+               absl::StrCat(identity_.node, " is in cluster ",
+                            absl::BytesToHexString(identity_.cluster_id)));
+  // A store that has never run before has promised nothing.
+  if (identity_.starts == 1) return StartGroups();
+  presence_.CheckStore(recovered_.sequence, [this] { StartGroups(); });
+}
+
+void Node::Impl::StartGroups() {
+  const absl::Status started = groups_.Start(std::exchange(recovered_.groups, {}));
+  if (!started.ok()) return env_.process.Halt(started);
+  keeper_.ResumeDeletions();
+  admission_.Start();
+}
+
+void Node::Impl::OnMeta() {
+  const bool new_users = Meta().users().revision() > roster_.record().users_revision();
+  roster_.Follow(Meta());
+  // After a restart without a quorum, the engine is all that tells who may log in.
+  if (new_users) groups_.Flush([](const absl::Status&) {});
+}
+
+// ---- time ------------------------------------------------------------------
+
+void Node::Impl::Tick() {
+  const Instant due = groups_.Tick();
+  presence_.Tick(disk_.low());
+  env_.scheduler.After(std::max(due - env_.clock.Monotonic(), kTickMin), "node.tick",
+                       [this] { Tick(); });
+}
+
+void Node::Impl::SlowTick() {
+  env_.scheduler.After(Membership::kPeriod, "node.slow_tick", [this] { SlowTick(); });
+  groups_.log().Tick();
+  gateway_.transactions().Tick();
+  fitness_.LookAtLog(groups_.log());
+  disk_.Look();
+  groups_.SetTakesData(!disk_.at_reserve(), disk_.low() && LacksRoom(admin_.context(), presence_));
+  groups_.Maintain([this](GroupHost& group) {
+    if (!drainer_.started()) membership_.Advance(group, Meta(), IsFit());
+  });
+  if (groups_.meta_host() == nullptr) return;
+  if (LeadsMeta() && HasMajorityOfPeers()) {
+    if (const auto next = upgrade_.Next(Meta())) groups_.meta_host()->ProposeVersion(*next);
+    admin_.TickAsMetaLeader();
+  }
+  steward_.Tick();
+  if (HasMajorityOfPeers()) keeper_.Tick();
+  groups_.TickShards(upgrade_.OfShards(Meta()));
+}
+
+// ---- peers -----------------------------------------------------------------
+
+void Node::Impl::Receive(NodeId from, absl::string_view message, bool has_key) {
+  if (from.value() >= options_.peers.size() || store_unsaved_) return;
+  if (!has_key && roster_.record().key_enforced() && !GRAPHDB_MUTANT("rule-A2.key-required")) {
+    return link_.OnStranger(from, message);
+  }
+  membership_.NoteHeard(from);
+  link_.OnMessage(from, message);
+}
+
+bool Node::Impl::Accepts(NodeId from, StoreId store) {
+  if (!roster_.IsRetired(from, store) || GRAPHDB_MUTANT("rule-P4.retired-is-ignored")) return true;
+  steward_.Dismiss(from, store);
+  return false;
+}
+
+void Node::Impl::OnHello(NodeId from, const v1::PeerMessage& message) {
+  const bool greets = message.has_hello() || message.has_hello_reply();
+  const v1::Identity& theirs =
+      message.has_hello() ? message.hello().identity() : message.hello_reply().identity();
+  if (greets && !Accepts(from, StoreId(theirs.store_id()))) return;
+  bootstrap_.OnHello(from, message);
+  // A node that waits to be admitted also sends Hello.
+  const bool applies = message.has_hello() && HasTopology(Meta()) && theirs.cluster_id().empty();
+  if (groups_.started() && (message.has_hello_reply() || applies)) {
+    admission_.OnHelloReply(from, theirs, shard::VersionOf(message.newest_version()));
+  }
+}
+
+void Node::Impl::OnStranger(NodeId from, const v1::PeerMessage& message) {
+  // Only a cluster that has never accepted a write gives way to another one (rule I1).
+  const bool may_give_way = groups_.MetaVoters() > 0 && !HasMajorityOfPeers() &&
+                            message.refuse().cluster_id() != identity_.cluster_id;
+  if (!message.has_refuse() || may_give_way || GRAPHDB_MUTANT("rule-A2.stranger-cannot-halt")) {
+    OnHello(from, message);
+  }
+}
+
+void Node::Impl::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
+  presence_.OnPresence(from, presence);
+  steward_.OnPresence(from, store, presence);
+}
+
+void Node::Impl::OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) {
+  GroupHost* const host = groups_.Find(ShardId(static_cast<uint16_t>(ack.group())));
+  if (host != nullptr) host->OnSnapshotAck(from, ack);
+}
+
+void Node::Impl::OnRequest(NodeId from, StoreId store, RpcRequest request) {
+  auto reply = [this, from, id = request.id](RpcResponse&& response) {
+    response.id = id;
+    link_.Respond(from, std::move(response));
+  };
+  if (request.pass_on) {
+    router_.PassOn(std::move(request), std::move(reply));
+    return;
+  }
+  const raft::Witness witness{ReplicaId(store.value()), request.term};
+  Serve(request.group, request.body, witness, std::move(reply));
+}
+
+void Node::Impl::Serve(ShardId group, const std::string& body, const raft::Witness& witness,
+                       absl::AnyInvocable<void(RpcResponse)> reply) {
+  if (group != kNodeGroup) return groups_.Serve(group, body, witness, std::move(reply));
+  v1::NodeRequest request;
+  if (!request.ParseFromString(body)) return groups_.Serve(group, body, witness, std::move(reply));
+  auto finish = [reply = std::move(reply)](const v1::NodeResponse& answer) mutable {
+    reply({.body = answer.SerializeAsString()});
+  };
+  if (request.has_statements()) return finish(gateway_.Serve(request.statements()));
+  admin_.Serve(std::move(request), std::move(finish));
+}
+
+bool Node::Impl::HasMajorityOfPeers() const {
+  return groups_.MetaVoters() >= VotersToServe(kMetaGroup, Meta(), options_.peers.size());
+}
+
+std::optional<StoreId> Node::Impl::MemberStore(NodeId node) const {
+  const v1::MetaMember* const member = shard::FindMember(Meta(), node);
+  return member == nullptr ? std::nullopt : std::optional(StoreId(member->store_id()));
+}
+
+NodeId Node::Impl::LeaderOf(ShardId group) const {
+  const GroupHost* host = Group(group);
+  const NodeId leader = host == nullptr ? kNoNode : host->leader_node();
+  return leader != kNoNode ? leader : presence_.LeaderOf(group);
+}
+
+Term Node::Impl::TermOf(ShardId group) const {
+  const GroupHost* host = Group(group);
+  return host != nullptr && host->running() ? host->raft()->term() : Term();
+}
+
+absl::Status Node::Impl::ForceAlone(ShardId group, Term term, std::string command) {
+  GroupHost* const host = groups_.Find(group);
+  if (host == nullptr) return absl::FailedPreconditionError("no such replica");
+  return host->ForceAlone(term, std::move(command));
+}
+
+// ---- clients ---------------------------------------------------------------
+
+bool Node::Impl::ready() const {
+  return groups_.started() && !drainer_.started() && HasMajorityOfPeers() &&
+         LeaderOf(kMetaGroup) != kNoNode && !Map().empty();
+}
+
+std::string Node::Impl::Ailment() const {
+  if (disk_.low()) return disk_.Text();
+  std::string text;
+  groups_.VisitHosts([&](const GroupHost& host) {
+    if (!text.empty() || host.lag() <= kLagEntriesMax) return;
+    if (!host.raft()->config().IsVoter(ReplicaId(identity_.store.value()))) return;
+    text = absl::StrCat("its replica of ", GroupText(host.group()), " is ", host.lag(),
+                        " log entries behind");
+  });
+  return text;
+}
+
+bool Node::Impl::KnowsUsers() const {
+  return Meta().users().revision() >=
+         std::max({users_expected_, roster_.record().users_revision(), presence_.users_revision(),
+                   router_.users_revision()});
+}
+
+v1::ClientResponse Node::Impl::Forming() const {
+  return ErrorResponse(absl::StatusCode::kUnavailable, v1::FORMING,
+                       absl::StrCat("the cluster is forming (", groups_.MetaVoters(), " of ",
+                                    AllPeers(options_).size(), " configured peers vote)"));
+}
+
+bool Node::Impl::NeedsMore(const v1::AdminRequest& request, bool forming) const {
+  const Admin::Requires requirement = Admin::RequirementOf(request);
+  if (requirement == Admin::Requires::kNothing) return false;
+  if (!groups_.started()) return true;
+  // A member that knows of no voter yet may have joined a cluster that others have formed.
+  return forming && requirement == Admin::Requires::kFormedCluster && groups_.MetaVoters() > 0;
+}
+
+void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
+                              const Principal& principal) {
+  if (!principal.trusted && !KnowsUsers()) {
+    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
+                               absl::StrCat(identity_.node, " is catching up; try again")));
+  }
+  if (auto refusal = CheckAccess(Meta().users(), principal, request, gateway_)) {
+    return reply(*std::move(refusal));
+  }
+  if (presence_.IsAnyDiskLow() && !GRAPHDB_MUTANT("rule-L7.refuses-writes")) {
+    if (auto refusal = CheckRoom(admin_.context(), presence_, request, gateway_)) {
+      return reply(*std::move(refusal));
+    }
+  }
+  const bool forming = !HasMajorityOfPeers() && !GRAPHDB_MUTANT("rule-I1.forming");
+  if (request.has_admin()) {
+    if (NeedsMore(request.admin(), forming)) return reply(Forming());
+    if (!groups_.started()) reply = bootstrap_.AddReasonForWaiting(std::move(reply));
+    admin_.Run(std::move(request), std::move(reply), std::move(backlog));
+    return;
+  }
+  if (drainer_.started() && (!request.has_transaction() || request.retry())) {
+    reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
+                        absl::StrCat(identity_.node, " is shutting down; try another node")));
+    return;
+  }
+  // A member that has just started is not forming; it is only checking its store. With DRAINING,
+  // every client retries and the write proxy holds the request.
+  if (!groups_.started() && roster_.has_key()) {
+    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
+                               absl::StrCat(identity_.node, " is starting; try again")));
+  }
+  if (!groups_.started() || !Group(kMetaGroup) || forming || Map().empty()) return reply(Forming());
+  clients_.Run(std::move(request), std::move(reply), std::move(backlog));
+}
+
+bool Node::Impl::HandOver() {
+  std::vector<ShardId> led;
+  groups_.VisitHosts([&led](const GroupHost& host) {
+    if (host.is_leader()) led.push_back(host.group());
+  });
+  bool leads = false;
+  for (const ShardId id : led) {
+    GroupHost& group = *groups_.Find(id);
+    if (group.is_leader()) leads |= membership_.HandAway(group, Meta());
+  }
+  return !leads && gateway_.running() == 0;
+}
+
+void Node::Impl::HandLeadership(ShardId group, NodeId to) {
+  GroupHost* const host = groups_.Find(group);
+  if (host != nullptr && host->is_leader()) membership_.HandTo(*host, to);
+}
+
+// ---- Node ------------------------------------------------------------------
+
+Node::Node(NodeOptions options, env::Env& env)
+    : impl_(std::make_unique<Impl>(std::move(options), env)) {}
+Node::~Node() = default;
+
+absl::Status Node::Start() { return impl_->Start(); }
+
+void Node::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
+                        const Principal& principal) {
+  impl_->HandleClient(std::move(request), std::move(reply), std::move(backlog), principal);
+}
+
+bool Node::has_users() const {
+  return impl_->KnowsUsers() && !impl_->Meta().users().users().empty();
+}
+
+std::optional<std::string> Node::PasswordHash(const std::string& user) const {
+  const v1::User* const found = FindUser(impl_->Meta().users(), user);
+  return found == nullptr ? std::nullopt : std::optional(found->password_hash());
+}
+
+void Node::Drain(Duration limit, absl::AnyInvocable<void()> done) {
+  impl_->drainer().Start(limit, std::move(done));
+}
+
+void Node::HandLeadership(ShardId group, NodeId to) { impl_->HandLeadership(group, to); }
+StoreId Node::member_store() const { return impl_->member_store(); }
+bool Node::ready() const { return impl_->ready(); }
+std::string Node::Ailment() const { return impl_->Ailment(); }
+const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }
+WorkStats Node::work() const { return impl_->gateway().work(); }
+
+AdjacencyStats Node::adjacency() const {
+  const storage::AdjacencyCache& cache = impl_->Adjacency();
+  return {cache.hits(), cache.misses(), cache.lists(), cache.bytes()};
+}
+
+void Node::VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const {
+  impl_->groups().VisitGroups(/*stepped_alone=*/false, visit);
+}
+
+void Node::VisitStepped(absl::FunctionRef<void(const GroupView&)> visit) {
+  impl_->groups().VisitGroups(/*stepped_alone=*/true, visit);
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,121 @@
+// PeerLink: this node's side of every conversation with the other nodes: it
+// frames and unframes PeerMessages, gathers Raft messages until the end of an
+// event, and matches the answers of calls to their callers.
+//
+// Place: between the actors of core/cluster and env::Network.
+//
+// Invariants:
+//   1. A message of another cluster goes nowhere but to the Hello handler.
+//   2. A call ends exactly once: with its answer, or with kUnavailable when its
+//      time is over. The peer may still act on it after that.
+//   3. Call ids are drawn so that no later incarnation of this node repeats
+//      them: an answer to a dead incarnation meets no call.
+//   4. Once the cluster key is enforced, a message of a sender without it goes
+//      nowhere but to the stranger handler (rule A2).
+//
+// Deterministic thread only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "core/base/flat_map.h"
+#include "core/base/ids.h"
+#include "core/base/lookup_map.h"
+#include "core/cluster/peer/identity.h"
+#include "core/cluster/peer/peer_frame.h"
+#include "core/env/env.h"
+#include "core/env/task.h"
+#include "proto/peer.pb.h"
+
+namespace graphdb::cluster {
+
+// The answer to a call; kUnavailable where none came in time.
+using CallResult = absl::StatusOr<RpcResponse>;
+
+// What PeerLink hands messages to; implemented by the node.
+class PeerHandler {
+ public:
+  virtual ~PeerHandler() = default;
+  // Whether this node is not to lead: said in every message.
+  virtual bool declines_leadership() const = 0;
+  // `from` says so; it comes before what else its message holds.
+  virtual void OnDeclines(NodeId from) = 0;
+  // The newest cluster version that this program knows: said in every message where it is
+  // not the first.
+  virtual uint32_t newest_version() const = 0;
+  // What `from` knows, with every message of this cluster, likewise before the rest.
+  virtual void OnNewest(NodeId from, uint32_t newest) = 0;
+  virtual void OnRaftMessage(NodeId from, absl::string_view bytes) = 0;
+  virtual void OnHello(NodeId from, const v1::PeerMessage& message) = 0;
+  // A Hello, its reply or a refusal from a sender that has not proved its membership.
+  virtual void OnStranger(NodeId from, const v1::PeerMessage& message) {}
+  // False: the store is retired, and its message is dropped.
+  virtual bool Accepts(NodeId from, StoreId store) { return true; }
+  virtual void OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {}
+  virtual void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) = 0;
+  virtual void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) = 0;
+  // The answer goes to PeerLink::Respond with the request's id.
+  virtual void OnRequest(NodeId from, StoreId store, RpcRequest request) = 0;
+};
+
+class PeerLink {
+ public:
+  PeerLink(env::Env& env, const Identity& identity, PeerHandler& handler);
+
+  void OnMessage(NodeId from, absl::string_view bytes);
+  // Requires that the cluster key is enforced.
+  void OnStranger(NodeId from, absl::string_view bytes);
+  // Nothing is sent or received any more.
+  void Mute() { muted_ = true; }
+  const std::string& cluster_id() const { return identity_.cluster_id; }
+  // If true, every member knows cluster version 4.
+  bool has_cluster_key() const { return !identity_.record.cluster_key().empty(); }
+  // Counts `bytes` against the rate of all transfers of replicas from this node. Returns how long
+  // the next piece has to wait.
+  Duration PaceTransfer(uint64_t bytes, uint64_t bytes_per_second);
+
+  // Leaves at the next FlushRaft, together with what else goes to `to`. While
+  // corked FlushRaft does nothing: a tick of many groups makes one message per node.
+  // An urgent message may overtake others (env::Network::SendUrgent).
+  void QueueRaft(NodeId to, std::string bytes, bool urgent = false);
+  void FlushRaft();
+  void Cork() { corked_ = true; }
+  void Uncork();
+  void Send(NodeId to, v1::PeerMessage message);
+
+  // Assigns the request's id.
+  Completion<CallResult> Call(NodeId to, RpcRequest request, Duration timeout);
+  void Respond(NodeId to, RpcResponse response);
+
+ private:
+  struct PendingCall {
+    Completion<CallResult> completion;
+    env::TimerId timer;
+  };
+
+  bool IsOurs(absl::string_view cluster_id) const;
+  void OnRareMessage(NodeId from, absl::string_view bytes);
+  void OnFrame(NodeId from, PeerFrame&& frame);
+  // With what this node says of itself in every message.
+  PeerFrame NewFrame() const;
+  void SendRaft(NodeId to, const std::vector<std::string>& messages, bool urgent);
+  void Transmit(NodeId to, std::string bytes);
+  void FinishCall(uint64_t id, CallResult&& result);
+
+  env::Env& env_;
+  const Identity& identity_;
+  PeerHandler& handler_;
+  FlatMap<NodeId, std::vector<std::string>> raft_out_;
+  FlatMap<NodeId, std::vector<std::string>> urgent_out_;
+  bool raft_queued_ = false;
+  bool corked_ = false;
+  bool muted_ = false;
+  Instant transfers_paid_until_;
+  LookupMap<uint64_t, PendingCall> calls_;
+  uint64_t next_call_;
+};
+
+}  // namespace graphdb::cluster

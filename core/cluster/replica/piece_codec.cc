@@ -1,0 +1,30 @@
+#include "core/cluster/replica/piece_codec.h"
+
+#include <zstd.h>
+
+#include "core/base/check.h"
+#include "core/env/network.h"
+
+namespace graphdb::cluster {
+
+std::string CompressPiece(absl::string_view data) {
+  constexpr int kLevel = 1;
+  std::string frame(ZSTD_compressBound(data.size()), '\0');
+  const size_t size = ZSTD_compress(frame.data(), frame.size(), data.data(), data.size(), kLevel);
+  GRAPHDB_CHECK(ZSTD_isError(size) == 0) << ZSTD_getErrorName(size);
+  frame.resize(size);
+  return frame;
+}
+
+std::optional<std::string> DecompressPiece(absl::string_view frame) {
+  // The values for an unknown size and for an error are above the limit, too.
+  const uint64_t size = ZSTD_getFrameContentSize(frame.data(), frame.size());
+  if (size > env::kNetworkMessageBytesMax) return std::nullopt;
+  std::string data(size, '\0');
+  if (ZSTD_decompress(data.data(), data.size(), frame.data(), frame.size()) != size) {
+    return std::nullopt;
+  }
+  return data;
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,111 @@
+#include "core/cluster/replica/record_cache.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "absl/strings/match.h"
+#include "core/base/coding.h"
+#include "core/base/mutant.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::cluster {
+namespace {
+
+constexpr size_t kShardHeadBytes = storage::kKeyHeadBytes + 2;
+constexpr size_t kNumberBytes = 8;
+
+bool IsOfSeries(absl::string_view key) {
+  if (key.size() == kShardHeadBytes + kNumberBytes) {
+    return storage::TagOfKey(key) == storage::Tag::kTxnRecord;  // slot and start timestamp
+  }
+  // The others end with a session and a sequence.
+  if (key.size() <= kShardHeadBytes + 2 * kNumberBytes) return false;
+  if (storage::TagOfKey(key) != storage::Tag::kShardMeta) return false;
+  key.remove_prefix(kShardHeadBytes);
+  key.remove_suffix(2 * kNumberBytes);
+  return key == "dedupe/" || key == "fence/";
+}
+
+absl::string_view SeriesOf(absl::string_view key) {
+  return key.substr(0, key.size() - kNumberBytes);
+}
+
+uint64_t NumberOf(absl::string_view key) {
+  return LoadBig64(key.data() + key.size() - kNumberBytes);
+}
+
+bool IsCached(absl::string_view key) {
+  if (key.size() < kShardHeadBytes) return false;
+  switch (storage::TagOfKey(key)) {
+    case storage::Tag::kShardMeta:
+      return key.substr(kShardHeadBytes) == "state" ||
+             absl::StartsWith(key.substr(kShardHeadBytes), "dropped/");
+    case storage::Tag::kFilterIntent:
+      return key.size() == kShardHeadBytes;
+    case storage::Tag::kCount:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view key) const {
+  if (IsOfSeries(key)) return GetOfSeries(key);
+  if (!IsCached(key)) return engine_.Get(key);
+  if (const std::optional<std::string>* const known = records_.Find(key)) return *known;
+  absl::StatusOr<std::optional<std::string>> value = engine_.Get(key);
+  if (records_.size() == kRecordsMax) records_.Clear();
+  if (value.ok()) records_.Insert(std::string(key), *value);
+  return value;
+}
+
+// A range search costs more than a lookup, so it waits for the second use of a series.
+absl::StatusOr<std::optional<std::string>> RecordCache::GetOfSeries(absl::string_view key) const {
+  std::optional<uint64_t>* const absent_from = absent_from_.Find(SeriesOf(key));
+  if (absent_from == nullptr) {
+    if (absent_from_.size() == kSeriesMax) absent_from_.Clear();
+    absent_from_.Insert(std::string(SeriesOf(key)), std::nullopt);
+    return engine_.Get(key);
+  }
+  if (!absent_from->has_value()) {
+    const std::string end = std::string(SeriesOf(key)).append(kNumberBytes + 1, '\xff');
+    const std::unique_ptr<env::KvIterator> later = engine_.Iterate(key, end);
+    if (!later->Valid() && later->status().ok()) *absent_from = NumberOf(key);
+  }
+  if (absent_from->has_value() && NumberOf(key) >= **absent_from) return std::nullopt;
+  return engine_.Get(key);
+}
+
+void RecordCache::NoteInSeries(absl::string_view key) {
+  std::optional<uint64_t>* const absent_from = absent_from_.Find(SeriesOf(key));
+  if (absent_from == nullptr || !absent_from->has_value()) return;
+  if (NumberOf(key) == UINT64_MAX) {
+    absent_from->reset();
+  } else if (!GRAPHDB_MUTANT("storage.absent-after-write")) {
+    *absent_from = std::max(**absent_from, NumberOf(key) + 1);
+  }
+}
+
+void RecordCache::Clear() {
+  records_.Clear();
+  absent_from_.Clear();
+}
+
+absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind == env::KvBatch::Kind::kDeleteRange) {
+      if (!GRAPHDB_MUTANT("storage.records-survive-range")) records_.Clear();
+    } else if (IsOfSeries(op.key)) {
+      if (op.kind == env::KvBatch::Kind::kPut) NoteInSeries(op.key);
+    } else if (auto* const known = IsCached(op.key) ? records_.Find(op.key) : nullptr) {
+      *known = op.kind == env::KvBatch::Kind::kPut ? std::optional(op.value) : std::nullopt;
+    }
+  }
+  absl::Status status = engine_.Write(shard, index, std::move(batch));
+  if (!status.ok()) Clear();
+  return status;
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,275 @@
+#include "core/cluster/replica/shard_host.h"
+
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
+#include "core/base/check.h"
+#include "core/base/mutant.h"
+#include "core/cluster/node/start_checks.h"
+#include "core/cluster/topology/placement.h"
+#include "core/cypher/fragment.h"
+#include "core/env/workers.h"
+#include "core/raft/group.h"
+#include "core/txn/client/transaction_manager.h"
+
+namespace graphdb::cluster {
+namespace {
+
+// What a commit carries is one proposal, with this much around it at most.
+constexpr size_t kCommitFrameBytesMax = 64u << 10;
+static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <=
+                  raft::Options{}.max_proposal_bytes,
+              "txn.commit_bytes_max: a commit has to fit a proposal");
+
+constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
+
+txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard,
+                                      storage::NodeCache* nodes) {
+  txn::ShardLeaderOptions out;
+  out.shard = shard;
+  out.nodes = nodes;
+  out.founding_slots = shard::ShardMap::Equal(options.num_shards).Entry(shard).slots;
+  out.txn_life_periods = options.txn_life_periods;
+  out.dedupe_retention_periods = options.tuning.dedupe_retention_periods;
+  out.version_retention_periods = options.tuning.version_retention_periods;
+  out.collect_entries_max = options.tuning.collect_entries_max;
+  out.queue_max = options.tuning.shard_queue_max;
+  out.commit_ts_attempts_max = options.tuning.commit_ts_attempts_max;
+  out.read_entries_max = options.tuning.read_entries_max;
+  out.read_bytes_max = options.tuning.read_bytes_max;
+  out.run_program = cypher::RunFragment;
+  out.inline_read_steps = options.tuning.inline_read_steps;
+  if (env.workers != nullptr) out.take_snapshot = [&kv = env.kv] { return kv.Snapshot(); };
+  return out;
+}
+
+// A duration counts from now, not from the last advance of the hold clock.
+void AddClockLag(uint64_t lag_ms, v1::ShardControl* control) {
+  if (control->has_take_hold()) {
+    control->mutable_take_hold()->set_duration_ms(control->take_hold().duration_ms() + lag_ms);
+  }
+  if (control->has_renew_hold()) {
+    control->mutable_renew_hold()->set_duration_ms(control->renew_hold().duration_ms() + lag_ms);
+  }
+}
+
+}  // namespace
+
+ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
+                     storage::AdjacencyCache& cache, storage::NodeCache& nodes)
+    : options_(options),
+      env_(env),
+      group_(group),
+      router_(router),
+      cache_(cache),
+      nodes_(nodes),
+      machine_(group.group(), options.tuning.shard_pages, options.newest_version),
+      leader_(LeaderOptions(options, env, group.group(), &nodes), env.kv, cache) {}
+
+void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
+  const v1::MetaStateView* const meta = router_.KnownMeta();
+  const size_t needed = meta == nullptr
+                            ? MajorityOf(options_.peers.size())
+                            : VotersToServe(group_.group(), *meta, options_.peers.size());
+  const bool forming = group_.raft() != nullptr && group_.raft()->config().voters.size() < needed;
+  if (forming && !GRAPHDB_MUTANT("rule-I1.forming")) {
+    v1::ShardResponse response;
+    response.set_status(v1::SHARD_BUSY);
+    response.set_message(absl::StrCat("forming: ", group_.raft()->config().voters.size(), " of ",
+                                      options_.peers.size(), " configured peers vote"));
+    reply(std::move(response));
+    return;
+  }
+  if (request.has_control()) {
+    AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
+  }
+  const uint64_t id = ++last_request_;
+  replies_.Insert(id, std::move(reply));
+  const std::optional<LogIndex> read_index =
+      request.has_read() ? group_.ReadIndexWith(witness) : std::nullopt;
+  Step(txn::shard_event::Request{id, std::move(request), read_index});
+}
+
+Completion<bool> ShardHost::Control(v1::ShardControl control) {
+  v1::ShardRequest request;
+  request.set_epoch(leader_.state().epoch.value());
+  *request.mutable_control() = std::move(control);
+  Completion<bool> applied;
+  Serve(std::move(request), [applied](const v1::ShardResponse& response) mutable {
+    applied.Resolve(response.has_control());
+  });
+  return applied;
+}
+
+void ShardHost::Build() {
+  if (building_ || !leader_.leading() || !leader_.state().needs_build_step) return;
+  building_ = true;
+  Spawn(RunBuildSteps(), [this](bool) { building_ = false; });
+}
+
+// One step is in the log at a time, and a pause of its length follows it, so that clients keep most
+// of the node.
+Task<bool> ShardHost::RunBuildSteps() {
+  for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
+    v1::ShardControl control;
+    control.mutable_build_step()->set_entries_max(options_.tuning.build_step_entries);
+    if (!leader_.state().journal_begun) {
+      const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
+      if (!now.ok()) break;
+      control.mutable_build_step()->set_timestamp(now->value());
+    }
+    const Instant begun = env_.clock.Monotonic();
+    applied = co_await Control(std::move(control));
+    (void)co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
+  }
+  co_return true;
+}
+
+void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
+  if (leader_.leading()) Step(txn::shard_event::ClusterVersion{cluster_version});
+  if (leader_.leading() && leader_.state().cluster_version >= shard::kIndexClusterVersion &&
+      leader_.state().schema_revision < schema.revision() && !following_schema_) {
+    following_schema_ = true;
+    v1::ShardRequest request;
+    request.set_epoch(leader_.state().epoch.value());
+    *request.mutable_control()->mutable_schema() = schema;
+    Serve(std::move(request), [this](const v1::ShardResponse&) { following_schema_ = false; });
+  }
+  Build();
+  const std::optional<uint64_t> reading =
+      hold_clock_.Tick(leader_.leading() ? &leader_.state() : nullptr, env_.clock.Monotonic());
+  if (!reading.has_value() || advancing_hold_clock_) return;
+  advancing_hold_clock_ = true;
+  v1::ShardRequest request;
+  request.set_epoch(leader_.state().epoch.value());
+  request.mutable_control()->set_advance_hold_clock(*reading);
+  Serve(std::move(request), [this](const v1::ShardResponse&) { advancing_hold_clock_ = false; });
+}
+
+void ShardHost::Step(txn::ShardEvent event) {
+  group_.NoteStep();
+  inbox_.Post(std::move(event), [this](txn::ShardEvent& next) {
+    leader_.Step(std::move(next), &effects_);
+    for (txn::ShardEffect& effect : effects_) {
+      std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
+    }
+    effects_.clear();
+  });
+}
+
+void ShardHost::Carry(txn::shard_effect::Reply&& effect) {
+  Reply* found = replies_.Find(effect.id);
+  GRAPHDB_CHECK(found != nullptr) << "a request is answered once, request " << effect.id;
+  Reply reply = std::move(*found);
+  replies_.Erase(effect.id);
+  if (effect.response.status() == v1::SHARD_BUSY && env_.kv.Stalled()) {
+    effect.response.set_message(
+        "storage.write_stall: flushes or compactions on the leader's disk are behind; try again");
+  }
+  reply(std::move(effect.response));
+}
+
+void ShardHost::Carry(txn::shard_effect::ReplyFromWorker&& effect) {
+  auto response = std::make_shared<v1::ShardResponse>();
+  env_.workers->Run(
+      env::Workers::Lane::kRead, "shard.read",
+      [response, compute = std::move(effect.compute)] { *response = compute(); },
+      [this, response, id = effect.id, finish = std::move(effect.finish)] {
+        finish();
+        Carry(txn::shard_effect::Reply{id, std::move(*response)});
+      });
+}
+
+void ShardHost::Carry(txn::shard_effect::Propose&& effect) {
+  if (!group_.Propose(std::move(effect.bytes)).ok()) {
+    Step(txn::shard_event::ProposalLost{effect.proposal});
+  }
+}
+
+void ShardHost::Carry(txn::shard_effect::ReadIndex&& effect) {
+  if (!group_.ReadIndex(raft::ReadId(effect.id)).ok()) {
+    Step(txn::shard_event::ReadIndexDone{effect.id, false, LogIndex()});
+  }
+}
+
+void ShardHost::Carry(txn::shard_effect::AskOracle&& effect) {
+  Spawn(router_.GetTimestamps(effect.count),
+        [this, id = effect.id](const absl::StatusOr<Timestamp>& first) {
+          Step(txn::shard_event::OracleReply{id, first.ok(), first.ok() ? *first : Timestamp()});
+        });
+}
+
+void ShardHost::Carry(txn::shard_effect::SendToSlot&& effect) {
+  const ShardId to = router_.map().empty() ? group_.group() : router_.map().ShardOf(effect.slot);
+  Spawn(router_.Send(to, std::move(effect.request)),
+        [this, id = effect.id](absl::StatusOr<v1::ShardResponse> response) {
+          txn::shard_event::PeerReply reply;
+          reply.id = id;
+          reply.ok = response.ok() && !GRAPHDB_BUGGIFY("txn.question_lost");
+          if (response.ok()) reply.response = *std::move(response);
+          Step(std::move(reply));
+        });
+}
+
+void ShardHost::Carry(txn::shard_effect::SetTimer&& effect) {
+  env_.scheduler.After(effect.after, "shard.timer",
+                       [this, id = effect.id] { Step(txn::shard_event::Timer{id}); });
+}
+
+absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
+  absl::StatusOr<shard::ApplyResult> result =
+      machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch, &nodes_);
+  if (!result.ok()) return result.status();
+  result_ = *std::move(result);
+  // A planted bug: who follows leaves its own versions for later.
+  const bool collects = result_.kind == v1::ShardCommand::kCollect;
+  if (collects && !leader_.leading() && GRAPHDB_MUTANT("rule-L5.collect-local")) {
+    *batch = env::KvBatch();
+  }
+  cache_.OnBatch(*batch);
+  nodes_.OnBatch(*batch);
+  return absl::OkStatus();
+}
+
+void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
+  machine_.Advance(entry.term, entry.index, batch);
+  result_ = shard::ApplyResult();
+}
+
+void ShardHost::Applied(const raft::Entry& entry) {
+  const uint64_t revision = leader_.state().schema_revision;
+  Step(txn::shard_event::Applied{entry.index, std::move(result_)});
+  // A client waits for a new index. Other work starts with the next tick, so that it does not
+  // delay the writes that a cutover has held.
+  if (leader_.state().schema_revision != revision) Build();
+}
+
+void ShardHost::BecameLeader(Term term) { Step(txn::shard_event::BecameLeader{term}); }
+void ShardHost::LostLeadership(Term term) { Step(txn::shard_event::LostLeadership{}); }
+
+void ShardHost::ReadReady(raft::ReadId id, LogIndex index) {
+  Step(txn::shard_event::ReadIndexDone{id.value(), true, index});
+}
+
+void ShardHost::ReadFailed(raft::ReadId id) {
+  Step(txn::shard_event::ReadIndexDone{id.value(), false, LogIndex()});
+}
+
+absl::Status ShardHost::Restored() {
+  cache_.Clear();
+  if (!GRAPHDB_MUTANT("storage.nodes-survive-install")) nodes_.Clear();
+  return CheckShardVersion(options_, group_.group(), env_.kv);
+}
+
+std::vector<storage::KeyRange> ShardHost::OwnedRanges() const {
+  std::vector<storage::SlotRange> slots;
+  const shard::ShardMap map = shard::ShardMap::Equal(options_.num_shards);
+  for (const shard::SlotSpan& span : map.Entry(group_.group()).slots) {
+    slots.push_back({span.first, span.last});
+  }
+  return storage::OwnedRanges(group_.group(), storage::SlotSet(std::move(slots)));
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,154 @@
+#include "core/cluster/replica/snapshot_install.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/env/workers.h"
+
+namespace graphdb::cluster {
+namespace {
+
+constexpr Duration kStallPoll = Duration::Milliseconds(10);
+
+}  // namespace
+
+SnapshotInstall::SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot staged,
+                                 AppliedRecord applied, std::vector<storage::KeyRange> ranges,
+                                 const Tuning& tuning, Done done)
+    : env_(env),
+      group_(group),
+      staged_(std::move(staged)),
+      applied_(std::move(applied)),
+      ranges_(std::move(ranges)),
+      step_bytes_(tuning.install_step_bytes),
+      done_(std::move(done)),
+      reader_(env_.disk, staged_),
+      load_(tuning.ingests_snapshots && staged_.bytes > step_bytes_ ? env.kv.NewLoad() : nullptr) {}
+
+SnapshotInstall::~SnapshotInstall() { env_.scheduler.Cancel(timer_); }
+
+void SnapshotInstall::Start() {
+  if (env_.kv.Stalled()) {
+    timer_ = env_.scheduler.After(kStallPoll, "snapshot.install", [this] { Start(); });
+    return;
+  }
+  env::KvBatch batch;
+  batch.Delete(AppliedRecordKey(group_));
+  if (!GRAPHDB_MUTANT("rule-L6.clear")) {
+    for (const storage::KeyRange& range : ranges_) batch.DeleteRange(range.begin, range.end);
+  }
+  const absl::Status status = env_.kv.Write(group_, applied_.index, std::move(batch));
+  if (!status.ok()) {
+    Finish(status);
+    return;
+  }
+  if (load_ == nullptr) {
+    timer_ = env_.scheduler.After(Duration(), "snapshot.install", [this] { Step(); });
+    return;
+  }
+  // With nothing left to read, Step writes the applied record and flushes.
+  Spawn(Load(), [this](const absl::Status& loaded) { loaded.ok() ? Step() : Finish(loaded); });
+}
+
+Completion<absl::Status> SnapshotInstall::Flush() {
+  Completion<absl::Status> flushed;
+  env_.kv.RequestFlush(
+      [flushed](absl::Status status) mutable { flushed.Resolve(std::move(status)); });
+  return flushed;
+}
+
+Task<absl::Status> SnapshotInstall::Load() {
+  Completion<absl::Status> cleared = Flush();
+  while (!reader_.done()) {
+    const absl::StatusOr<std::string> bytes = reader_.Next(step_bytes_);
+    if (!bytes.ok()) co_return bytes.status();
+    buffer_.append(*bytes);
+    auto step = env::OnWorker(env_.workers, env::Workers::Lane::kBackground, "snapshot.load",
+                              [this, last = reader_.done()] { return LoadBuffered(last); });
+    const absl::Status loaded = co_await step;
+    if (!loaded.ok()) co_return loaded;
+  }
+  const absl::Status flushed = co_await cleared;
+  if (!flushed.ok()) co_return flushed;
+  while (env_.kv.Stalled()) {
+    Completion<bool> later;
+    timer_ = env_.scheduler.After(kStallPoll, "snapshot.install",
+                                  [later]() mutable { later.Resolve(true); });
+    (void)co_await later;
+  }
+  Completion<absl::Status> ingested;
+  env_.kv.Ingest(group_, applied_.index, std::move(load_),
+                 [ingested](absl::Status status) mutable { ingested.Resolve(std::move(status)); });
+  co_return co_await ingested;
+}
+
+absl::Status SnapshotInstall::LoadBuffered(bool last) {
+  const std::string applied_key = AppliedRecordKey(group_);
+  ByteReader in(buffer_);
+  size_t used = 0;
+  absl::string_view key, value;
+  while (TakeStagedPair(&in, &key, &value)) {
+    used = buffer_.size() - in.rest().size();
+    for (; range_ < ranges_.size() && key >= ranges_[range_].end; ++range_) {
+      GRAPHDB_RETURN_IF_ERROR(load_->EndRun());
+    }
+    if (key != applied_key) GRAPHDB_RETURN_IF_ERROR(load_->Add(key, value));
+  }
+  buffer_.erase(0, used);
+  return last ? load_->EndRun() : absl::OkStatus();
+}
+
+void SnapshotInstall::Step() {
+  if (env_.kv.Stalled()) {
+    timer_ = env_.scheduler.After(kStallPoll, "snapshot.install", [this] { Step(); });
+    return;
+  }
+  env::KvBatch batch;
+  absl::Status status;
+  if (!reader_.done()) {
+    const absl::StatusOr<std::string> bytes = reader_.Next(step_bytes_);
+    if (bytes.ok()) {
+      buffer_.append(*bytes);
+      IngestBuffered(&batch);
+    } else {
+      status = bytes.status();
+    }
+  }
+  const bool last = reader_.done();
+  if (status.ok() && last && !buffer_.empty()) {
+    status = absl::DataLossError(absl::StrCat("file ", staged_.file, " ends within a record"));
+  }
+  if (status.ok() && last) PutApplied(&batch, group_, applied_);
+  if (status.ok()) status = env_.kv.Write(group_, applied_.index, std::move(batch));
+  if (!status.ok()) {
+    Finish(status);
+  } else if (!last) {
+    timer_ = env_.scheduler.After(Duration(), "snapshot.install", [this] { Step(); });
+  } else if (GRAPHDB_MUTANT("rule-L6.flush")) {
+    Finish(absl::OkStatus());
+  } else {
+    env_.kv.RequestFlush([this](absl::Status flushed) { Finish(std::move(flushed)); });
+  }
+}
+
+void SnapshotInstall::IngestBuffered(env::KvBatch* batch) {
+  ByteReader in(buffer_);
+  size_t used = 0;
+  absl::string_view key, value;
+  while (TakeStagedPair(&in, &key, &value)) {
+    used = buffer_.size() - in.rest().size();
+    if (key == AppliedRecordKey(group_)) continue;
+    batch->Put(std::string(key), std::string(value));
+  }
+  buffer_.erase(0, used);
+}
+
+void SnapshotInstall::Finish(absl::Status status) {
+  Done done = std::move(done_);
+  done(std::move(status));  // may destroy this object
+}
+
+}  // namespace graphdb::cluster

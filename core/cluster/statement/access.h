@@ -1,0 +1,22 @@
+// Decides whether a principal may make a request (rule A3). The program verifies passwords and
+// certificates; the users and their roles are state of the meta group.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/cluster/node/node.h"
+#include "core/cluster/statement/gateway.h"
+#include "proto/membership.pb.h"
+
+namespace graphdb::cluster {
+
+const v1::User* FindUser(const v1::Users& users, const std::string& name);
+
+// Returns the response that refuses the request, if any. Without users everything is allowed.
+std::optional<v1::ClientResponse> CheckAccess(const v1::Users& users, const Principal& principal,
+                                              const v1::ClientRequest& request, Gateway& gateway);
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,82 @@
+#include "core/cluster/statement/catalog.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/cluster/control/schema_definitions.h"
+#include "core/shard/index/counts.h"
+
+namespace graphdb::cluster::schema {
+namespace {
+
+constexpr Duration kCountPeriod = Duration::Milliseconds(500);
+// Plans are made anew when a count has doubled or halved, and by more than this.
+constexpr uint64_t kSmallChange = 16;
+
+using Counts = decltype(graph::Catalog::labels);
+
+bool DiffersGreatly(uint64_t a, uint64_t b) {
+  return std::max(a, b) > 2 * std::min(a, b) + kSmallChange;
+}
+
+bool DiffersGreatly(const Counts& a, const Counts& b) {
+  const auto misses = [](const Counts& from, const Counts& in) {
+    return std::any_of(from.begin(), from.end(), [&](const auto& count) {
+      const auto other = in.find(count.first);
+      return DiffersGreatly(count.second, other == in.end() ? 0 : other->second);
+    });
+  };
+  return misses(a, b) || misses(b, a);
+}
+
+}  // namespace
+
+const graph::Catalog& CatalogCache::Get() {
+  const v1::Schema& schema = context_.host.Meta().schema();
+  if (std::exchange(revision_, schema.revision()) != schema.revision()) {
+    ++catalog_.version;
+    catalog_.indexes.clear();
+    for (const v1::SchemaIndex& index : schema.indexes()) {
+      if (index.phase() == v1::INDEX_ONLINE)
+        catalog_.indexes.push_back(FromProto(index.definition()));
+    }
+  }
+  const Instant now = context_.env.clock.Monotonic();
+  if (!counted_at_.has_value() || now - *counted_at_ >= kCountPeriod) {
+    counted_at_ = now;
+    ReadCounts();
+  }
+  return catalog_;
+}
+
+void CatalogCache::ReadCounts() {
+  shard::CountMap counts;
+  int64_t held = 0;
+  for (uint16_t shard = 0; shard < context_.options.num_shards; ++shard) {
+    const GroupHost* const group = context_.host.Group(ShardId(shard));
+    if (group == nullptr || group->applied().index == LogIndex(0)) continue;
+    ++held;
+    if (!shard::AddEstimates(context_.env.kv, ShardId(shard), &counts).ok()) return;
+  }
+  graph::Catalog now;
+  for (const auto& [what, count] : counts) {
+    const auto& [relationships, name] = what;
+    // Elements are spread evenly, so the shards on this node stand for all.
+    const auto estimate =
+        static_cast<uint64_t>(std::max<int64_t>(count, 0) * context_.options.num_shards / held);
+    if (name.empty()) {
+      (relationships ? now.relationships : now.nodes) = estimate;
+    } else {
+      (relationships ? now.types : now.labels)[name] = estimate;
+    }
+  }
+  if (!DiffersGreatly(now.nodes, catalog_.nodes) && !DiffersGreatly(now.labels, catalog_.labels) &&
+      !DiffersGreatly(now.types, catalog_.types)) {
+    return;
+  }
+  now.version = catalog_.version + 1;
+  now.indexes = std::move(catalog_.indexes);
+  catalog_ = std::move(now);
+}
+
+}  // namespace graphdb::cluster::schema

@@ -1,0 +1,30 @@
+// CatalogCache: the indexes and estimated counts that this node plans statements with. It reads the
+// node's own replicas, which may lag. No result depends on it.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <optional>
+
+#include "core/cluster/control/context.h"
+#include "core/graph/schema.h"
+
+namespace graphdb::cluster::schema {
+
+class CatalogCache {
+ public:
+  explicit CatalogCache(const admin::Context& context) : context_(context) {}
+
+  // Valid until the next call.
+  const graph::Catalog& Get();
+
+ private:
+  void ReadCounts();
+
+  const admin::Context& context_;
+  graph::Catalog catalog_;  // its counts are those at the last change of its version
+  uint64_t revision_ = 0;
+  std::optional<Instant> counted_at_;
+};
+
+}  // namespace graphdb::cluster::schema

@@ -1,0 +1,210 @@
+#include "core/cluster/statement/gateway.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/cluster/schema/commands.h"
+#include "core/cluster/statement/catalog.h"
+#include "core/cluster/statement/open_transaction.h"
+#include "core/cluster/statement/query_runner.h"
+#include "core/cluster/statement/registry.h"
+#include "core/txn/leader/shard_leader.h"
+
+namespace graphdb::cluster {
+
+namespace {
+
+txn::TransactionLimits LimitsOf(const NodeOptions& options) {
+  const Tuning& tuning = options.tuning;
+  txn::TransactionLimits limits;
+  limits.life = txn::ShardLeaderOptions().janitor_period * options.txn_life_periods;
+  limits.page_nodes_max = tuning.scan_page_nodes;
+  limits.keys_per_read = tuning.read_keys_per_request;
+  limits.ranges_per_read = tuning.read_ranges_per_request;
+  limits.id_block = tuning.id_block;
+  limits.write_keys_max = tuning.write_keys_max;
+  limits.write_bytes_max = tuning.write_bytes_max;
+  limits.read_keys_max = tuning.read_keys_max;
+  limits.read_ranges_max = tuning.read_ranges_max;
+  limits.commit_bytes_max = tuning.commit_bytes_max;
+  limits.piece_keys = tuning.piece_keys;
+  limits.piece_bytes = tuning.piece_bytes;
+  limits.one_shard_keys = tuning.one_shard_keys;
+  return limits;
+}
+
+// Only the primary of a live migration can settle the earlier attempts of a retry.
+v1::ErrorReason RedirectReason(bool may_write, bool retry) {
+  if (!may_write) return v1::NOT_LEADER;
+  return retry ? v1::OUTCOME_UNKNOWN : v1::WRITES_DISABLED;
+}
+
+statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may_write,
+                                      Node::Reply reply, Node::Backlog backlog) {
+  const v1::ErrorReason redirected = RedirectReason(may_write, request.retry());
+  Node::Reply explained = [reply = std::move(reply),
+                           redirected](v1::ClientResponse response) mutable {
+    if (response.error().has_redirect()) response.mutable_error()->set_reason(redirected);
+    reply(std::move(response));
+  };
+  return {std::move(explained), std::move(backlog), may_write, request.retry()};
+}
+
+}  // namespace
+
+v1::ClientResponse ErrorResponse(absl::StatusCode code, v1::ErrorReason reason,
+                                 std::string message) {
+  v1::ClientResponse response;
+  response.set_last(true);
+  v1::ErrorInfo* error = response.mutable_error();
+  error->set_code(static_cast<int32_t>(code));
+  error->set_reason(reason);
+  error->set_message(std::move(message));
+  return response;
+}
+
+Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards)
+    : options_(options),
+      env_(env),
+      transactions_(shards, env.random.Stream("txn.gateway", 0), LimitsOf(options),
+                    txn::CommitOptions{.attempts_max = options.tuning.commit_attempts_max}),
+      plans_(options.tuning.plans_kept),
+      registry_(std::make_unique<statement::Registry>(options, env)),
+      open_(std::make_unique<statement::OpenTransactions>(env, transactions_)) {}
+
+Gateway::~Gateway() = default;
+
+void Gateway::Attach(const admin::Context& cluster) {
+  cluster_ = &cluster;
+  catalog_ = std::make_unique<schema::CatalogCache>(cluster);
+}
+
+PlanOr Gateway::PlanOf(const std::string& text) {
+  cypher::PrepareOptions options;
+  options.procedures = options_.procedures;
+  if (catalog_ != nullptr) options.catalog = &catalog_->Get();
+  return plans_.Get(text, options);
+}
+
+size_t Gateway::running() const { return registry_->running(); }
+WorkStats Gateway::work() const { return registry_->Stats(); }
+
+v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
+  v1::NodeResponse response;
+  *response.mutable_statements() = registry_->Serve(request);
+  return response;
+}
+
+bool Gateway::OnlyReads(const v1::ClientRequest& request) {
+  if (request.has_transaction()) return false;
+  if (request.has_batch()) return txn::OnlyReads(request.batch());
+  if (!request.has_query()) return false;
+  const PlanOr plan = PlanOf(request.query().text());
+  return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system() && !(*plan)->reads_files();
+}
+
+v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
+  const PlanOr plan = PlanOf(query.text());
+  if (!plan.ok()) return v1::ROLE_READER;  // it fails without running
+  if ((*plan)->is_on_transactions()) return v1::ROLE_ADMIN;
+  return (*plan)->is_write() || (*plan)->reads_files() ? v1::ROLE_WRITER : v1::ROLE_READER;
+}
+
+void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  if (request.has_rollback()) return reply(open_->Rollback(request.transaction()));
+  if (request.has_transaction() && !request.has_commit()) request.set_retry(false);
+  if (running() >= kRequestsInFlightMax) {
+    // Not a limit of the request's own: a retry has to go on until a node settles it.
+    reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
+                        absl::StrCat("requests_in_flight_max: ", kRequestsInFlightMax,
+                                     " requests are being worked on; try again")));
+    return;
+  }
+  if (request.has_batch())
+    return RunBatch(std::move(request), std::move(reply), std::move(backlog));
+  if (request.has_query()) {
+    return RunStatement(std::move(request), std::move(reply), std::move(backlog));
+  }
+  if (request.has_begin()) return Begin(std::move(request), std::move(reply), std::move(backlog));
+  if (request.has_commit()) return Commit(std::move(request), std::move(reply));
+  reply(ErrorResponse(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
+                      "a request holds a query, a batch or an admin request"));
+}
+
+void Gateway::Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  request.set_retry(false);
+  request.clear_routing();
+  auto client =
+      ClientOf(request, !request.begin().read_only(), std::move(reply), std::move(backlog));
+  client.holds_transaction = true;
+  registry_->Start(std::move(request), std::move(client),
+                   [this](statement::Statement& statement, const v1::ClientRequest& admitted) {
+                     return open_->Hold(statement, RunRequestOf(admitted, statement));
+                   });
+}
+
+// A commit goes on even if its client has gone, so it has no backlog.
+void Gateway::Commit(v1::ClientRequest request, Node::Reply reply) {
+  request.clear_routing();
+  auto client = ClientOf(request, /*may_write=*/true, std::move(reply), nullptr);
+  client.holds_transaction = true;
+  registry_->Start(std::move(request), std::move(client),
+                   [this](statement::Statement& statement, const v1::ClientRequest& admitted) {
+                     return admitted.retry() ? open_->Settle(RunRequestOf(admitted, statement))
+                                             : open_->Commit(statement, admitted.transaction());
+                   });
+}
+
+void Gateway::RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  auto client =
+      ClientOf(request, !txn::OnlyReads(request.batch()), std::move(reply), std::move(backlog));
+  auto run = [this](statement::Statement& statement, v1::ClientRequest admitted) {
+    if (admitted.has_transaction()) {
+      auto step = [this, batch = std::move(*admitted.mutable_batch())](
+                      txn::GraphTransaction& transaction) mutable {
+        return txn::ExecuteBatchStep(transaction, transactions_.limits(), std::move(batch));
+      };
+      return open_->RunStep(statement, admitted.transaction(), std::move(step));
+    }
+    const auto awaited = [&statement] {
+      (void)statement.Unread();
+      return statement.stopped().ok();
+    };
+    return txn::ExecuteBatch(transactions_, std::move(admitted), awaited, statement.control());
+  };
+  registry_->Start(std::move(request), std::move(client), std::move(run));
+}
+
+void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+  PlanOr plan = PlanOf(request.query().text());
+  auto client =
+      ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));
+  auto run = [this, plan = std::move(plan)](statement::Statement& statement,
+                                            v1::ClientRequest admitted) mutable {
+    QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
+    hooks.csv_files = env_.csv_files;
+    hooks.unix_ms = env_.clock.WallUnixMilliseconds();
+    if (cluster_ != nullptr && plan.ok() && (*plan)->is_system()) {
+      txn::RunRequest identity = RunRequestOf(admitted, statement);
+      // The schema recognizes a request by its session, so one that has none gets its own.
+      if (identity.session == 0) identity.session = hooks.random.Next();
+      hooks.schema = schema::MakeCommands(*cluster_, std::move(identity));
+      hooks.transactions = statement::ClusterCommands(*cluster_);
+    }
+    if (!admitted.has_transaction()) {
+      return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
+                      std::move(hooks));
+    }
+    v1::TransactionRef ref = admitted.transaction();
+    auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
+                 hooks = std::move(hooks)](txn::GraphTransaction& transaction) mutable {
+      hooks.open = &transaction;
+      return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
+                      std::move(hooks));
+    };
+    return open_->RunStep(statement, std::move(ref), std::move(step));
+  };
+  registry_->Start(std::move(request), std::move(client), std::move(run));
+}
+
+}  // namespace graphdb::cluster

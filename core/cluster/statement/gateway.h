@@ -1,0 +1,81 @@
+// Gateway: runs a client's query or batch on this node: transactions over the
+// router, retries after conflicts, answers in pieces.
+//
+// Invariants:
+//   1. A request ends with one response that has `last` set, at the latest when
+//      its time is over.
+//   2. A statement that writes is run again only where its last run had no
+//      effect; what a retry (rule T7) is told is what was committed.
+//   3. At most kRequestsInFlightMax requests are worked on. One counts until its
+//      work has ended, whether its client still waits for it or not.
+//   4. Their memory stays within NodeOptions::memory_budget_bytes.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "core/cluster/node/node.h"
+#include "core/cypher/plan_cache.h"
+#include "core/env/env.h"
+#include "core/txn/client/batch_executor.h"
+#include "core/txn/client/transaction_manager.h"
+#include "proto/peer.pb.h"
+
+namespace graphdb::cluster {
+
+inline constexpr uint32_t kDefaultTimeoutMs = 10'000;
+inline constexpr uint32_t kTimeoutMsMax = 600'000;
+inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
+
+v1::ClientResponse ErrorResponse(absl::StatusCode code, v1::ErrorReason reason,
+                                 std::string message);
+
+namespace admin {
+struct Context;
+}
+namespace schema {
+class CatalogCache;
+}
+namespace statement {
+class OpenTransactions;
+class Registry;
+}  // namespace statement
+
+class Gateway {
+ public:
+  Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
+  ~Gateway();
+  // Gives statements the schema and the other nodes. `cluster` outlives every request.
+  void Attach(const admin::Context& cluster);
+
+  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog = nullptr);
+  v1::NodeResponse Serve(const v1::StatementsRequest& request);
+  // Whether it is a read that another database with the same graph could answer. False also for a
+  // statement that cannot be planned.
+  bool OnlyReads(const v1::ClientRequest& request);
+  v1::Role RequiredRole(const v1::QueryRequest& query);
+  size_t running() const;
+  WorkStats work() const;
+  txn::TransactionManager& transactions() { return transactions_; }
+
+ private:
+  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const std::string& text);
+  void RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void Commit(v1::ClientRequest request, Node::Reply reply);
+
+  const NodeOptions& options_;
+  env::Env& env_;
+  txn::TransactionManager transactions_;
+  cypher::PlanCache plans_;
+  const std::unique_ptr<statement::Registry> registry_;
+  const std::unique_ptr<statement::OpenTransactions> open_;
+  const admin::Context* cluster_ = nullptr;
+  std::unique_ptr<schema::CatalogCache> catalog_;
+  uint64_t statements_ = 0;
+};
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,301 @@
+#include "core/cluster/statement/query_runner.h"
+
+#include <google/protobuf/io/coded_stream.h>
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/cluster/statement/gateway.h"
+#include "core/cluster/statement/result_stream.h"
+#include "core/cluster/statement/worker_transaction.h"
+#include "core/cypher/co_status.h"
+#include "core/cypher/datum_proto.h"
+#include "core/cypher/error.h"
+#include "core/cypher/query.h"
+#include "core/txn/client/batch_executor.h"
+
+namespace graphdb::cluster {
+namespace {
+
+// The parameters of a larger request are converted on a worker.
+constexpr uint64_t kInlineRequestBytesMax = 256u << 10;
+// A statement moves to a worker after a read that is too large to be answered on the loop.
+constexpr size_t kElementsPerStep = 16;
+constexpr Duration kSettlePause = Duration::Milliseconds(100);
+
+v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text) {
+  const absl::Status rendered = cypher::RenderError(status, text);
+  const std::optional<v1::ErrorReason> reason = cypher::ReasonOf(rendered);
+  if (reason.has_value()) {
+    v1::ClientResponse response =
+        ErrorResponse(rendered.code(), *reason, std::string(rendered.message()));
+    const cypher::Error error = cypher::ErrorOf(rendered).value_or(cypher::Error());
+    response.mutable_error()->set_error_type(error.type);
+    response.mutable_error()->set_error_detail(error.detail);
+    return response;
+  }
+  v1::ClientResponse response;
+  response.set_last(true);
+  *response.mutable_error() = txn::ToErrorInfo(rendered);
+  return response;
+}
+
+// Protobuf's default limit of 100 levels is too low for the values that a statement may return:
+// each map takes three, and a node adds the nesting of its properties.
+bool ParseStoredRows(const std::string& bytes, v1::QueryRows* rows) {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const uint8_t*>(bytes.data()),
+                                            static_cast<int>(bytes.size()));
+  in.SetRecursionLimit(static_cast<int>(3 * cypher::Limits().nesting_depth_max + 200));
+  return rows->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
+}
+
+v1::StatementKind KindOf(const cypher::Plan& plan) {
+  if (plan.explain()) return v1::STATEMENT_EXPLAIN;
+  if (!plan.is_write()) return v1::STATEMENT_READ;
+  if (plan.is_system()) return v1::STATEMENT_SCHEMA;
+  return plan.columns().empty() ? v1::STATEMENT_WRITE : v1::STATEMENT_READ_WRITE;
+}
+
+// No client may repeat such a statement on its own.
+v1::ClientResponse PartiallyApplied(v1::ClientResponse response) {
+  v1::ErrorInfo* const error = response.mutable_error();
+  error->set_code(static_cast<int32_t>(absl::StatusCode::kFailedPrecondition));
+  error->set_reason(v1::PARTIALLY_APPLIED);
+  error->clear_redirect();
+  absl::StrAppend(error->mutable_message(),
+                  "\nEarlier transactions of CALL { } IN TRANSACTIONS may have committed.");
+  return response;
+}
+
+class QueryRun {
+ public:
+  QueryRun(statement::Statement& statement, std::shared_ptr<const cypher::Plan> plan,
+           QueryHooks hooks)
+      : statement_(statement),
+        plan_(std::move(plan)),
+        hooks_(std::move(hooks)),
+        results_(statement, hooks_.tuning) {}
+
+  txn::AsyncOr<v1::ClientResponse> Run(txn::TransactionManager& manager,
+                                       v1::ClientRequest* request);
+
+ private:
+  Task<absl::Status> TakeParameters(v1::QueryRequest* query);
+  // One attempt. Returns what is stored with the commit.
+  txn::AsyncOr<std::string> Attempt(txn::GraphTransaction& transaction);
+  // May end on a worker.
+  txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction);
+  // One transaction of CALL { } IN TRANSACTIONS.
+  Task<absl::Status> RunInner(cypher::InnerBody body);
+  txn::AsyncOr<std::string> AttemptInner(const cypher::InnerBody& body,
+                                         txn::GraphTransaction& transaction);
+  txn::AsyncOr<txn::RunOutcome> RunStep();
+  cypher::ExecuteOptions Options();
+  size_t LargeRead() const { return kElementsPerStep * hooks_.tuning.inline_read_steps; }
+  bool MustSend() const { return streams_ && results_.full(); }
+  Task<absl::Status> Yield();
+
+  statement::Statement& statement_;
+  const std::shared_ptr<const cypher::Plan> plan_;
+  QueryHooks hooks_;
+  statement::ResultStream results_;
+  cypher::DatumMap parameters_;
+  txn::TransactionManager* manager_ = nullptr;  // set by Run
+  bool streams_ = false;
+  bool plan_as_profile_ = false;
+  absl::Status last_error_;  // of the attempt before
+};
+
+Task<absl::Status> QueryRun::TakeParameters(v1::QueryRequest* query) {
+  if (statement_.memory().bytes() > kInlineRequestBytesMax) co_await statement_.ToWorker();
+  absl::StatusOr<cypher::DatumMap> parameters =
+      cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
+  query->clear_parameters();
+  co_await statement_.ToLoop();
+  if (!parameters.ok()) co_return parameters.status();
+  parameters_ = *std::move(parameters);
+  co_return absl::OkStatus();
+}
+
+// Ends on a worker even with an error, because freeing what the statement holds may take long.
+Task<absl::Status> QueryRun::Yield() {
+  if (statement_.on_worker() && !MustSend() && !statement_.SliceIsOver()) {
+    co_return absl::OkStatus();
+  }
+  co_await statement_.ToLoop();
+  if (!statement_.has_workers()) (void)co_await statement_.Pause(Duration());
+  absl::Status status = statement_.stopped();
+  if (MustSend()) {
+    GRAPHDB_COVER("statement.streams");
+    status = co_await results_.Flush();
+  }
+  co_await statement_.ToWorker();
+  co_return status;
+}
+
+cypher::ExecuteOptions QueryRun::Options() {
+  cypher::ExecuteOptions options;
+  options.random = &hooks_.random;
+  options.limits.batch_rows = hooks_.tuning.batch_rows;
+  options.limits.yield_rows = hooks_.tuning.yield_rows;
+  // PROFILE also calls it on a worker; reading the monotonic clock changes nothing.
+  options.clock = [this] { return manager_->client().Now().nanoseconds(); };
+  options.unix_ms = hooks_.unix_ms;
+  options.csv_files = hooks_.csv_files;
+  options.plan_as_profile = plan_as_profile_;
+  if (hooks_.open == nullptr) {
+    options.run_transaction = [this](cypher::InnerBody body) { return RunInner(std::move(body)); };
+  }
+  options.yield = [this] { return Yield(); };
+  options.yield_now = [this] { return MustSend() || statement_.SliceIsOver(); };
+  options.hold_memory = [this](size_t bytes) {
+    return statement_.memory().Hold(statement::Reservation::Part::kOperators, bytes);
+  };
+  if (statement_.has_workers()) {
+    options.work_allowance = [this] {
+      return statement_.on_worker() ? UINT64_MAX : hooks_.tuning.inline_expression_work;
+    };
+  }
+  return options;
+}
+
+txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) {
+  const auto graph = statement::Adapt(statement_, transaction, LargeRead());
+  const auto schema = statement::Adapt(statement_, hooks_.schema.get());
+  const auto transactions = statement::Adapt(statement_, hooks_.transactions.get());
+  cypher::ExecuteOptions options = Options();
+  options.schema = schema.get();
+  options.transactions = transactions.get();
+  results_.Restart(plan_as_profile_ ? std::vector<std::string>() : plan_->columns());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const cypher::QuerySummary summary,
+      co_await cypher::Execute(plan_, parameters_, *graph, results_, std::move(options)));
+  cypher::ToProto(summary.counters, results_.tail().mutable_counters());
+  for (const cypher::OperatorProfile& step : summary.profile) {
+    cypher::ToProto(step, results_.tail().add_profile());
+  }
+  co_return transaction.has_writes() && hooks_.open == nullptr ? results_.Serialize()
+                                                               : std::string();
+}
+
+txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) {
+  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
+  if (results_.sent_any()) {
+    co_return absl::UnavailableError(
+        absl::StrCat("the read failed after a part of its result was sent; run it again (",
+                     last_error_.message(), ")"));
+  }
+  absl::StatusOr<std::string> stored = co_await Execute(transaction);
+  co_await statement_.ToLoop();
+  (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
+  last_error_ = stored.status();
+  (void)statement_.Unread();  // nothing is committed for a client that has gone
+  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
+  co_return stored;
+}
+
+txn::AsyncOr<std::string> QueryRun::AttemptInner(const cypher::InnerBody& body,
+                                                 txn::GraphTransaction& transaction) {
+  const auto graph = statement::Adapt(statement_, transaction, LargeRead());
+  const absl::Status status = co_await body(*graph);
+  co_await statement_.ToLoop();
+  GRAPHDB_CO_RETURN_IF_ERROR(status);
+  (void)statement_.Unread();
+  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
+  if (transaction.has_writes()) statement_.NotePartialEffect();
+  co_return std::string();
+}
+
+Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body) {
+  co_await statement_.ToLoop();
+  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
+  txn::RunRequest how;
+  how.session = hooks_.random.Next() | 1;
+  how.sequence = 1;
+  how.control = statement_.control();
+  const txn::TransactionManager::Body attempt = [&](txn::GraphTransaction& transaction) {
+    return AttemptInner(body, transaction);
+  };
+  absl::Status status = (co_await manager_->Run(how, attempt)).status();
+  for (how.retry = true; absl::IsUnknown(status) && statement_.stopped().ok();) {
+    ++how.attempt;
+    (void)co_await statement_.Pause(kSettlePause);
+    status = (co_await manager_->Run(how, attempt)).status();
+  }
+  (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
+  co_return statement_.stopped().ok() ? status : statement_.stopped();
+}
+
+txn::AsyncOr<txn::RunOutcome> QueryRun::RunStep() {
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await Attempt(*hooks_.open)).status());
+  co_return txn::RunOutcome();
+}
+
+txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
+                                               v1::ClientRequest* request) {
+  manager_ = &manager;
+  plan_as_profile_ = plan_->explain() && request->query().plan_as_profile();
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeParameters(request->mutable_query()));
+  txn::RunRequest how = RunRequestOf(*request, statement_);
+  if (plan_->has_inner_transactions()) {
+    how.read_only = how.once = true;
+    how.control = nullptr;  // it is that of the inner transactions
+  }
+  // If a shifted read fails, the primary answers it instead; so it must not have sent anything.
+  streams_ = hooks_.open != nullptr || (how.read_only && how.read_at == Timestamp());
+  const txn::TransactionManager::Body body = [this](txn::GraphTransaction& transaction) {
+    return Attempt(transaction);
+  };
+  txn::AsyncOr<txn::RunOutcome> run = hooks_.open != nullptr ? RunStep() : manager.Run(how, body);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const txn::RunOutcome outcome, co_await std::move(run));
+  (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
+  if (outcome.duplicate) {
+    v1::QueryRows rows;
+    if (!ParseStoredRows(outcome.result, &rows)) {
+      co_return absl::DataLossError("the stored result of the first attempt cannot be decoded");
+    }
+    results_.Replace(std::move(rows));
+  }
+  v1::ClientResponse last;
+  last.set_commit_timestamp(outcome.commit_ts.value());
+  last.set_statement_kind(KindOf(*plan_));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*last.mutable_rows(), co_await results_.Finish());
+  co_return last;
+}
+
+}  // namespace
+
+txn::RunRequest RunRequestOf(const v1::ClientRequest& request,
+                             const statement::Statement& statement) {
+  txn::RunRequest how;
+  how.session = request.session();
+  how.sequence = request.sequence();
+  how.retry = request.retry();
+  how.attempt = request.attempt();
+  how.read_only = !statement.may_write();
+  how.read_at = Timestamp(request.routing().read_at());
+  how.control = statement.control();
+  return how;
+}
+
+Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, statement::Statement& statement,
+                                  PlanOr plan, v1::ClientRequest request, QueryHooks hooks) {
+  if (!plan.ok()) co_return QueryError(plan.status(), request.query().text());
+  if (request.query().read_only() && (*plan)->is_write()) {
+    co_return ErrorResponse(absl::StatusCode::kPermissionDenied, v1::READ_ONLY,
+                            "the statement writes, and only reads are allowed here");
+  }
+  if (request.retry() && (*plan)->has_inner_transactions()) {
+    co_return PartiallyApplied(
+        ErrorResponse({}, {}, "the answer to this statement was lost, and it cannot be repeated"));
+  }
+  QueryRun run(statement, *std::move(plan), std::move(hooks));
+  absl::StatusOr<v1::ClientResponse> last = co_await run.Run(manager, &request);
+  if (last.ok()) co_return *std::move(last);
+  v1::ClientResponse error = QueryError(last.status(), request.query().text());
+  co_return statement.has_partial_effect() ? PartiallyApplied(std::move(error)) : std::move(error);
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,49 @@
+// QueryRunner: runs one Cypher statement as one transaction, exactly once.
+//
+// Invariants:
+//   1. A statement that writes sends rows only after it has committed. Its whole answer is stored
+//      with the commit, so that a retry (rule T7) receives the same.
+//   2. A read sends rows while it runs. Once it has sent any, it is not run again.
+//      The same holds for a step of an open transaction and for CALL { } IN TRANSACTIONS, which
+//      are never run again.
+//   3. An error is always in the last response, so a client never takes a part for the whole.
+//
+// The task starts and ends on the deterministic thread, and moves to workers in between.
+#pragma once
+
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "core/cluster/api/tuning.h"
+#include "core/cluster/statement/statement.h"
+#include "core/cypher/query.h"
+#include "core/env/random.h"
+#include "core/env/task.h"
+#include "core/txn/client/transaction_manager.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::cluster {
+
+struct QueryHooks {
+  Random random;  // of rand()
+  const Tuning& tuning;
+  // Either may be null. Both are called on the deterministic thread.
+  std::unique_ptr<cypher::SchemaCommands> schema;
+  std::unique_ptr<cypher::TransactionCommands> transactions;
+  env::CsvFiles* csv_files = nullptr;
+  int64_t unix_ms = 0;  // when the statement began
+  // If set, the statement is a step of this transaction and commits nothing.
+  txn::GraphTransaction* open = nullptr;
+};
+
+// The plan of the request's text, or why there is none.
+using PlanOr = absl::StatusOr<std::shared_ptr<const cypher::Plan>>;
+
+txn::RunRequest RunRequestOf(const v1::ClientRequest& request,
+                             const statement::Statement& statement);
+
+// Returns the last response. `manager` and `statement` outlive the task.
+Task<v1::ClientResponse> RunQuery(txn::TransactionManager& manager, statement::Statement& statement,
+                                  PlanOr plan, v1::ClientRequest request, QueryHooks hooks);
+
+}  // namespace graphdb::cluster

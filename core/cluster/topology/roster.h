@@ -1,0 +1,74 @@
+// Roster: what a member keeps in its identity file since cluster version 4, so that it can reach
+// and recognize the other members before its replica of the meta group is current.
+//
+// It is the only writer of that file once the node is a member. It keeps NodeOptions::peers and the
+// network's list of peers equal to its own.
+//
+// Invariants:
+//   1. An address that has changed in the config file since the last start is used until the
+//      topology has a newer one for that node.
+//   2. The cluster key is reported as stored only when it is durable.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "core/cluster/api/node_options.h"
+#include "core/cluster/peer/identity.h"
+#include "core/env/env.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::cluster {
+
+class Roster {
+ public:
+  using Saved = absl::AnyInvocable<void()>;
+
+  Roster(NodeOptions& options, env::Env& env, Identity& identity);
+
+  // Merges the config into a record that was just loaded or received. The caller saves the
+  // identity.
+  void Adopt();
+  // For a running member that has received its record from a peer.
+  void SaveNewKey();
+  // For a node that is being admitted, whose identity the caller saves.
+  void set_key_unsaved(bool unsaved) { key_unsaved_ = unsaved; }
+  // Takes what is new in this node's view of the meta group, and saves it.
+  void Follow(const v1::MetaStateView& meta);
+
+  const v1::MemberRecord& record() const { return identity_.record; }
+  bool has_key() const { return !record().cluster_key().empty(); }
+  bool has_durable_key() const { return has_key() && !key_unsaved_; }
+  bool IsRetired(NodeId node, StoreId store) const;
+  bool IsRemoved(NodeId node) const { return options_.peers[node.value()].removed; }
+  // Set if this node's config file has other addresses for it than the topology.
+  std::optional<v1::Member> NewerOwnAddresses(const v1::MetaStateView& meta) const;
+  // Null if this node has never deleted a replica of the shard.
+  const v1::DroppedReplica* Dropped(ShardId shard) const;
+
+  // `saved` runs when the change is durable. If that fails, the node halts.
+  void PutDropped(const v1::DroppedReplica& dropped, Saved saved);
+  void MarkOutdated(Saved saved);
+
+ private:
+  void TakeKey(const v1::MetaStateView& meta);
+  void TakeMembers(const v1::Topology& topology);
+  void UpdateOptions();
+  void UpdateNetwork(const v1::MetaStateView& meta);
+  void Save(Saved saved);
+  void WriteFile();
+
+  NodeOptions& options_;
+  env::Env& env_;
+  Identity& identity_;
+  google::protobuf::RepeatedPtrField<v1::Member> configured_;
+  std::vector<env::Network::Peer> network_peers_;  // as last set
+  bool key_unsaved_ = false;
+  bool writing_ = false;
+  std::vector<Saved> waiting_;  // for the next write
+};
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,306 @@
+#include "core/cluster/topology/router.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
+#include "core/base/group_text.h"
+#include "core/base/mutant.h"
+#include "core/cypher/fragment.h"
+
+namespace graphdb::cluster {
+
+Router::Router(const NodeOptions& options, env::Env& env, PeerLink& link, RouterHost& host)
+    : options_(options), env_(env), link_(link), host_(host), detours_(env) {}
+
+namespace {
+
+Task<CallResult> Await(Completion<CallResult> call) { co_return co_await call; }
+
+void FailIfLeaderChanges(env::Scheduler* scheduler, const RouterHost* host, ShardId group,
+                         NodeId leader, Completion<CallResult> call) {
+  constexpr Duration kLookEvery = Duration::Milliseconds(20);
+  if (call.resolved()) return;
+  if (const NodeId now = host->LeaderOf(group); now != kNoNode && now != leader) {
+    return call.Resolve(absl::UnavailableError(
+        absl::StrCat("no answer from the former leader of ", GroupText(group))));
+  }
+  scheduler->After(kLookEvery, "router.watch_leader",
+                   [=] { FailIfLeaderChanges(scheduler, host, group, leader, call); });
+}
+
+// A completion that gets the answer to `call`, unless it has been resolved before.
+Completion<CallResult> Abandonable(Completion<CallResult> call) {
+  Completion<CallResult> first;
+  Spawn(Await(std::move(call)), [first](CallResult answer) mutable {
+    if (!first.resolved()) first.Resolve(std::move(answer));
+  });
+  return first;
+}
+
+}  // namespace
+
+Task<bool> Router::Sleep(Duration duration) {
+  Completion<bool> woken;
+  env_.scheduler.After(duration, "router.sleep", [woken]() mutable { woken.Resolve(true); });
+  co_return co_await woken;
+}
+
+Completion<CallResult> Router::CallNode(NodeId node, ShardId group, std::string body,
+                                        Duration timeout) {
+  if (node != options_.self) {
+    const bool states_term = !GRAPHDB_BUGGIFY("cluster.request_without_term");
+    const Term term = states_term ? host_.TermOf(group) : Term();
+    return link_.Call(node, {.group = group, .body = std::move(body), .term = term}, timeout);
+  }
+  Completion<CallResult> answered;
+  const env::TimerId timer =
+      env_.scheduler.After(timeout, "router.local_timeout", [answered]() mutable {
+        if (!answered.resolved()) answered.Resolve(absl::UnavailableError("no answer in time"));
+      });
+  host_.ServeLocally(group, std::move(body),
+                     [this, answered, timer](RpcResponse&& response) mutable {
+                       if (answered.resolved()) return;
+                       env_.scheduler.Cancel(timer);
+                       answered.Resolve(std::move(response));
+                     });
+  return answered;
+}
+
+std::vector<NodeId> Router::Helpers(NodeId leader) const {
+  std::vector<NodeId> helpers;
+  helpers.reserve(options_.peers.size());
+  for (uint32_t i = 0; i < options_.peers.size(); ++i) {
+    const NodeId node(i);
+    if (node != options_.self && node != leader && host_.Hears(node)) helpers.push_back(node);
+  }
+  return helpers;
+}
+
+Completion<CallResult> Router::CallOnce(NodeId leader, NodeId helper, ShardId group,
+                                        std::string body) {
+  const bool for_ever = GRAPHDB_MUTANT("cluster.waits-for-leader");
+  const Duration call_for = for_ever ? Duration::Seconds(100'000) : kCallFor;
+  if (helper != kNoNode) {
+    return link_.Call(helper, {.group = group, .body = std::move(body), .pass_on = true}, call_for);
+  }
+  if (leader != kNoNode) return CallNode(leader, group, std::move(body), call_for);
+  Completion<CallResult> refused;
+  refused.Resolve(absl::UnavailableError(absl::StrCat("no leader of ", GroupText(group))));
+  return refused;
+}
+
+Task<CallResult> Router::ReachNode(NodeId node, std::string body, Duration timeout) {
+  const bool here = node == options_.self;
+  const NodeId helper = here ? kNoNode : detours_.By(node, Helpers(node));
+  if (helper == kNoNode) {
+    CallResult answer = co_await CallNode(node, kNodeGroup, std::move(body), timeout);
+    if (!here) detours_.Note(node, kNoNode, answer.ok());
+    co_return answer;
+  }
+  RpcRequest request{.group = kNodeGroup, .body = std::move(body), .pass_on = true, .node = node};
+  CallResult answer = co_await link_.Call(helper, std::move(request), timeout);
+  detours_.Note(node, helper, answer.ok() && answer->status.ok());
+  co_return answer;
+}
+
+void Router::PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> reply) {
+  const ShardId group = request.group;
+  const bool to_node = group == kNodeGroup;
+  if (to_node && request.node.value() >= options_.peers.size()) {
+    const std::string why = absl::StrCat("node: ", request.node.value(),
+                                         ": expected a number below ", options_.peers.size());
+    return reply({.status = absl::InvalidArgumentError(why)});
+  }
+  const NodeId to = to_node ? request.node : host_.LeaderOf(group);
+  if (to == kNoNode || to == options_.self) {
+    host_.ServeLocally(group, std::move(request.body), std::move(reply));
+    return;
+  }
+  Spawn(Relay(to, std::move(request), to_node ? kAskNodeForMax : kCallFor), std::move(reply));
+}
+
+Task<RpcResponse> Router::Relay(NodeId to, RpcRequest request, Duration timeout) {
+  CallResult answer = co_await CallNode(to, request.group, std::move(request.body), timeout);
+  if (answer.ok()) co_return *std::move(answer);
+  co_return RpcResponse{.status = answer.status()};
+}
+
+Task<absl::StatusOr<std::string>> Router::CallLeader(
+    ShardId group, std::string body, std::function<bool(const std::string&)> again) {
+  const Instant deadline = env_.clock.Monotonic() + kSendFor;
+  absl::Status last;
+  Duration pause = kPause;
+  while (env_.clock.Monotonic() < deadline) {
+    const bool forgotten = GRAPHDB_BUGGIFY("cluster.leader_forgotten");
+    const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
+    const bool here = leader == options_.self;
+    const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
+    Completion<CallResult> call = CallOnce(leader, helper, group, body);
+    // An election is likely, and a dead leader is not worth the whole wait.
+    if (leader != kNoNode && !here && (!last.ok() || !host_.Hears(leader))) {
+      call = Abandonable(std::move(call));
+      FailIfLeaderChanges(&env_.scheduler, &host_, group, leader, call);
+    }
+    CallResult answer = co_await call;
+    const bool done = answer.ok() && answer->status.ok() && !again(answer->body);
+    // A link is whole that brings any answer, a helper is good for the leader's.
+    if (!here) detours_.Note(leader, helper, helper == kNoNode ? answer.ok() : done);
+    if (done) co_return std::move(answer->body);
+    if (!answer.ok()) {
+      last = answer.status();
+    } else if (!answer->status.ok()) {
+      last = absl::UnavailableError(answer->status.message());
+    } else {
+      const size_t asked = (helper != kNoNode ? helper : leader).value();
+      last = absl::UnavailableError(
+          absl::StrCat(GroupText(group), ": no leader at ",
+                       asked < options_.peers.size() ? options_.peers[asked].name : "a new node"));
+    }
+    (void)co_await Sleep(pause);
+    pause = std::min(pause * 2, kPauseMax);
+  }
+  co_return last;
+}
+
+namespace {
+
+// Clearing the whole message would free the entries of a read, because they are in a oneof.
+bool ParseReusing(const std::string& bytes, v1::ShardResponse* response) {
+  if (!response->has_read()) return response->ParseFromString(bytes);
+  v1::ReadResponse* const read = response->release_read();
+  read->Clear();
+  response->Clear();
+  response->set_allocated_read(read);
+  return response->MergeFromString(bytes);
+}
+
+}  // namespace
+
+Task<absl::StatusOr<v1::ShardResponse>> Router::Send(ShardId shard, v1::ShardRequest request) {
+  v1::ShardResponse response;
+  const absl::Status status = co_await SendInto(shard, std::move(request), &response);
+  if (!status.ok()) co_return status;
+  co_return response;
+}
+
+Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
+                                    v1::ShardResponse* response) {
+  const shard::ShardMap& map = host_.Map();
+  if (map.empty() || shard.value() >= map.shards().size()) {
+    co_return absl::UnavailableError("this node does not know the shard map yet");
+  }
+  request.set_shard(shard.value());
+  request.set_epoch(map.Entry(shard).epoch.value());
+  const auto again = [response](const std::string& bytes) {
+    return !ParseReusing(bytes, response) || response->status() == v1::SHARD_NOT_LEADER ||
+           response->status() == v1::SHARD_BUSY;
+  };
+  absl::StatusOr<std::string> body;
+  do {  // ends with the resolution, which depends on this shard alone
+    body = co_await CallLeader(shard, request.SerializeAsString(), again);
+  } while (body.ok() && response->status() == v1::SHARD_RESOLVING);
+  if (!body.ok() && response->status() == v1::SHARD_BUSY && !response->message().empty()) {
+    co_return absl::UnavailableError(absl::StrCat(GroupText(shard), ": ", response->message()));
+  }
+  co_return body.status();
+}
+
+Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) {
+  v1::MetaResponse response;
+  absl::StatusOr<std::string> body = co_await CallLeader(
+      kMetaGroup, request.SerializeAsString(), [&response](const std::string& bytes) {
+        return !response.ParseFromString(bytes) || response.status() == v1::SHARD_NOT_LEADER ||
+               response.status() == v1::SHARD_BUSY;
+      });
+  if (!body.ok()) co_return body.status();
+  if (response.status() != v1::SHARD_OK) co_return absl::UnavailableError(response.message());
+  co_return response;
+}
+
+Task<absl::StatusOr<Timestamp>> Router::GetTimestamp() { return GetTimestamps(1); }
+
+Task<absl::StatusOr<txn::TimestampBlock>> Router::GetTimestampBlock(uint32_t spares) {
+  const absl::StatusOr<Timestamp> first = co_await GetTimestamps(1 + spares);
+  if (!first.ok()) co_return first.status();
+  co_return txn::TimestampBlock{*first, spares};
+}
+
+Task<absl::StatusOr<Timestamp>> Router::GetTimestamps(uint32_t count) {
+  Waiter waiter{count, {}};
+  Completion<absl::StatusOr<Timestamp>> completion = waiter.completion;
+  waiting_.push_back(std::move(waiter));
+  if (!fetching_) {
+    fetching_ = true;
+    Spawn(FetchTimestamps(), [](bool) {});
+  }
+  co_return co_await completion;
+}
+
+// Serves everybody who waits at the moment with one request, until nobody does.
+Task<bool> Router::FetchTimestamps() {
+  while (!waiting_.empty()) {
+    std::vector<Waiter> batch;
+    batch.swap(waiting_);
+    uint32_t total = 0;
+    for (const Waiter& waiter : batch) total += waiter.count;
+    v1::MetaRequest request;
+    request.mutable_get_timestamps()->set_count(total);
+    const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
+    uint64_t next = response.ok() ? response->timestamps().first() : 0;
+    if (response.ok()) {
+      id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
+      cluster_version_ = std::max(cluster_version_, response->timestamps().cluster_version());
+      schema_revision_ = std::max(schema_revision_, response->timestamps().schema_revision());
+      users_revision_ = std::max(users_revision_, response->timestamps().users_revision());
+    }
+    for (Waiter& waiter : batch) {
+      if (!response.ok()) {
+        waiter.completion.Resolve(response.status());
+        continue;
+      }
+      const Timestamp first(next);
+      next += waiter.count;
+      waiter.completion.Resolve(first);
+    }
+  }
+  fetching_ = false;
+  co_return true;
+}
+
+uint32_t Router::ClusterVersion() const {
+  const v1::MetaStateView* const meta = host_.KnownMeta();
+  return shard::VersionOf(std::max(cluster_version_, meta ? meta->cluster_version() : 0));
+}
+
+Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
+  const auto take = [this](const v1::Schema& schema) {
+    if (schema.revision() > schema_->revision())
+      schema_ = std::make_shared<const v1::Schema>(schema);
+  };
+  if (const v1::MetaStateView* const meta = host_.KnownMeta()) take(meta->schema());
+  if (schema_->revision() < schema_revision_) {
+    v1::MetaRequest request;
+    request.mutable_get_state();
+    const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
+    if (!response.ok()) co_return response.status();
+    take(response->state().schema());
+  }
+  co_return schema_;
+}
+
+absl::StatusOr<std::string> Router::RunProgram(absl::string_view program,
+                                               std::vector<graph::Node> nodes) {
+  return cypher::RunFragment(program, std::move(nodes));
+}
+
+Task<absl::StatusOr<txn::IdBlock>> Router::AllocateIds(uint32_t count) {
+  v1::MetaRequest request;
+  request.mutable_allocate_ids()->set_count(count);
+  absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
+  if (!response.ok()) co_return response.status();
+  co_return txn::IdBlock{response->ids().first(), response->ids().count()};
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,126 @@
+// Router: how this node reaches shards, timestamps and ids, wherever their
+// leaders are: txn::ShardClient over the groups' own knowledge of their leaders.
+//
+// Place: between the gateway side of the node (transactions, queries) and the
+// serving sides (ShardHost, MetaHost) here and on the other nodes.
+//
+// Invariants:
+//   1. A request is sent again only after NOT_LEADER, BUSY or silence; every
+//      request may safely be sent twice (core/txn/client/shard_client.h).
+//   2. Timestamps are asked for in batches of those already waiting; none is
+//      kept in stock.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/cluster/node/node.h"
+#include "core/cluster/peer/peer_link.h"
+#include "core/cluster/topology/detours.h"
+#include "core/env/env.h"
+#include "core/env/task.h"
+#include "core/shard/shard_map.h"
+#include "core/txn/client/shard_client.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::cluster {
+
+// RpcRequest.group of requests to the node itself.
+inline constexpr ShardId kNodeGroup{0xfffe};
+
+// What the router needs of the node it runs on.
+class RouterHost {
+ public:
+  virtual ~RouterHost() = default;
+  // kNoNode where this node does not know.
+  virtual NodeId LeaderOf(ShardId group) const = 0;
+  // The current term of this node's replica; 0 if it has none.
+  virtual Term TermOf(ShardId group) const { return Term(); }
+  // A request to a group's serving side on this very node.
+  virtual void ServeLocally(ShardId group, std::string body,
+                            absl::AnyInvocable<void(RpcResponse)> reply) = 0;
+  virtual const shard::ShardMap& Map() const = 0;
+  // As this node's replica of the meta group has it, which may lag. Null if there is none.
+  virtual const v1::MetaStateView* KnownMeta() const { return nullptr; }
+  // Whether something came from that node just now.
+  virtual bool Hears(NodeId node) const = 0;
+};
+
+class Router final : public txn::ShardClient {
+ public:
+  static constexpr Duration kSendFor = Duration::Milliseconds(2000);
+  static constexpr Duration kCallFor = Duration::Milliseconds(600);
+  // The scan of a large replica may take hours. The caller gives up sooner if the node is silent.
+  static constexpr Duration kAskNodeForMax = Duration::Seconds(int64_t{48} * 3600);
+  // Between two attempts: doubled each time, up to the longest.
+  static constexpr Duration kPause = Duration::Milliseconds(20);
+  static constexpr Duration kPauseMax = Duration::Milliseconds(100);
+
+  Router(const NodeOptions& options, env::Env& env, PeerLink& link, RouterHost& host);
+
+  Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) override;
+  Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
+  Task<absl::StatusOr<txn::TimestampBlock>> GetTimestampBlock(uint32_t spares) override;
+  Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
+  uint64_t IdFloor() const override { return id_floor_; }
+  uint32_t ClusterVersion() const override;
+  uint64_t users_revision() const { return users_revision_; }
+  const v1::MetaStateView* KnownMeta() const { return host_.KnownMeta(); }
+  Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override;
+  absl::StatusOr<std::string> RunProgram(absl::string_view program,
+                                         std::vector<graph::Node> nodes) override;
+  Task<bool> Sleep(Duration duration) override;
+  Instant Now() const override { return env_.clock.Monotonic(); }
+  const shard::ShardMap& map() const override { return host_.Map(); }
+
+  // As Send, but reuses the memory of `*response`, which must outlive the task. A long scan
+  // would otherwise spend much of its time allocating entries.
+  Task<absl::Status> SendInto(ShardId shard, v1::ShardRequest request, v1::ShardResponse* response);
+  // The first of `count` timestamps in a row, all issued after the call.
+  Task<absl::StatusOr<Timestamp>> GetTimestamps(uint32_t count);
+  Task<absl::StatusOr<v1::MetaResponse>> AskMeta(v1::MetaRequest request);
+  // A request to the node itself, by way of another one where it is silent.
+  Task<CallResult> ReachNode(NodeId node, std::string body, Duration timeout);
+  // For a node that has no way to the leader of the request's group, or to the node meant.
+  void PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> reply);
+
+ private:
+  // One call to one node; an error where it did not answer.
+  Completion<CallResult> CallNode(NodeId node, ShardId group, std::string body, Duration timeout);
+  // Hands a request on and brings the answer back.
+  Task<RpcResponse> Relay(NodeId to, RpcRequest request, Duration timeout);
+  // Those that may know the leader, and a way to it.
+  std::vector<NodeId> Helpers(NodeId leader) const;
+  // One call of the leader, by the helper where there is one.
+  Completion<CallResult> CallOnce(NodeId leader, NodeId helper, ShardId group, std::string body);
+
+  // Calls the leader of `group` until `again(body)` says that the answer is final.
+  Task<absl::StatusOr<std::string>> CallLeader(ShardId group, std::string body,
+                                               std::function<bool(const std::string&)> again);
+  Task<bool> FetchTimestamps();
+
+  struct Waiter {
+    uint32_t count = 1;
+    Completion<absl::StatusOr<Timestamp>> completion;
+  };
+
+  const NodeOptions& options_;
+  env::Env& env_;
+  PeerLink& link_;
+  RouterHost& host_;
+  Detours detours_;
+  std::vector<Waiter> waiting_;
+  bool fetching_ = false;
+  // The highest that came with a timestamp.
+  uint64_t id_floor_ = 0;
+  uint32_t cluster_version_ = 0;
+  uint64_t schema_revision_ = 0;
+  uint64_t users_revision_ = 0;
+  std::shared_ptr<const v1::Schema> schema_ = std::make_shared<const v1::Schema>();
+};
+
+}  // namespace graphdb::cluster
