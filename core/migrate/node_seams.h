@@ -13,8 +13,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/api/snapshot_service.h"
-#include "core/cluster/node/node.h"
 
 namespace graphdb::migrate {
 

@@ -196,7 +196,7 @@ class ClusterProgram final : public Program {
   absl::Status Start() override { return node_.Start(); }
 
   void HandleClient(v1::ClientRequest request, Reply reply) override {
-    cluster::Node::Backlog backlog = nullptr;
+    cluster::Backlog backlog = nullptr;
     if (!request.has_admin()) backlog = UnsteadyReader;
     // Passwords are checked in prod, so here the name suffices.
     const cluster::Principal principal{.user = request.credentials().user()};

@@ -6,7 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cluster/admin/admin.h"
+#include "core/cluster/topology/router.h"
 #include "core/raft/codec.h"
 #include "core/raft/describe.h"
 #include "proto/peer.pb.h"

@@ -5,12 +5,12 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/driver.h"
 #include "core/cluster/live/side.h"
 #include "core/cluster/replica/replica_scan.h"
 #include "core/cluster/schema/advance.h"
-#include "core/cluster/statement/gateway.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -97,7 +97,7 @@ v1::Role Admin::RequiredRole(const v1::AdminRequest& request) {
   return command == nullptr ? v1::ROLE_ADMIN : command->role;
 }
 
-void Admin::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void Admin::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   const Command* const command = FindCommand(request.admin());
   if (command == nullptr) {
     reply(Failed(absl::InvalidArgumentError("this server does not know the admin request")));

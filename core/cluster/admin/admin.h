@@ -31,7 +31,7 @@ class Admin {
 
   const admin::Context& context() const { return context_; }
 
-  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog);
   // A request of another node's job to this node.
   void Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeResponse)> reply);
   // Called periodically on the leader of the meta group.

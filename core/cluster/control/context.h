@@ -11,11 +11,13 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/client_call.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/topology/router.h"
 #include "core/cypher/co_status.h"
+#include "core/env/env.h"
 #include "core/storage/adjacency_cache.h"
 #include "proto/peer.pb.h"
 
@@ -79,8 +81,8 @@ struct Context {
 
 // The client of a job.
 struct Caller {
-  Node::Reply reply;  // for the parts of an answer that precede the last one
-  Node::Backlog backlog;
+  Reply reply;  // for the parts of an answer that precede the last one
+  Backlog backlog;
   std::optional<Instant> end;
 };
 

@@ -106,14 +106,12 @@ class ClientEntry::Impl {
   Impl(const Context& context, Gateway& gateway)
       : context_(context), gateway_(gateway), store_(context), link_(context) {}
 
-  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog);
 
  private:
   // Each returns the last response, and passes the others to `reply`.
-  Task<v1::ClientResponse> ShiftedRead(v1::ClientRequest request, Node::Reply* reply,
-                                       Node::Backlog backlog);
-  Task<v1::ClientResponse> ReadAtPrimary(v1::ClientRequest request, Node::Reply* reply,
-                                         Node::Backlog backlog);
+  Task<v1::ClientResponse> ShiftedRead(v1::ClientRequest request, Reply* reply, Backlog backlog);
+  Task<v1::ClientResponse> ReadAtPrimary(v1::ClientRequest request, Reply* reply, Backlog backlog);
   Task<bool> Compare(v1::ClientRequest request, Hash128 own_result, uint64_t stream);
   void ReportLater();
 
@@ -127,7 +125,7 @@ class ClientEntry::Impl {
   bool reporting_ = false;
 };
 
-void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void ClientEntry::Impl::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   const v1::LiveState& state = store_.Known();
   const std::string& meant = request.routing().migration_id();
   const bool aborted = state.phase() == v1::MIGRATION_ABORTED;
@@ -143,7 +141,7 @@ void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply, Node::
   }
   const bool follows = IsActive(state) && !state.cluster_is_primary();
   if (follows && request.routing().read_at() == 0 && gateway_.OnlyReads(request)) {
-    const auto shared = std::make_shared<Node::Reply>(std::move(reply));
+    const auto shared = std::make_shared<Reply>(std::move(reply));
     Spawn(ShiftedRead(std::move(request), shared.get(), std::move(backlog)),
           [shared](v1::ClientResponse last) { (*shared)(std::move(last)); });
     return;
@@ -159,8 +157,8 @@ void ClientEntry::Impl::Run(v1::ClientRequest request, Node::Reply reply, Node::
       std::move(backlog));
 }
 
-Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest request,
-                                                        Node::Reply* reply, Node::Backlog backlog) {
+Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest request, Reply* reply,
+                                                        Backlog backlog) {
   const uint64_t stream = store_.Known().stream().id();
   const uint32_t one_in = store_.Known().compare_one_in();
   Timestamp fresh;
@@ -193,9 +191,8 @@ Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest reques
   co_return last;
 }
 
-Task<v1::ClientResponse> ClientEntry::Impl::ReadAtPrimary(v1::ClientRequest request,
-                                                          Node::Reply* reply,
-                                                          Node::Backlog backlog) {
+Task<v1::ClientResponse> ClientEntry::Impl::ReadAtPrimary(v1::ClientRequest request, Reply* reply,
+                                                          Backlog backlog) {
   if (request.routing().shadow_only()) {
     co_return TryAgain(v1::Redirect::LAGGING, store_.Known(), false,
                        "the shadow cannot serve this read now; ask the primary");
@@ -269,7 +266,7 @@ ClientEntry::ClientEntry(const admin::Context& context, Gateway& gateway)
     : impl_(std::make_unique<Impl>(context, gateway)) {}
 ClientEntry::~ClientEntry() = default;
 
-void ClientEntry::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void ClientEntry::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   impl_->Run(std::move(request), std::move(reply), std::move(backlog));
 }
 

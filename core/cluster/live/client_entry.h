@@ -16,7 +16,7 @@ class ClientEntry {
   ClientEntry(const admin::Context& context, Gateway& gateway);
   ~ClientEntry();
 
-  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog = nullptr);
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
 
  private:
   class Impl;

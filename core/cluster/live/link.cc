@@ -9,7 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/utf8.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -43,7 +43,7 @@ env::RemoteCall::Method MethodOf(const v1::ClientRequest& request) {
 }  // namespace
 
 Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest request,
-                                 OnResponse on_response, Node::Backlog backlog) {
+                                 OnResponse on_response, Backlog backlog) {
   const std::vector<std::string> choices = SplitAddresses(addresses);
   if (context_.env.remote == nullptr || choices.empty()) {
     co_return absl::FailedPreconditionError("this program cannot call another database");

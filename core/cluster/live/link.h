@@ -35,7 +35,7 @@ class Link {
   SideResult Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard);
   // Passes a client's request to the source. OK if the last response has arrived.
   Task<absl::Status> Forward(std::string addresses, v1::ClientRequest request,
-                             OnResponse on_response, Node::Backlog backlog = nullptr);
+                             OnResponse on_response, Backlog backlog = nullptr);
 
  private:
   const Context& context_;

@@ -16,11 +16,12 @@
 #include <map>
 
 #include "core/base/flat_map.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/members/topology_sync.h"
-#include "core/cluster/node/node.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/topology/placement.h"
 #include "core/cluster/topology/router.h"
+#include "core/env/env.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster {

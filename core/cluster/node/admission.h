@@ -25,7 +25,7 @@
 #include <set>
 #include <string>
 
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/env/env.h"

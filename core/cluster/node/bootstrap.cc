@@ -144,7 +144,7 @@ void Bootstrap::LogWait() {
   logged_wait_ = std::move(why);
 }
 
-Node::Reply Bootstrap::AddReasonForWaiting(Node::Reply reply) {
+Reply Bootstrap::AddReasonForWaiting(Reply reply) {
   return [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
     if (response.admin().has_cluster_status()) {
       ExplainWait(response.mutable_admin()->mutable_cluster_status());

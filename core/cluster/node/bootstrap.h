@@ -26,7 +26,8 @@
 #include <set>
 #include <string>
 
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/client_call.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/peer/peer_survey.h"
@@ -74,7 +75,7 @@ class Bootstrap {
   void Founded();  // the first state is durable
   // Wraps `reply` so that a cluster status says why this node belongs to no cluster, and shows
   // the peers that answer Hello as forming.
-  Node::Reply AddReasonForWaiting(Node::Reply reply);
+  Reply AddReasonForWaiting(Reply reply);
 
  private:
   v1::Identity Introduction();

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
 #include "core/env/kv_engine.h"
 #include "core/raft/log/node_log.h"
 

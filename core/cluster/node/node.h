@@ -18,7 +18,6 @@
 // Deterministic thread only.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,68 +28,16 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
+#include "core/cluster/api/node_stats.h"
 #include "core/env/env.h"
 #include "proto/client.pb.h"
 
-namespace graphdb::raft {
-class Group;
-}
-
-namespace graphdb::shard {
-class TimestampOracle;
-}
-
-namespace graphdb::txn {
-class ShardLeader;
-}
-
 namespace graphdb::cluster {
-
-// What oracles and statistics see of one group on this node.
-struct GroupView {
-  ShardId group;
-  const raft::Group* raft = nullptr;
-  LogIndex applied;
-  const shard::TimestampOracle* oracle = nullptr;  // of the meta group
-  const txn::ShardLeader* serving = nullptr;       // of a shard
-  size_t unanswered = 0;                           // requests of other nodes and of this one
-  uint32_t generation = 0;                         // replicas of the group deleted since the start
-};
-
-// Of this node's cache of adjacency lists.
-struct AdjacencyStats {
-  uint64_t hits = 0;
-  uint64_t misses = 0;
-  uint64_t lists = 0;
-  uint64_t bytes = 0;
-};
-
-// Of the client requests that this node runs. The totals count from its start.
-struct WorkStats {
-  uint64_t running = 0;
-  uint64_t waiting_for_memory = 0;
-  uint64_t memory_bytes = 0;
-  uint64_t memory_bytes_peak = 0;
-  uint64_t memory_budget_bytes = 0;
-  uint64_t memory_refusals_total = 0;
-  uint64_t stopped_total = 0;  // by a timeout, a disconnect or TERMINATE TRANSACTION
-  uint64_t slow_total = 0;
-};
-
-// Who sent a request, as far as the program has verified it.
-struct Principal {
-  std::string user = {};  // empty: nobody
-  bool trusted = false;   // has every right, whether or not `user` exists
-};
 
 class Node {
  public:
-  using Reply = absl::AnyInvocable<void(v1::ClientResponse)>;
-  // How many bytes of the responses so far wait for a client that reads slowly; unset: it has
-  // gone. Long answers are asked for no faster than they are read. Null: they are.
-  using Backlog = std::function<std::optional<size_t>()>;
-
   Node(NodeOptions options, env::Env& env);
   ~Node();
   Node(const Node&) = delete;

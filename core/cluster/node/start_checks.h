@@ -6,7 +6,7 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/identity.h"
 #include "core/env/disk.h"
 #include "core/env/kv_engine.h"

@@ -19,7 +19,8 @@
 #include <map>
 #include <optional>
 
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
+#include "core/env/env.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster {

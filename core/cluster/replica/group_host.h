@@ -30,7 +30,7 @@
 #include "core/base/fifo.h"
 #include "core/base/flat_map.h"
 #include "core/base/ids.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/snapshot_install.h"

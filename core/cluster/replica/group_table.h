@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/flat_map.h"
+#include "core/cluster/api/node_stats.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/replica/group_host.h"

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/gateway.h"
 #include "proto/membership.pb.h"
 

@@ -39,11 +39,10 @@ v1::ErrorReason RedirectReason(bool may_write, bool retry) {
   return retry ? v1::OUTCOME_UNKNOWN : v1::WRITES_DISABLED;
 }
 
-statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may_write,
-                                      Node::Reply reply, Node::Backlog backlog) {
+statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may_write, Reply reply,
+                                      Backlog backlog) {
   const v1::ErrorReason redirected = RedirectReason(may_write, request.retry());
-  Node::Reply explained = [reply = std::move(reply),
-                           redirected](v1::ClientResponse response) mutable {
+  Reply explained = [reply = std::move(reply), redirected](v1::ClientResponse response) mutable {
     if (response.error().has_redirect()) response.mutable_error()->set_reason(redirected);
     reply(std::move(response));
   };
@@ -51,17 +50,6 @@ statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may
 }
 
 }  // namespace
-
-v1::ClientResponse ErrorResponse(absl::StatusCode code, v1::ErrorReason reason,
-                                 std::string message) {
-  v1::ClientResponse response;
-  response.set_last(true);
-  v1::ErrorInfo* error = response.mutable_error();
-  error->set_code(static_cast<int32_t>(code));
-  error->set_reason(reason);
-  error->set_message(std::move(message));
-  return response;
-}
 
 Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards)
     : options_(options),
@@ -110,7 +98,7 @@ v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
   return (*plan)->is_write() || (*plan)->reads_files() ? v1::ROLE_WRITER : v1::ROLE_READER;
 }
 
-void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   if (request.has_rollback()) return reply(open_->Rollback(request.transaction()));
   if (request.has_transaction() && !request.has_commit()) request.set_retry(false);
   if (running() >= kRequestsInFlightMax) {
@@ -131,7 +119,7 @@ void Gateway::Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog ba
                       "a request holds a query, a batch or an admin request"));
 }
 
-void Gateway::Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void Gateway::Begin(v1::ClientRequest request, Reply reply, Backlog backlog) {
   request.set_retry(false);
   request.clear_routing();
   auto client =
@@ -144,7 +132,7 @@ void Gateway::Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog 
 }
 
 // A commit goes on even if its client has gone, so it has no backlog.
-void Gateway::Commit(v1::ClientRequest request, Node::Reply reply) {
+void Gateway::Commit(v1::ClientRequest request, Reply reply) {
   request.clear_routing();
   auto client = ClientOf(request, /*may_write=*/true, std::move(reply), nullptr);
   client.holds_transaction = true;
@@ -155,7 +143,7 @@ void Gateway::Commit(v1::ClientRequest request, Node::Reply reply) {
                    });
 }
 
-void Gateway::RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) {
   auto client =
       ClientOf(request, !txn::OnlyReads(request.batch()), std::move(reply), std::move(backlog));
   auto run = [this](statement::Statement& statement, v1::ClientRequest admitted) {
@@ -175,7 +163,7 @@ void Gateway::RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backl
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 
-void Gateway::RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog) {
+void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog) {
   PlanOr plan = PlanOf(request.query().text());
   auto client =
       ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));

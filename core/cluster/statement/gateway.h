@@ -16,7 +16,9 @@
 #include <memory>
 #include <string>
 
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/client_call.h"
+#include "core/cluster/api/node_options.h"
+#include "core/cluster/api/node_stats.h"
 #include "core/cypher/plan_cache.h"
 #include "core/env/env.h"
 #include "core/txn/client/batch_executor.h"
@@ -25,12 +27,7 @@
 
 namespace graphdb::cluster {
 
-inline constexpr uint32_t kDefaultTimeoutMs = 10'000;
-inline constexpr uint32_t kTimeoutMsMax = 600'000;
 inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
-
-v1::ClientResponse ErrorResponse(absl::StatusCode code, v1::ErrorReason reason,
-                                 std::string message);
 
 namespace admin {
 struct Context;
@@ -50,7 +47,7 @@ class Gateway {
   // Gives statements the schema and the other nodes. `cluster` outlives every request.
   void Attach(const admin::Context& cluster);
 
-  void Run(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog = nullptr);
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
   // Whether it is a read that another database with the same graph could answer. False also for a
   // statement that cannot be planned.
@@ -62,10 +59,10 @@ class Gateway {
 
  private:
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const std::string& text);
-  void RunBatch(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
-  void RunStatement(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
-  void Begin(v1::ClientRequest request, Node::Reply reply, Node::Backlog backlog);
-  void Commit(v1::ClientRequest request, Node::Reply reply);
+  void RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog);
+  void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog);
+  void Begin(v1::ClientRequest request, Reply reply, Backlog backlog);
+  void Commit(v1::ClientRequest request, Reply reply);
 
   const NodeOptions& options_;
   env::Env& env_;

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cypher/co_status.h"
 #include "core/txn/client/batch_executor.h"
 

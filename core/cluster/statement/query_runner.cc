@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/result_stream.h"
 #include "core/cluster/statement/worker_transaction.h"
 #include "core/cypher/co_status.h"

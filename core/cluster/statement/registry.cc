@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 
 namespace graphdb::cluster::statement {
 namespace {

@@ -11,10 +11,12 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
+#include "core/cluster/api/node_stats.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/system_commands.h"
+#include "core/env/env.h"
 #include "proto/peer.pb.h"
 
 namespace graphdb::cluster::admin {

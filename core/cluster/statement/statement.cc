@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 #include "core/env/workers.h"
 
 namespace graphdb::cluster::statement {

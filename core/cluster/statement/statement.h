@@ -17,7 +17,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
@@ -29,8 +29,8 @@ class Statement {
  public:
   enum class Phase : uint8_t { kWaitingForMemory, kRunning, kWaitingForClient };
   struct Client {
-    Node::Reply reply;
-    Node::Backlog backlog;  // may be null
+    Reply reply;
+    Backlog backlog;  // may be null
     bool may_write = false;
     bool retry = false;
     bool holds_transaction = false;

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/cluster/node/node.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/topology/detours.h"
 #include "core/env/env.h"

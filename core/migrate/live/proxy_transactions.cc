@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/client/wire.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 
 namespace graphdb::migrate {
 namespace {

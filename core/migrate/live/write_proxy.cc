@@ -9,7 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/client/retry_policy.h"
 #include "core/client/wire.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/api/client_call.h"
 #include "core/cypher/plan_cache.h"
 #include "core/migrate/live/proxy_transactions.h"
 #include "core/migrate/live/route_poller.h"

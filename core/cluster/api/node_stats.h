@@ -1,0 +1,56 @@
+// What a node shows of itself to metrics and to the simulator's oracles.
+//
+// Plain values. The pointers of a GroupView are valid only during the visit that receives it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/base/ids.h"
+
+namespace graphdb::raft {
+class Group;
+}
+
+namespace graphdb::shard {
+class TimestampOracle;
+}
+
+namespace graphdb::txn {
+class ShardLeader;
+}
+
+namespace graphdb::cluster {
+
+// What oracles and statistics see of one group on this node.
+struct GroupView {
+  ShardId group;
+  const raft::Group* raft = nullptr;
+  LogIndex applied;
+  const shard::TimestampOracle* oracle = nullptr;  // of the meta group
+  const txn::ShardLeader* serving = nullptr;       // of a shard
+  size_t unanswered = 0;                           // requests of other nodes and of this one
+  uint32_t generation = 0;                         // replicas of the group deleted since the start
+};
+
+// Of this node's cache of adjacency lists.
+struct AdjacencyStats {
+  uint64_t hits = 0;
+  uint64_t misses = 0;
+  uint64_t lists = 0;
+  uint64_t bytes = 0;
+};
+
+// Of the client requests that this node runs. The totals count from its start.
+struct WorkStats {
+  uint64_t running = 0;
+  uint64_t waiting_for_memory = 0;
+  uint64_t memory_bytes = 0;
+  uint64_t memory_bytes_peak = 0;
+  uint64_t memory_budget_bytes = 0;
+  uint64_t memory_refusals_total = 0;
+  uint64_t stopped_total = 0;  // by a timeout, a disconnect or TERMINATE TRANSACTION
+  uint64_t slow_total = 0;
+};
+
+}  // namespace graphdb::cluster
