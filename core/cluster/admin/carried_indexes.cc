@@ -42,17 +42,9 @@ Definitions InForceThroughout(const v1::Schema& before, const v1::Schema& after)
   return definitions;
 }
 
-Definitions OwnIndexes(const v1::MetaStateView& meta) {
-  Definitions all;
-  for (const v1::SchemaIndex& index : meta.schema().indexes()) {
-    all.push_back(schema::FromProto(index.definition()));
-  }
-  return graph::Without(all, schema::FromProto(meta.copy().indexes()));
-}
-
 absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefinitions& file) {
   const Definitions theirs = schema::FromProto(file);
-  const Definitions own = graph::Without(OwnIndexes(meta), theirs);
+  const Definitions own = graph::Without(schema::OwnIndexes(meta), theirs);
   for (const graph::IndexDefinition& one : own) {
     const std::string why = WhyItCannotStay(one, theirs);
     if (why.empty()) continue;
@@ -73,7 +65,7 @@ absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefin
 Definitions IndexesAfterImport(const v1::MetaStateView& meta) {
   const Definitions theirs = schema::FromProto(meta.copy().next_indexes());
   Definitions all = theirs;
-  for (graph::IndexDefinition& own : OwnIndexes(meta)) {
+  for (graph::IndexDefinition& own : schema::OwnIndexes(meta)) {
     if (all.size() < graph::kIndexesMax && WhyItCannotStay(own, theirs).empty()) {
       all.push_back(std::move(own));
     }

@@ -19,9 +19,6 @@ namespace graphdb::cluster::admin {
 std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
                                                       const v1::Schema& after);
 
-// Includes constraints that are still being created.
-std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta);
-
 // kFailedPrecondition if an own definition cannot stay: the file uses its name for another, or it
 // is a constraint that the file does not vouch for.
 absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefinitions& file);

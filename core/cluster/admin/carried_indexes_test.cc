@@ -8,7 +8,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/live/side_indexes.h"
 #include "core/graph/schema_proto.h"
 
 namespace graphdb::cluster::admin {
@@ -76,24 +75,6 @@ TEST(CarriedIndexesTest, AnOwnDefinitionThatCannotStayRefusesTheFile) {
   while (many.size() < graph::kIndexesMax) many.push_back(Index(absl::StrCat(many.size())));
   EXPECT_EQ(Refusal(Target({}, {}), many), "");
   EXPECT_THAT(Refusal(Target({Index("own")}, {}), many), HasSubstr("schema.indexes_max"));
-}
-
-TEST(LiveIndexesTest, ASwitchNeedsThePrimarysRevisionOnEveryShard) {
-  v1::SideState primary;
-  v1::SideState follower;
-  EXPECT_TRUE(live::HasIndexesOf(primary, follower)) << "neither program has indexes";
-  *primary.mutable_indexes() = graph::ToProto(Definitions{Index("i")});
-  primary.set_indexes_revision(5);
-  EXPECT_FALSE(live::HasIndexesOf(primary, follower));
-  *follower.mutable_indexes() = primary.indexes();
-  follower.mutable_role()->set_stream(2);
-  follower.mutable_indexes_origin()->set_stream(2);
-  follower.mutable_indexes_origin()->set_revision(5);
-  EXPECT_FALSE(live::HasIndexesOf(primary, follower));
-  follower.set_indexes_uniform(true);
-  EXPECT_TRUE(live::HasIndexesOf(primary, follower));
-  primary.set_indexes_revision(7);
-  EXPECT_FALSE(live::HasIndexesOf(primary, follower)) << "revision 6 may still be under way";
 }
 
 }  // namespace

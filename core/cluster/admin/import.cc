@@ -15,6 +15,7 @@
 #include "core/cluster/admin/import_rules.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
+#include "core/cluster/control/copy_state.h"
 #include "core/cluster/control/range_read.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"

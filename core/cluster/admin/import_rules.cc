@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/cluster/control/copy_state.h"
 
 namespace graphdb::cluster::admin {
 namespace {

@@ -8,11 +8,6 @@
 
 namespace graphdb::cluster::admin {
 
-// Whether an unfinished import has changed the shards.
-inline bool IsPartial(const v1::CopyState& copy) {
-  return copy.partial_through() > copy.through() || copy.clear() || copy.unreadable();
-}
-
 // Whether the graph consists of nothing but what was copied from this source.
 inline bool IsCopyOf(const v1::CopyState& copy, bool written, const v1::ImportBegin& file) {
   return !written && copy.source() == file.source_cluster();

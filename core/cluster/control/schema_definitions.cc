@@ -42,4 +42,12 @@ v1::IndexDefinitions InForce(const v1::Schema& schema) {
   return out;
 }
 
+std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta) {
+  std::vector<graph::IndexDefinition> all;
+  for (const v1::SchemaIndex& index : meta.schema().indexes()) {
+    all.push_back(FromProto(index.definition()));
+  }
+  return graph::Without(all, FromProto(meta.copy().indexes()));
+}
+
 }  // namespace graphdb::cluster::schema

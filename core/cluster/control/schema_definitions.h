@@ -21,6 +21,10 @@ absl::Status CheckDefinition(const v1::IndexDefinition& definition);
 bool IsInForce(const v1::SchemaIndex& index);
 v1::IndexDefinitions InForce(const v1::Schema& schema);
 
+// The definitions that did not come with the file that was imported or restored last. Includes
+// constraints that are still being created.
+std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta);
+
 // Makes `definitions`, which are sorted by name, those of `next`, and returns whether that changes
 // it. The constraints are trusted to hold. `next` already has its new revision.
 bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next);

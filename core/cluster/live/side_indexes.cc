@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
-#include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/graph/schema_rules.h"
@@ -132,7 +131,7 @@ bool HasIndexesOf(const v1::SideState& primary, const v1::SideState& follower) {
 Task<absl::Status> CheckKeepsOwnIndexes(const Context& context, v1::SideState source) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const std::vector<graph::IndexDefinition> lost =
-      graph::Without(admin::OwnIndexes(meta), schema::FromProto(source.indexes()));
+      graph::Without(schema::OwnIndexes(meta), schema::FromProto(source.indexes()));
   if (lost.empty()) co_return absl::OkStatus();
   co_return absl::FailedPreconditionError(absl::StrCat(
       "this cluster has its own ", graph::Describe(lost.front()),

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/mutant.h"
-#include "core/cluster/admin/import_rules.h"
+#include "core/cluster/control/copy_state.h"
 #include "core/cluster/control/range_read.h"
 #include "core/cluster/live/audit.h"
 #include "core/cluster/live/side_indexes.h"
