@@ -25,7 +25,7 @@ struct Command {
   Request::RequestCase kind;
   Requires requirement;
   v1::Role role;
-  admin::JobResult (*run)(admin::JobRef);
+  control::JobResult (*run)(control::JobRef);
 };
 
 constexpr Command kCommands[] = {
@@ -78,7 +78,7 @@ v1::ClientResponse Failed(const absl::Status& status) {
 }  // namespace
 
 Admin::Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
-             AdminHost& host)
+             ControlHost& host)
     : context_{options, env, identity, router, host},
       driver_(std::make_unique<live::Driver>(context_)) {}
 
@@ -103,12 +103,12 @@ void Admin::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
     reply(Failed(absl::InvalidArgumentError("this server does not know the admin request")));
     return;
   }
-  admin::Caller caller{std::move(reply), std::move(backlog), std::nullopt};
+  control::Caller caller{std::move(reply), std::move(backlog), std::nullopt};
   if (request.timeout_ms() > 0) {
     caller.end = context_.env.clock.Monotonic() + Duration::Milliseconds(request.timeout_ms());
   }
-  const auto job = std::make_shared<admin::Job>(
-      admin::Job{context_, std::move(*request.mutable_admin()), std::move(caller)});
+  const auto job = std::make_shared<control::Job>(
+      control::Job{context_, std::move(*request.mutable_admin()), std::move(caller)});
   Spawn(command->run(job), [job](absl::StatusOr<v1::ClientResponse> result) {
     v1::ClientResponse response = result.ok() ? *std::move(result) : Failed(result.status());
     response.set_last(true);
@@ -129,7 +129,7 @@ void Admin::TickAsMetaLeader() {
 }
 
 void Admin::Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeResponse)> reply) {
-  Spawn(Answer(std::move(request)), [reply = std::move(reply)](admin::NodeAnswer answer) mutable {
+  Spawn(Answer(std::move(request)), [reply = std::move(reply)](control::NodeAnswer answer) mutable {
     v1::NodeResponse refusal;
     if (!answer.ok() && !GRAPHDB_MUTANT("cluster.scan-failure-lost")) {
       refusal.set_refusal(std::string(answer.status().message()));
@@ -138,7 +138,7 @@ void Admin::Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeRespo
   });
 }
 
-Task<admin::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
+Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
   v1::NodeResponse response;
   if (request.has_status()) {
     *response.mutable_status() = admin::OwnStatus(context_);
@@ -179,21 +179,21 @@ bool Admin::IsAwaited(Timestamp ts) const {
          context_.env.clock.Monotonic() - noted->second < kScanAwaitedFor;
 }
 
-Task<admin::NodeAnswer> Admin::ScanOrJoin(v1::ReplicaScanRequest request) {
+Task<control::NodeAnswer> Admin::ScanOrJoin(v1::ReplicaScanRequest request) {
   const std::string key = request.SerializeAsString();
   if (!scans_.try_emplace(key).second) {
-    Completion<admin::NodeAnswer> joined;
+    Completion<control::NodeAnswer> joined;
     scans_[key].push_back(joined);
     co_return co_await joined;
   }
-  const admin::NodeAnswer answer = co_await Scan(std::move(request));
-  std::vector<Completion<admin::NodeAnswer>> waiting = std::move(scans_[key]);
+  const control::NodeAnswer answer = co_await Scan(std::move(request));
+  std::vector<Completion<control::NodeAnswer>> waiting = std::move(scans_[key]);
   scans_.erase(key);
-  for (Completion<admin::NodeAnswer>& joined : waiting) joined.Resolve(answer);
+  for (Completion<control::NodeAnswer>& joined : waiting) joined.Resolve(answer);
   co_return answer;
 }
 
-Task<admin::NodeAnswer> Admin::Scan(v1::ReplicaScanRequest request) {
+Task<control::NodeAnswer> Admin::Scan(v1::ReplicaScanRequest request) {
   const ShardId shard(static_cast<uint16_t>(request.shard()));
   const GroupHost* group = context_.host.Group(shard);
   if (group == nullptr || !group->running()) co_return absl::UnavailableError("no such replica");

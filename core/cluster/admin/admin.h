@@ -26,10 +26,10 @@ class Admin {
   static v1::Role RequiredRole(const v1::AdminRequest& request);
 
   Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
-        AdminHost& host);
+        ControlHost& host);
   ~Admin();
 
-  const admin::Context& context() const { return context_; }
+  const control::Context& context() const { return context_; }
 
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog);
   // A request of another node's job to this node.
@@ -38,19 +38,19 @@ class Admin {
   void TickAsMetaLeader();
 
  private:
-  Task<admin::NodeAnswer> Answer(v1::NodeRequest request);
+  Task<control::NodeAnswer> Answer(v1::NodeRequest request);
   // A request that repeats a running one receives the same answer, without a second scan.
-  Task<admin::NodeAnswer> ScanOrJoin(v1::ReplicaScanRequest request);
-  Task<admin::NodeAnswer> Scan(v1::ReplicaScanRequest request);
+  Task<control::NodeAnswer> ScanOrJoin(v1::ReplicaScanRequest request);
+  Task<control::NodeAnswer> Scan(v1::ReplicaScanRequest request);
   // Some job waits for this node's scans at `ts`.
   void NoteAwaited(Timestamp ts);
   bool IsAwaited(Timestamp ts) const;
 
-  const admin::Context context_;
+  const control::Context context_;
   const std::unique_ptr<live::Driver> driver_;
   std::map<Timestamp, Instant> awaited_;  // when that was said last
   // The running scans, by their encoded request, with the repeated requests that wait for them.
-  std::map<std::string, std::vector<Completion<admin::NodeAnswer>>> scans_;
+  std::map<std::string, std::vector<Completion<control::NodeAnswer>>> scans_;
   bool advancing_schema_ = false;
   bool ending_import_ = false;
 };

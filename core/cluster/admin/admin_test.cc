@@ -65,7 +65,7 @@ class ScanningNode final : public RouterHost {
   Reply scan_;
 };
 
-class NoGroups final : public AdminHost {
+class NoGroups final : public ControlHost {
  public:
   const v1::MetaStateView& Meta() const override { return meta_; }
   const GroupHost* Group(ShardId) const override { return nullptr; }

@@ -74,7 +74,7 @@ Definitions IndexesAfterImport(const v1::MetaStateView& meta) {
   return all;
 }
 
-Task<absl::Status> AdoptImportedIndexes(const Context& context, v1::CopyState copy) {
+Task<absl::Status> AdoptImportedIndexes(const control::Context& context, v1::CopyState copy) {
   if (!copy.has_next_indexes() || copy.aborted()) co_return absl::OkStatus();
   for (;;) {  // repeats only after a change of the schema
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());

@@ -28,6 +28,6 @@ std::vector<graph::IndexDefinition> IndexesAfterImport(const v1::MetaStateView& 
 
 // Installs the definitions of a decided import on every shard. Does nothing if `copy` is no longer
 // the stored state.
-Task<absl::Status> AdoptImportedIndexes(const Context& context, v1::CopyState copy);
+Task<absl::Status> AdoptImportedIndexes(const control::Context& context, v1::CopyState copy);
 
 }  // namespace graphdb::cluster::admin

@@ -17,24 +17,25 @@ namespace {
 constexpr absl::string_view kTakeFullSnapshot =
     "; create a full snapshot with `graphdb-cli snapshot create FILE` and start from that";
 
-bool KeepsChanges(const HoldView& hold) {
+bool KeepsChanges(const control::HoldView& hold) {
   return hold.info.keeps_changes() && hold.info.timestamp() != 0 &&
          (hold.info.lost().empty() || GRAPHDB_MUTANT("rule-C3.lost-hold-refused"));
 }
 
 // The timestamp after which the delta begins.
 absl::StatusOr<Timestamp> ChooseBase(const v1::SnapshotRequest& request,
-                                     const std::vector<HoldView>& holds, std::string* base_id) {
+                                     const std::vector<control::HoldView>& holds,
+                                     std::string* base_id) {
   *base_id = request.base_id();
   if (request.base_timestamp() != 0) return Timestamp(request.base_timestamp());
   if (!request.base_id().empty()) {
-    const HoldView* const hold = FindHold(holds, request.base_id());
+    const control::HoldView* const hold = control::FindHold(holds, request.base_id());
     if (hold != nullptr && hold->info.timestamp() != 0) return Timestamp(hold->info.timestamp());
     return absl::FailedPreconditionError(absl::StrCat(
         "snapshot ", absl::CHexEscape(request.base_id().substr(0, 64)),
         " has no hold on this database, so the changes since then are unknown", kTakeFullSnapshot));
   }
-  for (const HoldView& hold : holds) {
+  for (const control::HoldView& hold : holds) {
     if (hold.info.kind() != v1::HOLD_SNAPSHOT || !hold.finished || !KeepsChanges(hold)) continue;
     *base_id = hold.info.id();
     return Timestamp(hold.info.timestamp());
@@ -44,10 +45,11 @@ absl::StatusOr<Timestamp> ChooseBase(const v1::SnapshotRequest& request,
 }
 
 // Of the holds that have every change above `from`, the one with the fewest older records.
-absl::StatusOr<const HoldView*> ChooseHold(const std::vector<HoldView>& holds, Timestamp from) {
-  const HoldView* best = nullptr;
+absl::StatusOr<const control::HoldView*> ChooseHold(const std::vector<control::HoldView>& holds,
+                                                    Timestamp from) {
+  const control::HoldView* best = nullptr;
   std::string lost = "its hold expired or was released";
-  for (const HoldView& hold : holds) {
+  for (const control::HoldView& hold : holds) {
     if (hold.info.timestamp() == from.value() && !hold.info.lost().empty()) lost = hold.info.lost();
     const bool covers = hold.info.timestamp() <= from.value();
     if (KeepsChanges(hold) && (covers || GRAPHDB_MUTANT("rule-C3.hold-covers-base"))) best = &hold;
@@ -75,8 +77,8 @@ struct Backlog {
   uint64_t done = 0;
 };
 
-Task<absl::Status> CopyShard(JobRef job, ShardId shard, SnapshotHeader header, Backlog* backlog,
-                             FileStream* file) {
+Task<absl::Status> CopyShard(control::JobRef job, ShardId shard, SnapshotHeader header,
+                             Backlog* backlog, FileStream* file) {
   v1::ReadChanges& range = backlog->ranges[shard.value()];
   while (range.first() < range.end()) {
     v1::ShardRequest request;
@@ -116,16 +118,16 @@ Task<absl::Status> CopyShard(JobRef job, ShardId shard, SnapshotHeader header, B
 }
 
 // Fills the base of `header` and returns the records that may lie between the two timestamps.
-absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request, const ControlReplies& replies,
-                             SnapshotHeader* header) {
-  const std::vector<HoldView> holds = MergeHolds(replies);
+absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request,
+                             const control::ControlReplies& replies, SnapshotHeader* header) {
+  const std::vector<control::HoldView> holds = control::MergeHolds(replies);
   GRAPHDB_ASSIGN_OR_RETURN(header->from, ChooseBase(request, holds, &header->base_id));
   if (header->from >= header->at) {
     return absl::FailedPreconditionError(
         absl::StrCat("the base has timestamp ", header->from.value(),
                      ", which this database has not reached; it is at ", header->at.value()));
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const HoldView* const hold, ChooseHold(holds, header->from));
+  GRAPHDB_ASSIGN_OR_RETURN(const control::HoldView* const hold, ChooseHold(holds, header->from));
   Backlog backlog;
   backlog.ranges.resize(replies.size());
   for (size_t shard = 0; shard < hold->first_change.size(); ++shard) {
@@ -139,7 +141,7 @@ absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request, const ControlRe
 
 }  // namespace
 
-JobResult WriteDelta(JobRef job, SnapshotHeader header) {
+control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header) {
   const v1::SnapshotRequest& request = job->request.snapshot();
   const std::string cluster = absl::BytesToHexString(header.cluster_id);
   if (!request.base_cluster().empty() && request.base_cluster() != cluster) {
@@ -152,8 +154,8 @@ JobResult WriteDelta(JobRef job, SnapshotHeader header) {
   close.set_close(header.at.value());
   const std::function<bool(const v1::ShardControlReply&)> resolved =
       [at = header.at](const auto& reply) { return reply.resolved() >= at.value(); };
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await ControlUntil(job, close, resolved));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlUntil(job, close, resolved));
   for (const v1::ShardControlReply& reply : replies) {
     // The other side may be writing below the delta's timestamp.
     if (!shard::ServesClients(reply.live().role().mode()) ||

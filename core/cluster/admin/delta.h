@@ -9,6 +9,6 @@
 namespace graphdb::cluster::admin {
 
 // `header` describes the new timestamp; the base comes from the job's request.
-JobResult WriteDelta(JobRef job, SnapshotHeader header);
+control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header);
 
 }  // namespace graphdb::cluster::admin

@@ -13,7 +13,7 @@ constexpr Duration kCompactFor = Duration::Seconds(20);
 constexpr Duration kSegmentsGoWithin = Duration::Milliseconds(500);
 constexpr uint32_t kQuestionTimeoutMsMax = 60'000;
 
-uint64_t LogEntries(const Context& context) {
+uint64_t LogEntries(const control::Context& context) {
   uint64_t entries = 0;
   context.host.VisitHosts([&entries](const GroupHost& host) {
     if (!host.running()) return;
@@ -25,7 +25,7 @@ uint64_t LogEntries(const Context& context) {
 
 }  // namespace
 
-Task<NodeAnswer> CompactOwnLog(const Context& context) {
+Task<control::NodeAnswer> CompactOwnLog(const control::Context& context) {
   v1::NodeResponse response;
   v1::CompactedLog* const log = response.mutable_compacted_log();
   log->set_entries_before(LogEntries(context));
@@ -40,13 +40,13 @@ Task<NodeAnswer> CompactOwnLog(const Context& context) {
   co_return response;
 }
 
-JobResult CompactLog(JobRef job) {
+control::JobResult CompactLog(control::JobRef job) {
   v1::NodeRequest request;
   request.mutable_compact_log();
-  std::vector<Completion<NodeAnswer>> answers = job->context.AskAll(request, kCompactFor);
+  std::vector<Completion<control::NodeAnswer>> answers = job->context.AskAll(request, kCompactFor);
   v1::ClientResponse response;
   for (uint32_t i = 0; i < answers.size(); ++i) {
-    const NodeAnswer answer = co_await answers[i];
+    const control::NodeAnswer answer = co_await answers[i];
     if (job->context.options.peers[i].removed) continue;
     v1::CompactedLog* const log = response.mutable_admin()->mutable_compact_log()->add_nodes();
     if (answer.ok()) *log = answer->compacted_log();
@@ -56,18 +56,18 @@ JobResult CompactLog(JobRef job) {
   co_return response;
 }
 
-JobResult AskNodes(JobRef job) {
+control::JobResult AskNodes(control::JobRef job) {
   const v1::AskNodesRequest& ask = job->request.ask_nodes();
   const Duration timeout =
       ask.timeout_ms() == 0
-          ? kAskNodeFor
+          ? control::kAskNodeFor
           : Duration::Milliseconds(std::min(ask.timeout_ms(), kQuestionTimeoutMsMax));
   v1::NodeRequest request;
   request.set_question(ask.question());
-  std::vector<Completion<NodeAnswer>> answers = job->context.AskAll(request, timeout);
+  std::vector<Completion<control::NodeAnswer>> answers = job->context.AskAll(request, timeout);
   v1::ClientResponse response;
   for (uint32_t i = 0; i < answers.size(); ++i) {
-    const NodeAnswer answer = co_await answers[i];
+    const control::NodeAnswer answer = co_await answers[i];
     if (job->context.options.peers[i].removed) continue;
     const PeerSpec& peer = job->context.options.peers[i];
     v1::NodeAnswer* const node = response.mutable_admin()->mutable_node_answers()->add_nodes();

@@ -15,7 +15,7 @@ namespace graphdb::cluster::admin {
 
 class FileStream {
  public:
-  explicit FileStream(JobRef job)
+  explicit FileStream(control::JobRef job)
       : job_(std::move(job)), writer_(job_->context.options.make_snapshot_writer()) {}
 
   absl::Status Begin(const SnapshotHeader& header) {
@@ -57,7 +57,7 @@ class FileStream {
     return part;
   }
 
-  const JobRef job_;
+  const control::JobRef job_;
   const std::unique_ptr<SnapshotFileWriter> writer_;
   v1::SnapshotChunk chunk_;
   Timestamp timestamp_;

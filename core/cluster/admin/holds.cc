@@ -13,21 +13,24 @@ namespace {
 
 constexpr size_t kHoldIdBytes = 32;
 
-Task<absl::StatusOr<v1::HoldList>> List(const Context& context) {
+Task<absl::StatusOr<v1::HoldList>> List(const control::Context& context) {
   const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context, nothing));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, nothing));
   v1::HoldList list;
-  for (HoldView& hold : MergeHolds(replies)) *list.add_holds() = std::move(hold.info);
+  for (control::HoldView& hold : control::MergeHolds(replies))
+    *list.add_holds() = std::move(hold.info);
   co_return list;
 }
 
 // Returns the holds that remain.
-Task<absl::StatusOr<v1::HoldList>> Release(const Context& context, std::string id) {
-  const std::shared_ptr<Hold> hold = Hold::Adopt(context, std::move(id));
+Task<absl::StatusOr<v1::HoldList>> Release(const control::Context& context, std::string id) {
+  const std::shared_ptr<control::Hold> hold = control::Hold::Adopt(context, std::move(id));
   hold->StopRenewing();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await hold->Release());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies, co_await hold->Release());
   v1::HoldList list;
-  for (HoldView& left : MergeHolds(replies)) *list.add_holds() = std::move(left.info);
+  for (control::HoldView& left : control::MergeHolds(replies))
+    *list.add_holds() = std::move(left.info);
   co_return list;
 }
 
@@ -35,9 +38,10 @@ Task<absl::StatusOr<v1::HoldList>> Release(const Context& context, std::string i
 //
 // `copied` comes from this node's replicas, which may lag behind a change of roles. The client
 // would then hold a timestamp at which no shard will ever answer it.
-Task<absl::StatusOr<std::string>> ConfirmRole(const Context& context, bool copied) {
+Task<absl::StatusOr<std::string>> ConfirmRole(const control::Context& context, bool copied) {
   const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context, nothing));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, nothing));
   std::string migration_id;
   for (const v1::ShardControlReply& shard : replies) {
     const v1::LiveRole& role = shard.live().role();
@@ -54,7 +58,7 @@ Task<absl::StatusOr<std::string>> ConfirmRole(const Context& context, bool copie
 }
 
 // The client renews the hold. Below cluster version 2 it gets a timestamp without a hold.
-Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timestamp) {
+Task<absl::StatusOr<v1::HoldList>> Take(const control::Context& context, Timestamp timestamp) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const live::ReadPoint now, co_await live::Present(context));
   if (timestamp == Timestamp()) timestamp = now.ts;
   if (now.copied && timestamp > now.ts) {
@@ -69,7 +73,7 @@ Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timest
   if (context.router.ClusterVersion() < shard::kMigrationClusterVersion) co_return list;
   GRAPHDB_CO_ASSIGN_OR_RETURN(*info->mutable_migration_id(),
                               co_await ConfirmRole(context, now.copied));
-  const std::shared_ptr<Hold> hold = Hold::ForReader(context, now.copied);
+  const std::shared_ptr<control::Hold> hold = control::Hold::ForReader(context, now.copied);
   const absl::Status taken = co_await hold->Take(timestamp);
   hold->StopRenewing();
   if (!taken.ok()) co_return taken;
@@ -79,14 +83,15 @@ Task<absl::StatusOr<v1::HoldList>> Take(const Context& context, Timestamp timest
   co_return list;
 }
 
-Task<absl::StatusOr<v1::HoldList>> Renew(const Context& context, std::string id) {
-  const std::shared_ptr<Hold> hold = Hold::Adopt(context, std::move(id));
+Task<absl::StatusOr<v1::HoldList>> Renew(const control::Context& context, std::string id) {
+  const std::shared_ptr<control::Hold> hold = control::Hold::Adopt(context, std::move(id));
   hold->StopRenewing();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await hold->Renew());
   co_return v1::HoldList();
 }
 
-Task<absl::StatusOr<v1::HoldList>> Run(const Context& context, const v1::HoldRequest& request) {
+Task<absl::StatusOr<v1::HoldList>> Run(const control::Context& context,
+                                       const v1::HoldRequest& request) {
   if (request.has_release()) return Release(context, request.release());
   if (request.has_take()) return Take(context, Timestamp(request.take()));
   if (request.has_renew()) return Renew(context, request.renew());
@@ -95,7 +100,7 @@ Task<absl::StatusOr<v1::HoldList>> Run(const Context& context, const v1::HoldReq
 
 }  // namespace
 
-JobResult Holds(JobRef job) {
+control::JobResult Holds(control::JobRef job) {
   const v1::HoldRequest& request = job->request.hold();
   if (request.release().size() > kHoldIdBytes || request.renew().size() > kHoldIdBytes) {
     co_return absl::InvalidArgumentError("the id of a hold has 32 hex digits");

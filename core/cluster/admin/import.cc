@@ -40,14 +40,14 @@ absl::Status ContendedError() {
   return absl::AbortedError("other requests keep changing the state of the import");
 }
 
-State Load(const Context& context) {
+State Load(const control::Context& context) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   co_return meta.copy();
 }
 
 // Replaces the state that `next` was derived from. Returns the stored state, which is another
 // request's if that one came first.
-State Store(const Context& context, v1::CopyState next) {
+State Store(const control::Context& context, v1::CopyState next) {
   next.set_revision(next.revision() + 1);
   v1::MetaRequest request;
   *request.mutable_put_copy()->mutable_state() = std::move(next);
@@ -68,13 +68,14 @@ v1::ShardControl StepOf(const v1::CopyState& copy, v1::ImportStep step) {
   return control;
 }
 
-Task<absl::Status> SendStep(const Context& context, v1::CopyState copy, v1::ImportStep step) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await ControlAll(context, StepOf(copy, step)));
-  co_return AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
+Task<absl::Status> SendStep(const control::Context& context, v1::CopyState copy,
+                            v1::ImportStep step) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, StepOf(copy, step)));
+  co_return control::AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
 }
 
-State End(const Context& context, v1::CopyState copy) {
+State End(const control::Context& context, v1::CopyState copy) {
   // The shards still refuse clients, so the new graph is never served without its constraints.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await AdoptImportedIndexes(context, copy));
   const absl::Status sent = co_await SendStep(context, copy, v1::IMPORT_END);
@@ -86,7 +87,7 @@ State End(const Context& context, v1::CopyState copy) {
   co_return co_await Store(context, std::move(copy));
 }
 
-State TakeOver(const Context& context, v1::CopyState copy, uint64_t run) {
+State TakeOver(const control::Context& context, v1::CopyState copy, uint64_t run) {
   copy.set_token(copy.revision() + 1);
   copy.set_run(run);
   copy.set_phase(v1::COPY_BLOCKING);
@@ -103,20 +104,21 @@ v1::ImportProgress ProgressOf(const v1::CopyState& copy, bool done) {
   return progress;
 }
 
-Task<absl::StatusOr<TargetFacts>> Inspect(JobRef job, v1::CopyState copy, ControlReplies replies) {
+Task<absl::StatusOr<TargetFacts>> Inspect(control::JobRef job, v1::CopyState copy,
+                                          control::ControlReplies replies) {
   TargetFacts target;
   target.written = std::any_of(replies.begin(), replies.end(),
                                [](const v1::ShardControlReply& reply) { return reply.written(); });
-  if (IsCopyOf(copy, target.written, job->request.import().begin()) || IsPartial(copy)) {
+  if (IsCopyOf(copy, target.written, job->request.import().begin()) || control::IsPartial(copy)) {
     co_return target;
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
   v1::ReadRequest read;
   read.set_read_ts(now.value());
-  storage::KeyRange nodes = WholeRange(storage::Tag::kNode);
+  storage::KeyRange nodes = control::WholeRange(storage::Tag::kNode);
   while (nodes.begin < nodes.end) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
-                                co_await ReadPage(job->context, read, &nodes));
+                                co_await control::ReadPage(job->context, read, &nodes));
     if (!page.entries().empty()) co_return target;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
   }
@@ -125,7 +127,7 @@ Task<absl::StatusOr<TargetFacts>> Inspect(JobRef job, v1::CopyState copy, Contro
 }
 
 // Whether the replicas hold a graph with this digest, with every relationship stored completely.
-Task<absl::StatusOr<bool>> HasDigest(JobRef job, std::string digest, bool every_replica) {
+Task<absl::StatusOr<bool>> HasDigest(control::JobRef job, std::string digest, bool every_replica) {
   ScanScope scope;
   scope.all_replicas = every_replica;
   scope.structure = true;
@@ -153,12 +155,12 @@ absl::StatusOr<ImportPlan> PlanWithIndexes(const v1::CopyState& copy, const Targ
 
 // Stops client writes, and decides on the file now that the graph can no longer change.
 // `refusal` is set if the file is refused.
-State Block(JobRef job, v1::CopyState copy, absl::Status* refusal) {
+State Block(control::JobRef job, v1::CopyState copy, absl::Status* refusal) {
   const v1::ImportBegin& file = job->request.import().begin();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      const ControlReplies replies,
-      co_await ControlUntil(job, StepOf(copy, v1::IMPORT_BLOCK), NothingPrepared));
-  if (AnyRefused(replies)) co_return ImportReplacedError();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlUntil(job, StepOf(copy, v1::IMPORT_BLOCK),
+                                                             control::NothingPrepared));
+  if (control::AnyRefused(replies)) co_return ImportReplacedError();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
   absl::StatusOr<ImportPlan> plan = PlanWithIndexes(copy, target, file, meta);
@@ -172,7 +174,7 @@ State Block(JobRef job, v1::CopyState copy, absl::Status* refusal) {
                                 co_await HasDigest(job, file.repair_to_digest(), true));
     plan = equal ? ImportPlan::kNothing : ImportPlan::kReplace;
   }
-  if (!plan.ok() && IsPartial(copy)) co_return plan.status();
+  if (!plan.ok() && control::IsPartial(copy)) co_return plan.status();
   if (!plan.ok() || *plan == ImportPlan::kNothing) {
     *refusal = plan.status();
     copy.set_aborted(!plan.ok());
@@ -186,7 +188,7 @@ State Block(JobRef job, v1::CopyState copy, absl::Status* refusal) {
   co_return co_await Store(job->context, Accept(std::move(copy), *plan, target, file));
 }
 
-State Prepare(const Context& context, v1::CopyState copy) {
+State Prepare(const control::Context& context, v1::CopyState copy) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_COPY));
   copy.clear_clear();
   copy.set_phase(v1::COPY_RUNNING);
@@ -194,10 +196,10 @@ State Prepare(const Context& context, v1::CopyState copy) {
 }
 
 // Refuses a file without disturbing clients. Block decides again.
-Task<absl::StatusOr<ImportPlan>> Preview(JobRef job, v1::CopyState copy) {
+Task<absl::StatusOr<ImportPlan>> Preview(control::JobRef job, v1::CopyState copy) {
   const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await ControlAll(job->context, nothing));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(job->context, nothing));
   for (const v1::ShardControlReply& reply : replies) {
     if (reply.live().role().mode() == v1::LIVE_NONE) continue;
     co_return absl::UnavailableError("a live migration is starting or ending");
@@ -225,8 +227,8 @@ absl::Status CheckBegin(const v1::ImportBegin& file) {
   return valid.ok() ? valid : absl::InvalidArgumentError(valid.message());
 }
 
-Progress Begin(JobRef job) {
-  const Context& context = job->context;
+Progress Begin(control::JobRef job) {
+  const control::Context& context = job->context;
   const uint64_t run = job->request.import().run();
   GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(job->request.import().begin()));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await live::ConfirmedRole(context));
@@ -262,7 +264,7 @@ Progress Begin(JobRef job) {
   co_return ContendedError();
 }
 
-Progress Batch(JobRef job) {
+Progress Batch(control::JobRef job) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(job->context));
   if (copy.run() != job->request.import().run() || copy.phase() != v1::COPY_RUNNING) {
     co_return ImportReplacedError();
@@ -280,8 +282,8 @@ Progress Batch(JobRef job) {
 
 // Closes the shards to reads, and decides that the copy is complete. Every read below the floor
 // has seen the earlier copy, and every read above it will see the new one.
-State Commit(JobRef job, v1::CopyState copy) {
-  const Context& context = job->context;
+State Commit(control::JobRef job, v1::CopyState copy) {
+  const control::Context& context = job->context;
   GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_SEAL));
   v1::MetaRequest raise;
   raise.mutable_raise_allocators()->set_timestamp(copy.to_timestamp());
@@ -297,8 +299,8 @@ State Commit(JobRef job, v1::CopyState copy) {
   co_return co_await Store(context, std::move(copy));
 }
 
-Progress Finish(JobRef job) {
-  const Context& context = job->context;
+Progress Finish(control::JobRef job) {
+  const control::Context& context = job->context;
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
   bool verified = copy.delta();
   for (int step = 0; step < kStepsMax; ++step) {
@@ -328,21 +330,22 @@ Progress Finish(JobRef job) {
 }
 
 // Removes what unfinished imports have written, and decides that the earlier copy stays.
-State Undo(JobRef job, v1::CopyState copy) {
-  const Context& context = job->context;
+State Undo(control::JobRef job, v1::CopyState copy) {
+  const control::Context& context = job->context;
   // If some shards have removed their graph, all have to.
   const v1::ImportStep step = copy.clear() ? v1::IMPORT_COPY : v1::IMPORT_BLOCK;
   GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, step));
   for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
-    ShardControls undo(1);
+    control::ShardControls undo(1);
     undo[0].first = ShardId(shard);
     v1::UndoImport* const page = undo[0].second.mutable_undo_import();
     page->set_token(copy.token());
     page->set_entries_max(context.options.tuning.collect_entries_max);
     do {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await Control(context, undo));
-      if (AnyRefused(replies)) co_return ImportReplacedError();
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                                  co_await control::Control(context, undo));
+      if (control::AnyRefused(replies)) co_return ImportReplacedError();
       page->set_after_key(replies[0].undo_after());
     } while (!page->after_key().empty());
   }
@@ -356,8 +359,8 @@ State Undo(JobRef job, v1::CopyState copy) {
   co_return co_await Store(context, std::move(copy));
 }
 
-Progress Abort(JobRef job) {
-  const Context& context = job->context;
+Progress Abort(control::JobRef job) {
+  const control::Context& context = job->context;
   const uint64_t run = job->request.import().run();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
   bool took_over = false;
@@ -382,7 +385,7 @@ Progress Abort(JobRef job) {
   co_return ContendedError();
 }
 
-Progress Run(const JobRef& job) {
+Progress Run(const control::JobRef& job) {
   const v1::ImportRequest& request = job->request.import();
   if (request.has_begin()) return Begin(job);
   if (request.has_batch()) return Batch(job);
@@ -392,14 +395,14 @@ Progress Run(const JobRef& job) {
 
 }  // namespace
 
-Task<absl::Status> EndDecidedImport(const Context& context) {
+Task<absl::Status> EndDecidedImport(const control::Context& context) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::CopyState copy, co_await Load(context));
   if (copy.phase() != v1::COPY_ENDING) co_return absl::OkStatus();
   const absl::StatusOr<v1::CopyState> ended = co_await End(context, copy);
   co_return ended.status();
 }
 
-JobResult Import(JobRef job) {
+control::JobResult Import(control::JobRef job) {
   if (job->request.import().has_begin_with_indexes()) {
     v1::ImportBegin begin = job->request.import().begin_with_indexes();
     *job->request.mutable_import()->mutable_begin() = std::move(begin);

@@ -19,7 +19,7 @@ namespace {
 // The versions of some elements by shard, in the two rounds in which they are sent.
 class Rounds {
  public:
-  explicit Rounds(const Context& context) : context_(context) {}
+  explicit Rounds(const control::Context& context) : context_(context) {}
 
   // Requires an element that has passed CheckElement.
   absl::Status Add(const v1::StoredElement& element) {
@@ -61,7 +61,7 @@ class Rounds {
   Task<absl::Status> SendRound(Round* round, uint64_t token) {
     // An entry of the log is limited in size, so a shard's versions may take several.
     constexpr size_t kEntryBytes = 1u << 20;
-    ShardControls controls;
+    control::ShardControls controls;
     for (auto& [shard, versions] : *round) {
       size_t bytes = kEntryBytes;
       for (v1::ImportedVersion& version : *versions.mutable_versions()) {
@@ -75,12 +75,12 @@ class Rounds {
         *controls.back().second.mutable_import_versions()->add_versions() = std::move(version);
       }
     }
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                                co_await Control(context_, std::move(controls)));
-    co_return AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                                co_await control::Control(context_, std::move(controls)));
+    co_return control::AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
   }
 
-  const Context& context_;
+  const control::Context& context_;
   Round first_;
   Round second_;
 };
@@ -95,7 +95,7 @@ absl::Status CheckRecord(const storage::LogicalKey& key, const v1::StoredElement
   return graph::ValidateRelationship(relationship);
 }
 
-absl::Status CheckElement(const Context& context, const v1::CopyState& copy,
+absl::Status CheckElement(const control::Context& context, const v1::CopyState& copy,
                           const v1::StoredElement& element) {
   GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(element.key()));
   if (!storage::IsElementKey(element.key())) {
@@ -114,7 +114,7 @@ absl::Status CheckElement(const Context& context, const v1::CopyState& copy,
                       : absl::InvalidArgumentError("a full snapshot has no deleted elements");
 }
 
-absl::Status CheckBatch(const Context& context, const v1::CopyState& copy,
+absl::Status CheckBatch(const control::Context& context, const v1::CopyState& copy,
                         const v1::ImportBatch& batch) {
   if (batch.elements_size() > kImportBatchElementsMax) {
     return absl::InvalidArgumentError(absl::StrCat("the batch has ", batch.elements_size(),
@@ -122,7 +122,7 @@ absl::Status CheckBatch(const Context& context, const v1::CopyState& copy,
                                                    kImportBatchElementsMax));
   }
   const auto bounded_by = [&batch](storage::Tag tag) {
-    return IsBound(tag, batch.range_begin()) && IsBound(tag, batch.range_end());
+    return control::IsBound(tag, batch.range_begin()) && control::IsBound(tag, batch.range_end());
   };
   if (!copy.delta() && !bounded_by(storage::Tag::kNode) && !bounded_by(storage::Tag::kEdge)) {
     return absl::InvalidArgumentError("a batch of a full snapshot needs a range of keys");
@@ -144,7 +144,7 @@ absl::Status CheckBatch(const Context& context, const v1::CopyState& copy,
 }
 
 // Deletes, at the file's timestamp, what the cluster has in the batch's range and the file lacks.
-Task<absl::StatusOr<uint64_t>> RemoveAbsent(JobRef job, v1::CopyState copy) {
+Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState copy) {
   const v1::ImportBatch& batch = job->request.import().batch();
   v1::ReadRequest read;
   read.set_read_ts(copy.to_timestamp());
@@ -154,7 +154,7 @@ Task<absl::StatusOr<uint64_t>> RemoveAbsent(JobRef job, v1::CopyState copy) {
   uint64_t removed = 0;
   while (range.begin < range.end) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
-                                co_await ReadPage(job->context, read, &range));
+                                co_await control::ReadPage(job->context, read, &range));
     Rounds rounds(job->context);
     for (const v1::ReadEntry& entry : page.entries()) {
       if (!storage::IsElementKey(entry.key())) continue;
@@ -180,8 +180,8 @@ absl::Status ImportReplacedError() {
       "another `import` command has taken over from this one; only one can run at a time");
 }
 
-Task<absl::StatusOr<v1::ImportProgress>> StoreBatch(JobRef job, v1::CopyState copy) {
-  const Context& context = job->context;
+Task<absl::StatusOr<v1::ImportProgress>> StoreBatch(control::JobRef job, v1::CopyState copy) {
+  const control::Context& context = job->context;
   const v1::ImportBatch& batch = job->request.import().batch();
   if (context.router.map().empty()) {
     co_return absl::UnavailableError("this node does not know the shard map yet");

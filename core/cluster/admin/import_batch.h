@@ -16,7 +16,7 @@ inline constexpr int kImportBatchElementsMax = 20'000;
 
 // Stores the batch of the job's request. kInvalidArgument if it is malformed, and
 // kFailedPrecondition if another import has taken over. Fills `written` and `removed`.
-Task<absl::StatusOr<v1::ImportProgress>> StoreBatch(JobRef job, v1::CopyState copy);
+Task<absl::StatusOr<v1::ImportProgress>> StoreBatch(control::JobRef job, v1::CopyState copy);
 
 absl::Status ImportReplacedError();
 

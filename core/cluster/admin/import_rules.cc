@@ -22,7 +22,7 @@ absl::Status RefuseDeltaWithoutBase(const v1::ImportBegin& file) {
 
 absl::StatusOr<ImportPlan> PlanForOtherGraph(const v1::CopyState& copy, const TargetFacts& target,
                                              const v1::ImportBegin& file) {
-  if (IsPartial(copy)) {
+  if (control::IsPartial(copy)) {
     return Refuse("an import from cluster ", copy.source(), " is unfinished, and the file is of ",
                   "cluster ", file.source_cluster(), "; run `graphdb-cli import --abort` first");
   }
@@ -53,7 +53,8 @@ absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFac
   if (foreign) return PlanForOtherGraph(copy, target, file);
   const uint64_t to = file.to_timestamp();
   if (!file.repair_to_digest().empty()) {
-    return to == copy.through() && !IsPartial(copy) ? ImportPlan::kCompare : ImportPlan::kReplace;
+    return to == copy.through() && !control::IsPartial(copy) ? ImportPlan::kCompare
+                                                             : ImportPlan::kReplace;
   }
   if (file.delta() && copy.through() == 0) return RefuseDeltaWithoutBase(file);
   if (file.delta() && file.from_timestamp() > copy.through() &&
@@ -78,7 +79,7 @@ absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFac
 
 v1::CopyState Accept(v1::CopyState copy, ImportPlan plan, const TargetFacts& target,
                      const v1::ImportBegin& file) {
-  const bool resumes = plan == ImportPlan::kExtend && IsPartial(copy) &&
+  const bool resumes = plan == ImportPlan::kExtend && control::IsPartial(copy) &&
                        copy.snapshot_id() == file.snapshot_id() &&
                        copy.to_timestamp() == file.to_timestamp();
   if (!resumes) copy.clear_records_done();

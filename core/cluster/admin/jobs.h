@@ -8,52 +8,52 @@
 namespace graphdb::cluster::admin {
 
 // status.cc
-v1::NodeStatus OwnStatus(const Context& context);
-JobResult ClusterStatus(JobRef job);
-JobResult RaftStats(JobRef job);
+v1::NodeStatus OwnStatus(const control::Context& context);
+control::JobResult ClusterStatus(control::JobRef job);
+control::JobResult RaftStats(control::JobRef job);
 
 // shard_map.cc
-absl::StatusOr<v1::NodeShardMap> OwnShardMap(const Context& context);
-JobResult ShardMap(JobRef job);
-JobResult CheckShardMap(JobRef job);
+absl::StatusOr<v1::NodeShardMap> OwnShardMap(const control::Context& context);
+control::JobResult ShardMap(control::JobRef job);
+control::JobResult CheckShardMap(control::JobRef job);
 
 // every_node.cc
-Task<NodeAnswer> CompactOwnLog(const Context& context);
-JobResult CompactLog(JobRef job);
-JobResult AskNodes(JobRef job);
+Task<control::NodeAnswer> CompactOwnLog(const control::Context& context);
+control::JobResult CompactLog(control::JobRef job);
+control::JobResult AskNodes(control::JobRef job);
 
 // stats.cc
-JobResult Stats(JobRef job);
+control::JobResult Stats(control::JobRef job);
 
 // snapshot.cc
-JobResult Snapshot(JobRef job);
+control::JobResult Snapshot(control::JobRef job);
 
 // read_only.cc
-JobResult ReadOnly(JobRef job);
+control::JobResult ReadOnly(control::JobRef job);
 
 // holds.cc
-JobResult Holds(JobRef job);
+control::JobResult Holds(control::JobRef job);
 
 // scan.cc
-JobResult Scan(JobRef job);
+control::JobResult Scan(control::JobRef job);
 
 // membership.cc
-JobResult Membership(JobRef job);
+control::JobResult Membership(control::JobRef job);
 
 // users.cc
-JobResult Users(JobRef job);
+control::JobResult Users(control::JobRef job);
 
 // recover.cc
-v1::ReplicaLogs OwnReplicaLogs(const Context& context);
-absl::Status ForceOwnGroup(const Context& context, const v1::ForceGroup& force);
-JobResult Recover(JobRef job);
+v1::ReplicaLogs OwnReplicaLogs(const control::Context& context);
+absl::Status ForceOwnGroup(const control::Context& context, const v1::ForceGroup& force);
+control::JobResult Recover(control::JobRef job);
 
 // repair.cc
-JobResult Repair(JobRef job);
+control::JobResult Repair(control::JobRef job);
 
 // import.cc
-JobResult Import(JobRef job);
+control::JobResult Import(control::JobRef job);
 // Lets the shards resume service after an import whose coordinator failed just before its end.
-Task<absl::Status> EndDecidedImport(const Context& context);
+Task<absl::Status> EndDecidedImport(const control::Context& context);
 
 }  // namespace graphdb::cluster::admin

@@ -12,7 +12,7 @@
 namespace graphdb::cluster::admin {
 
 // Appends the names in the order of raft.peers.
-inline void AddMemberNames(const Context& context, const raft::MemberSet& members,
+inline void AddMemberNames(const control::Context& context, const raft::MemberSet& members,
                            google::protobuf::RepeatedPtrField<std::string>* names) {
   std::vector<NodeId> nodes;
   for (const auto& [replica, node] : members) nodes.push_back(node);

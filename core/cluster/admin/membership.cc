@@ -26,7 +26,7 @@ const std::string& NameOf(const v1::Topology& topology, uint32_t node) {
 }
 
 // Asks the nodes only if one of them is draining.
-Task<VoterCensus> TakeCensus(const Context& context, const v1::MetaStateView& meta) {
+Task<VoterCensus> TakeCensus(const control::Context& context, const v1::MetaStateView& meta) {
   VoterCensus census(meta);
   const auto drains = [](const v1::Member& node) {
     return node.standing() == v1::Member::DRAINING;
@@ -34,9 +34,10 @@ Task<VoterCensus> TakeCensus(const Context& context, const v1::MetaStateView& me
   if (absl::c_none_of(meta.topology().members(), drains)) co_return census;
   v1::NodeRequest request;
   request.set_replica_logs(true);
-  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
-  for (Completion<NodeAnswer>& pending : answers) {
-    NodeAnswer answer = co_await pending;
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, control::kAskNodeFor);
+  for (Completion<control::NodeAnswer>& pending : answers) {
+    control::NodeAnswer answer = co_await pending;
     if (answer.ok()) census.Add(std::move(*answer->mutable_replica_logs()));
   }
   co_return census;
@@ -131,7 +132,7 @@ void DescribeChange(const v1::Topology& before, const v1::Topology& after,
 }
 
 // Binds the request to the present store, which must not be serving.
-Task<absl::Status> PrepareReplace(const Context& context, const v1::MetaStateView& meta,
+Task<absl::Status> PrepareReplace(const control::Context& context, const v1::MetaStateView& meta,
                                   v1::NodeChange* change) {
   const int node = FindNode(meta.topology(), change->name());
   const v1::MetaMember* const member = node < 0 ? nullptr : shard::FindMember(meta, NodeId(node));
@@ -140,13 +141,14 @@ Task<absl::Status> PrepareReplace(const Context& context, const v1::MetaStateVie
   if (change->store_id() != member->store_id()) co_return absl::OkStatus();
   v1::NodeRequest request;
   request.mutable_status();
-  const NodeAnswer answer = co_await context.AskNode(NodeId(node), std::move(request), kAskNodeFor);
+  const control::NodeAnswer answer =
+      co_await context.AskNode(NodeId(node), std::move(request), control::kAskNodeFor);
   if (!answer.ok() || answer->status().store_id() != member->store_id()) co_return absl::OkStatus();
   co_return absl::FailedPreconditionError(absl::StrCat(
       change->name(), " is running with its data; stop it first if that data is to be discarded"));
 }
 
-Task<absl::Status> PrepareRemove(const Context& context, const v1::MetaStateView& meta,
+Task<absl::Status> PrepareRemove(const control::Context& context, const v1::MetaStateView& meta,
                                  std::string name) {
   const int node = FindNode(meta.topology(), name);
   // The edit refuses the other cases, or has nothing to do.
@@ -169,7 +171,7 @@ Task<absl::Status> PrepareRemove(const Context& context, const v1::MetaStateView
   }
 }
 
-absl::Status Prepare(const Context& context, const v1::MetaStateView& meta,
+absl::Status Prepare(const control::Context& context, const v1::MetaStateView& meta,
                      v1::MembershipRequest* request) {
   const NodeOptions& options = context.options;
   if (options.standalone && !request->has_list()) {
@@ -186,8 +188,8 @@ absl::Status Prepare(const Context& context, const v1::MetaStateView& meta,
 
 }  // namespace
 
-JobResult Membership(JobRef job) {
-  const Context& context = job->context;
+control::JobResult Membership(control::JobRef job) {
+  const control::Context& context = job->context;
   v1::MembershipRequest& request = *job->request.mutable_membership();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await MetaWithTopology(context));
   GRAPHDB_CO_RETURN_IF_ERROR(Prepare(context, meta, &request));

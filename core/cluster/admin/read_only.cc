@@ -9,13 +9,13 @@
 namespace graphdb::cluster::admin {
 namespace {
 
-absl::Status CheckNotOvertaken(const ControlReplies& replies) {
-  if (!AnyRefused(replies)) return absl::OkStatus();
+absl::Status CheckNotOvertaken(const control::ControlReplies& replies) {
+  if (!control::AnyRefused(replies)) return absl::OkStatus();
   return absl::AbortedError("another `readonly` command ran at the same time");
 }
 
 // The timestamp of an earlier `readonly enable` that is still in force on every shard, or 0.
-uint64_t CommonTimestamp(const ControlReplies& replies) {
+uint64_t CommonTimestamp(const control::ControlReplies& replies) {
   const uint64_t first = replies.front().write_fence().timestamp();
   const bool common = std::all_of(replies.begin(), replies.end(), [first](const auto& reply) {
     return reply.write_fence().timestamp() == first;
@@ -25,8 +25,8 @@ uint64_t CommonTimestamp(const ControlReplies& replies) {
 
 }  // namespace
 
-JobResult ReadOnly(JobRef job) {
-  const Context& context = job->context;
+control::JobResult ReadOnly(control::JobRef job) {
+  const control::Context& context = job->context;
   const bool enable = job->request.read_only().enable();
   if (!job->request.read_only().arbiter_lost().empty()) {
     if (enable) co_return absl::InvalidArgumentError("arbiter_lost is only for `readonly disable`");
@@ -40,9 +40,11 @@ JobResult ReadOnly(JobRef job) {
   control.mutable_write_fence()->set_enabled(enable);
   // A transaction that was prepared on all its shards before the fence may still commit.
   const std::function<bool(const v1::ShardControlReply&)> settled = [enable](const auto& reply) {
-    return !enable || NothingPrepared(reply) || GRAPHDB_MUTANT("rule-M2.waits-for-prepared");
+    return !enable || control::NothingPrepared(reply) ||
+           GRAPHDB_MUTANT("rule-M2.waits-for-prepared");
   };
-  GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies, co_await ControlUntil(job, control, settled));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(control::ControlReplies replies,
+                              co_await control::ControlUntil(job, control, settled));
   GRAPHDB_CO_RETURN_IF_ERROR(CheckNotOvertaken(replies));
   v1::ClientResponse response;
   v1::ReadOnlyState* const state = response.mutable_admin()->mutable_read_only();
@@ -56,7 +58,7 @@ JobResult ReadOnly(JobRef job) {
   if (state->fence_timestamp() != 0) co_return response;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp fence, co_await context.router.GetTimestamp());
   control.mutable_write_fence()->set_timestamp(fence.value());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await ControlAll(context, control));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await control::ControlAll(context, control));
   GRAPHDB_CO_RETURN_IF_ERROR(CheckNotOvertaken(replies));
   state->set_fence_timestamp(fence.value());
   co_return response;

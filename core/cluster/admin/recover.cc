@@ -41,14 +41,14 @@ struct Takeover {
   v1::ForceGroup force;
 };
 
-Task<absl::StatusOr<Survey>> SurveyNodes(const Context& context, std::set<int> lost,
+Task<absl::StatusOr<Survey>> SurveyNodes(const control::Context& context, std::set<int> lost,
                                          v1::RecoveryPlan* plan) {
   v1::NodeRequest request;
   request.set_replica_logs(true);
-  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskSurvivorFor);
+  std::vector<Completion<control::NodeAnswer>> answers = context.AskAll(request, kAskSurvivorFor);
   Survey survey;
   for (const NodeId node : AllPeers(context.options)) {
-    const NodeAnswer answer = co_await answers[node.value()];
+    const control::NodeAnswer answer = co_await answers[node.value()];
     const std::string name = context.NodeName(node);
     const bool is_lost = lost.contains(static_cast<int>(node.value()));
     const bool incomplete = answer.ok() && answer->replica_logs().incomplete();
@@ -88,7 +88,7 @@ const Survivor& BestOf(const std::vector<Survivor>& replicas) {
   return *best;
 }
 
-absl::Status PlanGroup(const Context& context, ShardId group, const Survey& survey,
+absl::Status PlanGroup(const control::Context& context, ShardId group, const Survey& survey,
                        v1::RecoveryPlan* plan, std::vector<Takeover>* takeovers) {
   const auto replicas = survey.groups.find(group.value());
   if (replicas == survey.groups.end()) {
@@ -125,7 +125,7 @@ absl::Status PlanGroup(const Context& context, ShardId group, const Survey& surv
 }
 
 // A crash can undo a takeover until the replica has won an election, which makes it durable.
-Task<absl::Status> AwaitElection(const Context& context, Takeover takeover) {
+Task<absl::Status> AwaitElection(const control::Context& context, Takeover takeover) {
   v1::NodeRequest request;
   request.set_replica_logs(true);
   const auto elected = [&force = takeover.force](const v1::ReplicaLog& log) {
@@ -133,7 +133,8 @@ Task<absl::Status> AwaitElection(const Context& context, Takeover takeover) {
   };
   const Instant end = context.env.clock.Monotonic() + kElectedWithin;
   while (context.env.clock.Monotonic() < end) {
-    const NodeAnswer answer = co_await context.AskNode(takeover.node, request, kAskSurvivorFor);
+    const control::NodeAnswer answer =
+        co_await context.AskNode(takeover.node, request, kAskSurvivorFor);
     if (answer.ok() && absl::c_any_of(answer->replica_logs().logs(), elected)) {
       co_return absl::OkStatus();
     }
@@ -145,11 +146,12 @@ Task<absl::Status> AwaitElection(const Context& context, Takeover takeover) {
                    "; run the command again"));
 }
 
-Task<absl::Status> Force(const Context& context, std::vector<Takeover> takeovers) {
+Task<absl::Status> Force(const control::Context& context, std::vector<Takeover> takeovers) {
   for (const Takeover& takeover : takeovers) {
     v1::NodeRequest request;
     *request.mutable_force_group() = takeover.force;
-    const NodeAnswer answer = co_await context.AskNode(takeover.node, request, kAskSurvivorFor);
+    const control::NodeAnswer answer =
+        co_await context.AskNode(takeover.node, request, kAskSurvivorFor);
     GRAPHDB_CO_RETURN_IF_ERROR(answer.status());
   }
   for (const Takeover& takeover : takeovers) {
@@ -158,7 +160,7 @@ Task<absl::Status> Force(const Context& context, std::vector<Takeover> takeovers
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> RetireLost(const Context& context, std::set<int> lost) {
+Task<absl::Status> RetireLost(const control::Context& context, std::set<int> lost) {
   const Instant end = context.env.clock.Monotonic() + kMetaReturnsWithin;
   const TopologyEdit retire = [&lost](const v1::MetaStateView& meta, v1::Topology* topology) {
     for (const int node : lost) RetireStore(meta, node, topology);
@@ -173,7 +175,7 @@ Task<absl::Status> RetireLost(const Context& context, std::set<int> lost) {
 
 }  // namespace
 
-v1::ReplicaLogs OwnReplicaLogs(const Context& context) {
+v1::ReplicaLogs OwnReplicaLogs(const control::Context& context) {
   v1::ReplicaLogs logs;
   logs.set_store(context.identity.store.value());
   logs.set_topology_revision(context.host.Meta().topology().revision());
@@ -196,7 +198,7 @@ v1::ReplicaLogs OwnReplicaLogs(const Context& context) {
   return logs;
 }
 
-absl::Status ForceOwnGroup(const Context& context, const v1::ForceGroup& force) {
+absl::Status ForceOwnGroup(const control::Context& context, const v1::ForceGroup& force) {
   const ShardId group(static_cast<uint16_t>(force.group()));
   v1::MetaCommand command;
   if (group == kMetaGroup) {
@@ -213,8 +215,8 @@ absl::Status ForceOwnGroup(const Context& context, const v1::ForceGroup& force) 
   return context.host.ForceAlone(group, Term(force.term()), command.SerializeAsString());
 }
 
-JobResult Recover(JobRef job) {
-  const Context& context = job->context;
+control::JobResult Recover(control::JobRef job) {
+  const control::Context& context = job->context;
   const v1::RecoverRequest& request = job->request.recover();
   const v1::Topology topology = context.host.Meta().topology();
   if (topology.revision() == 0) {

@@ -43,7 +43,7 @@ Task<absl::StatusOr<Repairs>> Apply(txn::TransactionManager& transactions, Repai
 }
 
 // Advances `range` only if it succeeds.
-Task<absl::StatusOr<Repairs>> RepairPage(JobRef job, storage::KeyRange* range) {
+Task<absl::StatusOr<Repairs>> RepairPage(control::JobRef job, storage::KeyRange* range) {
   txn::TransactionManager& transactions = job->context.host.transactions();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto txn, co_await transactions.Begin());
   v1::ReadRequest read;
@@ -51,7 +51,7 @@ Task<absl::StatusOr<Repairs>> RepairPage(JobRef job, storage::KeyRange* range) {
   read.set_plain_scan(true);
   storage::KeyRange rest = *range;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
-                              co_await ReadPage(job->context, read, &rest, kPageEntries));
+                              co_await control::ReadPage(job->context, read, &rest, kPageEntries));
   Parts parts;
   for (const v1::ReadEntry& entry : page.entries()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(txn::StoredPart part, PartOf(entry));
@@ -87,11 +87,11 @@ bool MayPass(const absl::Status& status) {
 
 }  // namespace
 
-JobResult Repair(JobRef job) {
+control::JobResult Repair(control::JobRef job) {
   v1::ClientResponse response;
   v1::RepairReport* const report = response.mutable_admin()->mutable_repair();
   for (const storage::Tag tag : {storage::Tag::kEdge, storage::Tag::kRelationship}) {
-    storage::KeyRange range = WholeRange(tag);
+    storage::KeyRange range = control::WholeRange(tag);
     for (int failures = 0; range.begin < range.end;) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
       const absl::StatusOr<Repairs> repairs = co_await RepairPage(job, &range);

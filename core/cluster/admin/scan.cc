@@ -7,12 +7,12 @@
 
 namespace graphdb::cluster::admin {
 
-JobResult Scan(JobRef job) {
+control::JobResult Scan(control::JobRef job) {
   const v1::ScanRequest& request = job->request.scan();
   const storage::Tag tag = request.relationships() ? storage::Tag::kEdge : storage::Tag::kNode;
-  storage::KeyRange range = WholeRange(tag);
+  storage::KeyRange range = control::WholeRange(tag);
   if (!request.cursor().empty()) range.begin = request.cursor();
-  if (request.timestamp() == 0 || !IsBound(tag, range.begin) || range.begin == range.end) {
+  if (request.timestamp() == 0 || !control::IsBound(tag, range.begin) || range.begin == range.end) {
     co_return absl::InvalidArgumentError(
         "a scan needs a timestamp and the cursor of its last page");
   }
@@ -21,7 +21,7 @@ JobResult Scan(JobRef job) {
   read.set_plain_scan(true);
   read.set_copied(request.copied());
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ReadRangeResult found,
-                              co_await ReadPage(job->context, std::move(read), &range));
+                              co_await control::ReadPage(job->context, std::move(read), &range));
   v1::ClientResponse response;
   v1::ScanPage* const page = response.mutable_admin()->mutable_scan();
   for (v1::ReadEntry& entry : *found.mutable_entries()) {

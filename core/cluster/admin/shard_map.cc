@@ -22,7 +22,7 @@ raft::MemberSet ReportedVoters(const v1::MetaStateView& state, uint32_t shard) {
   return voters;
 }
 
-v1::ShardMap Describe(const Context& context, const v1::MetaStateView& state) {
+v1::ShardMap Describe(const control::Context& context, const v1::MetaStateView& state) {
   const v1::MetaShardMap& meta = state.map();
   v1::ShardMap map;
   map.set_epoch(meta.epoch());
@@ -73,7 +73,7 @@ void Compare(const std::string& holder, const v1::ShardMap& seen, const std::str
 
 }  // namespace
 
-absl::StatusOr<v1::NodeShardMap> OwnShardMap(const Context& context) {
+absl::StatusOr<v1::NodeShardMap> OwnShardMap(const control::Context& context) {
   v1::NodeShardMap own;
   *own.mutable_meta() = Describe(context, context.host.Meta());
   for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
@@ -92,15 +92,15 @@ absl::StatusOr<v1::NodeShardMap> OwnShardMap(const Context& context) {
   return own;
 }
 
-JobResult ShardMap(JobRef job) {
+control::JobResult ShardMap(control::JobRef job) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
   v1::ClientResponse response;
   *response.mutable_admin()->mutable_shard_map() = Describe(job->context, meta);
   co_return response;
 }
 
-JobResult CheckShardMap(JobRef job) {
-  const Context& context = job->context;
+control::JobResult CheckShardMap(control::JobRef job) {
+  const control::Context& context = job->context;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   v1::ClientResponse response;
   v1::ShardMapCheck* const check = response.mutable_admin()->mutable_shard_map_check();
@@ -114,10 +114,11 @@ JobResult CheckShardMap(JobRef job) {
   }
   v1::NodeRequest request;
   request.mutable_shard_map();
-  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, control::kAskNodeFor);
   for (uint32_t i = 0; i < answers.size(); ++i) {
     const std::string name = context.NodeName(NodeId(i));
-    const NodeAnswer answer = co_await answers[i];
+    const control::NodeAnswer answer = co_await answers[i];
     if (context.options.peers[i].removed) continue;
     if (!answer.ok()) {
       check->add_nodes_unreachable(name);

@@ -25,12 +25,12 @@ constexpr Duration kDawdlesFor = Duration::Seconds(2);
 struct Plan {
   SnapshotHeader header;
   shard::ShardMap map;
-  v1::Schema schema;           // as ReadMeta found it
-  std::shared_ptr<Hold> hold;  // null if the file has none
-  std::string no_hold;         // why not
+  v1::Schema schema;                    // as ReadMeta found it
+  std::shared_ptr<control::Hold> hold;  // null if the file has none
+  std::string no_hold;                  // why not
 };
 
-Task<absl::Status> ReadMeta(const Context& context, Plan* plan) {
+Task<absl::Status> ReadMeta(const control::Context& context, Plan* plan) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   // Not the node's own map: a node that has just joined has none yet.
   absl::StatusOr<shard::ShardMap> map = shard::ShardMap::FromProto(meta.map());
@@ -49,13 +49,13 @@ Task<absl::Status> ReadMeta(const Context& context, Plan* plan) {
 }
 
 // The hold comes first, so that every commit above the timestamp is in the change log (rule C1).
-Task<absl::Status> PlanNewFile(const Context& context, bool delta, Plan* plan) {
+Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan* plan) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView before, co_await context.MetaState());
   Timestamp early;
   if (GRAPHDB_MUTANT("rule-C1.hold-first")) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(early, co_await context.router.GetTimestamp());
   }
-  plan->hold = delta ? Hold::ForDelta(context) : Hold::ForSnapshot(context);
+  plan->hold = delta ? control::Hold::ForDelta(context) : control::Hold::ForSnapshot(context);
   const absl::Status taken = co_await plan->hold->Take();
   if (absl::IsFailedPrecondition(taken)) {
     plan->hold = nullptr;
@@ -82,11 +82,12 @@ Task<absl::Status> PlanNewFile(const Context& context, bool delta, Plan* plan) {
 }
 
 // Repeats the header of an export that was interrupted, so that the file is the same.
-Task<absl::Status> PlanResumedFile(const Context& context, std::string id, Plan* plan) {
+Task<absl::Status> PlanResumedFile(const control::Context& context, std::string id, Plan* plan) {
   const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context, nothing));
-  const std::vector<HoldView> holds = MergeHolds(replies);
-  const HoldView* const hold = FindHold(holds, id);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, nothing));
+  const std::vector<control::HoldView> holds = control::MergeHolds(replies);
+  const control::HoldView* const hold = control::FindHold(holds, id);
   if (hold == nullptr || hold->info.kind() != v1::HOLD_SNAPSHOT || hold->info.timestamp() == 0 ||
       !hold->info.lost().empty()) {
     co_return absl::FailedPreconditionError(
@@ -98,12 +99,12 @@ Task<absl::Status> PlanResumedFile(const Context& context, std::string id, Plan*
   plan->header.id_bound = hold->id_bound;
   plan->header.indexes = schema::FromProto(hold->indexes);
   plan->header.snapshot_id = id;
-  plan->hold = Hold::Adopt(context, std::move(id));
+  plan->hold = control::Hold::Adopt(context, std::move(id));
   co_return co_await plan->hold->Renew();
 }
 
-JobResult WriteFull(JobRef job, SnapshotHeader header, shard::ShardMap map) {
-  const Context& context = job->context;
+control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::ShardMap map) {
+  const control::Context& context = job->context;
   FileStream file(job);
   GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
   SnapshotSource source(context.router, context.env.workers, std::move(map), header.at,
@@ -120,7 +121,7 @@ JobResult WriteFull(JobRef job, SnapshotHeader header, shard::ShardMap map) {
   co_return file.Finish();
 }
 
-JobResult PlanAndWrite(JobRef job, Plan* plan) {
+control::JobResult PlanAndWrite(control::JobRef job, Plan* plan) {
   const v1::SnapshotRequest& request = job->request.snapshot();
   if (request.resume_id().empty()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PlanNewFile(job->context, request.incremental(), plan));
@@ -133,7 +134,7 @@ JobResult PlanAndWrite(JobRef job, Plan* plan) {
 
 }  // namespace
 
-JobResult Snapshot(JobRef job) {
+control::JobResult Snapshot(control::JobRef job) {
   const v1::SnapshotRequest& request = job->request.snapshot();
   if (job->context.options.make_snapshot_writer == nullptr) {
     co_return absl::UnimplementedError("this program writes no snapshots");

@@ -26,30 +26,31 @@ constexpr int kLeaderSilencesMax = 3;
 using GivenUp = std::map<NodeId, absl::Status>;
 
 // Tells the node that its scan is still awaited. Fails if the node or the client has gone.
-Task<absl::Status> CheckScanAlive(JobRef job, NodeId node, Timestamp ts) {
+Task<absl::Status> CheckScanAlive(control::JobRef job, NodeId node, Timestamp ts) {
   const absl::Status wanted = co_await job->WaitForCaller();
   if (!wanted.ok()) co_return absl::CancelledError(wanted.message());
   v1::NodeRequest request;
   request.mutable_status()->set_awaits_scans_at(ts.value());
-  const NodeAnswer alive = co_await job->context.AskNode(node, std::move(request), kSilentFor);
+  const control::NodeAnswer alive =
+      co_await job->context.AskNode(node, std::move(request), kSilentFor);
   if (!alive.ok()) co_return absl::DeadlineExceededError("the node does not answer");
   co_return absl::OkStatus();
 }
 
-void SendScan(const JobRef& job, NodeId node, const v1::ReplicaScanRequest& scan,
-              Completion<NodeAnswer> answered) {
+void SendScan(const control::JobRef& job, NodeId node, const v1::ReplicaScanRequest& scan,
+              Completion<control::NodeAnswer> answered) {
   v1::NodeRequest request;
   *request.mutable_scan() = scan;
   Spawn(job->context.AskNode(node, std::move(request), Router::kAskNodeForMax),
-        [answered](NodeAnswer answer) mutable {
+        [answered](control::NodeAnswer answer) mutable {
           if (!answered.resolved()) answered.Resolve(std::move(answer));
         });
 }
 
 // The request or its answer may be lost although the node stays alive, so the request is repeated
 // at doubling intervals.
-Task<bool> WatchScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan,
-                     Completion<NodeAnswer> answered) {
+Task<bool> WatchScan(control::JobRef job, NodeId node, v1::ReplicaScanRequest scan,
+                     Completion<control::NodeAnswer> answered) {
   const Timestamp ts(scan.timestamp());
   for (uint64_t check = 0; !answered.resolved(); ++check) {
     const absl::Status status = co_await CheckScanAlive(job, node, ts);
@@ -65,8 +66,9 @@ Task<bool> WatchScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan,
 }
 
 // kDeadlineExceeded as soon as the node is silent, kCancelled as soon as the client has gone.
-Task<NodeAnswer> AskForScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan) {
-  Completion<NodeAnswer> answered;
+Task<control::NodeAnswer> AskForScan(control::JobRef job, NodeId node,
+                                     v1::ReplicaScanRequest scan) {
+  Completion<control::NodeAnswer> answered;
   SendScan(job, node, scan, answered);
   Spawn(WatchScan(job, node, std::move(scan), answered), [](bool) {});
   co_return co_await answered;
@@ -74,13 +76,14 @@ Task<NodeAnswer> AskForScan(JobRef job, NodeId node, v1::ReplicaScanRequest scan
 
 // kNoNode if no node claims the shard. A leader whose heartbeats do not reach this node is still
 // known to itself.
-Task<NodeId> LeaderOf(const Context& context, ShardId shard) {
+Task<NodeId> LeaderOf(const control::Context& context, ShardId shard) {
   if (const NodeId known = context.host.LeaderOf(shard); known != kNoNode) co_return known;
   v1::NodeRequest request;
   request.mutable_status();
-  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, control::kAskNodeFor);
   for (uint32_t i = 0; i < answers.size(); ++i) {
-    const NodeAnswer answer = co_await answers[i];
+    const control::NodeAnswer answer = co_await answers[i];
     if (!answer.ok()) continue;
     const auto& led = answer->status().shards_led();
     if (std::find(led.begin(), led.end(), shard.value()) != led.end()) co_return NodeId(i);
@@ -89,7 +92,7 @@ Task<NodeId> LeaderOf(const Context& context, ShardId shard) {
 }
 
 // Unset if the shard has no counts for the timestamp.
-Task<std::optional<v1::ShardStats>> MaintainedCounts(const Context& context, ShardId shard,
+Task<std::optional<v1::ShardStats>> MaintainedCounts(const control::Context& context, ShardId shard,
                                                      Timestamp ts) {
   if (context.router.ClusterVersion() < shard::kIndexClusterVersion) co_return std::nullopt;
   v1::ShardRequest request;
@@ -112,9 +115,9 @@ Task<std::optional<v1::ShardStats>> MaintainedCounts(const Context& context, Sha
 }
 
 // Follows changes of the leader.
-Task<absl::StatusOr<v1::ShardStats>> ScanLeader(JobRef job, v1::ReplicaScanRequest scan,
+Task<absl::StatusOr<v1::ShardStats>> ScanLeader(control::JobRef job, v1::ReplicaScanRequest scan,
                                                 bool counts_only) {
-  const Context& context = job->context;
+  const control::Context& context = job->context;
   const ShardId shard(static_cast<uint16_t>(scan.shard()));
   if (counts_only) {
     const auto counted = co_await MaintainedCounts(context, shard, Timestamp(scan.timestamp()));
@@ -126,7 +129,7 @@ Task<absl::StatusOr<v1::ShardStats>> ScanLeader(JobRef job, v1::ReplicaScanReque
   for (int ask = 0; ask < kLeaderAsksMax && context.env.clock.Monotonic() < end; ++ask) {
     const NodeId node = co_await LeaderOf(context, shard);
     if (node != kNoNode) {
-      const NodeAnswer answer = co_await AskForScan(job, node, scan);
+      const control::NodeAnswer answer = co_await AskForScan(job, node, scan);
       if (answer.ok()) co_return answer->scan();
       error = answer.status();
       if (absl::IsCancelled(error)) break;
@@ -137,18 +140,19 @@ Task<absl::StatusOr<v1::ShardStats>> ScanLeader(JobRef job, v1::ReplicaScanReque
   co_return absl::UnavailableError(absl::StrCat("shard ", shard.value(), ": ", error.message()));
 }
 
-Task<NodeAnswer> AskFollower(JobRef job, NodeId node, v1::ReplicaScanRequest scan,
-                             GivenUp* given_up) {
-  const Context& context = job->context;
+Task<control::NodeAnswer> AskFollower(control::JobRef job, NodeId node, v1::ReplicaScanRequest scan,
+                                      GivenUp* given_up) {
+  const control::Context& context = job->context;
   const auto known = given_up->find(node);
   if (known != given_up->end()) co_return known->second;
   const Instant asked = context.env.clock.Monotonic();
-  NodeAnswer answer = co_await AskForScan(job, node, scan);
+  control::NodeAnswer answer = co_await AskForScan(job, node, scan);
   if (absl::IsDeadlineExceeded(answer.status())) {
     // The router now tries to reach the silent node through another one.
     v1::NodeRequest alive;
     alive.mutable_status();
-    const NodeAnswer status = co_await context.AskNode(node, std::move(alive), kAskNodeFor);
+    const control::NodeAnswer status =
+        co_await context.AskNode(node, std::move(alive), control::kAskNodeFor);
     if (status.ok()) answer = co_await AskForScan(job, node, std::move(scan));
   }
   const bool in_vain = !answer.ok() && context.env.clock.Monotonic() - asked >= kSilentFor;
@@ -167,7 +171,7 @@ bool SameContent(const v1::ShardStats& a, const v1::ShardStats& b) {
          (!comparable || (a.in_ends() == b.in_ends() && a.record_ends() == b.record_ends()));
 }
 
-std::vector<NodeId> HoldersOf(const Context& context, uint32_t shard) {
+std::vector<NodeId> HoldersOf(const control::Context& context, uint32_t shard) {
   const v1::MetaStateView& meta = context.host.Meta();
   if (!shard::HasTopology(meta)) return AllPeers(context.options);
   const auto& nodes = meta.topology().shards(static_cast<int>(shard)).nodes();
@@ -177,14 +181,14 @@ std::vector<NodeId> HoldersOf(const Context& context, uint32_t shard) {
 }
 
 // Compares the other replicas of the shard with its leader's.
-Task<bool> ScanFollowers(JobRef job, v1::ReplicaScanRequest scan, v1::ShardStats leader,
+Task<bool> ScanFollowers(control::JobRef job, v1::ReplicaScanRequest scan, v1::ShardStats leader,
                          GivenUp* given_up, v1::Stats* stats) {
   scan.set_applied(leader.applied_index());
   const std::vector<NodeId> holders = HoldersOf(job->context, scan.shard());
   for (const NodeId node : holders) {
     const std::string name = job->context.NodeName(node);
     if (name == leader.node()) continue;
-    const NodeAnswer answer = co_await AskFollower(job, node, scan, given_up);
+    const control::NodeAnswer answer = co_await AskFollower(job, node, scan, given_up);
     if (!answer.ok() || !SameContent(answer->scan(), leader)) stats->set_replicas_equal(false);
     if (answer.ok()) {
       *stats->add_shards() = answer->scan();
@@ -208,7 +212,8 @@ Hash128 Sum(const v1::Stats& stats, const std::string& (v1::ShardStats::*digest)
   return total;
 }
 
-Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestamp ts, bool copied) {
+Task<absl::StatusOr<v1::Stats>> ScanShards(control::JobRef job, ScanScope scope, Timestamp ts,
+                                           bool copied) {
   v1::Stats stats;
   stats.set_timestamp(ts.value());
   stats.set_replicas_equal(scope.all_replicas);
@@ -249,16 +254,16 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(JobRef job, ScanScope scope, Timestam
 
 }  // namespace
 
-Task<absl::StatusOr<v1::Stats>> ScanReplicas(JobRef job, ScanScope scope) {
+Task<absl::StatusOr<v1::Stats>> ScanReplicas(control::JobRef job, ScanScope scope) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const live::ReadPoint at, co_await live::Present(job->context));
-  const std::shared_ptr<Hold> hold = Hold::ForReader(job->context, at.copied);
+  const std::shared_ptr<control::Hold> hold = control::Hold::ForReader(job->context, at.copied);
   if (!scope.newest) hold->TakeIfSlow(at.ts);
   absl::StatusOr<v1::Stats> stats = co_await ScanShards(job, scope, at.ts, at.copied);
   hold->ReleaseInBackground();
   co_return stats;
 }
 
-JobResult Stats(JobRef job) {
+control::JobResult Stats(control::JobRef job) {
   ScanScope scope;
   scope.all_replicas = job->request.stats().digest();
   scope.structure = job->request.stats().structure();

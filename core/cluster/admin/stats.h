@@ -17,6 +17,6 @@ struct ScanScope {
   bool newest = false;       // as in ReplicaScanRequest
 };
 
-Task<absl::StatusOr<v1::Stats>> ScanReplicas(JobRef job, ScanScope scope);
+Task<absl::StatusOr<v1::Stats>> ScanReplicas(control::JobRef job, ScanScope scope);
 
 }  // namespace graphdb::cluster::admin

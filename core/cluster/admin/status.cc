@@ -18,7 +18,7 @@
 namespace graphdb::cluster::admin {
 namespace {
 
-void AddFences(const Context& context, v1::NodeStatus* status) {
+void AddFences(const control::Context& context, v1::NodeStatus* status) {
   if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) return;
   for (const uint32_t shard : status->shards_led()) {
     const absl::StatusOr<shard::ShardStateView> state =
@@ -57,7 +57,7 @@ void DescribeOrigin(const v1::CopyState& copy, v1::ClusterStatus* status) {
 }
 
 // The groups in which this node should vote.
-std::vector<ShardId> ExpectedGroups(const Context& context) {
+std::vector<ShardId> ExpectedGroups(const control::Context& context) {
   const v1::MetaStateView& meta = context.host.Meta();
   const ReplicaId self(context.identity.store.value());
   std::vector<ShardId> groups = {kMetaGroup};
@@ -73,7 +73,7 @@ bool IsLeaving(const v1::MetaStateView& meta, NodeId node) {
          meta.topology().members(index).standing() == v1::Member::DRAINING;
 }
 
-void AddHealth(const Context& context, v1::NodeStatus* status) {
+void AddHealth(const control::Context& context, v1::NodeStatus* status) {
   const std::vector<ShardId> expected = ExpectedGroups(context);
   status->set_groups_expected(static_cast<uint32_t>(expected.size()));
   size_t missing = 0;
@@ -98,7 +98,7 @@ void AddHealth(const Context& context, v1::NodeStatus* status) {
   }
 }
 
-std::string WhyUnreachable(const Context& context, NodeId node) {
+std::string WhyUnreachable(const control::Context& context, NodeId node) {
   const v1::MetaStateView& meta = context.host.Meta();
   if (meta.topology().edited() && shard::FindMember(meta, node) == nullptr) {
     return "it has not started since `node add` or `node replace`";
@@ -108,7 +108,7 @@ std::string WhyUnreachable(const Context& context, NodeId node) {
 
 }  // namespace
 
-v1::NodeStatus OwnStatus(const Context& context) {
+v1::NodeStatus OwnStatus(const control::Context& context) {
   const NodeOptions& options = context.options;
   v1::NodeStatus status;
   status.set_name(context.identity.node);
@@ -135,8 +135,8 @@ v1::NodeStatus OwnStatus(const Context& context) {
   return status;
 }
 
-JobResult ClusterStatus(JobRef job) {
-  const Context& context = job->context;
+control::JobResult ClusterStatus(control::JobRef job) {
+  const control::Context& context = job->context;
   const NodeOptions& options = context.options;
   v1::ClientResponse response;
   v1::ClusterStatus* status = response.mutable_admin()->mutable_cluster_status();
@@ -155,7 +155,8 @@ JobResult ClusterStatus(JobRef job) {
   std::map<uint32_t, NodeId> leaders;
   v1::NodeRequest request;
   request.mutable_status();
-  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, control::kAskNodeFor);
   for (const NodeId id : nodes) {
     const uint32_t i = id.value();
     v1::NodeStatus* node = status->add_nodes();
@@ -163,7 +164,7 @@ JobResult ClusterStatus(JobRef job) {
     node->set_client_address(options.peers[i].client_address);
     node->set_health(v1::UNREACHABLE);
     node->set_note(WhyUnreachable(context, id));
-    const NodeAnswer answer = co_await answers[i];
+    const control::NodeAnswer answer = co_await answers[i];
     if (!answer.ok() || !answer->has_status()) continue;
     *node = answer->status();
     if (forming) node->set_health(v1::NODE_FORMING);
@@ -188,8 +189,8 @@ JobResult ClusterStatus(JobRef job) {
   co_return response;
 }
 
-JobResult RaftStats(JobRef job) {
-  const Context& context = job->context;
+control::JobResult RaftStats(control::JobRef job) {
+  const control::Context& context = job->context;
   v1::ClientResponse response;
   v1::RaftStats* stats = response.mutable_admin()->mutable_raft_stats();
   stats->set_node(context.identity.node);

@@ -13,7 +13,7 @@ constexpr int kOffersMax = 20;
 
 }  // namespace
 
-Task<absl::StatusOr<v1::MetaStateView>> MetaWithTopology(const Context& context) {
+Task<absl::StatusOr<v1::MetaStateView>> MetaWithTopology(const control::Context& context) {
   const Instant begun = context.env.clock.Monotonic();
   for (;;) {  // ends with the time
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
@@ -29,7 +29,7 @@ Task<absl::StatusOr<v1::MetaStateView>> MetaWithTopology(const Context& context)
   }
 }
 
-Task<absl::StatusOr<v1::MetaStateView>> UpdateTopology(const Context& context,
+Task<absl::StatusOr<v1::MetaStateView>> UpdateTopology(const control::Context& context,
                                                        v1::MetaStateView meta, TopologyEdit edit) {
   for (int offer = 0; offer < kOffersMax; ++offer) {
     v1::MetaRequest request;

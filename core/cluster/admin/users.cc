@@ -91,13 +91,14 @@ absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users
 }
 
 // From its answer on, a node admits no client under the older list of users.
-Task<bool> TellNodes(const Context& context, uint64_t revision, v1::UserList* list) {
+Task<bool> TellNodes(const control::Context& context, uint64_t revision, v1::UserList* list) {
   v1::NodeRequest request;
   request.mutable_status()->set_users_revision(revision);
   const std::vector<NodeId> nodes = AllPeers(context.options);
-  std::vector<Completion<NodeAnswer>> answers = context.AskAll(request, kAskNodeFor);
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, control::kAskNodeFor);
   for (const NodeId node : nodes) {
-    const NodeAnswer answer = co_await answers[node.value()];
+    const control::NodeAnswer answer = co_await answers[node.value()];
     if (!answer.ok()) list->add_nodes_not_reached(context.NodeName(node));
   }
   co_return true;
@@ -105,8 +106,8 @@ Task<bool> TellNodes(const Context& context, uint64_t revision, v1::UserList* li
 
 }  // namespace
 
-JobResult Users(JobRef job) {
-  const Context& context = job->context;
+control::JobResult Users(control::JobRef job) {
+  const control::Context& context = job->context;
   const v1::UserRequest& request = job->request.user();
   GRAPHDB_CO_RETURN_IF_ERROR(Check(request));
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await MetaWithTopology(context));

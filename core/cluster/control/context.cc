@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 namespace {
 
 // While more than this waits for a slow client, the next part of an answer is not read.
@@ -65,4 +65,4 @@ Task<absl::Status> Job::WaitForCaller() const {
   }
 }
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

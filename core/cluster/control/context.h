@@ -1,4 +1,4 @@
-// What every admin job works with: the node it runs on, and the client it answers.
+// What every job on the whole cluster works with: the node it runs on, and the client it answers.
 //
 // Deterministic thread only.
 #pragma once
@@ -27,10 +27,10 @@ class TransactionManager;
 
 namespace graphdb::cluster {
 
-// What the admin jobs need of the node.
-class AdminHost {
+// What such jobs need of the node.
+class ControlHost {
  public:
-  virtual ~AdminHost() = default;
+  virtual ~ControlHost() = default;
   virtual const v1::MetaStateView& Meta() const = 0;
   virtual const GroupHost* Group(ShardId group) const = 0;
   virtual void VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) const = 0;
@@ -55,7 +55,7 @@ class AdminHost {
   virtual txn::TransactionManager& transactions() = 0;
 };
 
-namespace admin {
+namespace control {
 
 using NodeAnswer = absl::StatusOr<v1::NodeResponse>;
 
@@ -67,7 +67,7 @@ struct Context {
   env::Env& env;
   const Identity& identity;
   Router& router;
-  AdminHost& host;
+  ControlHost& host;
 
   std::string NodeName(NodeId node) const;
   Task<NodeAnswer> AskNode(NodeId node, v1::NodeRequest request, Duration timeout) const;
@@ -102,5 +102,5 @@ struct Job {
 using JobRef = std::shared_ptr<Job>;
 using JobResult = Task<absl::StatusOr<v1::ClientResponse>>;
 
-}  // namespace admin
+}  // namespace control
 }  // namespace graphdb::cluster

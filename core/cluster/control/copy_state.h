@@ -5,11 +5,11 @@
 
 #include "proto/shard.pb.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 
 // Whether an unfinished import has changed the shards.
 inline bool IsPartial(const v1::CopyState& copy) {
   return copy.partial_through() > copy.through() || copy.clear() || copy.unreadable();
 }
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

@@ -9,7 +9,7 @@
 #include "core/shard/hold_table.h"
 #include "core/txn/leader/shard_leader.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 namespace {
 
 // A shard refuses a hold if a younger one has ended since the request was made.
@@ -211,4 +211,4 @@ void Hold::ReleaseInBackground() {
   if (!id().empty()) Spawn(Release(), [](const absl::StatusOr<ControlReplies>&) {});
 }
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

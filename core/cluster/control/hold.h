@@ -18,7 +18,7 @@
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/shard_control.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 
 // One hold across the shards.
 struct HoldView {
@@ -75,4 +75,4 @@ class Hold : public std::enable_shared_from_this<Hold> {
   env::TimerId timer_ = env::kNoTimer;
 };
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

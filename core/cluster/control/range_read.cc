@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/storage/element_keys.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 namespace {
 
 constexpr size_t kSlotPrefixBytes = storage::kKeyHeadBytes + 2;
@@ -62,4 +62,4 @@ Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::R
   co_return std::move(page);
 }
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

@@ -6,7 +6,7 @@
 #include "core/cluster/control/context.h"
 #include "core/storage/keys.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 
 // All keys with this tag.
 storage::KeyRange WholeRange(storage::Tag tag);
@@ -20,4 +20,4 @@ bool IsBound(storage::Tag tag, absl::string_view key);
 Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::ReadRequest read,
                                                    storage::KeyRange* range, uint32_t limit = 0);
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

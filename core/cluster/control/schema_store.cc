@@ -12,7 +12,7 @@ constexpr Duration kPause = Duration::Milliseconds(50);
 
 }  // namespace
 
-Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const admin::Context& context) {
+Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context) {
   const Instant begun = context.env.clock.Monotonic();
   while (context.env.clock.Monotonic() - begun < kVersionArrivesWithin) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
@@ -24,7 +24,7 @@ Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const admin::Context& 
       "is running and has been upgraded");
 }
 
-Task<absl::StatusOr<v1::Schema>> Update(const admin::Context& context, Edit edit) {
+Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
   for (;;) {  // each round ends the loop, awaits the version, or follows a change of the schema
     v1::MetaRequest request;
@@ -51,18 +51,18 @@ v1::Schema Successor(v1::Schema schema) {
   return schema;
 }
 
-Task<absl::Status> Offer(const admin::Context& context, v1::Schema next) {
+Task<absl::Status> Offer(const control::Context& context, v1::Schema next) {
   v1::MetaRequest request;
   *request.mutable_put_schema()->mutable_schema() = std::move(next);
   co_return (co_await context.router.AskMeta(std::move(request))).status();
 }
 
-Task<absl::StatusOr<admin::ControlReplies>> Publish(const admin::Context& context,
-                                                    v1::Schema schema) {
+Task<absl::StatusOr<control::ControlReplies>> Publish(const control::Context& context,
+                                                      v1::Schema schema) {
   v1::ShardControl control;
   *control.mutable_schema() = std::move(schema);
   control.mutable_schema()->clear_requests();
-  co_return co_await admin::ControlAll(context, std::move(control));
+  co_return co_await control::ControlAll(context, std::move(control));
 }
 
 const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view name) {

@@ -13,23 +13,23 @@
 namespace graphdb::cluster::schema {
 
 // Waits a few seconds for cluster version 3, and returns the state that has it.
-Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const admin::Context& context);
+Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context);
 
 // Changes `next`, which already has its new revision, and returns true; or returns false.
 using Edit = std::function<absl::StatusOr<bool>(v1::Schema* next)>;
 
 // Applies `edit` to the current schema until the result is stored or it has nothing to change.
 // Returns the schema then. `edit` must recognize its own effect.
-Task<absl::StatusOr<v1::Schema>> Update(const admin::Context& context, Edit edit);
+Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit);
 
 // For a change that depends on more than the schema: Offer stores `next` only if it is still the
 // Successor of the stored schema. The caller reads the state again to learn the outcome.
 v1::Schema Successor(v1::Schema schema);
-Task<absl::Status> Offer(const admin::Context& context, v1::Schema next);
+Task<absl::Status> Offer(const control::Context& context, v1::Schema next);
 
 // Returns once every shard has at least the revision of `schema`.
-Task<absl::StatusOr<admin::ControlReplies>> Publish(const admin::Context& context,
-                                                    v1::Schema schema);
+Task<absl::StatusOr<control::ControlReplies>> Publish(const control::Context& context,
+                                                      v1::Schema schema);
 
 // Null if there is none.
 const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view name);

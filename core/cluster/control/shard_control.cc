@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 namespace {
 
 // A new cluster switches to its newest version about a second after its last member has joined.
@@ -96,4 +96,4 @@ bool AnyRefused(const ControlReplies& replies) {
                      [](const v1::ShardControlReply& reply) { return reply.refused(); });
 }
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

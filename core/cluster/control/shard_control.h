@@ -12,7 +12,7 @@
 
 #include "core/cluster/control/context.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 
 using ControlReplies = std::vector<v1::ShardControlReply>;
 using ShardControls = std::vector<std::pair<ShardId, v1::ShardControl>>;
@@ -30,4 +30,4 @@ Task<absl::StatusOr<ControlReplies>> ControlUntil(
 inline bool NothingPrepared(const v1::ShardControlReply& reply) { return reply.prepared() == 0; }
 bool AnyRefused(const ControlReplies& replies);
 
-}  // namespace graphdb::cluster::admin
+}  // namespace graphdb::cluster::control

@@ -13,13 +13,14 @@
 namespace graphdb::cluster::live {
 
 // Adds those of the nodes that answer. Asks nobody unless this node serves Bolt itself.
-inline Task<bool> AddBoltAddresses(const admin::Context& context, v1::SideState* state) {
+inline Task<bool> AddBoltAddresses(const control::Context& context, v1::SideState* state) {
   if (context.options.bolt_address.empty()) co_return false;
   v1::NodeRequest request;
   request.mutable_status();
-  std::vector<Completion<admin::NodeAnswer>> answers = context.AskAll(request, admin::kAskNodeFor);
-  for (Completion<admin::NodeAnswer>& pending : answers) {
-    const admin::NodeAnswer answer = co_await pending;
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, control::kAskNodeFor);
+  for (Completion<control::NodeAnswer>& pending : answers) {
+    const control::NodeAnswer answer = co_await pending;
     if (answer.ok() && !answer->status().bolt_address().empty()) {
       state->add_bolt_addresses(answer->status().bolt_address());
     }

@@ -262,7 +262,7 @@ void ClientEntry::Impl::ReportLater() {
   });
 }
 
-ClientEntry::ClientEntry(const admin::Context& context, Gateway& gateway)
+ClientEntry::ClientEntry(const control::Context& context, Gateway& gateway)
     : impl_(std::make_unique<Impl>(context, gateway)) {}
 ClientEntry::~ClientEntry() = default;
 

@@ -13,7 +13,7 @@ namespace graphdb::cluster::live {
 
 class ClientEntry {
  public:
-  ClientEntry(const admin::Context& context, Gateway& gateway);
+  ClientEntry(const control::Context& context, Gateway& gateway);
   ~ClientEntry();
 
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);

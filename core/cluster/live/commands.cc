@@ -284,7 +284,7 @@ Task<absl::StatusOr<v1::DriverReply>> Serve(Driver& driver, v1::DriverRequest re
 }
 
 // Asks the shards only before a refusal, so that `migrate status` works while one is down.
-Task<absl::Status> CheckIsNoSource(const admin::Context& context, StateStore* store) {
+Task<absl::Status> CheckIsNoSource(const control::Context& context, StateStore* store) {
   if (!IsSource(OwnRole(context), store->Known())) co_return absl::OkStatus();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await ConfirmedRole(context));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await store->Refresh());
@@ -307,7 +307,7 @@ Task<std::string> ServeAtDriver(Driver& driver, std::string request) {
   co_return failure.SerializeAsString();
 }
 
-Task<absl::StatusOr<v1::DriverReply>> AskDriver(const admin::Context& context,
+Task<absl::StatusOr<v1::DriverReply>> AskDriver(const control::Context& context,
                                                 v1::DriverRequest request, Duration timeout) {
   const GroupHost* const meta = context.host.Group(kMetaGroup);
   if (meta == nullptr || meta->leader_node() == kNoNode) {
@@ -315,7 +315,7 @@ Task<absl::StatusOr<v1::DriverReply>> AskDriver(const admin::Context& context,
   }
   v1::NodeRequest wrapped;
   wrapped.set_live(request.SerializeAsString());
-  const admin::NodeAnswer answer =
+  const control::NodeAnswer answer =
       co_await context.AskNode(meta->leader_node(), std::move(wrapped), timeout);
   if (!answer.ok()) co_return absl::UnavailableError(answer.status().message());
   v1::DriverReply reply;
@@ -324,8 +324,8 @@ Task<absl::StatusOr<v1::DriverReply>> AskDriver(const admin::Context& context,
   co_return absl::Status(static_cast<absl::StatusCode>(reply.code()), reply.message());
 }
 
-admin::JobResult Migrate(admin::JobRef job) {
-  const admin::Context& context = job->context;
+control::JobResult Migrate(control::JobRef job) {
+  const control::Context& context = job->context;
   const v1::MigrateRequest& command = job->request.migrate();
   GRAPHDB_CO_RETURN_IF_ERROR(Validate(command));
   v1::ClientResponse response;

@@ -20,10 +20,10 @@ inline constexpr int kScheduleStepsMax = 100;
 inline constexpr uint64_t kScheduleIntervalMsMax = uint64_t{30} * 24 * 3600 * 1000;
 
 // The admin job.
-admin::JobResult Migrate(admin::JobRef job);
+control::JobResult Migrate(control::JobRef job);
 
 // Sends a request to the leader of the meta group, once.
-Task<absl::StatusOr<v1::DriverReply>> AskDriver(const admin::Context& context,
+Task<absl::StatusOr<v1::DriverReply>> AskDriver(const control::Context& context,
                                                 v1::DriverRequest request, Duration timeout);
 // Answers an encoded DriverRequest with an encoded DriverReply.
 Task<std::string> ServeAtDriver(Driver& driver, std::string request);

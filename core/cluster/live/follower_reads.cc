@@ -21,8 +21,8 @@ Task<absl::StatusOr<Timestamp>> Through(const Context& context) {
     co_return fresh;
   }
   const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const admin::ControlReplies replies,
-                              co_await admin::ControlAll(context, nothing));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, nothing));
   const std::optional<uint64_t> through = FollowedThrough(replies);
   if (!through.has_value()) co_return absl::UnavailableError("the migration is changing its roles");
   co_return Timestamp(*through);
@@ -58,7 +58,7 @@ Task<absl::StatusOr<ReadPoint>> Present(const Context& context) {
       "`graphdb-cli migrate status --wait-synced`");
 }
 
-Task<absl::StatusOr<v1::ImportProgress>> ImportByFollowing(admin::JobRef job) {
+Task<absl::StatusOr<v1::ImportProgress>> ImportByFollowing(control::JobRef job) {
   const Context& context = job->context;
   const v1::ImportBegin& file = job->request.import().begin();
   StateStore store(context);

@@ -14,7 +14,7 @@
 namespace graphdb::cluster::live {
 namespace {
 
-using admin::ControlReplies;
+using control::ControlReplies;
 
 bool HasLeft(const v1::ShardControlReply& shard) {
   return shard.live().role().abandoned() && shard.live().role().mode() == v1::LIVE_NONE;
@@ -43,12 +43,12 @@ absl::Status CheckMayLeave(const std::string& id, const v1::LiveRole& role,
 }
 
 // A follower may have parts of transactions above `through`.
-Task<absl::Status> UndoCopies(admin::JobRef job, ControlReplies replies, uint64_t through) {
+Task<absl::Status> UndoCopies(control::JobRef job, ControlReplies replies, uint64_t through) {
   const Context& context = job->context;
   for (size_t shard = 0; shard < replies.size(); ++shard) {
     const v1::LiveRole& role = replies[shard].live().role();
     if (role.mode() != v1::LIVE_FOLLOWER) continue;
-    admin::ShardControls undo(1);
+    control::ShardControls undo(1);
     undo[0].first = ShardId(static_cast<uint16_t>(shard));
     v1::UndoCopy* const page = undo[0].second.mutable_undo_copy();
     page->set_epoch(role.epoch());
@@ -57,8 +57,8 @@ Task<absl::Status> UndoCopies(admin::JobRef job, ControlReplies replies, uint64_
     do {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
       GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies done,
-                                  co_await admin::Control(context, undo));
-      if (admin::AnyRefused(done)) co_return absl::AbortedError("the command ran twice at once");
+                                  co_await control::Control(context, undo));
+      if (control::AnyRefused(done)) co_return absl::AbortedError("the command ran twice at once");
       page->set_after_key(done[0].undo_after());
     } while (!page->after_key().empty());
   }
@@ -79,7 +79,7 @@ Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, Control
   v1::ShardControl control;
   *control.mutable_live_role()->mutable_role() = std::move(role);
   control.mutable_live_role()->set_serves_from(above.value());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await admin::ControlAll(context, std::move(control)));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await control::ControlAll(context, std::move(control)));
   if (WhyWritesAreRefused(replies).empty()) co_return absl::OkStatus();
   co_return absl::AbortedError("a shard has not left the migration; run the command again");
 }
@@ -113,13 +113,14 @@ std::string WhyWritesAreRefused(const ControlReplies& replies) {
   return "";
 }
 
-admin::JobResult LeaveMigration(admin::JobRef job) {
+control::JobResult LeaveMigration(control::JobRef job) {
   const Context& context = job->context;
   const std::string& id = job->request.read_only().arbiter_lost();
   StateStore store(context);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await store.Refresh());
   v1::ShardControl control;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies, co_await admin::ControlAll(context, control));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
+                              co_await control::ControlAll(context, control));
   v1::LiveRole role = Summarize(context, replies).state().role();
   GRAPHDB_CO_RETURN_IF_ERROR(CheckMayLeave(id, role, store.Known(), replies));
   v1::ClientResponse response;
@@ -132,7 +133,7 @@ admin::JobResult LeaveMigration(admin::JobRef job) {
     role.set_abandoned(true);
     role.set_mode(v1::LIVE_FENCED);
     *control.mutable_live_role()->mutable_role() = role;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await admin::ControlAll(context, control));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await control::ControlAll(context, control));
     const std::optional<uint64_t> through = FollowedThrough(replies);
     if (through.has_value() && std::none_of(replies.begin(), replies.end(), HasLeft)) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await UndoCopies(job, replies, *through));

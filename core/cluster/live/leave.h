@@ -12,13 +12,13 @@
 
 namespace graphdb::cluster::live {
 
-admin::JobResult LeaveMigration(admin::JobRef job);
+control::JobResult LeaveMigration(control::JobRef job);
 
 // If the shards' newest stream is one that they follow: the timestamp through which they are
 // complete, or 0. `replies` has one reply for each shard.
-std::optional<uint64_t> FollowedThrough(const admin::ControlReplies& replies);
+std::optional<uint64_t> FollowedThrough(const control::ControlReplies& replies);
 
 // For the answer to a plain `readonly disable`. Empty if every shard serves clients.
-std::string WhyWritesAreRefused(const admin::ControlReplies& replies);
+std::string WhyWritesAreRefused(const control::ControlReplies& replies);
 
 }  // namespace graphdb::cluster::live

@@ -79,10 +79,10 @@ Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest reques
 SideResult Link::Call(SourceName source, Side side, v1::SideRequest request) {
   if (side == Side::kCluster) {
     request.set_cluster_id(absl::BytesToHexString(context_.identity.cluster_id));
-    admin::Caller caller;
+    control::Caller caller;
     caller.end = context_.env.clock.Monotonic() + Duration::Milliseconds(kCallTimeoutMs);
-    const auto job =
-        std::make_shared<admin::Job>(admin::Job{context_, v1::AdminRequest(), std::move(caller)});
+    const auto job = std::make_shared<control::Job>(
+        control::Job{context_, v1::AdminRequest(), std::move(caller)});
     co_return co_await ServeSide(job, std::move(request));
   }
   request.set_cluster_id(source.cluster_id);

@@ -11,7 +11,8 @@
 namespace graphdb::cluster::live {
 namespace {
 
-v1::MigrationRoute RouteOf(const admin::Context& context, const std::vector<v1::LiveRole>& roles) {
+v1::MigrationRoute RouteOf(const control::Context& context,
+                           const std::vector<v1::LiveRole>& roles) {
   v1::LiveRole newest;
   bool all_serve = true;
   for (const v1::LiveRole& role : roles) {
@@ -36,7 +37,7 @@ v1::MigrationRoute RouteOf(const admin::Context& context, const std::vector<v1::
 
 }  // namespace
 
-v1::MigrationRoute OwnRole(const admin::Context& context) {
+v1::MigrationRoute OwnRole(const control::Context& context) {
   std::vector<v1::LiveRole> roles;
   if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
     return RouteOf(context, roles);
@@ -53,13 +54,13 @@ v1::MigrationRoute OwnRole(const admin::Context& context) {
   return RouteOf(context, roles);
 }
 
-Task<absl::StatusOr<v1::MigrationRoute>> ConfirmedRole(const admin::Context& context) {
+Task<absl::StatusOr<v1::MigrationRoute>> ConfirmedRole(const control::Context& context) {
   if (v1::MigrationRoute own = OwnRole(context); own.role() == v1::MigrationRoute::NONE) {
     co_return own;
   }
   const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const admin::ControlReplies replies,
-                              co_await admin::ControlAll(context, nothing));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, nothing));
   std::vector<v1::LiveRole> roles;
   for (const v1::ShardControlReply& shard : replies) roles.push_back(shard.live().role());
   co_return RouteOf(context, roles);
@@ -70,7 +71,7 @@ bool IsSource(const v1::MigrationRoute& role, const v1::LiveState& state) {
          MayBeSource(state);
 }
 
-v1::MigrationRoute OwnRoute(const admin::Context& context) {
+v1::MigrationRoute OwnRoute(const control::Context& context) {
   v1::MigrationRoute route = OwnRole(context);
   v1::LiveState state;
   if (!state.ParseFromString(context.host.Meta().live().state())) return route;

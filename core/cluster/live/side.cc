@@ -21,9 +21,9 @@
 namespace graphdb::cluster::live {
 namespace {
 
-using admin::Context;
-using admin::ControlReplies;
-using admin::JobRef;
+using control::Context;
+using control::ControlReplies;
+using control::JobRef;
 
 constexpr size_t kEntryBytesMax = 1u << 20;
 // Leaves the oracle room above any copied timestamp.
@@ -43,9 +43,9 @@ SideResult Describe(const Context& context, v1::DescribeSide request) {
   const uint64_t covering = request.hold_covering();
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await admin::ControlAll(context, nothing));
+                              co_await control::ControlAll(context, nothing));
   v1::SideReply reply = Summarize(context, replies);
-  for (const admin::HoldView& hold : admin::MergeHolds(replies)) {
+  for (const control::HoldView& hold : control::MergeHolds(replies)) {
     const v1::HoldInfo& info = hold.info;
     if (info.keeps_changes() && info.lost().empty() && info.timestamp() != 0 &&
         info.timestamp() <= covering) {
@@ -96,11 +96,11 @@ SideResult Assign(JobRef job, v1::AssignRole assign) {
   }
   // A transaction that was prepared on all its shards before they stopped serving may still commit.
   const std::function<bool(const v1::ShardControlReply&)> settled = [mode](const auto& shard) {
-    return shard::ServesClients(mode) || admin::NothingPrepared(shard) ||
+    return shard::ServesClients(mode) || control::NothingPrepared(shard) ||
            GRAPHDB_MUTANT("rule-M3.fence-drains");
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await admin::ControlUntil(job, control, settled));
+                              co_await control::ControlUntil(job, control, settled));
   v1::SideReply reply = Summarize(context, replies);
   if (reply.refused()) co_return reply;
   if (mode == v1::LIVE_FENCED && !set.role().abandoned()) {
@@ -153,7 +153,7 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::A
 SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   if (copy.through() > kTimestampMax) co_return absl::InvalidArgumentError("through is too large");
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> copies, ByShard(context, std::move(copy)));
-  admin::ShardControls controls;
+  control::ShardControls controls;
   std::vector<ShardId> shards;
   for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
     if (!every_shard && copies[shard].versions().empty() && copies[shard].retries().empty()) {
@@ -168,8 +168,8 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
     }
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
-                              co_await admin::Control(context, std::move(controls)));
-  const bool refused = admin::AnyRefused(replies);
+                              co_await control::Control(context, std::move(controls)));
+  const bool refused = control::AnyRefused(replies);
   ControlReplies last;  // of each shard
   for (size_t i = 0; i < replies.size(); ++i) {
     if (i == 0 || shards[i] != shards[i - 1]) last.emplace_back();
@@ -190,7 +190,7 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
   v1::ShardControl control;
   *control.mutable_digest_step() = step;
   control.mutable_digest_step()->set_entries_max(entry_keys);
-  admin::ShardControls controls;
+  control::ShardControls controls;
   for (uint16_t number = 0; number < shards; ++number) {
     if (shard == 0 || shard == number + 1u) controls.emplace_back(ShardId(number), control);
   }
@@ -198,7 +198,7 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
   uint64_t keys = 0;
   for (int entry = 0; entry < kEntriesMax && keys < std::max(step.entries_max(), 1u); ++entry) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                                co_await admin::Control(context, controls));
+                                co_await control::Control(context, controls));
     reply = Summarize(context, replies);
     const bool complete = std::all_of(replies.begin(), replies.end(), [](const auto& one) {
       return one.live().digest().complete();
@@ -220,7 +220,7 @@ SideResult Raise(const Context& context, v1::RaiseAllocators raise) {
 
 v1::SideReply Summarize(const Context& context, const ControlReplies& replies) {
   v1::SideReply reply;
-  reply.set_refused(admin::AnyRefused(replies));
+  reply.set_refused(control::AnyRefused(replies));
   v1::SideState& state = *reply.mutable_state();
   state.set_cluster_id(absl::BytesToHexString(context.identity.cluster_id));
   state.set_uniform(true);
@@ -326,7 +326,7 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
   co_return absl::InvalidArgumentError("this server does not know the migration call");
 }
 
-admin::JobResult ServeLink(JobRef job) {
+control::JobResult ServeLink(JobRef job) {
   v1::SideRequest request;
   if (!request.ParseFromString(job->request.migration_link())) {
     co_return absl::InvalidArgumentError("migration_link is malformed");

@@ -15,15 +15,15 @@ namespace graphdb::cluster::live {
 
 using SideResult = Task<absl::StatusOr<v1::SideReply>>;
 
-SideResult ServeSide(admin::JobRef job, v1::SideRequest request);
+SideResult ServeSide(control::JobRef job, v1::SideRequest request);
 // The admin job that receives a call from the other side.
-admin::JobResult ServeLink(admin::JobRef job);
+control::JobResult ServeLink(control::JobRef job);
 
 // `replies` has one reply for each shard that was written to, in the order of the shards.
-v1::SideReply Summarize(const admin::Context& context, const admin::ControlReplies& replies);
+v1::SideReply Summarize(const control::Context& context, const control::ControlReplies& replies);
 
 // Raises the oracle and the id allocators, and returns a timestamp above the bound.
-Task<absl::StatusOr<Timestamp>> RaiseAllocators(const admin::Context& context,
+Task<absl::StatusOr<Timestamp>> RaiseAllocators(const control::Context& context,
                                                 uint64_t timestamp_bound, uint64_t id_bound);
 
 // Divides `copy` into at least one part. A part exceeds `bytes_max` only if it has a single version

@@ -17,8 +17,8 @@
 namespace graphdb::cluster::live {
 namespace {
 
-using admin::Context;
-using admin::ControlReplies;
+using control::Context;
+using control::ControlReplies;
 
 // Of one call. With records that are larger than a shard's share, the last shards wait for the
 // next.
@@ -121,7 +121,7 @@ Task<absl::StatusOr<uint64_t>> IdBound(const Context& context) {
 
 SideResult PullChanges(const Context& context, v1::PullChanges pull) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
-  admin::ShardControls controls(context.options.num_shards);
+  control::ShardControls controls(context.options.num_shards);
   for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
     controls[shard].first = ShardId(shard);
     v1::CloseStream* const close = controls[shard].second.mutable_close_stream();
@@ -133,8 +133,8 @@ SideResult PullChanges(const Context& context, v1::PullChanges pull) {
     close->set_bytes_applied(pull.checkpoint().bytes(shard));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await admin::Control(context, std::move(controls)));
-  if (admin::AnyRefused(replies)) co_return Summarize(context, replies);
+                              co_await control::Control(context, std::move(controls)));
+  if (control::AnyRefused(replies)) co_return Summarize(context, replies);
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply reply,
                               co_await ReadChanges(context, replies, pull.from()));
   reply.set_timestamp(now.value());
@@ -177,13 +177,13 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
   read.add_ranges()->set_packed(true);
   const uint64_t keys_max = std::max<uint32_t>(page.keys_max(), 1);
   for (const storage::Tag tag : kTagsInKeyOrder) {
-    storage::KeyRange range = admin::WholeRange(tag);
+    storage::KeyRange range = control::WholeRange(tag);
     range.begin = std::max(range.begin, page.after());
-    if (range.begin < range.end && !admin::IsBound(tag, range.begin)) {
+    if (range.begin < range.end && !control::IsBound(tag, range.begin)) {
       co_return absl::InvalidArgumentError("the position of the backfill is malformed");
     }
     while (range.begin < range.end) {
-      const absl::StatusOr<v1::ReadRangeResult> found = co_await admin::ReadPage(
+      const absl::StatusOr<v1::ReadRangeResult> found = co_await control::ReadPage(
           context, read, &range, static_cast<uint32_t>(keys_max - reply.keys()));
       if (absl::IsFailedPrecondition(found.status())) {
         reply.set_log_lost(std::string(found.status().message()));
@@ -213,12 +213,12 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
 SideResult ReadRetries(const Context& context, v1::ReadRetries read) {
   const uint32_t shard = read.position().shard();
   if (shard >= context.options.num_shards) co_return absl::InvalidArgumentError("no such shard");
-  admin::ShardControls controls(1);
+  control::ShardControls controls(1);
   controls[0].first = ShardId(static_cast<uint16_t>(shard));
   controls[0].second.mutable_list_retries()->set_after(read.position().after());
   controls[0].second.mutable_list_retries()->set_entries_max(context.options.live.retry_records);
   GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
-                              co_await admin::Control(context, std::move(controls)));
+                              co_await control::Control(context, std::move(controls)));
   v1::SideReply reply = Summarize(context, replies);
   reply.set_refused(replies[0].live().role().stream() != read.stream());
   *reply.mutable_retries() = std::move(*replies[0].mutable_retries());

@@ -8,11 +8,11 @@
 
 namespace graphdb::cluster::live {
 
-SideResult PullChanges(const admin::Context& context, v1::PullChanges pull);
+SideResult PullChanges(const control::Context& context, v1::PullChanges pull);
 // `replies` show every shard fenced and without prepared transactions.
-SideResult ReadLastChanges(const admin::Context& context, admin::ControlReplies replies,
+SideResult ReadLastChanges(const control::Context& context, control::ControlReplies replies,
                            v1::LogPosition from);
-SideResult ReadCopyPage(const admin::Context& context, v1::ReadCopyPage page);
-SideResult ReadRetries(const admin::Context& context, v1::ReadRetries read);
+SideResult ReadCopyPage(const control::Context& context, v1::ReadCopyPage page);
+SideResult ReadRetries(const control::Context& context, v1::ReadRetries read);
 
 }  // namespace graphdb::cluster::live

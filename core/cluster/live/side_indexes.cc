@@ -14,8 +14,8 @@
 namespace graphdb::cluster::live {
 namespace {
 
-using admin::Context;
-using admin::ControlReplies;
+using control::Context;
+using control::ControlReplies;
 
 bool Equal(const v1::IndexDefinitions& a, const v1::IndexDefinitions& b) {
   return schema::FromProto(a) == schema::FromProto(b);
@@ -38,7 +38,7 @@ v1::SchemaOrigin OriginOf(const v1::LiveRole& role, uint64_t revision) {
 SideResult DescribeInRole(const Context& context, v1::LiveMode mode, uint64_t stream) {
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                              co_await admin::ControlAll(context, nothing));
+                              co_await control::ControlAll(context, nothing));
   v1::SideReply reply = Summarize(context, replies);
   const v1::LiveRole& role = reply.state().role();
   reply.set_refused(!reply.state().uniform() || role.mode() != mode || role.stream() != stream);

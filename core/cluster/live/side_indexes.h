@@ -18,21 +18,21 @@
 namespace graphdb::cluster::live {
 
 // Fills the fields of `state` that describe indexes, from the shards or from the meta group.
-void DescribeIndexes(const admin::Context& context, const admin::ControlReplies& shards,
+void DescribeIndexes(const control::Context& context, const control::ControlReplies& shards,
                      v1::SideState* state);
 void DescribeIndexes(const v1::Schema& schema, v1::SideState* state);
 
-SideResult ReadIndexes(const admin::Context& context, v1::ReadIndexes read);
-SideResult AdoptIndexes(const admin::Context& context, v1::AdoptIndexes adopt);
+SideResult ReadIndexes(const control::Context& context, v1::ReadIndexes read);
+SideResult AdoptIndexes(const control::Context& context, v1::AdoptIndexes adopt);
 
 // Whether every shard of the follower has adopted the primary's present schema in this stream.
 bool HasIndexesOf(const v1::SideState& primary, const v1::SideState& follower);
 
 // kFailedPrecondition if following `source` would remove a definition that was created here.
-Task<absl::Status> CheckKeepsOwnIndexes(const admin::Context& context, v1::SideState source);
+Task<absl::Status> CheckKeepsOwnIndexes(const control::Context& context, v1::SideState source);
 
 // For a follower that leaves its migration with `role`: its graph may be older or newer than its
 // constraints, so they are validated again.
-Task<absl::Status> RevalidateConstraints(const admin::Context& context, v1::LiveRole role);
+Task<absl::Status> RevalidateConstraints(const control::Context& context, v1::LiveRole role);
 
 }  // namespace graphdb::cluster::live

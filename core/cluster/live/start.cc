@@ -49,10 +49,10 @@ Task<absl::StatusOr<bool>> IsEmpty(const Context& context) {
   v1::ReadRequest read;
   read.set_read_ts(kMaxTimestamp.value());
   read.set_copied(true);
-  storage::KeyRange nodes = admin::WholeRange(storage::Tag::kNode);
+  storage::KeyRange nodes = control::WholeRange(storage::Tag::kNode);
   while (nodes.begin < nodes.end) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
-                                co_await admin::ReadPage(context, read, &nodes));
+                                co_await control::ReadPage(context, read, &nodes));
     if (!page.entries().empty()) co_return false;
   }
   co_return true;
@@ -64,7 +64,7 @@ Task<absl::StatusOr<uint64_t>> CopiedThrough(const Context& context, v1::SideSta
                                              std::string source_cluster) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::CopyState& copy = meta.copy();
-  if (own.importing() || copy.phase() != v1::COPY_IDLE || admin::IsPartial(copy)) {
+  if (own.importing() || copy.phase() != v1::COPY_IDLE || control::IsPartial(copy)) {
     co_return Refuse("an import into this cluster is unfinished; let it end, or run ",
                      "`graphdb-cli import --abort`");
   }

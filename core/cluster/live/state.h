@@ -13,7 +13,7 @@
 
 namespace graphdb::cluster::live {
 
-using admin::Context;
+using control::Context;
 
 enum class Side { kSource, kCluster };
 

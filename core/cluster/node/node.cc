@@ -48,7 +48,7 @@ class Node::Impl final : public PeerHandler,
                          public BootstrapHost,
                          public AdmissionHost,
                          public RouterHost,
-                         public AdminHost {
+                         public ControlHost {
  public:
   Impl(NodeOptions options, env::Env& env);
 
@@ -65,7 +65,7 @@ class Node::Impl final : public PeerHandler,
   // False while this node knows that its list of users is out of date.
   bool KnowsUsers() const;
 
-  // PeerHandler and AdminHost
+  // PeerHandler and ControlHost
   bool declines_leadership() const override { return drainer_.started() || !IsFit(); }
   // PeerHandler
   void OnDeclines(NodeId from) override { membership_.NoteDeclines(from); }
@@ -106,7 +106,7 @@ class Node::Impl final : public PeerHandler,
   const shard::ShardMap& Map() const override { return groups_.map(); }
   const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
-  // AdminHost
+  // ControlHost
   bool groups_started() const override { return groups_.started(); }
   bool draining() const override { return drainer_.started(); }
   const v1::MetaStateView& Meta() const override { return groups_.meta(); }

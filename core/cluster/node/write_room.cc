@@ -19,7 +19,7 @@ bool AddsData(const v1::ClientRequest& request, Gateway& gateway) {
 }
 
 // The full nodes of the first shard that lacks a majority because of them.
-std::vector<std::string> BlockingNodes(const admin::Context& context, const Presence& presence) {
+std::vector<std::string> BlockingNodes(const control::Context& context, const Presence& presence) {
   const v1::MetaStateView& meta = context.host.Meta();
   const NodeId self = context.options.self;
   if (!HasTopology(meta)) return {context.NodeName(self)};
@@ -41,11 +41,12 @@ std::vector<std::string> BlockingNodes(const admin::Context& context, const Pres
 
 }  // namespace
 
-bool LacksRoom(const admin::Context& context, const Presence& presence) {
+bool LacksRoom(const control::Context& context, const Presence& presence) {
   return !BlockingNodes(context, presence).empty();
 }
 
-std::optional<v1::ClientResponse> CheckRoom(const admin::Context& context, const Presence& presence,
+std::optional<v1::ClientResponse> CheckRoom(const control::Context& context,
+                                            const Presence& presence,
                                             const v1::ClientRequest& request, Gateway& gateway) {
   if (request.retry() || !AddsData(request, gateway)) return std::nullopt;
   const std::vector<std::string> full = BlockingNodes(context, presence);

@@ -11,11 +11,12 @@
 
 namespace graphdb::cluster {
 
-bool LacksRoom(const admin::Context& context, const Presence& presence);
+bool LacksRoom(const control::Context& context, const Presence& presence);
 
 // Returns the response that refuses the request, if any. A retry is let through, because only
 // running it settles its earlier attempts.
-std::optional<v1::ClientResponse> CheckRoom(const admin::Context& context, const Presence& presence,
+std::optional<v1::ClientResponse> CheckRoom(const control::Context& context,
+                                            const Presence& presence,
                                             const v1::ClientRequest& request, Gateway& gateway);
 
 }  // namespace graphdb::cluster

@@ -19,7 +19,7 @@ namespace {
 
 using Duplicate = std::optional<std::string>;
 
-bool IsBuilt(const admin::ControlReplies& replies, const std::string& name) {
+bool IsBuilt(const control::ControlReplies& replies, const std::string& name) {
   return std::none_of(replies.begin(), replies.end(), [&](const v1::ShardControlReply& shard) {
     return std::find(shard.unbuilt().begin(), shard.unbuilt().end(), name) != shard.unbuilt().end();
   });
@@ -28,7 +28,7 @@ bool IsBuilt(const admin::ControlReplies& replies, const std::string& name) {
 // Searches for the values of each page of the index. Each page is read at a timestamp of its own,
 // so that the scan may take any time. That misses nothing, because no new duplicate can be
 // committed.
-Task<absl::StatusOr<Duplicate>> FindAnyDuplicate(const admin::Context& context,
+Task<absl::StatusOr<Duplicate>> FindAnyDuplicate(const control::Context& context,
                                                  v1::IndexDefinition constraint) {
   txn::TransactionLimits limits;
   limits.page_nodes_max =
@@ -71,7 +71,7 @@ void Fail(const v1::SchemaIndex& index, const std::string& duplicate, v1::Schema
 
 }  // namespace
 
-Task<absl::StatusOr<v1::Schema>> Advance(const admin::Context& context, std::string name) {
+Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::string name) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::SchemaIndex* const index = FindIndex(meta.schema(), name);
   if (index == nullptr || index->phase() == v1::INDEX_ONLINE ||
@@ -81,7 +81,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const admin::Context& context, std::str
   Duplicate duplicate;
   const bool validates = index->phase() == v1::INDEX_VALIDATING;
   if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const admin::ControlReplies replies,
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
                                 co_await Publish(context, meta.schema()));
     if (!IsBuilt(replies, name)) co_return meta.schema();
   }
@@ -113,7 +113,7 @@ bool AllOnline(const v1::Schema& schema) {
                      [](const v1::SchemaIndex& one) { return one.phase() == v1::INDEX_ONLINE; });
 }
 
-Task<absl::Status> AdvanceAll(const admin::Context& context) {
+Task<absl::Status> AdvanceAll(const control::Context& context) {
   const v1::Schema known = context.host.Meta().schema();
   absl::Status status;
   for (const v1::SchemaIndex& index : known.indexes()) {

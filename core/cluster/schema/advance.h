@@ -14,10 +14,10 @@ namespace graphdb::cluster::schema {
 
 // Makes at most one step, and returns the schema afterwards. A constraint that the data violates is
 // removed, and the failure is recorded with the request that created it.
-Task<absl::StatusOr<v1::Schema>> Advance(const admin::Context& context, std::string name);
+Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::string name);
 
 bool AllOnline(const v1::Schema& schema);
 // One step for each index that this node does not know to be online.
-Task<absl::Status> AdvanceAll(const admin::Context& context);
+Task<absl::Status> AdvanceAll(const control::Context& context);
 
 }  // namespace graphdb::cluster::schema

@@ -56,7 +56,7 @@ absl::Status ExistsError(const v1::IndexDefinition& rival, const v1::IndexDefini
           : absl::StrCat(what, " already covers this label and these properties"));
 }
 
-absl::Status AcceptsWrites(const admin::ControlReplies& replies) {
+absl::Status AcceptsWrites(const control::ControlReplies& replies) {
   for (const v1::ShardControlReply& shard : replies) {
     if (!shard::ServesClients(shard.live().role().mode())) return txn::MovedError();
     if (shard::BlocksWrites(shard.import())) {
@@ -72,7 +72,7 @@ absl::Status AcceptsWrites(const admin::ControlReplies& replies) {
 
 class Commands final : public cypher::SchemaCommands {
  public:
-  Commands(const admin::Context& context, txn::RunRequest request)
+  Commands(const control::Context& context, txn::RunRequest request)
       : context_(context), request_(std::move(request)) {}
 
   txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override {
@@ -133,7 +133,7 @@ class Commands final : public cypher::SchemaCommands {
 
   txn::AsyncOr<std::vector<cypher::IndexInfo>> List() override {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
-    admin::ControlReplies replies;
+    control::ControlReplies replies;
     if (meta.cluster_version() >= shard::kIndexClusterVersion) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context_, meta.schema()));
     }
@@ -149,7 +149,7 @@ class Commands final : public cypher::SchemaCommands {
   }
 
  private:
-  static double PercentBuilt(const admin::ControlReplies& replies, const std::string& name) {
+  static double PercentBuilt(const control::ControlReplies& replies, const std::string& name) {
     double sum = 0;
     for (const v1::ShardControlReply& shard : replies) {
       const auto at = std::find(shard.unbuilt().begin(), shard.unbuilt().end(), name);
@@ -183,8 +183,8 @@ class Commands final : public cypher::SchemaCommands {
 
   Task<Permission> AskShards(uint64_t revision) {
     const v1::ShardControl nothing;
-    const absl::StatusOr<admin::ControlReplies> shards =
-        co_await admin::ControlAll(context_, nothing);
+    const absl::StatusOr<control::ControlReplies> shards =
+        co_await control::ControlAll(context_, nothing);
     if (GRAPHDB_BUGGIFY("schema.change_is_slow"))
       co_await context_.router.Sleep(Duration::Seconds(1));
     co_return Permission{revision, shards.ok() ? AcceptsWrites(*shards) : shards.status()};
@@ -233,7 +233,7 @@ class Commands final : public cypher::SchemaCommands {
     if (schema.revision() == 0 || GRAPHDB_MUTANT("rule-X6.confirms")) co_return absl::OkStatus();
     if (GRAPHDB_BUGGIFY("schema.confirmation_is_slow"))
       co_await context_.router.Sleep(Duration::Milliseconds(500));
-    const absl::StatusOr<admin::ControlReplies> shards = co_await Publish(context_, schema);
+    const absl::StatusOr<control::ControlReplies> shards = co_await Publish(context_, schema);
     const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
     if (!open.ok()) co_return Unknown(open);
     // After a cutover and a rollback, the schema is the one that was copied from the other side.
@@ -269,13 +269,13 @@ class Commands final : public cypher::SchemaCommands {
     }
   }
 
-  const admin::Context& context_;
+  const control::Context& context_;
   const txn::RunRequest request_;
 };
 
 }  // namespace
 
-std::unique_ptr<cypher::SchemaCommands> MakeCommands(const admin::Context& context,
+std::unique_ptr<cypher::SchemaCommands> MakeCommands(const control::Context& context,
                                                      txn::RunRequest request) {
   return std::make_unique<Commands>(context, std::move(request));
 }

@@ -15,7 +15,7 @@
 namespace graphdb::cluster::schema {
 
 // It stops waiting for an index when `request.control` says so; the index is still built.
-std::unique_ptr<cypher::SchemaCommands> MakeCommands(const admin::Context& context,
+std::unique_ptr<cypher::SchemaCommands> MakeCommands(const control::Context& context,
                                                      txn::RunRequest request);
 
 }  // namespace graphdb::cluster::schema

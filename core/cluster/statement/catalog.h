@@ -13,7 +13,7 @@ namespace graphdb::cluster::schema {
 
 class CatalogCache {
  public:
-  explicit CatalogCache(const admin::Context& context) : context_(context) {}
+  explicit CatalogCache(const control::Context& context) : context_(context) {}
 
   // Valid until the next call.
   const graph::Catalog& Get();
@@ -21,7 +21,7 @@ class CatalogCache {
  private:
   void ReadCounts();
 
-  const admin::Context& context_;
+  const control::Context& context_;
   graph::Catalog catalog_;  // its counts are those at the last change of its version
   uint64_t revision_ = 0;
   std::optional<Instant> counted_at_;

@@ -12,17 +12,17 @@ namespace {
 
 class Commands final : public cypher::TransactionCommands {
  public:
-  explicit Commands(const admin::Context& context) : context_(context) {}
+  explicit Commands(const control::Context& context) : context_(context) {}
 
   txn::AsyncOr<std::vector<cypher::StatementInfo>> List() override {
     v1::NodeRequest request;
     request.mutable_statements();
-    std::vector<Completion<admin::NodeAnswer>> answers =
-        context_.AskAll(request, admin::kAskNodeFor);
+    std::vector<Completion<control::NodeAnswer>> answers =
+        context_.AskAll(request, control::kAskNodeFor);
     std::vector<cypher::StatementInfo> all;
     for (uint32_t node = 0; node < answers.size(); ++node) {
-      Completion<admin::NodeAnswer> pending = answers[node];
-      const admin::NodeAnswer answer = co_await pending;
+      Completion<control::NodeAnswer> pending = answers[node];
+      const control::NodeAnswer answer = co_await pending;
       if (!answer.ok()) continue;
       for (const v1::RunningStatement& running : answer->statements().statements()) {
         all.push_back({running.id(), context_.NodeName(NodeId(node)), running.text(),
@@ -38,8 +38,8 @@ class Commands final : public cypher::TransactionCommands {
     if (node == kNoNode) co_return std::string("Transaction not found.");
     v1::NodeRequest request;
     request.mutable_statements()->set_terminate(std::move(id));
-    const admin::NodeAnswer answer =
-        co_await context_.AskNode(node, std::move(request), admin::kAskNodeFor);
+    const control::NodeAnswer answer =
+        co_await context_.AskNode(node, std::move(request), control::kAskNodeFor);
     if (answer.ok()) co_return answer->statements().outcome();
     co_return absl::UnavailableError(absl::StrCat("cannot terminate a transaction on ",
                                                   context_.NodeName(node), ": ",
@@ -55,12 +55,12 @@ class Commands final : public cypher::TransactionCommands {
     return kNoNode;
   }
 
-  const admin::Context& context_;
+  const control::Context& context_;
 };
 
 }  // namespace
 
-std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const admin::Context& context) {
+std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context) {
   return std::make_unique<Commands>(context);
 }
 

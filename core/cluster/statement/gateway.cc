@@ -62,7 +62,7 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
 
 Gateway::~Gateway() = default;
 
-void Gateway::Attach(const admin::Context& cluster) {
+void Gateway::Attach(const control::Context& cluster) {
   cluster_ = &cluster;
   catalog_ = std::make_unique<schema::CatalogCache>(cluster);
 }

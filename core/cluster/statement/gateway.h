@@ -29,7 +29,7 @@ namespace graphdb::cluster {
 
 inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
 
-namespace admin {
+namespace control {
 struct Context;
 }
 namespace schema {
@@ -45,7 +45,7 @@ class Gateway {
   Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
   ~Gateway();
   // Gives statements the schema and the other nodes. `cluster` outlives every request.
-  void Attach(const admin::Context& cluster);
+  void Attach(const control::Context& cluster);
 
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
@@ -70,7 +70,7 @@ class Gateway {
   cypher::PlanCache plans_;
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
-  const admin::Context* cluster_ = nullptr;
+  const control::Context* cluster_ = nullptr;
   std::unique_ptr<schema::CatalogCache> catalog_;
   uint64_t statements_ = 0;
 };

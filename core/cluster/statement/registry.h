@@ -19,7 +19,7 @@
 #include "core/env/env.h"
 #include "proto/peer.pb.h"
 
-namespace graphdb::cluster::admin {
+namespace graphdb::cluster::control {
 struct Context;
 }
 
@@ -87,7 +87,7 @@ class Registry {
 };
 
 // SHOW TRANSACTIONS and TERMINATE TRANSACTION over all nodes. `context` outlives the result.
-std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const admin::Context& context);
+std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context);
 
 // The ids of a node's statements begin with this.
 std::string IdPrefix(const std::string& node);
