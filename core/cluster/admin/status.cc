@@ -12,7 +12,7 @@
 #include "core/cluster/api/repair.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
-#include "core/cluster/members/membership.h"
+#include "core/cluster/topology/placement.h"
 #include "core/shard/shard_state_machine.h"
 
 namespace graphdb::cluster::admin {

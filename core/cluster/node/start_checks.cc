@@ -11,9 +11,9 @@
 #include "core/cluster/api/repair.h"
 #include "core/cluster/node/bootstrap.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/shard_host.h"
 #include "core/raft/log/block.h"
 #include "core/shard/meta_state_machine.h"
-#include "core/shard/shard_state_machine.h"
 
 namespace graphdb::cluster {
 
@@ -56,13 +56,6 @@ absl::Status CheckRestored(const NodeOptions& options, const env::KvReader& engi
       "raft.bootstrap is false on ", options.peers[options.self.value()].name,
       ", whose data folder holds a restored snapshot. Joining a cluster would replace that data; "
       "set raft.bootstrap to true on this node and to false on all others"));
-}
-
-absl::Status CheckShardVersion(const NodeOptions& options, ShardId shard,
-                               const env::KvReader& engine) {
-  GRAPHDB_ASSIGN_OR_RETURN(const shard::ShardStateView state, shard::LoadShardState(shard, engine));
-  return shard::CheckClusterVersion(absl::StrCat("shard ", shard.value(), " in raft.data_dir"),
-                                    state.cluster_version, options.newest_version);
 }
 
 absl::Status CheckVersions(const NodeOptions& options, const env::KvReader& engine) {

@@ -20,10 +20,8 @@ absl::Status CheckIdentity(const NodeOptions& options, const Identity& identity)
 // What a restore left is whole, and this node founds the cluster that gets it.
 absl::Status CheckRestored(const NodeOptions& options, const env::KvReader& engine);
 
-// This program knows the cluster version of what the engine holds: of one shard, and of all
-// and meta. The error is one of shard::IsTooOld.
-absl::Status CheckShardVersion(const NodeOptions& options, ShardId shard,
-                               const env::KvReader& engine);
+// This program knows the cluster version of what the engine holds, in meta and in every shard.
+// The error is one of shard::IsTooOld.
 absl::Status CheckVersions(const NodeOptions& options, const env::KvReader& engine);
 
 // Of a disk without an identity, which is durable before the log is begun: no log, and no

@@ -14,7 +14,6 @@
 
 #include "core/base/flat_map.h"
 #include "core/cluster/api/node_stats.h"
-#include "core/cluster/members/membership.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/meta_host.h"

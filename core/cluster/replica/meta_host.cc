@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/topology/placement.h"
+#include "core/graph/schema_proto.h"
 
 namespace graphdb::cluster {
 
@@ -73,7 +73,7 @@ void MetaHost::ProposeFounding() {
     found->mutable_copy()->set_through(founding.source_through.value());
   }
   if (!founding.indexes.empty()) {
-    *found->mutable_indexes() = schema::ToProto(founding.indexes);
+    *found->mutable_indexes() = graph::ToProto(founding.indexes);
     *found->mutable_copy()->mutable_indexes() = found->indexes();
   }
   *found->add_members() = MemberOf(options_, options_.self, identity_.store);

@@ -7,11 +7,12 @@
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
-#include "core/cluster/node/start_checks.h"
+#include "core/base/status_macros.h"
 #include "core/cluster/topology/placement.h"
 #include "core/cypher/fragment.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
+#include "core/shard/shard_state_machine.h"
 #include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster {
@@ -270,6 +271,13 @@ std::vector<storage::KeyRange> ShardHost::OwnedRanges() const {
     slots.push_back({span.first, span.last});
   }
   return storage::OwnedRanges(group_.group(), storage::SlotSet(std::move(slots)));
+}
+
+absl::Status CheckShardVersion(const NodeOptions& options, ShardId shard,
+                               const env::KvReader& engine) {
+  GRAPHDB_ASSIGN_OR_RETURN(const shard::ShardStateView state, shard::LoadShardState(shard, engine));
+  return shard::CheckClusterVersion(absl::StrCat("shard ", shard.value(), " in raft.data_dir"),
+                                    state.cluster_version, options.newest_version);
 }
 
 }  // namespace graphdb::cluster

@@ -91,4 +91,9 @@ class ShardHost final : public StateMachine {
   LookupMap<uint64_t, Reply> replies_;
 };
 
+// Fails with an error of shard::IsTooOld if this program does not know the cluster version of the
+// shard in the engine.
+absl::Status CheckShardVersion(const NodeOptions& options, ShardId shard,
+                               const env::KvReader& engine);
+
 }  // namespace graphdb::cluster
