@@ -29,6 +29,7 @@
 #include "core/cluster/replica/group_table.h"
 #include "core/cluster/replica/kv_guard.h"
 #include "core/cluster/replica/staged_snapshot.h"
+#include "core/cluster/schema/commands.h"
 #include "core/cluster/statement/access.h"
 #include "core/cluster/statement/gateway.h"
 #include "core/cluster/topology/roster.h"
@@ -178,7 +179,7 @@ class Node::Impl final : public PeerHandler,
 
 Node::Impl::Impl(NodeOptions options, env::Env& env)
     : options_(std::move(options)), guarded_(env), env_(guarded_.get()) {
-  gateway_.Attach(admin_.context());
+  gateway_.Attach(admin_.context(), &schema::MakeCommands);
 }
 
 // ---- start -----------------------------------------------------------------

@@ -6,7 +6,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/shard/index/counts.h"
 
-namespace graphdb::cluster::schema {
+namespace graphdb::cluster::statement {
 namespace {
 
 constexpr Duration kCountPeriod = Duration::Milliseconds(500);
@@ -38,7 +38,7 @@ const graph::Catalog& CatalogCache::Get() {
     catalog_.indexes.clear();
     for (const v1::SchemaIndex& index : schema.indexes()) {
       if (index.phase() == v1::INDEX_ONLINE)
-        catalog_.indexes.push_back(FromProto(index.definition()));
+        catalog_.indexes.push_back(schema::FromProto(index.definition()));
     }
   }
   const Instant now = context_.env.clock.Monotonic();
@@ -79,4 +79,4 @@ void CatalogCache::ReadCounts() {
   catalog_ = std::move(now);
 }
 
-}  // namespace graphdb::cluster::schema
+}  // namespace graphdb::cluster::statement

@@ -9,7 +9,7 @@
 #include "core/cluster/control/context.h"
 #include "core/graph/schema.h"
 
-namespace graphdb::cluster::schema {
+namespace graphdb::cluster::statement {
 
 class CatalogCache {
  public:
@@ -27,4 +27,4 @@ class CatalogCache {
   std::optional<Instant> counted_at_;
 };
 
-}  // namespace graphdb::cluster::schema
+}  // namespace graphdb::cluster::statement

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/schema/commands.h"
 #include "core/cluster/statement/catalog.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
@@ -62,9 +61,10 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
 
 Gateway::~Gateway() = default;
 
-void Gateway::Attach(const control::Context& cluster) {
+void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_schema_commands) {
   cluster_ = &cluster;
-  catalog_ = std::make_unique<schema::CatalogCache>(cluster);
+  make_schema_commands_ = make_schema_commands;
+  catalog_ = std::make_unique<statement::CatalogCache>(cluster);
 }
 
 PlanOr Gateway::PlanOf(const std::string& text) {
@@ -176,7 +176,7 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
       txn::RunRequest identity = RunRequestOf(admitted, statement);
       // The schema recognizes a request by its session, so one that has none gets its own.
       if (identity.session == 0) identity.session = hooks.random.Next();
-      hooks.schema = schema::MakeCommands(*cluster_, std::move(identity));
+      hooks.schema = make_schema_commands_(*cluster_, std::move(identity));
       hooks.transactions = statement::ClusterCommands(*cluster_);
     }
     if (!admitted.has_transaction()) {

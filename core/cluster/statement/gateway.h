@@ -20,6 +20,7 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cypher/plan_cache.h"
+#include "core/cypher/system_commands.h"
 #include "core/env/env.h"
 #include "core/txn/client/batch_executor.h"
 #include "core/txn/client/transaction_manager.h"
@@ -32,20 +33,22 @@ inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
 namespace control {
 struct Context;
 }
-namespace schema {
-class CatalogCache;
-}
 namespace statement {
+class CatalogCache;
 class OpenTransactions;
 class Registry;
 }  // namespace statement
 
 class Gateway {
  public:
+  // Returns what runs one request's CREATE, DROP or SHOW of indexes and constraints.
+  using MakeSchemaCommands = std::unique_ptr<cypher::SchemaCommands> (*)(const control::Context&,
+                                                                         txn::RunRequest);
+
   Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
   ~Gateway();
   // Gives statements the schema and the other nodes. `cluster` outlives every request.
-  void Attach(const control::Context& cluster);
+  void Attach(const control::Context& cluster, MakeSchemaCommands make_schema_commands);
 
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
@@ -71,7 +74,8 @@ class Gateway {
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
   const control::Context* cluster_ = nullptr;
-  std::unique_ptr<schema::CatalogCache> catalog_;
+  MakeSchemaCommands make_schema_commands_ = nullptr;
+  std::unique_ptr<statement::CatalogCache> catalog_;
   uint64_t statements_ = 0;
 };
 
