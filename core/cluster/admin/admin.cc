@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/cluster/admin/command_table.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
 #include "core/cluster/api/client_call.h"
@@ -15,46 +16,8 @@
 namespace graphdb::cluster {
 namespace {
 
-using Request = v1::AdminRequest;
-using Requires = Admin::Requires;
-
 // Longer than a job that waits for a scan ever pauses between two status requests.
 constexpr Duration kScanAwaitedFor = admin::kSilentFor * 3;
-
-struct Command {
-  Request::RequestCase kind;
-  Requires requirement;
-  v1::Role role;
-  control::JobResult (*run)(control::JobRef);
-};
-
-constexpr Command kCommands[] = {
-    {Request::kClusterStatus, Requires::kNothing, v1::ROLE_READER, &admin::ClusterStatus},
-    {Request::kRaftStats, Requires::kNothing, v1::ROLE_READER, &admin::RaftStats},
-    {Request::kAskNodes, Requires::kNothing, v1::ROLE_ADMIN, &admin::AskNodes},
-    {Request::kShardMap, Requires::kMembership, v1::ROLE_READER, &admin::ShardMap},
-    {Request::kCheckShardMap, Requires::kMembership, v1::ROLE_READER, &admin::CheckShardMap},
-    {Request::kCompactLog, Requires::kMembership, v1::ROLE_ADMIN, &admin::CompactLog},
-    {Request::kRecover, Requires::kMembership, v1::ROLE_ADMIN, &admin::Recover},
-    {Request::kStats, Requires::kFormedCluster, v1::ROLE_READER, &admin::Stats},
-    {Request::kSnapshot, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Snapshot},
-    {Request::kReadOnly, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::ReadOnly},
-    {Request::kHold, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Holds},
-    {Request::kImport, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Import},
-    {Request::kScan, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Scan},
-    {Request::kMigrate, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::Migrate},
-    {Request::kMigrationLink, Requires::kFormedCluster, v1::ROLE_ADMIN, &live::ServeLink},
-    {Request::kMembership, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Membership},
-    {Request::kUser, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Users},
-    {Request::kRepair, Requires::kFormedCluster, v1::ROLE_ADMIN, &admin::Repair},
-};
-
-const Command* FindCommand(const Request& request) {
-  for (const Command& command : kCommands) {
-    if (command.kind == request.request_case()) return &command;
-  }
-  return nullptr;
-}
 
 v1::ErrorReason ReasonOf(absl::StatusCode code) {
   switch (code) {
@@ -84,21 +47,8 @@ Admin::Admin(const NodeOptions& options, env::Env& env, const Identity& identity
 
 Admin::~Admin() = default;
 
-Admin::Requires Admin::RequirementOf(const v1::AdminRequest& request) {
-  const Command* const command = FindCommand(request);
-  return command == nullptr ? Requires::kFormedCluster : command->requirement;
-}
-
-v1::Role Admin::RequiredRole(const v1::AdminRequest& request) {
-  const bool looks = request.membership().has_list() || request.migrate().has_route() ||
-                     request.migrate().has_status();
-  if (looks) return v1::ROLE_READER;
-  const Command* const command = FindCommand(request);
-  return command == nullptr ? v1::ROLE_ADMIN : command->role;
-}
-
 void Admin::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
-  const Command* const command = FindCommand(request.admin());
+  const admin::Command* const command = admin::FindCommand(request.admin());
   if (command == nullptr) {
     reply(Failed(absl::InvalidArgumentError("this server does not know the admin request")));
     return;

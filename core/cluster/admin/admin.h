@@ -1,5 +1,5 @@
 // Admin: runs operators' requests on this node, and answers the requests that such a job on
-// another node sends here. The jobs are in core/cluster/admin/.
+// another node sends here. command_table.h leads to the jobs.
 //
 // Deterministic thread only.
 #pragma once
@@ -20,11 +20,6 @@ class Driver;
 
 class Admin {
  public:
-  // How far the node must have come before a command can be answered.
-  enum class Requires { kNothing, kMembership, kFormedCluster };
-  static Requires RequirementOf(const v1::AdminRequest& request);
-  static v1::Role RequiredRole(const v1::AdminRequest& request);
-
   Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
         ControlHost& host);
   ~Admin();

@@ -1,4 +1,4 @@
-// The admin jobs that Admin's table of commands refers to, and their halves on other nodes.
+// The admin jobs that command_table.cc refers to, and their halves on other nodes.
 //
 // Deterministic thread only.
 #pragma once

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/admin.h"
+#include "core/cluster/admin/command_table.h"
 #include "core/cluster/live/client_entry.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/presence.h"
@@ -448,11 +449,11 @@ v1::ClientResponse Node::Impl::Forming() const {
 }
 
 bool Node::Impl::NeedsMore(const v1::AdminRequest& request, bool forming) const {
-  const Admin::Requires requirement = Admin::RequirementOf(request);
-  if (requirement == Admin::Requires::kNothing) return false;
+  const admin::Requires requirement = admin::RequirementOf(request);
+  if (requirement == admin::Requires::kNothing) return false;
   if (!groups_.started()) return true;
   // A member that knows of no voter yet may have joined a cluster that others have formed.
-  return forming && requirement == Admin::Requires::kFormedCluster && groups_.MetaVoters() > 0;
+  return forming && requirement == admin::Requires::kFormedCluster && groups_.MetaVoters() > 0;
 }
 
 void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
@@ -461,7 +462,8 @@ void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog ba
     return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                                absl::StrCat(identity_.node, " is catching up; try again")));
   }
-  if (auto refusal = CheckAccess(Meta().users(), principal, request, gateway_)) {
+  if (auto refusal =
+          CheckAccess(Meta().users(), principal, request, gateway_, &admin::RequiredRole)) {
     return reply(*std::move(refusal));
   }
   if (presence_.IsAnyDiskLow() && !GRAPHDB_MUTANT("rule-L7.refuses-writes")) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
+#include "core/cluster/admin/command_table.h"
 #include "core/cluster/topology/placement.h"
 #include "core/txn/client/batch_executor.h"
 
@@ -15,7 +16,7 @@ namespace {
 bool AddsData(const v1::ClientRequest& request, Gateway& gateway) {
   if (request.has_batch()) return !txn::OnlyReads(request.batch());
   if (request.has_query()) return gateway.RequiredRole(request.query()) == v1::ROLE_WRITER;
-  return request.admin().import().has_batch();
+  return admin::AddsData(request.admin());
 }
 
 // The full nodes of the first shard that lacks a majority because of them.

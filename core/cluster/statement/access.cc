@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/admin/admin.h"
 #include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster {
@@ -15,18 +14,15 @@ const char* RoleText(v1::Role role) {
   return role == v1::ROLE_WRITER ? "writer" : "reader";
 }
 
-v1::Role RequiredRole(const v1::User& user, const v1::ClientRequest& request, Gateway& gateway) {
+v1::Role RequiredRole(const v1::User& user, const v1::ClientRequest& request, Gateway& gateway,
+                      AdminRole admin_role) {
   if (request.has_batch())
     return txn::OnlyReads(request.batch()) ? v1::ROLE_READER : v1::ROLE_WRITER;
   if (request.has_query()) return gateway.RequiredRole(request.query());
   if (request.has_begin() || request.has_rollback()) return v1::ROLE_READER;
   // A retry fences the session that it names.
   if (request.has_commit()) return request.retry() ? v1::ROLE_WRITER : v1::ROLE_READER;
-  const v1::UserRequest& change = request.admin().user();
-  if (change.has_set_password() && change.set_password().name() == user.name()) {
-    return v1::ROLE_READER;
-  }
-  return Admin::RequiredRole(request.admin());
+  return admin_role(request.admin(), user.name());
 }
 
 // A refusal settles nothing about the earlier attempts of a retried write.
@@ -46,7 +42,8 @@ const v1::User* FindUser(const v1::Users& users, const std::string& name) {
 }
 
 std::optional<v1::ClientResponse> CheckAccess(const v1::Users& users, const Principal& principal,
-                                              const v1::ClientRequest& request, Gateway& gateway) {
+                                              const v1::ClientRequest& request, Gateway& gateway,
+                                              AdminRole admin_role) {
   if (users.users().empty() || principal.trusted) return std::nullopt;
   const v1::User* const user = FindUser(users, principal.user);
   if (user == nullptr) {
@@ -54,7 +51,7 @@ std::optional<v1::ClientResponse> CheckAccess(const v1::Users& users, const Prin
                    "this database requires a user name and password, or a client certificate");
   }
   if (user->role() == v1::ROLE_ADMIN) return std::nullopt;
-  const v1::Role required = RequiredRole(*user, request, gateway);
+  const v1::Role required = RequiredRole(*user, request, gateway, admin_role);
   if (user->role() >= required) return std::nullopt;
   return Refusal(absl::StatusCode::kPermissionDenied, v1::NOT_PERMITTED, request,
                  absl::StrCat("user ", user->name(), " has the role ", RoleText(user->role()),

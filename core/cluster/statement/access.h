@@ -15,8 +15,12 @@ namespace graphdb::cluster {
 
 const v1::User* FindUser(const v1::Users& users, const std::string& name);
 
+// Returns the role that `user` needs for an admin request.
+using AdminRole = v1::Role (*)(const v1::AdminRequest& request, const std::string& user);
+
 // Returns the response that refuses the request, if any. Without users everything is allowed.
 std::optional<v1::ClientResponse> CheckAccess(const v1::Users& users, const Principal& principal,
-                                              const v1::ClientRequest& request, Gateway& gateway);
+                                              const v1::ClientRequest& request, Gateway& gateway,
+                                              AdminRole admin_role);
 
 }  // namespace graphdb::cluster
