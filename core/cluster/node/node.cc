@@ -10,14 +10,13 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/admin.h"
-#include "core/cluster/admin/command_table.h"
-#include "core/cluster/live/client_entry.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/presence.h"
 #include "core/cluster/members/replica_keeper.h"
 #include "core/cluster/members/steward.h"
 #include "core/cluster/node/admission.h"
 #include "core/cluster/node/bootstrap.h"
+#include "core/cluster/node/client_gate.h"
 #include "core/cluster/node/drain.h"
 #include "core/cluster/node/first_state.h"
 #include "core/cluster/node/start_checks.h"
@@ -55,8 +54,7 @@ class Node::Impl final : public PeerHandler,
   Impl(NodeOptions options, env::Env& env);
 
   absl::Status Start();
-  void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
-                    const Principal& principal);
+  ClientGate& gate() { return gate_; }
   Drainer& drainer() { return drainer_; }
   const Gateway& gateway() const { return gateway_; }
   GroupTable& groups() { return groups_; }
@@ -64,8 +62,6 @@ class Node::Impl final : public PeerHandler,
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
-  // False while this node knows that its list of users is out of date.
-  bool KnowsUsers() const;
 
   // PeerHandler and ControlHost
   bool declines_leadership() const override { return drainer_.started() || !IsFit(); }
@@ -91,7 +87,7 @@ class Node::Impl final : public PeerHandler,
   void AdoptRecord() override;
   // AdmissionHost
   bool LeadsMeta() const override { return groups_.LeadsMeta(); }
-  bool HasMajorityOfPeers() const override;
+  bool HasMajorityOfPeers() const override { return groups_.HasMajorityOfPeers(); }
   std::optional<StoreId> MemberStore(NodeId node) const override;
   void ProposeMember(NodeId node, StoreId store) override {
     groups_.meta_host()->ProposeMember(node, store);
@@ -129,9 +125,7 @@ class Node::Impl final : public PeerHandler,
   bool HasStoppedAsOutdated(NodeId node) const override {
     return presence_.HasStoppedAsOutdated(node);
   }
-  void ExpectUsers(uint64_t revision) override {
-    users_expected_ = std::max(users_expected_, revision);
-  }
+  void ExpectUsers(uint64_t revision) override { gate_.ExpectUsers(revision); }
   absl::Status ForceAlone(ShardId group, Term term, std::string command) override;
   txn::TransactionManager& transactions() override { return gateway_.transactions(); }
 
@@ -143,9 +137,6 @@ class Node::Impl final : public PeerHandler,
   void StartGroups();
   void OnMeta();
   bool IsFit() const { return fitness_.fit() && !disk_.low(); }
-  v1::ClientResponse Forming() const;
-  // Whether an operator's question has no answer before the cluster is formed.
-  bool NeedsMore(const v1::AdminRequest& request, bool forming) const;
   void Tick();
   void SlowTick();
   bool HandOver();
@@ -169,11 +160,10 @@ class Node::Impl final : public PeerHandler,
   DiskWatch disk_{options_, env_};
   Gateway gateway_{options_, env_, router_};
   Admin admin_{options_, env_, identity_, router_, *this};
-  live::ClientEntry clients_{admin_.context(), gateway_};
   Drainer drainer_{env_, [this] { return HandOver(); }};
+  ClientGate gate_{{roster_, groups_, bootstrap_, presence_, gateway_, admin_, drainer_}};
 
   raft::RecoveredLog recovered_;
-  uint64_t users_expected_ = 0;
   // A store id that a crash could still lose must not be known to any peer.
   bool store_unsaved_ = false;
 };
@@ -391,10 +381,6 @@ void Node::Impl::Serve(ShardId group, const std::string& body, const raft::Witne
   admin_.Serve(std::move(request), std::move(finish));
 }
 
-bool Node::Impl::HasMajorityOfPeers() const {
-  return groups_.MetaVoters() >= VotersToServe(kMetaGroup, Meta(), options_.peers.size());
-}
-
 std::optional<StoreId> Node::Impl::MemberStore(NodeId node) const {
   const v1::MetaMember* const member = shard::FindMember(Meta(), node);
   return member == nullptr ? std::nullopt : std::optional(StoreId(member->store_id()));
@@ -436,63 +422,6 @@ std::string Node::Impl::Ailment() const {
   return text;
 }
 
-bool Node::Impl::KnowsUsers() const {
-  return Meta().users().revision() >=
-         std::max({users_expected_, roster_.record().users_revision(), presence_.users_revision(),
-                   router_.users_revision()});
-}
-
-v1::ClientResponse Node::Impl::Forming() const {
-  return ErrorResponse(absl::StatusCode::kUnavailable, v1::FORMING,
-                       absl::StrCat("the cluster is forming (", groups_.MetaVoters(), " of ",
-                                    AllPeers(options_).size(), " configured peers vote)"));
-}
-
-bool Node::Impl::NeedsMore(const v1::AdminRequest& request, bool forming) const {
-  const admin::Requires requirement = admin::RequirementOf(request);
-  if (requirement == admin::Requires::kNothing) return false;
-  if (!groups_.started()) return true;
-  // A member that knows of no voter yet may have joined a cluster that others have formed.
-  return forming && requirement == admin::Requires::kFormedCluster && groups_.MetaVoters() > 0;
-}
-
-void Node::Impl::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
-                              const Principal& principal) {
-  if (!principal.trusted && !KnowsUsers()) {
-    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
-                               absl::StrCat(identity_.node, " is catching up; try again")));
-  }
-  if (auto refusal =
-          CheckAccess(Meta().users(), principal, request, gateway_, &admin::RequiredRole)) {
-    return reply(*std::move(refusal));
-  }
-  if (presence_.IsAnyDiskLow() && !GRAPHDB_MUTANT("rule-L7.refuses-writes")) {
-    if (auto refusal = CheckRoom(admin_.context(), presence_, request, gateway_)) {
-      return reply(*std::move(refusal));
-    }
-  }
-  const bool forming = !HasMajorityOfPeers() && !GRAPHDB_MUTANT("rule-I1.forming");
-  if (request.has_admin()) {
-    if (NeedsMore(request.admin(), forming)) return reply(Forming());
-    if (!groups_.started()) reply = bootstrap_.AddReasonForWaiting(std::move(reply));
-    admin_.Run(std::move(request), std::move(reply), std::move(backlog));
-    return;
-  }
-  if (drainer_.started() && (!request.has_transaction() || request.retry())) {
-    reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
-                        absl::StrCat(identity_.node, " is shutting down; try another node")));
-    return;
-  }
-  // A member that has just started is not forming; it is only checking its store. With DRAINING,
-  // every client retries and the write proxy holds the request.
-  if (!groups_.started() && roster_.has_key()) {
-    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
-                               absl::StrCat(identity_.node, " is starting; try again")));
-  }
-  if (!groups_.started() || !Group(kMetaGroup) || forming || Map().empty()) return reply(Forming());
-  clients_.Run(std::move(request), std::move(reply), std::move(backlog));
-}
-
 bool Node::Impl::HandOver() {
   std::vector<ShardId> led;
   groups_.VisitHosts([&led](const GroupHost& host) {
@@ -521,11 +450,11 @@ absl::Status Node::Start() { return impl_->Start(); }
 
 void Node::HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog,
                         const Principal& principal) {
-  impl_->HandleClient(std::move(request), std::move(reply), std::move(backlog), principal);
+  impl_->gate().Handle(std::move(request), std::move(reply), std::move(backlog), principal);
 }
 
 bool Node::has_users() const {
-  return impl_->KnowsUsers() && !impl_->Meta().users().users().empty();
+  return impl_->gate().KnowsUsers() && !impl_->Meta().users().users().empty();
 }
 
 std::optional<std::string> Node::PasswordHash(const std::string& user) const {

@@ -7,6 +7,7 @@
 #include "core/base/buggify.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/topology/placement.h"
 #include "core/raft/codec.h"
 
 namespace graphdb::cluster {
@@ -238,6 +239,10 @@ GroupHost* GroupTable::Find(ShardId group) const {
 
 void GroupTable::VisitHosts(absl::FunctionRef<void(const GroupHost&)> visit) const {
   for (const auto& [group, replica] : replicas_) visit(*replica.group);
+}
+
+bool GroupTable::HasMajorityOfPeers() const {
+  return MetaVoters() >= VotersToServe(kMetaGroup, meta(), options_.peers.size());
 }
 
 void GroupTable::VisitGroups(bool stepped_alone, absl::FunctionRef<void(const GroupView&)> visit) {

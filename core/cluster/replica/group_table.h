@@ -73,6 +73,8 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   bool LeadsMeta() const { return meta_host_ != nullptr && meta_host_->serving(); }
   // As far as this node knows; 0 if it knows of none yet.
   size_t MetaVoters() const;
+  // Whether the meta group has the voters that it needs to serve clients (rule I1).
+  bool HasMajorityOfPeers() const;
   StoreId store() const { return identity_.store; }
   raft::NodeLog& log() { return log_; }
   const raft::NodeLog& log() const { return log_; }

@@ -1,0 +1,88 @@
+#include "core/cluster/node/client_gate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/cluster/admin/command_table.h"
+#include "core/cluster/node/write_room.h"
+#include "core/cluster/statement/access.h"
+
+namespace graphdb::cluster {
+
+ClientGate::ClientGate(const Parts& parts)
+    : context_(parts.admin.context()),
+      roster_(parts.roster),
+      groups_(parts.groups),
+      bootstrap_(parts.bootstrap),
+      presence_(parts.presence),
+      gateway_(parts.gateway),
+      admin_(parts.admin),
+      drainer_(parts.drainer),
+      clients_(context_, gateway_) {}
+
+void ClientGate::ExpectUsers(uint64_t revision) {
+  users_expected_ = std::max(users_expected_, revision);
+}
+
+bool ClientGate::KnowsUsers() const {
+  return groups_.meta().users().revision() >=
+         std::max({users_expected_, roster_.record().users_revision(), presence_.users_revision(),
+                   context_.router.users_revision()});
+}
+
+v1::ClientResponse ClientGate::Forming() const {
+  return ErrorResponse(absl::StatusCode::kUnavailable, v1::FORMING,
+                       absl::StrCat("the cluster is forming (", groups_.MetaVoters(), " of ",
+                                    AllPeers(context_.options).size(), " configured peers vote)"));
+}
+
+bool ClientGate::NeedsMore(const v1::AdminRequest& request, bool forming) const {
+  const admin::Requires requirement = admin::RequirementOf(request);
+  if (requirement == admin::Requires::kNothing) return false;
+  if (!groups_.started()) return true;
+  // A member that knows of no voter yet may have joined a cluster that others have formed.
+  return forming && requirement == admin::Requires::kFormedCluster && groups_.MetaVoters() > 0;
+}
+
+void ClientGate::Handle(v1::ClientRequest request, Reply reply, Backlog backlog,
+                        const Principal& principal) {
+  if (!principal.trusted && !KnowsUsers()) {
+    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
+                               absl::StrCat(context_.identity.node, " is catching up; try again")));
+  }
+  if (auto refusal =
+          CheckAccess(groups_.meta().users(), principal, request, gateway_, &admin::RequiredRole)) {
+    return reply(*std::move(refusal));
+  }
+  if (presence_.IsAnyDiskLow() && !GRAPHDB_MUTANT("rule-L7.refuses-writes")) {
+    if (auto refusal = CheckRoom(context_, presence_, request, gateway_)) {
+      return reply(*std::move(refusal));
+    }
+  }
+  const bool forming = !groups_.HasMajorityOfPeers() && !GRAPHDB_MUTANT("rule-I1.forming");
+  if (request.has_admin()) {
+    if (NeedsMore(request.admin(), forming)) return reply(Forming());
+    if (!groups_.started()) reply = bootstrap_.AddReasonForWaiting(std::move(reply));
+    admin_.Run(std::move(request), std::move(reply), std::move(backlog));
+    return;
+  }
+  if (drainer_.started() && (!request.has_transaction() || request.retry())) {
+    reply(
+        ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
+                      absl::StrCat(context_.identity.node, " is shutting down; try another node")));
+    return;
+  }
+  // A member that has just started is not forming; it is only checking its store. With DRAINING,
+  // every client retries and the write proxy holds the request.
+  if (!groups_.started() && roster_.has_key()) {
+    return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
+                               absl::StrCat(context_.identity.node, " is starting; try again")));
+  }
+  if (!groups_.started() || !groups_.Find(kMetaGroup) || forming || groups_.map().empty())
+    return reply(Forming());
+  clients_.Run(std::move(request), std::move(reply), std::move(backlog));
+}
+
+}  // namespace graphdb::cluster
