@@ -88,13 +88,6 @@ void MetaHost::ProposeFounding() {
   Propose(std::move(command));
 }
 
-std::optional<StoreId> MetaHost::MemberStore(NodeId node) const {
-  for (const v1::MetaMember& member : view_.members()) {
-    if (member.node() == node.value()) return StoreId(member.store_id());
-  }
-  return std::nullopt;
-}
-
 void MetaHost::LoadView() {
   absl::StatusOr<v1::MetaStateView> view = shard::MetaStateMachine::Load(env_.kv);
   if (!view.ok()) {

@@ -43,7 +43,6 @@ class MetaHost final : public StateMachine {
   // Empty cluster_id before founding.
   const v1::MetaStateView& view() const { return view_; }
   const shard::ShardMap& map() const { return map_; }
-  std::optional<StoreId> MemberStore(NodeId node) const;
   bool serving() const { return leader_.leading(); }
   const shard::TimestampOracle& oracle() const { return leader_.oracle(); }
   // Requests that wait for their answer.

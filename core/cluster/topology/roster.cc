@@ -136,13 +136,6 @@ std::optional<v1::Member> Roster::NewerOwnAddresses(const v1::MetaStateView& met
   return used;
 }
 
-const v1::DroppedReplica* Roster::Dropped(ShardId shard) const {
-  for (const v1::DroppedReplica& dropped : record().dropped()) {
-    if (dropped.shard() == shard.value()) return &dropped;
-  }
-  return nullptr;
-}
-
 void Roster::PutDropped(const v1::DroppedReplica& dropped, Saved saved) {
   auto& all = *identity_.record.mutable_dropped();
   const auto known =

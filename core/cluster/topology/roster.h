@@ -46,8 +46,6 @@ class Roster {
   bool IsRemoved(NodeId node) const { return options_.peers[node.value()].removed; }
   // Set if this node's config file has other addresses for it than the topology.
   std::optional<v1::Member> NewerOwnAddresses(const v1::MetaStateView& meta) const;
-  // Null if this node has never deleted a replica of the shard.
-  const v1::DroppedReplica* Dropped(ShardId shard) const;
 
   // `saved` runs when the change is durable. If that fails, the node halts.
   void PutDropped(const v1::DroppedReplica& dropped, Saved saved);
