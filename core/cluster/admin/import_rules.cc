@@ -9,38 +9,37 @@
 namespace graphdb::cluster::admin {
 namespace {
 
-template <typename... Parts>
-absl::Status Refuse(const Parts&... parts) {
-  return absl::FailedPreconditionError(absl::StrCat(parts..., "; nothing was changed"));
-}
-
 absl::Status RefuseDeltaWithoutBase(const v1::ImportBegin& file) {
-  return Refuse("the file is a delta of cluster ", file.source_cluster(),
-                ", and this cluster holds no copy of that cluster; import a full snapshot first ",
-                "(`graphdb-cli snapshot create FILE` on the source)");
+  return control::Refuse(
+      "the file is a delta of cluster ", file.source_cluster(),
+      ", and this cluster holds no copy of that cluster; import a full snapshot first ",
+      "(`graphdb-cli snapshot create FILE` on the source)");
 }
 
 absl::StatusOr<ImportPlan> PlanForOtherGraph(const v1::CopyState& copy, const TargetFacts& target,
                                              const v1::ImportBegin& file) {
   if (control::IsPartial(copy)) {
-    return Refuse("an import from cluster ", copy.source(), " is unfinished, and the file is of ",
-                  "cluster ", file.source_cluster(), "; run `graphdb-cli import --abort` first");
+    return control::Refuse("an import from cluster ", copy.source(),
+                           " is unfinished, and the file is of ", "cluster ", file.source_cluster(),
+                           "; run `graphdb-cli import --abort` first");
   }
   if (target.empty) {
     if (file.delta()) return RefuseDeltaWithoutBase(file);
     return ImportPlan::kReplace;
   }
   if (target.written) {
-    return Refuse("this cluster has writes of its own, which the import would overwrite or hide; ",
-                  "import into a new cluster");
+    return control::Refuse(
+        "this cluster has writes of its own, which the import would overwrite or hide; ",
+        "import into a new cluster");
   }
   if (copy.source().empty()) {
-    return Refuse("this cluster holds a graph whose source is unknown; import into a new cluster");
+    return control::Refuse(
+        "this cluster holds a graph whose source is unknown; import into a new cluster");
   }
-  return Refuse("this cluster is a copy of cluster ", copy.source(),
-                ", but the file is of cluster ", file.source_cluster(),
-                "; create the file on the right source (`graphdb-cli ",
-                "snapshot create --incremental FILE --base ", copy.through(), "`)");
+  return control::Refuse("this cluster is a copy of cluster ", copy.source(),
+                         ", but the file is of cluster ", file.source_cluster(),
+                         "; create the file on the right source (`graphdb-cli ",
+                         "snapshot create --incremental FILE --base ", copy.through(), "`)");
 }
 
 }  // namespace
@@ -59,20 +58,22 @@ absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFac
   if (file.delta() && copy.through() == 0) return RefuseDeltaWithoutBase(file);
   if (file.delta() && file.from_timestamp() > copy.through() &&
       !GRAPHDB_MUTANT("rule-M1.import-no-gap")) {
-    return Refuse("the delta begins at timestamp ", file.from_timestamp(), ", but this cluster ",
-                  "has the source's changes only through ", copy.through(),
-                  "; on the source, run `graphdb-cli snapshot create --incremental FILE --base ",
-                  copy.through(), "`");
+    return control::Refuse(
+        "the delta begins at timestamp ", file.from_timestamp(), ", but this cluster ",
+        "has the source's changes only through ", copy.through(),
+        "; on the source, run `graphdb-cli snapshot create --incremental FILE --base ",
+        copy.through(), "`");
   }
   if (to < copy.partial_through()) {
-    return Refuse("an import through timestamp ", copy.partial_through(), " is unfinished, and ",
-                  "the file ends at ", to, "; import a newer file, or run `graphdb-cli import ",
-                  "--abort` first");
+    return control::Refuse("an import through timestamp ", copy.partial_through(),
+                           " is unfinished, and ", "the file ends at ", to,
+                           "; import a newer file, or run `graphdb-cli import ", "--abort` first");
   }
   if (to < copy.through() && !file.delta()) {
-    return Refuse("the snapshot has timestamp ", to, ", but this cluster already has the source's ",
-                  "changes through ", copy.through(), "; import a newer file, or add ",
-                  "--force-consistency to go back to this one");
+    return control::Refuse("the snapshot has timestamp ", to,
+                           ", but this cluster already has the source's ", "changes through ",
+                           copy.through(), "; import a newer file, or add ",
+                           "--force-consistency to go back to this one");
   }
   return to <= copy.through() ? ImportPlan::kNothing : ImportPlan::kExtend;
 }

@@ -17,11 +17,6 @@
 namespace graphdb::cluster::live {
 namespace {
 
-template <typename... Parts>
-absl::Status Refuse(const Parts&... parts) {
-  return absl::FailedPreconditionError(absl::StrCat(parts..., "; nothing was changed"));
-}
-
 absl::Status CheckSource(const std::string& source) {
   if (source.size() > kSourceBytesMax) {
     return absl::InvalidArgumentError(absl::StrCat("the source has ", source.size(),
@@ -65,18 +60,20 @@ Task<absl::StatusOr<uint64_t>> CopiedThrough(const Context& context, v1::SideSta
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::CopyState& copy = meta.copy();
   if (own.importing() || copy.phase() != v1::COPY_IDLE || control::IsPartial(copy)) {
-    co_return Refuse("an import into this cluster is unfinished; let it end, or run ",
-                     "`graphdb-cli import --abort`");
+    co_return control::Refuse("an import into this cluster is unfinished; let it end, or run ",
+                              "`graphdb-cli import --abort`");
   }
   if (!own.written() && copy.source() == source_cluster) co_return copy.through();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool empty, co_await IsEmpty(context));
   if (empty || GRAPHDB_MUTANT("rule-M1.start-keeps-other-graph")) co_return 0;
   if (own.written() || copy.source().empty()) {
-    co_return Refuse("this cluster has a graph of its own, which the migration would remove; ",
-                     "migrate into a new cluster");
+    co_return control::Refuse(
+        "this cluster has a graph of its own, which the migration would remove; ",
+        "migrate into a new cluster");
   }
-  co_return Refuse("this cluster is a copy of cluster ", copy.source(), ", but the source is ",
-                   "cluster ", source_cluster, "; check --source, or migrate into a new cluster");
+  co_return control::Refuse("this cluster is a copy of cluster ", copy.source(),
+                            ", but the source is ", "cluster ", source_cluster,
+                            "; check --source, or migrate into a new cluster");
 }
 
 Task<absl::StatusOr<v1::SideState>> DescribeSource(Link& link, std::string source) {
@@ -87,34 +84,37 @@ Task<absl::StatusOr<v1::SideState>> DescribeSource(Link& link, std::string sourc
   }
   if (reply.ok()) co_return reply->state();
   if (absl::IsInvalidArgument(reply.status())) {
-    co_return Refuse("the source does not support live migration; upgrade it to this version");
+    co_return control::Refuse(
+        "the source does not support live migration; upgrade it to this version");
   }
-  co_return Refuse(reply.status().message());
+  co_return control::Refuse(reply.status().message());
 }
 
 absl::Status CheckRoles(const v1::LiveState& previous, const v1::SideState& own,
                         const v1::SideState& source) {
   if (own.cluster_id() == source.cluster_id()) {
-    return Refuse("the source is this cluster itself; send `migrate start` to the new cluster, ",
-                  "and give the old node's address as --source");
+    return control::Refuse(
+        "the source is this cluster itself; send `migrate start` to the new cluster, ",
+        "and give the old node's address as --source");
   }
   if (HasEnded(previous) && !previous.settled() &&
       previous.source_cluster() == source.cluster_id()) {
     return absl::UnavailableError("the last migration is still ending");
   }
   if (source.role().mode() != v1::LIVE_NONE) {
-    return Refuse("the source is part of migration ", source.role().migration_id(),
-                  "; end that one with `graphdb-cli migrate abort` on its cluster");
+    return control::Refuse("the source is part of migration ", source.role().migration_id(),
+                           "; end that one with `graphdb-cli migrate abort` on its cluster");
   }
-  if (source.importing()) return Refuse("an import into the source is unfinished");
+  if (source.importing()) return control::Refuse("an import into the source is unfinished");
   if (own.role().mode() == v1::LIVE_NONE) return absl::OkStatus();
   if (own.role().migration_id() != previous.migration_id()) {
     if (!MayBeSource(previous)) return absl::UnavailableError("the last migration is still ending");
-    return Refuse("this database is the source of migration ", own.role().migration_id(),
-                  "; send `migrate` commands to that migration's new cluster");
+    return control::Refuse("this database is the source of migration ", own.role().migration_id(),
+                           "; send `migrate` commands to that migration's new cluster");
   }
   if (previous.abandoned()) {
-    return Refuse("this cluster has writes that its last source lacks; migrate into a new cluster");
+    return control::Refuse(
+        "this cluster has writes that its last source lacks; migrate into a new cluster");
   }
   if (previous.phase() == v1::MIGRATION_ABORTED && !previous.cluster_released() && own.uniform()) {
     return absl::OkStatus();
@@ -135,8 +135,8 @@ Task<absl::StatusOr<v1::LiveState>> PlanMigration(const Context& context, Link& 
   // What an aborted migration left behind is a stale copy that no client has seen.
   const bool disposable = own.state().role().mode() == v1::LIVE_FOLLOWER;
   if (disposable && previous.source_cluster() != other.cluster_id()) {
-    co_return Refuse("this cluster holds a copy of cluster ", previous.source_cluster(),
-                     " from an aborted migration; migrate into a new cluster");
+    co_return control::Refuse("this cluster holds a copy of cluster ", previous.source_cluster(),
+                              " from an aborted migration; migrate into a new cluster");
   }
   if (!disposable) {
     GRAPHDB_CO_RETURN_IF_ERROR(
@@ -170,7 +170,8 @@ Task<absl::Status> ChooseFirstStream(const Context& context, StateStore& store, 
   *request.mutable_assign() = AssignmentOf(context, state, Side::kCluster);
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::SideReply own,
                               co_await link.Call(SourceOf(state), Side::kCluster, request));
-  absl::StatusOr<uint64_t> base = Refuse("an import or another migration began at the same time");
+  absl::StatusOr<uint64_t> base =
+      control::Refuse("an import or another migration began at the same time");
   if (!own.refused()) base = co_await CopiedThrough(context, own.state(), state.source_cluster());
   if (!base.ok() && !absl::IsFailedPrecondition(base.status())) co_return base.status();
   std::string hold;
