@@ -21,6 +21,7 @@
 #include "core/cluster/replica/shard_host.h"
 #include "core/cluster/topology/router.h"
 #include "core/raft/log/node_log.h"
+#include "absl/functional/function_ref.h"
 
 namespace graphdb::cluster {
 
