@@ -23,6 +23,7 @@
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/live/route.h"
 #include "core/graph/schema_rules.h"
+#include "core/shard/index/version_reader.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::admin {
@@ -115,7 +116,7 @@ Task<absl::StatusOr<TargetFacts>> Inspect(control::JobRef job, v1::CopyState cop
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
   v1::ReadRequest read;
   read.set_read_ts(now.value());
-  storage::KeyRange nodes = control::WholeRange(storage::Tag::kNode);
+  storage::KeyRange nodes = shard::AllKeysOf(storage::Tag::kNode);
   while (nodes.begin < nodes.end) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
                                 co_await control::ReadPage(job->context, read, &nodes));

@@ -7,6 +7,7 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/control/range_read.h"
 #include "core/graph/codec.h"
+#include "core/shard/index/version_reader.h"
 #include "core/txn/client/distributed_transaction.h"
 
 namespace graphdb::cluster::admin {
@@ -91,7 +92,7 @@ control::JobResult Repair(control::JobRef job) {
   v1::ClientResponse response;
   v1::RepairReport* const report = response.mutable_admin()->mutable_repair();
   for (const storage::Tag tag : {storage::Tag::kEdge, storage::Tag::kRelationship}) {
-    storage::KeyRange range = control::WholeRange(tag);
+    storage::KeyRange range = shard::AllKeysOf(tag);
     for (int failures = 0; range.begin < range.end;) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
       const absl::StatusOr<Repairs> repairs = co_await RepairPage(job, &range);

@@ -3,6 +3,7 @@
 
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/control/range_read.h"
+#include "core/shard/index/version_reader.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::admin {
@@ -10,7 +11,7 @@ namespace graphdb::cluster::admin {
 control::JobResult Scan(control::JobRef job) {
   const v1::ScanRequest& request = job->request.scan();
   const storage::Tag tag = request.relationships() ? storage::Tag::kEdge : storage::Tag::kNode;
-  storage::KeyRange range = control::WholeRange(tag);
+  storage::KeyRange range = shard::AllKeysOf(tag);
   if (!request.cursor().empty()) range.begin = request.cursor();
   if (request.timestamp() == 0 || !control::IsBound(tag, range.begin) || range.begin == range.end) {
     co_return absl::InvalidArgumentError(

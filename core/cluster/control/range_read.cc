@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/shard/index/version_reader.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::cluster::control {
@@ -24,12 +25,8 @@ absl::Status StatusOf(const v1::ShardResponse& response, uint64_t timestamp) {
 
 }  // namespace
 
-storage::KeyRange WholeRange(storage::Tag tag) {
-  return storage::LogicalRange(tag, {Slot(0), Slot(kSlotCount - 1)});
-}
-
 bool IsBound(storage::Tag tag, absl::string_view key) {
-  const storage::KeyRange whole = WholeRange(tag);
+  const storage::KeyRange whole = shard::AllKeysOf(tag);
   if (key < whole.begin || key > whole.end) return false;
   return key.size() == kSlotPrefixBytes || storage::ParseLogicalKey(key).ok();
 }

@@ -8,9 +8,6 @@
 
 namespace graphdb::cluster::control {
 
-// All keys with this tag.
-storage::KeyRange WholeRange(storage::Tag tag);
-
 // Whether `key` may bound a range of keys with this tag.
 bool IsBound(storage::Tag tag, absl::string_view key);
 

@@ -10,6 +10,7 @@
 #include "core/cluster/control/range_read.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/graph/codec.h"
+#include "core/shard/index/version_reader.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/packed_versions.h"
 #include "core/txn/client/distributed_transaction.h"
@@ -177,7 +178,7 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
   read.add_ranges()->set_packed(true);
   const uint64_t keys_max = std::max<uint32_t>(page.keys_max(), 1);
   for (const storage::Tag tag : kTagsInKeyOrder) {
-    storage::KeyRange range = control::WholeRange(tag);
+    storage::KeyRange range = shard::AllKeysOf(tag);
     range.begin = std::max(range.begin, page.after());
     if (range.begin < range.end && !control::IsBound(tag, range.begin)) {
       co_return absl::InvalidArgumentError("the position of the backfill is malformed");

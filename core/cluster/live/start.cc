@@ -13,6 +13,7 @@
 #include "core/cluster/control/range_read.h"
 #include "core/cluster/live/audit.h"
 #include "core/cluster/live/side_indexes.h"
+#include "core/shard/index/version_reader.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -44,7 +45,7 @@ Task<absl::StatusOr<bool>> IsEmpty(const Context& context) {
   v1::ReadRequest read;
   read.set_read_ts(kMaxTimestamp.value());
   read.set_copied(true);
-  storage::KeyRange nodes = control::WholeRange(storage::Tag::kNode);
+  storage::KeyRange nodes = shard::AllKeysOf(storage::Tag::kNode);
   while (nodes.begin < nodes.end) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
                                 co_await control::ReadPage(context, read, &nodes));
