@@ -12,6 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "core/env/remote.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster {
@@ -39,6 +40,12 @@ inline v1::ClientResponse ErrorResponse(absl::StatusCode code, v1::ErrorReason r
   error->set_reason(reason);
   error->set_message(std::move(message));
   return response;
+}
+
+// The method by which `request` is sent to another database.
+inline env::RemoteCall::Method MethodOf(const v1::ClientRequest& request) {
+  if (request.has_admin()) return env::RemoteCall::Method::kAdmin;
+  return request.has_batch() ? env::RemoteCall::Method::kBatch : env::RemoteCall::Method::kQuery;
 }
 
 }  // namespace graphdb::cluster

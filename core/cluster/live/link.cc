@@ -35,11 +35,6 @@ std::string Excerpt(absl::string_view message) {
   return FirstInvalidUtf8(message).has_value() ? absl::CHexEscape(message) : std::string(message);
 }
 
-env::RemoteCall::Method MethodOf(const v1::ClientRequest& request) {
-  if (request.has_admin()) return env::RemoteCall::Method::kAdmin;
-  return request.has_batch() ? env::RemoteCall::Method::kBatch : env::RemoteCall::Method::kQuery;
-}
-
 }  // namespace
 
 Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest request,

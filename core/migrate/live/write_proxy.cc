@@ -70,11 +70,6 @@ Duration TimeoutOf(const v1::ClientRequest& message) {
                                               : std::min(given_ms, cluster::kTimeoutMsMax));
 }
 
-env::RemoteCall::Method MethodOf(const v1::ClientRequest& message) {
-  if (message.has_admin()) return env::RemoteCall::Method::kAdmin;
-  return message.has_batch() ? env::RemoteCall::Method::kBatch : env::RemoteCall::Method::kQuery;
-}
-
 // Proxies and the sides of a migration must reach a side itself, whichever is the primary.
 bool IsForASide(const v1::AdminRequest& admin) {
   return admin.has_migration_link() ||
@@ -250,7 +245,7 @@ void WriteProxy::Impl::Send(const RequestPtr& request, bool shifted) {
 
   env::RemoteCall call;
   call.address = routes_.Address(request->target);
-  call.method = MethodOf(message);
+  call.method = cluster::MethodOf(message);
   call.request = message.SerializeAsString();
   call.timeout = Duration::Milliseconds(left_ms) + std::min(left / 20, kWayBackMax);
   call.backlog = request->backlog;
