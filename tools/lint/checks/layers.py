@@ -33,6 +33,14 @@ _TOP = {
     "tools": {"core", "sim", "prod", "proto"},
     "scenarios": {"sim"},
 }
+# The order inside a layer. A package may use those of earlier rows, but not the others of its own
+# row. `testing` may use all of them, and only tests may use it.
+_INNER = {
+    "core/txn": [{"leader", "commit"}, {"client"}],
+    "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"statement"},
+                     {"schema", "members", "live"}, {"admin"}, {"node"}],
+}
+_TESTING = "testing"
 # By visibility as well: the RocksDB lane may use prod's engine; a property test
 # of migrate is run by the simulator.
 _EXCEPTIONS = [
@@ -52,10 +60,37 @@ def layer(package):
     return "/".join(parts[:2]) if parts[0] == "core" else parts[0]
 
 
+def _inner(package):
+    """peer for core/cluster/peer and all below it; empty outside the packages of _INNER."""
+    parts = package.split("/")
+    return parts[2] if layer(package) in _INNER and len(parts) > 2 else ""
+
+
+def _row(package):
+    """The place of a package in the order inside its layer, or None if it has none."""
+    rows = _INNER[layer(package)] + [{_TESTING}]
+    return next((number for number, row in enumerate(rows) if _inner(package) in row), None)
+
+
+def _allowed_inside(user, used, is_test):
+    if layer(user) not in _INNER or _inner(user) == _inner(used):
+        return True
+    if _inner(used) == _TESTING:
+        return is_test
+    user_row, used_row = _row(user), _row(used)
+    # _check_known reports a package without a place.
+    return user_row is None or used_row is None or used_row < user_row
+
+
+def _name(user, used):
+    """What a finding calls `user`: its layer, or its package if `used` is in the same layer."""
+    return f"{layer(user)}/{_inner(user)}" if layer(user) == layer(used) else layer(user)
+
+
 def allowed(user, used, is_test):
     """May the package `user` depend on the package `used`?"""
     if layer(user) == layer(used):
-        return True
+        return _allowed_inside(user, used, is_test)
     for who, what, tests_only in _EXCEPTIONS:
         if who.fullmatch(user) and what.fullmatch(used) and (is_test or not tests_only):
             return True
@@ -92,7 +127,8 @@ def _check_includes(tree):
             if match and _OURS.match(match.group(1)):
                 used = posixpath.dirname(match.group(1))
                 if not allowed(package, used, is_test):
-                    yield Finding(path, number, "layer", f"{layer(package)} may not use {used}")
+                    yield Finding(path, number, "layer",
+                                  f"{_name(package, used)} may not use {used}")
             third = _PROD_ONLY.match(line)
             if third and path.startswith(("core/", "sim/")):
                 if not path.startswith(_PROD_ONLY_EXCEPTIONS.get(third.group(1), ())):
@@ -114,14 +150,19 @@ def _check_dependencies(tree):
                     continue
                 used = label[2:].split(":")[0]
                 if not allowed(package, used, _is_test(target)):
+                    user = _name(package, used)
                     yield Finding(path, target.line, "layer",
-                                  f"{target.name}: {layer(package)} may not depend on {label}")
+                                  f"{target.name}: {user} may not depend on {label}")
 
 
 def _check_known(tree):
     for path in tree.select(r"core/[^/]+/BUILD\.bazel"):
         if layer(posixpath.dirname(path)) not in _CORE:
             yield Finding(path, 1, "layer", "a package of core that the layer law doesn't know")
+    for path in tree.select(r"core/.*(\.h|\.cc|/BUILD\.bazel)"):
+        package = posixpath.dirname(path)
+        if layer(package) in _INNER and _row(package) is None:
+            yield Finding(path, 1, "layer", f"not in a known package of {layer(package)}")
 
 
 def check(tree):

@@ -1,0 +1,1 @@
+#include "core/cluster/api/tuning.h"

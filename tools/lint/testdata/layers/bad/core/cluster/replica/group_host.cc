@@ -1,0 +1,2 @@
+#include "core/cluster/node/node.h"
+#include "core/cluster/testing/leading_node.h"

@@ -1,0 +1,1 @@
+#include "core/cluster/testing/leading_node.h"

@@ -1,0 +1,1 @@
+#include "core/txn/commit/commit_coordinator.h"
