@@ -40,11 +40,11 @@ TEST(CommandTableTest, AReaderMayListMembersAndSeeAMigration) {
   v1::AdminRequest request;
   request.mutable_membership();
   EXPECT_EQ(RequiredRole(request, "ann"), v1::ROLE_ADMIN);
-  request.mutable_membership()->mutable_list();
+  request.mutable_membership()->set_list(true);
   EXPECT_EQ(RequiredRole(request, "ann"), v1::ROLE_READER);
   request.mutable_migrate();
   EXPECT_EQ(RequiredRole(request, "ann"), v1::ROLE_ADMIN);
-  request.mutable_migrate()->mutable_status();
+  request.mutable_migrate()->set_status(true);
   EXPECT_EQ(RequiredRole(request, "ann"), v1::ROLE_READER);
 }
 
