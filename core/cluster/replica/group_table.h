@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "core/base/flat_map.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/peer/identity.h"
@@ -21,7 +22,6 @@
 #include "core/cluster/replica/shard_host.h"
 #include "core/cluster/topology/router.h"
 #include "core/raft/log/node_log.h"
-#include "absl/functional/function_ref.h"
 
 namespace graphdb::cluster {
 
