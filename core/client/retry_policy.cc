@@ -7,23 +7,6 @@
 namespace graphdb::client {
 namespace {
 
-Next AfterRefusal(const v1::ErrorInfo& error) {
-  switch (error.reason()) {
-    case v1::CONFLICT:
-      return Next::kAgain;
-    case v1::NOT_LEADER:
-    case v1::FORMING:
-    case v1::UNAVAILABLE_SHARD:
-    case v1::TIMED_OUT:
-    case v1::DRAINING:
-      return Next::kElsewhere;
-    case v1::OUTCOME_UNKNOWN:
-      return Next::kSettle;
-    default:
-      return Next::kFail;
-  }
-}
-
 // The road broke: the code is gRPC's.
 Next AfterBreak(const Attempt& attempt) {
   switch (static_cast<absl::StatusCode>(attempt.error.code())) {
@@ -40,9 +23,27 @@ Next AfterBreak(const Attempt& attempt) {
 
 }  // namespace
 
+Next AfterRefusal(v1::ErrorReason reason) {
+  switch (reason) {
+    case v1::CONFLICT:
+      return Next::kAgain;
+    case v1::NOT_LEADER:
+    case v1::FORMING:
+    case v1::UNAVAILABLE_SHARD:
+    case v1::TIMED_OUT:
+    case v1::DRAINING:
+      return Next::kElsewhere;
+    case v1::OUTCOME_UNKNOWN:
+      return Next::kSettle;
+    default:
+      return Next::kFail;
+  }
+}
+
 Next WhatNext(const Attempt& attempt, bool write) {
   if (attempt.error.code() == 0) return Next::kDone;
-  const Next next = attempt.said_by_node ? AfterRefusal(attempt.error) : AfterBreak(attempt);
+  const Next next =
+      attempt.said_by_node ? AfterRefusal(attempt.error.reason()) : AfterBreak(attempt);
   // A read has no effect, whatever became of it.
   if (next == Next::kSettle && !write) return Next::kElsewhere;
   return next;

@@ -1,5 +1,5 @@
-// RetryPolicy: what to do after an attempt. The rules of safe retry (T7 in
-// docs/rules.md) as a pure function.
+// RetryPolicy: what one attempt means, taken alone. SafeRetry (safe_retry.h)
+// combines it with the earlier attempts of the request.
 //
 // Thread-safe (no state).
 #pragma once
@@ -24,6 +24,8 @@ enum class Next {
   kSettle,     // may have run: again with retry = true, at another node
 };
 
+// What follows when a node refuses a write for this reason.
+Next AfterRefusal(v1::ErrorReason reason);
 // `write`: the request may change something.
 Next WhatNext(const Attempt& attempt, bool write);
 

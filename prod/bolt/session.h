@@ -21,6 +21,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "core/client/safe_retry.h"
 #include "core/env/time.h"
 #include "prod/bolt/call.h"
 #include "prod/bolt/packstream.h"
@@ -75,7 +76,7 @@ class Session : public std::enable_shared_from_this<Session> {
     CallRef call;
     Instant began;
     std::optional<v1::ClientRequest> unsettled;  // a write, as it has to be repeated
-    std::optional<Instant> unknown_since;
+    client::SafeRetry retry;                     // of `unsettled`
     bool pausing = false;
     int64_t records = 0;
   };
@@ -100,6 +101,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void AddStep(v1::ClientRequest* request);
   // Whether the earlier statements of the transaction have ended, or a failure has been sent.
   bool AwaitStatements();
+  // Keeps a write, so that Settles can repeat it.
+  void KeepForRetry(const v1::ClientRequest& request);
   // Whether the outcome of progress_.call is unknown and is being asked for again.
   bool Settles();
   void EndTransaction();

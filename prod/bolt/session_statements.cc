@@ -74,28 +74,30 @@ bool Session::AwaitStatements() {
   return results_.empty() || results_.rbegin()->second->last().has_value();
 }
 
+void Session::KeepForRetry(const v1::ClientRequest& request) {
+  progress_.unsettled = request;
+  // The driver repeats a transaction that has had no effect.
+  progress_.retry = client::SafeRetry({.write = true,
+                                       .repeats = client::RepeatedRefusals::kNone,
+                                       .settled_by = client::SettlingRefusals::kAllButOutages,
+                                       .settle_for = kSettleFor,
+                                       .repeats_late_statements = false});
+}
+
 // Bolt has no way to ask again, so the server settles the outcome itself (rule T7).
 bool Session::Settles() {
   if (progress_.pausing) return true;
-  const v1::ErrorInfo& error = progress_.call->last()->error();
-  const auto code = static_cast<absl::StatusCode>(error.code());
-  if (!progress_.unsettled.has_value() || error.code() == 0) return false;
-  v1::ClientRequest& request = *progress_.unsettled;
-  // A refusal of a repeated request says nothing about the first one.
-  const bool refused = error.reason() == v1::DRAINING || error.reason() == v1::FORMING ||
-                       error.reason() == v1::UNAVAILABLE_SHARD;
-  if (error.reason() != v1::OUTCOME_UNKNOWN && !(request.retry() && refused)) return false;
-  if (!progress_.unknown_since.has_value()) progress_.unknown_since = host_.Now();
-  // Repeating a statement that has run out of time could run it again.
-  const bool late = request.has_query() && code == absl::StatusCode::kDeadlineExceeded;
-  if (late || host_.Now() - *progress_.unknown_since > kSettleFor) {
+  if (!progress_.unsettled.has_value() || !progress_.call->failed()) return false;
+  const client::Attempt attempt{
+      .error = progress_.call->last()->error(), .said_by_node = true, .maybe_ran = true};
+  const client::RetryStep step = progress_.retry.After(*progress_.unsettled, attempt, host_.Now());
+  if (step.action == client::RetryAction::kGiveUp) {
     v1::ClientResponse unknown = *progress_.call->last();
     unknown.mutable_error()->set_reason(v1::OUTCOME_UNKNOWN);
     progress_.call->Add(std::move(unknown));
-    return false;
   }
-  request.set_retry(true);
-  request.set_attempt(request.attempt() + 1);
+  if (step.action != client::RetryAction::kRepeat) return false;
+  progress_.retry.PrepareRepeat(&*progress_.unsettled);
   progress_.pausing = true;
   host_.After(kSettlePause, [self = weak_from_this(), call = std::weak_ptr(progress_.call)] {
     const std::shared_ptr<Session> session = self.lock();
@@ -120,7 +122,7 @@ bool Session::Run(Message& message) {
       AddStep(&request);
     } else {
       if (const auto failure = Prepare(message.fields[2], &request)) return Fail(*failure);
-      if (!query->read_only()) progress_.unsettled = request;
+      if (!query->read_only()) KeepForRetry(request);
     }
     progress_.began = host_.Now();
     progress_.call = Send(std::move(request));
@@ -176,7 +178,7 @@ bool Session::Commit() {
     request.set_session(id_);
     request.set_sequence(sequence_);
     AddStep(&request);
-    progress_.unsettled = request;
+    KeepForRetry(request);
     progress_.call = Send(std::move(request));
   }
   if (!progress_.call->last().has_value() || Settles()) return false;

@@ -14,6 +14,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
+#include "core/client/safe_retry.h"
 #include "prod/env/os_random.h"
 #include "prod/rpc/errors.h"
 
@@ -38,6 +39,15 @@ Duration AttemptTimeout(const ClientOptions& options, Duration left) {
   const Duration timeout = std::max(left, Duration::Milliseconds(1));
   return options.attempt_timeout > Duration() ? std::min(timeout, options.attempt_timeout)
                                               : timeout;
+}
+
+RetryOptions RetryOptionsOf(const ClientOptions& options, const v1::ClientRequest& request,
+                            bool write) {
+  return {.write = write,
+          .resumed = request.retry(),
+          .settled_by =
+              request.has_commit() ? SettlingRefusals::kFinalOrConflict : SettlingRefusals::kFinal,
+          .settle_for = options.settle_for};
 }
 
 // What a request went through until it was given up.
@@ -120,37 +130,36 @@ void Client::Follow(const v1::ErrorInfo& error, Next next) {
       helps ? static_cast<size_t>(found - addresses_.begin()) : (current_ + 1) % addresses_.size();
 }
 
-uint32_t Client::Identify(v1::ClientRequest* request, bool write) {
+void Client::Identify(v1::ClientRequest* request, bool write) {
   if (!options_.user.empty()) {
     request->mutable_credentials()->set_user(options_.user);
     request->mutable_credentials()->set_password(options_.password);
   }
-  if (!write) return 0;
+  if (!write) return;
   const std::optional<Resume> resume = std::exchange(resume_, std::nullopt);
   request->set_session(resume.has_value() ? resume->session : session_);
   request->set_sequence(resume.has_value() ? resume->sequence : ++sequence_);
-  return resume.has_value() ? resume->attempt : 0;
+  request->set_retry(resume.has_value());
+  request->set_attempt(resume.has_value() ? resume->attempt : 0);
 }
 
 absl::Status Client::Call(v1::ClientRequest request, bool write,
                           Transport::OnResponse on_response) {
   const Instant begun = Now();
   const Instant deadline = begun + options_.timeout;
-  bool unknown = write && resume_.has_value();
-  const uint32_t first_attempt = Identify(&request, write);
+  Identify(&request, write);
+  SafeRetry retry(RetryOptionsOf(options_, request, write));
   bool delivered = false;
   size_t mismatches = 0;
   bool silent = options_.on_long_wait != nullptr;
   Tried tried;
   std::optional<Instant> forming_since;
-  Instant settle_by = deadline;
   backoff_ = kBackoffMin;
   for (;;) {
     const Duration timeout = AttemptTimeout(options_, deadline - Now());
     request.set_timeout_ms(
         static_cast<uint32_t>(std::max<int64_t>(NodesShare(timeout).milliseconds(), 1)));
-    request.set_retry(unknown);
-    request.set_attempt(first_attempt + tried.attempts++);
+    ++tried.attempts;
     ++stats_.attempts;
     const std::string& address = addresses_[current_];
     if (!absl::c_linear_search(tried.addresses, address)) tried.addresses.push_back(address);
@@ -160,22 +169,17 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     };
     const Attempt attempt =
         transport_->CallUnlessCancelled(address, request, timeout, take, options_.cancellation);
-    const Next next = WhatNext(attempt, write);
-    if (next == Next::kDone) return absl::OkStatus();
-    unknown = unknown || next == Next::kSettle;
+    const RetryStep step = retry.After(request, attempt, Now());
+    if (step.action == RetryAction::kSucceeded) return absl::OkStatus();
+    const bool unknown = retry.unknown();
     if (IsCancelled()) return Cancelled(unknown);
-    if (unknown && options_.settle_for > Duration()) {
-      settle_by = std::min(settle_by, Now() + options_.settle_for);
-    }
     if (attempt.error.reason() == v1::CONFLICT) ++stats_.conflicts;
-    // What a node says of a retried write is the outcome: the fence came first. What others
-    // say, gRPC or a proxy, leaves open what became of the attempts before.
-    const bool failed = next == Next::kFail || (next == Next::kAgain && request.has_commit());
-    if (failed && (attempt.said_by_node || !unknown)) return ToStatus(attempt.error);
+    if (step.action == RetryAction::kFailed) return ToStatus(attempt.error);
     // A node that restarts reports FORMING for a moment, possibly after a long wait for it.
     if (attempt.error.reason() == v1::FORMING && !forming_since.has_value()) forming_since = Now();
-    const Instant end = std::min({settle_by, EndOf(Attempt(), unknown, begun),
-                                  EndOf(attempt, unknown, forming_since.value_or(begun))});
+    const Instant end =
+        std::min({deadline, retry.settle_by().value_or(deadline), EndOf(Attempt(), unknown, begun),
+                  EndOf(attempt, unknown, forming_since.value_or(begun))});
     // Half an answer can't be taken back from the caller.
     // If the node has used up its share of the time, the rest is too short for another attempt.
     const bool used_up = attempt.said_by_node && attempt.error.reason() == v1::TIMED_OUT &&
@@ -183,13 +187,15 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
     // TLS settings that do not fit stay so, but another node may have a better certificate.
     const bool mismatch = !attempt.said_by_node && attempt.error.reason() == v1::WRONG_CLUSTER;
     mismatches = mismatch ? mismatches + 1 : 0;
-    bool last = mismatches >= addresses_.size() || failed || delivered || used_up || Now() >= end;
+    bool last = step.action == RetryAction::kGiveUp || mismatches >= addresses_.size() ||
+                delivered || used_up || Now() >= end;
     if (!last) {
       if (silent && Now() >= begun + kSilentFor) {
         options_.on_long_wait(attempt.error);
         silent = false;
       }
-      Follow(attempt.error, next);
+      retry.PrepareRepeat(&request);
+      Follow(attempt.error, step.next);
       Wait(end);
       last = Now() >= end;
     }

@@ -127,9 +127,8 @@ class Client {
   static void AddResponse(const v1::ClientResponse& response, QueryResult* result);
   static absl::Status Cancelled(bool may_have_written);
   bool IsCancelled() const;
-  // Adds the credentials, and a write's session and sequence. Returns the number of the first
-  // attempt.
-  uint32_t Identify(v1::ClientRequest* request, bool write);
+  // Adds the credentials, and a write's session, sequence and first attempt number.
+  void Identify(v1::ClientRequest* request, bool write);
   absl::Status Call(v1::ClientRequest request, bool write, Transport::OnResponse on_response);
   void Follow(const v1::ErrorInfo& error, Next next);
   void Wait(Instant deadline);

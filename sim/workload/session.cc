@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -17,21 +18,13 @@ constexpr int64_t kPatience = 10;  // of a patient client, in timeouts of anothe
 constexpr Duration kOperatorTimeout = Duration::Seconds(20);
 constexpr uint32_t kOperatorAttempts = 2;
 
-// Refusals that say that the request as a whole had no effect, whatever an
-// earlier attempt of it did: a retry was fenced before it was judged.
-bool SettlesEarlierAttempts(v1::ErrorReason reason) {
-  switch (reason) {
-    case v1::CONFLICT:
-    case v1::CONSTRAINT:
-    case v1::NO_SUCH_ELEMENT:
-    case v1::LIMIT:
-    case v1::SEMANTIC:
-    case v1::READ_ONLY:
-    case v1::WRITES_DISABLED:
-      return true;
-    default:
-      return false;
-  }
+// A workload judges each refusal, so only a request that must succeed is repeated after one.
+client::RetryOptions RetryOptionsOf(const SessionPolicy& policy, bool write) {
+  const bool insist = policy.attempts_max == 0;
+  return {.write = write,
+          .repeats = insist ? client::RepeatedRefusals::kAll : client::RepeatedRefusals::kNone,
+          .settled_by = client::SettlingRefusals::kOfExecution,
+          .attempts_max = policy.attempts_max};
 }
 
 constexpr size_t kRecordedTextMax = 2000;
@@ -73,7 +66,7 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   request_.set_timeout_ms(static_cast<uint32_t>(policy.timeout.milliseconds()));
   write_ = op.write;
   policy_ = policy;
-  maybe_ran_ = false;
+  retry_ = client::SafeRetry(RetryOptionsOf(policy, op.write));
   attempts_ = 0;
   steps_ = nullptr;
   last_refusal_ = "none";
@@ -160,14 +153,11 @@ void Session::OnResult(uint64_t attempt, CallResult result) {
       return Finish(Outcome::kFail, v1::OUTCOME_UNKNOWN, {});
     }
   }
-  switch (result.kind) {
-    case CallResult::Kind::kAnswered:
-      return OnAnswer(std::move(result.response));
-    case CallResult::Kind::kRefused:
-      return Again(/*maybe_ran=*/false);
-    case CallResult::Kind::kBroken:
-      return Again(/*maybe_ran=*/true);
-  }
+  if (result.kind == CallResult::Kind::kAnswered) return OnAnswer(std::move(result.response));
+  client::Attempt broken;
+  broken.error.set_code(static_cast<int32_t>(absl::StatusCode::kUnavailable));
+  broken.maybe_ran = result.kind == CallResult::Kind::kBroken;
+  Again(retry_.After(request_, broken, Instant()).action);
 }
 
 void Session::OnAnswer(v1::ClientResponse response) {
@@ -178,7 +168,6 @@ void Session::OnAnswer(v1::ClientResponse response) {
   if (reason == v1::CONFLICT) ++counters_.conflicts;
   last_refusal_ = absl::StrCat(v1::ErrorReason_Name(reason), ": ", response.error().message());
   const bool insist = policy_.attempts_max == 0;
-  if (reason == v1::OUTCOME_UNKNOWN) return Again(/*maybe_ran=*/true);
   // Over pages of one entry a statement of several hops takes thousands of round trips.
   // A commit in pieces of a few keys takes dozens of round trips. Each lost message adds 600 ms.
   const bool tiny_pieces = world_.options().knobs.piece_keys < NodeKnobs().piece_keys;
@@ -186,8 +175,9 @@ void Session::OnAnswer(v1::ClientResponse response) {
     policy_.timeout = policy_.timeout * 2;
     request_.set_timeout_ms(static_cast<uint32_t>(policy_.timeout.milliseconds()));
   }
-  // Every other refusal says that this attempt had no effect.
-  if (insist || (maybe_ran_ && !SettlesEarlierAttempts(reason))) return Again(false);
+  const client::Attempt refused{.error = response.error(), .said_by_node = true, .maybe_ran = true};
+  const client::RetryAction action = retry_.After(request_, refused, Instant()).action;
+  if (action != client::RetryAction::kFailed) return Again(action);
   // That it took too long says nothing of what was asked.
   const bool late = absl::StrContains(response.error().message(), "limit txn.life");
   Finish(Outcome::kFail, late ? v1::TIMED_OUT : reason, {});
@@ -212,15 +202,11 @@ std::string Session::Describe() const {
                       write_ ? "write" : "read", "; last error: ", last_refusal_);
 }
 
-void Session::Again(bool maybe_ran) {
-  if (write_ && maybe_ran) maybe_ran_ = true;
-  // Without a session nobody knows a second attempt for one.
-  const bool once = maybe_ran_ && request_.session() == 0;
-  if (once || (policy_.attempts_max > 0 && attempts_ >= policy_.attempts_max)) {
-    return Finish(maybe_ran_ ? Outcome::kInfo : Outcome::kFail, v1::OUTCOME_UNKNOWN, {});
+void Session::Again(client::RetryAction action) {
+  if (action != client::RetryAction::kRepeat) {
+    return Finish(retry_.unknown() ? Outcome::kInfo : Outcome::kFail, v1::OUTCOME_UNKNOWN, {});
   }
-  request_.set_retry(maybe_ran_);
-  request_.set_attempt(attempts_);
+  retry_.PrepareRepeat(&request_);
   TurnTo(1 + rng_.Below(world_.options().nodes));
   Duration pause = Duration::Milliseconds(rng_.Between(20, 40 + 100 * attempts_));
   const ClientFaults& faults = world_.options().clients;

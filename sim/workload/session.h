@@ -18,6 +18,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "core/client/safe_retry.h"
 #include "core/env/random.h"
 #include "sim/workload/stepwise.h"
 #include "sim/workload/workload.h"
@@ -67,7 +68,8 @@ class Session {
   void TurnTo(uint64_t step);
   void OnResult(uint64_t attempt, CallResult result);
   void OnAnswer(v1::ClientResponse response);
-  void Again(bool maybe_ran);
+  // Repeats the request or gives it up.
+  void Again(client::RetryAction action);
   void Record(TraceEvent::Kind kind, NodeId peer, absl::string_view text);
   void Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse response);
 
@@ -79,7 +81,7 @@ class Session {
   v1::ClientRequest request_;
   std::shared_ptr<Stepwise> steps_;  // if the request is made as a transaction
   bool write_ = false;
-  bool maybe_ran_ = false;  // an attempt of this request may have had its effect
+  client::SafeRetry retry_;
   SessionPolicy policy_;
   uint32_t attempts_ = 0;
   std::string last_refusal_;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/client/retry_policy.h"
+#include "core/client/safe_retry.h"
 #include "core/client/wire.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cypher/plan_cache.h"
@@ -41,10 +42,9 @@ struct Request {
   WriteProxy::Backlog backlog;
   Instant deadline;
   bool may_write = true;
-  bool unknown = false;        // a send by this proxy may have taken effect
-  bool retry_unknown = false;  // such a send had `retry` set
-  bool delivered = false;      // a part of the answer was passed on
-  std::string problem;         // why the last send failed
+  client::SafeRetry retry;  // knows only the sends of this proxy
+  bool delivered = false;   // a part of the answer was passed on
+  std::string problem;      // why the last send failed
 
   // The send in flight. Callbacks of earlier sends carry a lower number.
   size_t sends = 0;
@@ -102,7 +102,7 @@ void Finish(Request& request, v1::ClientResponse response) {
 
 // Ends a request that no node has answered.
 void Fail(Request& request, absl::StatusCode code, absl::string_view why) {
-  const bool open = request.may_write && (request.message.retry() || request.unknown) &&
+  const bool open = request.may_write && (request.message.retry() || request.retry.unknown()) &&
                     !GRAPHDB_MUTANT("rule-M4.proxy-reports-unknown");
   if (open) {
     Finish(request, ErrorResponse(absl::StatusCode::kUnavailable, v1::OUTCOME_UNKNOWN,
@@ -114,9 +114,11 @@ void Fail(Request& request, absl::StatusCode code, absl::string_view why) {
          ErrorResponse(code, passing ? v1::UNAVAILABLE_SHARD : v1::REASON_NONE, std::string(why)));
 }
 
-void NoteUnknown(Request& request) {
-  request.unknown = true;
-  request.retry_unknown = request.retry_unknown || request.message.retry();
+// The proxy repeats a request after a broken connection. Its client handles a node's refusal.
+void SetMayWrite(Request& request, bool may_write) {
+  request.may_write = may_write;
+  request.retry = client::SafeRetry(
+      {.write = may_write, .repeats = client::RepeatedRefusals::kNone, .numbers_attempts = false});
 }
 
 }  // namespace
@@ -182,9 +184,9 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
   const auto request = std::make_shared<Request>();
   request->id = ++requests_;
   request->deadline = ports_.clock.Monotonic() + TimeoutOf(message);
-  request->may_write =
-      message.has_batch() ? !txn::OnlyReads(message.batch()) : !message.query().read_only();
-  if (message.has_begin()) request->may_write = false;
+  const bool only_reads =
+      message.has_batch() ? txn::OnlyReads(message.batch()) : message.query().read_only();
+  SetMayWrite(*request, !only_reads && !message.has_begin());
   request->message = std::move(message);
   request->reply = std::move(reply);
   request->backlog = std::move(backlog);
@@ -212,7 +214,7 @@ bool WriteProxy::Impl::Shifts(Request& request) {
   if (draw % 100 >= percent) return false;
   if (request.message.has_query()) {
     const auto plan = plans_.Get(request.message.query().text(), cypher::PrepareOptions());
-    request.may_write = request.may_write && (!plan.ok() || (*plan)->is_write());
+    if (plan.ok() && !(*plan)->is_write()) SetMayWrite(request, false);
     if (plan.ok() && ((*plan)->is_system() || (*plan)->reads_files())) return false;
   }
   return !request.may_write;
@@ -317,11 +319,10 @@ void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse re
     return SendOrHold(request, routes_.AddressCount(request->target.side) > 1);
   }
   if (request->shifted && next == Next::kDone) ++counters_.shifted_reads;
-  // A final error of a retry settles the sends before it, but not another retry with the same
-  // attempt number, which may still run.
-  const bool settled = next == Next::kFail && (!request->retry_unknown ||
-                                               GRAPHDB_MUTANT("rule-M4.proxy-retries-unordered"));
-  if (next != Next::kDone && request->unknown && !settled) {
+  const bool settled =
+      next == Next::kFail && (request->retry.IsSettledBy(response.error().reason()) ||
+                              GRAPHDB_MUTANT("rule-M4.proxy-retries-unordered"));
+  if (next != Next::kDone && request->retry.unknown() && !settled) {
     return Fail(*request, absl::StatusCode::kUnavailable, response.error().message());
   }
   Finish(*request, std::move(response));
@@ -355,14 +356,13 @@ void WriteProxy::Impl::Broken(const RequestPtr& request, const absl::Status& sta
   client::Attempt attempt;
   attempt.error.set_code(static_cast<int32_t>(status.code()));
   attempt.maybe_ran = sent;
-  const Next next = client::WhatNext(attempt, request->may_write);
+  const auto [action, next] = request->retry.After(request->message, attempt, Instant());
   if (next == Next::kFail && !request->shifted) {
     return Fail(*request, status.code(), request->problem);
   }
-  if (next == Next::kSettle) NoteUnknown(*request);
   const bool half_answered = request->delivered && !GRAPHDB_MUTANT("rule-M4.proxy-answers-once");
-  const bool unsafe = next == Next::kSettle && request->message.session() == 0 &&
-                      !GRAPHDB_MUTANT("rule-M4.proxy-needs-session");
+  const bool unsafe =
+      action == client::RetryAction::kGiveUp && !GRAPHDB_MUTANT("rule-M4.proxy-needs-session");
   // An operator is better served by an error than by a wait.
   const bool admin_ends =
       request->message.has_admin() && (sent || request->sends >= routes_.AddressCount(target.side));
@@ -372,7 +372,9 @@ void WriteProxy::Impl::Broken(const RequestPtr& request, const absl::Status& sta
   if (request->shifted || request->message.has_admin()) return Send(request);
   if (next == Next::kSettle) {
     ++counters_.resends;
-    if (!GRAPHDB_MUTANT("rule-M4.proxy-resends-as-retry")) request->message.set_retry(true);
+    if (!GRAPHDB_MUTANT("rule-M4.proxy-resends-as-retry")) {
+      request->retry.PrepareRepeat(&request->message);
+    }
   }
   SendOrHold(request, routes_.AddressCount(target.side) > 1 || routes_.Primary() != target.side);
 }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/retry_policy.h"
 #include "core/storage/slots.h"
 #include "sim/workload/batches.h"
 
@@ -13,6 +12,7 @@ namespace graphdb::sim {
 namespace {
 
 using client::Next;
+using client::RetryAction;
 
 constexpr uint32_t kAttemptsMax = 8;
 constexpr Duration kHurryFor = Duration::Milliseconds(40);
@@ -208,6 +208,7 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
   entry.statement = call.request.has_query();
   entry.invoked = sides_.now();
   call.number = history_.Begin(std::move(entry));
+  call.retry = client::SafeRetry({.write = call.write, .attempts_max = kAttemptsMax});
   own.call = std::move(call);
   if (sides_.outside().trace().enabled()) {
     const v1::ClientRequest& sent = own.call->request;
@@ -220,13 +221,12 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
 void LiveClients::Attempt(uint32_t client) {
   Call& call = *clients_[client].call;
   ++counters_.attempts;
-  if (call.unknown) ++counters_.retried;
-  call.request.set_retry(call.unknown);
+  if (call.request.retry()) ++counters_.retried;
   Duration patience = Duration::Milliseconds(plan_.timeout_ms) + kWayBack;
   if (call.random.Chance(plan_.impatient_percent, 100) && sides_.faults_on()) {
     patience = call.random.UniformDuration(kImpatientMax);
   }
-  Record(TraceEvent::Kind::kAttempt, client, call.unknown ? "retry" : "");
+  Record(TraceEvent::Kind::kAttempt, client, call.request.retry() ? "retry" : "");
   network_.Ask({Host::Kind::kClient, client}, call.hosts[call.host], call.request, patience,
                [this, client](const absl::Status& status, bool sent, v1::ClientResponse response) {
                  OnAttempt(client, status, sent, std::move(response));
@@ -241,19 +241,19 @@ void LiveClients::OnAttempt(uint32_t client, const absl::Status& status, bool se
     response.mutable_error()->set_message(std::string(status.message()));
   }
   const v1::ErrorInfo& error = response.error();
-  const Next next = client::WhatNext(
-      {.error = error, .said_by_node = status.ok(), .maybe_ran = sent}, call.write);
-  if (next == Next::kDone && call.request.has_query()) RowsAsBatch(&response);
-  if (next == Next::kDone) return Finish(client, Outcome::kOk, std::move(response));
+  const auto [action, next] = call.retry.After(
+      call.request, {.error = error, .said_by_node = status.ok(), .maybe_ran = sent}, Instant());
+  if (action == RetryAction::kSucceeded) {
+    if (call.request.has_query()) RowsAsBatch(&response);
+    return Finish(client, Outcome::kOk, std::move(response));
+  }
   if (error.reason() == v1::CONFLICT) ++counters_.conflicts;
   CheckRefusal(call, error);
-  // A node's final refusal of a retry settles the earlier attempts.
-  if (next == Next::kFail) return Finish(client, Outcome::kFail, std::move(response));
-  call.unknown = call.unknown || next == Next::kSettle;
-  call.request.set_attempt(call.request.attempt() + 1);
-  if (call.request.attempt() == kAttemptsMax || (call.unknown && call.request.session() == 0)) {
-    return Finish(client, call.unknown ? Outcome::kInfo : Outcome::kFail, std::move(response));
+  if (action != RetryAction::kRepeat) {
+    const bool unknown = action == RetryAction::kGiveUp && call.retry.unknown();
+    return Finish(client, unknown ? Outcome::kInfo : Outcome::kFail, std::move(response));
   }
+  call.retry.PrepareRepeat(&call.request);
   Retry(client, error, next != Next::kAgain);
 }
 

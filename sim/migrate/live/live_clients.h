@@ -1,5 +1,5 @@
 // LiveClients: the applications of a live migration. They write and read through the proxies and
-// directly on either side, retry as the client library does (core/client/retry_policy.h), and
+// directly on either side, retry as the client library does (core/client/safe_retry.h), and
 // record every request in the history.
 //
 // Deterministic thread only.
@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/client/safe_retry.h"
 #include "sim/migrate/graph_batches.h"
 #include "sim/migrate/live/live_history.h"
 #include "sim/migrate/live/migration_watch.h"
@@ -53,7 +54,7 @@ class LiveClients {
     std::vector<Host> hosts;
     size_t host = 0;
     bool follows_hints = true;
-    bool unknown = false;  // an attempt may have taken effect
+    client::SafeRetry retry = {};
     Random random;
   };
   struct Client {
