@@ -8,17 +8,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <condition_variable>
 #include <cstdlib>
 #include <cstring>
-#include <deque>
-#include <mutex>
-#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "prod/env/job_thread.h"
 
 namespace graphdb::prod {
 namespace {
@@ -156,50 +153,6 @@ class PosixDisk::Descriptor {
   bool refuses_direct_ = false;
 };
 
-// One I/O thread with its queue.
-class PosixDisk::Worker {
- public:
-  Worker() : thread_([this] { Loop(); }) {}
-  ~Worker() {
-    {
-      const std::lock_guard<std::mutex> lock(mutex_);
-      stop_ = true;
-      jobs_.clear();
-    }
-    wake_.notify_one();
-    thread_.join();
-  }
-
-  void Add(Callback job) {
-    {
-      const std::lock_guard<std::mutex> lock(mutex_);
-      jobs_.push_back(std::move(job));
-    }
-    wake_.notify_one();
-  }
-
- private:
-  void Loop() {
-    while (true) {
-      Callback job;
-      {
-        std::unique_lock<std::mutex> lock(mutex_);
-        wake_.wait(lock, [this] { return stop_ || !jobs_.empty(); });
-        if (stop_) return;
-        job = std::move(jobs_.front());
-        jobs_.pop_front();
-      }
-      job();
-    }
-  }
-
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  std::deque<Callback> jobs_;
-  bool stop_ = false;
-  std::thread thread_;  // last: it uses the others
-};
-
 absl::StatusOr<std::unique_ptr<PosixDisk>> PosixDisk::Open(const std::string& folder, Post post,
                                                            int threads) {
   if (threads < 1) return absl::InvalidArgumentError("threads: expected at least 1");
@@ -214,7 +167,7 @@ absl::StatusOr<std::unique_ptr<PosixDisk>> PosixDisk::Open(const std::string& fo
 
 PosixDisk::PosixDisk(std::string folder, int folder_descriptor, Post post, int threads)
     : folder_(std::move(folder)), folder_descriptor_(folder_descriptor), post_(std::move(post)) {
-  for (int i = 0; i < threads; ++i) workers_.push_back(std::make_unique<Worker>());
+  for (int i = 0; i < threads; ++i) workers_.push_back(std::make_unique<JobThread>());
 }
 
 PosixDisk::~PosixDisk() {
@@ -222,11 +175,11 @@ PosixDisk::~PosixDisk() {
   ::close(folder_descriptor_);
 }
 
-PosixDisk::Worker& PosixDisk::WorkerOf(env::FileId file) {
+JobThread& PosixDisk::WorkerOf(env::FileId file) {
   return *workers_[file.value() % workers_.size()];
 }
 
-void PosixDisk::Run(Worker& worker, std::function<absl::Status()> call, Done done) {
+void PosixDisk::Run(JobThread& worker, std::function<absl::Status()> call, Done done) {
   worker.Add([this, call = std::move(call), done = std::move(done)]() mutable {
     const absl::Status status = call();
     post_([done = std::move(done), status]() mutable { done(status); });
@@ -283,7 +236,7 @@ void PosixDisk::Write(env::FileId file, uint64_t offset, std::string bytes, Done
       std::move(done));
 }
 
-void PosixDisk::RunSync(Worker& worker, std::function<absl::Status()> call, Done done) {
+void PosixDisk::RunSync(JobThread& worker, std::function<absl::Status()> call, Done done) {
   if (!sync_observer_) return Run(worker, std::move(call), std::move(done));
   const auto timed = [this, call = std::move(call)] {
     const auto begun = std::chrono::steady_clock::now();

@@ -26,6 +26,8 @@
 
 namespace graphdb::prod {
 
+class JobThread;
+
 class PosixDisk : public env::Disk {
  public:
   using Callback = absl::AnyInvocable<void()>;
@@ -60,7 +62,6 @@ class PosixDisk : public env::Disk {
   }
 
  private:
-  class Worker;
   class Descriptor;
   struct OpenedFile {
     std::shared_ptr<Descriptor> descriptor;
@@ -68,11 +69,11 @@ class PosixDisk : public env::Disk {
   };
 
   PosixDisk(std::string folder, int folder_descriptor, Post post, int threads);
-  Worker& WorkerOf(env::FileId file);
+  JobThread& WorkerOf(env::FileId file);
   // REQUIRES: it is open.
   const OpenedFile& Opened(env::FileId file) const;
-  void Run(Worker& worker, std::function<absl::Status()> call, Done done);
-  void RunSync(Worker& worker, std::function<absl::Status()> call, Done done);
+  void Run(JobThread& worker, std::function<absl::Status()> call, Done done);
+  void RunSync(JobThread& worker, std::function<absl::Status()> call, Done done);
   void OpenFile(const std::string& name, bool create, uint64_t bytes, OpenDone done);
 
   const std::string folder_;
@@ -82,7 +83,7 @@ class PosixDisk : public env::Disk {
   std::function<void(double)> sync_observer_;
   uint64_t next_file_ = 1;
   std::map<env::FileId, OpenedFile> files_;
-  std::vector<std::unique_ptr<Worker>> workers_;
+  std::vector<std::unique_ptr<JobThread>> workers_;
 };
 
 }  // namespace graphdb::prod

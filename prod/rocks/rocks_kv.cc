@@ -12,11 +12,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
-#include <condition_variable>
-#include <deque>
 #include <functional>
-#include <mutex>
-#include <thread>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -26,6 +22,7 @@
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
+#include "prod/env/job_thread.h"
 #include "prod/env/thread_priority.h"
 #include "prod/rocks/btree_memtable.h"
 #include "prod/rocks/idle_compaction.h"
@@ -127,50 +124,6 @@ class RocksSnapshot : public env::KvReader {
   rocksdb::DB& db_;
   mutable rocksdb::ManagedSnapshot snapshot_;
   mutable IteratorPool iterators_;
-};
-
-// Flushes that were asked for, one after the other, off the deterministic thread.
-class FlushThread {
- public:
-  FlushThread() : thread_([this] { Loop(); }) {}
-  ~FlushThread() {
-    {
-      const std::lock_guard<std::mutex> lock(mutex_);
-      stop_ = true;
-      jobs_.clear();
-    }
-    wake_.notify_one();
-    thread_.join();
-  }
-
-  void Add(std::function<void()> job) {
-    {
-      const std::lock_guard<std::mutex> lock(mutex_);
-      jobs_.push_back(std::move(job));
-    }
-    wake_.notify_one();
-  }
-
- private:
-  void Loop() {
-    while (true) {
-      std::function<void()> job;
-      {
-        std::unique_lock<std::mutex> lock(mutex_);
-        wake_.wait(lock, [this] { return stop_ || !jobs_.empty(); });
-        if (stop_) return;
-        job = std::move(jobs_.front());
-        jobs_.pop_front();
-      }
-      job();
-    }
-  }
-
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  std::deque<std::function<void()>> jobs_;
-  bool stop_ = false;
-  std::thread thread_;  // last: it uses the others
 };
 
 // What posted callbacks share with the engine; they may outlive it. Deterministic
@@ -380,8 +333,8 @@ struct RocksKv::Impl {
   rocksdb::Options table_options;
   uint64_t loads = 0;
   // Last: they end before the database is closed.
-  std::optional<FlushThread> reclaims;
-  FlushThread flushes;
+  std::optional<JobThread> reclaims;
+  JobThread flushes;
 };
 
 absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
