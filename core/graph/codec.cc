@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/base/utf8.h"
 
 namespace graphdb::graph {
 namespace {
@@ -423,29 +424,7 @@ absl::StatusOr<RelationshipEnds> DecodeEnds(absl::string_view bytes) {
   return ends;
 }
 
-bool IsValidUtf8(absl::string_view text) {
-  const auto byte = [&](size_t i) { return static_cast<uint8_t>(text[i]); };
-  for (size_t i = 0; i < text.size();) {
-    const uint8_t lead = byte(i);
-    const size_t length = lead < 0x80   ? 1
-                          : lead < 0xc2 ? 0
-                          : lead < 0xe0 ? 2
-                          : lead < 0xf0 ? 3
-                          : lead < 0xf5 ? 4
-                                        : 0;
-    if (length == 0 || length > text.size() - i) return false;
-    for (size_t k = 1; k < length; ++k) {
-      if ((byte(i + k) & 0xc0) != 0x80) return false;
-    }
-    // No longer form of a shorter character, no surrogate, nothing above U+10FFFF.
-    if (lead == 0xe0 && byte(i + 1) < 0xa0) return false;
-    if (lead == 0xed && byte(i + 1) > 0x9f) return false;
-    if (lead == 0xf0 && byte(i + 1) < 0x90) return false;
-    if (lead == 0xf4 && byte(i + 1) > 0x8f) return false;
-    i += length;
-  }
-  return true;
-}
+bool IsValidUtf8(absl::string_view text) { return !FirstInvalidUtf8(text).has_value(); }
 
 absl::Status ValidateName(absl::string_view what, absl::string_view name) {
   if (name.empty()) {
