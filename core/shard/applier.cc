@@ -69,7 +69,7 @@ absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
   GRAPHDB_RETURN_IF_ERROR(DropFilterIntents(reader_, shard_, result_->resolved, batch_));
   if (!state_.has_indexes()) return absl::OkStatus();
   Origin origin = Origin::kClient;
-  if (kind == Body::kControl || kind == Body::kImport) origin = Origin::kCopy;
+  if (kind == Body::kControl) origin = Origin::kCopy;
   if (kind == Body::kCollect) origin = Origin::kCollector;
   GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive({reader_, nodes_, shard_, origin, additions_},
                                                       state_.mutable_indexes(), batch_));
@@ -96,8 +96,6 @@ absl::Status Applier::RunBody(const v1::ShardCommand& command) {
       return Finish(command.finish());
     case Body::kRaiseFloors:
       return RaiseFloors(command.raise_floors());
-    case Body::kImport:
-      return Import(command.import());
     case Body::kCollect:
       return Collect(command.collect());
     case Body::kClusterVersion:
@@ -105,6 +103,7 @@ absl::Status Applier::RunBody(const v1::ShardCommand& command) {
     case Body::kControl:
       return Control(command.control());
     case Body::kAdopt:
+    case Body::kImport:  // no release has proposed it
     case Body::BODY_NOT_SET:
       break;
   }
@@ -504,22 +503,6 @@ absl::Status Applier::Finish(const v1::Finish& finish) {
   if (record->state() == v1::TXN_PENDING || record->finished()) return absl::OkStatus();
   record->set_finished(true);
   batch_->Put(TxnRecordKey(HomeOf(finish.txn()), result_->start_ts), EncodeRecord(*record));
-  return absl::OkStatus();
-}
-
-absl::Status Applier::Import(const v1::ImportVersions& import) {
-  for (const v1::ImportedVersion& version : import.versions()) {
-    if (!storage::ParseLogicalKey(version.key()).ok()) {
-      return absl::DataLossError("import: not a logical key");
-    }
-    if (!OwnsKey(slots_, version.key())) {
-      result_->stale_epoch = true;
-      return absl::OkStatus();
-    }
-  }
-  for (const v1::ImportedVersion& version : import.versions()) {
-    PutWrite(version.key(), Timestamp(version.commit_ts()), version.tombstone(), version.value());
-  }
   return absl::OkStatus();
 }
 

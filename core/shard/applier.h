@@ -50,7 +50,6 @@ class Applier {
   absl::Status Finish(const v1::Finish& finish);
   absl::Status RaiseFloors(const v1::RaiseFloors& floors);
   absl::Status Adopt(const v1::Adopt& adopt);
-  absl::Status Import(const v1::ImportVersions& import);
   absl::Status Collect(const v1::Collect& collect);
 
   // Whether a transaction may still enter here (rules T6, T7); false: the
