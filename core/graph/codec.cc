@@ -242,21 +242,6 @@ void EncodeNested(std::string* out, const Value& value, int depth) {
   }
 }
 
-int DepthBelow(const Value& value, int depth) {
-  if (depth > kValueDepthMax) return depth;
-  int deepest = depth;
-  if (value.is_list()) {
-    for (const Value& item : value.list()) {
-      deepest = std::max(deepest, DepthBelow(item, depth + 1));
-    }
-  } else if (value.is_map()) {
-    for (const auto& [key, item] : value.map()) {
-      deepest = std::max(deepest, DepthBelow(item, depth + 1));
-    }
-  }
-  return deepest;
-}
-
 absl::Status ReadVersion(ByteReader* in) {
   uint8_t version = 0;
   if (!in->Fixed8(&version)) return Damaged("is empty");
@@ -297,8 +282,6 @@ absl::Status ValidateProperties(const PropertyMap& properties) {
 }
 
 }  // namespace
-
-int DepthOf(const Value& value) { return DepthBelow(value, 1); }
 
 void EncodeValue(std::string* out, const Value& value) { EncodeNested(out, value, 0); }
 

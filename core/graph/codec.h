@@ -36,10 +36,8 @@ inline constexpr int kValueDepthMax = 32;
 // Labels, relationship types and property keys.
 inline constexpr size_t kNameBytesMax = 1024;
 
-int DepthOf(const Value& value);  // stops counting at kValueDepthMax + 1
-
 // Without a version byte: the record around it carries one. Encoding CHECKs
-// the depth: who builds values from input compares DepthOf first.
+// the depth: who builds values from input limits it to kValueDepthMax.
 void EncodeValue(std::string* out, const Value& value);
 absl::StatusOr<Value> DecodeValue(ByteReader* in);
 

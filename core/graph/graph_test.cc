@@ -103,11 +103,9 @@ TEST(CodecTest, RefusesWhatIsNotCanonical) {
 
 TEST(CodecTest, BoundsTheDepth) {
   const Value deepest = Nested(kValueDepthMax);
-  EXPECT_EQ(DepthOf(deepest), kValueDepthMax);
   const std::string bytes = Encoded(deepest);
   EXPECT_TRUE(Decoded(bytes).ok());
   EXPECT_FALSE(Decoded("\x06\x01" + bytes).ok());
-  EXPECT_EQ(DepthOf(Nested(kValueDepthMax + 5)), kValueDepthMax + 1);
 }
 
 TEST(CodecTest, RefusesAnUnknownVersionByName) {

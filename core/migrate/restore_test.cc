@@ -135,8 +135,11 @@ class Folder {
   Timestamp Newest() const {
     Timestamp newest;
     for (const storage::Tag tag : kElementTags) {
-      const auto in_range = *storage::NewestIn(*kv_, storage::LogicalRange(tag, kAllSlots));
-      newest = std::max(newest, in_range.value_or(newest));
+      const storage::ScanOptions one_page{
+          .ts = Timestamp(), .entries_max = 1, .visits_max = SIZE_MAX};
+      const auto page = storage::ScanAt(*kv_, storage::LogicalRange(tag, kAllSlots), one_page);
+      EXPECT_FALSE(page->next.has_value());
+      newest = std::max(newest, page->newest);
     }
     return newest;
   }
@@ -236,8 +239,9 @@ TEST(RestoreTest, TheSameSnapshotChangesNothingAndAnotherIsRefused) {
 }
 
 TEST(RestoreTest, ForeignDataIsNeverTouched) {
-  for (const std::string& key : {storage::AppliedKey(ShardId(0)), std::string("\x00\x01", 2),
-                                 storage::SlotKey(storage::Tag::kTxnRecord, Slot(1), "t")}) {
+  for (const std::string& key :
+       {storage::ShardKey(storage::Tag::kShardMeta, ShardId(0), "applied"),
+        std::string("\x00\x01", 2), storage::SlotKey(storage::Tag::kTxnRecord, Slot(1), "t")}) {
     Folder folder;
     ASSERT_TRUE(folder.Run(SmallSource().Snapshot(10)).ok());
     folder.Tamper(key, "x");

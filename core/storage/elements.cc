@@ -35,14 +35,6 @@ void DeleteRelationship(env::KvBatch* batch, const graph::Relationship& r, Times
   PutTombstone(batch, RelationshipKey(r.id), ts);
 }
 
-absl::StatusOr<std::optional<At<graph::Node>>> ReadNode(const env::KvReader& reader, ElementId id,
-                                                        Timestamp ts) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto seen, ReadAt(reader, NodeKey(id), ts));
-  if (!seen.has_value() || seen->tombstone) return std::optional<At<graph::Node>>();
-  GRAPHDB_ASSIGN_OR_RETURN(graph::Node node, graph::DecodeNode(id, seen->value));
-  return std::optional<At<graph::Node>>(At<graph::Node>{std::move(node), seen->ts});
-}
-
 absl::StatusOr<graph::Relationship> RelationshipFrom(absl::string_view logical_key,
                                                      absl::string_view value) {
   GRAPHDB_ASSIGN_OR_RETURN(LogicalKey key, ParseLogicalKey(logical_key));

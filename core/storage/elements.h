@@ -35,10 +35,6 @@ struct At {
   Timestamp ts;  // of the version
 };
 
-// Unset: not there at `ts`.
-absl::StatusOr<std::optional<At<graph::Node>>> ReadNode(const env::KvReader& reader, ElementId id,
-                                                        Timestamp ts);
-
 // From an entry of a scan. An in edge has no properties: they are at the start.
 absl::StatusOr<graph::Relationship> RelationshipFrom(absl::string_view logical_key,
                                                      absl::string_view value);

@@ -271,8 +271,6 @@ std::string ShardKey(Tag tag, ShardId shard, absl::string_view suffix) {
 
 KeyRange ShardKeyRange(Tag tag, ShardId shard) { return PrefixRange(ShardKey(tag, shard, {})); }
 
-std::string AppliedKey(ShardId shard) { return ShardKey(Tag::kShardMeta, shard, "applied"); }
-
 std::string NodeLocalKey(absl::string_view suffix) {
   return absl::StrCat(Head(Tag::kNodeLocal), suffix);
 }

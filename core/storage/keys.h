@@ -130,9 +130,6 @@ struct Unwrapped {
 };
 absl::StatusOr<Unwrapped> UnwrapKey(absl::string_view key);
 
-// Where a group keeps how far it has applied its log (core/cluster).
-std::string AppliedKey(ShardId shard);
-
 // Every key that belongs to a group: what a snapshot of it carries, a move
 // copies and the state hash covers. Sorted and disjoint.
 std::vector<KeyRange> OwnedRanges(ShardId shard, const SlotSet& slots);

@@ -92,7 +92,7 @@ TEST(KeysTest, GoldenBytes) {
   EXPECT_EQ(Hex(WrapKey(Tag::kWriteIntent, NodeKey(ElementId(1)), "s")),
             "0000574e15a4000000000000000173");
   EXPECT_EQ(Hex(SlotKey(Tag::kTxnRecord, Slot(258), "t")), "000054010274");
-  EXPECT_EQ(Hex(AppliedKey(ShardId(3))), "00004d00036170706c696564");
+  EXPECT_EQ(Hex(ShardKey(Tag::kShardMeta, ShardId(3), "applied")), "00004d00036170706c696564");
   EXPECT_EQ(Hex(NodeLocalKey("x")), "00005a78");
 }
 
@@ -130,7 +130,7 @@ TEST(KeysTest, DescribesForPeople) {
   EXPECT_EQ(DescribeKey(InKey(r)), "in 2 <-KNOWS- 1 #3");
   EXPECT_EQ(DescribeKey(WrapKey(Tag::kReadIntent, RelationshipKey(r.id), "\x01")),
             "read intent on relationship 3 01");
-  EXPECT_EQ(DescribeKey(AppliedKey(ShardId(3))), "M shard 3 applied");
+  EXPECT_EQ(DescribeKey(ShardKey(Tag::kShardMeta, ShardId(3), "applied")), "M shard 3 applied");
   EXPECT_EQ(DescribeKey("\x01"), "? 01");
 }
 
@@ -163,8 +163,8 @@ TEST(KeysTest, OwnedRangesAreDisjointAndHoldEveryKeyOfTheGroup) {
     EXPECT_TRUE(owned(WrapKey(Tag::kReadIntent, key)));
   }
   EXPECT_TRUE(owned(SlotKey(Tag::kTxnRecord, last, "t")));
-  EXPECT_TRUE(owned(AppliedKey(ShardId(2))));
-  EXPECT_FALSE(owned(AppliedKey(ShardId(1))));
+  EXPECT_TRUE(owned(ShardKey(Tag::kShardMeta, ShardId(2), "applied")));
+  EXPECT_FALSE(owned(ShardKey(Tag::kShardMeta, ShardId(1), "applied")));
   EXPECT_FALSE(owned(NodeKey(out)));
   EXPECT_FALSE(owned(WrapKey(Tag::kWriteIntent, NodeKey(out))));
   EXPECT_FALSE(owned(NodeLocalKey("x")));

@@ -188,15 +188,4 @@ absl::StatusOr<bool> AnyVersionAfter(const env::KvReader& reader, const KeyRange
   return false;
 }
 
-absl::StatusOr<std::optional<Timestamp>> NewestIn(const env::KvReader& reader,
-                                                  const KeyRange& range) {
-  std::optional<Timestamp> newest;
-  VersionWalk walk(reader, range);
-  for (; walk.Load(); walk.NextLogicalKey()) {
-    if (!newest.has_value() || walk.ts() > *newest) newest = walk.ts();
-  }
-  GRAPHDB_RETURN_IF_ERROR(walk.status());
-  return newest;
-}
-
 }  // namespace graphdb::storage

@@ -84,8 +84,4 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
 absl::StatusOr<bool> AnyVersionAfter(const env::KvReader& reader, const KeyRange& range,
                                      Timestamp ts);
 
-// The newest timestamp of any version in the range; unset where it is empty.
-absl::StatusOr<std::optional<Timestamp>> NewestIn(const env::KvReader& reader,
-                                                  const KeyRange& range);
-
 }  // namespace graphdb::storage

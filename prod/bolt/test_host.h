@@ -51,7 +51,6 @@ class TestHost final : public SessionHost {
 
   // One letter for each message sent so far: Success, Record, Ignored or Failure.
   const std::string& sent() const { return sent_; }
-  const std::string& last_sent() const { return last_sent_; }
   const std::deque<Request>& requests() const { return requests_; }
   size_t unreleased() const { return unreleased_; }
   bool closed() const { return closed_; }
@@ -60,8 +59,8 @@ class TestHost final : public SessionHost {
   void Write(std::string bytes) override {
     GRAPHDB_CHECK(!closed_);
     for (absl::string_view rest = bytes; !rest.empty();) {
-      last_sent_ = dechunker_.Take(&rest).value().value();
-      const auto tag = static_cast<uint8_t>(last_sent_.at(1));
+      const std::string message = dechunker_.Take(&rest).value().value();
+      const auto tag = static_cast<uint8_t>(message.at(1));
       sent_ += tag == kSuccess ? 'S' : tag == kRecord ? 'R' : tag == kIgnored ? 'I' : 'F';
     }
   }
@@ -80,7 +79,6 @@ class TestHost final : public SessionHost {
 
   Dechunker dechunker_;
   std::string sent_;
-  std::string last_sent_;
   std::deque<Request> requests_;
   std::vector<absl::AnyInvocable<void()>> timers_;
   size_t unreleased_ = 0;

@@ -99,7 +99,6 @@ class StatementDraw {
   NaiveSet SetOne(const std::string& target, bool is_edge, bool remove);
   Expression MapOf(const std::string& target, bool is_edge, bool replace);
   void AddTail(bool reads, Clauses* clauses);
-  void AddLook(Clauses* clauses);
 
   const StatementPlace& place_;
   Random& rng_;
