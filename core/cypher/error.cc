@@ -90,6 +90,11 @@ absl::Status RuntimeError(absl::string_view type, absl::string_view detail, std:
   return MakeError(error);
 }
 
+absl::Status DeletedError(absl::string_view what) {
+  return RuntimeError("EntityNotFound", "DeletedEntityAccess",
+                      absl::StrCat("this ", what, " was deleted by this statement"));
+}
+
 absl::Status LimitError(absl::string_view limit, std::string message) {
   return RuntimeError("LimitExceeded", limit, std::move(message));
 }

@@ -130,11 +130,6 @@ std::optional<absl::StatusOr<graph::Temporal>> TemporalArithmetic(Op op, const D
   return std::nullopt;
 }
 
-absl::Status Deleted(absl::string_view what) {
-  return RuntimeError("EntityNotFound", "DeletedEntityAccess",
-                      absl::StrCat("this ", what, " was deleted by this statement"));
-}
-
 }  // namespace
 
 Result Arithmetic(Op op, const Datum& left, const Datum& right, EvalContext& context) {
@@ -160,9 +155,9 @@ Result Arithmetic(Op op, const Datum& left, const Datum& right, EvalContext& con
 absl::StatusOr<const graph::Value*> StoredProperty(const Datum& element, absl::string_view key,
                                                    EvalContext& context) {
   const bool is_node = element.is_node();
-  if (is_node && element.node()->deleted) return Deleted("node");
+  if (is_node && element.node()->deleted) return DeletedError("node");
   if (is_node && !element.node()->fetched) return NeedsFetch(context, element.node());
-  if (!is_node && element.relationship()->deleted) return Deleted("relationship");
+  if (!is_node && element.relationship()->deleted) return DeletedError("relationship");
   const graph::PropertyMap& properties =
       is_node ? element.node()->node.properties : element.relationship()->relationship.properties;
   const auto it = properties.find(key);

@@ -59,6 +59,11 @@ absl::Span<const FunctionSpec> Part(int i) {
 
 }  // namespace
 
+absl::Status BadArgument(absl::string_view function, const Datum& got) {
+  return RuntimeError("TypeError", "InvalidArgumentValue",
+                      absl::StrCat(function, " can't take ", WithArticle(got.kind())));
+}
+
 int FindFunction(absl::string_view name) {
   int index = 0;
   for (int part = 0; part < kParts; ++part) {

@@ -85,6 +85,14 @@ struct FunctionSpec {
   bool internal = false;     // only built-in procedures may call it
 };
 
+constexpr FunctionSpec TakesNull(FunctionSpec spec) {
+  spec.takes_null = true;
+  return spec;
+}
+
+// The error of a function for an argument of the wrong kind.
+absl::Status BadArgument(absl::string_view function, const Datum& got);
+
 // Index in the table, or -1; the case of letters doesn't matter.
 int FindFunction(absl::string_view name);
 const FunctionSpec& FunctionAt(int index);

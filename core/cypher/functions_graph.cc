@@ -12,18 +12,8 @@ namespace {
 
 using Result = absl::StatusOr<Datum>;
 
-absl::Status BadArgument(absl::string_view function, const Datum& got) {
-  return RuntimeError("TypeError", "InvalidArgumentValue",
-                      absl::StrCat(function, " can't take ", WithArticle(got.kind())));
-}
-
-absl::Status Deleted(absl::string_view what) {
-  return RuntimeError("EntityNotFound", "DeletedEntityAccess",
-                      absl::StrCat("this ", what, " was deleted by this statement"));
-}
-
 absl::Status CheckNode(EvalContext& context, const NodeRef& node) {
-  if (node->deleted) return Deleted("node");
+  if (node->deleted) return DeletedError("node");
   return node->fetched ? absl::OkStatus() : NeedsFetch(context, node);
 }
 
@@ -63,7 +53,7 @@ absl::StatusOr<const graph::PropertyMap*> PropertiesOf(EvalContext& context, con
     GRAPHDB_RETURN_IF_ERROR(CheckNode(context, element.node()));
     return &element.node()->node.properties;
   }
-  if (element.relationship()->deleted) return Deleted("relationship");
+  if (element.relationship()->deleted) return DeletedError("relationship");
   return &element.relationship()->relationship.properties;
 }
 
@@ -139,11 +129,6 @@ constexpr FunctionSpec Spec(absl::string_view name, KindMask first, StaticType r
   spec.first = first;
   spec.result = result;
   spec.body = body;
-  return spec;
-}
-
-constexpr FunctionSpec TakesNull(FunctionSpec spec) {
-  spec.takes_null = true;
   return spec;
 }
 

@@ -19,11 +19,6 @@ namespace {
 
 using Result = absl::StatusOr<Datum>;
 
-absl::Status BadArgument(absl::string_view function, const Datum& got) {
-  return RuntimeError("TypeError", "InvalidArgumentValue",
-                      absl::StrCat(function, " can't take ", WithArticle(got.kind())));
-}
-
 int64_t CodePoints(const std::string& text) {
   int64_t count = 0;
   for (const char c : text) count += (static_cast<unsigned char>(c) & 0xc0) != 0x80;
@@ -217,11 +212,6 @@ constexpr FunctionSpec Spec(absl::string_view name, int args_min, int args_max, 
   spec.first = first;
   spec.result = result;
   spec.body = body;
-  return spec;
-}
-
-constexpr FunctionSpec TakesNull(FunctionSpec spec) {
-  spec.takes_null = true;
   return spec;
 }
 

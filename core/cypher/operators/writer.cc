@@ -12,11 +12,6 @@
 namespace graphdb::cypher {
 namespace {
 
-absl::Status Deleted(absl::string_view what) {
-  return RuntimeError("EntityNotFound", "DeletedEntityAccess",
-                      absl::StrCat("this ", what, " was deleted by this statement"));
-}
-
 absl::StatusOr<graph::Value> Storable(const std::string& key, const Datum& value) {
   graph::Value stored;
   if (ToGraphValue(value, &stored) && graph::IsStorable(stored)) return stored;
@@ -119,7 +114,7 @@ Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i,
   NodeRef start = row[path.nodes[i].slot].node();
   NodeRef end = row[path.nodes[i + 1].slot].node();
   if (pattern.direction == PatternDirection::kLeft) std::swap(start, end);
-  if (start->deleted || end->deleted) co_return WithOffset(Deleted("node"), pattern.begin);
+  if (start->deleted || end->deleted) co_return WithOffset(DeletedError("node"), pattern.begin);
   graph::Relationship relationship;
   relationship.type = pattern.types[0];
   relationship.start = start->node.id;
@@ -219,11 +214,11 @@ Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, 
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
   graph::PropertyMap* properties = nullptr;
   if (target.is_node()) {
-    if (target.node()->deleted) co_return Deleted("node");
+    if (target.node()->deleted) co_return DeletedError("node");
     properties = &target.node()->node.properties;
     dirty_nodes_[target.node()->node.id] = target.node();
   } else if (target.is_relationship() && item.kind != SetItem::Kind::kLabels) {
-    if (target.relationship()->deleted) co_return Deleted("relationship");
+    if (target.relationship()->deleted) co_return DeletedError("relationship");
     properties = &target.relationship()->relationship.properties;
     dirty_relationships_[target.relationship()->relationship.id] = target.relationship();
   } else {
