@@ -136,7 +136,7 @@ class Folder {
     Timestamp newest;
     for (const storage::Tag tag : kElementTags) {
       const storage::ScanOptions one_page{
-          .ts = Timestamp(), .entries_max = 1, .visits_max = SIZE_MAX};
+          .ts = Timestamp(), .entries_max = SIZE_MAX, .visits_max = SIZE_MAX};
       const auto page = storage::ScanAt(*kv_, storage::LogicalRange(tag, kAllSlots), one_page);
       EXPECT_FALSE(page->next.has_value());
       newest = std::max(newest, page->newest);
