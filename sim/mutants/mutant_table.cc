@@ -18,44 +18,52 @@ namespace {
 
 constexpr char kHead[] = R"(# Mutants
 
-Each mutant takes one sentence of a lettered rule (docs/rules.md), or one line that other
-systems have got wrong, out of the database while the simulator runs. The default swarm
-profile, with no option of its own, has to find it, from three seed bases (seeds 1, 1,000,001
-and 2,000,001 on); the worst counts. A base says after how many seeds it failed, or how many
-were run without (`>25`: a small number is no verdict), and in how many seconds. Faults of
-the plan, lines of the tape (each lost message, torn sector, tie of the scheduler and the
-like) and operations: of the first failing run, and of what
-`shrink` made of it in the time beside them (60 s at most, or --shrink). Written by
-`graphdb-sim mutants` (`tools/dev campaign mutants`), which goes on where it was stopped; one
-that was found is run again with `tools/dev sim run --swarm --seed N --mutate=ID`.
-The swarm draws another run for a seed whenever it learns something: a row's seeds are those of
-the commit that wrote the row (`git blame`).
+A *mutant* is a bug that can be planted in a simulated run with `--mutate ID`. It removes one
+property of a [rule](rules.md), or repeats a mistake that other systems have made. This page shows
+how quickly the tests find each one. `tools/dev campaign mutants` generates it from
+`sim/mutants/mutants.txt`; do not edit it by hand.
 
-Tiers: 1 within 200 seeds and 60 s, 2 within 5,000 seeds and 10 minutes, 3 within 100,000
-seeds and 90 minutes.
+The *kind* of a mutant says which test must find it:
 
-Kinds: `swarm` as above. `count`: the sentence guards progress or cost, so no answer becomes
-wrong without it; a scenario or unit test asserts a count instead. `unit`: the simulated
-devices never show what it guards against, or another check stands before it; a unit test
-holds it. Those two kinds are run from the first base too: what the swarm says of them is in
-the table. `later`: the feature that it would be planted in isn't built yet; it joins with it.
-`live`: 2,000 plans of `graphdb-sim migrate` from the first base have to find it; one that was found
-is run again with `--live` in place of `--swarm`.
+- `swarm`: The default swarm must find it from each of three *seed bases*, which begin at the seeds
+  1, 1,000,001 and 2,000,001. Its *tier* sets the limit for each base: 200 seeds and 60 s for
+  tier 1, 5,000 seeds and 10 minutes for tier 2, and 100,000 seeds and 90 minutes for tier 3.
+- `live`: `graphdb-sim migrate` must find it within 2,000 plans from the first base.
+- `count`: It affects only progress or cost, so a scenario or unit test checks a count instead.
+- `unit`: The simulator seldom or never creates the situation, or another check hides the mutant,
+  so a dedicated test finds it.
+- `later`: It belongs to a feature that does not exist, and cannot be planted.
+
+## Summary
 
 )";
-constexpr absl::string_view kColumnNames[] = {"ID",
-                                              "Other name",
-                                              "Tier",
-                                              "Kind",
-                                              "Oracle",
-                                              "Base 1",
-                                              "Base 2",
-                                              "Base 3",
-                                              "Faults",
-                                              "Tape",
-                                              "Operations",
-                                              "Shrunk in",
-                                              "What it takes away"};
+constexpr char kResultsHead[] = R"(
+## Results
+
+| Column | Meaning |
+|---|---|
+| Oracle | The [oracle](oracles.md) that reported the first failure |
+| Base 1 to 3 | The seeds that were run up to the first failure, and the time that they took |
+| Faults, Tape, Operations | The size of the first failing run before and after shrinking |
+| Shrunk in | The time that shrinking took, at most 60 s by default |
+
+`>25` means that 25 seeds ran without a failure; a number below the tier's limit is not a verdict.
+The kinds `count` and `unit` get 100 seeds from the first base. The *tape* lists the chance events
+of a run, such as each lost message or torn sector.
+
+To repeat a failure, run `tools/dev sim run --swarm --seed N --mutate=ID`, with `--live` instead of
+`--swarm` for the kind `live`. N is the last seed that was run, such as 1,000,017 for `17` under
+Base 2. A seed gives the same run only at the same commit, and the rows were measured at different
+commits.
+
+)";
+constexpr char kReasonsHead[] = R"(
+## Mutants that random runs need not find
+
+)";
+constexpr absl::string_view kColumnNames[] = {
+    "ID",     "Alias",  "Tier", "Kind",       "Oracle",    "Base 1",          "Base 2",
+    "Base 3", "Faults", "Tape", "Operations", "Shrunk in", "Property removed"};
 constexpr size_t kColumns = std::size(kColumnNames);
 
 // "17 (3 s)", ">25 (4 s)", "-" where none was run.
@@ -120,8 +128,8 @@ std::string Medians(const std::vector<ShrinkResult>& shrunk) {
   std::vector<double> seconds;
   for (const ShrinkResult& one : shrunk) seconds.push_back(one.seconds);
   return absl::StrFormat(
-      " Shrunk: %d; medians: %.0f %% of faults gone, %.0f %% of the tape, %.0f %% of operations, "
-      "in %.0f s.",
+      "\nFailures shrunk: %d. In the median, shrinking removed %.0f %% of the faults, %.0f %% of "
+      "the tape and %.0f %% of the operations, in %.0f s.\n",
       shrunk.size(), MedianGone(shrunk, &ShrinkResult::faults),
       MedianGone(shrunk, &ShrinkResult::tape), MedianGone(shrunk, &ShrinkResult::operations),
       Median(std::move(seconds)));
@@ -195,39 +203,42 @@ std::vector<std::string> MutantTable::Missing(const std::vector<KnownMutant>& mu
 }
 
 std::string MutantTable::Markdown(const std::vector<KnownMutant>& mutants) const {
-  std::string text = absl::StrCat(kHead, "| ", absl::StrJoin(kColumnNames, " | "), " |\n|");
-  for (size_t i = 0; i < kColumns; ++i) text += "---|";
-  text += "\n";
+  std::string table = absl::StrCat("| ", absl::StrJoin(kColumnNames, " | "), " |\n|");
+  for (size_t i = 0; i < kColumns; ++i) table += "---|";
+  table += "\n";
   std::vector<ShrinkResult> shrunk;
-  size_t swarm = 0, unfound_others = 0, live = 0, live_found = 0;
+  size_t swarm = 0, others = 0, others_found = 0, live = 0, live_found = 0;
   for (const KnownMutant& mutant : mutants) {
     const auto known = results_.find(mutant.id);
     const MutantResult result = known == results_.end() ? MutantResult() : known->second;
-    text += Row(mutant, result);
+    table += Row(mutant, result);
     if (mutant.kind == KnownMutant::Kind::kSwarm) {
       ++swarm;
     } else if (mutant.kind == KnownMutant::Kind::kLive) {
       ++live;
       live_found += result.bases[0].found ? 1 : 0;
-    } else if (mutant.kind != KnownMutant::Kind::kLater && !result.bases[0].found) {
-      ++unfound_others;
+    } else if (mutant.kind != KnownMutant::Kind::kLater) {
+      ++others;
+      others_found += result.bases[0].found ? 1 : 0;
     }
     if (result.shrunk.known) shrunk.push_back(result.shrunk);
   }
   const std::vector<std::string> missing = Missing(mutants);
-  absl::StrAppend(
-      &text, "\nOf ", swarm, " that the swarm has to find, ",
-      swarm - (missing.size() - (live - live_found)),
-      " are found from all three bases within their tier's limit.", Medians(shrunk), "\n\nOf ",
-      live, " that the plans of live migrations have to find, ", live_found, " are found.",
-      "\n\nNot found by the swarm, and held by a test of their own: ", unfound_others, ".\n");
-  absl::StrAppend(&text, "\nNot yet: ",
+  const size_t swarm_found = swarm - (missing.size() - (live - live_found));
+  std::string text = kHead;
+  absl::StrAppendFormat(&text,
+                        "| Kind | Mutants | Found by random runs |\n|---|--:|--:|\n"
+                        "| swarm | %d | %d |\n| live | %d | %d |\n| count and unit | %d | %d |\n"
+                        "| Total | %d | %d |\n",
+                        swarm, swarm_found, live, live_found, others, others_found,
+                        swarm + live + others, swarm_found + live_found + others_found);
+  absl::StrAppend(&text, "\nMutants of the kinds `swarm` and `live` that are not confirmed: ",
                   missing.empty() ? "none" : absl::StrCat("`", absl::StrJoin(missing, "`, `"), "`"),
-                  ".\n\nWhere another one is held, and why the swarm need not find it:\n\n");
+                  ".\n", Medians(shrunk), kResultsHead, table, kReasonsHead);
   for (const KnownMutant& mutant : mutants) {
     if (mutant.why.empty()) continue;
     const bool later = mutant.kind == KnownMutant::Kind::kLater;
-    absl::StrAppend(&text, "- `", mutant.id, "`: ", later ? "Waits for " : "", mutant.why,
+    absl::StrAppend(&text, "- `", mutant.id, "`: ", later ? "It needs " : "", mutant.why,
                     later ? ".\n" : "\n");
   }
   return text;

@@ -53,7 +53,7 @@ TEST(KnownMutantsTest, SaysWhatABugOfTheFutureWaitsFor) {
             "--mutate 'bug-R7': waits for lease reads, not built yet (docs/mutants.md)");
   const std::string table = MutantTable().Markdown(KnownMutants());
   EXPECT_THAT(table, testing::HasSubstr("| `bug-R7` |  | 2 | later |"));
-  EXPECT_THAT(table, testing::HasSubstr("- `bug-R7`: Waits for lease reads.\n"));
+  EXPECT_THAT(table, testing::HasSubstr("- `bug-R7`: It needs lease reads.\n"));
   EXPECT_EQ(*MutantId("rule-T3.floor"), "rule-T3.floor-read");
 }
 
@@ -73,7 +73,7 @@ TEST(MutantTableTest, IsReadAsItIsWritten) {
   a.bases = {{{3, true, 1}, {17, true, 4}, {1, true, 0}}};
   a.shrunk = {true, {61, 2}, {900, 450}, {310, 4}, 33};
   table.of("raft.b").bases[0] = {25, false, 6};
-  EXPECT_FALSE(absl::StrContains(MutantTable().Markdown(mutants), "medians")) << "of nothing";
+  EXPECT_FALSE(absl::StrContains(MutantTable().Markdown(mutants), "median")) << "of nothing";
   const std::string text = table.Markdown(mutants);
   EXPECT_EQ(MutantTable::Parse(text).Markdown(mutants), text);
   EXPECT_TRUE(absl::StrContains(
@@ -83,7 +83,7 @@ TEST(MutantTableTest, IsReadAsItIsWritten) {
       << text;
   EXPECT_TRUE(absl::StrContains(text, "| >25 (6 s) | - | - |")) << text;
   EXPECT_TRUE(absl::StrContains(
-      text, "medians: 97 % of faults gone, 50 % of the tape, 99 % of operations, in 33 s"))
+      text, "removed 97 % of the faults, 50 % of the tape and 99 % of the operations, in 33 s"))
       << text;
 }
 
@@ -95,7 +95,8 @@ TEST(MutantTableTest, SaysHowManyOnlyTheirOwnTestsHold) {
   mutants[3].id = "raft.found";
   MutantTable table;
   table.of("raft.found").bases[0] = {7, true, 1};
-  EXPECT_THAT(table.Markdown(mutants), testing::HasSubstr("a test of their own: 1.\n"));
+  EXPECT_THAT(table.Markdown(mutants),
+              testing::HasSubstr("| count and unit | 2 | 1 |\n| Total | 3 | 1 |\n"));
 }
 
 TEST(MutantTableTest, TheWorstBaseCounts) {
