@@ -14,7 +14,7 @@ import zlib
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "testing" / "compat"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "testing" / "launcher"))
 
 from nodes import Nodes, Programs, expect_equal, free_addresses  # noqa: E402
 

@@ -16,6 +16,7 @@ import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
 
 from nodes import Nodes, Programs, expect_equal, free_addresses, run, stored_peers  # noqa: E402
 

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
 
 from nodes import Nodes, Programs, expect_equal, run, stored_peers  # noqa: E402
 

@@ -13,6 +13,7 @@ import threading
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
 
 from nodes import Failure, Nodes, Programs, expect_equal, free_addresses, retry  # noqa: E402
 

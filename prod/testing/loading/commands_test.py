@@ -15,7 +15,7 @@ import unittest
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "compat"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
 
 from nodes import Nodes, Programs, expect_equal, free_addresses, retry  # noqa: E402
 

@@ -14,7 +14,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "compat"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "launcher"))
 from nodes import Failure, free_addresses, retry  # noqa: E402
 
 SERVER, CLI, PROXY = (str(Path(word).resolve()) for word in sys.argv[1:4])
