@@ -2,12 +2,9 @@
 
 import argparse
 import contextlib
-import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -16,18 +13,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable, Iterator
 
+ROOT = Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT))
+from prod.testing.launcher import nodes as launcher  # noqa: E402
+
 NODES = 100_000
 RELATIONSHIPS = 1_000_000
 WAIT_SECONDS_MAX = 1800
 COMPACTION_DELAY_SECONDS = 2  # after which an idle GraphDB node has begun to compact
 IDLE_CPU_MAX = 0.2  # processors, for all servers together
-BUILT = Path(__file__).resolve().parent.parent / "bazel-bin"
+BUILT = ROOT / "bazel-bin"
+HOST = "127.0.0.1"
 
 Word = str | Path
-
-
-class StepFailed(Exception):
-    pass
+StepFailed = launcher.Failure
 
 
 @dataclass
@@ -66,16 +65,8 @@ def median_of(runs: int, step: Callable[[], Measurement]) -> Measurement:
     return median
 
 
-def free_ports(count: int) -> list[int]:
-    """The ports lie below the range of outgoing connections, so they stay free."""
-    ports: list[int] = []
-    for port in random.sample(range(20_000, 32_000), 1000):
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            ports.append(port)
-        if len(ports) == count:
-            return ports
-    raise StepFailed("no free ports on 127.0.0.1")
+def free_address(host: str = HOST) -> str:
+    return launcher.free_address(host)
 
 
 def usage_of(pid: int) -> tuple[float, float]:
@@ -87,44 +78,29 @@ def usage_of(pid: int) -> tuple[float, float]:
 
 
 class Node:
-    def __init__(self, options: argparse.Namespace, folder: Path, port: int) -> None:
+    """A node of the launcher, with timed commands."""
+
+    def __init__(self, options: argparse.Namespace, cluster: launcher.Cluster, index: int) -> None:
         self.options = options
-        self.folder = folder
-        self.address = f"127.0.0.1:{port}"
-        self.process: subprocess.Popen[bytes] | None = None
-        self.storage: dict[str, str] = {}  # further keys of that section of the config
-        folder.mkdir()
+        self.cluster = cluster
+        self.server = cluster.nodes[index]
+        self.server.move(HOST)
+        self.folder = self.server.home
+        self.address = self.server.client
 
     def restore(self, snapshot: Path) -> Measurement:
         shutil.rmtree(self.folder / "data", ignore_errors=True)
         return run(self.options.graphdb, "restore", "--snapshot", snapshot,
                    "--data-dir", self.folder / "data")
 
-    @contextlib.contextmanager
-    def running(self, cluster_config: dict[str, object]) -> Iterator[None]:
-        config = self.folder / "config.yaml"
-        config.write_text(json.dumps({
-            "node_id": self.folder.name, "bind_addr": "127.0.0.1",
-            "grpc": {"listen_addr": self.address}, "metrics": {"listen_addr": "off"},
-            "storage": {"data_dir": str(self.folder / "data"), **self.storage}, **cluster_config}))
-        with open(self.folder / "log", "w") as log:
-            self.process = subprocess.Popen([self.options.graphdb, "--config", config],
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        try:
-            yield
-        finally:
-            self.process.kill()
-            self.process.wait()
-
     def cli(self, *arguments: Word) -> Measurement:
-        return run(self.options.cli, "--config", self.folder / "config.yaml", *arguments)
+        return run(self.options.cli, "--config", self.server.config_file, *arguments)
 
     def wait_until(self, *arguments: Word, expect: str = "") -> None:
         """Repeats a command until it succeeds and prints `expect`."""
-        assert self.process is not None
         deadline = time.monotonic() + WAIT_SECONDS_MAX
         last = ""
-        while time.monotonic() < deadline and self.process.poll() is None:
+        while time.monotonic() < deadline and self.server.running():
             try:
                 last = self.cli(*arguments).output
                 if expect in last:
@@ -132,11 +108,10 @@ class Node:
             except StepFailed as error:
                 last = str(error)
             time.sleep(0.5)
-        raise StepFailed(f"the node is not ready: {last}; see {self.folder / 'log'}")
+        raise StepFailed(f"the node is not ready: {last}; see {self.server.log_file}")
 
     def usage(self) -> tuple[float, float]:
-        assert self.process is not None
-        return usage_of(self.process.pid)
+        return usage_of(self.server.pid())
 
     def create_snapshot(self, file: Path) -> Measurement:
         """The CPU time is that of both programs, and the memory is that of the larger one."""
@@ -149,34 +124,30 @@ class Node:
         return result
 
 
+def make_cluster(options: argparse.Namespace, folder: Path, size: int = 3) -> list[Node]:
+    """Several nodes form a cluster of nine shards, which the first one founds."""
+    cluster = launcher.Cluster(folder, launcher.Programs(options.graphdb, options.cli), size, 9)
+    return [Node(options, cluster, index) for index in range(size)]
+
+
 @contextlib.contextmanager
-def one_node(options: argparse.Namespace, config: dict[str, dict[str, str]]) -> Iterator[Node]:
+def running_cluster(nodes: list[Node], config: launcher.Sections | None = None) -> Iterator[None]:
+    cluster = nodes[0].cluster
+    cluster.more = lambda node: config or {}
+    try:
+        cluster.launch()
+        yield
+    finally:
+        cluster.kill()
+
+
+@contextlib.contextmanager
+def one_node(options: argparse.Namespace, config: launcher.Sections) -> Iterator[Node]:
     with tempfile.TemporaryDirectory(dir=options.work) as folder:
-        node = Node(options, Path(folder, "node"), free_ports(1)[0])
-        storage = {**config.get("storage", {}), "data_dir": str(node.folder / "data")}
-        with node.running({**config, "storage": storage}):
+        [node] = make_cluster(options, Path(folder), size=1)
+        with running_cluster([node], config):
             node.wait_until("stats")
             yield node
-
-
-def make_cluster(options: argparse.Namespace, folder: Path) -> list[Node]:
-    return [Node(options, folder / f"node{i + 1}", port) for i, port in enumerate(free_ports(3))]
-
-
-@contextlib.contextmanager
-def running_cluster(nodes: list[Node]) -> Iterator[None]:
-    """The first node founds a cluster of nine shards."""
-    clients = [node.address for node in nodes]
-    candidates = [f"127.0.0.1:{port}" for port in free_ports(2 * len(nodes))]
-    addresses = [address for address in candidates if address not in clients]
-    peers = [{node.folder.name: address} for node, address in zip(nodes, addresses)]
-    with contextlib.ExitStack() as stack:
-        for node, address in zip(nodes, addresses):
-            stack.enter_context(node.running({
-                "raft": {"raft_addr": address, "bootstrap": node is nodes[0],
-                         "data_dir": str(node.folder / "raft"), "peers": peers},
-                "sharding": {"num_shards": 9, "cluster_nodes": clients}}))
-        yield
 
 
 def wait_for_cluster(nodes: list[Node]) -> None:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Iterator
 
-from harness import (StepFailed, free_ports, make_cluster, note, run, running_cluster, usage_of,
+from harness import (StepFailed, free_address, make_cluster, note, run, running_cluster, usage_of,
                      wait_for_cluster)
 
 ETCD_START_SECONDS_MAX = 60
@@ -39,7 +39,7 @@ def find_etcd(work: Path) -> Path:
 
 @contextlib.contextmanager
 def running_etcd(program: Path, folder: Path) -> Iterator[Servers]:
-    addresses = [f"127.0.0.1:{port}" for port in free_ports(6)]
+    addresses = [free_address() for _ in range(6)]
     clients, peers = addresses[:3], addresses[3:]
     members = ",".join(f"etcd{i}=http://{peer}" for i, peer in enumerate(peers))
     logs = [folder / f"etcd{i}.log" for i in range(3)]
@@ -69,5 +69,4 @@ def running_graphdb(options: argparse.Namespace, folder: Path) -> Iterator[Serve
     nodes = make_cluster(options, folder)
     with running_cluster(nodes):
         wait_for_cluster(nodes)
-        yield Servers([node.address for node in nodes],
-                      [node.process.pid for node in nodes if node.process is not None])
+        yield Servers([node.address for node in nodes], [node.server.pid() for node in nodes])

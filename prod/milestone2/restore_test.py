@@ -14,9 +14,9 @@ import zlib
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "testing" / "launcher"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from nodes import Nodes, Programs, expect_equal, free_addresses  # noqa: E402
+from prod.testing.launcher.nodes import Cluster, Programs, expect_equal  # noqa: E402
 
 _SNAPSHOT = {
     "Nodes": {"1": {"ID": 1, "Labels": ["Pier", ""], "CreatedAt": 1700000000},
@@ -38,7 +38,7 @@ def write_source(folder):
         + struct.pack("<Iq", zlib.crc32(payload), 0))
 
 
-def check(programs, folder, nodes):
+def check(programs, folder, cluster):
     def restore(status, texts, source, *flags):
         result = subprocess.run(
             [programs.server, "restore", "--snapshot", source, "--data-dir", home / "data", *flags],
@@ -46,9 +46,8 @@ def check(programs, folder, nodes):
         expect_equal(result.stdout, result.returncode, status)
         expect_equal(result.stdout, [text for text in texts if text not in result.stdout], [])
 
-    source, home = folder / "source", nodes.home(0)
+    source, home = folder / "source", cluster.nodes[0].home
     write_source(source)
-    home.mkdir()
     restore(2, _FLAGS, source)
     restore(2, ["is not a delta"], source, "--incremental")
     restore(2, ["--key-file", "cannot open"], source, "--key-file", folder / "absent")
@@ -61,21 +60,22 @@ def check(programs, folder, nodes):
                 "--property-prefix", "old_")
     expect_equal("files after the restore", os.listdir(home), ["data"])
 
-    nodes.start_all(programs)
-    expect_equal("the graph", nodes.rows(
-        programs, "MATCH (a:Pier)-[r:FERRY]->(b) "
+    cluster.start()
+    expect_equal("the graph", cluster.rows(
+        "MATCH (a:Pier)-[r:FERRY]->(b) "
         "RETURN id(a), a.old_created_at, id(r), r.old_weight, id(b), b.name"),
         [[1, 1700000000, 1, 0.5, 2, "Log"]])
-    created = nodes.json(programs, "exec", "CREATE (n) RETURN id(n)")["rows"][0][0]
+    created = cluster.json("exec", "CREATE (n) RETURN id(n)")["rows"][0][0]
     expect_equal(f"the new id {created} was never used before", created >= 5000, True)
-    nodes.cli(programs, "snapshot", "create", folder / "own.jsonl")
+    cluster.cli("snapshot", "create", folder / "own.jsonl")
     restore(2, ["remove the flags"], folder / "own.jsonl", "--merge-tenants")
 
 
 def main():
     with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as name:
-        with Nodes(Path(name), free_addresses(1)) as nodes:
-            check(Programs(*map(Path, sys.argv[1:])), Path(name), nodes)
+        programs = Programs(*map(Path, sys.argv[1:]))
+        with Cluster(Path(name), programs, size=1) as cluster:
+            check(programs, Path(name), cluster)
     print("ok")
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "operations"))
 from cluster import ClusterTest, main  # noqa: E402
-from nodes import free_addresses  # noqa: E402
+from prod.testing.launcher.nodes import free_address  # noqa: E402
 
 DRIVERS = ["neo4j-driver-5", "neo4j-driver"]
 VALUES = ("{d: date('2024-02-29'), t: datetime('2023-10-29T02:30+01:00[Europe/Berlin]'), "
@@ -25,7 +25,7 @@ class DriversTest(ClusterTest):
     def with_bolt(self, size=3, more=lambda node: {}):
         cluster = self.cluster(size)
         for node in cluster.nodes:
-            node.bolt = free_addresses(1)[0]
+            node.bolt = free_address()
         cluster.more = lambda node: {"bolt": {"listen_addr": node.bolt}, **more(node)}
         return cluster
 

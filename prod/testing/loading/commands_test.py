@@ -15,9 +15,9 @@ import unittest
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from nodes import Nodes, Programs, expect_equal, free_addresses, retry  # noqa: E402
+from prod.testing.launcher.nodes import Cluster, Programs, expect_equal, retry  # noqa: E402
 
 PEOPLE = 3_000
 LINKS = 60_000
@@ -29,12 +29,12 @@ class NodeTest(unittest.TestCase):
         self.programs = Programs(*(Path(argument).resolve() for argument in sys.argv[1:3]))
         self.folder = Path(self.enterContext(
             tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR"))))
-        self.node = self.enterContext(Nodes(self.folder, free_addresses(1)))
-        self.node.start_all(self.programs)
+        self.node = self.enterContext(Cluster(self.folder, self.programs, size=1))
+        self.node.start()
 
     def start(self, *arguments: str) -> "subprocess.Popen[str]":
         process = self.enterContext(subprocess.Popen(
-            [self.programs.cli, "--no-tls", "--address", self.node.addresses[0], *arguments],
+            [self.programs.cli, "--no-tls", "--address", self.node.addresses(), *arguments],
             cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             text=True))
         self.addCleanup(process.kill)
@@ -49,10 +49,10 @@ class NodeTest(unittest.TestCase):
         return self.finish(self.start(*arguments), status, stdin)
 
     def row(self, query: str) -> object:
-        return self.node.rows(self.programs, query)[0]
+        return self.node.rows(query)[0]
 
     def counts(self) -> list[int]:
-        stats = self.node.json(self.programs, "stats")
+        stats = self.node.json("stats")
         return [stats["nodes"], stats["edges"]]
 
 
@@ -80,9 +80,9 @@ class ImportTest(NodeTest):
     def test_resumes_after_kills_of_the_client_and_the_server(self) -> None:
         self.start_import().kill()
         process = self.start_import("--timeout=2")
-        self.node.kill_all()
+        self.node.kill()
         self.assertIn("Run the same command again", self.finish(process, 3))
-        self.node.start_all(self.programs)
+        self.node.start()
         self.assertIn("resumed after", self.cli(0, *self.command))
         self.assertIn("already been imported", self.cli(0, *self.command))
         self.expect_whole_graph()
@@ -144,10 +144,10 @@ class LoadTest(NodeTest):
     def setUp(self) -> None:
         super().setUp()
         self.cli(0, "exec", "CREATE (:Person {value: 1})-[:KNOWS]->(:Person {run: 1})")
-        self.content = self.node.content(self.programs)
+        self.content = self.node.content()
 
     def tearDown(self) -> None:
-        self.assertEqual(self.node.content(self.programs), self.content)
+        self.assertEqual(self.node.content(), self.content)
 
     def start_load(self) -> "subprocess.Popen[str]":
         process = self.start("load", "--clients=1", "--rate=10", "--duration=10m", *NO_LIMITS)

@@ -14,9 +14,9 @@ import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from nodes import Nodes, Programs, expect_equal, free_addresses  # noqa: E402
+from prod.testing.launcher.nodes import Cluster, Programs, expect_equal  # noqa: E402
 
 
 def read_table(path: Path) -> list[dict[str, str]]:
@@ -37,37 +37,37 @@ def lsqb_flags(folder: Path) -> list[str]:
     return flags
 
 
-def check_lsqb(programs: Programs, nodes: Nodes, lsqb: Path) -> None:
-    nodes.cli(programs, "import", "--format=csv",
-              *lsqb_flags(lsqb / "data" / "social-network-sfexample-projected-fk"))
+def check_lsqb(cluster: Cluster, lsqb: Path) -> None:
+    cluster.cli("import", "--format=csv",
+                *lsqb_flags(lsqb / "data" / "social-network-sfexample-projected-fk"))
     expected = {row["query"]: int(row["count"]) for row in read_table(lsqb / "expected-output.csv")
                 if row["data"] == "example"}
-    counts = {str(number): nodes.json(programs, "query", "--file",
-                                      lsqb / "cypher" / f"q{number}.cypher")[0]["rows"][0][0]
+    counts = {str(number): cluster.json("query", "--file",
+                                        lsqb / "cypher" / f"q{number}.cypher")[0]["rows"][0][0]
               for number in range(1, 10)}
     expect_equal("the counts of the LSQB queries", counts, expected)
 
 
-def check_air_routes(programs: Programs, nodes: Nodes, folder: Path) -> None:
+def check_air_routes(cluster: Cluster, folder: Path) -> None:
     files = [folder / f"air-routes-latest-{name}.csv" for name in ("nodes", "edges")]
     places, edges = map(read_table, files)
-    before = nodes.json(programs, "stats")
-    nodes.cli(programs, "import", "--format=csv", "--nodes", files[0], "--relationships", files[1])
-    after = nodes.json(programs, "stats")
+    before = cluster.json("stats")
+    cluster.cli("import", "--format=csv", "--nodes", files[0], "--relationships", files[1])
+    after = cluster.json("stats")
     expect_equal("the new elements", [after[name] - before[name] for name in ("nodes", "edges")],
                  [len(places), len(edges)])
-    expect_equal("the airports", sorted(nodes.rows(
-        programs, "MATCH (a:airport) RETURN a.id, a.desc, a.runways, a.lat")),
+    expect_equal("the airports", sorted(cluster.rows(
+        "MATCH (a:airport) RETURN a.id, a.desc, a.runways, a.lat")),
         sorted([row["~id"], row["desc:string"], int(row["runways:int"]), float(row["lat:double"])]
                for row in places if row["~label"] == "airport"))
     austin = next(row["~id"] for row in places if row["code:string"] == "AUS")
-    expect_equal("the routes from Austin", sorted(nodes.rows(
-        programs, "MATCH (:airport {code: 'AUS'})-[r:route]->(b) RETURN b.id, r.dist")),
+    expect_equal("the routes from Austin", sorted(cluster.rows(
+        "MATCH (:airport {code: 'AUS'})-[r:route]->(b) RETURN b.id, r.dist")),
         sorted([row["~to"], int(row["dist:int"])] for row in edges if row["~from"] == austin))
 
 
-def check_movies(programs: Programs, nodes: Nodes, script: Path) -> None:
-    counters = nodes.json(programs, "exec", "--file", script)[0]["counters"]
+def check_movies(cluster: Cluster, script: Path) -> None:
+    counters = cluster.json("exec", "--file", script)[0]["counters"]
     expect_equal("the movie graph", [counters["nodes_created"], counters["relationships_created"]],
                  [171, 253])
 
@@ -80,11 +80,11 @@ def main() -> None:
     programs = Programs(*(Path(argument).resolve() for argument in sys.argv[1:]))
     for size in (1, 3):
         with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder, \
-                Nodes(Path(folder), free_addresses(size), shards=9) as nodes:
-            nodes.start_all(programs)
-            check_lsqb(programs, nodes, shared / "conformance" / "lsqb")
-            check_air_routes(programs, nodes, shared / "datasets" / "air-routes")
-            check_movies(programs, nodes, shared / "datasets" / "movies-tck" / "movies.cypher")
+                Cluster(Path(folder), programs, size, shards=9) as cluster:
+            cluster.start()
+            check_lsqb(cluster, shared / "conformance" / "lsqb")
+            check_air_routes(cluster, shared / "datasets" / "air-routes")
+            check_movies(cluster, shared / "datasets" / "movies-tck" / "movies.cypher")
 
 
 if __name__ == "__main__":

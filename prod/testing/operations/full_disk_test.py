@@ -5,7 +5,7 @@ import os
 import subprocess
 import sys
 
-from cluster import ClusterTest, eventually, main
+from cluster import ClusterTest, eventually, get, main
 
 
 class FullDiskTest(ClusterTest):
@@ -21,8 +21,8 @@ class FullDiskTest(ClusterTest):
         disk = os.statvfs(path.parent)
         with open(path, "wb") as file:
             os.posix_fallocate(file.fileno(), 0, (disk.f_bavail - 16) * disk.f_frsize)
-        eventually("not ready", lambda: "the disk is full" in node.get("/readyz")[1])
-        self.assertEqual(node.get("/readyz")[0], 503)
+        eventually("not ready", lambda: "the disk is full" in get(node, "/readyz")[1])
+        self.assertEqual(get(node, "/readyz")[0], 503)
         return path
 
     def test_a_single_node_refuses_writes_and_serves_reads(self):
@@ -38,10 +38,10 @@ class FullDiskTest(ClusterTest):
             self.assertIn("the disk is full", cluster.cli("cluster", "status"))
             node.kill()
             node.start()
-            eventually("restarted", lambda: "the disk is full" in node.get("/readyz")[1])
+            eventually("restarted", lambda: "the disk is full" in get(node, "/readyz")[1])
             self.assertEqual(cluster.value("MATCH (a:A) RETURN count(a)"), 1)
         filler.unlink()
-        eventually("ready", lambda: node.get("/readyz")[0] == 200)
+        eventually("ready", lambda: get(node, "/readyz")[0] == 200)
         cluster.cli("exec", "CREATE (:A)")
 
     def test_a_cluster_writes_while_a_majority_has_room(self):

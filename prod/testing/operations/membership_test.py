@@ -6,7 +6,7 @@ import os
 import shutil
 import subprocess
 
-from cluster import CLI, SERVER, ClusterTest, eventually, main
+from cluster import CLI, ClusterTest, eventually, main
 
 FILL = "UNWIND range(1, 20000) AS i CREATE (:P {i: i})-[:K]->(:Q {text: toString(i) + 'abcdefgh'})"
 
@@ -36,8 +36,7 @@ def restore_loops(cluster, nodes, loops):
              "NextNodeID": nodes + 1, "NextEdgeID": loops + 1}
     file = cluster.folder / "loops.json"
     file.write_text(json.dumps(graph))
-    subprocess.run([SERVER, "restore", "--snapshot", file,
-                    "--data-dir", cluster.nodes[0].home / "data"], check=True, capture_output=True)
+    cluster.nodes[0].restore(file)
 
 
 class MembershipTest(ClusterTest):
@@ -118,7 +117,7 @@ class MembershipTest(ClusterTest):
         eventually("the follower is far behind", lambda: index(leader) > left_at + 2000)
         cluster.attempt("--timeout", 2, "raft", "snapshot")  # it waits for the follower in vain
         eventually("the log has been cut", lambda: index(leader, "first_index") > left_at)
-        (follower.home / "stderr.log").unlink()
+        follower.log_file.unlink()
         follower.start()
         eventually("the copy is installed", lambda: "shard 0: installed" in follower.log())
         # Followers apply in batches, so one that keeps pace is still a little behind.
@@ -158,7 +157,7 @@ class MembershipTest(ClusterTest):
             cluster.cli("raft", "snapshot")
             node.stop()
             damage()
-            (node.home / "stderr.log").unlink()
+            node.log_file.unlink()
             node.start()
             self.assertNotEqual(node.wait(), 0)
             self.assertIn("graphdb-cli node replace node3", node.log())

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from cluster import ClusterTest, eventually, main
+from cluster import ClusterTest, eventually, get, main
 
 FILES = Path("prod/metrics/monitoring").resolve()
 
@@ -61,8 +61,8 @@ class MonitoringTest(ClusterTest):
         new.cli("migrate", "start", "--source", old.addresses())
         new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
         node = new.nodes[0]
-        eventually("the migration is seen", lambda: "migration_lag" in node.get("/metrics")[1])
-        text = node.get("/metrics")[1]
+        eventually("the migration is seen", lambda: "migration_lag" in get(node, "/metrics")[1])
+        text = get(node, "/metrics")[1]
         exported = set(re.findall(r"^\w+", text, re.M))
         used = " ".join([(FILES / "alerts.yaml").read_text(), *panel_queries()])
         self.assertEqual(set(re.findall(r"\b(?:graphdb|process)_\w+", used)) - exported, set())

@@ -11,8 +11,8 @@ import ssl
 import subprocess
 import time
 
-from cluster import PROXY, SERVER, ClusterTest, Node, eventually, main
-from nodes import free_addresses
+from cluster import PROXY, SERVER, ClusterTest, eventually, get, main
+from prod.testing.launcher.nodes import Node, free_address
 
 PASSWORD = "correct horse \u00e9"
 ADA = {"GRAPHDB_USER": "ada", "GRAPHDB_PASSWORD": PASSWORD}
@@ -47,7 +47,7 @@ def begin_connecting(address):
 
 def count_sockets(node):
     count = 0
-    for entry in os.scandir(f"/proc/{node.process.pid}/fd"):
+    for entry in os.scandir(f"/proc/{node.pid()}/fd"):
         with contextlib.suppress(FileNotFoundError):
             count += os.readlink(entry).startswith("socket:")
     return count
@@ -135,7 +135,7 @@ class SecurityTest(ClusterTest):
         def warnings(listen):
             cluster.more = lambda node: {"grpc": {"listen_addr": listen}}
             cluster.configure(node)
-            return subprocess.run([SERVER, "--check-config", "--config", node.home / "config.yaml"],
+            return subprocess.run([SERVER, "--check-config", "--config", node.config_file],
                                   capture_output=True, text=True, check=True).stderr
         self.assertRegex(warnings("0.0.0.0:9000"), "(?s)graphdb-cli cert.*graphdb-cli user add")
         self.assertEqual(warnings(node.client), "")
@@ -147,7 +147,7 @@ class SecurityTest(ClusterTest):
         cluster = self.cluster()
         cluster.start()
         node = cluster.nodes[0]
-        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (300, 300))
+        resource.prlimit(node.pid(), resource.RLIMIT_NOFILE, (300, 300))
         for address, limit in [(node.client, 150), (node.raft, 75)]:
             with contextlib.ExitStack() as idle:
                 # A stopped server finds all connections waiting at once.
@@ -157,7 +157,7 @@ class SecurityTest(ClusterTest):
                 node.process.send_signal(signal.SIGCONT)
                 eventually("the limit is logged",
                            lambda: f"{address} has reached its limit of {limit}" in node.log(), 20)
-                self.assertEqual(node.get("/healthz")[0], 200)
+                self.assertEqual(get(node, "/healthz")[0], 200)
             cluster.cli("exec", "CREATE ()", at=node.client)
         self.assertNotIn("Too many open files", node.log())
 
@@ -171,7 +171,7 @@ class SecurityTest(ClusterTest):
                 idle.enter_context(begin_connecting(node.metrics))
                 time.sleep(0.005)
             self.assertLessEqual(count_sockets(node) - before, 32)
-        eventually("the port answers", lambda: node.get("/healthz")[0] == 200)
+        eventually("the port answers", lambda: get(node, "/healthz")[0] == 200)
 
     def test_certificates(self):
         cluster = self.cluster()
@@ -197,7 +197,7 @@ class SecurityTest(ClusterTest):
         node = cluster.nodes[0]
         renew = ("cert", "node", "node1", "--host", node.host, "--dir", certs, "--days", 5)
         self.refused(cluster.attempt(*renew), 2, "--overwrite")
-        before = node.get("/metrics")[1]
+        before = get(node, "/metrics")[1]
         cluster.cli(*renew, "--overwrite")
         host, port = node.client.split(":")
         eventually("the new certificate is served", lambda: ssl.get_server_certificate(
@@ -205,9 +205,9 @@ class SecurityTest(ClusterTest):
 
         def expiry(text):
             return float(text.split('seconds{key="grpc.tls.cert_file"} ')[1].split()[0])
-        self.assertLess(expiry(node.get("/metrics")[1]), expiry(before) - 800 * 86400)
+        self.assertLess(expiry(get(node, "/metrics")[1]), expiry(before) - 800 * 86400)
         (certs / "node1.key").write_text("half a file")
-        eventually("the error is logged", lambda: node.get("/metrics") and "keeping" in node.log())
+        eventually("the error is logged", lambda: get(node, "/metrics") and "keeping" in node.log())
         cluster.cli("stats", at=node.client)
 
         # A certificate of the same CA does not let a node claim another name.
@@ -237,7 +237,7 @@ class SecurityTest(ClusterTest):
         new.start()
         cluster.settle()
 
-        impostor = Node(cluster.folder / "elsewhere", "node1")
+        impostor = Node(cluster.folder / "elsewhere", "node1", SERVER)
         cluster.nodes.append(impostor)
         cluster.members[0], real = impostor, cluster.members[0]
         cluster.configure(impostor)
@@ -257,7 +257,7 @@ class SecurityTest(ClusterTest):
         for side in (old, new):
             side.start()
             add_admin(side)
-        listen = free_addresses(1)[0]
+        listen = free_address()
         (new.folder / "proxy.yaml").write_text(json.dumps({
             "listen_addr": listen, "primary": {"addresses": [old.addresses()], **login},
             "shadow": {"addresses": new.addresses().split(","), **login}}))
