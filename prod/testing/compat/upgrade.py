@@ -1,23 +1,35 @@
 #!/usr/bin/env python3
 """Upgrades a three-node cluster one node at a time while clients write.
 
-    upgrade.py --old DIR --new DIR --folder DIR [--writes N]
+    upgrade.py [--release COMMIT] --old DIR --new DIR --folder DIR [--writes N]
 
 Each of --old and --new holds graphdb and graphdb-cli. tools/campaigns/upgrade runs this.
 """
 
 import argparse
+import copy
 import itertools
 import sys
 import threading
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "launcher"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from nodes import Failure, Nodes, Programs, expect_equal, free_addresses, retry  # noqa: E402
+from prod.testing.compat import features  # noqa: E402
+from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # noqa: E402
+                                         expect_equal, retry)
 
+_OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5}
 _NEW_CLUSTER_VERSION = 5
+_FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
+
+
+def with_cli(cluster: Cluster, programs: Programs) -> Cluster:
+    """Returns a view of the same nodes whose commands use the CLI of `programs`."""
+    view = copy.copy(cluster)
+    view.programs = programs
+    return view
 
 
 class Writer(threading.Thread):
@@ -27,10 +39,10 @@ class Writer(threading.Thread):
     or 1 (updated). An acknowledged write leaves one state; a failed one adds its own.
     """
 
-    def __init__(self, nodes: Nodes, programs: Programs, label: str) -> None:
+    def __init__(self, cluster: Cluster, label: str) -> None:
         super().__init__()
-        self.nodes = nodes
-        self.programs = programs
+        self.cluster = cluster
+        self.addresses = cluster.addresses()  # including those of nodes that will be stopped
         self.label = label
         self.allowed: dict[int, set[int | None]] = {}
         self.acknowledged = 0
@@ -39,7 +51,7 @@ class Writer(threading.Thread):
 
     def _write(self, number: int, state: int | None, statement: str) -> bool:
         try:
-            self.nodes.cli(self.programs, "--timeout", 20, "exec", statement)
+            self.cluster.cli("--timeout", 20, "exec", statement, at=self.addresses)
         except Failure:
             self.allowed.setdefault(number, {None}).add(state)
             self.failed += 1
@@ -71,78 +83,94 @@ class Writer(threading.Thread):
                 raise Failure(f"{self.label}: {self.acknowledged} of {goal} writes acknowledged")
         retry(60 + writes, reached)
 
-    def verify(self, programs: Programs, node: int) -> None:
-        rows = self.nodes.rows(programs, f"MATCH (a:{self.label}) OPTIONAL MATCH (a)-[:PAIR]->(b) "
-                               "RETURN a.number, a.state, b.state", node)
+    def verify(self, cluster: Cluster, node: Node) -> None:
+        rows = cluster.rows(f"MATCH (a:{self.label}) OPTIONAL MATCH (a)-[:PAIR]->(b) "
+                            "RETURN a.number, a.state, b.state", at=node.client)
         states = {number: state for number, state, _ in rows}
         expect_equal(f"{self.label}: rows without duplicates", len(states), len(rows))
         expect_equal(f"{self.label}: half-written pairs", [r for r in rows if r[1] != r[2]], [])
         for number in self.allowed.keys() | states.keys():
             allowed = self.allowed.get(number, {None})
             if states.get(number) not in allowed:
-                raise Failure(f"{self.label} {number} through node{node + 1}: "
+                raise Failure(f"{self.label} {number} through {node.name}: "
                               f"state {states.get(number)}, expected one of {allowed}")
 
 
-def cluster_version(nodes: Nodes, new: Programs, node: int) -> int:
-    return int(nodes.json(new, "cluster", "status", node=node)["cluster_version"])
+def cluster_version(new: Cluster, node: Node) -> int:
+    return int(new.json("cluster", "status", at=node.client)["cluster_version"])
 
 
-def roll(nodes: Nodes, old: Programs, new: Programs, writers: list[Writer], writes: int) -> None:
+def wait_for_version(new: Cluster, version: int) -> None:
+    for node in new.nodes:
+        retry(60, lambda: expect_equal(f"cluster version on {node.name}",
+                                       cluster_version(new, node), version))
+
+
+def roll(old: Cluster, new: Cluster, old_version: int, writers: list[Writer], writes: int) -> None:
     def keep_writing() -> None:
         for writer in writers:
             writer.wait_for(writes)
 
-    def replace(index: int, programs: Programs) -> None:
-        nodes.stop(index)
+    def replace(node: Node, side: Cluster) -> None:
+        node.stop()
         keep_writing()
-        nodes.start(programs, index)
-        nodes.wait_healthy(old)
+        node.server = side.programs.server
+        node.start()
+        old.wait_healthy(*old.nodes)
         keep_writing()
-        print(f"node{index + 1} runs {programs.server}", flush=True)
+        print(f"{node.name} runs {node.server}", flush=True)
 
     keep_writing()
+    first, second, third = old.nodes
     # A node can go back to the old program as long as the cluster version has not risen.
-    for index, programs in ((2, new), (2, old), (2, new), (1, new)):
-        replace(index, programs)
-    expect_equal("cluster version with one old node", cluster_version(nodes, new, 2), 1)
-    replace(0, new)
-    for index in nodes.indexes:
-        retry(60, lambda: expect_equal(f"cluster version on node{index + 1}",
-                                       cluster_version(nodes, new, index), _NEW_CLUSTER_VERSION))
+    for node, side in ((third, new), (third, old), (third, new), (second, new)):
+        replace(node, side)
+    expect_equal("cluster version with one old node", cluster_version(new, third), old_version)
+    replace(first, new)
+    wait_for_version(new, _NEW_CLUSTER_VERSION)
     keep_writing()
 
 
-def check_old_cli(nodes: Nodes, old: Programs, new: Programs) -> None:
+def check_old_cli(old: Cluster, new: Cluster) -> None:
     for command in ("cluster status", "shard map", "raft stats", "stats"):
-        nodes.cli(old, *command.split())
-    expect_equal("digest through the old CLI", nodes.digest(old), nodes.digest(new))
-    snapshot = nodes.folder / "by-old-cli.jsonl"
-    nodes.cli(old, "snapshot", "create", snapshot)
-    for programs in (old, new):
-        nodes.cli(programs, "snapshot", "verify", snapshot)
+        old.cli(*command.split())
+    expect_equal("digest through the old CLI", old.digest(), new.digest())
+    snapshot = old.folder / "by-old-cli.jsonl"
+    old.cli("snapshot", "create", snapshot)
+    for side in (old, new):
+        side.cli("snapshot", "verify", snapshot)
 
 
-def upgrade(old: Programs, new: Programs, folder: Path, writes: int) -> str:
-    with Nodes(folder, free_addresses(3)) as nodes:
-        nodes.start_all(old)
-        writers = [Writer(nodes, old, "OldClient"), Writer(nodes, new, "NewClient")]
+def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
+    old.start()
+    has_features = old_version >= _FEATURES_CLUSTER_VERSION
+    if has_features:
+        wait_for_version(new, old_version)
+        features.execute(old, features.TEMPORAL_WRITES + features.FIRST_DEFINITIONS
+                         + features.LATER_DEFINITIONS)
+        # Both programs then maintain and search an index while they run side by side.
+        old.cli("exec", "CREATE CONSTRAINT FOR (a:OldClient) REQUIRE a.number IS UNIQUE")
+        features.create_users(old)
+    writers = [Writer(old, "OldClient"), Writer(new, "NewClient")]
+    for writer in writers:
+        writer.start()
+    try:
+        roll(old, new, old_version, writers, writes)
+    finally:
         for writer in writers:
-            writer.start()
-        try:
-            roll(nodes, old, new, writers, writes)
-        finally:
-            for writer in writers:
-                writer.stopping.set()
-            for writer in writers:
-                writer.join()
-        for writer, index in itertools.product(writers, nodes.indexes):
-            writer.verify(new, index)
-        check_old_cli(nodes, old, new)
-        before = nodes.digest(new)
-        nodes.kill_all()
-        nodes.start_all(new)
-        expect_equal("digest after a restart", nodes.digest(new), before)
+            writer.stopping.set()
+        for writer in writers:
+            writer.join()
+    for writer, node in itertools.product(writers, new.nodes):
+        writer.verify(new, node)
+    if has_features:
+        features.check_indexes_and_values(new)
+        features.check_users(new)
+    check_old_cli(old, new)
+    before = new.digest()
+    new.kill()
+    new.start()
+    expect_equal("digest after a restart", new.digest(), before)
     return (f"{sum(writer.acknowledged for writer in writers)} writes acknowledged, "
             f"{sum(writer.failed for writer in writers)} failed, none lost; replicas equal; "
             f"cluster version {_NEW_CLUSTER_VERSION}")
@@ -150,14 +178,15 @@ def upgrade(old: Programs, new: Programs, folder: Path, writes: int) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--release", choices=list(_OLD_CLUSTER_VERSIONS), default="da933b8")
     for name in ("--old", "--new", "--folder"):
         parser.add_argument(name, type=Path, required=True)
     parser.add_argument("--writes", type=int, default=50, help="per client and phase")
     options = parser.parse_args()
-    old, new = (Programs(path / "graphdb", path / "graphdb-cli")
-                for path in (options.old, options.new))
     try:
-        print(upgrade(old, new, options.folder, options.writes))
+        with Cluster(options.folder, Programs.in_folder(options.old)) as old:
+            new = with_cli(old, Programs.in_folder(options.new))
+            print(upgrade(old, new, _OLD_CLUSTER_VERSIONS[options.release], options.writes))
     except Failure as failure:
         print(f"upgrade failed: {failure}")
         return 1
