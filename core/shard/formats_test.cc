@@ -1,6 +1,11 @@
 // Golden bytes of every record and command of the shard and meta groups
 // (docs/formats/commands.md).
+#include <google/protobuf/descriptor.h>
 #include <google/protobuf/text_format.h>
+
+#include <fstream>
+#include <set>
+#include <string>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -8,6 +13,8 @@
 #include "core/storage/keys.h"
 #include "gtest/gtest.h"
 #include "proto/client.pb.h"
+#include "proto/live.pb.h"
+#include "proto/membership.pb.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::shard {
@@ -303,6 +310,45 @@ TEST(ShardFormatsTest, GoldenResults) {
   EXPECT_EQ(Hex(batch.SerializeAsString()),
             "0a120a1008011201411a090a070a016b120210010a0b12090807120154180120020a0d1a0b0a09080712"
             "0154180120020a0422021001");
+}
+
+// Adds a line for each field and enum value that `message` can contain.
+void ListFields(const google::protobuf::Descriptor& message, std::set<std::string>* lines) {
+  for (int i = 0; i < message.field_count(); ++i) {
+    const google::protobuf::FieldDescriptor& field = *message.field(i);
+    const std::string line =
+        absl::StrCat(message.name(), ".", field.name(), " ", field.number(),
+                     field.is_repeated() ? " repeated " : " ", field.type_name());
+    if (!lines->insert(line).second) continue;
+    if (field.message_type() != nullptr) ListFields(*field.message_type(), lines);
+    const google::protobuf::EnumDescriptor* const values = field.enum_type();
+    for (int v = 0; values != nullptr && v < values->value_count(); ++v) {
+      const google::protobuf::EnumValueDescriptor& value = *values->value(v);
+      lines->insert(absl::StrCat(values->name(), ".", value.name(), " ", value.number()));
+    }
+  }
+}
+
+// The file lists the fields of cluster versions 1 to 5. Add new fields to it; never change a line.
+TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
+  std::set<std::string> lines;
+  for (const google::protobuf::Descriptor* const stored :
+       {v1::ChangeRecord::descriptor(), v1::DedupeRecord::descriptor(),
+        v1::DroppedRecord::descriptor(), v1::FenceRecord::descriptor(),
+        v1::FilterIntentRecord::descriptor(), v1::JournalRecord::descriptor(),
+        v1::LiveState::descriptor(), v1::MemberRecord::descriptor(), v1::MetaCommand::descriptor(),
+        v1::MetaStateView::descriptor(), v1::PreparedRecord::descriptor(),
+        v1::RangeIntentRecord::descriptor(), v1::ShardCommand::descriptor(),
+        v1::ShardStateRecord::descriptor(), v1::TxnRecord::descriptor(),
+        v1::WriteIntentRecord::descriptor()}) {
+    ListFields(*stored, &lines);
+  }
+  std::ifstream in("core/shard/testdata/stored-fields.txt");
+  ASSERT_TRUE(in.good());
+  for (std::string line; std::getline(in, line);) {
+    EXPECT_EQ(lines.erase(line), 1u) << "changed or removed: " << line;
+  }
+  EXPECT_EQ(lines, std::set<std::string>()) << "these fields are not in the file";
 }
 
 TEST(ShardFormatsTest, UnknownRecordFormatIsRefused) {

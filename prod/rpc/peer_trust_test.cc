@@ -1,4 +1,5 @@
-// Goal: a proof is valid only for its key, its challenge and its pair of nodes.
+// Goal: a proof is valid only for its key, its challenge and its pair of nodes, and a peer
+// must speak this version of the protocol.
 #include "prod/rpc/peer_trust.h"
 
 #include <gtest/gtest.h>
@@ -31,6 +32,19 @@ TEST(PeerTrustTest, AJoinSecretIsNotTheKey) {
   EXPECT_FALSE(With("b", "key", "secret").ProvesKey(proof, "challenge", "a"));
   EXPECT_FALSE(With("b", "key", "other").AllowsStranger(proof, "challenge", "a"));
   EXPECT_TRUE(With("b", "key").AllowsStranger({}, "challenge", "a"));
+}
+
+TEST(PeerTrustTest, OnlyVersionOneOfThePeerProtocolIsAccepted) {
+  PeerTrust trust = With("b", "key");
+  trust.SetPeers({{.name = "a", .address = "a:1"}, {.name = "b", .address = "b:1"}});
+  v1::PeerHello hello;
+  hello.set_from("a");
+  hello.set_to("b");
+  hello.set_version(1);
+  EXPECT_TRUE(trust.CheckHello(hello, "").ok());
+  hello.set_version(2);
+  EXPECT_EQ(trust.CheckHello(hello, "").message(),
+            "b speaks version 1 of the peer protocol, a speaks 2");
 }
 
 }  // namespace
