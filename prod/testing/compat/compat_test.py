@@ -81,6 +81,14 @@ def check(cluster, expected):
         "MATCH (a)-[:AFTER]->(b:Upgraded) RETURN a.seen, b.number"), [[True, 100]])
 
 
+def lasting_parts(snapshot):
+    """Returns what two snapshots of one graph have in common, with the records as they are."""
+    header, *lines = snapshot.split("\n")
+    fields = json.loads(header)
+    return ([fields.get(name) for name in ("ver", "min_reader", "required_features", "indexes")],
+            [line for line in lines if line.startswith(('{"r":"n"', '{"r":"e"'))])
+
+
 class Cases:
     def __init__(self, fixtures, programs, folder):
         self.fixtures = fixtures
@@ -125,6 +133,9 @@ class Cases:
         with Cluster(self.folder, self.programs, size=1) as cluster:
             cluster.nodes[0].restore(file)
             cluster.start()
+            features.definitions(cluster)
+            expect_equal("the snapshot written again", lasting_parts(cluster.cli("export")),
+                         lasting_parts(file.read_text()))
             check(cluster, self.expected["single"])
 
     def chain(self):
