@@ -27,8 +27,8 @@ from prod.testing.compat import features  # noqa: E402
 from prod.testing.launcher.nodes import (Cluster, Failure, Programs, attempt,  # noqa: E402
                                          expect_equal, retry, run)
 
-# Before cluster version 4, the peer addresses are part of a node's identity, so the folders of
-# da933b8 open only under the addresses that they were written with. No other test uses these hosts.
+# Before cluster version 4, the peer addresses are part of a node's identity, so the cluster of
+# da933b8 opens only under the addresses that it was written with. No other test uses these hosts.
 _FIRST_RELEASE = "da933b8"
 _FIRST_RELEASE_PEERS = ["127.93.59.81:17933", "127.93.59.82:17933", "127.93.59.83:17933"]
 
@@ -50,8 +50,8 @@ def stored_addresses(cluster):
                 raise Failure("another compatibility test holds the peer addresses") from error
         retry(240, acquire)
         for node, peer in zip(cluster.nodes, _FIRST_RELEASE_PEERS):
-            # A single node has no peer port; its client address is the one in its identity.
-            setattr(node, "client" if cluster.single else "raft", peer)
+            node.move(peer.split(":")[0])
+            node.raft = peer
         yield
 
 
@@ -103,15 +103,12 @@ class Cases:
     def _reopen(self, name, size):
         self._unpack(name)
         cluster = Cluster(self.folder, self.programs, size)
-        if self.fixtures.name == _FIRST_RELEASE:
-            with stored_addresses(cluster), cluster:
-                cluster.start()
-                check(cluster, self.expected[name])
-        else:
-            with cluster:
-                cluster.env.update(features.ADMIN)
-                cluster.start()
-                check(cluster, self.expected[name])
+        first = self.fixtures.name == _FIRST_RELEASE
+        with stored_addresses(cluster) if first and size > 1 else contextlib.nullcontext(), cluster:
+            cluster.env.update({} if first else features.ADMIN)
+            cluster.start()
+            check(cluster, self.expected[name])
+            if not first:
                 features.check_users(cluster)
 
     def single(self):
