@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/cover.h"
+#include "core/shard/index/version_reader.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/commit/commit_coordinator.h"
 #include "core/txn/commit/piece_cutter.h"
@@ -11,10 +12,6 @@ namespace graphdb::txn {
 namespace {
 
 using storage::Tag;
-
-storage::KeyRange AllOf(Tag tag) {
-  return storage::LogicalRange(tag, {Slot(0), Slot(kSlotCount - 1)});
-}
 
 // The keys of a node and of its edges differ only in the tag and in what follows the node's id.
 std::string Retag(absl::string_view key, Tag tag) {
@@ -91,7 +88,7 @@ Task<bool> DistributedTransaction::CutReads(PieceCutter* cutter) {
 }
 
 Task<bool> DistributedTransaction::CutWrites(Tag tag, PieceCutter* cutter) {
-  const storage::KeyRange all = AllOf(tag);
+  const storage::KeyRange all = shard::AllKeysOf(tag);
   for (auto it = writes_.lower_bound(all.begin); it != writes_.end() && it->first < all.end;) {
     auto entry = writes_.extract(it++);
     Buffered& buffered = entry.mapped();

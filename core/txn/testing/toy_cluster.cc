@@ -110,7 +110,6 @@ bool ToyCluster::RunUntil(const std::function<bool()>& done, Duration limit) {
     }
     auto event = queue_.extract(queue_.begin());
     now_us_ = event.key().first;
-    ++events_;
     event.mapped()();
   }
   return true;
@@ -167,7 +166,6 @@ void ToyCluster::Depose(uint32_t shard, uint32_t replica) {
 
 void ToyCluster::ChangeLeader(uint32_t shard) {
   Shard& s = shards_[shard];
-  ++leader_changes_;
   const uint32_t old = s.leader;
   const Term old_term = s.term;
   const uint32_t next = (old + 1) % options_.replicas;

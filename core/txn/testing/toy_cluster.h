@@ -95,8 +95,6 @@ class ToyCluster {
   const storage::MemoryKv& engine(uint32_t shard) const;  // of the leader
   bool ReplicasEqual(uint32_t shard) const;
   ShardLeader& leader(uint32_t shard);
-  uint64_t events() const { return events_; }
-  uint64_t leader_changes() const { return leader_changes_; }
 
  private:
   struct Entry {
@@ -150,8 +148,6 @@ class ToyCluster {
   std::map<std::pair<uint64_t, uint64_t>, std::function<void()>> queue_;
   uint64_t now_us_ = 0;
   uint64_t sequence_ = 0;
-  uint64_t events_ = 0;
-  uint64_t leader_changes_ = 0;
   uint64_t next_timestamp_ = 1;
   uint64_t next_id_ = 1000;
   uint64_t last_request_ = 0;
