@@ -1,5 +1,5 @@
-// How ShardLeader answers a read that may be served: on the deterministic thread if that takes few
-// steps of the engine, and otherwise from a snapshot on a worker.
+#include "core/txn/leader/read_answer.h"
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -7,7 +7,6 @@
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/storage/element_keys.h"
-#include "core/txn/leader/shard_leader_impl.h"
 
 namespace graphdb::txn {
 namespace {
@@ -111,40 +110,42 @@ struct LargeRead {
 
 }  // namespace
 
-void ShardLeader::Impl::AnswerRead(uint64_t id, Read read, Timestamp ts) {
-  shard::ReadOptions options{.shard = options_.shard,
-                             .entries_max = options_.read_entries_max,
-                             .bytes_max = options_.read_bytes_max,
+void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Timestamp ts) {
+  shard::ReadOptions options{.shard = replica.options().shard,
+                             .entries_max = replica.options().read_entries_max,
+                             .bytes_max = replica.options().read_bytes_max,
                              .shortest = GRAPHDB_BUGGIFY("txn.short_read"),
-                             .run_program = options_.run_program,
-                             .cache = &cache_,
-                             .nodes = options_.nodes};
-  if (options_.take_snapshot == nullptr) {
-    return Emit(shard_effect::Reply{id, ResponseOf(shard::ReadStored(engine_, read, ts, options))});
+                             .run_program = replica.options().run_program,
+                             .cache = &replica.cache(),
+                             .nodes = replica.options().nodes};
+  if (replica.options().take_snapshot == nullptr) {
+    return replica.outbox().Emit(shard_effect::Reply{
+        id, ResponseOf(shard::ReadStored(replica.engine(), read, ts, options))});
   }
-  if (MayBeSmall(read, ts, options, options_.inline_read_steps)) {
-    const MeteredReader metered(engine_, options_.inline_read_steps);
+  if (MayBeSmall(read, ts, options, replica.options().inline_read_steps)) {
+    const MeteredReader metered(replica.engine(), replica.options().inline_read_steps);
     absl::StatusOr<v1::ReadResponse> answer = shard::ReadStored(metered, read, ts, options);
-    if (!metered.exhausted()) return Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
+    if (!metered.exhausted())
+      return replica.outbox().Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
   }
   GRAPHDB_COVER("txn.read_on_worker");
   const auto large = std::make_shared<LargeRead>();
-  large->snapshot = options_.take_snapshot();
-  large->cache = cache_.Lend(read.ranges, ts);
-  if (options_.nodes != nullptr) large->nodes = options_.nodes->Lend();
+  large->snapshot = replica.options().take_snapshot();
+  large->cache = replica.cache().Lend(read.ranges, ts);
+  if (replica.options().nodes != nullptr) large->nodes = replica.options().nodes->Lend();
   large->read = std::move(read);
   large->options = std::move(options);
   large->options.cache = large->cache.get();
   large->options.nodes = large->nodes.get();
-  Emit(shard_effect::ReplyFromWorker{id,
-                                     [large, ts] {
-                                       return ResponseOf(shard::ReadStored(
-                                           *large->snapshot, large->read, ts, large->options));
-                                     },
-                                     [large, &cache = cache_, nodes = options_.nodes] {
-                                       cache.TakeBack(*large->cache);
-                                       if (nodes != nullptr) nodes->TakeBack(*large->nodes);
-                                     }});
+  replica.outbox().Emit(shard_effect::ReplyFromWorker{
+      id,
+      [large, ts] {
+        return ResponseOf(shard::ReadStored(*large->snapshot, large->read, ts, large->options));
+      },
+      [large, &cache = replica.cache(), nodes = replica.options().nodes] {
+        cache.TakeBack(*large->cache);
+        if (nodes != nullptr) nodes->TakeBack(*large->nodes);
+      }});
 }
 
 }  // namespace graphdb::txn

@@ -1,0 +1,54 @@
+#include "core/txn/leader/control_requests.h"
+
+#include <string>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/shard/change_log.h"
+
+namespace graphdb::txn {
+
+void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor, uint64_t id,
+                  const v1::ShardControl& control) {
+  // An older program among the replicas would stop at the entry.
+  if (replica.state().cluster_version < shard::kMigrationClusterVersion) {
+    return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
+  const bool of_indexes = control.has_schema() || control.has_build_step();
+  if (of_indexes && replica.state().cluster_version < shard::kIndexClusterVersion) {
+    return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
+  // Commits that are proposed later take a higher timestamp instead of being refused at apply.
+  if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
+    floor.Raise(Timestamp(control.close()));
+  }
+  if (control.close_stream().close() != 0) floor.Raise(Timestamp(control.close_stream().close()));
+  const bool ages = control.apply_copy().retries_size() > 0;
+  if (ages && !floor.ready())
+    return replica.outbox().Reply(id, v1::SHARD_BUSY, "the leader has no timestamp yet");
+  v1::ShardCommand command;
+  *command.mutable_control() = control;
+  if (ages)
+    command.mutable_control()->mutable_apply_copy()->set_age(replica.newest_issued().value());
+  Proposal proposal;
+  proposal.request = id;
+  proposals.Propose(std::move(command), std::move(proposal));
+}
+
+// Records never change, so no ReadIndex round is needed. A deposed leader may lack some.
+void ServeChanges(LocalReplica& replica, uint64_t id, const v1::ReadChanges& range) {
+  if (range.first() < replica.state().first_change)
+    return replica.outbox().Reply(id, v1::SHARD_TOO_OLD);
+  absl::StatusOr<v1::ChangePage> page =
+      shard::ReadChanges(replica.options().shard, replica.engine(), range,
+                         {replica.options().read_entries_max, replica.options().read_bytes_max});
+  if (!page.ok())
+    return replica.outbox().Reply(id, v1::SHARD_INVALID, std::string(page.status().message()));
+  if (page->records().empty())
+    return replica.outbox().Reply(id, v1::SHARD_BUSY, "the records are not applied here");
+  v1::ShardResponse response;
+  *response.mutable_changes() = *std::move(page);
+  replica.outbox().Emit(shard_effect::Reply{id, std::move(response)});
+}
+
+}  // namespace graphdb::txn

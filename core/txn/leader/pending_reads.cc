@@ -1,0 +1,297 @@
+#include "core/txn/leader/pending_reads.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/buggify.h"
+#include "core/base/check.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/shard/index/search.h"
+#include "core/shard/validation.h"
+#include "core/txn/leader/read_answer.h"
+
+namespace graphdb::txn {
+
+bool PendingReads::BelowReadFloor(const Read& read) const {
+  return read.ts < replica_.state().read_floor && !GRAPHDB_MUTANT("rule-L5.too-old");
+}
+
+void PendingReads::RefuseTooOld(uint64_t id) {
+  GRAPHDB_COVER("txn.read_too_old");
+  outbox_.Reply(id, v1::SHARD_TOO_OLD,
+                "too old: the read began more than txn.version_retention ago");
+}
+
+void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
+                         std::optional<LogIndex> read_index) {
+  Read read;
+  read.ts = Timestamp(request.read_ts());
+  if (request.read_ts() == 0) return outbox_.Reply(id, v1::SHARD_INVALID, "read_ts: 0");
+  read.copied = request.copied();
+  read.spares = std::min(request.spare_timestamps(), kSparesMax);
+  // The floor of a follower is not comparable with the timestamps of its own oracle.
+  const bool own_floor =
+      request.import_token() == 0 && replica_.state().live_mode != v1::LIVE_FOLLOWER;
+  if (own_floor && BelowReadFloor(read)) return RefuseTooOld(id);
+  read.plain_scan = request.plain_scan();
+  read.packed_found = request.packed_found();
+  bool owned = true;
+  for (const std::string& key : request.keys()) {
+    const absl::Status sound = shard::CheckKey(key);
+    if (!sound.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
+    owned = owned && shard::OwnsKey(replica_.state().slots, key);
+  }
+  for (const v1::ReadRange& range : request.ranges()) {
+    absl::StatusOr<storage::KeyRange> sound = shard::CheckRange(range.range());
+    if (!sound.ok())
+      return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.status().message()));
+    owned = owned && shard::OwnsRange(replica_.state().slots, *sound);
+    read.ranges.push_back(*std::move(sound));
+    read.limits.push_back(range.limit());
+    read.packed = request.ranges(0).packed();
+  }
+  if (!owned) return outbox_.Reply(id, v1::SHARD_STALE_EPOCH);
+  if (request.has_search()) {
+    const absl::Status sound = shard::CheckSearch(request.search());
+    if (!sound.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
+    read.search = request.search();
+  }
+  read.counts.assign(request.counts().begin(), request.counts().end());
+  read.keys.assign(request.keys().begin(), request.keys().end());
+  if (request.import_token() != 0) return ServeImportRead(id, read, request.import_token());
+  if (read.copied) {
+    reads_.insert_or_assign(id, std::move(read));
+    const uint64_t round = outbox_.NextId();
+    read_rounds_[round] = id;
+    outbox_.Emit(shard_effect::ReadIndex{round});
+    return;
+  }
+  const bool plausible = request.read_ts() <= replica_.newest_issued().value() + kReadAhead &&
+                         !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
+  reads_.insert_or_assign(id, std::move(read));
+  if (plausible) return ConfirmRead(id, read_index);
+  if (GRAPHDB_MUTANT("rule-T3.floor-never-beyond")) return ConfirmRead(id);
+  GRAPHDB_COVER("txn.read_ts_checked");
+  const uint64_t ask = outbox_.NextId();
+  read_checks_[ask] = id;
+  outbox_.Emit(shard_effect::AskOracle{ask, 1});
+}
+
+void PendingReads::OnReadIndex(const shard_event::ReadIndexDone& event) {
+  const auto round = read_rounds_.find(event.id);
+  if (round == read_rounds_.end()) return;
+  const uint64_t id = round->second;
+  read_rounds_.erase(round);
+  const auto read = reads_.find(id);
+  GRAPHDB_CHECK(read != reads_.end()) << "read " << id << " left before its round";
+  if (!event.ok) {
+    reads_.erase(read);
+    outbox_.Reply(id, v1::SHARD_BUSY, "leadership not confirmed");
+    return;
+  }
+  read->second.confirmed = true;
+  read->second.index = event.index;
+  if (read->second.ts > covered_.ts && !read->second.copied) {
+    covered_ = {read->second.ts, event.index};
+  }
+  if (GRAPHDB_MUTANT("rule-T3.floor-first")) floor_.Raise(read->second.ts);
+  TryRead(id);
+}
+
+void PendingReads::OnOracleReply(const shard_event::OracleReply& event) {
+  const auto check = read_checks_.find(event.id);
+  if (check == read_checks_.end()) return;
+  const uint64_t id = check->second;
+  read_checks_.erase(check);
+  if (event.ok && event.first >= reads_[id].ts) {
+    ConfirmRead(id);
+    return;
+  }
+  reads_.erase(id);
+  outbox_.Reply(id, event.ok ? v1::SHARD_INVALID : v1::SHARD_BUSY,
+                event.ok ? "read_ts: the oracle has not issued it" : "no oracle");
+}
+
+void PendingReads::ConfirmHeld() {
+  for (const uint64_t id : std::exchange(held_reads_, {})) ConfirmRead(id);
+}
+
+void PendingReads::ConfirmRead(uint64_t id, std::optional<LogIndex> read_index) {
+  Read& read = reads_[id];
+  if (writes_.HoldsBack(read.ts)) {
+    held_reads_.push_back(id);
+    return;
+  }
+  const bool late = GRAPHDB_MUTANT("rule-T3.floor-first") || GRAPHDB_MUTANT("rule-T3.floor-read");
+  if (!late) floor_.Raise(read.ts);
+  floor_.OfferSpares(read.ts, read.spares);
+  if (!GRAPHDB_MUTANT("rule-T3.pipeline")) {
+    read.after_proposal = proposals_.LastCommitThrough(read.ts);
+  }
+  if (read_index.has_value() && read.ts > covered_.ts) covered_ = {read.ts, *read_index};
+  const bool covered =
+      read.ts <= covered_.ts || (GRAPHDB_MUTANT("rule-T3.covered") && covered_.ts.value() != 0);
+  if (covered) {
+    GRAPHDB_COVER("txn.read_without_round");
+    read.confirmed = true;
+    read.index = covered_.index;
+    return TryRead(id);
+  }
+  const uint64_t round = outbox_.NextId();
+  read_rounds_[round] = id;
+  outbox_.Emit(shard_effect::ReadIndex{round});
+}
+
+void PendingReads::TryReads() {
+  std::vector<uint64_t> ready;
+  for (const auto& [id, read] : reads_) {
+    if (read.confirmed && read.blockers.empty()) ready.push_back(id);
+  }
+  for (const uint64_t id : ready) TryRead(id);
+}
+
+void PendingReads::TryRead(uint64_t id) {
+  const auto found = reads_.find(id);
+  if (found == reads_.end()) return;
+  const Read& read = found->second;
+  if (!read.confirmed || read.index > replica_.applied() || !read.blockers.empty()) return;
+  if (read.copied) return ServeCopiedRead(id);
+  if (RefusedByRole(id, read)) {
+    reads_.erase(found);
+    return;
+  }
+  if (proposals_.HasCommitUpTo(read.after_proposal)) {
+    GRAPHDB_COVER("txn.read_waits_for_pipeline");
+    return;
+  }
+  absl::StatusOr<std::set<Timestamp>> blockers =
+      shard::BlockersOf(replica_.Intents(), read, read.ts);
+  if (blockers.ok() && !blockers->empty() && !GRAPHDB_MUTANT("rule-T2.reader-waits")) {
+    GRAPHDB_COVER("txn.read_waits_for_intent");
+    BlockRead(id, *blockers);
+    return;
+  }
+  // The floor may have passed it while it waited.
+  if (BelowReadFloor(read)) {
+    GRAPHDB_COVER("txn.read_too_old_after_waiting");
+    reads_.erase(found);
+    return RefuseTooOld(id);
+  }
+  if (replica_.state().import.unreadable()) {
+    reads_.erase(found);
+    return outbox_.Reply(
+        id, v1::SHARD_IMPORTING,
+        "the graph cannot be read until the running import ends; if it was interrupted, "
+        "run it again");
+  }
+  Read ready = std::move(found->second);
+  reads_.erase(found);
+  if (!blockers.ok())
+    return outbox_.Reply(id, v1::SHARD_INVALID, std::string(blockers.status().message()));
+  ServeRead(id, std::move(ready));
+}
+
+void PendingReads::BlockRead(uint64_t id, const std::set<Timestamp>& blockers) {
+  Read& read = reads_[id];
+  for (const Timestamp start_ts : blockers) {
+    if (watches_.AddReader(start_ts, id)) read.blockers.insert(start_ts);
+  }
+  if (!read.blockers.empty()) return;
+  // Intents without the record that owns them: damage.
+  reads_.erase(id);
+  outbox_.Reply(id, v1::SHARD_INVALID, "intent without a prepared record");
+}
+
+void PendingReads::Release(const Watches::Released& released) {
+  for (const uint64_t id : released.readers) {
+    const auto read = reads_.find(id);
+    if (read != reads_.end()) read->second.blockers.erase(released.start_ts);
+  }
+}
+
+// Whoever asked has given up by now, or has asked again: what stayed would fill the queue for
+// as long as the home is silent.
+void PendingReads::RefuseBlocked() {
+  for (auto it = reads_.begin(); it != reads_.end();) {
+    const uint64_t id = it->first;
+    Read& read = it->second;
+    if (read.blockers.empty() || ++read.periods <= kBlockedPeriodsMax) {
+      ++it;
+      continue;
+    }
+    GRAPHDB_COVER("txn.blocked_read_sent_away");
+    for (const Timestamp start_ts : read.blockers) watches_.RemoveReader(start_ts, id);
+    it = reads_.erase(it);
+    outbox_.Reply(id, v1::SHARD_BUSY, "an undecided transaction is in the way");
+  }
+}
+
+void PendingReads::RefuseResolving(const std::set<uint64_t>& ids) {
+  for (const uint64_t id : ids) {
+    const auto read = reads_.find(id);
+    if (read == reads_.end()) continue;
+    GRAPHDB_COVER("txn.read_waits_for_steps");
+    for (const Timestamp blocker : read->second.blockers) watches_.RemoveReader(blocker, id);
+    reads_.erase(read);
+    outbox_.Reply(id, v1::SHARD_RESOLVING, "a large transaction is being written");
+  }
+}
+
+void PendingReads::RefuseAll() {
+  for (const auto& [id, read] : reads_) outbox_.Reply(id, v1::SHARD_NOT_LEADER);
+}
+
+// Rule M3: a transaction may read here only if it began while this side was the primary.
+bool PendingReads::RefusedByRole(uint64_t id, const Read& read) {
+  const bool serves =
+      replica_.state().live_mode == v1::LIVE_NONE || replica_.state().live_mode == v1::LIVE_PRIMARY;
+  if (!serves && (read.ts > replica_.state().serves_to || read.ts < replica_.state().serves_from) &&
+      !GRAPHDB_MUTANT("rule-M3.old-side-refuses-reads")) {
+    outbox_.Reply(id, v1::SHARD_MOVED, "this database is not the primary of its migration");
+    return true;
+  }
+  if (read.ts < replica_.state().serves_from && !GRAPHDB_MUTANT("rule-M3.serves-from")) {
+    outbox_.Reply(id, v1::SHARD_TOO_OLD, "the read began before this database became the primary");
+    return true;
+  }
+  return false;
+}
+
+// Everything at or below the timestamp is applied, so the read waits for no commit or intent.
+void PendingReads::ServeCopiedRead(uint64_t id) {
+  const auto found = reads_.find(id);
+  const Read read = std::move(found->second);
+  reads_.erase(found);
+  if (BelowReadFloor(read)) return RefuseTooOld(id);
+  if (replica_.state().import.unreadable()) {
+    return outbox_.Reply(id, v1::SHARD_IMPORTING,
+                         "the graph is being copied and cannot be read yet");
+  }
+  AnswerRead(replica_, id, read, read.ts);
+}
+
+// A replica that has the import's token has applied everything that earlier imports wrote, and the
+// import does not read a range after it has written there.
+void PendingReads::ServeImportRead(uint64_t id, const Read& read, uint64_t token) {
+  if (replica_.state().import.token() > token) return outbox_.Reply(id, v1::SHARD_IMPORTING);
+  if (replica_.state().import.token() < token || replica_.state().import.step() < v1::IMPORT_COPY) {
+    return outbox_.Reply(id, v1::SHARD_BUSY, "the import has not begun here");
+  }
+  AnswerRead(replica_, id, read, read.ts);
+}
+
+void PendingReads::ServeRead(uint64_t id, Read read) {
+  GRAPHDB_CHECK_GE(read.ts, replica_.state().read_floor)
+      << "what it would see may have been collected";
+  GRAPHDB_CHECK_LE(read.ts, covered_.ts) << "another leader may have committed below it";
+  const bool hides =
+      replica_.state().import.copying() && !GRAPHDB_MUTANT("rule-M1.import-is-hidden");
+  const Timestamp ts =
+      hides ? std::min(read.ts, Timestamp(replica_.state().import.visible_through())) : read.ts;
+  newest_read_ = std::max(newest_read_, read.ts);
+  AnswerRead(replica_, id, std::move(read), ts);
+}
+
+}  // namespace graphdb::txn

@@ -1,0 +1,147 @@
+#include "core/txn/leader/pending_writes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/shard/index/filter_intents.h"
+#include "core/shard/validation.h"
+
+namespace graphdb::txn {
+namespace {
+
+const v1::TxnId& TxnOf(const v1::ShardRequest& request) {
+  return request.has_commit() ? request.commit().txn() : request.prepare().txn();
+}
+
+}  // namespace
+
+void PendingWrites::Start(uint64_t id, v1::ShardRequest request) {
+  const absl::StatusOr<shard::Touched> touched = shard::Touch(PartOf(request));
+  if (!touched.ok()) {
+    return outbox_.Reply(id, v1::SHARD_INVALID, std::string(touched.status().message()));
+  }
+  if (!shard::Owns(replica_.state().slots, *touched))
+    return outbox_.Reply(id, v1::SHARD_STALE_EPOCH);
+  const Timestamp start_ts(TxnOf(request).start_ts());
+  const std::optional<v1::PreparedRecord> earlier = replica_.InPieces(start_ts);
+  absl::StatusOr<std::set<Timestamp>> blockers = replica_.Intents().Conflicting(
+      start_ts, earlier.has_value() ? earlier->kinds() : 0, *touched);
+  if (blockers.ok()) {
+    const absl::Status added =
+        shard::AddFilterConflicts(replica_.Intents(), start_ts, PartOf(request), &*blockers);
+    if (!added.ok()) blockers = added;
+  }
+  if (!blockers.ok()) {
+    return outbox_.Reply(id, v1::SHARD_INVALID, std::string(blockers.status().message()));
+  }
+  writes_[id].body = std::move(request);
+  if (blockers->empty() || GRAPHDB_MUTANT("rule-T4.clears-decided")) return Proceed(id);
+  for (const Timestamp blocker : *blockers) {
+    if (watches_.AddWriter(blocker, id)) writes_[id].blockers.insert(blocker);
+  }
+  if (writes_[id].blockers.empty()) Proceed(id);
+}
+
+void PendingWrites::Release(const Watches::Released& released) {
+  for (const uint64_t id : released.writers) {
+    const auto write = writes_.find(id);
+    if (write == writes_.end() || write->second.blockers.erase(released.start_ts) == 0) continue;
+    if (write->second.blockers.empty()) Proceed(id);
+  }
+}
+
+void PendingWrites::RefuseAll() {
+  for (const auto& [id, write] : writes_) outbox_.Reply(id, v1::SHARD_NOT_LEADER);
+}
+
+// A commit's timestamp comes from the oracle, and may be below the floor again when it is
+// here: where reads bring theirs faster, it would never get above them.
+bool PendingWrites::HoldsBack(Timestamp read_ts) const {
+  return read_ts > floor_.value() &&
+         std::any_of(asked_timestamp_.begin(), asked_timestamp_.end(), [this](uint64_t id) {
+           const Write& write = writes_.at(id);
+           return write.timestamps_taken >= kLostTimestampsMax;
+         });
+}
+
+void PendingWrites::Proceed(uint64_t id) {
+  const auto write = writes_.find(id);
+  GRAPHDB_CHECK(write != writes_.end()) << "write " << id;
+  if (write->second.body.has_commit()) {
+    wants_timestamp_.push_back(id);
+    AskTimestamps();
+    return;
+  }
+  v1::ShardCommand command;
+  *command.mutable_prepare() = std::move(*write->second.body.mutable_prepare());
+  writes_.erase(write);
+  Proposal proposal;
+  proposal.request = id;
+  proposals_.Propose(std::move(command), std::move(proposal));
+}
+
+// The read that has raised the floor last often brings timestamps just above it (rule T3).
+bool PendingWrites::ProposeAtSpareTimestamp(uint64_t id) {
+  const Timestamp start_ts(writes_.at(id).body.commit().txn().start_ts());
+  const std::optional<Timestamp> spare = floor_.TakeSpare(start_ts);
+  if (!spare.has_value()) return false;
+  GRAPHDB_COVER("txn.commit_at_spare_timestamp");
+  ProposeCommit(id, *spare);
+  return true;
+}
+
+// One ask for all that wait; those that come meanwhile go with the next.
+void PendingWrites::AskTimestamps() {
+  if (!floor_.ready() && GRAPHDB_MUTANT("rule-T3.floor-after-election")) floor_.SetReady();
+  if (!floor_.ready()) return;
+  std::erase_if(wants_timestamp_, [this](uint64_t id) { return ProposeAtSpareTimestamp(id); });
+  if (timestamp_ask_ != 0 || wants_timestamp_.empty()) return;
+  asked_timestamp_ = std::exchange(wants_timestamp_, {});
+  timestamp_ask_ = outbox_.NextId();
+  outbox_.Emit(
+      shard_effect::AskOracle{timestamp_ask_, static_cast<uint32_t>(asked_timestamp_.size())});
+}
+
+void PendingWrites::TakeTimestamps(const shard_event::OracleReply& event) {
+  timestamp_ask_ = 0;
+  const std::vector<uint64_t> asked = std::exchange(asked_timestamp_, {});
+  uint64_t next = event.first.value();
+  for (const uint64_t id : asked) {
+    Write& write = writes_[id];
+    if (!event.ok) {
+      writes_.erase(id);
+      outbox_.Reply(id, v1::SHARD_BUSY, "no timestamp");
+      continue;
+    }
+    const Timestamp commit_ts(next++);
+    replica_.NoteIssued(commit_ts);
+    if (commit_ts > floor_.value() || GRAPHDB_MUTANT("rule-T3.above-floor")) {
+      ProposeCommit(id, commit_ts);
+    } else if (++write.timestamps_taken >= replica_.options().commit_ts_attempts_max) {
+      writes_.erase(id);
+      outbox_.Reply(id, v1::SHARD_BUSY, "commit_ts_attempts_max");
+    } else {
+      GRAPHDB_COVER("txn.commit_ts_below_floor");
+      wants_timestamp_.push_back(id);
+    }
+  }
+}
+
+void PendingWrites::ProposeCommit(uint64_t id, Timestamp commit_ts) {
+  v1::ShardCommand command;
+  *command.mutable_commit() = std::move(*writes_[id].body.mutable_commit());
+  command.mutable_commit()->set_commit_ts(commit_ts.value());
+  writes_.erase(id);
+  Proposal proposal;
+  proposal.request = id;
+  const uint64_t number = proposals_.Propose(std::move(command), std::move(proposal));
+  proposals_.NoteCommit(number, commit_ts);
+  // What comes later in the log commits later.
+  floor_.RaiseResolved(commit_ts);
+}
+
+}  // namespace graphdb::txn
