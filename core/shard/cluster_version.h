@@ -27,8 +27,10 @@ inline constexpr uint32_t kIndexClusterVersion = 3;
 inline constexpr uint32_t kMembershipClusterVersion = 4;
 // Allows temporal values and points as properties.
 inline constexpr uint32_t kTemporalClusterVersion = 5;
+// Adds histories, and founding a cluster with the users of a backup.
+inline constexpr uint32_t kHistoryClusterVersion = 6;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kTemporalClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = kHistoryClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

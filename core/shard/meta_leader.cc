@@ -23,6 +23,7 @@ v1::MetaCommand CommandOf(const v1::MetaRequest& request) {
   if (request.has_report_replicas()) *command.mutable_report_replicas() = request.report_replicas();
   if (request.has_put_users()) *command.mutable_put_users() = request.put_users();
   if (request.has_put_member()) *command.mutable_put_member() = request.put_member();
+  if (request.has_begin_history()) *command.mutable_begin_history() = request.begin_history();
   if (request.has_raise_allocators()) {
     *command.mutable_raise_allocators() = request.raise_allocators();
   }
@@ -94,6 +95,7 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
     case Body::kReportReplicas:
     case Body::kPutUsers:
     case Body::kPutMember:
+    case Body::kBeginHistory:
     case Body::kRaiseAllocators:
       // The sender has seen the cluster version that a command needs, so every member knows it.
       return Propose(CommandOf(request), event.id, effects);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -48,6 +49,8 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
     ApplyTopology(put, state);
   }
   if (found.has_copy()) *state->mutable_copy() = found.copy();
+  if (found.has_users()) *state->mutable_users() = found.users();
+  if (found.has_history()) *state->mutable_history() = found.history();
   for (const v1::IndexDefinition& definition : found.indexes().indexes()) {
     v1::Schema* const schema = state->mutable_schema();
     schema->set_revision(1);
@@ -93,6 +96,13 @@ void ApplyPutLive(const v1::PutLiveCell& put, v1::MetaStateView* state) {
   const uint64_t revision = state->copy().revision();
   state->clear_copy();
   state->mutable_copy()->set_revision(revision + 1);
+}
+
+// The proposer is answered with the state, and sees there whether it has won.
+void ApplyBeginHistory(const v1::History& next, v1::MetaStateView* state) {
+  const std::string current =
+      state->has_history() ? state->history().id() : absl::BytesToHexString(state->cluster_id());
+  if (next.parent() == current) *state->mutable_history() = next;
 }
 
 absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
@@ -149,6 +159,9 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
       if (command.put_users().revision() == state->users().revision() + 1) {
         *state->mutable_users() = command.put_users();
       }
+      return absl::OkStatus();
+    case Body::kBeginHistory:
+      ApplyBeginHistory(command.begin_history().history(), state);
       return absl::OkStatus();
     case Body::BODY_NOT_SET:
       break;

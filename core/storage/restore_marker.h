@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
+#include "core/graph/backup_contents.h"
 #include "core/graph/schema.h"
 
 namespace graphdb::storage {
@@ -45,6 +46,8 @@ struct RestoreMarker {
   // If not 0, the restore is unfinished until deltas have raised to_seq to this timestamp.
   Timestamp pending_through;
   std::vector<graph::IndexDefinition> indexes = {};  // of the file applied last
+  std::string source_history = {};            // 32 hex digits; empty for the source's first history
+  std::vector<graph::UserRecord> users = {};  // sorted by name
 
   friend bool operator==(const RestoreMarker&, const RestoreMarker&) = default;
 };

@@ -15,6 +15,7 @@
 #include "core/cluster/api/tuning.h"
 #include "core/env/kv_engine.h"
 #include "core/env/time.h"
+#include "core/graph/backup_contents.h"
 #include "core/graph/schema.h"
 #include "core/shard/cluster_version.h"
 
@@ -40,6 +41,8 @@ struct FoundingState {
   std::string source_cluster;                   // of the restored file, 32 hex digits
   Timestamp source_through;                     // its timestamp
   std::vector<graph::IndexDefinition> indexes;  // of the restored file
+  std::string source_history = {};              // empty for the source's first history
+  std::vector<graph::UserRecord> users = {};
 };
 
 // How long holds last and how much they may keep.

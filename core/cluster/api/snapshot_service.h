@@ -8,12 +8,14 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
+#include "core/graph/backup_contents.h"
 #include "core/graph/schema.h"
 
 namespace graphdb::cluster {
@@ -29,6 +31,9 @@ struct SnapshotHeader {
   Timestamp from;
   std::string base_id;  // snapshot_id of the file whose timestamp is `from`; may be empty
   std::vector<graph::IndexDefinition> indexes = {};  // in force at `at`, sorted by name
+  graph::History history = {};
+  // Sorted by name. Unset if the file is not to state who the users are.
+  std::optional<std::vector<graph::UserRecord>> users = {};
 };
 
 // One version of a node, or of a relationship under its out edge, as the engine stores it.

@@ -1,5 +1,6 @@
 #include "core/cluster/replica/meta_host.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -83,7 +84,7 @@ void MetaHost::ProposeFounding() {
     found->mutable_members(0)->set_has_key(true);  // it is in this node's log
   }
   if (options_.newest_version >= shard::kTemporalClusterVersion) {
-    found->set_cluster_version(shard::kTemporalClusterVersion);
+    found->set_cluster_version(std::min(options_.newest_version, shard::kHistoryClusterVersion));
   }
   Propose(std::move(command));
 }
