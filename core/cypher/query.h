@@ -128,6 +128,13 @@ class CollectRows : public RowSink {
   std::vector<DatumList> rows;
 };
 
+// A warning about a statement that succeeds. The fields are those of v1::Notification.
+struct Notification {
+  std::string code;
+  std::string title;
+  std::string description;
+};
+
 using InnerBody = std::function<Task<absl::Status>(txn::GraphTransaction&)>;
 
 struct ExecuteOptions {
@@ -150,6 +157,8 @@ struct ExecuteOptions {
   SchemaCommands* schema = nullptr;
   TransactionCommands* transactions = nullptr;
   env::CsvFiles* csv_files = nullptr;
+  // If set, it receives the notifications. An operator may send the same one many times.
+  std::function<void(Notification)> notify;
   // Runs the body in a new transaction and commits that. It may repeat the body after a conflict.
   std::function<Task<absl::Status>(InnerBody body)> run_transaction;
   int64_t unix_ms = 0;           // what datetime() and timestamp() give

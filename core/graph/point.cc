@@ -128,7 +128,7 @@ std::string PointText(const Point& point) {
                       CrsName(point), "'})");
 }
 
-absl::StatusOr<Point> ParsePoint(absl::string_view text) {
+absl::StatusOr<Point> ParsePoint(absl::string_view text, absl::string_view default_crs) {
   const auto malformed = [text] {
     return Invalid(absl::StrCat("'", absl::CHexEscape(text.substr(0, kShownBytes)),
                                 "' is not a valid point: expected a form such as {x: 1, y: 2}"));
@@ -149,7 +149,17 @@ absl::StatusOr<Point> ParsePoint(absl::string_view text) {
       return malformed();
     }
   }
+  if (fields.crs.empty() && fields.numbers.count("srid") == 0) {
+    fields.crs = std::string(default_crs);
+  }
   return MakePoint(std::move(fields));
+}
+
+bool IsCrsName(absl::string_view name) {
+  for (const System& system : kSystems) {
+    if (absl::EqualsIgnoreCase(name, system.name)) return true;
+  }
+  return false;
 }
 
 std::optional<double> Distance(const Point& a, const Point& b) {

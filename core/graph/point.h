@@ -47,8 +47,10 @@ absl::StatusOr<Point> MakePoint(PointFields fields);
 absl::string_view CrsName(const Point& point);
 // point({x: 1.0, y: 2.0, crs: 'cartesian'})
 std::string PointText(const Point& point);
-// Takes what PointText writes, or only its map.
-absl::StatusOr<Point> ParsePoint(absl::string_view text);
+// Takes what PointText writes, or only its map. `default_crs` applies if the text names no system.
+absl::StatusOr<Point> ParsePoint(absl::string_view text, absl::string_view default_crs = "");
+// Whether MakePoint knows a reference system of this name.
+bool IsCrsName(absl::string_view name);
 
 // In meters on a sphere for geographic points. Unset if the reference systems differ.
 std::optional<double> Distance(const Point& a, const Point& b);

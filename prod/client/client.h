@@ -69,6 +69,7 @@ struct QueryResult {
   uint64_t timestamp = 0;
   v1::StatementKind kind = v1::STATEMENT_UNSPECIFIED;
   std::vector<v1::OperatorProfile> profile = {};  // of PROFILE
+  std::vector<v1::Notification> notifications = {};
 };
 
 // How a call went, for load generators.

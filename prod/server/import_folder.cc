@@ -38,6 +38,7 @@ class File final : public env::CsvFile {
     }
     return true;
   }
+  Position position() const override { return {}; }
 
  private:
   absl::Status Named(const absl::Status& status) const {
@@ -52,7 +53,7 @@ class File final : public env::CsvFile {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<env::CsvFile>> ImportFolder::Open(const std::string& path,
-                                                                 char delimiter) {
+                                                                 Format format) {
   const std::string name = FirstInvalidUtf8(path) ? absl::CHexEscape(path) : path;
   std::error_code error;
   const fs::path folder = fs::canonical(folder_, error);
@@ -66,7 +67,7 @@ absl::StatusOr<std::unique_ptr<env::CsvFile>> ImportFolder::Open(const std::stri
         "there is no file '", name, "' in query.import_dir of the node that runs the query"));
   }
   auto opened = std::make_unique<File>(file, name);
-  GRAPHDB_RETURN_IF_ERROR(opened->Start(delimiter));
+  GRAPHDB_RETURN_IF_ERROR(opened->Start(format.delimiter.value_or(format.has_header ? 0 : ',')));
   return opened;
 }
 

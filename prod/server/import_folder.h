@@ -19,7 +19,7 @@ class ImportFolder final : public env::CsvFiles {
   // Refuses a path that leaves the folder, also through a symbolic link, and what is not a regular
   // file. Its messages do not show where the folder is.
   absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(const std::string& path,
-                                                     char delimiter) override;
+                                                     Format format) override;
 
  private:
   const std::string folder_;

@@ -22,7 +22,7 @@ class SimCsvFiles final : public env::CsvFiles {
     files_.insert_or_assign(path, File(std::move(rows), damaged));
   }
 
-  absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(const std::string& path, char) override {
+  absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(const std::string& path, Format) override {
     const auto found = files_.find(path);
     if (found == files_.end()) return absl::NotFoundError(path + ": no such file");
     return std::make_unique<File>(found->second);
@@ -39,6 +39,7 @@ class SimCsvFiles final : public env::CsvFiles {
       *row = rows_[next_++];
       return true;
     }
+    Position position() const override { return {next_, next_}; }
 
    private:
     Rows rows_;

@@ -92,9 +92,7 @@ class LoadCsv : public Operator {
     if (!path.has_value()) {
       return Failure("LOAD CSV reads only files in query.import_dir, named as 'file:///NAME'");
     }
-    // Without a header, nothing tells a separator from a character of the first value.
-    const char usual = load_.has_headers ? env::CsvFiles::kDetectDelimiter : ',';
-    auto file = files->Open(*path, load_.delimiter.value_or(usual));
+    auto file = files->Open(*path, {load_.delimiter, load_.has_headers});
     if (!file.ok()) return Failure(file.status().message());
     file_ = *std::move(file);
     path_ = *path;
