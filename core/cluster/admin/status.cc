@@ -18,6 +18,9 @@
 namespace graphdb::cluster::admin {
 namespace {
 
+// Passes only if a node has failed so recently that its silence has not been noticed.
+constexpr Duration kAskHeardNodeFor = Duration::Milliseconds(250);
+
 void AddFences(const control::Context& context, v1::NodeStatus* status) {
   if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) return;
   for (const uint32_t shard : status->shards_led()) {
@@ -153,10 +156,11 @@ control::JobResult ClusterStatus(control::JobRef job) {
   const bool forming =
       voters < VotersToServe(kMetaGroup, context.host.Meta(), options.peers.size());
   std::map<uint32_t, NodeId> leaders;
+  const bool skip_silent = job->request.cluster_status().skip_silent();
   v1::NodeRequest request;
   request.mutable_status();
   std::vector<Completion<control::NodeAnswer>> answers =
-      context.AskAll(request, control::kAskNodeFor);
+      context.AskAll(request, skip_silent ? kAskHeardNodeFor : control::kAskNodeFor);
   for (const NodeId id : nodes) {
     const uint32_t i = id.value();
     v1::NodeStatus* node = status->add_nodes();
@@ -164,6 +168,7 @@ control::JobResult ClusterStatus(control::JobRef job) {
     node->set_client_address(options.peers[i].client_address);
     node->set_health(v1::UNREACHABLE);
     node->set_note(WhyUnreachable(context, id));
+    if (skip_silent && id != options.self && !context.router.Hears(id)) continue;
     const control::NodeAnswer answer = co_await answers[i];
     if (!answer.ok() || !answer->has_status()) continue;
     *node = answer->status();
@@ -194,6 +199,7 @@ control::JobResult RaftStats(control::JobRef job) {
   v1::ClientResponse response;
   v1::RaftStats* stats = response.mutable_admin()->mutable_raft_stats();
   stats->set_node(context.identity.node);
+  if (job->request.raft_stats().for_login()) co_return response;
   stats->set_log_bytes(context.host.LogBytes());
   stats->set_log_segments(context.host.LogSegments());
   context.host.VisitHosts([&](const GroupHost& host) {

@@ -19,7 +19,8 @@ v1::Role RequiredRole(const v1::User& user, const v1::ClientRequest& request, Ga
   if (request.has_batch())
     return txn::OnlyReads(request.batch()) ? v1::ROLE_READER : v1::ROLE_WRITER;
   if (request.has_query()) return gateway.RequiredRole(request.query());
-  if (request.has_begin() || request.has_rollback()) return v1::ROLE_READER;
+  if (request.has_begin() || request.has_rollback() || request.has_discard())
+    return v1::ROLE_READER;
   // A retry fences the session that it names.
   if (request.has_commit()) return request.retry() ? v1::ROLE_WRITER : v1::ROLE_READER;
   return admin_role(request.admin(), user.name());

@@ -100,6 +100,7 @@ v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
 
 void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   if (request.has_rollback()) return reply(open_->Rollback(request.transaction()));
+  if (request.has_discard()) return reply(open_->Discard(request.transaction()));
   if (request.has_transaction() && !request.has_commit()) request.set_retry(false);
   if (running() >= kRequestsInFlightMax) {
     // Not a limit of the request's own: a retry has to go on until a node settles it.

@@ -171,4 +171,15 @@ v1::ClientResponse OpenTransactions::Rollback(const v1::TransactionRef& ref) {
   return response;
 }
 
+v1::ClientResponse OpenTransactions::Discard(const v1::TransactionRef& ref) {
+  if (const auto found = open_.find(ref.id()); found != open_.end()) {
+    const Open& open = *found->second;
+    // A discard that was delayed must not cut the result of a later step short.
+    if (open.running_step != nullptr && ref.step() == open.steps) open.running_step->DiscardRows();
+  }
+  v1::ClientResponse response;
+  response.set_last(true);
+  return response;
+}
+
 }  // namespace graphdb::cluster::statement

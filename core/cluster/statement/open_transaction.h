@@ -43,6 +43,8 @@ class OpenTransactions {
 
   // Succeeds also if the transaction is not open.
   v1::ClientResponse Rollback(const v1::TransactionRef& ref);
+  // Ends that step early if it is running and only reads. Always succeeds.
+  v1::ClientResponse Discard(const v1::TransactionRef& ref);
 
  private:
   struct Open;

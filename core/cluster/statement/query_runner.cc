@@ -104,6 +104,7 @@ class QueryRun {
   cypher::DatumMap parameters_;
   txn::TransactionManager* manager_ = nullptr;  // set by Run
   bool streams_ = false;
+  bool discarded_ = false;  // execution was ended early, because the client wants no more rows
   bool plan_as_profile_ = false;
   absl::Status last_error_;  // of the attempt before
 };
@@ -130,6 +131,10 @@ Task<absl::Status> QueryRun::Yield() {
   if (MustSend()) {
     GRAPHDB_COVER("statement.streams");
     status = co_await results_.Flush();
+  }
+  if (status.ok() && statement_.discards_rows()) {
+    status = absl::CancelledError("the client has discarded the result");
+    discarded_ = true;
   }
   co_await statement_.ToWorker();
   co_return status;
@@ -229,7 +234,8 @@ Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body) {
 }
 
 txn::AsyncOr<txn::RunOutcome> QueryRun::RunStep() {
-  GRAPHDB_CO_RETURN_IF_ERROR((co_await Attempt(*hooks_.open)).status());
+  const absl::Status status = (co_await Attempt(*hooks_.open)).status();
+  GRAPHDB_CO_RETURN_IF_ERROR(discarded_ ? statement_.stopped() : status);
   co_return txn::RunOutcome();
 }
 
@@ -245,6 +251,7 @@ txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
   }
   // If a shifted read fails, the primary answers it instead; so it must not have sent anything.
   streams_ = hooks_.open != nullptr || (how.read_only && how.read_at == Timestamp());
+  if (!plan_->is_write() && !plan_->is_system() && !plan_->profile()) results_.MarkAsRead();
   const txn::TransactionManager::Body body = [this](txn::GraphTransaction& transaction) {
     return Attempt(transaction);
   };

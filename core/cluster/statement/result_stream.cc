@@ -83,6 +83,7 @@ Task<absl::Status> ResultStream::WaitForClient(size_t memory) {
       unread_.pop_front();
     }
     if (unread_sum_.memory <= memory || !statement_.stopped().ok()) break;
+    if (statement_.discards_rows()) break;
     GRAPHDB_COVER("statement.waits_for_client");
     statement_.SetPhase(Statement::Phase::kWaitingForClient);
     (void)co_await statement_.Pause(poll);
@@ -100,7 +101,9 @@ Task<absl::Status> ResultStream::Flush() {
       in_this_event = 0;
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await WaitForClient(tuning_.result_backlog_bytes));
+    if (statement_.discards_rows()) break;
     v1::ClientResponse response;
+    response.set_statement_kind(kind_);
     *response.mutable_rows() = std::move(pieces_.front().rows);
     const Size size{response.ByteSizeLong(), pieces_.front().size.memory};
     pieces_.pop_front();
@@ -128,6 +131,7 @@ Task<absl::StatusOr<v1::QueryRows>> ResultStream::Finish() {
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Flush());
   GRAPHDB_CO_RETURN_IF_ERROR(co_await WaitForClient(kLastResponseBytesMax));
+  if (statement_.discards_rows()) tail().clear_rows();
   co_return std::move(tail());
 }
 

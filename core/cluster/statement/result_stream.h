@@ -33,6 +33,9 @@ class ResultStream final : public cypher::RowSink {
   // Replaces the rows so far by the stored answer of a commit, which no budget may refuse.
   void Replace(v1::QueryRows rows);
 
+  // From now on, responses tell the client that it may stop the statement.
+  void MarkAsRead() { kind_ = v1::STATEMENT_READ; }
+
   absl::Status OnRow(cypher::DatumList row) override;
   bool accounts_for_rows() const override { return true; }
   // The last response, for its counters.
@@ -70,6 +73,7 @@ class ResultStream final : public cypher::RowSink {
   std::deque<Size> unread_;   // sent, oldest first
   Size unread_sum_;
   bool sent_any_ = false;
+  v1::StatementKind kind_ = v1::STATEMENT_UNSPECIFIED;
 };
 
 }  // namespace graphdb::cluster::statement

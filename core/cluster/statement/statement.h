@@ -70,6 +70,10 @@ class Statement {
   // client has gone.
   size_t Unread();
 
+  // The client wants no further rows. A statement that may write produces them all the same.
+  void DiscardRows() { discards_rows_ = !client_.may_write; }
+  bool discards_rows() const { return discards_rows_; }
+
   // Each of these answers the client and makes the statement end at its next step.
   void TimeOut(uint32_t timeout_ms);
   void Terminate();
@@ -107,6 +111,7 @@ class Statement {
   const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();
   bool changes_schema_ = false;
   bool partial_effect_ = false;
+  bool discards_rows_ = false;
   absl::AnyInvocable<void()> on_stop_;
   std::optional<v1::ErrorInfo> outcome_;
 

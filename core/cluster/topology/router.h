@@ -69,6 +69,8 @@ class Router final : public txn::ShardClient {
   uint64_t IdFloor() const override { return id_floor_; }
   uint32_t ClusterVersion() const override;
   uint64_t users_revision() const { return users_revision_; }
+  // Whether a message of the node has arrived lately.
+  bool Hears(NodeId node) const { return host_.Hears(node); }
   const v1::MetaStateView* KnownMeta() const { return host_.KnownMeta(); }
   Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override;
   absl::StatusOr<std::string> RunProgram(absl::string_view program,
