@@ -4,6 +4,7 @@
 // A byte below 128 is the length of a message that follows. Any other is an event.
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 
 #include "prod/bolt/test_host.h"
 
@@ -16,6 +17,7 @@ void Answer(TestHost& host, uint8_t how) {
   v1::ClientResponse response;
   if (how % 4 == 0 && request.has_query()) response.mutable_rows()->add_rows()->add_values();
   if (how % 4 == 0 && request.has_begin()) response.set_transaction_id("t");
+  if (response.has_rows() && how % 8 == 0) response.set_statement_kind(v1::STATEMENT_READ);
   response.set_last(response.ByteSizeLong() == 0);
   if (how % 4 == 1) {
     response.mutable_error()->set_code(2);
@@ -26,7 +28,7 @@ void Answer(TestHost& host, uint8_t how) {
 }
 
 void Play(absl::string_view input) {
-  TestHost host(static_cast<int>(input.size() % 9));
+  TestHost host(kVersions[input.size() % std::size(kVersions)]);
   int64_t messages = 0;
   while (!input.empty()) {
     const auto byte = static_cast<uint8_t>(input.front());

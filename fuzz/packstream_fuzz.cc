@@ -7,8 +7,8 @@
 
 namespace {
 
-std::string Encode(const graphdb::bolt::Message& message) {
-  graphdb::bolt::Packer packer;
+std::string Encode(const graphdb::bolt::Message& message, graphdb::bolt::Dialect dialect) {
+  graphdb::bolt::Packer packer(dialect);
   packer.Structure(message.tag, message.fields.size());
   for (const graphdb::v1::Value& field : message.fields) packer.Value(field);
   return packer.bytes();
@@ -20,9 +20,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto message = graphdb::bolt::Decode({reinterpret_cast<const char*>(data), size});
   GRAPHDB_CHECK(message.ok() || !message.status().message().empty());
   if (!message.ok()) return 0;
-  const std::string bytes = Encode(*message);
-  const auto again = graphdb::bolt::Decode(bytes);
-  GRAPHDB_CHECK(again.ok()) << again.status();
-  GRAPHDB_CHECK(Encode(*again) == bytes);
+  for (const bool utc : {true, false}) {
+    const std::string bytes = Encode(*message, {.utc = utc});
+    const auto again = graphdb::bolt::Decode(bytes);
+    GRAPHDB_CHECK(again.ok()) << again.status();
+    GRAPHDB_CHECK(Encode(*again, {.utc = utc}) == bytes);
+  }
   return 0;
 }

@@ -20,10 +20,6 @@ bool IsRefusalOfExecution(v1::ErrorReason reason) {
   }
 }
 
-bool IsOutage(v1::ErrorReason reason) {
-  return reason == v1::DRAINING || reason == v1::FORMING || reason == v1::UNAVAILABLE_SHARD;
-}
-
 }  // namespace
 
 RetryStep SafeRetry::After(const v1::ClientRequest& request, const Attempt& attempt, Instant now) {
@@ -58,8 +54,6 @@ bool SafeRetry::IsSettledBy(v1::ErrorReason reason) const {
       return AfterRefusal(reason) == Next::kFail || reason == v1::CONFLICT;
     case SettlingRefusals::kOfExecution:
       return IsRefusalOfExecution(reason);
-    case SettlingRefusals::kAllButOutages:
-      return !IsOutage(reason);
   }
   return false;
 }

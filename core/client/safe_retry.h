@@ -38,7 +38,6 @@ enum class SettlingRefusals : uint8_t {
   kFinal,            // those that WhatNext calls final
   kFinalOrConflict,  // for a commit, which cannot run again
   kOfExecution,      // those that a node gives when it executes a request, after the retry fence
-  kAllButOutages,    // all except DRAINING, FORMING and UNAVAILABLE_SHARD
 };
 
 struct RetryOptions {

@@ -106,9 +106,8 @@ TEST(SafeRetryTest, SettledByChoosesTheRefusalsThatEndAnUnknownOutcome) {
   const auto reasons = [](RetryAction action, SettlingRefusals settled_by) {
     return ReasonsFor(action, {.write = true, .resumed = true, .settled_by = settled_by});
   };
-  Reasons open = {v1::OUTCOME_UNKNOWN, v1::DRAINING, v1::FORMING, v1::UNAVAILABLE_SHARD};
-  EXPECT_EQ(reasons(RetryAction::kRepeat, SettlingRefusals::kAllButOutages), open);
-  open.insert({v1::NOT_LEADER, v1::TIMED_OUT});
+  Reasons open = {v1::OUTCOME_UNKNOWN,   v1::DRAINING,   v1::FORMING,
+                  v1::UNAVAILABLE_SHARD, v1::NOT_LEADER, v1::TIMED_OUT};
   EXPECT_EQ(reasons(RetryAction::kRepeat, SettlingRefusals::kFinalOrConflict), open);
   open.insert(v1::CONFLICT);
   EXPECT_EQ(reasons(RetryAction::kRepeat, SettlingRefusals::kFinal), open);

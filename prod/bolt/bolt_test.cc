@@ -43,8 +43,10 @@ TEST(FramingTest, AMessageArrivesInAnyPiecesUpToTheLimit) {
 }
 
 TEST(FramingTest, ChoosesTheNewestCommonVersion) {
-  EXPECT_EQ(Negotiate(Hex("6060b017000001ff000808050002040400000003")), 8);
-  EXPECT_EQ(Negotiate(Hex("6060b01700020404000000030000000000000000")), std::nullopt);
+  EXPECT_EQ(Negotiate(Hex("6060b017000001ff000808050002040400000003")), (Version{5, 8}));
+  EXPECT_EQ(Negotiate(Hex("6060b01700050505000000000000000000000000")), (Version{5, 4}));
+  EXPECT_EQ(Negotiate(Hex("6060b01700020404000000030000000000000000")), (Version{4, 4}));
+  EXPECT_EQ(Negotiate(Hex("6060b01700020304000000030000000000000000")), std::nullopt);
 }
 
 class SessionTest : public ::testing::Test {
@@ -65,17 +67,18 @@ class SessionTest : public ::testing::Test {
     host_.Receive(Hex("b3108178a0a0"));
     host_.Receive(Hex("b13fa1816eff"));
   }
-  void Rows() {
+  void Rows(v1::StatementKind kind = v1::STATEMENT_UNSPECIFIED) {
     v1::ClientResponse response;
+    response.set_statement_kind(kind);
     response.mutable_rows()->add_rows()->add_values();
     host_.Answer(response);
   }
 
-  TestHost host_{0};
+  TestHost host_{{5, 0}};
 };
 
 TEST(LoginTest, NothingRunsBeforeIt) {
-  TestHost host(4);
+  TestHost host({5, 4});
   host.Receive(Hex("b101a0"));
   host.Receive(Hex("b3108178a0a0"));
   EXPECT_EQ(host.sent(), "SF");
@@ -105,11 +108,52 @@ TEST_F(SessionTest, AnUnknownOutcomeIsSettledInsteadOfBeingRetriedByTheDriver) {
   const uint64_t sequence = host_.requests().front().request.sequence();
   End(v1::OUTCOME_UNKNOWN);
   End(v1::UNAVAILABLE_SHARD);
+  End(v1::NOT_LEADER);
   EXPECT_EQ(host_.sent(), "S");
   EXPECT_TRUE(host_.requests().front().request.retry());
   EXPECT_EQ(host_.requests().front().request.sequence(), sequence);
   End();
   EXPECT_EQ(host_.sent(), "SSS");
+}
+
+TEST_F(SessionTest, DiscardStopsARead) {
+  host_.Receive(Hex("b3108178a0a0"));
+  Rows(v1::STATEMENT_READ);
+  host_.Receive(Hex("b12fa1816eff"));
+  EXPECT_EQ(host_.sent(), "SSS");
+  EXPECT_EQ(host_.requests().front().backlog(), std::nullopt);
+}
+
+TEST_F(SessionTest, DiscardLetsAnyOtherStatementFinish) {
+  host_.Receive(Hex("b3108178a0a0"));
+  Rows();
+  host_.Receive(Hex("b12fa1816eff"));
+  EXPECT_EQ(host_.sent(), "SS");
+  EXPECT_EQ(host_.requests().front().backlog(), 0u);
+  End();
+  EXPECT_EQ(host_.sent(), "SSS");
+}
+
+v1::ClusterStatus StatusOf(const std::vector<v1::NodeHealth>& nodes) {
+  v1::ClusterStatus status;
+  for (const v1::NodeHealth health : nodes) {
+    v1::NodeStatus* const node = status.add_nodes();
+    node->set_health(health);
+    node->set_bolt_address("node" + std::to_string(status.nodes_size()));
+  }
+  return status;
+}
+
+TEST(RoutingTest, ATableWithoutAllNodesExpiresSooner) {
+  EXPECT_EQ(RoutesOf(StatusOf({v1::HEALTHY, v1::DEGRADED}), "").seconds, kRoutingSeconds);
+  const Routes routes = RoutesOf(StatusOf({v1::HEALTHY, v1::UNREACHABLE, v1::HEALTHY}), "");
+  EXPECT_THAT(routes.addresses, ::testing::ElementsAre("node1", "node3"));
+  EXPECT_EQ(routes.seconds, kPartialRoutingSeconds);
+}
+
+TEST(RoutingTest, ANodeThatIsCutOffGivesNoTable) {
+  const v1::ClusterStatus status = StatusOf({v1::DEGRADED, v1::UNREACHABLE, v1::UNREACHABLE});
+  EXPECT_THAT(RoutesOf(status, "").addresses, ::testing::IsEmpty());
 }
 
 TEST(FailureTest, OnlyErrorsWithoutAnEffectAreTransient) {

@@ -21,9 +21,11 @@ class Call {
   void Add(v1::ClientResponse response) {
     if (!first_.has_value()) {
       first_.emplace().set_transaction_id(response.transaction_id());
+      first_->set_statement_kind(response.statement_kind());
       *first_->mutable_rows()->mutable_columns() = response.rows().columns();
     }
     if (response.rows().rows_size() > 0) {
+      had_rows_ = true;
       Piece& piece = pieces_.emplace_back();
       piece.bytes = response.last() ? 0 : response.ByteSizeLong();
       piece.rows.Swap(response.mutable_rows()->mutable_rows());
@@ -32,12 +34,19 @@ class Call {
     if (response.last()) last_ = std::move(response);
   }
 
-  // The columns or the transaction's id; unset before the first response.
+  // The columns and the statement's kind, or the transaction's id; unset before the first response.
   const std::optional<v1::ClientResponse>& first() const { return first_; }
   // Without its rows; unset before the last response.
   const std::optional<v1::ClientResponse>& last() const { return last_; }
   bool failed() const { return last_.has_value() && last_->error().code() != 0; }
 
+  // Whether it is a running statement that can be stopped without losing more than rows.
+  bool is_running_read() const {
+    return !last_.has_value() && first_.has_value() &&
+           first_->statement_kind() == v1::STATEMENT_READ;
+  }
+
+  bool had_rows() const { return had_rows_; }
   bool has_row() const { return !pieces_.empty(); }
   const v1::Row& row() const { return pieces_.front().rows[next_row_]; }
   void PopRow() {
@@ -63,6 +72,7 @@ class Call {
   std::deque<Piece> pieces_;
   int next_row_ = 0;
   size_t bytes_ = 0;
+  bool had_rows_ = false;
   bool runs_ahead_ = false;
 };
 

@@ -72,10 +72,10 @@ void Connection::Start() {
 void Connection::ReadHandshake() {
   const auto done = [this, self = shared_from_this()](asio::error_code error, size_t) {
     if (error || closed_) return Close();
-    const std::optional<int> minor = Negotiate({input_.data(), kHandshakeBytes});
-    Write(HandshakeAnswer(minor));
-    if (!minor.has_value()) return CloseAfterWrites();
-    events_.opened(self, DescribeClient(*minor));
+    const std::optional<Version> version = Negotiate({input_.data(), kHandshakeBytes});
+    Write(HandshakeAnswer(version));
+    if (!version.has_value()) return CloseAfterWrites();
+    events_.opened(self, DescribeClient(*version));
     Read();
   };
   OnStream([&](auto& stream) {
@@ -83,11 +83,11 @@ void Connection::ReadHandshake() {
   });
 }
 
-Connection::Client Connection::DescribeClient(int minor_version) {
+Connection::Client Connection::DescribeClient(Version version) {
   asio::error_code ignored;
   const asio::ip::tcp::endpoint peer = socket_.remote_endpoint(ignored);
   const std::string host = peer.address().to_string(ignored);
-  return {minor_version,
+  return {version,
           peer.address().is_v6() ? absl::StrCat("ipv6:[", host, "]:", peer.port())
                                  : absl::StrCat("ipv4:", host, ":", peer.port()),
           tls_.has_value() ? VerifiedName(tls_->native_handle()) : ""};

@@ -23,6 +23,7 @@
 
 #include "prod/bolt/framing.h"
 #include "prod/bolt/session.h"
+#include "prod/bolt/version.h"
 
 namespace graphdb::bolt {
 
@@ -34,7 +35,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static constexpr int kLoginSeconds = 30;
 
   struct Client {
-    int minor_version = 0;
+    Version version;
     std::string peer;              // as gRPC writes it
     std::string certificate_name;  // empty without a verified certificate
   };
@@ -52,14 +53,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Write(std::string bytes);
   bool IsCongested() const { return unwritten_ >= kUnwrittenBytesMax; }
   void Release(size_t bytes);
-  void NoteLoggedIn() { logged_in_ = true; }
+  void NoteLoggedIn(bool logged_in) { logged_in_ = logged_in; }
   void CloseAfterWrites();
 
  private:
   template <typename Operation>
   void OnStream(const Operation& operation);
   void ReadHandshake();
-  Client DescribeClient(int minor_version);
+  Client DescribeClient(Version version);
   bool MustPause() const;
   void Read();
   void OnRead(absl::string_view bytes);

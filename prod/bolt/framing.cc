@@ -4,37 +4,14 @@
 #include <cstdint>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace graphdb::bolt {
 namespace {
 
-constexpr absl::string_view kMagic = "\x60\x60\xb0\x17";
-constexpr int kMajor = 5;
-constexpr int kNewestMinor = 8;
-constexpr int kWithdrawnMinor = 5;  // no server speaks it
 constexpr size_t kChunkBytesMax = 0xffff;
 
 }  // namespace
-
-std::optional<int> Negotiate(absl::string_view handshake) {
-  if (handshake.size() != kHandshakeBytes || !absl::StartsWith(handshake, kMagic)) {
-    return std::nullopt;
-  }
-  // A proposal is an unused byte, the number of earlier minor versions, the minor and the major.
-  for (size_t at = kMagic.size(); at < kHandshakeBytes; at += 4) {
-    const auto byte = [&](size_t i) { return static_cast<uint8_t>(handshake[at + i]); };
-    int minor = std::min<int>(byte(2), kNewestMinor);
-    if (minor == kWithdrawnMinor) --minor;
-    if (byte(3) == kMajor && minor >= byte(2) - byte(1)) return minor;
-  }
-  return std::nullopt;
-}
-
-std::string HandshakeAnswer(std::optional<int> minor) {
-  return {0, 0, static_cast<char>(minor.value_or(0)), static_cast<char>(minor ? kMajor : 0)};
-}
 
 void AppendChunked(absl::string_view message, std::string* out) {
   while (!message.empty()) {

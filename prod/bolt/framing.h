@@ -1,4 +1,4 @@
-// The bytes below Bolt's messages: the handshake and the division of a message into chunks.
+// The bytes below Bolt's messages: the division of a message into chunks.
 //
 // Not synchronised.
 #pragma once
@@ -12,13 +12,7 @@
 
 namespace graphdb::bolt {
 
-inline constexpr size_t kHandshakeBytes = 20;
 inline constexpr size_t kMessageBytesMax = 8u << 20;  // bolt.message_bytes_max
-
-// The minor version of Bolt 5 that the client prefers among those that this server speaks.
-std::optional<int> Negotiate(absl::string_view handshake);
-// Without a version, it tells the client that there is none in common.
-std::string HandshakeAnswer(std::optional<int> minor);
 
 void AppendChunked(absl::string_view message, std::string* out);
 

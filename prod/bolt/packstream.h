@@ -30,9 +30,17 @@ absl::StatusOr<Message> Decode(absl::string_view bytes);
 // The value of a key of a dictionary; null if there is none.
 const v1::Value& Entry(const v1::Value& map, absl::string_view key);
 
+// How values are written. Bolt 4.4 has neither feature, unless the driver asks for the second.
+struct Dialect {
+  bool element_ids = true;
+  bool utc = true;  // a date-time counts its seconds in UTC, not in its own zone
+};
+
 // After the head of a list, a dictionary or a structure, the caller adds its items.
 class Packer {
  public:
+  explicit Packer(Dialect dialect = {}) : dialect_(dialect) {}
+
   Packer& Null() { return Byte(0xc0); }
   Packer& Boolean(bool value) { return Byte(value ? 0xc3 : 0xc2); }
   Packer& Integer(int64_t value);
@@ -62,7 +70,9 @@ class Packer {
   Packer& Relationship(const v1::RelationshipValue& relationship, bool with_ends);
   Packer& Path(const v1::PathValue& path);
   Packer& Temporal(const v1::TemporalValue& value);
+  Packer& DateTime(const v1::TemporalValue& value);
 
+  Dialect dialect_;
   std::string out_;
 };
 

@@ -56,7 +56,8 @@ absl::StatusOr<Temporal> TemporalOf(uint8_t tag, const Fields& fields) {
                                 absl::int128(number(2)) * kNanosPerSecond + number(3)});
   }
   const bool time = is('t', "i") || is('T', "ii");
-  if (!time && !is('d', "ii") && !is('I', "iii") && !is('i', "iis")) {
+  const bool local_seconds = is('F', "iii") || is('f', "iis");  // the date-times of Bolt 4.4
+  if (!time && !local_seconds && !is('d', "ii") && !is('I', "iii") && !is('i', "iis")) {
     return absl::InvalidArgumentError(absl::StrCat(
         "a structure with the tag ", tag, " and these fields cannot be a parameter; only temporal ",
         "values and points can"));
@@ -70,6 +71,12 @@ absl::StatusOr<Temporal> TemporalOf(uint8_t tag, const Fields& fields) {
                     .offset = zone.offset};
   }
   GRAPHDB_RETURN_IF_ERROR(graph::CheckField("nanoseconds", number(1), 0, kNanosPerSecond - 1));
+  if (local_seconds) {
+    const Temporal local = Narrow(graph::AtInstant(number(0), static_cast<int32_t>(number(1)), {}),
+                                  Kind::kLocalDateTime);
+    GRAPHDB_RETURN_IF_ERROR(graph::CheckTemporal(local));
+    return graph::AtLocalTime(local, zone);
+  }
   return Narrow(graph::AtInstant(number(0), static_cast<int32_t>(number(1)), zone),
                 zoned ? Kind::kDateTime : Kind::kLocalDateTime);
 }

@@ -15,6 +15,10 @@ namespace {
 int64_t Id(uint64_t id) { return static_cast<int64_t>(id); }
 std::string ElementId(uint64_t id) { return absl::StrCat(Id(id)); }
 
+int64_t LocalSeconds(const v1::TemporalValue& value) {
+  return value.days() * graph::kSecondsPerDay + value.seconds();
+}
+
 }  // namespace
 
 Packer& Packer::Byte(uint8_t byte) {
@@ -63,14 +67,18 @@ Packer& Packer::Properties(const v1::MapValue& map) {
 }
 
 Packer& Packer::Node(const v1::NodeValue& node) {
-  Structure('N', 4).Integer(Id(node.id())).Strings(node.labels());
-  return Properties(node.properties()).String(ElementId(node.id()));
+  Structure('N', dialect_.element_ids ? 4 : 3).Integer(Id(node.id())).Strings(node.labels());
+  Properties(node.properties());
+  return dialect_.element_ids ? String(ElementId(node.id())) : *this;
 }
 
 Packer& Packer::Relationship(const v1::RelationshipValue& relationship, bool with_ends) {
-  Structure(with_ends ? 'R' : 'r', with_ends ? 8 : 4).Integer(Id(relationship.id()));
+  const size_t ids = with_ends ? 3 : 1;
+  Structure(with_ends ? 'R' : 'r', 2 + (dialect_.element_ids ? 2 * ids : ids));
+  Integer(Id(relationship.id()));
   if (with_ends) Integer(Id(relationship.start())).Integer(Id(relationship.end()));
   String(relationship.type()).Properties(relationship.properties());
+  if (!dialect_.element_ids) return *this;
   String(ElementId(relationship.id()));
   if (with_ends) String(ElementId(relationship.start())).String(ElementId(relationship.end()));
   return *this;
@@ -103,8 +111,6 @@ Packer& Packer::Temporal(const v1::TemporalValue& value) {
     return Integer(value.seconds()).Integer(value.nanos());
   }
   const int64_t time = value.seconds() * graph::kNanosPerSecond + value.nanos();
-  const int64_t seconds =
-      value.days() * graph::kSecondsPerDay + value.seconds() - value.offset_seconds();
   switch (value.kind()) {
     case v1::TemporalValue::DATE:
       return Structure('D', 1).Integer(value.days());
@@ -113,11 +119,21 @@ Packer& Packer::Temporal(const v1::TemporalValue& value) {
     case v1::TemporalValue::TIME:
       return Structure('T', 2).Integer(time).Integer(value.offset_seconds());
     case v1::TemporalValue::LOCAL_DATE_TIME:
-      return Structure('d', 2).Integer(seconds).Integer(value.nanos());
+      return Structure('d', 2).Integer(LocalSeconds(value)).Integer(value.nanos());
     default:
-      Structure(value.zone().empty() ? 'I' : 'i', 3).Integer(seconds).Integer(value.nanos());
-      return value.zone().empty() ? Integer(value.offset_seconds()) : String(value.zone());
+      return DateTime(value);
   }
+}
+
+Packer& Packer::DateTime(const v1::TemporalValue& value) {
+  const bool named = !value.zone().empty();
+  if (dialect_.utc) {
+    Structure(named ? 'i' : 'I', 3).Integer(LocalSeconds(value) - value.offset_seconds());
+  } else {
+    Structure(named ? 'f' : 'F', 3).Integer(LocalSeconds(value));
+  }
+  Integer(value.nanos());
+  return named ? String(value.zone()) : Integer(value.offset_seconds());
 }
 
 Packer& Packer::Value(const v1::Value& value) {

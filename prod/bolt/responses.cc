@@ -5,13 +5,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "prod/bolt/notifications.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::bolt {
 namespace {
-
-constexpr int64_t kRoutingSeconds = 30;
-constexpr int kFirstMinorWithGqlErrors = 7;
 
 const char* CodeOfStatement(const v1::ErrorInfo& error) {
   const std::string& type = error.error_type();
@@ -132,8 +130,8 @@ Packer Success(size_t entries) {
   return out;
 }
 
-Packer FailureMessage(const Failure& failure, int minor_version) {
-  const bool gql = minor_version >= kFirstMinorWithGqlErrors;
+Packer FailureMessage(const Failure& failure, Version version) {
+  const bool gql = version >= kSinceGqlErrors;
   const std::string message = prod::FitErrorMessage(failure.message);
   Packer out;
   out.Structure(kFailure, 1).Map(gql ? 5 : 2).String("message").String(message);
@@ -151,42 +149,26 @@ Packer FailureMessage(const Failure& failure, int minor_version) {
 
 std::string Bookmark(uint64_t timestamp) { return absl::StrCat("graphdb:", timestamp); }
 
-Packer Summary(const v1::ClientResponse& last, const std::string& database, int64_t elapsed_ms,
-               bool with_bookmark) {
+Packer Summary(const Call& result, const SummaryOptions& options) {
+  const v1::ClientResponse& last = *result.last();
   const bool has_plan = last.rows().profile_size() > 0;
   const bool has_counters = last.rows().counters().ByteSizeLong() > 0;
-  Packer out = Success(3u + (has_plan ? 1 : 0) + (has_counters ? 1 : 0) + (with_bookmark ? 1 : 0));
-  out.String("type").String(TypeOf(last.statement_kind())).String("db").String(database);
-  out.String("t_last").Integer(elapsed_ms);
-  if (with_bookmark) out.String("bookmark").String(Bookmark(last.commit_timestamp()));
+  const bool notifies = options.notifies && last.rows().notifications_size() > 0;
+  size_t entries = 3;
+  for (const bool present : {has_plan, has_counters, notifies, options.with_bookmark}) {
+    entries += present ? 1 : 0;
+  }
+  Packer out = Success(entries);
+  out.String("type").String(TypeOf(last.statement_kind())).String("db").String(options.database);
+  out.String("t_last").Integer(options.elapsed_ms);
+  if (options.with_bookmark) out.String("bookmark").String(Bookmark(last.commit_timestamp()));
   if (has_counters) PackCounters(last.rows().counters(), out.String("stats"));
+  if (notifies) {
+    const bool had_columns = result.first()->rows().columns_size() > 0;
+    PackNotifications(last.rows(), options.version, had_columns, result.had_rows(), out);
+  }
   const bool measured = last.statement_kind() != v1::STATEMENT_EXPLAIN;
   if (has_plan) PackPlan(last.rows(), measured, out.String(measured ? "profile" : "plan"));
-  return out;
-}
-
-// Every node accepts reads and writes, so all three roles have the same addresses.
-std::optional<Packer> RoutingTable(const v1::ClusterStatus& status, const std::string& database,
-                                   const std::string& asked_address) {
-  std::vector<std::string> addresses;
-  for (const v1::NodeStatus& node : status.nodes()) {
-    const bool serves = node.health() == v1::HEALTHY || node.health() == v1::DEGRADED;
-    if (serves && !node.bolt_address().empty()) addresses.push_back(node.bolt_address());
-  }
-  if (status.nodes_size() == 1 && !addresses.empty() && !asked_address.empty()) {
-    addresses = {asked_address};
-  }
-  const v1::MigrationRoute& route = status.migration();
-  if (route.role() == v1::MigrationRoute::FOLLOWER && route.other_side_bolt_size() > 0) {
-    addresses.assign(route.other_side_bolt().begin(), route.other_side_bolt().end());
-  }
-  if (addresses.empty()) return std::nullopt;
-  Packer out = Success(1);
-  out.String("rt").Map(3).String("ttl").Integer(kRoutingSeconds).String("db").String(database);
-  out.String("servers").List(3);
-  for (const char* role : {"ROUTE", "READ", "WRITE"}) {
-    out.Map(2).String("role").String(role).String("addresses").Strings(addresses);
-  }
   return out;
 }
 

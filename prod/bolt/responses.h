@@ -4,10 +4,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
+#include "prod/bolt/call.h"
 #include "prod/bolt/packstream.h"
+#include "prod/bolt/version.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::bolt {
@@ -29,13 +30,17 @@ Failure InvalidRequest(std::string message);
 
 // The head of a SUCCESS, to which the caller adds so many entries.
 Packer Success(size_t entries);
-Packer FailureMessage(const Failure& failure, int minor_version);
+Packer FailureMessage(const Failure& failure, Version version);
 std::string Bookmark(uint64_t timestamp);
-// What follows the last record. Only an auto-commit transaction has a bookmark here.
-Packer Summary(const v1::ClientResponse& last, const std::string& database, int64_t elapsed_ms,
-               bool with_bookmark);
-// `asked_address` is the one that the driver has connected to, or empty. Unset if no node serves.
-std::optional<Packer> RoutingTable(const v1::ClusterStatus& status, const std::string& database,
-                                   const std::string& asked_address);
+
+struct SummaryOptions {
+  Version version;
+  std::string database;
+  int64_t elapsed_ms = 0;
+  bool with_bookmark = false;  // only an auto-commit transaction has one here
+  bool notifies = true;
+};
+// What follows the last record. Requires the last response.
+Packer Summary(const Call& result, const SummaryOptions& options);
 
 }  // namespace graphdb::bolt

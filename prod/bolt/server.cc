@@ -52,7 +52,8 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
       : options_(options),
         connection_(std::move(connection)),
         client_(std::move(client)),
-        session_(std::make_shared<Session>(*this, client_.minor_version, prod::Entropy64() | 1)) {}
+        session_(std::make_shared<Session>(
+            *this, Session::Options{client_.version, prod::Entropy64() | 1, options.own_route})) {}
 
   Session& session() { return *session_; }
 
@@ -62,7 +63,7 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
   void Write(std::string bytes) override { connection_->Write(std::move(bytes)); }
   bool IsCongested() const override { return connection_->IsCongested(); }
   void Release(size_t bytes) override { connection_->Release(bytes); }
-  void NoteLoggedIn() override { connection_->NoteLoggedIn(); }
+  void NoteLoggedIn(bool logged_in) override { connection_->NoteLoggedIn(logged_in); }
   void Close() override { connection_->CloseAfterWrites(); }
   Instant Now() const override { return options_.clock->Monotonic(); }
   void After(Duration delay, absl::AnyInvocable<void()> callback) override {
@@ -91,7 +92,7 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
         const int code = response.error().code();
         options.observer(query ? "BoltRun" : "BoltCommit", code, micros);
         const bool wrote = response.rows().counters().ByteSizeLong() > 0;
-        if (query) options.operation_observer(wrote, code, micros);
+        if (query && options.operation_observer) options.operation_observer(wrote, code, micros);
       }
       reply(std::move(response));
     };

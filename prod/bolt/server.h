@@ -8,10 +8,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/env/clock.h"
 #include "core/env/scheduler.h"
+#include "prod/bolt/routing.h"
 #include "prod/rpc/client_service.h"
 
 namespace graphdb::bolt {
@@ -28,6 +30,10 @@ class Server {
     // Called when a statement or a commit has ended. May be empty.
     prod::ClientService::Observer observer;
     prod::ClientService::OperationObserver operation_observer;
+    // The origins of the web pages that may connect over WebSocket.
+    std::vector<std::string> allowed_origins = {};
+    // Set by the write proxy, whose routing tables name only itself.
+    std::optional<OwnRoute> own_route = {};
   };
 
   // kUnavailable if the address cannot be listened on.

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/program_version.h"
@@ -10,6 +11,11 @@
 
 namespace graphdb::bolt {
 namespace {
+
+// A driver gives up on a connection that is silent for this long while a request is open.
+constexpr int64_t kReceiveTimeoutSeconds = 30;
+// The connection is closed soon afterwards, so the client would not learn of a later failure.
+constexpr uint32_t kLoginTimeoutMs = 25'000;
 
 enum Tag : uint8_t {
   kHello = 0x01,
@@ -29,6 +35,11 @@ enum Tag : uint8_t {
 
 bool Is(const Received& received, Tag tag) {
   return received.message.ok() && received.message->tag == tag;
+}
+
+bool AsksForUtc(const v1::Value& hello) {
+  return absl::c_any_of(Entry(hello, "patch_bolt").list_value().items(),
+                        [](const v1::Value& patch) { return patch.string_value() == "utc"; });
 }
 
 bool HasFields(const Message& message) {
@@ -118,22 +129,27 @@ bool Session::Dispatch(Message& message) {
     if (tag == kBegin) return Begin(message.fields[0]);
     if (tag == kRoute) return Route(message);
     if (tag == kTelemetry) return Answer(Success(0));
-    if (tag == kLogOff && minor_ > 0) {
-      state_ = State::kLoggedOut;
-      return Answer(Success(0));
-    }
+    if (tag == kLogOff && options_.version >= kSinceLogOn) return LogOff();
   }
   return Fail(InvalidRequest(absl::StrCat("message ", tag, " is not allowed in this state")));
 }
 
 bool Session::Hello(const Message& message) {
-  Packer success = Success(3);
+  const v1::Value& extra = message.fields[0];
+  const bool modern = options_.version >= kSinceElementIds;
+  const bool patched = !modern && AsksForUtc(extra);
+  dialect_ = {.element_ids = modern, .utc = modern || patched};
+  filter_of_hello_ = NotificationFilter().With(extra);
+  Packer success = Success(patched ? 4 : 3);
+  if (patched) success.String("patch_bolt").List(1).String("utc");
   // Some drivers and tools refuse a server whose agent begins otherwise.
   success.String("server").String(
       absl::StrCat("Neo4j/5.26.0 compatible; GraphDB/", kProgramVersion));
-  success.String("connection_id").String(absl::StrCat("bolt-", id_ % 1'000'000'000));
-  success.String("hints").Map(0);
-  if (minor_ == 0) return LogOn(message.fields[0], std::move(success));
+  success.String("connection_id").String(absl::StrCat("bolt-", options_.id % 1'000'000'000));
+  success.String("hints").Map(2);
+  success.String("connection.recv_timeout_seconds").Integer(kReceiveTimeoutSeconds);
+  success.String("ssr.enabled").Boolean(true);  // every node accepts every statement
+  if (options_.version < kSinceLogOn) return LogOn(extra, std::move(success));
   state_ = State::kLoggedOut;
   return Answer(success);
 }
@@ -151,14 +167,22 @@ bool Session::LogOn(const v1::Value& token, Packer success) {
                    "the supported authentication schemes are 'basic' and 'none'"});
     }
     v1::ClientRequest request;
-    request.mutable_admin()->mutable_raft_stats();
+    request.mutable_admin()->mutable_raft_stats()->set_for_login(true);
+    request.set_timeout_ms(kLoginTimeoutMs);
     progress_.call = Send(std::move(request));
   }
   if (!progress_.call->last().has_value()) return false;
   if (progress_.call->failed()) return Fail(progress_.call->last()->error());
   state_ = State::kReady;
-  host_.NoteLoggedIn();
+  host_.NoteLoggedIn(true);
   return Answer(success);
+}
+
+bool Session::LogOff() {
+  state_ = State::kLoggedOut;
+  credentials_.reset();
+  host_.NoteLoggedIn(false);
+  return Answer(Success(0));
 }
 
 bool Session::Reset() {
@@ -180,19 +204,22 @@ std::optional<Failure> Session::ChooseDatabase(const v1::Value& extra) {
 }
 
 bool Session::Route(const Message& message) {
+  const std::string& asked = Entry(message.fields[0], "address").string_value();
   if (progress_.call == nullptr) {
     if (const auto failure = ChooseDatabase(message.fields[2])) return Fail(*failure);
+    if (options_.own_route.has_value()) {
+      return Answer(RoutingTable(RoutesOf(*options_.own_route, asked), database_));
+    }
     v1::ClientRequest request;
-    request.mutable_admin()->mutable_cluster_status();
+    request.mutable_admin()->mutable_cluster_status()->set_skip_silent(true);
     progress_.call = Send(std::move(request));
   }
   if (!progress_.call->last().has_value()) return false;
   if (progress_.call->failed()) return Fail(progress_.call->last()->error());
-  const std::optional<Packer> table =
-      RoutingTable(progress_.call->last()->admin().cluster_status(), database_,
-                   Entry(message.fields[0], "address").string_value());
-  if (table.has_value()) return Answer(*table);
-  return Fail({"Neo.TransientError.General.DatabaseUnavailable", "no node is ready"});
+  const Routes routes = RoutesOf(progress_.call->last()->admin().cluster_status(), asked);
+  if (!routes.addresses.empty()) return Answer(RoutingTable(routes, database_));
+  return Fail({"Neo.TransientError.General.DatabaseUnavailable",
+               "this node does not reach a cluster that is ready"});
 }
 
 Session::CallRef Session::Send(v1::ClientRequest request) {
@@ -226,7 +253,7 @@ bool Session::Answer(const Packer& message) {
 }
 
 bool Session::Fail(const Failure& failure) {
-  Write(FailureMessage(failure, minor_));
+  Write(FailureMessage(failure, options_.version));
   EndTransaction();
   state_ = state_ == State::kReady || state_ == State::kFailed ? State::kFailed : State::kClosed;
   return true;

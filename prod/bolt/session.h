@@ -24,8 +24,11 @@
 #include "core/client/safe_retry.h"
 #include "core/env/time.h"
 #include "prod/bolt/call.h"
+#include "prod/bolt/notifications.h"
 #include "prod/bolt/packstream.h"
 #include "prod/bolt/responses.h"
+#include "prod/bolt/routing.h"
+#include "prod/bolt/version.h"
 
 namespace graphdb::bolt {
 
@@ -40,7 +43,7 @@ class SessionHost {
   virtual bool IsCongested() const = 0;
   // The session is done with a message of this size.
   virtual void Release(size_t bytes) = 0;
-  virtual void NoteLoggedIn() = 0;
+  virtual void NoteLoggedIn(bool logged_in) = 0;
   // After what has been written.
   virtual void Close() = 0;
   virtual void Send(v1::ClientRequest request, Reply reply, Backlog backlog) = 0;
@@ -56,9 +59,14 @@ struct Received {
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
-  // `id` is random and not 0. `host` outlives the session.
-  Session(SessionHost& host, int minor_version, uint64_t id)
-      : host_(host), minor_(minor_version), id_(id) {}
+  struct Options {
+    Version version;
+    uint64_t id = 0;  // random and not 0; also the session of its writes (rule T7)
+    std::optional<OwnRoute> own_route = {};
+  };
+
+  // `host` outlives the session.
+  Session(SessionHost& host, Options options) : host_(host), options_(std::move(options)) {}
 
   void Receive(Received received);
   // Works on the messages until it has to wait.
@@ -78,6 +86,7 @@ class Session : public std::enable_shared_from_this<Session> {
     std::optional<v1::ClientRequest> unsettled;  // a write, as it has to be repeated
     client::SafeRetry retry;                     // of `unsettled`
     bool pausing = false;
+    CallRef discard;  // the request that stops a read in a transaction
     int64_t records = 0;
   };
 
@@ -86,11 +95,14 @@ class Session : public std::enable_shared_from_this<Session> {
   bool Dispatch(Message& message);
   bool Hello(const Message& message);
   bool LogOn(const v1::Value& token, Packer success);
+  bool LogOff();
   bool Reset();
   bool Route(const Message& message);
   bool Begin(const v1::Value& extra);
   bool Run(Message& message);
   bool Pull(const v1::Value& extra, bool sends);
+  // The end of an auto-commit read whose remaining rows are not wanted.
+  bool Abandon();
   bool Commit();
   bool Rollback();
 
@@ -98,6 +110,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Applies the options of RUN or BEGIN. Returns the failure, if there is one.
   std::optional<Failure> Prepare(const v1::Value& extra, v1::ClientRequest* request);
   std::optional<Failure> ChooseDatabase(const v1::Value& extra);
+  void DiscardStep();
   void AddStep(v1::ClientRequest* request);
   // Whether the earlier statements of the transaction have ended, or a failure has been sent.
   bool AwaitStatements();
@@ -113,12 +126,15 @@ class Session : public std::enable_shared_from_this<Session> {
   bool Fail(const v1::ErrorInfo& error);
 
   SessionHost& host_;
-  const int minor_;
-  const uint64_t id_;  // also the session of its writes (rule T7)
+  const Options options_;
+  Dialect dialect_;
+  NotificationFilter filter_of_hello_;
   State state_ = State::kNew;
   std::optional<v1::Credentials> credentials_;
   uint64_t sequence_ = 0;
+  // Of the current transaction or auto-commit statement.
   std::string database_;
+  NotificationFilter filter_;
 
   std::deque<Received> queue_;
   size_t resets_queued_ = 0;

@@ -20,7 +20,8 @@ std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientReques
   const int64_t timeout = Entry(extra, "tx_timeout").int_value();
   request->set_timeout_ms(
       static_cast<uint32_t>(timeout > 0 ? std::min(timeout, kTimeoutMsMax) : kTimeoutMsMax));
-  request->set_session(id_);
+  request->set_session(options_.id);
+  filter_ = filter_of_hello_.With(extra);
   request->set_sequence(++sequence_);
   const bool read_only = Entry(extra, "mode").string_value() == "r";
   if (request->has_query()) request->mutable_query()->set_read_only(read_only);
@@ -32,6 +33,14 @@ void Session::AddStep(v1::ClientRequest* request) {
   request->set_timeout_ms(kTimeoutMsMax);
   request->mutable_transaction()->set_id(transaction_->begin->first()->transaction_id());
   request->mutable_transaction()->set_step(++transaction_->steps);
+}
+
+void Session::DiscardStep() {
+  v1::ClientRequest request;
+  request.mutable_discard();
+  request.mutable_transaction()->set_id(transaction_->begin->first()->transaction_id());
+  request.mutable_transaction()->set_step(transaction_->steps);
+  progress_.discard = Send(std::move(request));
 }
 
 void Session::EndTransaction() {
@@ -79,7 +88,7 @@ void Session::KeepForRetry(const v1::ClientRequest& request) {
   // The driver repeats a transaction that has had no effect.
   progress_.retry = client::SafeRetry({.write = true,
                                        .repeats = client::RepeatedRefusals::kNone,
-                                       .settled_by = client::SettlingRefusals::kAllButOutages,
+                                       .settled_by = client::SettlingRefusals::kFinalOrConflict,
                                        .settle_for = kSettleFor,
                                        .repeats_late_statements = false});
 }
@@ -122,8 +131,9 @@ bool Session::Run(Message& message) {
       AddStep(&request);
     } else {
       if (const auto failure = Prepare(message.fields[2], &request)) return Fail(*failure);
-      if (!query->read_only()) KeepForRetry(request);
     }
+    query->set_administrative_only(database_ == "system");
+    if (!transaction_.has_value() && !query->read_only()) KeepForRetry(request);
     progress_.began = host_.Now();
     progress_.call = Send(std::move(request));
   }
@@ -150,7 +160,11 @@ bool Session::Pull(const v1::Value& extra, bool sends) {
     progress_.began = host_.Now();
   }
   Call& result = *progress_.call;
-  Packer record;
+  if (!sends && wanted == -1 && result.is_running_read()) {
+    if (!transaction_.has_value()) return Abandon();
+    if (progress_.discard == nullptr) DiscardStep();
+  }
+  Packer record(dialect_);
   for (; progress_.records != wanted && result.has_row(); result.PopRow()) {
     if (sends && host_.IsCongested()) return false;
     ++progress_.records;
@@ -165,8 +179,18 @@ bool Session::Pull(const v1::Value& extra, bool sends) {
   }
   if (result.failed()) return Fail(result.last()->error());
   results_.erase(found);
-  return Answer(Summary(*result.last(), database_, (host_.Now() - progress_.began).milliseconds(),
-                        /*with_bookmark=*/!transaction_.has_value()));
+  return Answer(Summary(result, {.version = options_.version,
+                                 .database = database_,
+                                 .elapsed_ms = (host_.Now() - progress_.began).milliseconds(),
+                                 .with_bookmark = !transaction_.has_value(),
+                                 .notifies = filter_.Shows()}));
+}
+
+bool Session::Abandon() {
+  results_.clear();
+  Packer summary = Success(3);
+  summary.String("type").String("r").String("db").String(database_);
+  return Answer(summary.String("t_last").Integer(0));
 }
 
 bool Session::Commit() {
@@ -175,7 +199,7 @@ bool Session::Commit() {
     if (state_ != State::kReady) return true;
     v1::ClientRequest request;
     request.mutable_commit();
-    request.set_session(id_);
+    request.set_session(options_.id);
     request.set_sequence(sequence_);
     AddStep(&request);
     KeepForRetry(request);

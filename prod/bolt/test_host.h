@@ -23,8 +23,8 @@ class TestHost final : public SessionHost {
     Backlog backlog;
   };
 
-  explicit TestHost(int minor_version)
-      : session_(std::make_shared<Session>(*this, minor_version, 1)) {}
+  explicit TestHost(Version version)
+      : session_(std::make_shared<Session>(*this, Session::Options{version, 1})) {}
 
   void Receive(absl::string_view message) {
     ++unreleased_;
@@ -66,7 +66,7 @@ class TestHost final : public SessionHost {
   }
   bool IsCongested() const override { return congested_; }
   void Release(size_t bytes) override { unreleased_ -= bytes; }
-  void NoteLoggedIn() override { logged_in_ = true; }
+  void NoteLoggedIn(bool logged_in) override { logged_in_ = logged_in; }
   void Close() override { closed_ = true; }
   void Send(v1::ClientRequest request, Reply reply, Backlog backlog) override {
     GRAPHDB_CHECK(logged_in_ || request.admin().has_raft_stats()) << "a request before the login";
