@@ -76,6 +76,12 @@ bool IsForASide(const v1::AdminRequest& admin) {
          (admin.migrate().has_route() && admin.migrate().actor() == kProxyActor);
 }
 
+// An operator's command is never held, because an error serves an operator better than a wait. The
+// login of a Bolt connection is an admin request too, but an application is waiting for it.
+bool IsCommand(const v1::ClientRequest& message) {
+  return message.has_admin() && !message.admin().raft_stats().for_login();
+}
+
 // Such a node has not run the request, and counts as one that cannot be reached. A client
 // retries FORMING only briefly, and a restart may take longer.
 bool IsStartingOrStopping(const v1::ErrorInfo& error) {
@@ -186,7 +192,8 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
   request->deadline = ports_.clock.Monotonic() + TimeoutOf(message);
   const bool only_reads =
       message.has_batch() ? txn::OnlyReads(message.batch()) : message.query().read_only();
-  SetMayWrite(*request, !only_reads && !message.has_begin());
+  const bool logs_in = message.has_admin() && !IsCommand(message);
+  SetMayWrite(*request, !only_reads && !message.has_begin() && !logs_in);
   request->message = std::move(message);
   request->reply = std::move(reply);
   request->backlog = std::move(backlog);
@@ -196,7 +203,7 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
                 absl::StrCat("the write proxy is configured with ", poller_.proxy_address(),
                              ", which is a write proxy and not a database"));
   }
-  if (request->message.has_admin()) return Send(request);
+  if (IsCommand(request->message)) return Send(request);
   if (const std::string doubt = WhyNoSideIsSafe(routes_); !doubt.empty()) {
     return Fail(*request, absl::StatusCode::kFailedPrecondition, doubt);
   }
@@ -208,7 +215,7 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
 
 bool WriteProxy::Impl::Shifts(Request& request) {
   const uint32_t percent = routes_.ReadPercent();
-  if (percent == 0 || request.message.has_begin()) return false;
+  if (percent == 0 || request.message.has_begin() || request.message.has_admin()) return false;
   const uint64_t session = request.message.session();
   const uint64_t draw = session == 0 ? random_.Next() : StreamSeed(session, "proxy.share", 0);
   if (draw % 100 >= percent) return false;
@@ -313,7 +320,7 @@ void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse re
     routes_.Avoid(request->target);
   }
   if (request->shifted && next != Next::kDone && !request->delivered) return Send(request);
-  if (IsStartingOrStopping(response.error()) && !request->message.has_admin() &&
+  if (IsStartingOrStopping(response.error()) && !IsCommand(request->message) &&
       !request->delivered) {
     request->problem = response.error().message();
     return SendOrHold(request, routes_.AddressCount(request->target.side) > 1);
@@ -363,13 +370,12 @@ void WriteProxy::Impl::Broken(const RequestPtr& request, const absl::Status& sta
   const bool half_answered = request->delivered && !GRAPHDB_MUTANT("rule-M4.proxy-answers-once");
   const bool unsafe =
       action == client::RetryAction::kGiveUp && !GRAPHDB_MUTANT("rule-M4.proxy-needs-session");
-  // An operator is better served by an error than by a wait.
   const bool admin_ends =
-      request->message.has_admin() && (sent || request->sends >= routes_.AddressCount(target.side));
+      IsCommand(request->message) && (sent || request->sends >= routes_.AddressCount(target.side));
   if (client_gone || half_answered || unsafe || admin_ends) {
     return Fail(*request, absl::StatusCode::kUnavailable, request->problem);
   }
-  if (request->shifted || request->message.has_admin()) return Send(request);
+  if (request->shifted || IsCommand(request->message)) return Send(request);
   if (next == Next::kSettle) {
     ++counters_.resends;
     if (!GRAPHDB_MUTANT("rule-M4.proxy-resends-as-retry")) {

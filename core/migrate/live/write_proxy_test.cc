@@ -477,6 +477,28 @@ TEST_F(WriteProxyTest, NoticesThatItPointsAtItself) {
   EXPECT_THAT(answers_.at(0).error().message(), HasSubstr("self, which is a write proxy"));
 }
 
+TEST_F(WriteProxyTest, HoldsALoginButNotACommandWhileThePrimaryRestarts) {
+  Start();
+  v1::ClientRequest request;
+  request.set_timeout_ms(2000);
+  request.mutable_admin()->mutable_raft_stats();
+  Ask(request);
+  Take().Break(/*sent=*/false);
+  ASSERT_EQ(answers_.size(), 1u);
+  EXPECT_EQ(Reason(), v1::UNAVAILABLE_SHARD);
+
+  request.mutable_admin()->mutable_raft_stats()->set_for_login(true);
+  Ask(request);
+  Take().Break();
+  Pass(100);
+  Take().Answer(Last(v1::DRAINING));
+  Pass(100);
+  EXPECT_EQ(answers_.size(), 1u);
+  Take().Answer(Last());
+  ASSERT_EQ(answers_.size(), 2u);
+  EXPECT_EQ(Reason(), v1::REASON_NONE);
+}
+
 }  // namespace
 }  // namespace migrate
 }  // namespace graphdb
