@@ -56,6 +56,21 @@ class Txn {
     request.mutable_rollback();
     EXPECT_TRUE(Succeeded(Send(request)));
   }
+  // Runs the statement, and meanwhile discards the rows of the step that lies `back` before it.
+  v1::ClientResponse TryAndDiscard(const std::string& text, uint64_t back = 0) {
+    v1::ClientRequest discard;
+    discard.mutable_discard();
+    *discard.mutable_transaction() = ref_;
+    discard.mutable_transaction()->set_step(ref_.step() + 1 - back);
+    World& world = cluster_.world();
+    for (int64_t ms = 1; ms <= 20; ++ms) {
+      world.loop().After(Duration::Milliseconds(ms), world.ClientLife(1), "test.discard",
+                         [&world, node = node_, discard] {
+                           world.Call(1, node, discard, false, [](const CallResult&) {});
+                         });
+    }
+    return Try(text);
+  }
   void LoseAStep() { ref_.set_step(ref_.step() + 1); }
 
  private:
@@ -271,6 +286,30 @@ TEST_F(TransactionTest, AnotherNodeSettlesTheOutcome) {
   EXPECT_FALSE(late.HasCommittedAccordingTo(1));
   EXPECT_NE(late.Commit().error().code(), 0);
   EXPECT_EQ(Run(kReadA), 10);
+}
+
+constexpr char kManyRows[] =
+    "UNWIND range(1, 20000) AS i MATCH (p:P {id: 1 + i % 4})-[:KNOWS]->(q) RETURN q.id";
+
+TEST_F(TransactionTest, ADiscardEndsAReadButNotItsTransaction) {
+  Txn t = Begin(0);
+  t.Run(Set(kA, 10));
+  const v1::ClientResponse read = t.TryAndDiscard(kManyRows);
+  EXPECT_EQ(read.error().message(), "");
+  EXPECT_LT(read.rows().rows_size(), 20000);
+  EXPECT_EQ(t.Run(kReadA), 10);
+  EXPECT_TRUE(t.Commits());
+  EXPECT_EQ(Run(kReadA), 10);
+}
+
+TEST_F(TransactionTest, ADiscardAffectsNeitherALaterStepNorAWrite) {
+  Txn t = Begin(0);
+  t.Run(kReadA);
+  EXPECT_EQ(t.TryAndDiscard(kManyRows, /*back=*/1).rows().rows_size(), 20000);
+  const std::string write = "UNWIND range(1, 5000) AS i MATCH (p:P {id: 1}) CREATE (:Q) RETURN i";
+  EXPECT_EQ(t.TryAndDiscard(write).rows().rows_size(), 5000);
+  EXPECT_TRUE(t.Commits());
+  EXPECT_EQ(Run("MATCH (q:Q) RETURN count(q)"), 5000);
 }
 
 TEST_F(TransactionTest, BatchesBeforeADamagedRowStayCommitted) {
