@@ -25,6 +25,16 @@ TEST(PackStreamTest, RefusesWhatIsMalformedOrTooLarge) {
   EXPECT_THAT(Decode(many).status().ToString(), HasSubstr("bolt.values_max"));
 }
 
+TEST(PackStreamTest, Bolt44CountsTheSecondsOfADateTimeInItsOwnZone) {
+  // 1970-01-01T02:00+01:00, as 7200 local seconds and as 3600 seconds of UTC.
+  const std::string local = Hex("b346c91c2000c90e10");
+  const v1::Value value = Decode(Hex("b110") + local).value().fields.at(0);
+  EXPECT_EQ(Packer().Value(value).bytes(), Hex("b349c90e1000c90e10"));
+  EXPECT_EQ(Packer({.utc = false}).Value(value).bytes(), local);
+  const v1::Value named = Decode(Hex("b110b366c91c20008d") + "Europe/Berlin").value().fields.at(0);
+  EXPECT_EQ(Packer().Value(named).bytes(), Hex("b369c90e10008d") + "Europe/Berlin");
+}
+
 TEST(FramingTest, AMessageArrivesInAnyPiecesUpToTheLimit) {
   const std::string message(70'000, 'x');
   std::string wire = Hex("0000");  // a keep-alive

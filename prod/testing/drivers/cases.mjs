@@ -1,31 +1,13 @@
 // cases.mjs CASE URL...: what an application does with the driver. drivers_test.py runs the servers.
 import assert from 'node:assert/strict';
-import readline from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect, drivers, eventually, fails, handOver, run as runCase, urls } from './application.mjs';
 import { load, neo4j } from './packages.mjs';
 
-const [name, ...urls] = process.argv.slice(2);
-const drivers = [];
-function connect(url = urls[0], auth = undefined, config = {}) {
-  drivers.push(neo4j.driver(url, auth, { useBigInt: true, ...config }));
-  return drivers.at(-1);
-}
 const driver = connect();
 const one = async (text, parameters, using = driver) =>
   (await using.executeQuery(text, parameters)).records[0]?.get(0);
-const fails = (promise, code) => assert.rejects(promise, { code: `Neo.${code}` });
-
-async function eventually(holds) {
-  for (let i = 0; i < 300 && !(await holds()); ++i) await sleep(100);
-  assert.ok(await holds());
-}
 const others = async () => (await driver.session().run('SHOW TRANSACTIONS')).records.length - 1;
-
-// Tells the test that it may act, and resolves when it has.
-function handOver() {
-  console.log('ready');
-  return new Promise((done) => readline.createInterface({ input: process.stdin }).on('close', done));
-}
 
 const cases = {
   async types() {
@@ -241,5 +223,4 @@ const cases = {
   },
 };
 
-await cases[name]();
-await Promise.all(drivers.map((each) => each.close()));
+await runCase(cases);

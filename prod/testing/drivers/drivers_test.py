@@ -1,46 +1,16 @@
 #!/usr/bin/env python3
 """The official JavaScript drivers 5 and 6 against real processes. The clients are in cases.mjs."""
 
-import os
-import subprocess
-import sys
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "operations"))
-from cluster import ClusterTest, main  # noqa: E402
-from prod.testing.launcher.nodes import free_address  # noqa: E402
+from driver_test_case import DRIVERS, DriverTestCase, main
 
-DRIVERS = ["neo4j-driver-5", "neo4j-driver"]
 VALUES = ("{d: date('2024-02-29'), t: datetime('2023-10-29T02:30+01:00[Europe/Berlin]'), "
           "l: [duration('P1M-2DT0.5S')], p: point({latitude: 52.5, longitude: 13.4})}")
 
 
-class DriversTest(ClusterTest):
-    def setUp(self):
-        if "GRAPHDB_DRIVERS" not in os.environ:
-            self.skipTest("skipped: the drivers are installed by tools/test")
-
-    def with_bolt(self, size=3, more=lambda node: {}):
-        cluster = self.cluster(size)
-        for node in cluster.nodes:
-            node.bolt = free_address()
-        cluster.more = lambda node: {"bolt": {"listen_addr": node.bolt}, **more(node)}
-        return cluster
-
-    def begin(self, driver, case, *urls, **env):
-        client = subprocess.Popen(
-            [os.environ["GRAPHDB_DRIVERS"] + "/node", HERE / "cases.mjs", case, *urls],
-            env={**os.environ, "DRIVER": driver, **env}, text=True, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.addCleanup(client.wait)
-        self.addCleanup(client.kill)
-        return client
-
-    def end(self, client):
-        output = client.communicate(timeout=120)[0]
-        self.assertEqual(client.returncode, 0, output[:3000])
+class DriversTest(DriverTestCase):
+    script = "cases.mjs"
 
     def test_applications(self):
         cluster = self.with_bolt()
@@ -58,7 +28,7 @@ class DriversTest(ClusterTest):
         cluster.start()
         for driver, gateway in zip(DRIVERS, cluster.nodes):
             client = self.begin(driver, "writes", f"bolt://{gateway.bolt}")
-            self.assertEqual(client.stdout.readline(), "ready\n")
+            self.await_ready(client)
             for node in cluster.nodes:
                 if node is not gateway:
                     time.sleep(0.5)
@@ -73,7 +43,7 @@ class DriversTest(ClusterTest):
         cluster.start()
         clients = [self.begin(d, "writes", f"neo4j://{cluster.nodes[0].bolt}") for d in DRIVERS]
         for client in clients:
-            self.assertEqual(client.stdout.readline(), "ready\n")
+            self.await_ready(client)
         for node in cluster.nodes:
             node.stop()
             node.start()
@@ -88,7 +58,7 @@ class DriversTest(ClusterTest):
         old.cli("exec", f"CREATE (:Copied {VALUES})")
         clients = [self.begin(d, "writes", f"neo4j://{old.nodes[0].bolt}") for d in DRIVERS]
         for client in clients:
-            self.assertEqual(client.stdout.readline(), "ready\n")
+            self.await_ready(client)
         new.cli("migrate", "start", "--source", old.addresses())
         new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
         old.cli("exec", f"CREATE (:Streamed {VALUES})")
