@@ -28,6 +28,8 @@ class FileWriter : public cluster::SnapshotFileWriter {
     line.shards = header.num_shards;
     line.id_bound = header.id_bound;
     line.indexes = header.indexes;
+    line.history = header.history;
+    line.users = header.users;
     line.created_by = created_by_;
     writer_.emplace(line);
     out->append(writer_->TakeOutput());
@@ -70,6 +72,8 @@ absl::StatusOr<cluster::FoundingState> ReadFoundingState(const env::KvReader& re
   state.source_cluster = marker->source_cluster;
   state.source_through = marker->to_seq;
   state.indexes = marker->indexes;
+  state.source_history = marker->source_history;
+  state.users = marker->users;
   return state;
 }
 

@@ -72,6 +72,8 @@ absl::Status Restore::ReadPiece() {
 
 absl::Status Restore::OnHeader(const SnapshotHeader& header) {
   file_.header = header;
+  // What stands in for a lost marker does not know the history.
+  if (marker_lost_ && folder_.marker) folder_.marker->source_history = RecoveredHistory(header);
   sink_error_ = BlameFile(CheckFileKind(header, options_.incremental));
   if (sink_error_.ok()) sink_error_ = AdmitFolder(folder_, header, options_.force_consistency);
   // A full snapshot may take hours to read, so it is refused now. A delta is judged once it is
@@ -104,6 +106,7 @@ absl::Status Restore::OnRecord(const SnapshotRecord& record) {
 
 absl::Status Restore::PlanSnapshot() {
   result_ = MarkerAfterSnapshot(folder_, file_);
+  result_.users = WantedUsers();
   if (folder_.has_base() && !options_.force_consistency) {
     if (folder_.marker->digest == result_.digest) return SucceedUnchanged();
     return absl::FailedPreconditionError(
@@ -157,7 +160,7 @@ absl::Status Restore::PlanDelta() {
   result_ = *folder_.marker;
   if (file_.header.to_seq <= result_.to_seq) {
     outcome_ = Outcome::kUnchanged;
-    if (!options_.force_consistency) return Succeed();
+    if (!options_.force_consistency) return SucceedUnchanged();
     if (stager_.entries() == 0) return VerifyAfterDelta();
   }
   GRAPHDB_ASSIGN_OR_RETURN(const env::KvReader* const staged, ports_.load.Seal());
@@ -180,6 +183,7 @@ absl::Status Restore::CheckDelta() {
   }
   GRAPHDB_RETURN_IF_ERROR(status);
   GRAPHDB_ASSIGN_OR_RETURN(result_, MarkerAfterDelta(result_, file_, delta_check_->change()));
+  result_.users = WantedUsers();
   delta_check_.reset();
   return MarkUnfinished();
 }
@@ -189,13 +193,19 @@ absl::Status Restore::VerifyAfterDelta() {
 }
 
 absl::Status Restore::DeltaVerified(const std::string& difference) {
-  if (difference.empty()) return outcome_ == Outcome::kUnchanged ? Succeed() : MarkFinished();
+  if (difference.empty())
+    return outcome_ == Outcome::kUnchanged ? SucceedUnchanged() : MarkFinished();
   return absl::DataLossError(absl::StrCat(
       "the data folder is inconsistent, and a delta cannot repair it: ", difference,
       "; restore the full snapshot with --force-consistency, then apply the deltas again"));
 }
 
 // ---- Changing the engine ----
+
+std::vector<graph::UserRecord> Restore::WantedUsers() const {
+  if (options_.without_users) return {};
+  return UsersAfter(folder_, file_.header);
+}
 
 absl::Status Restore::MarkUnfinished() {
   env::KvBatch batch;
@@ -249,7 +259,17 @@ absl::Status Restore::Succeed() {
 absl::Status Restore::SucceedUnchanged() {
   outcome_ = Outcome::kUnchanged;
   result_ = *folder_.marker;
-  return Succeed();
+  // The last file may be repeated with or without its users. An older one has outdated users.
+  const bool decides = options_.without_users || file_.header.to_seq == result_.to_seq;
+  if (!decides || result_.users == WantedUsers()) return Succeed();
+  if (folder_.node_has_run) {
+    if (!options_.without_users) return Succeed();
+    return absl::FailedPreconditionError(
+        "a node has already run on the data folder with its users; remove them with graphdb-cli "
+        "user remove, or restore into an empty folder");
+  }
+  result_.users = WantedUsers();
+  return MarkFinished();
 }
 
 // ---- Comparing a whole graph with a marker ----

@@ -31,6 +31,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -70,6 +71,8 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
     bool incremental = false;
     // Verifies the whole engine. A full snapshot replaces a graph that differs from it.
     bool force_consistency = false;
+    // Leaves the engine without users, whatever this file or an earlier one lists.
+    bool without_users = false;
     // With force_consistency: stands in for a marker that the engine has lost to damage.
     std::optional<storage::RestoreMarker> lost_marker = {};
     // Optional. Called during checks of a whole graph.
@@ -79,7 +82,7 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
 
   enum class Outcome : uint8_t {
     kWritten,    // the snapshot was restored or the delta applied
-    kUnchanged,  // the engine already held everything in the file
+    kUnchanged,  // the engine already held the file's graph; its users may have changed
     kRepaired,   // the snapshot replaced a graph that differed; see difference()
   };
 
@@ -124,6 +127,8 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
   absl::Status CheckDelta();
   absl::Status VerifyAfterDelta();
   absl::Status DeltaVerified(const std::string& difference);
+
+  std::vector<graph::UserRecord> WantedUsers() const;
 
   absl::Status MarkUnfinished();
   absl::Status Ingest();

@@ -46,6 +46,17 @@ std::string OtherSource(const RestoreMarker& base, const SnapshotHeader& header)
                       ", but the file comes from database ", header.cluster);
 }
 
+bool SameHistory(const RestoreMarker& base, const SnapshotHeader& header) {
+  return base.source_cluster == header.cluster && base.source_history == RecoveredHistory(header);
+}
+
+std::string OtherHistory(const RestoreMarker& base, const SnapshotHeader& header) {
+  return absl::StrCat("the data folder holds a copy of history ",
+                      base.source_history.empty() ? base.source_cluster : base.source_history,
+                      ", but the file belongs to history ", HistoryId(header),
+                      ", because `cluster recover` ran on the database in between");
+}
+
 // Sets the state that follows from the marker's timestamps.
 RestoreMarker Finished(RestoreMarker marker) {
   const bool behind = marker.to_seq < marker.pending_through;
@@ -102,11 +113,15 @@ absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& head
     return absl::FailedPreconditionError(
         absl::StrCat(OtherSource(base, header), "; restore into an empty folder"));
   }
+  if (repair && !SameHistory(base, header)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(OtherHistory(base, header), "; restore into an empty folder"));
+  }
   if (repair || base.snapshot_id == header.snapshot_id) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("the data folder holds the restored snapshot ", base.snapshot_id,
                    ", the file is ", header.snapshot_id, "; restore into an empty folder",
-                   base.source_cluster == header.cluster && base.to_seq <= header.to_seq
+                   SameHistory(base, header) && base.to_seq <= header.to_seq
                        ? ", or replace the graph with --force-consistency"
                        : ""));
 }
@@ -124,6 +139,12 @@ absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header)
         absl::StrCat(OtherSource(base, header),
                      "; create the delta on the first one with: ", DeltaCommand(base)));
   }
+  if (base.source_cluster == header.cluster && !SameHistory(base, header) &&
+      !GRAPHDB_MUTANT("rule-C4.restore-same-history")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(OtherHistory(base, header),
+                     "; restore a full snapshot of the delta's history into an empty folder"));
+  }
   if (header.from_seq > base.to_seq && !GRAPHDB_MUTANT("rule-M1.restore-no-gap")) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the delta leaves a gap: it starts after timestamp ", header.from_seq.value(),
@@ -133,17 +154,25 @@ absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header)
   return absl::OkStatus();
 }
 
+std::vector<graph::UserRecord> UsersAfter(const FolderState& folder, const SnapshotHeader& header) {
+  const bool ignored = header.delta && GRAPHDB_MUTANT("rule-A4.delta-replaces-users");
+  if (header.users.has_value() && !ignored) return *header.users;
+  if (!folder.marker.has_value() || folder.marker->source_cluster != header.cluster) return {};
+  return folder.marker->users;
+}
+
 RestoreMarker MarkerAfterSnapshot(const FolderState& folder, const SnapshotSummary& file) {
   RestoreMarker marker;
   marker.snapshot_id = file.header.snapshot_id;
   marker.source_cluster = file.header.cluster;
+  marker.source_history = RecoveredHistory(file.header);
   if (!GRAPHDB_MUTANT("rule-M1.oracle-above-s")) marker.to_seq = file.header.to_seq;
   marker.id_bound = GRAPHDB_MUTANT("rule-M1.ids-above-largest") ? 1 : file.IdBound();
   marker.nodes = file.digest.nodes;
   marker.edges = file.digest.edges;
   marker.digest = file.digest.exact.ToHex();
   marker.indexes = file.header.indexes;
-  if (folder.marker.has_value() && folder.marker->source_cluster == marker.source_cluster) {
+  if (folder.marker.has_value() && SameHistory(*folder.marker, file.header)) {
     marker.pending_through = std::max(folder.marker->pending_through,
                                       folder.has_base() ? folder.marker->to_seq : Timestamp(0));
   }

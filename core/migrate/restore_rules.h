@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -38,6 +39,10 @@ absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental);
 absl::Status AdmitFolder(const FolderState& folder, const SnapshotHeader& header, bool repair);
 absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& header, bool repair);
 absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header);
+
+// The users once the file is applied (rule A4). A file that does not state them leaves those of
+// the earlier files, so that it never opens the database.
+std::vector<graph::UserRecord> UsersAfter(const FolderState& folder, const SnapshotHeader& header);
 
 // The marker once the snapshot has replaced the folder's graph. If the folder was further ahead,
 // the marker is kDeltaPending, so that no node starts without the changes in between.

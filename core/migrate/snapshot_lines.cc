@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/sha256.h"
 #include "core/graph/temporal_text.h"
+#include "core/graph/user_rules.h"
 
 namespace graphdb::migrate {
 namespace {
@@ -166,7 +167,43 @@ void Field(std::string* out, absl::string_view name, const std::vector<std::stri
   AppendTexts(out, texts);
 }
 
+// Writes an empty text as null.
+void NullableField(std::string* out, absl::string_view name, absl::string_view text) {
+  if (!text.empty()) return Field(out, name, text);
+  absl::StrAppend(out, ",\"", name, "\":null");
+}
+
+void AppendHistory(std::string* out, const graph::History& history) {
+  absl::StrAppend(out, R"(,"history":{"id":)");
+  AppendText(out, history.id);
+  NullableField(out, "parent", history.parent);
+  Field(out, "forked_at", history.forked_at.value());
+  out->push_back('}');
+}
+
+void AppendUsers(std::string* out, const std::vector<graph::UserRecord>& users) {
+  absl::StrAppend(out, R"(,"users":[)");
+  const char* separator = "";
+  for (const graph::UserRecord& user : users) {
+    absl::StrAppend(out, separator, R"({"name":)");
+    AppendText(out, user.name);
+    Field(out, "role", graph::RoleName(user.role));
+    NullableField(out, "password_hash", user.password_hash);
+    out->push_back('}');
+    separator = ",";
+  }
+  out->push_back(']');
+}
+
 }  // namespace
+
+const std::string& HistoryId(const SnapshotHeader& header) {
+  return header.history.id.empty() ? header.cluster : header.history.id;
+}
+
+std::string RecoveredHistory(const SnapshotHeader& header) {
+  return header.history.id == header.cluster ? "" : header.history.id;
+}
 
 std::optional<graph::Value> ParseTemporalOrPoint(absl::string_view name, absl::string_view text) {
   if (name == "point") {
@@ -202,11 +239,7 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
   Field(out, "cluster", line.cluster);
   absl::StrAppend(out, ",\"migration\":null");
   Field(out, "snapshot_id", line.snapshot_id);
-  if (line.base.empty()) {
-    absl::StrAppend(out, ",\"base\":null");
-  } else {
-    Field(out, "base", line.base);
-  }
+  NullableField(out, "base", line.base);
   Field(out, "from_seq", line.from_seq.value());
   Field(out, "to_seq", line.to_seq.value());
   Field(out, "epoch", line.epoch.value());
@@ -220,21 +253,20 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
   Field(out, "features", line.features);
   std::vector<std::string> required = line.required_features;
   if (line.delta) required.emplace_back(kDeltaFeature);
+  if (line.users.has_value() && !line.users->empty()) required.emplace_back(kUsersFeature);
   Field(out, "required_features", required);
   const char* separator = R"(,"indexes":[)";
   for (const graph::IndexDefinition& index : line.indexes) {
     absl::StrAppend(out, separator, R"({"name":)");
     AppendText(out, index.name);
     Field(out, "kind", index.unique ? "unique" : "index");
-    if (index.label.empty()) {
-      absl::StrAppend(out, R"(,"label":null)");
-    } else {
-      Field(out, "label", index.label);
-    }
+    NullableField(out, "label", index.label);
     Field(out, "properties", index.properties);
     separator = "},";
   }
   if (!line.indexes.empty()) absl::StrAppend(out, "}]");
+  if (!line.history.id.empty()) AppendHistory(out, line.history);
+  if (line.users.has_value()) AppendUsers(out, *line.users);
   absl::StrAppend(out, "}\n");
 }
 

@@ -23,6 +23,7 @@
 #include "absl/strings/string_view.h"
 #include "core/base/hash128.h"
 #include "core/base/ids.h"
+#include "core/graph/backup_contents.h"
 #include "core/graph/element.h"
 #include "core/graph/schema.h"
 
@@ -36,6 +37,8 @@ inline constexpr uint64_t kSnapshotTimestampMax = uint64_t{1} << 62;
 inline constexpr size_t kSnapshotLineBytesMax = size_t{64} << 20;
 // A required feature, so that a program that knows no deltas refuses them.
 inline constexpr char kDeltaFeature[] = "delta";
+// Required by a file that lists a user, so that no program restores it as an open database.
+inline constexpr char kUsersFeature[] = "users";
 
 struct SnapshotHeader {
   uint64_t version = kSnapshotVersion;
@@ -52,10 +55,18 @@ struct SnapshotHeader {
   uint64_t id_bound = 0;  // the source's allocators stand at or below this
   std::string created_by;
   std::vector<std::string> features;
-  std::vector<std::string> required_features;        // without kDeltaFeature, which `delta` implies
+  std::vector<std::string> required_features;        // without those that other fields imply
   std::vector<graph::IndexDefinition> indexes = {};  // in force at to_seq, sorted by name
+  graph::History history = {};
+  // Sorted by name. Unset in an export and in the files of releases that record no users.
+  std::optional<std::vector<graph::UserRecord>> users = {};
   friend bool operator==(const SnapshotHeader&, const SnapshotHeader&) = default;
 };
+
+// The id of the file's history. A file that names none belongs to its cluster's first.
+const std::string& HistoryId(const SnapshotHeader& header);
+// That id if a recovery began the history, and otherwise an empty string.
+std::string RecoveredHistory(const SnapshotHeader& header);
 
 // A full snapshot has the first two sections, and a delta has only the third.
 enum class SnapshotSection : uint64_t { kNodes = 1, kEdges = 2, kChanges = 3 };

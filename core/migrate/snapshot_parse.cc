@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/schema_rules.h"
+#include "core/graph/user_rules.h"
 #include "core/migrate/snapshot_lines.h"
 
 namespace graphdb::migrate {
@@ -245,6 +246,60 @@ absl::Status ReadIndexes(Fields* fields, SnapshotHeader* header) {
   return absl::InvalidArgumentError(absl::StrCat("field 'indexes': ", valid.message()));
 }
 
+absl::Status ReadHistory(Fields* header, graph::History* history) {
+  if (!header->Has("history")) return absl::OkStatus();
+  const Json* const json = header->Take("history");
+  if (json == nullptr) return header->status();
+  if (!json->is_object()) return Expected("history", *json, "an object");
+  Fields fields(*json);
+  uint64_t forked_at = 0;
+  fields.Hex("id", kHex128, &history->id);
+  fields.HexOrNull("parent", kHex128, &history->parent);
+  fields.Unsigned("forked_at", &forked_at);
+  history->forked_at = Timestamp(forked_at);
+  if (fields.status().ok()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("field 'history': ", fields.status().message()));
+}
+
+absl::StatusOr<graph::UserRecord> ReadUser(const Json& json) {
+  if (!json.is_object()) return absl::InvalidArgumentError("expected an object");
+  Fields fields(json);
+  graph::UserRecord user;
+  std::string name_of_role;
+  fields.Text("name", &user.name);
+  fields.Text("role", &name_of_role);
+  if (!fields.IsNull("password_hash")) fields.Text("password_hash", &user.password_hash);
+  GRAPHDB_RETURN_IF_ERROR(fields.status());
+  const std::optional<graph::UserRecord::Role> role = graph::ParseRole(name_of_role);
+  if (!role.has_value()) return Expected("role", Json(name_of_role), "reader, writer or admin");
+  user.role = *role;
+  return user;
+}
+
+// `required` tells whether the header names kUsersFeature.
+absl::Status ReadUsers(Fields* fields, bool required, SnapshotHeader* header) {
+  if (!required && !fields->Has("users")) return absl::OkStatus();
+  const Json* const list = fields->Take("users");
+  if (list == nullptr) return fields->status();
+  if (!list->is_array() || list->empty() == required) {
+    return Expected(
+        "users", *list,
+        required ? "at least one entry" : "no entry without the required feature users");
+  }
+  std::vector<graph::UserRecord>& users = header->users.emplace();
+  for (const Json& item : *list) {
+    absl::StatusOr<graph::UserRecord> user = ReadUser(item);
+    if (!user.ok()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("field 'users': entry ", users.size() + 1, ": ", user.status().message()));
+    }
+    users.push_back(*std::move(user));
+  }
+  const absl::Status valid = graph::ValidateUsers(users);
+  if (valid.ok()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("field 'users': ", valid.message()));
+}
+
 absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
   SnapshotHeader out;
   fields->Is("fmt", "gsnap");
@@ -257,6 +312,7 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
                                                  ": use a newer program"));
   }
   out.delta = std::erase(out.required_features, kDeltaFeature) > 0;
+  const bool has_users = std::erase(out.required_features, kUsersFeature) > 0;
   if (!out.required_features.empty()) {
     return absl::UnimplementedError(absl::StrCat(
         "field 'required_features' names '", absl::Utf8SafeCEscape(out.required_features[0]),
@@ -289,6 +345,8 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
   fields->Texts("features", &out.features);
   GRAPHDB_RETURN_IF_ERROR(fields->status());
   GRAPHDB_RETURN_IF_ERROR(ReadIndexes(fields, &out));
+  GRAPHDB_RETURN_IF_ERROR(ReadHistory(fields, &out.history));
+  GRAPHDB_RETURN_IF_ERROR(ReadUsers(fields, has_users, &out));
   if (to_seq > kSnapshotTimestampMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("field 'to_seq' is ", to_seq, ", expected at most ", kSnapshotTimestampMax));

@@ -11,11 +11,13 @@
 namespace graphdb::storage {
 namespace {
 
-// Version 2 adds pending_through, and version 3 the indexes. A marker is written with the lowest
-// version that can hold it, so that older programs can open a finished restore without indexes.
+// Version 2 adds pending_through, version 3 the indexes, and version 4 the history and the users.
+// A marker is written with the lowest version that can hold it, so that older programs can open a
+// finished restore that needs nothing newer.
 constexpr uint8_t kFirstVersion = 1;
 constexpr uint8_t kPendingVersion = 2;
-constexpr uint8_t kVersion = 3;
+constexpr uint8_t kIndexesVersion = 3;
+constexpr uint8_t kVersion = 4;
 constexpr absl::string_view kSuffix = "restore";
 
 std::string Text(absl::string_view bytes) { return std::string(bytes.data(), bytes.size()); }
@@ -52,11 +54,37 @@ bool ReadIndexes(ByteReader* in, std::vector<graph::IndexDefinition>* indexes) {
   return true;
 }
 
+void PutUsers(std::string* out, const std::vector<graph::UserRecord>& users) {
+  PutVarint64(out, users.size());
+  for (const graph::UserRecord& user : users) {
+    PutBytes(out, user.name);
+    out->push_back(static_cast<char>(user.role));
+    PutBytes(out, user.password_hash);
+  }
+}
+
+bool ReadUsers(ByteReader* in, std::vector<graph::UserRecord>* users) {
+  using Role = graph::UserRecord::Role;
+  uint64_t count = 0;
+  if (!in->Varint64(&count)) return false;
+  for (; count > 0; --count) {
+    absl::string_view name;
+    absl::string_view hash;
+    uint8_t number = 0;
+    if (!in->Bytes(&name) || !in->Fixed8(&number) || !in->Bytes(&hash)) return false;
+    const auto role = static_cast<Role>(number);
+    if (role < Role::kReader || role > Role::kAdmin) return false;
+    users->push_back({Text(name), role, Text(hash)});
+  }
+  return true;
+}
+
 }  // namespace
 
 std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   uint8_t version = marker.pending_through != Timestamp(0) ? kPendingVersion : kFirstVersion;
-  if (!marker.indexes.empty()) version = kVersion;
+  if (!marker.indexes.empty()) version = kIndexesVersion;
+  if (!marker.source_history.empty() || !marker.users.empty()) version = kVersion;
   std::string out(1, static_cast<char>(version));
   out.push_back(static_cast<char>(marker.state));
   PutBytes(&out, marker.snapshot_id);
@@ -67,7 +95,11 @@ std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   PutFixed64(&out, marker.edges);
   PutBytes(&out, marker.digest);
   if (version >= kPendingVersion) PutFixed64(&out, marker.pending_through.value());
-  if (version == kVersion) PutIndexes(&out, marker.indexes);
+  if (version >= kIndexesVersion) PutIndexes(&out, marker.indexes);
+  if (version == kVersion) {
+    PutBytes(&out, marker.source_history);
+    PutUsers(&out, marker.users);
+  }
   return out;
 }
 
@@ -87,10 +119,13 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
   absl::string_view id;
   absl::string_view cluster;
   absl::string_view digest;
+  absl::string_view history;
   if (!in.Fixed8(&state) || !in.Bytes(&id) || !in.Bytes(&cluster) || !in.Fixed64(&to_seq) ||
       !in.Fixed64(&marker.id_bound) || !in.Fixed64(&marker.nodes) || !in.Fixed64(&marker.edges) ||
       !in.Bytes(&digest) || (version >= kPendingVersion && !in.Fixed64(&pending_through)) ||
-      (version == kVersion && !ReadIndexes(&in, &marker.indexes)) || !in.empty()) {
+      (version >= kIndexesVersion && !ReadIndexes(&in, &marker.indexes)) ||
+      (version == kVersion && (!in.Bytes(&history) || !ReadUsers(&in, &marker.users))) ||
+      !in.empty()) {
     return absl::DataLossError("the restore marker is truncated or damaged");
   }
   if (state < 1 || state > (version >= kPendingVersion ? 3 : 2)) {
@@ -99,6 +134,7 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
   marker.state = static_cast<RestoreMarker::State>(state);
   marker.snapshot_id = Text(id);
   marker.source_cluster = Text(cluster);
+  marker.source_history = Text(history);
   marker.to_seq = Timestamp(to_seq);
   marker.digest = Text(digest);
   marker.pending_through = Timestamp(pending_through);

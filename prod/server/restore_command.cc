@@ -86,6 +86,9 @@ std::string Report(const RestoreOptions& options, const Restore& restore,
   for (const graph::IndexDefinition& index : marker.indexes) {
     absl::StrAppend(&text, "restored ", terminal::EscapeControl(graph::Describe(index)), "\n");
   }
+  if (!marker.users.empty()) {
+    absl::StrAppend(&text, "restored ", terminal::Counted(marker.users.size(), "user"), "\n");
+  }
   absl::StrAppend(&text, "restored ", graph, " into ", folder, ", digest ", marker.digest, "\n");
   if (marker.state != RestoreMarker::State::kComplete) {
     absl::StrAppend(&text, "warning: the folder lacks the changes from timestamp ",
@@ -93,6 +96,18 @@ std::string Report(const RestoreOptions& options, const Restore& restore,
                     ", and no node starts on it until you apply them with --incremental\n");
   }
   return text;
+}
+
+// Empty if the folder has the users that the source had at the file's timestamp.
+std::string UsersWarning(const RestoreOptions& options, const migrate::SnapshotHeader& header,
+                         const RestoreMarker& marker) {
+  constexpr absl::string_view kOpen =
+      "the restored database is open to everyone until you run `graphdb-cli user add`";
+  if (options.without_users) return absl::StrCat("the users were left out; ", kOpen);
+  if (header.users.has_value() || header.to_seq < marker.to_seq) return "";
+  return absl::StrCat(
+      "the file records no users, because it is an export or comes from an earlier release; ",
+      marker.users.empty() ? kOpen : "the folder keeps the users of the earlier files");
 }
 
 }  // namespace
@@ -126,6 +141,7 @@ absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options) {
   Restore::Options restore_options;
   restore_options.incremental = options.incremental;
   restore_options.force_consistency = options.force_consistency;
+  restore_options.without_users = options.without_users;
   restore_options.lost_marker = target->RecordedOrigin();
   restore_options.on_check = [&phases](uint64_t done, uint64_t total) {
     phases.Count("Checking", done, total);
@@ -148,6 +164,8 @@ absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options) {
         marker.status());
   }
   GRAPHDB_RETURN_IF_ERROR(target->Finish(*marker));
+  const std::string warning = UsersWarning(options, restore->header(), *marker);
+  if (!warning.empty() && options.warn != nullptr) options.warn(warning);
   return Report(options, *restore, *marker, target->damage());
 }
 

@@ -5,6 +5,7 @@
 // The calling thread runs an event loop until the restore ends.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -18,6 +19,9 @@ struct RestoreOptions {
   bool incremental = false;
   bool force_consistency = false;
   milestone2::Options milestone2 = {};  // read only by RestoreFromSource
+  bool without_users = false;
+  // Optional. Receives a warning about a restore that has succeeded.
+  std::function<void(const std::string&)> warn = {};
 };
 
 // Returns the report for the user. kInvalidArgument and kFailedPrecondition (a mistake of the

@@ -46,12 +46,18 @@ CLI::App* AddRestoreCommand(CLI::App& app, RestoreOptions* options) {
                     "the file is a delta; apply it to the snapshot restored earlier");
   restore->add_flag("--force-consistency", options->force_consistency,
                     "verify the whole folder, and repair it if the file is a full snapshot");
+  restore->add_flag("--without-users", options->without_users,
+                    "leave out the users, so that the restored database is open to everyone");
   AddMilestone2Flags(*restore, &options->milestone2);
   return restore;
 }
 
 int RunRestoreCommand(const RestoreOptions& options) {
-  const absl::StatusOr<std::string> done = RestoreFromSource(options);
+  RestoreOptions with_warnings = options;
+  with_warnings.warn = [](const std::string& warning) {
+    std::fprintf(stderr, "graphdb: warning: %s\n", warning.c_str());
+  };
+  const absl::StatusOr<std::string> done = RestoreFromSource(with_warnings);
   if (!done.ok()) {
     std::fprintf(stderr, "graphdb: %s\n", std::string(done.status().message()).c_str());
     return ExitCodeOf(done.status());

@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/file_stream.h"
+#include "core/cluster/admin/holds.h"
 #include "core/cluster/control/hold.h"
 #include "core/env/workers.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/live_side.h"
 
 namespace graphdb::cluster::admin {
@@ -33,7 +35,8 @@ absl::StatusOr<Timestamp> ChooseBase(const v1::SnapshotRequest& request,
     if (hold != nullptr && hold->info.timestamp() != 0) return Timestamp(hold->info.timestamp());
     return absl::FailedPreconditionError(absl::StrCat(
         "snapshot ", absl::CHexEscape(request.base_id().substr(0, 64)),
-        " has no hold on this database, so the changes since then are unknown", kTakeFullSnapshot));
+        " has no hold on this database, so the changes since then are unknown", kTakeFullSnapshot,
+        ", or, if the hold of an earlier file remains, pass the base as a file instead of an id"));
   }
   for (const control::HoldView& hold : holds) {
     if (hold.info.kind() != v1::HOLD_SNAPSHOT || !hold.finished || !KeepsChanges(hold)) continue;
@@ -117,11 +120,36 @@ Task<absl::Status> CopyShard(control::JobRef job, ShardId shard, SnapshotHeader 
   co_return absl::OkStatus();
 }
 
+// The base may hold writes that a recovery has lost, and no delta would remove them (rule C4).
+absl::Status CheckHistory(const v1::SnapshotRequest& request, const SnapshotHeader& header) {
+  const graph::History& history = header.history;
+  const bool named = !request.base_history().empty();
+  const bool same = !named || request.base_history() == history.id;
+  if (same && header.from >= history.forked_at) return absl::OkStatus();
+  if (GRAPHDB_MUTANT("rule-C4.delta-same-history")) return absl::OkStatus();
+  std::string base = absl::StrCat("has timestamp ", header.from.value());
+  if (!same) base = "belongs to history " + absl::CHexEscape(request.base_history().substr(0, 64));
+  std::string current = absl::StrCat("the history of this database is ", history.id);
+  if (!history.parent.empty()) {
+    const bool restored = history.id == absl::BytesToHexString(header.cluster_id);
+    current = absl::StrCat(restored ? "a restore" : "`cluster recover`", " began the new history ",
+                           history.id, " at timestamp ", history.forked_at.value());
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("the base ", base, ", but ", current, kTakeFullSnapshot));
+}
+
 // Fills the base of `header` and returns the records that may lie between the two timestamps.
 absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request,
                              const control::ControlReplies& replies, SnapshotHeader* header) {
-  const std::vector<control::HoldView> holds = control::MergeHolds(replies);
+  std::vector<control::HoldView> holds = control::MergeHolds(replies);
+  // An interrupted recovery leaves holds of the earlier history behind.
+  std::erase_if(holds, [header](const control::HoldView& hold) {
+    return hold.info.timestamp() < header->history.forked_at.value() &&
+           !GRAPHDB_MUTANT("rule-C4.delta-same-history");
+  });
   GRAPHDB_ASSIGN_OR_RETURN(header->from, ChooseBase(request, holds, &header->base_id));
+  GRAPHDB_RETURN_IF_ERROR(CheckHistory(request, *header));
   if (header->from >= header->at) {
     return absl::FailedPreconditionError(
         absl::StrCat("the base has timestamp ", header->from.value(),
@@ -140,6 +168,27 @@ absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request,
 }
 
 }  // namespace
+
+Task<std::string> WarningWithoutHold(const control::Context& context, Timestamp at,
+                                     std::string cause) {
+  absl::StatusOr<std::vector<control::HoldView>> holds = std::vector<control::HoldView>();
+  if (context.router.ClusterVersion() >= shard::kMigrationClusterVersion) {
+    holds = co_await ListHolds(context);
+  }
+  if (absl::IsUnavailable(holds.status())) {
+    co_return absl::StrCat("the file is complete, but it may have no hold, and then it cannot be ",
+                           "the base of a delta: ", cause);
+  }
+  absl::StatusOr<const control::HoldView*> older = holds.status();
+  if (holds.ok()) older = ChooseHold(*holds, at);
+  if (older.ok()) {
+    co_return absl::StrCat("the file is complete, but it has no hold of its own, so it can be the ",
+                           "base of a delta only while hold ", (*older)->info.id(),
+                           " lasts: ", cause);
+  }
+  co_return absl::StrCat("the file is complete, but the changes after it are not kept, so it ",
+                         "cannot be the base of a delta: ", cause);
+}
 
 control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header) {
   const v1::SnapshotRequest& request = job->request.snapshot();

@@ -3,6 +3,8 @@
 // Deterministic thread only.
 #pragma once
 
+#include <string>
+
 #include "core/cluster/api/snapshot_service.h"
 #include "core/cluster/control/context.h"
 
@@ -10,5 +12,9 @@ namespace graphdb::cluster::admin {
 
 // `header` describes the new timestamp; the base comes from the job's request.
 control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header);
+
+// Tells whether the file of timestamp `at`, which has no hold because of `cause`, can be a base.
+Task<std::string> WarningWithoutHold(const control::Context& context, Timestamp at,
+                                     std::string cause);
 
 }  // namespace graphdb::cluster::admin

@@ -1,4 +1,6 @@
 // The job behind `hold list` and `hold release`, and the holds that a comparison takes.
+#include "core/cluster/admin/holds.h"
+
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -13,24 +15,13 @@ namespace {
 
 constexpr size_t kHoldIdBytes = 32;
 
-Task<absl::StatusOr<v1::HoldList>> List(const control::Context& context) {
-  const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
-                              co_await control::ControlAll(context, nothing));
+// Returns the holds that remain after the release, if the request is one.
+Task<absl::StatusOr<v1::HoldList>> List(const control::Context& context, v1::HoldRequest request) {
+  auto listed =
+      request.has_release() ? ReleaseHold(context, request.release()) : ListHolds(context);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<control::HoldView> holds, co_await std::move(listed));
   v1::HoldList list;
-  for (control::HoldView& hold : control::MergeHolds(replies))
-    *list.add_holds() = std::move(hold.info);
-  co_return list;
-}
-
-// Returns the holds that remain.
-Task<absl::StatusOr<v1::HoldList>> Release(const control::Context& context, std::string id) {
-  const std::shared_ptr<control::Hold> hold = control::Hold::Adopt(context, std::move(id));
-  hold->StopRenewing();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies, co_await hold->Release());
-  v1::HoldList list;
-  for (control::HoldView& left : control::MergeHolds(replies))
-    *list.add_holds() = std::move(left.info);
+  for (control::HoldView& hold : holds) *list.add_holds() = std::move(hold.info);
   co_return list;
 }
 
@@ -92,13 +83,26 @@ Task<absl::StatusOr<v1::HoldList>> Renew(const control::Context& context, std::s
 
 Task<absl::StatusOr<v1::HoldList>> Run(const control::Context& context,
                                        const v1::HoldRequest& request) {
-  if (request.has_release()) return Release(context, request.release());
   if (request.has_take()) return Take(context, Timestamp(request.take()));
   if (request.has_renew()) return Renew(context, request.renew());
-  return List(context);
+  return List(context, request);
 }
 
 }  // namespace
+
+HoldViews ListHolds(const control::Context& context) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await control::ControlAll(context, nothing));
+  co_return control::MergeHolds(replies);
+}
+
+HoldViews ReleaseHold(const control::Context& context, std::string id) {
+  const std::shared_ptr<control::Hold> hold = control::Hold::Adopt(context, std::move(id));
+  hold->StopRenewing();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies, co_await hold->Release());
+  co_return control::MergeHolds(replies);
+}
 
 control::JobResult Holds(control::JobRef job) {
   const v1::HoldRequest& request = job->request.hold();

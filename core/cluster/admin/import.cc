@@ -23,6 +23,7 @@
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/live/route.h"
 #include "core/graph/schema_rules.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/index/version_reader.h"
 #include "core/storage/slots.h"
 
@@ -149,6 +150,10 @@ Task<absl::StatusOr<bool>> HasDigest(control::JobRef job, std::string digest, bo
 absl::StatusOr<ImportPlan> PlanWithIndexes(const v1::CopyState& copy, const TargetFacts& target,
                                            const v1::ImportBegin& file,
                                            const v1::MetaStateView& meta) {
+  if (!file.source_history().empty() && meta.cluster_version() < shard::kHistoryClusterVersion) {
+    return control::Refuse("the file comes from a recovered cluster, and importing it needs ",
+                           "cluster version 6; finish upgrading every node first");
+  }
   GRAPHDB_ASSIGN_OR_RETURN(const ImportPlan plan, PlanImport(copy, target, file));
   if (plan != ImportPlan::kNothing) GRAPHDB_RETURN_IF_ERROR(CheckOwnIndexes(meta, file.indexes()));
   return plan;
@@ -216,6 +221,9 @@ absl::Status CheckBegin(const v1::ImportBegin& file) {
   };
   if (!is_id(file.source_cluster()) || !is_id(file.snapshot_id())) {
     return absl::InvalidArgumentError("source_cluster and snapshot_id must be 32 hex digits");
+  }
+  if (!file.source_history().empty() && !is_id(file.source_history())) {
+    return absl::InvalidArgumentError("source_history must be empty or 32 hex digits");
   }
   if (file.to_timestamp() == 0 || file.to_timestamp() > kTimestampMax) {
     return absl::InvalidArgumentError(absl::StrCat("the file has timestamp ", file.to_timestamp(),
@@ -350,7 +358,10 @@ State Undo(control::JobRef job, v1::CopyState copy) {
       page->set_after_key(replies[0].undo_after());
     } while (!page->after_key().empty());
   }
-  if (copy.through() == 0) copy.clear_source();
+  if (copy.through() == 0) {
+    copy.clear_source();
+    copy.clear_source_history();
+  }
   copy.clear_partial_through();
   copy.clear_records_done();
   copy.clear_clear();

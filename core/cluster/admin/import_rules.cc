@@ -42,6 +42,18 @@ absl::StatusOr<ImportPlan> PlanForOtherGraph(const v1::CopyState& copy, const Ta
                          "snapshot create --incremental FILE --base ", copy.through(), "`)");
 }
 
+// The copy may hold writes that the file's history has lost, or the reverse (rule C4).
+absl::StatusOr<ImportPlan> PlanForOtherHistory(const v1::CopyState& copy,
+                                               const v1::ImportBegin& file) {
+  if (!file.repair_to_digest().empty()) return ImportPlan::kReplace;
+  const auto named = [&copy](const std::string& id) { return id.empty() ? copy.source() : id; };
+  return control::Refuse("this cluster is a copy of history ", named(copy.source_history()),
+                         " of its source, but the file belongs to history ",
+                         named(file.source_history()),
+                         ", because `cluster recover` ran on the source in between; import a new ",
+                         "full snapshot with --force-consistency");
+}
+
 }  // namespace
 
 absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFacts& target,
@@ -50,6 +62,10 @@ absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFac
                            ? target.written || copy.source().empty()
                            : !IsCopyOf(copy, target.written, file);
   if (foreign) return PlanForOtherGraph(copy, target, file);
+  if (copy.source_history() != file.source_history() &&
+      !GRAPHDB_MUTANT("rule-C4.import-same-history")) {
+    return PlanForOtherHistory(copy, file);
+  }
   const uint64_t to = file.to_timestamp();
   if (!file.repair_to_digest().empty()) {
     return to == copy.through() && !control::IsPartial(copy) ? ImportPlan::kCompare
@@ -93,6 +109,7 @@ v1::CopyState Accept(v1::CopyState copy, ImportPlan plan, const TargetFacts& tar
   }
   copy.set_phase(v1::COPY_PREPARING);
   copy.set_source(file.source_cluster());
+  copy.set_source_history(file.source_history());
   copy.set_snapshot_id(file.snapshot_id());
   copy.set_delta(file.delta());
   copy.set_to_timestamp(file.to_timestamp());

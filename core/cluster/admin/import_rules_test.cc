@@ -58,6 +58,21 @@ TEST(ImportRulesTest, AFullFileNeedsAnEmptyClusterOrAnEarlierCopy) {
   EXPECT_THAT(Refusal(PlanImport({}, kUnwritten, File(0, 20))), HasSubstr("source is unknown"));
 }
 
+TEST(ImportRulesTest, AFileOfAnotherHistoryCanOnlyReplaceTheCopy) {
+  const auto recovered = [](v1::ImportBegin file) {
+    file.set_source_history("h");
+    return file;
+  };
+  const v1::CopyState first = CopyOf("a", 10);
+  for (const v1::ImportBegin& file : {File(0, 20), File(10, 20)}) {
+    EXPECT_THAT(Refusal(PlanImport(first, kUnwritten, recovered(file))), HasSubstr("history h"));
+  }
+  const v1::ImportBegin forced = recovered(File(0, 20, true));
+  EXPECT_EQ(*PlanImport(first, kUnwritten, forced), ImportPlan::kReplace);
+  const v1::CopyState second = Accept(first, ImportPlan::kReplace, kUnwritten, forced);
+  EXPECT_THAT(Refusal(PlanImport(second, kUnwritten, File(0, 30))), HasSubstr("history h"));
+}
+
 TEST(ImportRulesTest, NothingOverwritesWritesOfTheClusterItself) {
   for (const v1::ImportBegin& file : {File(0, 20), File(10, 20), File(0, 20, true)}) {
     EXPECT_THAT(Refusal(PlanImport(CopyOf("a", 10), kWritten, file)), HasSubstr("of its own"));

@@ -9,7 +9,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/group_text.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/admin/history.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
 #include "core/cluster/members/edits.h"
@@ -173,6 +175,21 @@ Task<absl::Status> RetireLost(const control::Context& context, std::set<int> los
   }
 }
 
+// No shard loses a write before the new history has begun (rule C4).
+Task<absl::Status> ForceInNewHistory(const control::Context& context, std::vector<Takeover> shards,
+                                     v1::RecoveryPlan* plan) {
+  if (GRAPHDB_MUTANT("rule-C4.recovery-forks")) co_return co_await Force(context, shards);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const graph::History history, co_await BeginHistory(context));
+  plan->set_history(history.id);
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, shards));
+  const absl::Status released = co_await ReleaseHoldsBefore(context, history.forked_at);
+  if (released.ok()) co_return released;
+  co_return absl::UnavailableError(absl::StrCat(
+      "the cluster has been recovered, but the holds from before the recovery remain (",
+      released.message(), "); release them with `graphdb-cli hold release`, run `graphdb-cli ",
+      "shard repair`, and create a full snapshot"));
+}
+
 }  // namespace
 
 v1::ReplicaLogs OwnReplicaLogs(const control::Context& context) {
@@ -241,7 +258,7 @@ control::JobResult Recover(control::JobRef job) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, of_meta));
   // Before any shard serves again, so that a lost node that returns is turned away.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await RetireLost(context, lost));
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, of_shards));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ForceInNewHistory(context, of_shards, plan));
   plan->set_applied(true);
   co_return response;
 }

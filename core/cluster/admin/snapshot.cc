@@ -2,17 +2,22 @@
 // a full snapshot or a delta.
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "core/base/buggify.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/delta.h"
 #include "core/cluster/admin/file_stream.h"
+#include "core/cluster/admin/history.h"
+#include "core/cluster/admin/holds.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/snapshot_source.h"
+#include "core/cluster/admin/spare_holds.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
@@ -25,10 +30,16 @@ constexpr Duration kDawdlesFor = Duration::Seconds(2);
 struct Plan {
   SnapshotHeader header;
   shard::ShardMap map;
-  v1::Schema schema;                    // as ReadMeta found it
-  std::shared_ptr<control::Hold> hold;  // null if the file has none
-  std::string no_hold;                  // why not
+  v1::Schema schema;                     // as ReadMeta found it
+  std::vector<graph::UserRecord> users;  // likewise
+  std::shared_ptr<control::Hold> hold;   // null if the file has none
+  std::string no_hold;                   // why not
 };
+
+absl::Status RecoveredError() {
+  return absl::AbortedError(
+      "`cluster recover` began a new history while the file was written; create a full snapshot");
+}
 
 Task<absl::Status> ReadMeta(const control::Context& context, Plan* plan) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
@@ -45,6 +56,11 @@ Task<absl::Status> ReadMeta(const control::Context& context, Plan* plan) {
   plan->header.cluster_id = context.identity.cluster_id;
   plan->header.num_shards = context.options.num_shards;
   plan->header.id_bound = meta.id_bound();
+  plan->header.history = HistoryOf(meta);
+  for (const v1::User& user : meta.users().users()) {
+    const auto role = static_cast<graph::UserRecord::Role>(user.role());
+    plan->users.push_back({user.name(), role, user.password_hash()});
+  }
   co_return absl::OkStatus();
 }
 
@@ -68,6 +84,7 @@ Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan
   if (early != Timestamp()) header.at = early;
   // Read after the timestamp: an id that is in use at the timestamp was allocated before it.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
+  if (header.history != HistoryOf(before)) co_return RecoveredError();
   header.indexes = InForceThroughout(before.schema(), plan->schema);
   if (plan->hold == nullptr) {
     Random random = context.env.random.Stream("cluster.snapshot", header.at.value());
@@ -83,10 +100,8 @@ Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan
 
 // Repeats the header of an export that was interrupted, so that the file is the same.
 Task<absl::Status> PlanResumedFile(const control::Context& context, std::string id, Plan* plan) {
-  const v1::ShardControl nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
-                              co_await control::ControlAll(context, nothing));
-  const std::vector<control::HoldView> holds = control::MergeHolds(replies);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<control::HoldView> holds,
+                              co_await ListHolds(context));
   const control::HoldView* const hold = control::FindHold(holds, id);
   if (hold == nullptr || hold->info.kind() != v1::HOLD_SNAPSHOT || hold->info.timestamp() == 0 ||
       !hold->info.lost().empty()) {
@@ -95,6 +110,7 @@ Task<absl::Status> PlanResumedFile(const control::Context& context, std::string 
                      "it has no hold on this database; run the export again without --resume"));
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
+  if (hold->info.timestamp() < plan->header.history.forked_at.value()) co_return RecoveredError();
   plan->header.at = Timestamp(hold->info.timestamp());
   plan->header.id_bound = hold->id_bound;
   plan->header.indexes = schema::FromProto(hold->indexes);
@@ -123,13 +139,61 @@ control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::
 
 control::JobResult PlanAndWrite(control::JobRef job, Plan* plan) {
   const v1::SnapshotRequest& request = job->request.snapshot();
+  if (request.incremental()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await ReleaseSpareHolds(job->context, request.base_id()));
+  }
   if (request.resume_id().empty()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PlanNewFile(job->context, request.incremental(), plan));
   } else {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PlanResumedFile(job->context, request.resume_id(), plan));
   }
-  if (request.incremental()) co_return co_await WriteDelta(job, plan->header);
-  co_return co_await WriteFull(job, plan->header, plan->map);
+  if (request.users() == v1::SnapshotRequest::USERS_INCLUDE) plan->header.users = plan->users;
+  auto write = request.incremental() ? WriteDelta(job, plan->header)
+                                     : WriteFull(job, plan->header, plan->map);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ClientResponse last, co_await std::move(write));
+  // The footer is held back, because the shards may have been read in different histories.
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView after, co_await job->context.MetaState());
+  if (HistoryOf(after) != plan->header.history) co_return RecoveredError();
+  co_return last;
+}
+
+bool IsExport(const v1::SnapshotRequest& request) {
+  return request.resumable() || !request.resume_id().empty();
+}
+
+absl::Status CheckSnapshotRequest(const v1::SnapshotRequest& request) {
+  if (request.incremental() && !request.resume_id().empty()) {
+    return absl::InvalidArgumentError("only a full export can be resumed");
+  }
+  if (!v1::SnapshotRequest::Users_IsValid(request.users())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("users: got ", request.users(), ", expected USERS_INCLUDE or USERS_OMIT"));
+  }
+  if (request.users() == v1::SnapshotRequest::USERS_INCLUDE && IsExport(request)) {
+    return absl::InvalidArgumentError("an export that can be resumed cannot include the users");
+  }
+  return absl::OkStatus();
+}
+
+// Finishes the hold of a complete file. Returns the warning for the client, which may be empty.
+Task<std::string> Conclude(control::JobRef job, Plan* plan) {
+  const v1::SnapshotRequest& request = job->request.snapshot();
+  if (plan->hold != nullptr) {
+    const absl::Status finished = co_await plan->hold->Finish(plan->header.at);
+    plan->no_hold = std::string(finished.message());
+  }
+  std::vector<std::string> warnings;
+  if (!plan->no_hold.empty()) {
+    std::string text = co_await WarningWithoutHold(job->context, plan->header.at, plan->no_hold);
+    warnings.push_back(std::move(text));
+  }
+  if (request.users() == v1::SnapshotRequest::USERS_UNSET && !IsExport(request) &&
+      !plan->users.empty()) {
+    warnings.emplace_back(
+        "the file lacks the users, so a database that is restored from it is open to everyone; "
+        "create backups with a current graphdb-cli");
+  }
+  co_return absl::StrJoin(warnings, "; ");
 }
 
 }  // namespace
@@ -139,9 +203,7 @@ control::JobResult Snapshot(control::JobRef job) {
   if (job->context.options.make_snapshot_writer == nullptr) {
     co_return absl::UnimplementedError("this program writes no snapshots");
   }
-  if (request.incremental() && !request.resume_id().empty()) {
-    co_return absl::InvalidArgumentError("only a full export can be resumed");
-  }
+  GRAPHDB_CO_RETURN_IF_ERROR(CheckSnapshotRequest(request));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role,
                               co_await live::ConfirmedRole(job->context));
   if (role.role() == v1::MigrationRoute::FOLLOWER) {
@@ -157,24 +219,16 @@ control::JobResult Snapshot(control::JobRef job) {
   Plan plan;
   absl::StatusOr<v1::ClientResponse> last = co_await PlanAndWrite(job, &plan);
   if (!last.ok()) {
-    const bool resumable = request.resumable() || !request.resume_id().empty();
     if (plan.hold == nullptr) co_return last;
-    if (resumable && plan.header.at != Timestamp()) {
+    if (IsExport(request) && plan.header.at != Timestamp()) {
       plan.hold->StopRenewing();
     } else {
       plan.hold->ReleaseInBackground();
     }
     co_return last;
   }
-  if (plan.hold != nullptr) {
-    const absl::Status finished = co_await plan.hold->Finish(plan.header.at);
-    plan.no_hold = std::string(finished.message());
-  }
-  if (!plan.no_hold.empty()) {
-    last->mutable_admin()->mutable_snapshot()->set_warning(absl::StrCat(
-        "the file is complete, but the changes after it are not kept, so it cannot be the base of ",
-        "a delta: ", plan.no_hold));
-  }
+  const std::string warning = co_await Conclude(job, &plan);
+  last->mutable_admin()->mutable_snapshot()->set_warning(warning);
   co_return last;
 }
 

@@ -5,48 +5,26 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/password_hash.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
+#include "core/graph/user_rules.h"
 
 namespace graphdb::cluster::admin {
 namespace {
 
-constexpr int kUsersMax = 1000;
-constexpr size_t kNameBytesMax = 64;
 constexpr int kOffersMax = 20;
-
-absl::Status CheckName(const std::string& name) {
-  const auto allowed = [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("._-@", c);
-  };
-  if (!name.empty() && name.size() <= kNameBytesMax && absl::c_all_of(name, allowed)) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      absl::StrCat("user name: got '", absl::Utf8SafeCHexEscape(name.substr(0, kNameBytesMax * 2)),
-                   "', expected 1 to 64 letters, digits, '.', '_', '-' and '@'"));
-}
 
 absl::Status Check(const v1::UserRequest& request) {
   if (request.has_list()) return absl::OkStatus();
-  if (request.has_remove()) return CheckName(request.remove());
+  if (request.has_remove()) return graph::ValidateUserName(request.remove());
   const v1::UserChange& change = request.has_add() ? request.add() : request.set_password();
-  GRAPHDB_RETURN_IF_ERROR(CheckName(change.name()));
+  GRAPHDB_RETURN_IF_ERROR(graph::ValidateUserName(change.name()));
   if (request.has_add() && (change.role() < v1::ROLE_READER || change.role() > v1::ROLE_ADMIN)) {
     return absl::InvalidArgumentError("role: expected reader, writer or admin");
   }
-  if (change.password_hash().empty() || ParsePasswordHash(change.password_hash()).has_value()) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      "password_hash: expected $scrypt$ln=N,r=8,p=P$SALT$HASH with N from 14 to 17 and P from 1 to "
-      "4");
+  return graph::ValidatePasswordHash(change.password_hash());
 }
 
 // Leaves `users` as it is if the request has already taken effect.
@@ -72,9 +50,9 @@ absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users
     }
     return absl::FailedPreconditionError(
         absl::StrCat("user ", name, " already exists; use `user passwd` to change the password"));
-  } else if (all.size() >= kUsersMax) {
+  } else if (static_cast<size_t>(all.size()) >= graph::kUsersMax) {
     return absl::FailedPreconditionError(
-        absl::StrCat("security.users_max: there are already ", kUsersMax, " users"));
+        absl::StrCat("security.users_max: there are already ", graph::kUsersMax, " users"));
   } else {
     v1::User* const user = all.Add();
     user->set_name(name);

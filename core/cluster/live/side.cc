@@ -40,7 +40,12 @@ void AddHold(const v1::ShardControlReply& shard, v1::SideState* state) {
 }
 
 SideResult Describe(const Context& context, v1::DescribeSide request) {
-  const uint64_t covering = request.hold_covering();
+  uint64_t covering = request.hold_covering();
+  if (covering != 0) {
+    // A copy from before a recovery may hold writes that this side has lost (rule C4).
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+    if (covering < meta.history().forked_at()) covering = 0;
+  }
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
                               co_await control::ControlAll(context, nothing));

@@ -49,6 +49,13 @@ bool HoldsRestoredData(const NodeOptions& options, const env::KvReader& engine) 
   return state.ok() && state->restored;
 }
 
+bool HoldsRestoredUsers(const NodeOptions& options, const env::KvReader& engine) {
+  if (options.founding_state == nullptr || GRAPHDB_MUTANT("rule-A4.founded-with-users"))
+    return false;
+  const absl::StatusOr<FoundingState> state = options.founding_state(engine);
+  return state.ok() && !state->users.empty();
+}
+
 absl::Status CheckAgreement(const Identity& ours, const v1::Identity& theirs) {
   if (ours.num_shards != theirs.num_shards() && !GRAPHDB_MUTANT("rule-I1.shards-differ")) {
     return absl::FailedPreconditionError(absl::StrCat(

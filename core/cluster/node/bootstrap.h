@@ -57,6 +57,8 @@ v1::Identity ToProto(const Identity& identity, bool bootstrap);
 
 // Whether a snapshot was restored into the engine.
 bool HoldsRestoredData(const NodeOptions& options, const env::KvReader& engine);
+// Whether that snapshot had users.
+bool HoldsRestoredUsers(const NodeOptions& options, const env::KvReader& engine);
 
 class Bootstrap {
  public:

@@ -189,6 +189,8 @@ absl::Status Node::Impl::Start() {
     // Before anything is written: the restore can still be finished here.
     GRAPHDB_RETURN_IF_ERROR(CheckRestored(options_, env_.kv));
   }
+  // No client is served before the cluster has been founded with these users (rule A4).
+  if (HoldsRestoredUsers(options_, env_.kv)) gate_.ExpectUsers(1);
   if (identity_.store.value() == 0) {
     store_unsaved_ = !GRAPHDB_MUTANT("rule-I1.store-saved-first");
     Random rng = env_.random.Stream("cluster.store", 0);

@@ -4,12 +4,36 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/cluster/topology/placement.h"
 #include "core/graph/schema_proto.h"
 
 namespace graphdb::cluster {
+namespace {
+
+// The entry that founds a restored cluster also gives it its history and its users, so that it
+// never serves without them (rule A4).
+void AddOrigin(const FoundingState& founding, v1::Found* found) {
+  found->mutable_copy()->set_source_history(founding.source_history);
+  v1::History* const history = found->mutable_history();
+  history->set_id(absl::BytesToHexString(found->cluster_id()));
+  history->set_parent(founding.source_history.empty() ? founding.source_cluster
+                                                      : founding.source_history);
+  history->set_forked_at(founding.source_through.value());
+  if (founding.users.empty() || GRAPHDB_MUTANT("rule-A4.founded-with-users")) return;
+  found->mutable_users()->set_revision(1);
+  for (const graph::UserRecord& record : founding.users) {
+    v1::User* const user = found->mutable_users()->add_users();
+    user->set_name(record.name);
+    user->set_role(static_cast<v1::Role>(record.role));
+    user->set_password_hash(record.password_hash);
+  }
+}
+
+}  // namespace
 
 MetaHost::MetaHost(const NodeOptions& options, env::Env& env, const Identity& identity,
                    GroupHost& group, std::function<void()> on_view)
@@ -76,6 +100,9 @@ void MetaHost::ProposeFounding() {
   if (!founding.indexes.empty()) {
     *found->mutable_indexes() = graph::ToProto(founding.indexes);
     *found->mutable_copy()->mutable_indexes() = found->indexes();
+  }
+  if (founding.restored && options_.newest_version >= shard::kHistoryClusterVersion) {
+    AddOrigin(founding, found);
   }
   *found->add_members() = MemberOf(options_, options_.self, identity_.store);
   if (options_.newest_version >= shard::kMembershipClusterVersion) {

@@ -43,6 +43,7 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
   v1::ImportBegin* const begin =
       header.indexes.empty() ? request.mutable_begin() : request.mutable_begin_with_indexes();
   begin->set_source_cluster(header.cluster);
+  begin->set_source_history(RecoveredHistory(header));
   begin->set_snapshot_id(header.snapshot_id);
   begin->set_delta(header.delta);
   begin->set_from_timestamp(header.from_seq.value());

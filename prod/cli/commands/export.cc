@@ -66,6 +66,7 @@ ExitCode Export(Invocation& call, const ExportFlags& flags) {
   }
   options.request.set_resumable(true);
   options.request.set_resume_id(flags.resume);
+  options.request.set_users(v1::SnapshotRequest::USERS_OMIT);
   const Download download = DownloadSnapshot(call, options);
   if (download.code == kOk) {
     console.err << "exported " << SummaryText(download.summary) << "\n";
@@ -86,7 +87,8 @@ void AddExportCommand(CommandSet* set) {
        .summary = "Write the graph to standard output, for `import` or as a backup.",
        .details =
            "The output is a snapshot file. --resume sends the snapshot of an interrupted export\n"
-           "again from its start, and `import` skips the records that it already has.",
+           "again from its start, and `import` skips the records that it already has. Unlike\n"
+           "`snapshot create`, an export leaves out the users.",
        .examples =
            {"graphdb-cli export --format=jsonl | graphdb-cli --cluster new import --format=jsonl",
             "export --format=jsonl --output /backup/graph.jsonl.zst"},

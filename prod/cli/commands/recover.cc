@@ -59,9 +59,11 @@ ExitCode Print(const Invocation& call, const v1::RecoveryPlan& plan, const std::
                       {"source", group.source()},
                       {"last_index", group.last_index()}});
   }
-  PrintJson(
-      {{"applied", plan.applied()}, {"survivors", List(plan.survivors())}, {"groups", groups}},
-      call.console());
+  PrintJson({{"applied", plan.applied()},
+             {"survivors", List(plan.survivors())},
+             {"groups", groups},
+             {"history", plan.history().empty() ? Json() : Json(plan.history())}},
+            call.console());
   return kOk;
 }
 
@@ -105,7 +107,8 @@ ExitCode Recover(Invocation& call, const RecoverFlags& flags) {
       call, response.recovery(),
       "The cluster has been recovered. Run `graphdb-cli shard repair` now: statements can fail\n"
       "on a relationship that was lost in part. Then start each lost node on an empty disk, or\n"
-      "remove it with `graphdb-cli node remove`.\n");
+      "remove it with `graphdb-cli node remove`. Create a full snapshot, because no delta can\n"
+      "continue the earlier backups.\n");
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/migrate/snapshot_chain.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/index_report.h"
@@ -19,6 +20,7 @@
 #include "prod/files/input_file.h"
 #include "prod/files/temp_scratch_file.h"
 #include "prod/terminal/escape.h"
+#include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
 namespace graphdb::cli {
@@ -28,6 +30,10 @@ using Json = nlohmann::ordered_json;
 
 // No file has this name, so it tells an absent --base from an empty one.
 constexpr absl::string_view kNoBase("\0", 1);
+
+constexpr absl::string_view kEarlierRelease =
+    "files of earlier releases record no users, so a database that is restored from them is open "
+    "to everyone";
 
 struct CreateFlags {
   std::string file;
@@ -101,13 +107,28 @@ absl::Status SetBase(const std::string& base, v1::SnapshotRequest* request) {
   request->set_base_id(header.snapshot_id);
   request->set_base_timestamp(header.to_seq.value());
   request->set_base_cluster(header.cluster);
+  request->set_base_history(migrate::HistoryId(header));
   return absl::OkStatus();
+}
+
+// What the file holds besides the graph.
+std::string DetailLines(const migrate::SnapshotHeader& header) {
+  std::string lines = IndexLines(header.indexes, "  ");
+  if (header.users.has_value() && !header.users->empty()) {
+    absl::StrAppend(&lines, "  ", terminal::Counted(header.users->size(), "user"), "\n");
+  }
+  if (!migrate::RecoveredHistory(header).empty()) {
+    absl::StrAppend(&lines, "  history ", header.history.id, ", begun by a recovery at timestamp ",
+                    header.history.forked_at.value(), "\n");
+  }
+  return lines;
 }
 
 ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
   const Console& console = call.console();
   DownloadOptions options{{}, flags.file, flags.compress};
   options.request.set_incremental(flags.incremental);
+  options.request.set_users(v1::SnapshotRequest::USERS_INCLUDE);
   if (flags.base != kNoBase) {
     const absl::Status status = SetBase(flags.base, &options.request);
     if (!status.ok()) return Fail(kUsage, absl::StrCat("--base: ", status.message()), console);
@@ -121,7 +142,10 @@ ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
   } else {
     console.out << "wrote " << terminal::EscapeControl(flags.file) << ": "
                 << SummaryText(download.summary) << "\n"
-                << IndexLines(download.summary.header.indexes, "  ");
+                << DetailLines(download.summary.header);
+    if (!download.summary.header.users.has_value()) {
+      console.out << "  warning: " << kEarlierRelease << "\n";
+    }
   }
   return kOk;
 }
@@ -129,6 +153,8 @@ ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
 ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& files) {
   ExitCode code = kOk;
   Json lines = Json::array();
+  std::vector<migrate::SnapshotHeader> headers;  // of the intact files
+  std::vector<size_t> positions;                 // of those files in `files` and `lines`
   for (const std::string& file : files) {
     const absl::StatusOr<migrate::SnapshotSummary> summary = VerifySnapshotFile(file);
     if (!summary.ok()) {
@@ -137,11 +163,24 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
       code = std::max(code, Fail(prod::ExitCodeOf(summary.status()), message, console));
       continue;
     }
+    headers.push_back(summary->header);
+    positions.push_back(lines.size());
     lines.push_back(SummaryJson(file, *summary));
     if (console.format == Format::kTable) {
       console.out << terminal::EscapeControl(file) << ": ok, " << SummaryText(*summary) << "\n"
-                  << IndexLines(summary->header.indexes, "  ") << std::flush;
+                  << DetailLines(summary->header) << std::flush;
     }
+  }
+  for (size_t i = 0; i < headers.size(); ++i) {
+    const absl::Status fits = migrate::CheckSameHistory(headers[i], headers);
+    if (fits.ok()) continue;
+    const std::string message = absl::StrCat(files[positions[i]], ": ", fits.message());
+    lines[positions[i]]["error"] = message;
+    code = std::max(code, Fail(kRefused, message, console));
+  }
+  const auto is_earlier = [](const auto& header) { return header.history.id.empty(); };
+  if (std::any_of(headers.begin(), headers.end(), is_earlier)) {
+    PrintError(absl::StrCat("warning: ", kEarlierRelease), console);
   }
   if (console.format == Format::kJson) PrintJson(lines, console);
   return code;
@@ -161,7 +200,8 @@ void AddSnapshotCommands(CommandSet* set) {
        .summary = "Write the graph, or its changes since an earlier snapshot, to a new file.",
        .details =
            "The file is verified while it is written. Without --base, a delta begins at the\n"
-           "oldest full snapshot that still has a hold (see `hold list`).",
+           "oldest full snapshot that still has a hold (see `hold list`). The file includes the\n"
+           "users and their password hashes, so keep it private.",
        .examples = {"snapshot create /backup/graph.json", "snapshot create /backup/graph.json.zst",
                     "snapshot create --incremental /backup/delta.json --base /backup/graph.json"},
        .options = {{"file", "The file to create", &flags->file, "", /*required=*/true},
@@ -173,16 +213,18 @@ void AddSnapshotCommands(CommandSet* set) {
                     &flags->compress, "METHOD"}},
        .run = [flags](Invocation& call) { return SnapshotCreate(call, *flags); }});
   const auto files = std::make_shared<std::vector<std::string>>();
-  set->Add({.name = "snapshot verify",
-            .summary = "Check snapshot and delta files against their checksums and digests.",
-            .details =
-                "Files may be compressed with gzip or zstd. A large file needs temporary space\n"
-                "in $TMPDIR (default: /var/tmp).",
-            .examples = {"snapshot verify /backup/*.json",
-                         "ssh backup cat graph.json.zst | graphdb-cli snapshot verify -"},
-            .options = {{"files", "The files to check; - is standard input", files.get(), "",
-                         /*required=*/true}},
-            .run = [files](Invocation& call) { return SnapshotVerify(call.console(), *files); }});
+  set->Add(
+      {.name = "snapshot verify",
+       .summary = "Check snapshot and delta files against their checksums and digests.",
+       .details =
+           "Files may be compressed with gzip or zstd. A large file needs temporary space\n"
+           "in $TMPDIR (default: /var/tmp). A delta is refused if a `cluster recover` separates\n"
+           "it from the files that it would continue.",
+       .examples = {"snapshot verify /backup/*.json",
+                    "ssh backup cat graph.json.zst | graphdb-cli snapshot verify -"},
+       .options = {{"files", "The files to check; - is standard input", files.get(), "",
+                    /*required=*/true}},
+       .run = [files](Invocation& call) { return SnapshotVerify(call.console(), *files); }});
 }
 
 }  // namespace graphdb::cli

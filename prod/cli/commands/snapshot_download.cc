@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/graph/user_rules.h"
 #include "core/migrate/verify.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/index_report.h"
@@ -159,6 +160,24 @@ class Receiver {
   migrate::SnapshotReader reader_;
 };
 
+// Without password hashes. Null if the file does not state the users.
+nlohmann::ordered_json UsersJson(const migrate::SnapshotHeader& header) {
+  if (!header.users.has_value()) return nullptr;
+  nlohmann::ordered_json users = nlohmann::ordered_json::array();
+  for (const graph::UserRecord& user : *header.users) {
+    users.push_back({{"name", user.name}, {"role", std::string(graph::RoleName(user.role))}});
+  }
+  return users;
+}
+
+nlohmann::ordered_json HistoryJson(const graph::History& history) {
+  if (history.id.empty()) return nullptr;
+  nlohmann::ordered_json json = {
+      {"id", history.id}, {"parent", nullptr}, {"forked_at", history.forked_at.value()}};
+  if (!history.parent.empty()) json["parent"] = history.parent;
+  return json;
+}
+
 }  // namespace
 
 Download DownloadSnapshot(Invocation& call, const DownloadOptions& options) {
@@ -235,7 +254,9 @@ nlohmann::ordered_json SummaryJson(const std::string& file,
                                  {"digest", summary.digest.exact.ToHex()},
                                  {"kind", header.delta ? "delta" : "full"},
                                  {"cluster", header.cluster},
-                                 {"indexes", IndexesJson(header.indexes)}};
+                                 {"indexes", IndexesJson(header.indexes)},
+                                 {"history", HistoryJson(header.history)},
+                                 {"users", UsersJson(header)}};
   if (!header.delta) return json;
   json["from_timestamp"] = header.from_seq.value();
   json["base"] = nullptr;

@@ -1,0 +1,25 @@
+// The history of a database, and the fork with which `cluster recover` begins a new one (rule C4).
+//
+// Invariant: every timestamp of an earlier history is below the fork, or at it after a restore.
+// A base that is named only by its timestamp is therefore recognized too.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "core/cluster/control/context.h"
+#include "core/graph/backup_contents.h"
+
+namespace graphdb::cluster::admin {
+
+graph::History HistoryOf(const v1::MetaStateView& meta);
+
+// Needs the meta group, but no shard. Below cluster version 6 nothing is stored, and the result
+// has a fork timestamp but no id.
+Task<absl::StatusOr<graph::History>> BeginHistory(const control::Context& context);
+
+// Releases the holds that keep changes and were taken before `fork`, that of a live migration
+// included. Needs every shard.
+Task<absl::Status> ReleaseHoldsBefore(const control::Context& context, Timestamp fork);
+
+}  // namespace graphdb::cluster::admin
