@@ -51,7 +51,7 @@ class TestCluster {
   static RunOptions Shaped(RunOptions options, ClusterShape shape) {
     options.nodes = shape.nodes;
     options.shards = shape.shards;
-    options.version = shard::kTemporalClusterVersion;
+    options.version = shard::kNewestClusterVersion;
     return options;
   }
 

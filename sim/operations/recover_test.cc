@@ -33,6 +33,7 @@ class RecoverRun {
     EXPECT_TRUE(Succeeded(
         cluster_.Insist(Statement("UNWIND range(1, 15) AS i CREATE (:D)-[:S]->(:D)<-[:S]-(:D)"))));
     WriteDurably();
+    const uint64_t backup = TakeFullSnapshot(cluster_.DrawNode());
     cluster_.RunFor(kReplicatedWithin);
     ChooseSurvivors();
     const bool recoverable = SurvivorsHoldEveryShard();
@@ -50,6 +51,7 @@ class RecoverRun {
     Repair();
     CheckWrites(DrawSurvivor());
     CheckSchemaChanges();
+    CheckNewHistory(backup);
     BringBackTheLost();
   }
 
@@ -233,6 +235,27 @@ class RecoverRun {
     const CallResult first = cluster_.Insist(Statement("MERGE (:U {k: 1})"), DrawSurvivor());
     ASSERT_TRUE(Succeeded(first)) << first.response.ShortDebugString();
     EXPECT_FALSE(Succeeded(cluster_.Call(DrawSurvivor(), Statement("CREATE (:U {k: 1})"))));
+  }
+
+  // Returns its timestamp.
+  uint64_t TakeFullSnapshot(NodeId gateway) {
+    v1::ClientRequest request;
+    request.mutable_admin()->mutable_snapshot();
+    const CallResult result = cluster_.Insist(request, gateway);
+    EXPECT_TRUE(Succeeded(result)) << result.response.error().message();
+    return result.response.commit_timestamp();
+  }
+
+  // A delta can continue only a snapshot from after the recovery.
+  void CheckNewHistory(uint64_t earlier_backup) {
+    v1::ClientRequest request;
+    v1::SnapshotRequest* const delta = request.mutable_admin()->mutable_snapshot();
+    delta->set_incremental(true);
+    delta->set_base_timestamp(TakeFullSnapshot(DrawSurvivor()));
+    EXPECT_TRUE(Succeeded(cluster_.Insist(request, DrawSurvivor())));
+    delta->set_base_timestamp(earlier_backup);
+    const std::string error = cluster_.Insist(request, DrawSurvivor()).response.error().message();
+    EXPECT_TRUE(absl::StrContains(error, "`cluster recover` began")) << error;
   }
 
   void CheckWrites(NodeId gateway) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
+#include "core/migrate/snapshot_reader.h"
 #include "core/migrate/snapshot_writer.h"
 #include "core/migrate/verify.h"
 #include "core/storage/keys.h"
@@ -22,6 +23,7 @@ constexpr Duration kLimit = Duration::Seconds(60);
 constexpr Duration kPause = Duration::Milliseconds(50);
 constexpr Duration kStartsFor = Duration::Milliseconds(300);
 constexpr int kNodesRead = 30;
+constexpr char kRestoredAdmin[] = "restored";
 
 RunOptions OptionsOf(const RunOptions& run) {
   RunOptions options;
@@ -70,6 +72,26 @@ std::string OtherSnapshot(const std::string& cluster, uint64_t nodes) {
   return writer.TakeOutput();
 }
 
+// The swarm's clusters have no users. A file that does not verify is returned as it is.
+std::string WithAdmin(const std::string& file) {
+  struct Sink final : migrate::SnapshotSink {
+    absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
+      migrate::SnapshotHeader changed = header;
+      changed.users.emplace().push_back({kRestoredAdmin, graph::UserRecord::Role::kAdmin, ""});
+      writer.emplace(changed);
+      return absl::OkStatus();
+    }
+    absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
+      return writer->Add(record);
+    }
+    std::optional<migrate::SnapshotWriter> writer;
+  } sink;
+  migrate::SnapshotReader reader(&sink);
+  if (!reader.Feed(file).ok() || !reader.Finish().ok()) return file;
+  sink.writer->Finish();
+  return sink.writer->TakeOutput();
+}
+
 Violation Wrong(absl::string_view what) { return Violation{"restore", std::string(what)}; }
 
 }  // namespace
@@ -90,7 +112,8 @@ std::optional<v1::ClientResponse> AskUntilAnswered(World& world, NodeId node,
 }
 
 RestoreTrial::RestoreTrial(const RunOptions& run, const ProgramFactory& factory, std::string file)
-    : file_(std::move(file)),
+    : with_user_(StreamSeed(run.seed, "restore.users", 0) % 2 == 0),
+      file_(with_user_ ? WithAdmin(file) : std::move(file)),
       rng_(StreamSeed(run.seed, "restore.trial", 0)),
       world_(OptionsOf(run), [this, factory](const ProgramOptions& options, env::Env& env) {
         return Make(factory, options, env);
@@ -179,6 +202,31 @@ MaybeViolation RestoreTrial::RestoreAgain() {
                     : "restore accepted a different snapshot into a restored data folder");
 }
 
+std::optional<v1::ClientResponse> RestoreTrial::Ask(v1::ClientRequest request) {
+  if (with_user_) request.mutable_credentials()->set_user(kRestoredAdmin);
+  return AskUntilAnswered(world_, kOnly, request);
+}
+
+// Rule A4: from the start of the node, a stranger gets only errors, and in the end a refusal.
+MaybeViolation RestoreTrial::JudgeAccess() {
+  v1::ClientRequest request;
+  request.mutable_admin()->mutable_raft_stats();
+  const Duration end = world_.loop().now() + kLimit;
+  while (world_.loop().now() < end) {
+    const auto answer = std::make_shared<std::optional<CallResult>>();
+    world_.Call(kClient, kOnly, request, /*write=*/false,
+                [answer](CallResult result) { *answer = std::move(result); });
+    if (!StepUntil(world_, kLimit, [&] { return answer->has_value(); })) break;
+    if ((*answer)->kind == CallResult::Kind::kAnswered) {
+      const v1::ErrorInfo& error = (*answer)->response.error();
+      if (error.code() == 0) return Wrong("the restored cluster served a client without a login");
+      if (error.reason() == v1::NOT_LOGGED_IN) return std::nullopt;
+    }
+    StepUntil(world_, kPause, [] { return false; });
+  }
+  return Wrong("the restored cluster did not ask for a login");
+}
+
 // Through the API: each node's lists lie in other places than a snapshot reads.
 MaybeViolation RestoreTrial::JudgeReads(const SnapshotGraph& expected) {
   v1::ClientRequest request;
@@ -189,7 +237,7 @@ MaybeViolation RestoreTrial::JudgeReads(const SnapshotGraph& expected) {
     AddExpand(batch, id, v1::OUTGOING);
     AddExpand(batch, id, v1::INCOMING);
   }
-  const auto answer = AskUntilAnswered(world_, kOnly, request);
+  const auto answer = Ask(request);
   if (!answer) return Wrong("the restored cluster did not answer a read");
   const std::string difference = CompareReads(*batch, answer->batch(), expected.graph);
   if (difference.empty()) return std::nullopt;
@@ -200,7 +248,7 @@ MaybeViolation RestoreTrial::JudgeReads(const SnapshotGraph& expected) {
 MaybeViolation RestoreTrial::JudgeNews(const SnapshotGraph& expected) {
   v1::ClientRequest request;
   AddCreateNode(request.mutable_batch(), /*id=*/0, "New");
-  const auto answer = AskUntilAnswered(world_, kOnly, request);
+  const auto answer = Ask(request);
   if (!answer) return Wrong("the restored cluster did not accept a write");
   const migrate::SnapshotHeader& header = expected.summary.header;
   if (answer->commit_timestamp() <= header.to_seq.value()) {
@@ -217,14 +265,23 @@ MaybeViolation RestoreTrial::JudgeNews(const SnapshotGraph& expected) {
 MaybeViolation RestoreTrial::Judge() {
   const absl::StatusOr<SnapshotGraph> expected = ReadSnapshot(file_);
   if (!expected.ok()) return Wrong(expected.status().ToString());
+  if (with_user_) {
+    if (auto violation = JudgeAccess()) return violation;
+  }
   v1::ClientRequest request;
   request.mutable_admin()->mutable_snapshot();
-  const auto answer = AskUntilAnswered(world_, kOnly, request);
+  const auto answer = Ask(request);
   if (!answer) return Wrong("the restored cluster did not produce a snapshot");
   const absl::StatusOr<SnapshotGraph> found = ReadSnapshot(answer->admin().snapshot().data());
   if (!found.ok()) return Wrong(found.status().ToString());
   const std::string difference = Difference(found->graph, expected->graph);
   if (!difference.empty()) return Wrong(difference);
+  const graph::History& history = found->summary.header.history;
+  const std::string& source = migrate::HistoryId(expected->summary.header);
+  if (history.id == source || history.parent != source) {
+    return Wrong(
+        "the restored cluster did not begin a history that names the file's as its parent");
+  }
   if (auto violation = JudgeReads(*expected)) return violation;
   return JudgeNews(*expected);
 }

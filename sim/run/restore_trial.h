@@ -8,6 +8,8 @@
 // snapshot or another, and no node starts on what that leaves. After it only the same file is
 // taken again. The other node is a world of its own, without faults.
 //
+// Every other trial adds a user to the file, whom the cluster must require from its start.
+//
 // What it does not see: a cluster of several nodes that forms around what was restored
 // (//sim/migrate plays that).
 //
@@ -50,10 +52,13 @@ class RestoreTrial {
   MaybeViolation RestoreToItsEnd(const std::string& file);
   MaybeViolation RestoreWhole();
   MaybeViolation RestoreAgain();
+  std::optional<v1::ClientResponse> Ask(v1::ClientRequest request);
+  MaybeViolation JudgeAccess();
   MaybeViolation Judge();
   MaybeViolation JudgeReads(const SnapshotGraph& expected);
   MaybeViolation JudgeNews(const SnapshotGraph& expected);
 
+  const bool with_user_;
   const std::string file_;
   Random rng_;
   std::string other_file_;  // another snapshot, of the same cluster mostly
