@@ -171,16 +171,16 @@ absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request,
 
 Task<std::string> WarningWithoutHold(const control::Context& context, Timestamp at,
                                      std::string cause) {
-  absl::StatusOr<std::vector<control::HoldView>> holds = std::vector<control::HoldView>();
+  std::vector<control::HoldView> holds;
   if (context.router.ClusterVersion() >= shard::kMigrationClusterVersion) {
-    holds = co_await ListHolds(context);
+    absl::StatusOr<std::vector<control::HoldView>> listed = co_await ListHolds(context);
+    if (!listed.ok()) {
+      co_return absl::StrCat("the file is complete, but it may have no hold, and then it cannot ",
+                             "be the base of a delta: ", cause);
+    }
+    holds = *std::move(listed);
   }
-  if (absl::IsUnavailable(holds.status())) {
-    co_return absl::StrCat("the file is complete, but it may have no hold, and then it cannot be ",
-                           "the base of a delta: ", cause);
-  }
-  absl::StatusOr<const control::HoldView*> older = holds.status();
-  if (holds.ok()) older = ChooseHold(*holds, at);
+  const absl::StatusOr<const control::HoldView*> older = ChooseHold(holds, at);
   if (older.ok()) {
     co_return absl::StrCat("the file is complete, but it has no hold of its own, so it can be the ",
                            "base of a delta only while hold ", (*older)->info.id(),
