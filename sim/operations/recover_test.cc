@@ -254,8 +254,14 @@ class RecoverRun {
     delta->set_base_timestamp(TakeFullSnapshot(DrawSurvivor()));
     EXPECT_TRUE(Succeeded(cluster_.Insist(request, DrawSurvivor())));
     delta->set_base_timestamp(earlier_backup);
-    const std::string error = cluster_.Insist(request, DrawSurvivor()).response.error().message();
-    EXPECT_TRUE(absl::StrContains(error, "`cluster recover` began")) << error;
+    constexpr int kAttemptsMax = 20;
+    v1::ErrorInfo error;
+    for (int i = 0; i < kAttemptsMax && error.reason() != v1::WRONG_STATE; ++i) {
+      const CallResult result = cluster_.Call(DrawSurvivor(), request);
+      ASSERT_FALSE(Succeeded(result));
+      error = result.response.error();
+    }
+    EXPECT_TRUE(absl::StrContains(error.message(), "`cluster recover` began")) << error.message();
   }
 
   void CheckWrites(NodeId gateway) {
