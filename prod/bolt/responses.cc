@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "prod/bolt/notifications.h"
 #include "prod/rpc/errors.h"
@@ -11,59 +10,12 @@
 namespace graphdb::bolt {
 namespace {
 
-const char* CodeOfStatement(const v1::ErrorInfo& error) {
-  const std::string& type = error.error_type();
-  if (type == "SyntaxError") return "ClientError.Statement.SyntaxError";
-  if (type == "TypeError") return "ClientError.Statement.TypeError";
-  if (type == "ArgumentError") return "ClientError.Statement.ArgumentError";
-  if (type == "ArithmeticError") return "ClientError.Statement.ArithmeticError";
-  if (type == "ParameterMissing") return "ClientError.Statement.ParameterMissing";
-  if (type == "EntityNotFound") return "ClientError.Statement.EntityNotFound";
-  if (type == "ProcedureError") return "ClientError.Procedure.ProcedureNotFound";
-  if (type == "ExternalResourceFailed") return "ClientError.Statement.ExternalResourceFailed";
-  const auto code = static_cast<absl::StatusCode>(error.code());
-  if (code == absl::StatusCode::kInternal || code == absl::StatusCode::kDataLoss) {
-    return "DatabaseError.General.UnknownError";
-  }
-  return "ClientError.Statement.SemanticError";
-}
-
-const char* CodeOf(const v1::ErrorInfo& error) {
-  switch (error.reason()) {
-    case v1::CONFLICT:
-      return "TransientError.Transaction.Outdated";
-    case v1::NOT_LEADER:
-    case v1::FORMING:
-    case v1::UNAVAILABLE_SHARD:
-    case v1::DRAINING:
-      return "TransientError.General.DatabaseUnavailable";
-    case v1::WRITES_DISABLED:
-      return error.has_redirect() ? "ClientError.Cluster.NotALeader"
-                                  : "ClientError.General.WriteOnReadOnlyAccessDatabase";
-    case v1::OUTCOME_UNKNOWN:
-      return "DatabaseError.Transaction.TransactionCommitFailed";
-    case v1::PARTIALLY_APPLIED:
-      return error.error_type().empty() ? "DatabaseError.Statement.ExecutionFailed"
-                                        : CodeOfStatement(error);
-    case v1::CONSTRAINT:
-      return "ClientError.Schema.ConstraintValidationFailed";
-    case v1::LIMIT:
-      return "ClientError.General.LimitExceeded";
-    case v1::READ_ONLY:
-      return "ClientError.Statement.AccessMode";
-    case v1::TIMED_OUT:
-      return "ClientError.Transaction.TransactionTimedOut";
-    case v1::TERMINATED:
-      return "ClientError.Transaction.Terminated";
-    case v1::NOT_LOGGED_IN:
-      return "ClientError.Security.Unauthorized";
-    case v1::NOT_PERMITTED:
-      return "ClientError.Security.Forbidden";
-    case v1::DISK_FULL:
-      return "DatabaseError.General.OutOfDiskSpace";
-    default:
-      return CodeOfStatement(error);
-  }
+// Three entries of a dictionary.
+void PackGqlStatus(absl::string_view status, const Failure& failure, const std::string& message,
+                   Packer& out) {
+  out.String("gql_status").String(status).String("description").String("error: " + message);
+  out.String("diagnostic_record").Map(1).String("_classification");
+  out.String(ClassificationOf(failure));
 }
 
 void PackCounters(const v1::QueryCounters& counters, Packer& out) {
@@ -116,10 +68,6 @@ const char* TypeOf(v1::StatementKind kind) {
 
 }  // namespace
 
-Failure FailureOf(const v1::ErrorInfo& error) {
-  return {absl::StrCat("Neo.", CodeOf(error)), error.message()};
-}
-
 Failure InvalidRequest(std::string message) {
   return {"Neo.ClientError.Request.Invalid", std::move(message)};
 }
@@ -133,17 +81,16 @@ Packer Success(size_t entries) {
 Packer FailureMessage(const Failure& failure, Version version) {
   const bool gql = version >= kSinceGqlErrors;
   const std::string message = prod::FitErrorMessage(failure.message);
+  const GqlStatus status = GqlStatusOf(failure);
+  const size_t gql_entries = status.cause.empty() ? 5 : 6;
   Packer out;
-  out.Structure(kFailure, 1).Map(gql ? 5 : 2).String("message").String(message);
+  out.Structure(kFailure, 1).Map(gql ? gql_entries : 2).String("message").String(message);
   out.String(gql ? "neo4j_code" : "code").String(failure.code);
   if (!gql) return out;
-  const bool syntax = absl::EndsWith(failure.code, "SyntaxError");
-  out.String("gql_status").String(syntax ? "42001" : "50N42");
-  out.String("description").String("error: " + message);
-  out.String("diagnostic_record").Map(1).String("_classification");
-  out.String(absl::StartsWith(failure.code, "Neo.Client")      ? "CLIENT_ERROR"
-             : absl::StartsWith(failure.code, "Neo.Transient") ? "TRANSIENT_ERROR"
-                                                               : "DATABASE_ERROR");
+  PackGqlStatus(status.status, failure, message, out);
+  if (status.cause.empty()) return out;
+  out.String("cause").Map(4).String("message").String(message);
+  PackGqlStatus(status.cause, failure, message, out);
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "prod/bolt/call.h"
+#include "prod/bolt/error_codes.h"
 #include "prod/bolt/packstream.h"
 #include "prod/bolt/version.h"
 #include "proto/client.pb.h"
@@ -18,14 +19,6 @@ inline constexpr uint8_t kRecord = 0x71;
 inline constexpr uint8_t kIgnored = 0x7e;
 inline constexpr uint8_t kFailure = 0x7f;
 
-struct Failure {
-  std::string code;  // such as Neo.ClientError.Statement.SyntaxError
-  std::string message;
-};
-
-// Drivers repeat a transaction after a TransientError and after NotALeader. Only errors without
-// an effect that may pass get those codes (docs/developing/bolt.md).
-Failure FailureOf(const v1::ErrorInfo& error);
 Failure InvalidRequest(std::string message);
 
 // The head of a SUCCESS, to which the caller adds so many entries.
