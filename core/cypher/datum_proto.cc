@@ -175,7 +175,7 @@ std::optional<v1::ErrorReason> ReasonOf(const absl::Status& status) {
   const std::optional<Error> error = ErrorOf(status);
   if (!error.has_value()) return std::nullopt;
   if (error->type == "LimitExceeded") return v1::LIMIT;
-  if (error->type == "ConstraintVerificationFailed") return v1::CONSTRAINT;
+  if (absl::IsFailedPrecondition(status)) return v1::CONSTRAINT;
   if (error->type == "SyntaxError" && error->phase == ErrorPhase::kCompileTime) return v1::SYNTAX;
   return v1::SEMANTIC;
 }

@@ -15,7 +15,9 @@ constexpr absl::string_view kPayload = "graphdb.cypher.Error";
 constexpr size_t kExcerptWidth = 100;  // of a long line, around the error
 
 absl::StatusCode CodeOf(const Error& error) {
-  if (error.type == "ConstraintVerificationFailed") return absl::StatusCode::kFailedPrecondition;
+  if (error.type == "ConstraintVerificationFailed" || error.type == "SchemaError") {
+    return absl::StatusCode::kFailedPrecondition;
+  }
   if (error.type == "LimitExceeded") return absl::StatusCode::kResourceExhausted;
   if (error.type == "NotSupported") return absl::StatusCode::kUnimplemented;
   if (error.type == "EntityNotFound") return absl::StatusCode::kNotFound;
@@ -88,6 +90,11 @@ absl::Status RuntimeError(absl::string_view type, absl::string_view detail, std:
   error.message = std::move(message);
   error.offset = offset;
   return MakeError(error);
+}
+
+absl::Status SchemaError(absl::string_view detail, std::string message) {
+  const Error error{"SchemaError", std::string(detail), ErrorPhase::kRuntime, std::move(message)};
+  return Build(error, error.message);
 }
 
 absl::Status DeletedError(absl::string_view what) {

@@ -44,6 +44,8 @@ absl::Status NotSupported(uint32_t offset, absl::string_view what);
 absl::Status RuntimeError(absl::string_view type, absl::string_view detail, std::string message,
                           uint32_t offset = kNoOffset);
 absl::Status LimitError(absl::string_view limit, std::string message);
+// A schema command does not fit the schema or the data. The status has `message` as it is.
+absl::Status SchemaError(absl::string_view detail, std::string message);
 // `what` is "node" or "relationship".
 absl::Status DeletedError(absl::string_view what);
 

@@ -13,6 +13,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/schema/advance.h"
+#include "core/cypher/error.h"
 #include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
@@ -26,9 +27,11 @@ constexpr int kRequestsKept = 64;
 constexpr Duration kPauseFirst = Duration::Milliseconds(2);
 constexpr Duration kPauseMax = Duration::Milliseconds(200);
 
+using cypher::SchemaError;
 using graph::kLabelIndexName;
 
 std::string KindOf(bool unique) { return unique ? "constraint" : "index"; }
+const char* TitleOf(bool unique) { return unique ? "Constraint" : "Index"; }
 
 std::string GeneratedName(const v1::IndexDefinition& definition) {
   const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();
@@ -50,10 +53,23 @@ const v1::SchemaIndex* FindRival(const v1::Schema& schema, const v1::IndexDefini
 
 absl::Status ExistsError(const v1::IndexDefinition& rival, const v1::IndexDefinition& wanted) {
   const std::string what = absl::StrCat(KindOf(rival.unique()), " `", rival.name(), "`");
-  return absl::FailedPreconditionError(
-      rival.name() == wanted.name()
-          ? absl::StrCat(what, " already exists")
-          : absl::StrCat(what, " already covers this label and these properties"));
+  if (rival.name() != wanted.name()) {
+    const char* const of_constraint = wanted.unique() ? "ConstraintExists" : "IndexedByConstraint";
+    return SchemaError(rival.unique() ? of_constraint : "IndexExists",
+                       absl::StrCat(what, " already covers this label and these properties"));
+  }
+  const bool equivalent = FromProto(rival) == FromProto(wanted);
+  return SchemaError(absl::StrCat(equivalent ? "Equivalent" : "", TitleOf(rival.unique()),
+                                  equivalent ? "Exists" : "NameExists"),
+                     absl::StrCat(what, " already exists"));
+}
+
+absl::Status DropError(bool constraint, std::string message) {
+  return SchemaError(absl::StrCat(TitleOf(constraint), "DropFailed"), std::move(message));
+}
+
+absl::Status CreationError(bool constraint, std::string message) {
+  return SchemaError(absl::StrCat(TitleOf(constraint), "CreationFailed"), std::move(message));
 }
 
 absl::Status AcceptsWrites(const control::ControlReplies& replies) {
@@ -80,7 +96,7 @@ class Commands final : public cypher::SchemaCommands {
     if (wanted.name().empty()) wanted.set_name(GeneratedName(wanted));
     GRAPHDB_CO_RETURN_IF_ERROR(CheckDefinition(wanted));
     if (wanted.name() == kLabelIndexName) {
-      co_return absl::FailedPreconditionError("the name `labels` belongs to the label index");
+      co_return SchemaError("IndexNameExists", "the name `labels` belongs to the label index");
     }
     std::string name = wanted.name();
     const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
@@ -102,26 +118,26 @@ class Commands final : public cypher::SchemaCommands {
     };
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
     const bool created = OwnRequest(schema) != nullptr;
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOnline(std::move(schema), name));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOnline(std::move(schema), name, wanted.unique()));
     co_return created;
   }
 
   txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override {
     if (name == kLabelIndexName && !constraint) {
-      co_return absl::FailedPreconditionError("the label index cannot be dropped");
+      co_return DropError(constraint, "the label index cannot be dropped");
     }
     const Edit remove = [&](v1::Schema* next) -> absl::StatusOr<bool> {
       const v1::SchemaIndex* const index = FindIndex(*next, name);
       if (index == nullptr && (if_exists || request_.retry)) return false;
       if (index == nullptr) {
-        return absl::FailedPreconditionError(
-            absl::StrCat(KindOf(constraint), " `", name, "` does not exist"));
+        return DropError(constraint,
+                         absl::StrCat(KindOf(constraint), " `", name, "` does not exist"));
       }
       if (index->definition().unique() != constraint) {
-        return absl::FailedPreconditionError(
-            absl::StrCat("`", name,
-                         constraint ? "` is an index; use DROP INDEX"
-                                    : "` is a constraint; use DROP CONSTRAINT"));
+        return DropError(constraint,
+                         absl::StrCat("`", name,
+                                      constraint ? "` is an index; use DROP INDEX"
+                                                 : "` is a constraint; use DROP CONSTRAINT"));
       }
       RemoveIndex(name, next);
       return true;
@@ -246,15 +262,16 @@ class Commands final : public cypher::SchemaCommands {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> AwaitOnline(v1::Schema schema, std::string name) {
+  Task<absl::Status> AwaitOnline(v1::Schema schema, std::string name, bool constraint) {
     for (Duration pause = kPauseFirst;; pause = std::min(pause * 2, kPauseMax)) {
       const v1::SchemaRequest* const own = OwnRequest(schema);
       if (own != nullptr && !own->failure().empty()) {
-        co_return absl::FailedPreconditionError(own->failure());
+        co_return CreationError(constraint, own->failure());
       }
       const v1::SchemaIndex* const index = FindIndex(schema, name);
       if (index == nullptr || (own != nullptr && index->created() != own->revision())) {
-        co_return absl::FailedPreconditionError(
+        co_return CreationError(
+            constraint,
             absl::StrCat("`", name, "` was dropped or refused before this statement had finished"));
       }
       if (index->phase() == v1::INDEX_ONLINE) {
