@@ -127,6 +127,9 @@ class ExecutionContext {
   std::vector<OperatorProfile> profile;  // by PlanNode::number; empty without PROFILE
   // If set, the next search that is opened takes these nodes and does not read the graph.
   std::optional<std::vector<graph::Node>> given_nodes;
+  // If set, the next ordered search that is opened stores here, with each batch, whether the nodes
+  // that it has given sort before all those that it will give.
+  bool* order_settled = nullptr;
   Counters counters;
   // Relationships that a DELETE without DETACH left at a deleted node: at the
   // end of the statement all of them must be gone.

@@ -109,8 +109,8 @@ bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
   }
   if (!GivesOrder(search, keys)) return false;
   search.ordered = true;
-  PlanPtr input = std::move((*chain.sort)->children[0]);
-  *chain.sort = std::move(input);
+  SortNode& sort = *At<SortNode>(chain.sort);
+  sort.after_ordered_search = sort.hidden = true;
   return true;
 }
 

@@ -26,6 +26,7 @@ uint64_t EstimateOf(const PlanNode& node) {
 }
 
 void DescribeInto(const PlanNode& node, size_t depth, std::string& out) {
+  if (node.hidden) return DescribeInto(*node.children[0], depth, out);
   absl::StrAppend(&out, std::string(std::min(depth, kIndentedMax) * 2, ' '),
                   absl::StrReplaceAll(node.Describe(), {{"\n", "\\n"}}));
   if (node.estimate >= 0) absl::StrAppend(&out, " ~", EstimateOf(node));
@@ -34,11 +35,12 @@ void DescribeInto(const PlanNode& node, size_t depth, std::string& out) {
 }
 
 void Number(PlanNode& node, int* next) {
-  node.number = (*next)++;
+  if (!node.hidden) node.number = (*next)++;
   for (const PlanPtr& child : node.children) Number(*child, next);
 }
 
 void AppendProfile(const PlanNode& node, uint32_t depth, std::vector<OperatorProfile>& out) {
+  if (node.hidden) return AppendProfile(*node.children[0], depth, out);
   OperatorProfile& line = out.emplace_back();
   line.name = node.Describe();
   if (const size_t space = line.name.find(' '); space != std::string::npos) {

@@ -174,7 +174,7 @@ TEST_F(HeavyWorkTest, CtrlCStopsAWriteAndSaysSo) {
   EXPECT_EQ(Number("MATCH (t:Trace) RETURN count(t)"), 0);
 }
 
-TEST_F(HeavyWorkTest, TooManyIndexedValuesWithOnePrefixAreNotSortedInMemory) {
+TEST_F(HeavyWorkTest, ManyIndexedValuesWithOnePrefixAreReadInOrder) {
   ASSERT_NO_FATAL_FAILURE(Start(1));
   ASSERT_TRUE(Run("CREATE INDEX FOR (n:P) ON (n.s)").ok());
   ASSERT_TRUE(Eventually([&] {
@@ -184,8 +184,9 @@ TEST_F(HeavyWorkTest, TooManyIndexedValuesWithOnePrefixAreNotSortedInMemory) {
   const std::string create = absl::StrCat("UNWIND range(1, 10000) AS i CREATE (:P {s: '",
                                           std::string(100, 'p'), "' + toString(i)})");
   for (int i = 0; i < 11; ++i) ASSERT_TRUE(Run(create).ok());
-  EXPECT_THAT(Run("MATCH (n:P) WHERE n.s > '' RETURN n.s ORDER BY n.s LIMIT 1").status().message(),
-              HasSubstr("index.equal_prefix_nodes_max"));
+  EXPECT_EQ(Number("MATCH (n:P) WHERE n.s > '' WITH n ORDER BY n.s SKIP 11 LIMIT 1 "
+                   "RETURN toInteger(substring(n.s, 100))"),
+            10);
 }
 
 }  // namespace

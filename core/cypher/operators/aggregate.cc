@@ -162,13 +162,13 @@ class Distinct : public Operator {
 class Sort : public Operator {
  public:
   Sort(ExecutionContext& context, const SortNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
+      : Operator(context), plan_(plan), charge_(context) {
+    if (plan.after_ordered_search) context.order_settled = &settled_;
+    input_ = plan.OpenChild(context);
+  }
 
   txn::AsyncOr<bool> Next(Batch* out) override {
-    if (!started_) {
-      started_ = true;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadAll());
-    }
+    if (runs_.empty() && !ended_) GRAPHDB_CO_RETURN_IF_ERROR(co_await Read());
     out->Reset(plan_.width);
     while (!runs_.empty() && out->rows() < context_.limits().batch_rows) {
       Run run = TakeFirst();
@@ -179,7 +179,10 @@ class Sort : public Operator {
     co_return !out->empty();
   }
 
-  void TakeAtMost(uint64_t rows) override { wanted_ = rows; }
+  void TakeAtMost(uint64_t rows) override {
+    wanted_ = rows;
+    if (plan_.after_ordered_search) input_->Expect(rows);
+  }
 
  private:
   // A part of order_, the rest of a batch.
@@ -188,12 +191,17 @@ class Sort : public Operator {
     size_t end = 0;
   };
 
-  Task<absl::Status> ReadAll() {
+  // Reads until no later row can sort before those that it has read.
+  Task<absl::Status> Read() {
     rows_.Reset(plan_.width);
+    keys_.clear();
+    order_.clear();
+    charge_.Clear();
     Batch batch;
-    while (true) {
+    for (settled_ = false; !settled_;) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&batch));
-      if (!more) co_return absl::OkStatus();
+      ended_ = !more;
+      if (ended_) break;
       GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(batch.MemoryBytes()));
       const Run run = {rows_.rows(), rows_.rows() + batch.rows()};
       for (size_t i = 0; i < batch.rows(); ++i) rows_.Add(batch.row(i));
@@ -205,6 +213,7 @@ class Sort : public Operator {
       if (rows_.rows() / 2 > wanted_) GRAPHDB_CO_RETURN_IF_ERROR(co_await KeepFirst());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
     }
+    co_return absl::OkStatus();
   }
 
   // Drops all but the first wanted_ rows, which become one run.
@@ -272,14 +281,15 @@ class Sort : public Operator {
   bool Later(Run a, Run b) const { return Before(order_[b.at], order_[a.at]); }
 
   const SortNode& plan_;
-  const std::unique_ptr<Operator> input_;
+  std::unique_ptr<Operator> input_;
   MemoryCharge charge_;
   Batch rows_;
   DatumList keys_;
   std::vector<size_t> order_;
   std::vector<Run> runs_;
   uint64_t wanted_ = UINT64_MAX;
-  bool started_ = false;
+  bool settled_ = false;  // set by the search of SortNode::after_ordered_search
+  bool ended_ = false;
 };
 
 }  // namespace

@@ -202,6 +202,7 @@ struct DistinctNode : PlanNode {
 struct SortNode : PlanNode {
   std::vector<const Expr*> keys;
   std::vector<bool> descending;
+  bool after_ordered_search = false;  // it holds only the rows whose order the index leaves open
   GRAPHDB_PLAN_NODE_METHODS;
 };
 

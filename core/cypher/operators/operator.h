@@ -48,6 +48,7 @@ class PlanNode {
   std::vector<std::unique_ptr<PlanNode>> children;  // the first gives the input rows
   double estimate = -1;                             // of its rows; negative without statistics
   int number = -1;                                  // its line in Plan::Describe, if it has one
+  bool hidden = false;                              // its only child is described in its place
 
   // Open, with the measurements of PROFILE if the statement asks for them.
   std::unique_ptr<Operator> OpenMeasured(ExecutionContext& context) const;

@@ -66,6 +66,7 @@ class NodeSearch : public Operator {
         plan_(plan),
         input_(plan.OpenChild(context)),
         given_(std::exchange(context.given_nodes, std::nullopt)),
+        settled_(plan.ordered ? std::exchange(context.order_settled, nullptr) : nullptr),
         held_(context),
         terms_charge_(context),
         found_charge_(context) {}
@@ -77,6 +78,7 @@ class NodeSearch : public Operator {
       ++work;
       if (at_ < end_) {
         GRAPHDB_CO_RETURN_IF_ERROR(Emit(found_[at_++].node, out));
+        if (at_ == settled_at_ && !out->empty()) break;
       } else if (!NextSpan()) {
         // Rows that are ready go on before more are read.
         if (!out->empty()) break;
@@ -84,6 +86,7 @@ class NodeSearch : public Operator {
         if (!more) co_return false;
       }
     }
+    if (settled_ != nullptr) *settled_ = at_ == settled_at_ && at_ > 0;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(work));
     co_return true;
   }
@@ -196,31 +199,58 @@ class NodeSearch : public Operator {
     co_return co_await context_.Work(terms_charge_.bytes() / kRangeBytes);
   }
 
+  txn::AsyncOr<txn::NodePage> FindNodes() {
+    absl::StatusOr<txn::NodePage> page =
+        co_await context_.transaction().FindNodes(search_, cursor_);
+    if (!search_.ordered || cursor_.has_value() || !absl::IsNotFound(page.status())) co_return page;
+    // The index has been dropped since the statement was planned.
+    search_.ordered = false;
+    co_return co_await context_.transaction().FindNodes(search_, cursor_);
+  }
+
   Task<absl::Status> ReadPage() {
     txn::NodePage page;
     if (given_.has_value()) {
       page.nodes = std::move(*given_);
     } else {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(page,
-                                  co_await context_.transaction().FindNodes(search_, cursor_));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(page, co_await FindNodes());
     }
     GRAPHDB_CO_RETURN_IF_ERROR(Keep(page.nodes));
     cursor_ = std::move(page.next);
     complete_ = !cursor_.has_value();
+    if (plan_.ordered) settled_at_ = SettledNodes();
     if (search_.enough <= SIZE_MAX / kPageGrowth) search_.enough *= kPageGrowth;
-    if (complete_ && plan_.then_missing && search_.ordered) {
+    if (complete_ && plan_.then_missing && !missing_only_) {
       search_ = txn::NodeSearch();
       search_.label = plan_.label;
       complete_ = false;
+      missing_only_ = true;
     }
     co_return co_await context_.Work(1 + page.nodes.size());
   }
 
+  // How many nodes of found_ sort before all those of later pages. Long values with one prefix are
+  // stored in no particular order, so those at the end of a page do not.
+  size_t SettledNodes() const {
+    if (missing_only_) return found_.size();
+    if (!search_.ordered || found_.empty()) return 0;
+    const auto key_of = [this](const Found& found) {
+      return graph::IndexKeyOf(found.node->node.properties, plan_.properties)
+          .value_or(graph::IndexKey());
+    };
+    const graph::IndexKey last = key_of(found_.back());
+    if (complete_ || last.ordered_bytes == last.bytes.size()) return found_.size();
+    const auto first = std::partition_point(found_.begin(), found_.end(), [&](const Found& found) {
+      return key_of(found).bytes.compare(0, last.ordered_bytes, last.bytes, 0,
+                                         last.ordered_bytes) != 0;
+    });
+    return static_cast<size_t>(first - found_.begin());
+  }
+
   absl::Status Keep(std::vector<graph::Node>& nodes) {
-    const bool missing_only = plan_.then_missing && !search_.ordered;
     size_t bytes = 0;
     for (graph::Node& node : nodes) {
-      if (missing_only && node.properties.count(plan_.properties[0]) > 0) continue;
+      if (missing_only_ && node.properties.count(plan_.properties[0]) > 0) continue;
       Found found;
       if (keyed()) {
         std::optional<graph::IndexKey> key = graph::IndexKeyOf(node.properties, plan_.properties);
@@ -237,7 +267,8 @@ class NodeSearch : public Operator {
   const NodeSearchNode& plan_;
   const std::unique_ptr<Operator> input_;
   std::optional<std::vector<graph::Node>> given_;
-  MemoryCharge held_;  // of rows_
+  bool* const settled_;  // see ExecutionContext::order_settled; may be null
+  MemoryCharge held_;    // of rows_
   MemoryCharge terms_charge_;
   MemoryCharge found_charge_;
   Batch rows_;
@@ -246,7 +277,9 @@ class NodeSearch : public Operator {
   txn::NodeSearch search_;
   std::optional<std::string> cursor_;
   bool complete_ = true;
-  size_t parts_ = 0;  // of the current search
+  bool missing_only_ = false;  // it has gone on to the nodes that lack the property
+  size_t settled_at_ = 0;      // a batch ends here in found_; 0: nowhere
+  size_t parts_ = 0;           // of the current search
   std::vector<Found> found_;
   size_t next_row_ = 0;
   size_t next_range_ = 0;

@@ -121,7 +121,7 @@ absl::StatusOr<txn::NodePage> MemoryTransaction::Search(const txn::NodeSearch& s
     return index.label == search.label && index.properties == search.properties;
   };
   if (search.ordered && std::none_of(graph_.indexes.begin(), graph_.indexes.end(), serves)) {
-    return absl::AbortedError("there is no index");
+    return absl::NotFoundError("there is no index");
   }
   auto from = state_.nodes.begin();
   if (uint64_t id = 0; cursor.has_value() && !search.ordered) {

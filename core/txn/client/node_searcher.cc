@@ -21,8 +21,6 @@ constexpr size_t kFilterBytesMax = 256u << 10;
 // A small page would cost a round trip for each few nodes that the caller rejects.
 constexpr size_t kPageNodesMin = 16;
 constexpr size_t kOwnNodesPerStep = 2'000;
-// index.equal_prefix_nodes_max: they are held and sorted at once.
-constexpr size_t kEqualPrefixNodesMax = 100'000;
 
 using Cursors = std::map<ShardId, std::string>;
 
@@ -57,13 +55,6 @@ bool IsInPage(absl::string_view position, absl::string_view from, absl::string_v
 }
 
 // Keys that share the prefix of a long value are not stored in the order of their values.
-bool SharesLongPrefix(const graph::Node& node, const std::vector<std::string>& properties,
-                      absl::string_view position) {
-  const std::optional<graph::IndexKey> key = graph::IndexKeyOf(node.properties, properties);
-  return key.has_value() && key->ordered_bytes < key->bytes.size() &&
-         position.substr(0, key->ordered_bytes) == key->bytes.substr(0, key->ordered_bytes);
-}
-
 void SortByValues(const std::vector<std::string>& properties, std::vector<graph::Node>* nodes) {
   std::vector<std::pair<std::string, size_t>> order;
   for (size_t i = 0; i < nodes->size(); ++i) {
@@ -162,6 +153,9 @@ AsyncOr<NodeSearcher::Results> NodeSearcher::Ask(const v1::SearchNodes& request,
     if (const absl::Status status = ReadStatus(*answer); !status.ok()) co_return status;
     if (!(*answer)->read().has_search()) co_return absl::InternalError("a shard did not search");
     v1::SearchResult& result = *(*answer++)->mutable_read()->mutable_search();
+    if (result.index_missing() && request.ordered() && from.size() == 1) {
+      co_return absl::NotFoundError("the index of an ordered search has been dropped");
+    }
     // Not a conflict, because another attempt would have the same plan.
     if (result.index_missing())
       co_return absl::UnavailableError("an index in use has been dropped; run the statement again");
@@ -232,35 +226,22 @@ AsyncOr<NodePage> NodeSearcher::Find(NodeSearch search, std::optional<std::strin
 // The page ends where the first shard's page ends; what the others sent beyond that is read again.
 AsyncOr<NodePage> NodeSearcher::FindInOrder(v1::SearchNodes request, std::string from) {
   const std::vector<std::string> properties = shard::NamesOf(request.filter().properties());
-  NodePage page;
-  for (bool open = true; open;) {  // ends with the last of the keys that share a long prefix
-    const absl::StatusOr<Results> results = co_await Ask(request, Everywhere(from));
-    if (!results.ok()) co_return results.status();
-    std::string to;
-    for (const auto& [shard, result] : *results) {
-      if (!result.resume().empty() && (to.empty() || result.resume() < to)) to = result.resume();
-    }
-    const auto in_page = [&](absl::string_view position) { return IsInPage(position, from, to); };
-    std::vector<graph::Node> nodes;
-    absl::Status status = AddStored(*results, &nodes);
-    status.Update(AddOwn(request.filter(), in_page, &nodes));
-    if (!status.ok()) co_return status;
-    for (graph::Node& node : nodes) {
-      if (in_page(PositionOf(node, "", properties))) page.nodes.push_back(std::move(node));
-    }
-    from = std::move(to);
-    open = !from.empty() && std::any_of(page.nodes.rbegin(), page.nodes.rend(), [&](auto& node) {
-      return SharesLongPrefix(node, properties, absl::string_view(from).substr(1));
-    });
-    if (open && page.nodes.size() > kEqualPrefixNodesMax) {
-      co_return absl::ResourceExhaustedError(
-          absl::StrCat("limit index.equal_prefix_nodes_max (", kEqualPrefixNodesMax,
-                       ") is exceeded: the indexed values share a long prefix; order by another "
-                       "property, or drop the index"));
-    }
+  const absl::StatusOr<Results> results = co_await Ask(request, Everywhere(from));
+  if (!results.ok()) co_return results.status();
+  std::string to;
+  for (const auto& [shard, result] : *results) {
+    if (!result.resume().empty() && (to.empty() || result.resume() < to)) to = result.resume();
   }
+  const auto in_page = [&](absl::string_view position) { return IsInPage(position, from, to); };
+  NodePage page;
+  absl::Status status = AddStored(*results, &page.nodes);
+  status.Update(AddOwn(request.filter(), in_page, &page.nodes));
+  if (!status.ok()) co_return status;
+  std::erase_if(page.nodes, [&](const graph::Node& node) {
+    return !in_page(PositionOf(node, "", properties));
+  });
   SortByValues(properties, &page.nodes);
-  if (!from.empty()) page.next = std::move(from);
+  if (!to.empty()) page.next = std::move(to);
   co_return page;
 }
 
