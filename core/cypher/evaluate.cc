@@ -13,6 +13,7 @@
 #include "core/cypher/regex.h"
 #include "core/cypher/temporal_fields.h"
 #include "core/cypher/text_search.h"
+#include "core/cypher/value_size.h"
 #include "core/graph/codec.h"
 #include "core/graph/duration.h"
 
@@ -32,17 +33,19 @@ absl::StatusOr<Ternary> ToTernary(const Datum& value) {
   return WrongType("expected a boolean", value);
 }
 
-absl::Status TooManyBytes(const EvalContext& context) {
-  return LimitError("memory_bytes_max",
-                    absl::StrCat("a value has more bytes than memory_bytes_max = ",
-                                 context.limits->memory_bytes_max));
-}
+// Empties the slot of a local variable at the end of its loop, so that the row does not keep a
+// value that is no longer counted.
+class LocalVariable {
+ public:
+  explicit LocalVariable(Datum& slot) : slot_(slot) {}
+  ~LocalVariable() { slot_ = Datum(); }
+  LocalVariable(const LocalVariable&) = delete;
+  LocalVariable& operator=(const LocalVariable&) = delete;
+  void Set(Datum value) { slot_ = std::move(value); }
 
-// Counts a part of a list or map that is being made: it is refused before it has taken the memory.
-absl::Status CountPart(const Datum& part, const EvalContext& context, size_t* bytes) {
-  *bytes += sizeof(Datum) + part.MemoryBytes();
-  return *bytes <= context.limits->memory_bytes_max ? absl::OkStatus() : TooManyBytes(context);
-}
+ private:
+  Datum& slot_;
+};
 
 // AND stops at the first false, OR at the first true; unknown goes on.
 Result EvaluateAndOr(const Expr& expr, Datum* row, EvalContext& context) {
@@ -102,10 +105,12 @@ Result EvaluateComparison(const Expr& expr, Datum* row, EvalContext& context) {
 }
 
 Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
+  const size_t before = context.building;
   GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr.args[0], row, context));
   for (size_t i = 0; i < expr.ops.size(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum right, Evaluate(*expr.args[i + 1], row, context));
     GRAPHDB_ASSIGN_OR_RETURN(value, Arithmetic(expr.ops[i], value, right, context));
+    KeepOnly(value, before, context);
   }
   return value;
 }
@@ -252,7 +257,9 @@ Result EvaluateSlice(const Expr& expr, Datum* row, EvalContext& context) {
     bounds[i] = std::clamp<int64_t>(bounds[i], 0, size);
   }
   if (bounds[0] >= bounds[1]) return Datum::List({});
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, static_cast<uint64_t>(bounds[1] - bounds[0])));
+  const auto items = static_cast<size_t>(bounds[1] - bounds[0]);
+  GRAPHDB_RETURN_IF_ERROR(CountWork(context, items));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, items * sizeof(Datum)));
   return Datum::List(DatumList(base.list().begin() + bounds[0], base.list().begin() + bounds[1]));
 }
 
@@ -262,7 +269,7 @@ Result EvaluateList(const Expr& expr, Datum* row, EvalContext& context) {
   size_t bytes = 0;
   for (const ExprPtr& arg : expr.args) {
     GRAPHDB_ASSIGN_OR_RETURN(Datum item, Evaluate(*arg, row, context));
-    GRAPHDB_RETURN_IF_ERROR(CountPart(item, context, &bytes));
+    GRAPHDB_RETURN_IF_ERROR(CountItem(item, context, &bytes));
     items.push_back(std::move(item));
   }
   Datum list = Datum::List(std::move(items));
@@ -275,7 +282,7 @@ Result EvaluateMap(const Expr& expr, Datum* row, EvalContext& context) {
   size_t bytes = 0;
   for (size_t i = 0; i < expr.args.size(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr.args[i], row, context));
-    GRAPHDB_RETURN_IF_ERROR(CountPart(value, context, &bytes));
+    GRAPHDB_RETURN_IF_ERROR(CountEntry(value, context, &bytes));
     entries[expr.names[i]] = std::move(value);
   }
   Datum map = Datum::Map(std::move(entries));
@@ -292,12 +299,13 @@ Result EvaluateMapProjection(const Expr& expr, Datum* row, EvalContext& context)
   if (std::find(expr.args.begin(), expr.args.end(), nullptr) != expr.args.end()) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum all, AllProperties(context, base));
     GRAPHDB_RETURN_IF_ERROR(CountCopy(context, all));
+    GRAPHDB_RETURN_IF_ERROR(Reserve(context, all.map().size() * kMapEntryBytes));
     entries = all.map();
   }
   for (size_t i = 1; i < expr.args.size(); ++i) {
     if (expr.args[i] == nullptr) continue;
     GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr.args[i], row, context));
-    GRAPHDB_RETURN_IF_ERROR(CountPart(value, context, &bytes));
+    GRAPHDB_RETURN_IF_ERROR(CountEntry(value, context, &bytes));
     entries[expr.names[i - 1]] = std::move(value);
   }
   Datum map = Datum::Map(std::move(entries));
@@ -322,8 +330,11 @@ Result EvaluateFunction(const Expr& expr, Datum* row, EvalContext& context) {
     // Texts are read to their end, lists are not: size() or head().
     if (args[i].is_string()) GRAPHDB_RETURN_IF_ERROR(CountCopy(context, args[i]));
   }
+  const size_t before = context.building;
   GRAPHDB_ASSIGN_OR_RETURN(Datum result, spec.body(context, args, expr.args.size()));
-  if (!spec.shares) GRAPHDB_RETURN_IF_ERROR(CountCopy(context, result));
+  if (spec.shares) return result;
+  GRAPHDB_RETURN_IF_ERROR(CountCopy(context, result));
+  GRAPHDB_RETURN_IF_ERROR(ReserveRest(result, before, context));
   return result;
 }
 
@@ -365,17 +376,19 @@ Result EvaluateListComprehension(const Expr& expr, Datum* row, EvalContext& cont
   if (!list.has_value()) return Datum();
   DatumList items;
   size_t bytes = 0;
+  LocalVariable variable(row[expr.slot]);
   for (const Datum& item : list->list()) {
-    row[expr.slot] = item;
+    variable.Set(item);
     if (expr.args[1] != nullptr) {
       GRAPHDB_ASSIGN_OR_RETURN(const Ternary keep, EvaluatePredicate(*expr.args[1], row, context));
       if (keep != Ternary::kTrue) continue;
     }
     if (expr.args[2] == nullptr) {
+      GRAPHDB_RETURN_IF_ERROR(Reserve(context, sizeof(Datum)));
       items.push_back(item);
     } else {
       GRAPHDB_ASSIGN_OR_RETURN(Datum mapped, Evaluate(*expr.args[2], row, context));
-      GRAPHDB_RETURN_IF_ERROR(CountPart(mapped, context, &bytes));
+      GRAPHDB_RETURN_IF_ERROR(CountItem(mapped, context, &bytes));
       items.push_back(std::move(mapped));
     }
   }
@@ -405,12 +418,13 @@ Result EvaluateQuantifier(const Expr& expr, Datum* row, EvalContext& context) {
   if (!list.has_value()) return Datum();
   size_t trues = 0;
   size_t unknowns = 0;
+  LocalVariable variable(row[expr.slot]);
   for (const Datum& item : list->list()) {
     Ternary one = Ternary::kUnknown;
     if (expr.planned) {
       GRAPHDB_ASSIGN_OR_RETURN(one, ToTernary(item));
     } else {
-      row[expr.slot] = item;
+      variable.Set(item);
       GRAPHDB_ASSIGN_OR_RETURN(one, EvaluatePredicate(*expr.args[1], row, context));
     }
     if (one == Ternary::kTrue) ++trues;
@@ -425,10 +439,14 @@ Result EvaluateReduce(const Expr& expr, Datum* row, EvalContext& context) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<Datum> list,
                            ListOfExpr(*expr.args[1], row, context));
   if (!list.has_value()) return Datum();
+  const size_t before = context.building;
+  LocalVariable so_far(row[expr.slot2]);
+  LocalVariable variable(row[expr.slot]);
   for (const Datum& item : list->list()) {
-    row[expr.slot2] = std::move(accumulator);
-    row[expr.slot] = item;
+    so_far.Set(std::move(accumulator));
+    variable.Set(item);
     GRAPHDB_ASSIGN_OR_RETURN(accumulator, Evaluate(*expr.args[2], row, context));
+    KeepOnly(accumulator, before, context);
   }
   return accumulator;
 }
@@ -539,21 +557,15 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
 
 }  // namespace
 
-absl::Status CheckValue(const Datum& value, const EvalContext& context) {
-  const Limits& limits = *context.limits;
-  if (value.depth() > limits.nesting_depth_max) {
-    return LimitError("nesting_depth_max",
-                      absl::StrCat("a value is nested deeper than nesting_depth_max = ",
-                                   limits.nesting_depth_max));
-  }
-  return value.MemoryBytes() <= limits.memory_bytes_max ? absl::OkStatus() : TooManyBytes(context);
-}
-
 Result Evaluate(const Expr& expr, Datum* row, EvalContext& context) {
+  const size_t before = context.building;
   Result result = Dispatch(expr, row, context);
-  if (!result.ok() && !IsNeedsFetch(result.status())) {
-    return WithOffset(result.status(), expr.begin);
+  if (result.ok()) {
+    KeepOnly(*result, before, context);
+    return result;
   }
+  context.building = before;
+  if (!IsNeedsFetch(result.status())) result = WithOffset(result.status(), expr.begin);
   return result;
 }
 

@@ -5,6 +5,7 @@
 //      expression (comprehensions, quantifiers).
 //   2. A status for which IsNeedsFetch holds is not an error: fetch
 //      EvalContext::wanted and evaluate again.
+//   3. EvalContext::building grows by the new memory that the result keeps.
 //
 // Deterministic thread only.
 #pragma once
@@ -19,10 +20,6 @@ namespace graphdb::cypher {
 absl::StatusOr<Datum> Evaluate(const Expr& expr, Datum* row, EvalContext& context);
 // Of a predicate: null is unknown, anything but a boolean a TypeError.
 absl::StatusOr<Ternary> EvaluatePredicate(const Expr& expr, Datum* row, EvalContext& context);
-
-// Refuses a list or map that is nested too deep, or too large, to be walked: to
-// be asked of each that is built from others.
-absl::Status CheckValue(const Datum& value, const EvalContext& context);
 
 // left op right; IntegerOverflow and type errors as Cypher wants them.
 absl::StatusOr<Datum> Arithmetic(Op op, const Datum& left, const Datum& right,

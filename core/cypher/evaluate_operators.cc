@@ -9,6 +9,7 @@
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/temporal_fields.h"
+#include "core/cypher/value_size.h"
 #include "core/graph/codec.h"
 #include "core/graph/duration.h"
 #include "core/graph/temporal_math.h"
@@ -78,6 +79,7 @@ Result Concatenate(const Datum& left, const Datum& right, EvalContext& context) 
     return LimitError("list_items_max", "'+' makes a list of more items than list_items_max");
   }
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, left_size + right_size));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, (left_size + right_size) * sizeof(Datum)));
   DatumList items;
   items.reserve(left_size + right_size);
   for (const Datum* side : {&left, &right}) {
@@ -93,12 +95,16 @@ Result Concatenate(const Datum& left, const Datum& right, EvalContext& context) 
 }
 
 Result ConcatenateText(const Datum& left, const Datum& right, EvalContext& context) {
-  std::string text = left.is_string() ? left.string() : left.ToString();
-  text += right.is_string() ? right.string() : right.ToString();
-  if (text.size() > context.limits->string_bytes_max) {
+  const std::string number = left.is_number()    ? left.ToString()
+                             : right.is_number() ? right.ToString()
+                                                 : std::string();
+  const std::string& head = left.is_string() ? left.string() : number;
+  const std::string& tail = right.is_string() ? right.string() : number;
+  if (head.size() + tail.size() > context.limits->string_bytes_max) {
     return LimitError("string_bytes_max", "'+' makes a string of more bytes than string_bytes_max");
   }
-  Datum joined = Datum::String(std::move(text));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, kValueOverheadBytes + head.size() + tail.size()));
+  Datum joined = Datum::String(absl::StrCat(head, tail));
   GRAPHDB_RETURN_IF_ERROR(CountCopy(context, joined));
   return joined;
 }
@@ -146,7 +152,10 @@ Result Arithmetic(Op op, const Datum& left, const Datum& right, EvalContext& con
   const bool text = (left.is_string() && (right.is_string() || right.is_number())) ||
                     (right.is_string() && left.is_number());
   if (op == Op::kAdd && text) return ConcatenateText(left, right, context);
-  if (auto value = TemporalArithmetic(op, left, right)) return TemporalResult(*std::move(value));
+  if (auto value = TemporalArithmetic(op, left, right)) {
+    GRAPHDB_RETURN_IF_ERROR(Reserve(context, kValueOverheadBytes + sizeof(graph::Temporal)));
+    return TemporalResult(*std::move(value));
+  }
   return RuntimeError("TypeError", "InvalidArgumentType",
                       absl::StrCat("'", OpText(op), "' can't join ", WithArticle(left.kind()),
                                    " and ", WithArticle(right.kind())));

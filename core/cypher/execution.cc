@@ -67,6 +67,9 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.unfetched = [](void* owner, ElementId id) {
     return static_cast<ExecutionContext*>(owner)->EndById(id);
   };
+  eval_.hold = [](void* owner, size_t bytes) {
+    return static_cast<ExecutionContext*>(owner)->HoldBuilding(bytes);
+  };
 }
 
 void ExecutionContext::Keep(size_t bytes) {
@@ -200,6 +203,7 @@ void ExecutionContext::WantAll(const Datum& value) {
 Task<absl::Status> ExecutionContext::Work(size_t rows) {
   eval_.work = 0;
   ends_.Clear();
+  DropBuilt();
   if (memory_used_ > options_.limits.memory_bytes_max) co_return OutOfMemory();
   if (options_.hold_memory) GRAPHDB_CO_RETURN_IF_ERROR(options_.hold_memory(memory_used_));
   work_ += rows;
@@ -233,10 +237,19 @@ absl::Status ExecutionContext::OutOfMemory() const {
                                  options_.limits.memory_bytes_max, " bytes"));
 }
 
+absl::Status ExecutionContext::HoldBuilding(size_t bytes) const {
+  if (bytes > options_.building_bytes_max) return OutOfMemory();
+  return options_.hold_memory ? options_.hold_memory(memory_used_ + bytes) : absl::OkStatus();
+}
+
 absl::Status ExecutionContext::Charge(size_t bytes) {
   const size_t most = options_.limits.memory_bytes_max;
   if (memory_used_ > most || bytes > most - memory_used_) return OutOfMemory();
-  if (options_.hold_memory) GRAPHDB_RETURN_IF_ERROR(options_.hold_memory(memory_used_ + bytes));
+  const size_t building = eval_.building - std::min(eval_.building, bytes);
+  if (options_.hold_memory) {
+    GRAPHDB_RETURN_IF_ERROR(options_.hold_memory(memory_used_ + bytes + building));
+  }
+  eval_.building = eval_.building_held = building;
   memory_used_ += bytes;
   memory_peak_ = std::max(memory_peak_, memory_used_);
   return absl::OkStatus();

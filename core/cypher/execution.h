@@ -100,14 +100,20 @@ class ExecutionContext {
   template <typename F>
   auto Postponable(const F& evaluate) {
     if (options_.work_allowance) eval_.work_allowed = options_.work_allowance();
+    DropBuilt();
     auto result = evaluate();
+    DropBuilt();
     eval_.work_allowed = UINT64_MAX;
     return result;
   }
 
+  // The values that expressions have built are gone, or have been charged.
+  void DropBuilt() { eval_.building = eval_.building_held = 0; }
+
   // What holding a record that Adopt gave takes. A statement that writes counts
   // its records once, when they are interned; then it is the reference.
   size_t BytesOf(const RelationshipRef& record) const;
+  // Takes over as much of EvalContext::building.
   absl::Status Charge(size_t bytes);
   void Release(size_t bytes);
   // What an operator may keep in order to read less often.
@@ -145,6 +151,7 @@ class ExecutionContext {
   void WantWhole(const NodeRef& node);
   // startNode() and endNode(): the same record when the row is evaluated again.
   NodeRef EndById(ElementId id);
+  absl::Status HoldBuilding(size_t bytes) const;
   absl::Status OutOfMemory() const;
 
   txn::GraphTransaction& transaction_;

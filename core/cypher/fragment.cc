@@ -14,6 +14,8 @@ namespace graphdb::cypher {
 namespace {
 
 constexpr uint64_t kMemoryBytesMax = 64u << 20;
+// A shard has no memory budget, so it leaves larger values to the gateway.
+constexpr size_t kBuildingBytesMax = 1u << 20;
 constexpr uint64_t kExpressionWorkMax = 10'000'000;
 constexpr size_t kRowsOfWorkPerNode = 64;
 constexpr size_t kSpareYields = 32;
@@ -90,6 +92,7 @@ Task<absl::Status> Ready(absl::Status status) { co_return status; }
 ExecuteOptions OptionsFor(size_t nodes) {
   ExecuteOptions options;
   options.limits.memory_bytes_max = kMemoryBytesMax;
+  options.building_bytes_max = kBuildingBytesMax;
   options.limits.expression_work_max = kExpressionWorkMax;
   const size_t yields = kSpareYields + nodes * kRowsOfWorkPerNode / options.limits.yield_rows;
   options.yield = [left = yields]() mutable {

@@ -122,10 +122,24 @@ absl::Status CountComparison(EvalContext& context, const Datum& value, size_t ti
                                      other.MemoryBytes() / kItemBytes));
 }
 
+absl::Status Reserve(EvalContext& context, size_t bytes) {
+  constexpr size_t kUnreportedBytesMax = 16u << 10;
+  context.building += bytes;
+  if (context.building <= context.building_held + kUnreportedBytesMax || context.hold == nullptr) {
+    return absl::OkStatus();
+  }
+  GRAPHDB_RETURN_IF_ERROR(context.hold(context.owner, context.building));
+  context.building_held = context.building;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property) {
   Datum copy = FromGraphValue(property);
   // All of it is new; the items of a copied list are shared.
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, copy.MemoryBytes() / sizeof(Datum)));
+  const size_t bytes = copy.MemoryBytes();
+  if (bytes == 0) return copy;
+  GRAPHDB_RETURN_IF_ERROR(CountWork(context, bytes / sizeof(Datum)));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, bytes));
   return copy;
 }
 

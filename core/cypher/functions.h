@@ -35,7 +35,13 @@ struct EvalContext {
   std::vector<NodeRef>* wanted = nullptr;
   // The record of a node of which only the id is known.
   NodeRef (*unfetched)(void* owner, ElementId id) = nullptr;
+  // Is told that the values under construction take `bytes`. An error ends the evaluation.
+  absl::Status (*hold)(void* owner, size_t bytes) = nullptr;
   void* owner = nullptr;
+  // The bytes of the new values of one row that no operator has charged yet, and how many of them
+  // `hold` has allowed.
+  size_t building = 0;
+  size_t building_held = 0;
   int64_t unix_ms = 0;                     // the present, for the whole statement
   std::map<int, const Datum*> outer_rows;  // of the subqueries that are running, by Query::number
   std::shared_ptr<RegexCache> regexes;
@@ -50,6 +56,12 @@ absl::Status CountCopy(EvalContext& context, const Datum& value);
 // `times` over, with all of `other` at most.
 absl::Status CountComparison(EvalContext& context, const Datum& value, size_t times,
                              const Datum& other);
+// What a text, list or map takes apart from its content, and what a map takes for each entry.
+inline constexpr size_t kValueOverheadBytes = 48;
+inline constexpr size_t kMapEntryBytes = 96;
+// Counts memory that a new value takes or is about to take. Evaluate gives back what its result
+// does not keep.
+absl::Status Reserve(EvalContext& context, size_t bytes);
 // The value of a property, copied and counted.
 absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property);
 

@@ -80,7 +80,9 @@ Result Keys(EvalContext& context, const Datum* args, size_t) {
   } else {
     return BadArgument("keys()", args[0]);
   }
-  return Datum::List(std::move(keys));
+  Datum list = Datum::List(std::move(keys));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, list.MemoryBytes()));
+  return list;
 }
 
 Result Length(EvalContext&, const Datum* args, size_t) {

@@ -102,6 +102,7 @@ Result Range(EvalContext& context, const Datum* args, size_t count) {
                                                        "list_items_max = ",
                                                        context.limits->list_items_max));
     }
+    GRAPHDB_RETURN_IF_ERROR(Reserve(context, (steps + 1) * sizeof(Datum)));
     items.reserve(steps + 1);
     for (uint64_t i = 0; i <= steps; ++i) {
       items.push_back(Datum::Integer(
@@ -194,10 +195,12 @@ Result OrNull(EvalContext& context, const Datum* args, size_t count) {
 template <FunctionBody kConvert>
 Result EachOrNull(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_list()) return BadArgument("a conversion of lists", args[0]);
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, args[0].list().size() * sizeof(Datum)));
   DatumList items;
   items.reserve(args[0].list().size());
   for (const Datum& item : args[0].list()) {
     GRAPHDB_ASSIGN_OR_RETURN(Datum converted, OrNull<kConvert>(context, &item, 1));
+    if (!item.is_string()) GRAPHDB_RETURN_IF_ERROR(Reserve(context, converted.MemoryBytes()));
     items.push_back(std::move(converted));
   }
   return Datum::List(std::move(items));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/functions.h"
 #include "core/cypher/text_search.h"
@@ -88,6 +89,7 @@ Result Split(EvalContext& context, const Datum* args, size_t) {
     if (separator.empty() && begin == text.size()) break;
     if (end == text.npos) end = text.size() + 1;
     parts.push_back(Datum::String(std::string(text.substr(begin, end - begin))));
+    GRAPHDB_RETURN_IF_ERROR(Reserve(context, sizeof(Datum) + parts.back().MemoryBytes()));
     if (parts.size() > context.limits->list_items_max) {
       return LimitError("list_items_max", "split() makes more items than list_items_max");
     }
@@ -112,6 +114,7 @@ Result Replace(EvalContext& context, const Datum* args, size_t) {
   if (size > context.limits->string_bytes_max) {
     return LimitError("string_bytes_max", "replace() makes more bytes than string_bytes_max");
   }
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, size));
   std::string out;
   out.reserve(size);
   size_t done = 0;

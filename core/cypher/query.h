@@ -147,6 +147,8 @@ struct ExecuteOptions {
   // If set, it is told the bytes that the statement holds or is about to hold. An error ends the
   // statement.
   std::function<absl::Status(size_t bytes)> hold_memory;
+  // What the values that expressions build for one row may take together.
+  size_t building_bytes_max = SIZE_MAX;
   // If set, it returns how much expression work (Limits::expression_work_max) the current thread
   // may take before `yield` has to be called.
   std::function<uint64_t()> work_allowance;

@@ -56,7 +56,9 @@ class Aggregate : public Operator {
       MemoryCharge batch_charge(context_);
       if (values.size() < rows.rows()) values.resize(rows.rows());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, rows.rows(), [&](size_t i) {
-        return Values(rows.row(i), values[i], batch_charge);
+        absl::Status status = Values(rows.row(i), values[i], batch_charge);
+        if (!status.ok()) values[i].clear();
+        return status;
       }));
       for (size_t i = 0; i < rows.rows(); ++i) {
         GRAPHDB_CO_RETURN_IF_ERROR(AddRow(values[i]));
@@ -248,13 +250,14 @@ class Sort : public Operator {
     GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add((run.end - run.at) * count * sizeof(Datum)));
     co_return co_await ForEachRow(context_, run.end - run.at, [&](size_t i) -> absl::Status {
       const size_t row = run.at + i;
-      size_t bytes = 0;
       for (size_t k = 0; k < count; ++k) {
         Datum& key = keys_[row * count + k];
+        if (!key.is_null()) continue;  // computed before the row waited for a fetch
         GRAPHDB_ASSIGN_OR_RETURN(key, Evaluate(*plan_.keys[k], rows_.row(row), context_.eval()));
-        bytes += key.MemoryBytes();
+        const size_t bytes = key.MemoryBytes();
+        if (bytes > 0) GRAPHDB_RETURN_IF_ERROR(charge_.Add(bytes));
       }
-      return charge_.Add(bytes);
+      return absl::OkStatus();
     });
   }
 

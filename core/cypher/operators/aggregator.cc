@@ -132,17 +132,23 @@ class AverageOfParts : public Aggregator {
 class Extreme : public Aggregator {
  public:
   explicit Extreme(bool largest) : largest_(largest) {}
-  absl::Status Add(const Datum* args, MemoryCharge&) override {
+  absl::Status Add(const Datum* args, MemoryCharge& charge) override {
     if (args[0].is_null()) return absl::OkStatus();
     const int order = best_.is_null() ? 0 : OrderCompare(args[0], best_);
-    if (best_.is_null() || (largest_ ? order > 0 : order < 0)) best_ = args[0];
-    return absl::OkStatus();
+    if (!best_.is_null() && (largest_ ? order <= 0 : order >= 0)) return absl::OkStatus();
+    best_ = args[0];
+    const size_t bytes = best_.MemoryBytes();
+    if (bytes <= charged_) return absl::OkStatus();
+    const size_t more = bytes - charged_;
+    charged_ = bytes;
+    return charge.Add(more);
   }
   absl::StatusOr<Datum> Finish() override { return std::move(best_); }
 
  private:
   const bool largest_;
   Datum best_;
+  size_t charged_ = 0;  // the most that best_ has taken
 };
 
 class Collect : public Aggregator {

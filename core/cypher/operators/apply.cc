@@ -8,6 +8,7 @@
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/value_size.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -110,17 +111,13 @@ class Apply : public Operator {
           co_await ForEachRow(context_, batch.rows(), [&](size_t i) -> absl::Status {
             GRAPHDB_ASSIGN_OR_RETURN(items[i],
                                      Evaluate(*plan_.item, batch.row(i), context_.eval()));
-            return absl::OkStatus();
+            return charge_.Add(sizeof(Datum) + items[i].MemoryBytes());
           }));
     }
-    size_t bytes = 0;
     for (size_t i = 0; i < batch.rows(); ++i) {
       const size_t row = NoteMatch(batch.row(i));
-      if (plan_.item == nullptr) continue;
-      bytes += sizeof(Datum) + items[i].MemoryBytes();
-      lists[row].push_back(std::move(items[i]));
+      if (plan_.item != nullptr) lists[row].push_back(std::move(items[i]));
     }
-    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(bytes));
     co_return co_await context_.Work(batch.rows());
   }
 

@@ -62,18 +62,12 @@ class Project : public Operator {
     charge_.Clear();
     out->Reset(plan_.width);
     for (size_t i = 0; i < rows.rows(); ++i) out->Add();
-    GRAPHDB_CO_RETURN_IF_ERROR(
-        co_await ForEachRow(context_, rows.rows(), [&](size_t i) -> absl::Status {
-          size_t bytes = 0;
-          for (size_t k = 0; k < plan_.exprs.size(); ++k) {
-            GRAPHDB_ASSIGN_OR_RETURN(out->row(i)[plan_.slots[k]],
-                                     Evaluate(*plan_.exprs[k], rows.row(i), context_.eval()));
-            bytes += out->row(i)[plan_.slots[k]].MemoryBytes();
-            // Before the next column is made as well.
-            if (bytes > context_.limits().memory_bytes_max) return charge_.Add(bytes);
-          }
-          return charge_.Add(bytes);
-        }));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, rows.rows(), [&](size_t i) {
+      absl::Status status = Fill(rows.row(i), out->row(i));
+      // A row that waits for a fetch must not keep values that are not charged.
+      if (!status.ok()) std::fill_n(out->row(i), plan_.width, Datum());
+      return status;
+    }));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(rows.rows()));
     co_return true;
   }
@@ -82,6 +76,18 @@ class Project : public Operator {
   void Expect(uint64_t rows) override { input_->Expect(rows); }
 
  private:
+  absl::Status Fill(Datum* from, Datum* to) {
+    size_t bytes = 0;
+    for (size_t k = 0; k < plan_.exprs.size(); ++k) {
+      GRAPHDB_ASSIGN_OR_RETURN(to[plan_.slots[k]],
+                               Evaluate(*plan_.exprs[k], from, context_.eval()));
+      bytes += to[plan_.slots[k]].MemoryBytes();
+      // Before the next column is made as well.
+      if (bytes > context_.limits().memory_bytes_max) break;
+    }
+    return charge_.Add(bytes);
+  }
+
   const ProjectNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge charge_;
@@ -117,6 +123,7 @@ class Unwind : public Operator {
   // To the list of the next row. One list is held at a time.
   txn::AsyncOr<bool> Advance() {
     charge_.Clear();
+    list_ = empty_;
     at_ = 0;
     if (++row_ >= rows_.rows()) {
       row_ = 0;
@@ -154,7 +161,8 @@ class Unwind : public Operator {
   MemoryCharge charge_;  // of list_
   Batch rows_;
   size_t row_ = 0;
-  Datum list_ = Datum::List({});
+  const Datum empty_ = Datum::List({});
+  Datum list_ = empty_;
   size_t at_ = 0;
 };
 

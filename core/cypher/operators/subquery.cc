@@ -101,6 +101,8 @@ class Foreach : public EagerOperator {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum list,
                                 co_await ListOf(context_, *plan_.loop->list, row));
     if (list.is_null()) co_return absl::OkStatus();
+    MemoryCharge charge(context_);
+    GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.MemoryBytes()));
     for (const Datum& item : list.list()) {
       Batch one(plan_.width);
       one.Add(row)[plan_.loop->slot] = item;
@@ -115,13 +117,15 @@ class Foreach : public EagerOperator {
 class Reduce : public Operator {
  public:
   Reduce(ExecutionContext& context, const ReduceNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)) {}
+      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), results_(context) {}
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(out));
+    results_.Clear();
     for (size_t i = 0; more && i < out->rows(); ++i) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(out->row(i)[plan_.reduce->result_slot],
-                                  co_await Fold(out->row(i)));
+      Datum& result = out->row(i)[plan_.reduce->result_slot];
+      GRAPHDB_CO_ASSIGN_OR_RETURN(result, co_await Fold(out->row(i)));
+      GRAPHDB_CO_RETURN_IF_ERROR(results_.Add(result.MemoryBytes()));
     }
     co_return more;
   }
@@ -134,6 +138,8 @@ class Reduce : public Operator {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum list, co_await ListOf(context_, *reduce.args[1], row));
     if (list.is_null()) co_return list;
     for (const Datum& item : list.list()) {
+      MemoryCharge charge(context_);
+      GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.MemoryBytes() + sum.MemoryBytes()));
       Batch one(plan_.width);
       one.Add(row)[reduce.slot] = item;
       one.row(0)[reduce.slot2] = std::move(sum);
@@ -145,6 +151,7 @@ class Reduce : public Operator {
 
   const ReduceNode& plan_;
   const std::unique_ptr<Operator> input_;
+  MemoryCharge results_;  // of the last batch
 };
 
 }  // namespace

@@ -12,6 +12,9 @@
 namespace graphdb::cypher {
 namespace {
 
+// A smaller value is covered by the estimate for its element's record.
+constexpr size_t kChargedValueBytesMin = 1024;
+
 absl::StatusOr<graph::Value> Storable(const std::string& key, const Datum& value) {
   graph::Value stored;
   if (ToGraphValue(value, &stored) && graph::IsStorable(stored)) return stored;
@@ -48,6 +51,7 @@ Task<absl::Status> Writer::Prefetch(std::vector<Batch>& batches,
             // Errors come up again where the value is used, if it is.
             const auto ignored = Evaluate(*expr, batch.row(i), context_.eval());
             if (ignored.ok() && ignored->is_node()) context_.WantAll(*ignored);
+            context_.DropBuilt();
           }
         }
         return !context_.eval().postponed;
@@ -245,6 +249,8 @@ Task<absl::Status> Writer::Set(const std::vector<SetItem>& items, bool remove, D
     for (; end < items.size() && (end == first || !items[end].begins_clause); ++end) {
       if (items[end].value == nullptr) continue;
       GRAPHDB_CO_ASSIGN_OR_RETURN(values[end], co_await RightSide(items[end], row));
+      const size_t bytes = values[end].MemoryBytes();
+      if (bytes >= kChargedValueBytesMin) GRAPHDB_CO_RETURN_IF_ERROR(unflushed_.Add(bytes));
     }
     for (size_t i = first; i < end; ++i) {
       absl::Status status = co_await SetOne(items[i], remove, row, std::move(values[i]));
@@ -255,6 +261,7 @@ Task<absl::Status> Writer::Set(const std::vector<SetItem>& items, bool remove, D
 }
 
 Task<absl::Status> Writer::Flush() {
+  unflushed_.Clear();
   for (const auto& [id, node] : dirty_nodes_) {
     if (node->deleted) continue;
     GRAPHDB_CO_RETURN_IF_ERROR((co_await context_.transaction().UpdateNode(node->node)).status());

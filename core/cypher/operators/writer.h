@@ -18,7 +18,7 @@ namespace graphdb::cypher {
 
 class Writer {
  public:
-  explicit Writer(ExecutionContext& context) : context_(context) {}
+  explicit Writer(ExecutionContext& context) : context_(context), unflushed_(context) {}
 
   // Fetches, in few calls, what evaluating `exprs` on these rows will ask for.
   Task<absl::Status> Prefetch(std::vector<Batch>& batches, const std::vector<const Expr*>& exprs);
@@ -46,6 +46,7 @@ class Writer {
   void SetLabels(const NodeRef& node, const std::vector<std::string>& labels, bool remove);
 
   ExecutionContext& context_;
+  MemoryCharge unflushed_;  // the large values of Set, until the transaction counts them
   std::map<ElementId, NodeRef> dirty_nodes_;
   std::map<RelationshipId, RelationshipRef> dirty_relationships_;
 };
