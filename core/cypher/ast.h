@@ -22,6 +22,7 @@
 
 namespace graphdb::cypher {
 
+struct BuiltinProcedure;
 struct Expr;
 using ExprPtr = std::unique_ptr<Expr>;
 struct PathPattern;
@@ -273,7 +274,9 @@ struct CallClause {
   };
   std::vector<Yield> yields;
   ExprPtr where;
-  std::unique_ptr<Query> body;  // set by Analyze for a built-in procedure
+  // Set by Analyze for a built-in procedure.
+  const BuiltinProcedure* builtin = nullptr;
+  std::unique_ptr<Query> body;  // null if it is not a query
 };
 
 struct InTransactions {
@@ -313,7 +316,8 @@ struct LoadCsvClause {
   int line_slot = kNoSlot;  // for linenumber()
 };
 
-// An index, constraint or transaction command. It is the first clause of its statement.
+// CREATE or DROP of an index or constraint, SHOW or TERMINATE. It is the first clause of its
+// statement.
 struct CommandClause {
   enum class Kind : uint8_t {
     kCreate,
@@ -322,18 +326,30 @@ struct CommandClause {
     kShowConstraints,
     kShowTransactions,
     kTerminate,
+    kShowDatabases,
+    kShowDefaultDatabase,
+    kShowUsers,
+    kShowCurrentUser,
+    kShowProcedures,
+    kShowFunctions,
   };
   Kind kind = Kind::kCreate;
   bool constraint = false;
   bool conditional = false;  // IF EXISTS or IF NOT EXISTS
   std::string label;
   std::vector<std::string> properties;
-  std::string type;                // of the indexes to show; empty: all
+  std::string type;                // of the indexes or functions to show; empty: all
   std::vector<ExprPtr> arguments;  // the name, or the ids of transactions
   std::vector<std::string> columns;
   std::vector<int> slots;  // of the columns
 
   bool writes() const { return kind == Kind::kCreate || kind == Kind::kDrop; }
+  bool on_schema() const {
+    return writes() || kind == Kind::kShowIndexes || kind == Kind::kShowConstraints;
+  }
+  bool on_transactions() const {
+    return kind == Kind::kShowTransactions || kind == Kind::kTerminate;
+  }
 };
 
 struct Clause {
@@ -372,7 +388,6 @@ struct Statement {
   std::vector<ParameterUse> parameters;  // all that it names
   bool explain = false;
   bool profile = false;
-  bool system = false;  // an index, constraint or transaction command
   Query query;
 };
 

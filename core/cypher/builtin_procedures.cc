@@ -10,29 +10,72 @@
 namespace graphdb::cypher {
 namespace {
 
+constexpr BuiltinField kTimeout = {"timeOutSeconds", "INTEGER", "300"};
+constexpr BuiltinField kAwaitIndexArguments[] = {{"indexName", "STRING"}, kTimeout};
+constexpr BuiltinField kAwaitIndexesArguments[] = {kTimeout};
+constexpr BuiltinField kLabelResults[] = {{"label", "STRING"}};
+constexpr BuiltinField kPingResults[] = {{"success", "BOOLEAN"}};
+constexpr BuiltinField kKeyResults[] = {{"propertyKey", "STRING"}};
+constexpr BuiltinField kTypeResults[] = {{"relationshipType", "STRING"}};
+constexpr BuiltinField kGraphResults[] = {{"nodes", "LIST<NODE>"},
+                                          {"relationships", "LIST<RELATIONSHIP>"}};
+constexpr BuiltinField kComponentResults[] = {
+    {"name", "STRING"}, {"versions", "LIST<STRING>"}, {"edition", "STRING"}};
+constexpr BuiltinField kUserResults[] = {
+    {"username", "STRING"}, {"roles", "LIST<STRING>"}, {"flags", "LIST<STRING>"}};
+
 constexpr BuiltinProcedure kProcedures[] = {
+    {.name = "db.awaitIndex",
+     .description = "Waits until an index is online.",
+     .arguments = kAwaitIndexArguments,
+     .of_graph = true},
+    {.name = "db.awaitIndexes",
+     .description = "Waits until all indexes are online.",
+     .arguments = kAwaitIndexesArguments,
+     .of_graph = true},
+    {.name = "db.labels",
+     .description = "Lists the labels in use.",
+     .results = kLabelResults,
+     .query = "MATCH (n) WITH DISTINCT labels(n) AS labels UNWIND labels AS label "
+              "RETURN DISTINCT label ORDER BY label",
+     .of_graph = true},
+    {.name = "db.ping",
+     .description = "Shows that the database answers.",
+     .results = kPingResults,
+     .query = "RETURN true AS success"},
+    {.name = "db.propertyKeys",
+     .description = "Lists the property keys in use.",
+     .results = kKeyResults,
+     .query = "CALL () { MATCH (n) RETURN DISTINCT keys(n) AS keys "
+              "UNION MATCH ()-[r]->() RETURN DISTINCT keys(r) AS keys } "
+              "UNWIND keys AS propertyKey RETURN DISTINCT propertyKey ORDER BY propertyKey",
+     .of_graph = true},
+    {.name = "db.relationshipTypes",
+     .description = "Lists the relationship types in use.",
+     .results = kTypeResults,
+     .query = "MATCH ()-[r]->() RETURN DISTINCT type(r) AS relationshipType "
+              "ORDER BY relationshipType",
+     .of_graph = true},
+    {.name = "db.schema.visualization",
+     .description = "Returns a virtual node for each label, and the types that connect them.",
+     .results = kGraphResults,
+     .query =
+         "CALL db.labels() YIELD label WITH collect(label) AS labels "
+         "CALL () { MATCH (a)-[r]->(b) WITH DISTINCT labels(a) AS a, type(r) AS r, labels(b) AS b "
+         "UNWIND a AS from UNWIND b AS to WITH DISTINCT [from, r, to] AS link ORDER BY link "
+         "RETURN collect(link) AS links } WITH graphdb.schemaGraph(labels, links) AS graph "
+         "RETURN graph.nodes AS nodes, graph.relationships AS relationships",
+     .of_graph = true,
+     .makes_elements = true},
     // Tools choose their dialect by this row, so it names the release that GraphDB follows.
-    {"dbms.components",
-     "RETURN 'Neo4j Kernel' AS name, ['5.26.0'] AS versions, 'community' AS edition"},
-    {"db.ping", "RETURN true AS success"},
-    // CREATE INDEX returns only when the index is usable.
-    {"db.awaitIndexes", "RETURN true AS done", 1, false},
-    {"db.labels",
-     "MATCH (n) WITH DISTINCT labels(n) AS labels UNWIND labels AS label "
-     "RETURN DISTINCT label ORDER BY label"},
-    {"db.relationshipTypes",
-     "MATCH ()-[r]->() RETURN DISTINCT type(r) AS relationshipType ORDER BY relationshipType"},
-    {"db.propertyKeys",
-     "CALL () { MATCH (n) RETURN DISTINCT keys(n) AS keys "
-     "UNION MATCH ()-[r]->() RETURN DISTINCT keys(r) AS keys } "
-     "UNWIND keys AS propertyKey RETURN DISTINCT propertyKey ORDER BY propertyKey"},
-    {"db.schema.visualization",
-     "CALL db.labels() YIELD label WITH collect(label) AS labels "
-     "CALL () { MATCH (a)-[r]->(b) WITH DISTINCT labels(a) AS a, type(r) AS r, labels(b) AS b "
-     "UNWIND a AS from UNWIND b AS to WITH DISTINCT [from, r, to] AS link ORDER BY link "
-     "RETURN collect(link) AS links } WITH graphdb.schemaGraph(labels, links) AS graph "
-     "RETURN graph.nodes AS nodes, graph.relationships AS relationships",
-     0, true, true},
+    {.name = "dbms.components",
+     .description = "Names the release of Neo4j whose dialect tools should use.",
+     .results = kComponentResults,
+     .query = "RETURN 'Neo4j Kernel' AS name, ['5.26.0'] AS versions, 'community' AS edition"},
+    {.name = "dbms.showCurrentUser",
+     .description = "Shows the user who has logged in.",
+     .results = kUserResults,
+     .query = "SHOW CURRENT USER YIELD user, roles RETURN user AS username, roles, [] AS flags"},
 };
 
 // One node per label and one relationship per [label, type, label]. Their ids are negative.
@@ -73,6 +116,8 @@ constexpr FunctionSpec kFunctions[] = {{.name = "graphdb.schemagraph",
                                         .internal = true}};
 
 }  // namespace
+
+absl::Span<const BuiltinProcedure> BuiltinProcedures() { return kProcedures; }
 
 const BuiltinProcedure* FindBuiltinProcedure(absl::string_view name) {
   for (const BuiltinProcedure& procedure : kProcedures) {

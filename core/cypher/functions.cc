@@ -86,6 +86,12 @@ const FunctionSpec& FunctionAt(int index) {
   __builtin_unreachable();
 }
 
+int FunctionCount() {
+  size_t count = 0;
+  for (int part = 0; part < kParts; ++part) count += Part(part).size();
+  return static_cast<int>(count);
+}
+
 absl::Status CountWork(EvalContext& context, uint64_t items) {
   context.work += items;
   if (context.work <= context.limits->expression_work_max) {

@@ -80,6 +80,12 @@ using FunctionBody = absl::StatusOr<Datum> (*)(EvalContext& context, const Datum
 
 enum class FunctionKind : uint8_t { kScalar, kAggregate };
 
+enum class ClockUse : uint8_t {
+  kNever,
+  kAlways,
+  kByDefault,  // without its optional arguments, or if the last one is a map with a time zone
+};
+
 struct FunctionSpec {
   absl::string_view name;  // lower case
   int args_min = 0;
@@ -95,6 +101,7 @@ struct FunctionSpec {
   bool shares = false;       // its value is an argument or a part of one: nothing is copied
   bool on_shards = true;     // false: it needs the clock or the time zones, or older nodes lack it
   bool internal = false;     // only built-in procedures may call it
+  ClockUse clock = ClockUse::kNever;
 };
 
 constexpr FunctionSpec TakesNull(FunctionSpec spec) {
@@ -108,6 +115,7 @@ absl::Status BadArgument(absl::string_view function, const Datum& got);
 // Index in the table, or -1; the case of letters doesn't matter.
 int FindFunction(absl::string_view name);
 const FunctionSpec& FunctionAt(int index);
+int FunctionCount();
 
 // The parts of the table (functions_*.cc).
 absl::Span<const FunctionSpec> GraphFunctions();

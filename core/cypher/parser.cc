@@ -96,8 +96,8 @@ absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
     Take();
   }
   SkipOptions();
-  statement->system = AtCommand();
-  GRAPHDB_ASSIGN_OR_RETURN(statement->query, statement->system ? ParseCommand() : ParseQuery());
+  GRAPHDB_RETURN_IF_ERROR(RefuseAdministration());
+  GRAPHDB_ASSIGN_OR_RETURN(statement->query, AtCommand() ? ParseCommand() : ParseQuery());
   TryTake(TokenKind::kSemicolon);
   if (!At(TokenKind::kEnd)) return Unexpected("the end of the statement");
   statement->parameters = std::move(parameters_);

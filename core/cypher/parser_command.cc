@@ -1,6 +1,4 @@
-// Index, constraint and transaction commands. SHOW and TERMINATE become a CommandClause followed
-// by the projections that YIELD and RETURN stand for.
-#include <algorithm>
+// Recognizes commands, and parses CREATE and DROP of indexes and constraints.
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -16,39 +14,8 @@ namespace {
 
 using Kind = CommandClause::Kind;
 
-constexpr absl::string_view kOtherIndexKinds = "BTREE FULLTEXT LOOKUP POINT TEXT VECTOR";
-// Shown only by YIELD.
-constexpr absl::string_view kCreateStatement = "createStatement";
-
-// In the order in which operators/command.cc fills them.
-std::vector<std::string> ColumnsOf(Kind kind) {
-  switch (kind) {
-    case Kind::kShowIndexes:
-      return {"id",         "name",          "state",      "populationPercent", "type",
-              "entityType", "labelsOrTypes", "properties", "owningConstraint",  "createStatement"};
-    case Kind::kShowConstraints:
-      return {"id",         "name",       "type",           "entityType", "labelsOrTypes",
-              "properties", "ownedIndex", "createStatement"};
-    case Kind::kShowTransactions:
-      return {"transactionId", "node",        "currentQuery",           "status",
-              "startTime",     "elapsedTime", "estimatedUsedHeapMemory"};
-    default:
-      return {"transactionId", "message"};
-  }
-}
-
-std::vector<ReturnItem> ItemsOf(const std::vector<std::string>& names, uint32_t begin) {
-  std::vector<ReturnItem> items;
-  for (const std::string& name : names) {
-    ReturnItem& item = items.emplace_back();
-    item.expr = std::make_unique<Expr>();
-    item.expr->kind = ExprKind::kVariable;
-    item.expr->name = item.alias = name;
-    item.expr->begin = item.expr->end = item.begin = begin;
-    item.has_alias = true;
-  }
-  return items;
-}
+// What Neo4j's administrative commands create, drop or change.
+constexpr absl::string_view kAdministered = "ALIAS COMPOSITE DATABASE ROLE SERVER USER";
 
 }  // namespace
 
@@ -78,28 +45,37 @@ bool Parser::AtCommand() const {
   return Peek(1).kind == TokenKind::kIdentifier && AtWord("INDEX", 2);
 }
 
+absl::Status Parser::RefuseAdministration() const {
+  const uint32_t begin = Peek().begin;
+  if (AtWord("USE")) return NotSupported(begin, "USE; name the database in the driver's session");
+  // "CREATE user = (a)-[:T]->(b)" names a path.
+  const bool creates = AtWord("CREATE") && Peek(2).kind != TokenKind::kEqual &&
+                       (AtWord(kAdministered, 1) || AtWord("OR", 1));
+  const bool changes = AtWord("DROP START STOP") && AtWord(kAdministered, 1);
+  if (!creates && !changes &&
+      !AtWord("ALTER DEALLOCATE DENY ENABLE GRANT REALLOCATE RENAME REVOKE")) {
+    return absl::OkStatus();
+  }
+  return NotSupported(begin,
+                      "commands that change databases, users, roles or servers; use graphdb-cli");
+}
+
 absl::StatusOr<Query> Parser::ParseCommand() {
   Query query;
   query.begin = Peek().begin;
-  CommandClause command;
-  bool has_rows = false;
-  if (TryKeyword(Keyword::kCreate)) {
-    GRAPHDB_RETURN_IF_ERROR(ParseCreateIndex(command));
-  } else if (TryWord("DROP")) {
-    GRAPHDB_RETURN_IF_ERROR(ParseDropIndex(command));
-  } else {
-    GRAPHDB_RETURN_IF_ERROR(ParseShowOrTerminate(command));
-    command.columns = ColumnsOf(command.kind);
-    has_rows = true;
-  }
-  const std::vector<std::string> columns = command.columns;
   SingleQuery& part = query.parts.emplace_back();
+  if (AtWord("SHOW TERMINATE")) {
+    GRAPHDB_RETURN_IF_ERROR(ParseShowOrTerminate(part));
+    return query;
+  }
+  CommandClause command;
+  const bool creates = Take().keyword == Keyword::kCreate;
+  GRAPHDB_RETURN_IF_ERROR(creates ? ParseCreateIndex(command) : ParseDropIndex(command));
   part.clauses.push_back({query.begin, std::move(command)});
-  if (has_rows) GRAPHDB_RETURN_IF_ERROR(ParseCommandResult(columns, part));
   return query;
 }
 
-absl::Status Parser::ParseIndexName(CommandClause& command) {
+absl::Status Parser::ParseCommandName(CommandClause& command) {
   if (At(TokenKind::kParameter)) {
     GRAPHDB_ASSIGN_OR_RETURN(ExprPtr parameter, ParseAtom());
     command.arguments.push_back(std::move(parameter));
@@ -129,7 +105,7 @@ absl::Status Parser::ParseCreateIndex(CommandClause& command) {
   }
   const bool unnamed = (AtWord("FOR") && Peek(1).kind == TokenKind::kLeftParen) ||
                        (AtWord("IF") && AtKeyword(Keyword::kNot, 1));
-  if (!unnamed) GRAPHDB_RETURN_IF_ERROR(ParseIndexName(command));
+  if (!unnamed) GRAPHDB_RETURN_IF_ERROR(ParseCommandName(command));
   if (TryWord("IF")) {
     GRAPHDB_RETURN_IF_ERROR(ExpectWord("NOT"));
     GRAPHDB_RETURN_IF_ERROR(ExpectWord("EXISTS"));
@@ -196,67 +172,9 @@ absl::Status Parser::ParseDropIndex(CommandClause& command) {
   command.constraint = AtWord("CONSTRAINT");
   if (!TryWord("INDEX CONSTRAINT")) return Unexpected("INDEX or CONSTRAINT");
   if (AtKeyword(Keyword::kOn)) return Unexpected("a name; SHOW INDEXES lists the names");
-  GRAPHDB_RETURN_IF_ERROR(ParseIndexName(command));
+  GRAPHDB_RETURN_IF_ERROR(ParseCommandName(command));
   command.conditional = TryWord("IF");
   return command.conditional ? ExpectWord("EXISTS") : absl::OkStatus();
-}
-
-absl::Status Parser::ParseShowOrTerminate(CommandClause& command) {
-  const bool show = AtWord("SHOW");
-  Take();
-  if (TryWord("TRANSACTION TRANSACTIONS")) {
-    command.kind = show ? Kind::kShowTransactions : Kind::kTerminate;
-    const bool ends =
-        At(TokenKind::kEnd) || At(TokenKind::kSemicolon) || AtWord("YIELD WHERE RETURN");
-    if (ends) return show ? absl::OkStatus() : Unexpected("a transaction id in quotes");
-    do {
-      GRAPHDB_ASSIGN_OR_RETURN(ExprPtr id, ParseExpression());
-      command.arguments.push_back(std::move(id));
-    } while (TryTake(TokenKind::kComma));
-    return absl::OkStatus();
-  }
-  if (!show) return Unexpected("TRANSACTION");
-  if (AtWord("INDEX INDEXES", 1) && (AtWord("RANGE") || AtWord(kOtherIndexKinds))) {
-    command.type = absl::AsciiStrToUpper(TextOf(Take()));
-  } else if (AtWord("CONSTRAINT CONSTRAINTS", 1)) {
-    TryWord("ALL UNIQUE UNIQUENESS");
-  } else {
-    TryWord("ALL");
-  }
-  command.kind = AtWord("INDEX INDEXES") ? Kind::kShowIndexes : Kind::kShowConstraints;
-  if (TryWord("INDEX INDEXES CONSTRAINT CONSTRAINTS")) return absl::OkStatus();
-  return Unexpected("INDEXES, CONSTRAINTS or TRANSACTIONS");
-}
-
-absl::Status Parser::ParseCommandResult(std::vector<std::string> columns, SingleQuery& query) {
-  const uint32_t begin = Peek().begin;
-  ProjectionClause yielded;
-  if (TryKeyword(Keyword::kYield)) {
-    GRAPHDB_ASSIGN_OR_RETURN(yielded, ParseProjection(false));
-    for (const ReturnItem& item : yielded.items) {
-      if (item.expr->kind == ExprKind::kVariable && !yielded.star) continue;
-      return SyntaxError("UnexpectedSyntax", item.begin, "YIELD takes * or names of columns");
-    }
-    if (std::exchange(yielded.star, false)) yielded.items = ItemsOf(columns, begin);
-  } else {
-    std::erase(columns, kCreateStatement);
-    yielded.items = ItemsOf(columns, begin);
-    if (TryKeyword(Keyword::kWhere)) {
-      GRAPHDB_ASSIGN_OR_RETURN(yielded.where, ParseExpression());
-    }
-  }
-  ProjectionClause result;
-  if (TryKeyword(Keyword::kReturn)) {
-    GRAPHDB_ASSIGN_OR_RETURN(result, ParseProjection(true));
-  } else {
-    columns.clear();
-    for (const ReturnItem& item : yielded.items) columns.push_back(item.alias);
-    result.is_return = true;
-    result.items = ItemsOf(columns, begin);
-  }
-  query.clauses.push_back({begin, std::move(yielded)});
-  query.clauses.push_back({begin, std::move(result)});
-  return absl::OkStatus();
 }
 
 }  // namespace graphdb::cypher

@@ -30,6 +30,8 @@ class Parser {
  private:
   using ExprOr = absl::StatusOr<ExprPtr>;
 
+  static constexpr absl::string_view kOtherIndexKinds = "BTREE FULLTEXT LOOKUP POINT TEXT VECTOR";
+
   class NestingGuard {
    public:
     explicit NestingGuard(Parser& parser) : parser_(parser) { ++parser_.nesting_; }
@@ -91,15 +93,25 @@ class Parser {
   bool TryWord(absl::string_view words);
   absl::Status ExpectWord(absl::string_view word);
   bool AtCommand() const;
+  // Fails at one of Neo4j's commands for databases, users and servers that GraphDB lacks.
+  absl::Status RefuseAdministration() const;
   absl::StatusOr<Query> ParseCommand();
-  absl::Status ParseIndexName(CommandClause& command);
+  absl::Status ParseCommandName(CommandClause& command);
   absl::Status ParseCreateIndex(CommandClause& command);
   absl::StatusOr<std::string> ParseIndexedNode(CommandClause& command);
   absl::Status ParseIndexedProperties(absl::string_view variable, CommandClause& command);
   absl::Status ParseRequirement();
   absl::Status ParseDropIndex(CommandClause& command);
-  absl::Status ParseShowOrTerminate(CommandClause& command);
-  absl::Status ParseCommandResult(std::vector<std::string> columns, SingleQuery& query);
+
+  // parser_show.cc
+  bool TryWords(absl::string_view first, absl::string_view second);
+  bool AtCommandResult() const;
+  absl::Status ParseShowOrTerminate(SingleQuery& query);
+  absl::Status ParseTransactionIds(CommandClause& command);
+  absl::Status ParseListing(CommandClause& command);
+  absl::Status ParseExecutable();
+  absl::Status ParseSchemaListing(CommandClause& command);
+  absl::Status ParseCommandResult(CommandClause::Kind kind, SingleQuery& query);
 
   // Patterns (parser_pattern.cc).
   bool AtShortest() const;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/cypher/builtin_procedures.h"
 #include "core/cypher/operators/writer.h"
 #include "core/cypher/planner_internal.h"
 #include "core/cypher/planner_passes.h"
@@ -48,6 +49,7 @@ PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
 PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
   if (call.body != nullptr) {
     std::unique_ptr<SubqueryNode> node = PlanCalled(std::move(plan), *call.body);
+    node->of_graph = call.builtin->of_graph;
     for (const CallClause::Yield& yield : call.yields) {
       node->outputs.emplace_back(yield.field_index, yield.slot);
     }
@@ -57,7 +59,7 @@ PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
     exprs.reserve(call.arguments.size());
     for (const ExprPtr& argument : call.arguments) exprs.push_back(argument.get());
     auto node = Make<CallNode>(PlanSubqueries(std::move(plan), exprs));
-    node->procedure = options_.procedures->Find(call.procedure);
+    if (call.builtin == nullptr) node->procedure = options_.procedures->Find(call.procedure);
     node->call = &call;
     plan = std::move(node);
   }

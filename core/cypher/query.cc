@@ -73,15 +73,6 @@ Plan::Plan() = default;
 Plan::~Plan() = default;
 
 const std::string& Plan::text() const { return statement_->text; }
-bool Plan::is_system() const { return statement_->system; }
-
-bool Plan::is_on_transactions() const {
-  if (!is_system()) return false;
-  const Clause& first = statement_->query.parts.front().clauses.front();
-  const CommandClause::Kind kind = std::get<CommandClause>(first.body).kind;
-  return kind == CommandClause::Kind::kShowTransactions || kind == CommandClause::Kind::kTerminate;
-}
-
 bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 
@@ -104,6 +95,11 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->is_write_ = analysis.writes;
   plan->has_inner_transactions_ = analysis.inner_transactions && !plan->statement_->explain;
   plan->reads_files_ = analysis.reads_files;
+  plan->is_system_ = analysis.is_system;
+  plan->changes_schema_ = analysis.changes_schema;
+  plan->needs_admin_ = analysis.needs_admin;
+  plan->uses_graph_ = analysis.uses_graph;
+  plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {
     plan->columns_ = {"plan"};
     plan->is_write_ = false;

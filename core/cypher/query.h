@@ -34,6 +34,7 @@
 #include "core/cypher/datum.h"
 #include "core/cypher/error.h"
 #include "core/cypher/limits.h"
+#include "core/cypher/server_info.h"
 #include "core/cypher/system_commands.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
@@ -77,12 +78,18 @@ class Plan {
   // It has CALL { } IN TRANSACTIONS, and only reads in the transaction that Execute is given.
   bool has_inner_transactions() const { return has_inner_transactions_; }
   bool reads_files() const { return reads_files_; }
-  // An index, constraint or transaction command. It concerns the database that receives it and
-  // does not use the graph transaction. CREATE and DROP are also writes.
-  bool is_system() const;
-  bool is_on_transactions() const;  // SHOW or TERMINATE TRANSACTIONS
-  bool profile() const;             // PROFILE: Execute fills QuerySummary::profile
-  bool explain() const;             // EXPLAIN: Execute yields Describe() as rows of one column
+  // It has a command, or a procedure that asks about the server or its indexes. So it concerns the
+  // database that receives it, and no copy of the graph could answer it.
+  bool is_system() const { return is_system_; }
+  bool changes_schema() const { return changes_schema_ && is_write_; }
+  bool needs_admin() const { return needs_admin_; }  // it shows or stops what others do
+  // It has a pattern, a write, LOAD CSV or a command on indexes or constraints.
+  bool uses_graph() const { return uses_graph_; }
+  // The graph and the parameters determine its rows, apart from their order. Chance, the time, the
+  // plan and the number of shards do not matter.
+  bool is_repeatable() const { return is_repeatable_; }
+  bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
+  bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   // One line per operator, the result first, inputs indented.
   std::string Describe() const;
 
@@ -97,6 +104,11 @@ class Plan {
   bool is_write_ = false;
   bool has_inner_transactions_ = false;
   bool reads_files_ = false;
+  bool is_system_ = false;
+  bool changes_schema_ = false;
+  bool needs_admin_ = false;
+  bool uses_graph_ = false;
+  bool is_repeatable_ = false;
 };
 
 struct PrepareOptions {
@@ -158,6 +170,7 @@ struct ExecuteOptions {
   // Where one is null, the statements that need it are refused.
   SchemaCommands* schema = nullptr;
   TransactionCommands* transactions = nullptr;
+  const ServerInfo* server = nullptr;
   env::CsvFiles* csv_files = nullptr;
   // If set, it receives the notifications. An operator may send the same one many times.
   std::function<void(Notification)> notify;
@@ -165,6 +178,9 @@ struct ExecuteOptions {
   std::function<Task<absl::Status>(InnerBody body)> run_transaction;
   int64_t unix_ms = 0;           // what datetime() and timestamp() give
   bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
+  // The procedures on the graph do nothing. The caller refuses a plan that uses the graph
+  // otherwise.
+  bool on_system_database = false;
 };
 
 // What one operator did under PROFILE. The fields are those of v1::OperatorProfile.

@@ -31,6 +31,8 @@ absl::StatusOr<Analysis> Analyzer::Run() {
     return SyntaxError("InvalidClauseComposition", *virtual_elements_at_,
                        "this procedure cannot be called by a statement that writes");
   }
+  if (analysis_.writes || analysis_.reads_files) analysis_.uses_graph = true;
+  if (analysis_.is_system || statement_.explain) analysis_.is_repeatable = false;
   return std::move(analysis_);
 }
 
@@ -253,6 +255,12 @@ absl::Status Analyzer::DeclareYields(CallClause& call, const std::vector<Procedu
 }
 
 absl::Status Analyzer::Visit(CommandClause& command) {
+  analysis_.is_system = true;
+  if (command.writes()) analysis_.changes_schema = true;
+  if (command.on_schema()) analysis_.uses_graph = true;
+  if (command.on_transactions() || command.kind == CommandClause::Kind::kShowUsers) {
+    analysis_.needs_admin = true;
+  }
   for (const ExprPtr& argument : command.arguments) {
     if (HoldsPattern(*argument)) {
       return SyntaxError("NonConstantExpression", argument->begin,
@@ -282,6 +290,7 @@ absl::Status Analyzer::Visit(CallClause& call) {
                        "inside a query CALL needs its arguments in brackets");
   }
   if (builtin != nullptr) return VisitBuiltin(call, *builtin);
+  analysis_.is_repeatable = false;
   GRAPHDB_RETURN_IF_ERROR(CheckArguments(call, *procedure, !call.has_arguments));
   return DeclareYields(call, procedure->results());
 }

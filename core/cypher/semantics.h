@@ -28,6 +28,12 @@ struct Analysis {
   bool writes = false;
   bool inner_transactions = false;
   bool reads_files = false;
+  // As the methods of Plan with these names.
+  bool is_system = false;
+  bool changes_schema = false;
+  bool needs_admin = false;
+  bool uses_graph = false;
+  bool is_repeatable = true;
 };
 
 absl::StatusOr<Analysis> Analyze(Statement& statement, const Limits& limits,

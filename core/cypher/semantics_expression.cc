@@ -324,18 +324,39 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
                        absl::StrCat(expr.name, "() can't be aggregated"));
   }
   StaticType first;
+  StaticType last;
   for (size_t i = 0; i < expr.args.size(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const StaticType type, Check(*expr.args[i]));
     if (i == 0) first = type;
+    last = type;
     if (type.Admits(i == 0 ? spec.first : spec.others)) continue;
     return SyntaxError(
         "InvalidArgumentType", expr.args[i]->begin,
         absl::StrCat("argument ", i + 1, " of ", expr.name, "() is of another type"));
   }
+  if (spec.random || MayReadClock(expr, last)) analysis_.is_repeatable = false;
   StaticType result = spec.result;
   result.mask |= kNullBit;
   if (spec.name == "tail" || spec.name == "reverse") result.element = first.element;
   return result;
+}
+
+bool Analyzer::MayReadClock(const Expr& call, const StaticType& last) {
+  const FunctionSpec& spec = FunctionAt(call.function);
+  if (spec.clock != ClockUse::kByDefault) return spec.clock == ClockUse::kAlways;
+  if (static_cast<int>(call.args.size()) == spec.args_min) return true;
+  const Expr& argument = *call.args.back();
+  if (argument.kind == ExprKind::kMap) {
+    return std::any_of(argument.names.begin(), argument.names.end(), [](const std::string& key) {
+      return absl::EqualsIgnoreCase(key, "timezone");
+    });
+  }
+  if (argument.kind == ExprKind::kProperty && argument.args[0]->kind == ExprKind::kVariable) {
+    // A stored property is never a map.
+    const Symbol* const owner = Find(argument.args[0]->name);
+    return owner == nullptr || (owner->type.mask & kMapBit) != 0;
+  }
+  return (last.mask & kMapBit) != 0;
 }
 
 Analyzer::TypeOr Analyzer::CheckAggregate(Expr& expr) {
@@ -354,8 +375,15 @@ Analyzer::TypeOr Analyzer::CheckAggregate(Expr& expr) {
     if (i == 0) argument = type;
   }
   if (expr.kind == ExprKind::kCountStar) return TypeOf(kIntegerBit);
-  StaticType result = FunctionAt(expr.function).result;
-  if (FunctionAt(expr.function).name == "collect") result.element = argument.mask;
+  const FunctionSpec& spec = FunctionAt(expr.function);
+  // The others depend on the order of the rows, if only through the rounding of floats.
+  const bool sums_integers =
+      spec.name == "sum" && (argument.mask | kNullBit) == (kIntegerBit | kNullBit);
+  if (spec.name != "count" && spec.name != "min" && spec.name != "max" && !sums_integers) {
+    analysis_.is_repeatable = false;
+  }
+  StaticType result = spec.result;
+  if (spec.name == "collect") result.element = argument.mask;
   return result;
 }
 

@@ -34,8 +34,6 @@ struct Symbol {
 
 using Scope = std::vector<Symbol>;
 
-struct BuiltinProcedure;
-
 enum class PatternMode : uint8_t { kMatch, kCreate, kMerge, kPredicate, kComprehension };
 
 class Analyzer {
@@ -131,6 +129,8 @@ class Analyzer {
   TypeOr CheckBooleans(Expr& expr);
   TypeOr CheckArithmetic(Expr& expr);
   TypeOr CheckFunction(Expr& expr);
+  // `last` is the type of the last argument.
+  bool MayReadClock(const Expr& call, const StaticType& last);
   TypeOr CheckAggregate(Expr& expr);
   TypeOr CheckComprehension(Expr& expr);
   TypeOr CheckReduce(Expr& expr);

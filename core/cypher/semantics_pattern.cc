@@ -34,6 +34,11 @@ absl::Status CheckWritten(const Element& element) {
 
 absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   const bool alone = path.relationships.empty();
+  if (!in_builtin_) analysis_.uses_graph = true;
+  // One of several shortest paths, and a list of matches, depend on the order of the search.
+  if (path.shortest == Shortest::kOne || mode == PatternMode::kComprehension) {
+    analysis_.is_repeatable = false;
+  }
   if (analysis_.inner_transactions && !in_batches_ && !Writes(mode)) {
     return SyntaxError("InvalidClauseComposition", path.begin,
                        "a pattern after CALL { } IN TRANSACTIONS would not see what that has "

@@ -399,6 +399,8 @@ absl::Status Analyzer::Visit(ProjectionClause& projection) {
   }
   carrying_ = nullptr;
   scope_ = std::move(columns);
+  // Rows that ORDER BY does not tell apart come in no defined order.
+  if (projection.skip != nullptr || projection.limit != nullptr) analysis_.is_repeatable = false;
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(projection.skip.get(), "SKIP"));
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(projection.limit.get(), "LIMIT"));
   if (projection.is_return) {

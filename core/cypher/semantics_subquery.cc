@@ -120,6 +120,7 @@ Analyzer::TypeOr Analyzer::CheckSubquery(Expr& expr) {
   inside_aggregate_ = inside;
   aggregates_allowed_ = allowed;
   if (expr.name != "collect") return TypeOf(expr.name == "count" ? kIntegerBit : kBooleanBit);
+  analysis_.is_repeatable = false;
   if (expr.subquery->columns.size() == 1) return ListOf(kAnyBits);
   return SyntaxError("InvalidClauseComposition", expr.begin,
                      "collect { } must end with a RETURN of one column");
@@ -180,12 +181,22 @@ absl::Status Analyzer::Visit(SubqueryClause& call) {
 }
 
 absl::Status Analyzer::VisitBuiltin(CallClause& call, const BuiltinProcedure& procedure) {
-  if (call.arguments.size() > procedure.ignored_arguments_max) {
-    return SyntaxError("InvalidNumberOfArguments", call.begin,
-                       absl::StrCat(call.procedure, " takes ", procedure.ignored_arguments_max,
-                                    " arguments, not ", call.arguments.size()));
+  const size_t most = procedure.arguments.size();
+  const auto least = static_cast<size_t>(
+      std::count_if(procedure.arguments.begin(), procedure.arguments.end(),
+                    [](const BuiltinField& field) { return field.default_value.empty(); }));
+  if (call.arguments.size() < least || call.arguments.size() > most) {
+    return SyntaxError(
+        "InvalidNumberOfArguments", call.begin,
+        absl::StrCat(call.procedure, " takes ", least < most ? absl::StrCat(least, " to ") : "",
+                     most, " arguments, not ", call.arguments.size()));
   }
   for (const ExprPtr& argument : call.arguments) GRAPHDB_RETURN_IF_ERROR(Check(*argument).status());
+  call.builtin = &procedure;
+  if (procedure.query.empty()) {
+    analysis_.is_system = true;
+    return DeclareYields(call, {});
+  }
   if (procedure.makes_elements) virtual_elements_at_ = call.begin;
   GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<Statement> body, Parse(procedure.query, limits_));
   call.body = std::make_unique<Query>(std::move(body->query));
@@ -194,9 +205,8 @@ absl::Status Analyzer::VisitBuiltin(CallClause& call, const BuiltinProcedure& pr
                                        [](const SingleQuery&, const Scope&) { return Scope(); }));
   in_builtin_ = outer;
   std::vector<ProcedureField> fields;
-  for (const std::string& column : call.body->columns) {
-    if (procedure.yields) fields.push_back({column});
-  }
+  fields.reserve(procedure.results.size());
+  for (const BuiltinField& result : procedure.results) fields.push_back({std::string(result.name)});
   return DeclareYields(call, fields);
 }
 

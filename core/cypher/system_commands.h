@@ -1,14 +1,16 @@
 // What a statement may ask of the database apart from its graph. core/cluster implements both
 // interfaces for each statement.
 //
-// Errors: kFailedPrecondition for a request that does not fit the schema or the data,
+// Errors: a SchemaError (error.h) for a request that does not fit the schema or the data,
 // kResourceExhausted for a named limit, kUnavailable (no effect) and kUnknown (may have an effect).
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/env/time.h"
 #include "core/graph/schema.h"
 #include "core/txn/client/graph_transaction.h"
 
@@ -30,6 +32,9 @@ class SchemaCommands {
   virtual txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) = 0;
   // Sorted by name. The label index is listed as a definition without label and properties.
   virtual txn::AsyncOr<std::vector<IndexInfo>> List() = 0;
+  // Returns when that index is online, or without a name all of them. Fails with a ProcedureError
+  // if it does not exist, if its creation fails, or after `timeout`.
+  virtual Task<absl::Status> Await(std::optional<std::string> name, Duration timeout) = 0;
 };
 
 struct StatementInfo {

@@ -53,6 +53,9 @@ void AddMigration(const v1::MigrationStatus& status, Families* out) {
              static_cast<double>(status.lag_records()));
   out->Counter("graphdb_migration_reads_compared_total", "Shifted reads that ran on both sides",
                static_cast<double>(status.reads_compared()));
+  out->Counter("graphdb_migration_reads_not_compared_total",
+               "Sampled shifted reads that could not be compared",
+               static_cast<double>(status.reads_not_compared()));
   out->Counter("graphdb_migration_read_mismatches_total",
                "Compared reads whose results differed between the sides",
                static_cast<double>(status.read_mismatches()));

@@ -1,12 +1,9 @@
 #include "core/cluster/live/client_entry.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
@@ -24,19 +21,6 @@ namespace {
 constexpr uint32_t kCompareOneInDefault = 100;
 constexpr int kComparisonsMax = 16;  // running at once
 constexpr Duration kReportEvery = Duration::Milliseconds(200);
-
-// The order of rows depends on the number of shards, and a plan on their statistics, and the
-// two sides have different clocks. So a statement with one of these words may rightly have two
-// results.
-constexpr absl::string_view kUnrepeatable[] = {"rand", "limit", "skip",     "collect",    "sum",
-                                               "avg",  "stdev", "shortest", "percentile", "explain",
-                                               "date", "time",  "call"};
-
-bool IsRepeatable(const v1::ClientRequest& request) {
-  const std::string text = absl::AsciiStrToLower(request.query().text());
-  return std::none_of(std::begin(kUnrepeatable), std::end(kUnrepeatable),
-                      [&text](absl::string_view word) { return absl::StrContains(text, word); });
-}
 
 // Independent of the order of rows and of listed relationships, and of their division into
 // responses.
@@ -106,13 +90,16 @@ class ClientEntry::Impl {
   Impl(const Context& context, Gateway& gateway)
       : context_(context), gateway_(gateway), store_(context), link_(context) {}
 
-  void Run(v1::ClientRequest request, Reply reply, Backlog backlog);
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
 
  private:
   // Each returns the last response, and passes the others to `reply`.
   Task<v1::ClientResponse> ShiftedRead(v1::ClientRequest request, Reply* reply, Backlog backlog);
   Task<v1::ClientResponse> ReadAtPrimary(v1::ClientRequest request, Reply* reply, Backlog backlog);
   Task<bool> Compare(v1::ClientRequest request, Hash128 own_result, uint64_t stream);
+  // The counts that the driver has not been told, which belong to one stream.
+  v1::ComparedReads& Unreported(uint64_t stream);
+  void CountNotCompared(uint64_t stream);
   void ReportLater();
 
   const Context& context_;
@@ -125,7 +112,8 @@ class ClientEntry::Impl {
   bool reporting_ = false;
 };
 
-void ClientEntry::Impl::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
+void ClientEntry::Impl::Run(v1::ClientRequest request, Reply reply, Backlog backlog,
+                            std::string user) {
   const v1::LiveState& state = store_.Known();
   const std::string& meant = request.routing().migration_id();
   const bool aborted = state.phase() == v1::MIGRATION_ABORTED;
@@ -154,7 +142,7 @@ void ClientEntry::Impl::Run(v1::ClientRequest request, Reply reply, Backlog back
         }
         reply(std::move(response));
       },
-      std::move(backlog));
+      std::move(backlog), std::move(user));
 }
 
 Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest request, Reply* reply,
@@ -164,8 +152,8 @@ Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest reques
   Timestamp fresh;
   if (!IsSuspect(store_.Known())) fresh = co_await FreshTimestamp(context_);
   if (fresh == Timestamp()) co_return co_await ReadAtPrimary(std::move(request), reply, backlog);
-  const bool compares = reads_++ % (one_in == 0 ? kCompareOneInDefault : one_in) == 0 &&
-                        comparing_ < kComparisonsMax && IsRepeatable(request);
+  const bool sampled = reads_++ % (one_in == 0 ? kCompareOneInDefault : one_in) == 0;
+  const bool compares = sampled && comparing_ < kComparisonsMax && gateway_.IsRepeatable(request);
   v1::ClientRequest at_fresh = request;
   at_fresh.clear_routing();
   at_fresh.mutable_routing()->set_read_at(fresh.value());
@@ -186,7 +174,12 @@ Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest reques
   GRAPHDB_COVER("live.read_shifted");
   if (compares && last.error().code() == 0) {
     ++comparing_;
-    Spawn(Compare(std::move(at_fresh), result, stream), [this](bool) { --comparing_; });
+    Spawn(Compare(std::move(at_fresh), result, stream), [this, stream](bool compared) {
+      --comparing_;
+      if (!compared) CountNotCompared(stream);
+    });
+  } else if (sampled) {
+    CountNotCompared(stream);
   }
   co_return last;
 }
@@ -232,17 +225,28 @@ Task<bool> ClientEntry::Impl::Compare(v1::ClientRequest request, Hash128 own_res
   const absl::Status status =
       co_await link_.Forward(store_.Known().source(), std::move(request), add);
   if (!status.ok() || failed) co_return false;
-  if (unreported_.stream() != stream) unreported_.Clear();
-  unreported_.set_stream(stream);
-  unreported_.set_reads(unreported_.reads() + 1);
+  v1::ComparedReads& counts = Unreported(stream);
+  counts.set_reads(counts.reads() + 1);
   if (result != own_result) {
-    unreported_.set_mismatches(unreported_.mismatches() + 1);
+    counts.set_mismatches(counts.mismatches() + 1);
     context_.env.log.Log(
         env::LogLevel::kError, "migration",
         absl::StrCat("a read at timestamp ", timestamp, " had different results on the two sides"));
   }
   ReportLater();
   co_return true;
+}
+
+v1::ComparedReads& ClientEntry::Impl::Unreported(uint64_t stream) {
+  if (unreported_.stream() != stream) unreported_.Clear();
+  unreported_.set_stream(stream);
+  return unreported_;
+}
+
+void ClientEntry::Impl::CountNotCompared(uint64_t stream) {
+  v1::ComparedReads& counts = Unreported(stream);
+  counts.set_not_compared(counts.not_compared() + 1);
+  ReportLater();
 }
 
 void ClientEntry::Impl::ReportLater() {
@@ -257,7 +261,7 @@ void ClientEntry::Impl::ReportLater() {
             if (!reply.ok() && sent.mismatches() != 0 && unreported_.mismatches() == 0) {
               unreported_ = sent;
             }
-            if (unreported_.reads() != 0) ReportLater();
+            if (unreported_.reads() != 0 || unreported_.not_compared() != 0) ReportLater();
           });
   });
 }
@@ -266,8 +270,8 @@ ClientEntry::ClientEntry(const control::Context& context, Gateway& gateway)
     : impl_(std::make_unique<Impl>(context, gateway)) {}
 ClientEntry::~ClientEntry() = default;
 
-void ClientEntry::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
-  impl_->Run(std::move(request), std::move(reply), std::move(backlog));
+void ClientEntry::Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user) {
+  impl_->Run(std::move(request), std::move(reply), std::move(backlog), std::move(user));
 }
 
 }  // namespace graphdb::cluster::live

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "core/cluster/control/context.h"
 #include "core/cluster/statement/gateway.h"
@@ -16,7 +17,9 @@ class ClientEntry {
   ClientEntry(const control::Context& context, Gateway& gateway);
   ~ClientEntry();
 
-  void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
+  // As Gateway::Run.
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
+           std::string user = {});
 
  private:
   class Impl;

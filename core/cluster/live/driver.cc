@@ -282,6 +282,7 @@ Task<absl::Status> Driver::Checkpoint(bool now) {
   // Totals, so that repeating the edit does not count a read twice.
   const uint64_t reads = store_.Known().reads_compared() + compared.reads();
   const uint64_t mismatches = store_.Known().read_mismatches() + compared.mismatches();
+  const uint64_t not_compared = store_.Known().reads_not_compared() + compared.not_compared();
   const StateStore::Edit edit = [&](v1::LiveState* next) {
     if (!IsActive(*next) || next->stream().id() != stream->id()) return false;
     bool changed = MergeProgress(stream->progress(), next->mutable_stream()->mutable_progress());
@@ -291,6 +292,10 @@ Task<absl::Status> Driver::Checkpoint(bool now) {
                                                    " keys copied; complete through timestamp ",
                                                    stream->progress().through())),
                   next);
+      changed = true;
+    }
+    if (compared.not_compared() != 0 && not_compared > next->reads_not_compared()) {
+      next->set_reads_not_compared(not_compared);
       changed = true;
     }
     if (compared.reads() == 0 || reads <= next->reads_compared()) return changed;
@@ -305,6 +310,7 @@ Task<absl::Status> Driver::Checkpoint(bool now) {
   GRAPHDB_CO_RETURN_IF_ERROR((co_await store_.Update(edit)).status());
   session_->compared.set_reads(session_->compared.reads() - compared.reads());
   session_->compared.set_mismatches(session_->compared.mismatches() - compared.mismatches());
+  session_->compared.set_not_compared(session_->compared.not_compared() - compared.not_compared());
   co_return absl::OkStatus();
 }
 
@@ -364,6 +370,7 @@ void Driver::CountReads(const v1::ComparedReads& compared) {
   }
   session_->compared.set_reads(session_->compared.reads() + compared.reads());
   session_->compared.set_mismatches(session_->compared.mismatches() + compared.mismatches());
+  session_->compared.set_not_compared(session_->compared.not_compared() + compared.not_compared());
   if (compared.mismatches() != 0) Wake();
 }
 

@@ -87,6 +87,7 @@ void BeginStream(v1::MigrationPhase phase, uint64_t base, v1::LiveState* state) 
   state->clear_problem();
   state->clear_diverged();
   state->clear_reads_compared();
+  state->clear_reads_not_compared();
   state->clear_read_mismatches();
   state->clear_verification();
 }

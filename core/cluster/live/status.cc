@@ -112,6 +112,7 @@ v1::MigrationStatus StatusOf(const Driver& driver, const v1::LiveState& state) {
   status.set_read_percent(state.read_percent());
   *status.mutable_schedule() = state.schedule();
   status.set_reads_compared(state.reads_compared());
+  status.set_reads_not_compared(state.reads_not_compared());
   status.set_read_mismatches(state.read_mismatches());
   if (state.has_verification()) *status.mutable_verification() = state.verification();
   status.set_problem(state.problem());

@@ -82,7 +82,7 @@ void ClientGate::Handle(v1::ClientRequest request, Reply reply, Backlog backlog,
   }
   if (!groups_.started() || !groups_.Find(kMetaGroup) || forming || groups_.map().empty())
     return reply(Forming());
-  clients_.Run(std::move(request), std::move(reply), std::move(backlog));
+  clients_.Run(std::move(request), std::move(reply), std::move(backlog), principal.user);
 }
 
 }  // namespace graphdb::cluster

@@ -13,6 +13,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/schema/advance.h"
+#include "core/cluster/schema/await.h"
 #include "core/cypher/error.h"
 #include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
@@ -164,17 +165,11 @@ class Commands final : public cypher::SchemaCommands {
     co_return all;
   }
 
- private:
-  static double PercentBuilt(const control::ControlReplies& replies, const std::string& name) {
-    double sum = 0;
-    for (const v1::ShardControlReply& shard : replies) {
-      const auto at = std::find(shard.unbuilt().begin(), shard.unbuilt().end(), name);
-      const auto place = static_cast<int>(at - shard.unbuilt().begin());
-      sum += place < shard.unbuilt_percent_size() ? shard.unbuilt_percent(place) : 100;
-    }
-    return replies.empty() ? 0 : sum / static_cast<double>(replies.size());
+  Task<absl::Status> Await(std::optional<std::string> name, Duration timeout) override {
+    return AwaitIndexes(context_, std::move(name), timeout, request_.control);
   }
 
+ private:
   const v1::SchemaRequest* OwnRequest(const v1::Schema& schema) const {
     for (const v1::SchemaRequest& one : schema.requests()) {
       if (one.session() == request_.session && one.sequence() == request_.sequence) return &one;

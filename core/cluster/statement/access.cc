@@ -9,11 +9,6 @@
 namespace graphdb::cluster {
 namespace {
 
-const char* RoleText(v1::Role role) {
-  if (role == v1::ROLE_ADMIN) return "admin";
-  return role == v1::ROLE_WRITER ? "writer" : "reader";
-}
-
 v1::Role RequiredRole(const v1::User& user, const v1::ClientRequest& request, Gateway& gateway,
                       AdminRole admin_role) {
   if (request.has_batch())
@@ -33,6 +28,11 @@ v1::ClientResponse Refusal(absl::StatusCode code, v1::ErrorReason reason,
 }
 
 }  // namespace
+
+const char* RoleText(v1::Role role) {
+  if (role == v1::ROLE_ADMIN) return "admin";
+  return role == v1::ROLE_WRITER ? "writer" : "reader";
+}
 
 const v1::User* FindUser(const v1::Users& users, const std::string& name) {
   const auto before = [](const v1::User& user, const std::string& key) {

@@ -13,6 +13,7 @@
 
 namespace graphdb::cluster {
 
+const char* RoleText(v1::Role role);
 const v1::User* FindUser(const v1::Users& users, const std::string& name);
 
 // Returns the role that `user` needs for an admin request.

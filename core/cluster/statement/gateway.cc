@@ -7,6 +7,8 @@
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
+#include "core/cluster/statement/server_info.h"
+#include "core/cypher/error.h"
 #include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster {
@@ -67,11 +69,16 @@ void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_sc
   catalog_ = std::make_unique<statement::CatalogCache>(cluster);
 }
 
-PlanOr Gateway::PlanOf(const std::string& text) {
+PlanOr Gateway::PlanOf(const v1::QueryRequest& query) {
   cypher::PrepareOptions options;
   options.procedures = options_.procedures;
   if (catalog_ != nullptr) options.catalog = &catalog_->Get();
-  return plans_.Get(text, options);
+  PlanOr plan = plans_.Get(query.text(), options);
+  if (!plan.ok() || !query.administrative_only() || !(*plan)->uses_graph()) return plan;
+  return cypher::RuntimeError(
+      "SemanticError", "NotOnSystemDatabase",
+      "the database `system` accepts only administrative commands, such as SHOW DATABASES; run "
+      "statements on the graph and its indexes in the database `neo4j`");
 }
 
 size_t Gateway::running() const { return registry_->running(); }
@@ -86,19 +93,25 @@ v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
 bool Gateway::OnlyReads(const v1::ClientRequest& request) {
   if (request.has_transaction()) return false;
   if (request.has_batch()) return txn::OnlyReads(request.batch());
-  if (!request.has_query()) return false;
-  const PlanOr plan = PlanOf(request.query().text());
+  if (!request.has_query() || request.query().administrative_only()) return false;
+  const PlanOr plan = PlanOf(request.query());
   return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system() && !(*plan)->reads_files();
 }
 
+bool Gateway::IsRepeatable(const v1::ClientRequest& request) {
+  if (!request.has_query()) return true;
+  const PlanOr plan = PlanOf(request.query());
+  return plan.ok() && (*plan)->is_repeatable();
+}
+
 v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
-  const PlanOr plan = PlanOf(query.text());
+  const PlanOr plan = PlanOf(query);
   if (!plan.ok()) return v1::ROLE_READER;  // it fails without running
-  if ((*plan)->is_on_transactions()) return v1::ROLE_ADMIN;
+  if ((*plan)->needs_admin()) return v1::ROLE_ADMIN;
   return (*plan)->is_write() || (*plan)->reads_files() ? v1::ROLE_WRITER : v1::ROLE_READER;
 }
 
-void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
+void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user) {
   if (request.has_rollback()) return reply(open_->Rollback(request.transaction()));
   if (request.has_discard()) return reply(open_->Discard(request.transaction()));
   if (request.has_transaction() && !request.has_commit()) request.set_retry(false);
@@ -112,7 +125,7 @@ void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   if (request.has_batch())
     return RunBatch(std::move(request), std::move(reply), std::move(backlog));
   if (request.has_query()) {
-    return RunStatement(std::move(request), std::move(reply), std::move(backlog));
+    return RunStatement(std::move(request), std::move(reply), std::move(backlog), std::move(user));
   }
   if (request.has_begin()) return Begin(std::move(request), std::move(reply), std::move(backlog));
   if (request.has_commit()) return Commit(std::move(request), std::move(reply));
@@ -164,12 +177,13 @@ void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) 
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 
-void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog) {
-  PlanOr plan = PlanOf(request.query().text());
+void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog,
+                           std::string user) {
+  PlanOr plan = PlanOf(request.query());
   auto client =
       ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));
-  auto run = [this, plan = std::move(plan)](statement::Statement& statement,
-                                            v1::ClientRequest admitted) mutable {
+  auto run = [this, plan = std::move(plan), user = std::move(user)](
+                 statement::Statement& statement, v1::ClientRequest admitted) mutable {
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
     hooks.csv_files = env_.csv_files;
     hooks.unix_ms = env_.clock.WallUnixMilliseconds();
@@ -179,6 +193,8 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
       if (identity.session == 0) identity.session = hooks.random.Next();
       hooks.schema = make_schema_commands_(*cluster_, std::move(identity));
       hooks.transactions = statement::ClusterCommands(*cluster_);
+      hooks.server = std::make_unique<cypher::ServerInfo>(
+          statement::DescribeServer(*cluster_, std::move(user)));
     }
     if (!admitted.has_transaction()) {
       return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),

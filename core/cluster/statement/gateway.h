@@ -50,20 +50,24 @@ class Gateway {
   // Gives statements the schema and the other nodes. `cluster` outlives every request.
   void Attach(const control::Context& cluster, MakeSchemaCommands make_schema_commands);
 
-  void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr);
+  // `user` is the one that SHOW CURRENT USER names.
+  void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
+           std::string user = {});
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
   // Whether it is a read that another database with the same graph could answer. False also for a
   // statement that cannot be planned.
   bool OnlyReads(const v1::ClientRequest& request);
+  // Of such a read: whether the other database must give the same rows.
+  bool IsRepeatable(const v1::ClientRequest& request);
   v1::Role RequiredRole(const v1::QueryRequest& query);
   size_t running() const;
   WorkStats work() const;
   txn::TransactionManager& transactions() { return transactions_; }
 
  private:
-  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const std::string& text);
+  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const v1::QueryRequest& query);
   void RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog);
-  void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog);
+  void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
   void Begin(v1::ClientRequest request, Reply reply, Backlog backlog);
   void Commit(v1::ClientRequest request, Reply reply);
 

@@ -54,7 +54,7 @@ bool ParseStoredRows(const std::string& bytes, v1::QueryRows* rows) {
 v1::StatementKind KindOf(const cypher::Plan& plan) {
   if (plan.explain()) return v1::STATEMENT_EXPLAIN;
   if (!plan.is_write()) return v1::STATEMENT_READ;
-  if (plan.is_system()) return v1::STATEMENT_SCHEMA;
+  if (plan.changes_schema()) return v1::STATEMENT_SCHEMA;
   return plan.columns().empty() ? v1::STATEMENT_WRITE : v1::STATEMENT_READ_WRITE;
 }
 
@@ -106,6 +106,7 @@ class QueryRun {
   bool streams_ = false;
   bool discarded_ = false;  // execution was ended early, because the client wants no more rows
   bool plan_as_profile_ = false;
+  bool on_system_database_ = false;
   absl::Status last_error_;  // of the attempt before
 };
 
@@ -150,6 +151,8 @@ cypher::ExecuteOptions QueryRun::Options() {
   options.unix_ms = hooks_.unix_ms;
   options.csv_files = hooks_.csv_files;
   options.plan_as_profile = plan_as_profile_;
+  options.server = hooks_.server.get();
+  options.on_system_database = on_system_database_;
   if (hooks_.open == nullptr) {
     options.run_transaction = [this](cypher::InnerBody body) { return RunInner(std::move(body)); };
   }
@@ -243,6 +246,7 @@ txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
                                                v1::ClientRequest* request) {
   manager_ = &manager;
   plan_as_profile_ = plan_->explain() && request->query().plan_as_profile();
+  on_system_database_ = request->query().administrative_only();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeParameters(request->mutable_query()));
   txn::RunRequest how = RunRequestOf(*request, statement_);
   if (plan_->has_inner_transactions()) {

@@ -34,6 +34,7 @@ struct QueryHooks {
   int64_t unix_ms = 0;  // when the statement began
   // If set, the statement is a step of this transaction and commits nothing.
   txn::GraphTransaction* open = nullptr;
+  std::unique_ptr<const cypher::ServerInfo> server = nullptr;  // may be null
 };
 
 // The plan of the request's text, or why there is none.

@@ -139,6 +139,10 @@ class WorkerSchema final : public cypher::SchemaCommands {
     co_await statement_.ToLoop();
     co_return co_await inner_.List();
   }
+  Task<absl::Status> Await(std::optional<std::string> name, Duration timeout) override {
+    co_await statement_.ToLoop();
+    co_return co_await inner_.Await(std::move(name), timeout);
+  }
 
  private:
   Task<absl::Status> BeginChange() {

@@ -8,6 +8,7 @@
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/operators/subquery.h"
 #include "core/cypher/value_size.h"
 
 namespace graphdb::cypher {
@@ -288,6 +289,7 @@ std::unique_ptr<Operator> UnionNode::Open(ExecutionContext& context) const {
 std::string UnionNode::Describe() const { return "Union"; }
 
 std::unique_ptr<Operator> CallNode::Open(ExecutionContext& context) const {
+  if (procedure == nullptr) return OpenAwaitIndexes(context, *this);
   return std::make_unique<Call>(context, *this);
 }
 std::string CallNode::Describe() const { return absl::StrCat("Call ", call->procedure); }

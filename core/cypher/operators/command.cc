@@ -1,4 +1,4 @@
-// Index, constraint and transaction commands. The columns are listed in parser_command.cc.
+// CREATE and DROP of indexes and constraints, SHOW and TERMINATE. parser_show.cc lists the columns.
 #include <algorithm>
 #include <utility>
 
@@ -11,6 +11,7 @@
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/server_rows.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -57,18 +58,19 @@ class Command : public Operator {
   txn::AsyncOr<bool> Next(Batch* out) override {
     if (std::exchange(done_, true)) co_return false;
     GRAPHDB_CO_RETURN_IF_ERROR(ReadArguments());
-    if (OnTransactions() ? context_.options().transactions == nullptr
-                         : context_.options().schema == nullptr) {
-      co_return NotSupported(kNoOffset, "this command in this context");
-    }
+    if (!IsAvailable()) co_return NotSupported(kNoOffset, "this command in this context");
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Run());
     *out = std::move(rows_);
     co_return !out->empty();
   }
 
  private:
-  bool OnTransactions() const {
-    return command_.kind == Kind::kShowTransactions || command_.kind == Kind::kTerminate;
+  bool IsAvailable() const {
+    const ExecuteOptions& options = context_.options();
+    if (command_.on_transactions()) return options.transactions != nullptr;
+    if (command_.on_schema()) return options.schema != nullptr;
+    return options.server != nullptr || command_.kind == Kind::kShowProcedures ||
+           command_.kind == Kind::kShowFunctions;
   }
 
   absl::Status ReadArguments() {
@@ -76,12 +78,13 @@ class Command : public Operator {
     for (const ExprPtr& expr : command_.arguments) {
       GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(*expr, scratch.data(), context_.eval()));
       for (const Datum& item :
-           value.is_list() && OnTransactions() ? value.list() : DatumList{value}) {
+           value.is_list() && command_.on_transactions() ? value.list() : DatumList{value}) {
         if (!item.is_string() || item.string().empty()) {
-          return RuntimeError("TypeError", "InvalidArgumentType",
-                              absl::StrCat(OnTransactions() ? "a transaction id" : "a name",
-                                           " must be a string that is not empty"),
-                              expr->begin);
+          return RuntimeError(
+              "TypeError", "InvalidArgumentType",
+              absl::StrCat(command_.on_transactions() ? "a transaction id" : "a name",
+                           " must be a string that is not empty"),
+              expr->begin);
         }
         names_.push_back(item.string());
       }
@@ -100,8 +103,34 @@ class Command : public Operator {
       case Kind::kTerminate:
         return Terminate();
       default:
-        return ShowSchema();
+        return command_.on_schema() ? ShowSchema() : ShowServer();
     }
+  }
+
+  std::vector<DatumMap> ServerRows() const {
+    const ServerInfo* const server = context_.options().server;
+    switch (command_.kind) {
+      case Kind::kShowDatabases:
+        return DatabaseRows(*server, names_.empty() ? absl::string_view() : names_[0]);
+      case Kind::kShowDefaultDatabase:
+        return DatabaseRows(*server, kDefaultDatabase);
+      case Kind::kShowProcedures:
+        return ProcedureRows();
+      case Kind::kShowFunctions:  // none is user-defined
+        return command_.type.empty() ? FunctionRows() : std::vector<DatumMap>();
+      default:
+        return UserRows(*server, command_.kind == Kind::kShowCurrentUser);
+    }
+  }
+
+  Task<absl::Status> ShowServer() {
+    for (DatumMap& named : ServerRows()) {
+      Datum* const row = rows_.Add();
+      for (size_t i = 0; i < command_.columns.size(); ++i) {
+        row[command_.slots[i]] = std::move(named[command_.columns[i]]);
+      }
+    }
+    co_return absl::OkStatus();
   }
 
   Task<absl::Status> Create() {
@@ -182,7 +211,7 @@ class Command : public Operator {
   }
 
   const CommandClause& command_;
-  std::vector<std::string> names_;  // of the index, or of transactions
+  std::vector<std::string> names_;  // of the index, the database or transactions
   Batch rows_;
   bool done_ = false;
 };
@@ -196,7 +225,10 @@ std::unique_ptr<Operator> CommandNode::Open(ExecutionContext& context) const {
 std::string CommandNode::Describe() const {
   static constexpr absl::string_view kNames[] = {"Create",           "Drop",
                                                  "ShowIndexes",      "ShowConstraints",
-                                                 "ShowTransactions", "TerminateTransactions"};
+                                                 "ShowTransactions", "TerminateTransactions",
+                                                 "ShowDatabases",    "ShowDefaultDatabase",
+                                                 "ShowUsers",        "ShowCurrentUser",
+                                                 "ShowProcedures",   "ShowFunctions"};
   const absl::string_view object = command->constraint ? "Constraint" : "Index";
   return absl::StrCat(kNames[static_cast<size_t>(command->kind)], command->writes() ? object : "");
 }

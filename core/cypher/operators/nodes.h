@@ -279,7 +279,7 @@ struct UnionNode : PlanNode {
 };
 
 struct CallNode : PlanNode {
-  const Procedure* procedure = nullptr;
+  const Procedure* procedure = nullptr;  // null: a built-in one that waits for indexes
   const CallClause* call = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
 };
@@ -292,6 +292,7 @@ struct SubqueryNode : PlanNode {
   std::vector<std::pair<size_t, int>> outputs;
   bool optional = false;
   bool writes = false;
+  bool of_graph = false;  // as BuiltinProcedure::of_graph
   const InTransactions* batches = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
 };

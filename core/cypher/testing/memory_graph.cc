@@ -67,6 +67,13 @@ txn::AsyncOr<bool> MemorySchema::Drop(std::string name, bool constraint, bool if
   co_return dropped;
 }
 
+// Its indexes are online at once.
+Task<absl::Status> MemorySchema::Await(std::optional<std::string> name, Duration) {
+  const auto named = [&name](const graph::IndexDefinition& index) { return index.name == *name; };
+  const bool found = !name.has_value() || std::any_of(indexes_.begin(), indexes_.end(), named);
+  co_return found ? absl::OkStatus() : absl::NotFoundError("there is no such name");
+}
+
 txn::AsyncOr<std::vector<IndexInfo>> MemorySchema::List() {
   std::vector<IndexInfo> list(1);
   list[0].definition.name = "_labels";

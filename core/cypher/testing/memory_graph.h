@@ -77,6 +77,7 @@ class MemorySchema : public SchemaCommands {
   txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override;
   txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override;
   txn::AsyncOr<std::vector<IndexInfo>> List() override;
+  Task<absl::Status> Await(std::optional<std::string> name, Duration timeout) override;
 
  private:
   std::vector<graph::IndexDefinition>& indexes_;

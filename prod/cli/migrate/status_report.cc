@@ -66,8 +66,12 @@ std::string ReadsText(const v1::MigrationStatus& status) {
     absl::StrAppend(&text, ", then ", absl::StrJoin(status.schedule(), "%, "), "% (next step in ",
                     PeriodText(status.next_step_ms()), ")");
   }
-  return absl::StrCat(text, "; ", status.reads_compared(), " compared, ", status.read_mismatches(),
-                      " mismatched");
+  absl::StrAppend(&text, "; ", status.reads_compared(), " compared, ", status.read_mismatches(),
+                  " mismatched");
+  if (status.reads_not_compared() != 0) {
+    absl::StrAppend(&text, ", ", status.reads_not_compared(), " could not be compared");
+  }
+  return text;
 }
 
 std::string VerificationText(const v1::MigrationStatus& status) {
@@ -184,6 +188,7 @@ Json MigrationJson(const v1::MigrationStatus& status) {
       {"schedule", List(status.schedule())},
       {"next_step_ms", status.schedule().empty() ? Json(nullptr) : Json(status.next_step_ms())},
       {"reads_compared", status.reads_compared()},
+      {"reads_not_compared", status.reads_not_compared()},
       {"read_mismatches", status.read_mismatches()},
       {"verification", nullptr},
       {"switches", status.switches()},

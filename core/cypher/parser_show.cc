@@ -1,0 +1,215 @@
+// SHOW and TERMINATE. Each becomes a CommandClause followed by the projections that YIELD and
+// RETURN stand for.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/error.h"
+#include "core/cypher/parser_internal.h"
+
+namespace graphdb::cypher {
+namespace {
+
+using Kind = CommandClause::Kind;
+
+// What else Neo4j can show, by the first word after SHOW.
+constexpr absl::string_view kUnsupportedListings =
+    "ALIAS ALIASES POPULATED PRIVILEGE PRIVILEGES ROLE ROLES SERVER SERVERS SETTING SETTINGS "
+    "SUPPORTED USER";
+
+// Only YIELD shows a column that is marked with '+'. operators/command.cc fills the columns of
+// indexes, constraints and transactions in this order.
+absl::string_view ColumnListOf(Kind kind) {
+  switch (kind) {
+    case Kind::kShowIndexes:
+      return "id name state populationPercent type entityType labelsOrTypes properties "
+             "owningConstraint +createStatement";
+    case Kind::kShowConstraints:
+      return "id name type entityType labelsOrTypes properties ownedIndex +createStatement";
+    case Kind::kShowTransactions:
+      return "transactionId node currentQuery status startTime elapsedTime estimatedUsedHeapMemory";
+    case Kind::kShowDatabases:
+    case Kind::kShowDefaultDatabase:
+      return "name type aliases access +databaseID +serverID address role writer requestedStatus "
+             "currentStatus statusMessage default home +currentPrimariesCount "
+             "+currentSecondariesCount +requestedPrimariesCount +requestedSecondariesCount "
+             "+creationTime +lastStartTime +lastStopTime +store +lastCommittedTxn +replicationLag "
+             "constituents +options";
+    case Kind::kShowUsers:
+    case Kind::kShowCurrentUser:
+      return "user roles passwordChangeRequired suspended home";
+    case Kind::kShowProcedures:
+      return "name description mode worksOnSystem +signature +argumentDescription "
+             "+returnDescription +admin +rolesExecution +rolesBoostedExecution +isDeprecated "
+             "+deprecatedBy +option";
+    case Kind::kShowFunctions:
+      return "name category description +signature +isBuiltIn +argumentDescription "
+             "+returnDescription +aggregating +rolesExecution +rolesBoostedExecution "
+             "+isDeprecated +deprecatedBy";
+    default:
+      return "transactionId message";
+  }
+}
+
+std::vector<std::string> ColumnsOf(Kind kind, bool all) {
+  std::vector<std::string> columns;
+  for (absl::string_view name : absl::StrSplit(ColumnListOf(kind), ' ')) {
+    if (absl::ConsumePrefix(&name, "+") && !all) continue;
+    if (kind == Kind::kShowDefaultDatabase && (name == "default" || name == "home")) continue;
+    columns.emplace_back(name);
+  }
+  return columns;
+}
+
+std::vector<ReturnItem> ItemsOf(const std::vector<std::string>& names, uint32_t begin) {
+  std::vector<ReturnItem> items;
+  for (const std::string& name : names) {
+    ReturnItem& item = items.emplace_back();
+    item.expr = std::make_unique<Expr>();
+    item.expr->kind = ExprKind::kVariable;
+    item.expr->name = item.alias = name;
+    item.expr->begin = item.expr->end = item.begin = begin;
+    item.has_alias = true;
+  }
+  return items;
+}
+
+}  // namespace
+
+absl::Status Parser::ParseShowOrTerminate(SingleQuery& query) {
+  const bool show = AtWord("SHOW");
+  const uint32_t begin = Take().begin;
+  CommandClause command;
+  if (TryWord("TRANSACTION TRANSACTIONS")) {
+    command.kind = show ? Kind::kShowTransactions : Kind::kTerminate;
+    GRAPHDB_RETURN_IF_ERROR(ParseTransactionIds(command));
+  } else {
+    GRAPHDB_RETURN_IF_ERROR(show ? ParseListing(command) : Unexpected("TRANSACTION"));
+  }
+  const Kind kind = command.kind;
+  command.columns = ColumnsOf(kind, /*all=*/true);
+  query.clauses.push_back({begin, std::move(command)});
+  return ParseCommandResult(kind, query);
+}
+
+bool Parser::AtCommandResult() const {
+  return At(TokenKind::kEnd) || At(TokenKind::kSemicolon) || AtWord("YIELD WHERE RETURN");
+}
+
+absl::Status Parser::ParseTransactionIds(CommandClause& command) {
+  if (AtCommandResult()) {
+    return command.kind == Kind::kTerminate ? Unexpected("a transaction id in quotes")
+                                            : absl::OkStatus();
+  }
+  do {
+    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr id, ParseExpression());
+    command.arguments.push_back(std::move(id));
+  } while (TryTake(TokenKind::kComma));
+  return absl::OkStatus();
+}
+
+bool Parser::TryWords(absl::string_view first, absl::string_view second) {
+  if (!AtWord(first) || !AtWord(second, 1)) return false;
+  at_ += 2;
+  return true;
+}
+
+absl::Status Parser::ParseListing(CommandClause& command) {
+  if (TryWord("DATABASE DATABASES")) {
+    command.kind = Kind::kShowDatabases;
+    return AtCommandResult() ? absl::OkStatus() : ParseCommandName(command);
+  }
+  if (TryWords("DEFAULT HOME", "DATABASE")) {
+    command.kind = Kind::kShowDefaultDatabase;
+    return absl::OkStatus();
+  }
+  if (TryWords("CURRENT", "USER")) {
+    command.kind = Kind::kShowCurrentUser;
+    return absl::OkStatus();
+  }
+  const bool users = AtWord("USERS") || (AtWord("USER") && Peek(1).kind == TokenKind::kEnd);
+  if (users) {
+    Take();
+    command.kind = Kind::kShowUsers;
+    return AtWord("WITH") ? NotSupported(Peek().begin, "SHOW USERS WITH AUTH") : absl::OkStatus();
+  }
+  if (TryWord("PROCEDURE PROCEDURES")) {
+    command.kind = Kind::kShowProcedures;
+    return ParseExecutable();
+  }
+  const bool user_defined = TryWords("USER", "DEFINED");
+  const bool built_in = !user_defined && TryWords("BUILT", "IN");
+  if (!user_defined && !built_in && !AtWord("CONSTRAINT CONSTRAINTS", 1)) TryWord("ALL");
+  if (TryWord("FUNCTION FUNCTIONS")) {
+    command.kind = Kind::kShowFunctions;
+    if (user_defined) command.type = "USER DEFINED";
+    return ParseExecutable();
+  }
+  return user_defined || built_in ? Unexpected("FUNCTIONS") : ParseSchemaListing(command);
+}
+
+// Every user may call every function and procedure, so EXECUTABLE selects all of them.
+absl::Status Parser::ParseExecutable() {
+  if (!TryWord("EXECUTABLE") || !TryWord("BY") || TryWords("CURRENT", "USER")) {
+    return absl::OkStatus();
+  }
+  return NotSupported(Peek().begin, "EXECUTABLE BY a user other than CURRENT USER");
+}
+
+absl::Status Parser::ParseSchemaListing(CommandClause& command) {
+  if (AtWord(kUnsupportedListings)) {
+    return NotSupported(Peek().begin, absl::StrCat("SHOW ", absl::AsciiStrToUpper(TextOf(Peek())),
+                                                   "; SHOW lists databases, users, procedures, "
+                                                   "functions, indexes, constraints and "
+                                                   "transactions"));
+  }
+  if (AtWord("INDEX INDEXES", 1) && (AtWord("RANGE") || AtWord(kOtherIndexKinds))) {
+    command.type = absl::AsciiStrToUpper(TextOf(Take()));
+  } else if (AtWord("CONSTRAINT CONSTRAINTS", 1)) {
+    TryWord("ALL UNIQUE UNIQUENESS");
+  }
+  command.kind = AtWord("INDEX INDEXES") ? Kind::kShowIndexes : Kind::kShowConstraints;
+  if (TryWord("INDEX INDEXES CONSTRAINT CONSTRAINTS")) return absl::OkStatus();
+  return Unexpected(
+      "DATABASES, USERS, PROCEDURES, FUNCTIONS, INDEXES, CONSTRAINTS or TRANSACTIONS");
+}
+
+absl::Status Parser::ParseCommandResult(Kind kind, SingleQuery& query) {
+  const uint32_t begin = Peek().begin;
+  ProjectionClause yielded;
+  if (TryKeyword(Keyword::kYield)) {
+    GRAPHDB_ASSIGN_OR_RETURN(yielded, ParseProjection(false));
+    for (const ReturnItem& item : yielded.items) {
+      if (item.expr->kind == ExprKind::kVariable && !yielded.star) continue;
+      return SyntaxError("UnexpectedSyntax", item.begin, "YIELD takes * or names of columns");
+    }
+    if (std::exchange(yielded.star, false)) {
+      yielded.items = ItemsOf(ColumnsOf(kind, /*all=*/true), begin);
+    }
+  } else {
+    yielded.items = ItemsOf(ColumnsOf(kind, /*all=*/false), begin);
+    if (TryKeyword(Keyword::kWhere)) {
+      GRAPHDB_ASSIGN_OR_RETURN(yielded.where, ParseExpression());
+    }
+  }
+  ProjectionClause result;
+  if (TryKeyword(Keyword::kReturn)) {
+    GRAPHDB_ASSIGN_OR_RETURN(result, ParseProjection(true));
+  } else {
+    std::vector<std::string> columns;
+    columns.reserve(yielded.items.size());
+    for (const ReturnItem& item : yielded.items) columns.push_back(item.alias);
+    result.is_return = true;
+    result.items = ItemsOf(columns, begin);
+  }
+  query.clauses.push_back({begin, std::move(yielded)});
+  query.clauses.push_back({begin, std::move(result)});
+  return absl::OkStatus();
+}
+
+}  // namespace graphdb::cypher
