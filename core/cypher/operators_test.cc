@@ -222,6 +222,28 @@ TEST(CommandTest, PlansTellCommandsFromQueries) {
   }
 }
 
+TEST(CommandTest, PlansTellWhetherTheirRowsAreRepeatable) {
+  for (const std::string values :
+       {"p.brand, p.updated, 'limit' AS sum", "date(p.born)", "count(*)", "date('2024-02-29')",
+        "sum(size(p.name))", "count { (p)--() }"}) {
+    EXPECT_TRUE((*Prepare("MATCH (p:P) RETURN " + values, {}))->is_repeatable()) << values;
+  }
+  for (const std::string values :
+       {"rand()", "randomUUID()", "date()", "date($map)", "time({timezone: 'Z'})", "timestamp()",
+        "p LIMIT 1", "collect(p)", "sum(p.x)", "[(p)--(q) | q]", "collect { RETURN 1 }"}) {
+    EXPECT_FALSE((*Prepare("MATCH (p:P) RETURN " + values, {}))->is_repeatable()) << values;
+  }
+}
+
+TEST_F(OperatorsTest, AnOrderedPlanOutlivesItsIndex) {
+  MakePeople();
+  Run("CREATE INDEX age FOR (n:P) ON (n.age)");
+  const graph::Catalog catalog = graph_.Catalog();
+  Run("DROP INDEX age");
+  options_.prepare.catalog = &catalog;
+  EXPECT_EQ(Value("MATCH (n:P) RETURN n.age ORDER BY n.age SKIP 40 LIMIT 1"), "1");
+}
+
 class TwoStatements : public TransactionCommands {
  public:
   txn::AsyncOr<std::vector<StatementInfo>> List() override { co_return statements_; }
