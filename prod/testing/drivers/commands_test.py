@@ -8,7 +8,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "operations"))
 from cluster import ClusterTest, main  # noqa: E402
-from prod.testing.launcher.nodes import eventually, free_address, run  # noqa: E402
+from prod.testing.launcher.nodes import attempt, eventually, free_address  # noqa: E402
 
 
 class CommandsTest(ClusterTest):
@@ -22,9 +22,11 @@ class CommandsTest(ClusterTest):
         return cluster
 
     def drive(self, case):
+        drivers = os.environ["GRAPHDB_DRIVERS"]
         with self.subTest(case=case):
-            run(os.environ["GRAPHDB_DRIVERS"] + "/node", HERE / "commands.mjs", case,
-                f"bolt://{self.bolt}")
+            result = attempt(f"{drivers}/node", HERE / "commands.mjs", case, f"bolt://{self.bolt}",
+                             GRAPHDB_DRIVERS=drivers)
+            self.assertEqual(result.returncode, 0, result.stderr[:3000])
 
     def test_commands(self):
         cluster = self.start()
