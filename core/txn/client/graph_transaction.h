@@ -50,7 +50,8 @@ struct NodeSearch {
   std::string label;                      // empty: every node
   std::vector<std::string> properties;    // a node that lacks one of them is never found
   std::vector<graph::IndexRange> ranges;  // in any order; ignored without properties
-  // Ascending by the properties, as ORDER BY sorts. kUnavailable if the index is gone.
+  // Ascending by the properties, as ORDER BY sorts, except that long values with one prefix are in
+  // order only within a page. If the index is gone: kNotFound at the first page, else kUnavailable.
   bool ordered = false;
   size_t enough = SIZE_MAX;  // a hint for the size of a page
 };

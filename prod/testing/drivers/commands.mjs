@@ -50,8 +50,9 @@ const cases = {
     const procedures = await rows('SHOW PROCEDURES EXECUTABLE YIELD name, returnDescription');
     assert.ok(procedures.length >= 9);
     for (const each of procedures.filter((p) => p.returnDescription.length > 0)) {
-      assert.deepEqual(await graph.run(`CALL ${each.name}()`).keys(),
-        each.returnDescription.map((field) => field.name));
+      const result = graph.run(`CALL ${each.name}()`);
+      assert.deepEqual(await result.keys(), each.returnDescription.map((field) => field.name));
+      await result;
     }
     for (const text of ['SHOW ROLES', 'USE neo4j RETURN 1', 'CREATE DATABASE other']) {
       await assert.rejects(graph.run(text), /not supported/);
