@@ -35,7 +35,13 @@ struct EvalContext {
   std::vector<NodeRef>* wanted = nullptr;
   // The record of a node of which only the id is known.
   NodeRef (*unfetched)(void* owner, ElementId id) = nullptr;
+  // Is told that the values under construction take `bytes`. An error ends the evaluation.
+  absl::Status (*hold)(void* owner, size_t bytes) = nullptr;
   void* owner = nullptr;
+  // The bytes of the new values of one row that no operator has charged yet, and how many of them
+  // `hold` has allowed.
+  size_t building = 0;
+  size_t building_held = 0;
   int64_t unix_ms = 0;                     // the present, for the whole statement
   std::map<int, const Datum*> outer_rows;  // of the subqueries that are running, by Query::number
   std::shared_ptr<RegexCache> regexes;
@@ -50,6 +56,12 @@ absl::Status CountCopy(EvalContext& context, const Datum& value);
 // `times` over, with all of `other` at most.
 absl::Status CountComparison(EvalContext& context, const Datum& value, size_t times,
                              const Datum& other);
+// What a text, list or map takes apart from its content, and what a map takes for each entry.
+inline constexpr size_t kValueOverheadBytes = 48;
+inline constexpr size_t kMapEntryBytes = 96;
+// Counts memory that a new value takes or is about to take. Evaluate gives back what its result
+// does not keep.
+absl::Status Reserve(EvalContext& context, size_t bytes);
 // The value of a property, copied and counted.
 absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property);
 
@@ -68,6 +80,12 @@ using FunctionBody = absl::StatusOr<Datum> (*)(EvalContext& context, const Datum
 
 enum class FunctionKind : uint8_t { kScalar, kAggregate };
 
+enum class ClockUse : uint8_t {
+  kNever,
+  kAlways,
+  kByDefault,  // without its optional arguments, or if the last one is a map with a time zone
+};
+
 struct FunctionSpec {
   absl::string_view name;  // lower case
   int args_min = 0;
@@ -83,6 +101,7 @@ struct FunctionSpec {
   bool shares = false;       // its value is an argument or a part of one: nothing is copied
   bool on_shards = true;     // false: it needs the clock or the time zones, or older nodes lack it
   bool internal = false;     // only built-in procedures may call it
+  ClockUse clock = ClockUse::kNever;
 };
 
 constexpr FunctionSpec TakesNull(FunctionSpec spec) {
@@ -96,6 +115,7 @@ absl::Status BadArgument(absl::string_view function, const Datum& got);
 // Index in the table, or -1; the case of letters doesn't matter.
 int FindFunction(absl::string_view name);
 const FunctionSpec& FunctionAt(int index);
+int FunctionCount();
 
 // The parts of the table (functions_*.cc).
 absl::Span<const FunctionSpec> GraphFunctions();
