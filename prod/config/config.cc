@@ -2,11 +2,13 @@
 
 #include <unistd.h>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "prod/config/bolt_section.h"
 #include "prod/config/config_file.h"
 #include "prod/config/cross_checks.h"
 #include "prod/config/machine.h"
@@ -173,18 +175,11 @@ void ReadSingleNode(const Sections& in, Mistakes* mistakes, Config* config) {
 // After the client addresses are known.
 void ReadBolt(const YamlSection& bolt, Mistakes* mistakes, Config* config) {
   if (!bolt.present()) return;
-  bolt.Require("listen_addr", "0.0.0.0:7687");
-  BoltConfig& out = config->bolt.emplace();
-  bolt.Address("listen_addr", &out.listen_addr);
-  out.advertised_addr = out.listen_addr;
-  if (config->node_index < config->client_addresses.size() && out.listen_addr.is_any_host()) {
-    out.advertised_addr.host =
-        ParseHostPort(config->AdvertisedClientAddress()).value_or(HostPort()).host;
+  std::string client_host;
+  if (config->node_index < config->client_addresses.size()) {
+    client_host = ParseHostPort(config->AdvertisedClientAddress()).value_or(HostPort()).host;
   }
-  bolt.Address("advertised_addr", &out.advertised_addr);
-  if (bolt.Has("advertised_addr") && out.advertised_addr.is_any_host()) {
-    bolt.AddValue("advertised_addr", "an address that drivers can connect to");
-  }
+  BoltConfig& out = config->bolt.emplace(ReadBoltSection(bolt, client_host, mistakes));
   out.has_own_tls = bolt.Has("tls");
   out.tls = out.has_own_tls ? ReadTls(bolt, false, mistakes) : config->grpc.tls;
 }
@@ -339,6 +334,11 @@ std::vector<std::string> SecurityWarnings(const Config& config) {
                                     " has no TLS, so data and passwords cross the network in plain "
                                     "text; set grpc.tls or bolt.tls"));
   }
+  if (config.bolt.has_value() && absl::c_linear_search(config.bolt->allowed_origins, "*")) {
+    warnings.emplace_back(
+        "bolt.allowed_origins contains \"*\", so every web page can connect through the browser of "
+        "anyone who can reach the Bolt port; list the origins of your own pages instead");
+  }
   if (config.raft.has_value() && !config.raft->tls.enabled &&
       !IsLoopback(config.raft->listen_addr)) {
     warnings.push_back(absl::StrCat("the Raft port ", config.raft->listen_addr.ToString(),
@@ -379,7 +379,7 @@ std::string Describe(const Config& config) {
   if (config.bolt.has_value()) {
     absl::StrAppend(&out, "bolt      ", config.bolt->listen_addr.ToString(), ", reached at ",
                     config.bolt->advertised_addr.ToString(), ", ", DescribeTls(config.bolt->tls),
-                    "\n");
+                    "\n", DescribeOrigins(*config.bolt));
   }
   if (!config.import_dir.empty()) absl::StrAppend(&out, "import    ", config.import_dir, "\n");
   if (!config.milestone2()) {

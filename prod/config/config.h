@@ -101,6 +101,8 @@ struct BoltConfig {
   HostPort advertised_addr;  // in routing tables
   TlsConfig tls;             // that of gRPC unless bolt.tls is given
   bool has_own_tls = false;
+  // The web pages that may connect, each as a browser writes it in the Origin header, or "*".
+  std::vector<std::string> allowed_origins;
 };
 
 struct StorageConfig {

@@ -28,7 +28,7 @@ const Sections& NodeSections() {
                     {"data_dir", "disk_backed_edges", "cache_size", "block_cache", "node_cache",
                      "write_buffer", "min_free"}},
                    {"query", {"memory_budget", "worker_threads", "slow_threshold", "import_dir"}},
-                   {"bolt", {"listen_addr", "advertised_addr", "tls"}},
+                   {"bolt", {"listen_addr", "advertised_addr", "allowed_origins", "tls"}},
                    {"bolt.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
                    {"sharding", {"num_shards", "cluster_nodes", "replication_factor"}},
                    {"security", {"audit_log", "recovery_password_file"}},
@@ -41,7 +41,8 @@ const Sections& NodeSections() {
 
 const Sections& ProxySections() {
   static const Sections* const sections =
-      new Sections{{"", {"listen_addr", "tls", "primary", "shadow", "metrics", "held"}},
+      new Sections{{"", {"listen_addr", "tls", "primary", "shadow", "metrics", "held", "bolt"}},
+                   {"bolt", {"listen_addr", "advertised_addr", "allowed_origins"}},
                    {"tls", {"enabled", "cert_file", "key_file"}},
                    {"primary", {"addresses", "tls", "user", "password_file"}},
                    {"primary.tls", {"enabled", "ca_file", "server_cert_file"}},

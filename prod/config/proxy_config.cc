@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
+#include "prod/config/bolt_section.h"
 #include "prod/config/config_file.h"
 #include "prod/config/cross_checks.h"
 #include "prod/config/units.h"
@@ -17,6 +18,7 @@ namespace graphdb::config {
 namespace {
 
 constexpr char kListenKey[] = "listen_addr";
+constexpr char kBoltKey[] = "bolt.listen_addr";
 constexpr char kMetricsKey[] = "metrics.listen_addr";
 constexpr char kPrimaryKey[] = "primary.addresses";
 constexpr char kShadowKey[] = "shadow.addresses";
@@ -77,6 +79,10 @@ absl::StatusOr<ProxyConfig> ReadDocument(absl::string_view text, const std::stri
   tls.String("cert_file", &config.tls.cert_file);
   tls.String("key_file", &config.tls.key_file);
   CheckTls(tls, config.tls, /*ca_required=*/false, &mistakes);
+  if (const YamlSection bolt = root.Section("bolt"); bolt.present()) {
+    config.bolt = ReadBoltSection(bolt, /*reachable_host=*/"", &mistakes);
+    config.bolt->tls = config.tls;
+  }
   config.primary = ReadSide(root.Section("primary"), &mistakes);
   config.shadow = ReadSide(root.Section("shadow"), &mistakes);
   const YamlSection metrics = root.Section("metrics");
@@ -158,6 +164,16 @@ absl::Status CheckSide(const ProxyConfig& config, const char* key, const ProxySi
   return absl::OkStatus();
 }
 
+absl::Status CheckBoltPort(const ProxyConfig& config, const HostPort& other, const char* key) {
+  if (!config.bolt.has_value()) return absl::OkStatus();
+  const HostPort& bolt = config.bolt->listen_addr;
+  const bool hosts_overlap = bolt.host == other.host || bolt.is_any_host() || other.is_any_host();
+  if (bolt.port != other.port || !hosts_overlap) return absl::OkStatus();
+  return Mistake(config, kBoltKey,
+                 absl::StrCat(bolt.ToString(), " uses the same port as ", key, " (",
+                              other.ToString(), "); choose another port"));
+}
+
 absl::StatusOr<ProxyConfig> Complete(ProxyConfig config, const ProxyFlags& flags) {
   GRAPHDB_RETURN_IF_ERROR(ApplyFlags(flags, &config));
   std::vector<std::string> missing;
@@ -177,6 +193,8 @@ absl::StatusOr<ProxyConfig> Complete(ProxyConfig config, const ProxyFlags& flags
   if (Reaches(metrics, config.listen_addr) || Reaches(config.listen_addr, metrics)) {
     return Mistake(config, kMetricsKey, "clients use this port; choose another one");
   }
+  GRAPHDB_RETURN_IF_ERROR(CheckBoltPort(config, config.listen_addr, kListenKey));
+  GRAPHDB_RETURN_IF_ERROR(CheckBoltPort(config, metrics, kMetricsKey));
   return config;
 }
 
@@ -186,6 +204,18 @@ std::string DescribeSide(const ProxySideConfig& side) {
   };
   return absl::StrCat(absl::StrJoin(side.addresses, ",", format), ", ",
                       DescribeClientTls(side.tls));
+}
+
+std::string DescribeServerTls(const TlsConfig& tls) {
+  return tls.enabled ? absl::StrCat("TLS with ", tls.cert_file) : "no TLS";
+}
+
+std::string DescribeBolt(const std::optional<BoltConfig>& bolt) {
+  if (!bolt.has_value()) return "";
+  const HostPort& advertised = bolt->advertised_addr;
+  return absl::StrCat("bolt      ", bolt->listen_addr.ToString(),
+                      advertised.is_any_host() ? "" : ", reached at " + advertised.ToString(), ", ",
+                      DescribeServerTls(bolt->tls), "\n", DescribeOrigins(*bolt));
 }
 
 }  // namespace
@@ -212,11 +242,10 @@ absl::StatusOr<ProxyConfig> LoadProxyConfig(const std::optional<std::string>& pa
 
 std::string Describe(const ProxyConfig& config) {
   return absl::StrCat(
-      "clients   ", config.listen_addr.ToString(), ", ",
-      config.tls.enabled ? absl::StrCat("TLS with ", config.tls.cert_file) : "no TLS",
-      "\nprimary   ", DescribeSide(config.primary), "\nshadow    ", DescribeSide(config.shadow),
-      "\nheld      at most ", config.held_requests_max, " requests and ",
-      FormatBytes(config.held_bytes_max), "\nmetrics   ",
+      "clients   ", config.listen_addr.ToString(), ", ", DescribeServerTls(config.tls), "\n",
+      DescribeBolt(config.bolt), "primary   ", DescribeSide(config.primary), "\nshadow    ",
+      DescribeSide(config.shadow), "\nheld      at most ", config.held_requests_max,
+      " requests and ", FormatBytes(config.held_bytes_max), "\nmetrics   ",
       config.metrics_addr.has_value() ? config.metrics_addr->ToString() : "off", "\n");
 }
 

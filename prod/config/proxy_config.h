@@ -40,6 +40,9 @@ struct ProxySideConfig {
 struct ProxyConfig {
   HostPort listen_addr;
   TlsConfig tls;
+  // Its `tls` is a copy of the above. If it listens on every interface and the file gives no
+  // advertised_addr, advertised_addr.is_any_host() is true.
+  std::optional<BoltConfig> bolt;
   ProxySideConfig primary;
   ProxySideConfig shadow;
   std::optional<HostPort> metrics_addr;  // unset: off
