@@ -1,173 +1,224 @@
 // NOLINTBEGIN(misc-no-recursion): a handler starts the next operation, but not on its own stack.
 #include "prod/bolt/connection.h"
 
-#include <netinet/tcp.h>
-#include <openssl/x509.h>
-
-#include <asio/post.hpp>
-#include <asio/read.hpp>
-#include <asio/write.hpp>
-#include <chrono>
+#include <boost/asio/post.hpp>
+#include <optional>
 #include <utility>
-
-#include "absl/strings/str_cat.h"
 
 namespace graphdb::bolt {
 namespace {
 
-// A decoded message takes this much beyond its bytes.
-constexpr size_t kMessageOverheadBytes = 256;
-
-// A client whose machine has gone is noticed after about 20 seconds.
-void Configure(asio::ip::tcp::socket& socket) {
-  const auto set = [&socket](int level, int option, int value) {
-    (void)setsockopt(socket.native_handle(), level, option, &value, sizeof(value));
-  };
-  set(IPPROTO_TCP, TCP_NODELAY, 1);
-  set(SOL_SOCKET, SO_KEEPALIVE, 1);
-  set(IPPROTO_TCP, TCP_KEEPIDLE, 10);
-  set(IPPROTO_TCP, TCP_KEEPINTVL, 3);
-  set(IPPROTO_TCP, TCP_KEEPCNT, 3);
-}
-
-std::string VerifiedName(SSL* ssl) {
-  const X509* const certificate = SSL_get0_peer_certificate(ssl);
-  if (certificate == nullptr || SSL_get_verify_result(ssl) != X509_V_OK) return "";
-  const X509_NAME* const subject = X509_get_subject_name(certificate);
-  const int first = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (first < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, first) >= 0) return "";
-  const ASN1_STRING* const name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, first));
-  const unsigned char* const bytes = ASN1_STRING_get0_data(name);
-  return {bytes, bytes + ASN1_STRING_length(name)};
-}
+constexpr size_t kNoopBytes = 2;  // a chunk of length zero
 
 }  // namespace
 
-Connection::Connection(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls,
-                       Events events)
+Connection::Connection(std::shared_ptr<SocketStream> socket, const Options& options, Events events)
     : socket_(std::move(socket)),
-      tls_context_(std::move(tls)),
-      login_timer_(socket_.get_executor(), std::chrono::seconds(kLoginSeconds)),
-      events_(std::move(events)) {
-  Configure(socket_);
-  if (tls_context_ != nullptr) tls_.emplace(socket_, *tls_context_);
+      executor_(socket_->executor()),
+      options_(options),
+      events_(std::move(events)),
+      deadline_timer_(executor_),
+      keep_alive_timer_(executor_),
+      probe_timer_(executor_) {}
+
+Stream& Connection::stream() {
+  if (websocket_ != nullptr) return *websocket_;
+  return *socket_;
 }
 
-template <typename Operation>
-void Connection::OnStream(const Operation& operation) {
-  tls_.has_value() ? operation(*tls_) : operation(socket_);
+Stream::Done Connection::Then(Step step) {
+  return [this, self = shared_from_this(), step](ErrorCode error, size_t) {
+    error || state_ == State::kClosed ? Close() : (this->*step)();
+  };
+}
+
+void Connection::Post(Step step) {
+  asio::post(executor_, [this, self = shared_from_this(), step] {
+    if (state_ != State::kClosed) (this->*step)();
+  });
+}
+
+void Connection::After(asio::steady_timer& timer, std::chrono::nanoseconds delay, Step step) {
+  timer.expires_after(delay);
+  timer.async_wait([this, self = shared_from_this(), step](ErrorCode error) {
+    if (!error && state_ != State::kClosed) (this->*step)();
+  });
 }
 
 void Connection::Start() {
-  login_timer_.async_wait([this, self = shared_from_this()](asio::error_code) {
-    if (!logged_in_) Close();
-  });
-  if (!tls_.has_value()) return ReadHandshake();
-  tls_->async_handshake(asio::ssl::stream_base::server,
-                        [this, self = shared_from_this()](asio::error_code error) {
-                          error ? Close() : ReadHandshake();
-                        });
+  AwaitLogin();
+  socket_->Start(Then(&Connection::ReadHandshake));
+}
+
+void Connection::AwaitLogin() {
+  After(deadline_timer_, options_.login_timeout, &Connection::CloseUnlessLoggedIn);
+}
+
+void Connection::CloseUnlessLoggedIn() {
+  if (!logged_in_) Close();
+}
+
+void Connection::NoteLoggedIn(bool logged_in) {
+  if (!logged_in) Post(&Connection::AwaitLogin);
+  logged_in_ = logged_in;
 }
 
 void Connection::ReadHandshake() {
-  const auto done = [this, self = shared_from_this()](asio::error_code error, size_t) {
-    if (error || closed_) return Close();
-    const std::optional<Version> version = Negotiate({input_.data(), kHandshakeBytes});
-    Write(HandshakeAnswer(version));
-    if (!version.has_value()) return CloseAfterWrites();
-    events_.opened(self, DescribeClient(*version));
-    Read();
-  };
-  OnStream([&](auto& stream) {
-    asio::async_read(stream, asio::buffer(input_.data(), kHandshakeBytes), done);
-  });
+  stream().ReadSome(asio::buffer(input_.data(), kHandshakeBytes - handshake_.size()),
+                    [this, self = shared_from_this()](ErrorCode error, size_t bytes) {
+                      if (error || state_ == State::kClosed) return Close();
+                      handshake_.append(input_.data(), bytes);
+                      OnHandshakeBytes();
+                    });
 }
 
-Connection::Client Connection::DescribeClient(Version version) {
-  asio::error_code ignored;
-  const asio::ip::tcp::endpoint peer = socket_.remote_endpoint(ignored);
-  const std::string host = peer.address().to_string(ignored);
-  return {version,
-          peer.address().is_v6() ? absl::StrCat("ipv6:[", host, "]:", peer.port())
-                                 : absl::StrCat("ipv4:", host, ":", peer.port()),
-          tls_.has_value() ? VerifiedName(tls_->native_handle()) : ""};
+void Connection::OnHandshakeBytes() {
+  if (websocket_ == nullptr && WebSocket::IsHttp(handshake_)) return AcceptWebSocket();
+  if (handshake_.size() < kHandshakeBytes) return ReadHandshake();
+  const std::optional<Version> version = Negotiate(handshake_);
+  Write(HandshakeAnswer(version));
+  if (!version.has_value()) return CloseAfterWrites();
+  events_.opened(shared_from_this(), {*version, socket_->Peer(), socket_->CertificateName()});
+  Read();
 }
 
-// A client may send more behind its login, which then waits for the outcome of the login.
-bool Connection::MustPause() const {
-  if (logged_in_) return unreleased_ >= kUnreleasedBytesMax;
-  return unreleased_ > 0 && unreleased_ + dechunker_.buffered_bytes() >= kLoginBytesMax;
+void Connection::AcceptWebSocket() {
+  std::vector<std::string> origins = socket_->OwnOrigins();
+  origins.insert(origins.end(), options_.allowed_origins.begin(), options_.allowed_origins.end());
+  websocket_ = WebSocket::Over(*socket_, executor_, std::move(origins));
+  websocket_->Accept(std::exchange(handshake_, {}), Then(&Connection::ReadHandshake));
 }
 
-void Connection::Read() {
-  if (MustPause()) {
-    paused_ = true;
-    // Release may have come in between; then one of the two goes on.
-    if (MustPause() || !paused_.exchange(false)) return;
-  }
-  if (!logged_in_ && dechunker_.buffered_bytes() >= kLoginBytesMax) return Close();
-  const auto done = [this, self = shared_from_this()](asio::error_code error, size_t bytes) {
-    error || closed_ ? Close() : OnRead({input_.data(), bytes});
-  };
-  OnStream([&](auto& stream) { stream.async_read_some(asio::buffer(input_), done); });
+// In this order, because logged_in_ does not change while no message is unreleased.
+Inbox::SessionState Connection::session_state() const {
+  const size_t unreleased = unreleased_;
+  return {unreleased, logged_in_};
 }
 
-void Connection::OnRead(absl::string_view bytes) {
-  std::vector<Received> messages;
-  bool fatal = false;
-  while (!bytes.empty() && !fatal) {
-    const absl::StatusOr<std::optional<std::string>> message = dechunker_.Take(&bytes);
-    fatal = !message.ok();
-    if (fatal) messages.push_back({message.status(), 0, true});
-    if (fatal || !message->has_value()) continue;
-    messages.push_back({Decode(**message), (*message)->size() + kMessageOverheadBytes});
-    unreleased_ += messages.back().bytes;
-  }
+// Passes on the messages for which the session has room, and reads on if the inbox has room.
+void Connection::Pump() {
+  if (state_ != State::kOpen) return Read();
+  pump_on_release_ = true;  // first, so that no concurrent Release is missed
+  std::vector<Received> messages = inbox_.Take(session_state());
+  for (const Received& message : messages) unreleased_ += message.bytes;
+  const bool full = inbox_.IsFull(session_state());
+  if (!full && !inbox_.has_messages()) pump_on_release_ = false;
+  ScheduleKeepAlive();
   if (!messages.empty()) events_.received(std::move(messages));
-  if (!fatal) Read();
+  if (!full) return Read();
+  if (!std::exchange(probing_, true)) After(probe_timer_, kProbeInterval, &Connection::Probe);
+}
+
+// A connection that is closing reads on, because its client may not read before it has written.
+void Connection::Read() {
+  if (std::exchange(reading_, true)) return;
+  stream().ReadSome(asio::buffer(input_),
+                    [this, self = shared_from_this()](ErrorCode error, size_t bytes) {
+                      if (state_ == State::kClosed) return;
+                      // A client that has only ended its output still gets the last answer.
+                      if (error)
+                        return state_ == State::kOpen && !inbox_.refused() ? Close() : void();
+                      reading_ = false;
+                      if (state_ == State::kOpen) inbox_.Add({input_.data(), bytes});
+                      Pump();
+                    });
 }
 
 void Connection::Release(size_t bytes) {
   unreleased_ -= bytes;
-  if (!paused_.exchange(false)) return;
-  asio::post(login_timer_.get_executor(), [self = shared_from_this()] { self->Read(); });
+  if (pump_on_release_.exchange(false)) Post(&Connection::Pump);
+}
+
+// The client's FIN may be stuck behind data that is not being read. Its machine answers a NOOP for
+// a closed socket with a reset, which the next probe sees.
+void Connection::Probe() {
+  probing_ = !reading_;
+  if (!probing_) return;
+  if (socket_->HasPeerClosed()) return Close();
+  AskForNoop();
+  After(probe_timer_, kProbeInterval, &Connection::Probe);
+}
+
+// A driver's timeout also runs while it sends a large message.
+bool Connection::HasOpenRequest() const {
+  return state_ == State::kOpen &&
+         (unreleased_ > 0 || inbox_.has_messages() || (logged_in_ && inbox_.has_partial_message()));
+}
+
+void Connection::ScheduleKeepAlive() {
+  if (!HasOpenRequest() || std::exchange(keeping_alive_, true)) return;
+  After(keep_alive_timer_, options_.keep_alive_interval / 2, &Connection::KeepAlive);
+}
+
+void Connection::KeepAlive() {
+  keeping_alive_ = false;
+  if (!HasOpenRequest()) return;
+  if (socket_->IsPeerUnreachable()) return Close();
+  if (!std::exchange(wrote_recently_, false)) AskForNoop();
+  ScheduleKeepAlive();
+}
+
+void Connection::AskForNoop() {
+  if (!std::exchange(noop_asked_, true)) events_.noop_due(shared_from_this());
+}
+
+void Connection::WriteNoop() { Post(&Connection::AppendNoop); }
+
+void Connection::AppendNoop() {
+  noop_asked_ = false;
+  if (!HasOpenRequest() || unwritten_ > 0) return;
+  unwritten_ += kNoopBytes;
+  to_write_.append(kNoopBytes, '\0');
+  WriteNext();
 }
 
 void Connection::Write(std::string bytes) {
   unwritten_ += bytes.size();
-  asio::post(login_timer_.get_executor(),
-             [this, self = shared_from_this(), bytes = std::move(bytes)] {
-               to_write_ += bytes;
-               WriteNext();
-             });
-}
-
-void Connection::WriteNext() {
-  if (!writing_.empty() || closed_) return;
-  if (to_write_.empty()) return closing_ ? Close() : void();
-  writing_ = std::exchange(to_write_, {});
-  const auto done = [this, self = shared_from_this()](asio::error_code error, size_t bytes) {
-    if (error || closed_) return Close();
-    std::string().swap(writing_);
-    if (unwritten_.fetch_sub(bytes) >= kUnwrittenBytesMax) events_.received({});
-    WriteNext();
-  };
-  OnStream([&](auto& stream) { asio::async_write(stream, asio::buffer(writing_), done); });
-}
-
-void Connection::CloseAfterWrites() {
-  asio::post(login_timer_.get_executor(), [this, self = shared_from_this()] {
-    closing_ = true;
+  asio::post(executor_, [this, self = shared_from_this(), bytes = std::move(bytes)] {
+    to_write_ += bytes;
     WriteNext();
   });
 }
 
+void Connection::WriteNext() {
+  if (!writing_.empty() || state_ == State::kFinishing || state_ == State::kClosed) return;
+  if (to_write_.empty()) return state_ == State::kFlushing ? Finish() : void();
+  writing_ = std::exchange(to_write_, {});
+  wrote_recently_ = true;
+  stream().WriteAll(asio::buffer(writing_),
+                    [this, self = shared_from_this()](ErrorCode error, size_t bytes) {
+                      if (error || state_ == State::kClosed) return Close();
+                      std::string().swap(writing_);
+                      if (unwritten_.fetch_sub(bytes) >= kUnwrittenBytesMax) events_.received({});
+                      WriteNext();
+                    });
+}
+
+void Connection::CloseAfterWrites() { Post(&Connection::BeginClosing); }
+
+void Connection::BeginClosing() {
+  if (state_ != State::kOpen) return;
+  state_ = State::kFlushing;
+  Read();
+  WriteNext();
+}
+
+// In a browser, the JavaScript driver fails its open requests only if the WebSocket ends without
+// the closing handshake. So that handshake is reserved for clients that expect the end.
+void Connection::Finish() {
+  if (websocket_ == nullptr || !inbox_.saw_goodbye()) return Close();
+  state_ = State::kFinishing;
+  After(deadline_timer_, SocketStream::kLingerIdle, &Connection::Close);
+  websocket_->Close(Then(&Connection::Close));
+}
+
 void Connection::Close() {
-  if (std::exchange(closed_, true)) return;
-  asio::error_code ignored;
-  socket_.close(ignored);
-  login_timer_.cancel();
+  if (std::exchange(state_, State::kClosed) == State::kClosed) return;
+  deadline_timer_.cancel();
+  keep_alive_timer_.cancel();
+  probe_timer_.cancel();
   events_.closed();
+  socket_->Close(events_.socket_closed);
 }
 
 }  // namespace graphdb::bolt

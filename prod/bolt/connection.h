@@ -1,39 +1,44 @@
-// Connection: the socket of one Bolt client. It does TLS, the handshake, chunks and decoding on the
-// network thread, and passes whole messages on.
+// Connection: one Bolt client on the network thread. It performs the handshakes, passes whole
+// messages to the session, and writes the session's answers.
 //
 // Invariants:
-//   1. It stops reading while kUnreleasedBytesMax of messages wait for the session.
-//   2. Until a login has succeeded, it holds at most kLoginBytesMax and lives for at most
-//      kLoginSeconds.
+//   1. It notices a disconnect at any time, also while its Inbox is full and it does not read.
+//   2. Without a login, it lives for at most Options::login_timeout.
+//   3. While a request is open, it writes something at least every Options::keep_alive_interval.
+//      A NOOP passes through the event loop first, so a node whose loop hangs is silent.
 //
 // The public methods may be called on any thread. The events are called on the network thread.
 #pragma once
 
 #include <array>
-#include <asio/ip/tcp.hpp>
-#include <asio/ssl.hpp>
-#include <asio/steady_timer.hpp>
 #include <atomic>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "prod/bolt/framing.h"
+#include "prod/bolt/inbox.h"
 #include "prod/bolt/session.h"
+#include "prod/bolt/socket_stream.h"
 #include "prod/bolt/version.h"
+#include "prod/bolt/websocket.h"
 
 namespace graphdb::bolt {
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  static constexpr size_t kUnreleasedBytesMax = 1u << 20;
   static constexpr size_t kUnwrittenBytesMax = 256u << 10;
-  static constexpr size_t kLoginBytesMax = 64u << 10;
-  static constexpr int kLoginSeconds = 30;
+  // How often a connection that does not read looks for a disconnect.
+  static constexpr std::chrono::milliseconds kProbeInterval{50};
 
+  struct Options {
+    std::vector<std::string> allowed_origins;
+    std::chrono::nanoseconds keep_alive_interval;
+    std::chrono::nanoseconds login_timeout;
+  };
   struct Client {
     Version version;
     std::string peer;              // as gRPC writes it
@@ -43,46 +48,84 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::function<void(std::shared_ptr<Connection>, Client)> opened;
     // Also called without messages when the connection is no longer congested.
     std::function<void(std::vector<Received>)> received;
-    std::function<void()> closed;  // exactly once, also without `opened`
+    // Asks the event loop to call WriteNoop.
+    std::function<void(std::shared_ptr<Connection>)> noop_due;
+    std::function<void()> closed;         // exactly once, also without `opened`
+    std::function<void()> socket_closed;  // exactly once, after `closed`
   };
 
-  // `tls` may be null.
-  Connection(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls, Events events);
+  // `options` outlives the network thread.
+  Connection(std::shared_ptr<SocketStream> socket, const Options& options, Events events);
 
   void Start();
+  // `bytes` are whole messages, so a NOOP may follow them.
   void Write(std::string bytes);
+  void WriteNoop();
   bool IsCongested() const { return unwritten_ >= kUnwrittenBytesMax; }
   void Release(size_t bytes);
-  void NoteLoggedIn(bool logged_in) { logged_in_ = logged_in; }
+  // Must precede the Release of the message that has changed it.
+  void NoteLoggedIn(bool logged_in);
   void CloseAfterWrites();
 
  private:
-  template <typename Operation>
-  void OnStream(const Operation& operation);
+  using Step = void (Connection::*)();
+
+  Stream& stream();
+  // Returns a callback that closes the connection after an error, and otherwise takes the step.
+  Stream::Done Then(Step step);
+  // Takes the step on the network thread, unless the connection is closed by then.
+  void Post(Step step);
+  void After(asio::steady_timer& timer, std::chrono::nanoseconds delay, Step step);
+
+  void AwaitLogin();
+  void CloseUnlessLoggedIn();
   void ReadHandshake();
-  Client DescribeClient(Version version);
-  bool MustPause() const;
+  void OnHandshakeBytes();
+  void AcceptWebSocket();
+
+  Inbox::SessionState session_state() const;
+  void Pump();
   void Read();
-  void OnRead(absl::string_view bytes);
+  void Probe();
+
+  bool HasOpenRequest() const;
+  void ScheduleKeepAlive();
+  void KeepAlive();
+  void AskForNoop();
+  void AppendNoop();
+
   void WriteNext();
+  void BeginClosing();
+  void Finish();
   void Close();
 
-  asio::ip::tcp::socket socket_;
-  const std::shared_ptr<asio::ssl::context> tls_context_;
-  std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls_;
-  asio::steady_timer login_timer_;
+  const std::shared_ptr<SocketStream> socket_;
+  const asio::any_io_executor executor_;
+  const Options& options_;
   const Events events_;
+  std::unique_ptr<WebSocket> websocket_;  // null for plain Bolt
+  asio::steady_timer deadline_timer_;
+  asio::steady_timer keep_alive_timer_;
+  asio::steady_timer probe_timer_;
 
   std::array<char, 16u << 10> input_{};
-  Dechunker dechunker_;
+  std::string handshake_;
+  Inbox inbox_;
+  bool reading_ = false;  // stays set once the input has ended
+  bool probing_ = false;
+
   std::string writing_;
   std::string to_write_;
-  bool closing_ = false;
-  bool closed_ = false;
+  bool keeping_alive_ = false;
+  bool wrote_recently_ = false;
+  bool noop_asked_ = false;
+
+  enum class State : uint8_t { kOpen, kFlushing, kFinishing, kClosed };
+  State state_ = State::kOpen;
 
   std::atomic<size_t> unreleased_{0};
   std::atomic<size_t> unwritten_{0};
-  std::atomic<bool> paused_{false};
+  std::atomic<bool> pump_on_release_{false};
   std::atomic<bool> logged_in_{false};
 };
 

@@ -27,7 +27,7 @@ absl::StatusOr<std::optional<std::string>> Dechunker::Take(absl::string_view* in
   while (!input->empty()) {
     if (chunk_left_ > 0) {
       const size_t size = std::min(chunk_left_, input->size());
-      message_.append(input->data(), size);
+      if (message_bytes_ <= kMessageBytesMax) message_.append(input->data(), size);
       input->remove_prefix(size);
       chunk_left_ -= size;
       continue;
@@ -37,12 +37,15 @@ absl::StatusOr<std::optional<std::string>> Dechunker::Take(absl::string_view* in
     if (header_.size() < 2) continue;
     chunk_left_ = static_cast<uint8_t>(header_[0]) * 256u + static_cast<uint8_t>(header_[1]);
     header_.clear();
-    if (message_.size() + chunk_left_ > kMessageBytesMax) {
-      return absl::ResourceExhaustedError(absl::StrCat(
-          "bolt.message_bytes_max: a message has more than ", kMessageBytesMax, " bytes"));
-    }
+    message_bytes_ += chunk_left_;
+    if (message_bytes_ > kMessageBytesMax) std::string().swap(message_);
     // An empty chunk between two messages only keeps the connection alive.
-    if (chunk_left_ == 0 && !message_.empty()) return std::optional(std::exchange(message_, {}));
+    if (chunk_left_ > 0 || message_bytes_ == 0) continue;
+    const size_t bytes = std::exchange(message_bytes_, 0);
+    if (bytes <= kMessageBytesMax) return std::optional(std::exchange(message_, {}));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("bolt.message_bytes_max: the message has ", bytes, " bytes, and the limit is ",
+                     kMessageBytesMax, "; send the data in several smaller statements"));
   }
   return std::optional<std::string>();
 }

@@ -19,12 +19,15 @@ void AppendChunked(absl::string_view message, std::string* out);
 class Dechunker {
  public:
   // Takes bytes from the front of `input` up to the end of a message, and returns that message;
-  // unset if more input is needed. kResourceExhausted for a chunk that would exceed the limit.
+  // unset if more input is needed. A message above the limit is discarded, and kResourceExhausted
+  // is returned at its end. The next message is then read as usual.
   absl::StatusOr<std::optional<std::string>> Take(absl::string_view* input);
-  size_t buffered_bytes() const { return message_.size(); }
+  // The size that the chunks of the current message have announced so far.
+  size_t message_bytes() const { return message_bytes_; }
 
  private:
   std::string message_;
+  size_t message_bytes_ = 0;
   std::string header_;     // of the next chunk, while it is incomplete
   size_t chunk_left_ = 0;  // bytes
 };

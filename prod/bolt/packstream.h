@@ -25,7 +25,7 @@ struct Message {
 };
 
 // kInvalidArgument names what is malformed or cannot be a parameter, kResourceExhausted a limit.
-absl::StatusOr<Message> Decode(absl::string_view bytes);
+absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max = kValuesMax);
 
 // The value of a key of a dictionary; null if there is none.
 const v1::Value& Entry(const v1::Value& map, absl::string_view key);

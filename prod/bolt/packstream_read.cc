@@ -101,7 +101,7 @@ absl::Status ToValue(uint8_t tag, const Fields& fields, v1::Value* out) {
 
 class Reader {
  public:
-  explicit Reader(absl::string_view bytes) : rest_(bytes) {}
+  Reader(absl::string_view bytes, size_t values_max) : rest_(bytes), values_max_(values_max) {}
 
   absl::StatusOr<Message> Whole() {
     GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
@@ -195,9 +195,9 @@ class Reader {
       return absl::ResourceExhaustedError(
           absl::StrCat("bolt.nesting_max: a value is nested deeper than ", kNestingMax));
     }
-    if (++values_ > kValuesMax) {
+    if (++values_ > values_max_) {
       return absl::ResourceExhaustedError(
-          absl::StrCat("bolt.values_max: a message has more than ", kValuesMax, " values"));
+          absl::StrCat("bolt.values_max: a message has more than ", values_max_, " values"));
     }
     GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
     if (marker >= 0x80 && marker < 0xc0) return Sized(marker >> 4, marker & 0xf, out, depth);
@@ -208,12 +208,15 @@ class Reader {
   }
 
   absl::string_view rest_;
+  const size_t values_max_;
   size_t values_ = 0;
 };
 
 }  // namespace
 
-absl::StatusOr<Message> Decode(absl::string_view bytes) { return Reader(bytes).Whole(); }
+absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max) {
+  return Reader(bytes, values_max).Whole();
+}
 
 const v1::Value& Entry(const v1::Value& map, absl::string_view key) {
   const v1::Value* found = &v1::Value::default_instance();

@@ -4,7 +4,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <asio/io_context.hpp>
+#include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <map>
 #include <thread>
@@ -34,7 +34,7 @@ std::shared_ptr<asio::ssl::context> ContextOf(const prod::ServerTls& tls) {
   SSL_CTX_set_session_cache_mode(context->native_handle(), SSL_SESS_CACHE_OFF);
   context->set_options(SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_num_tickets(context->native_handle(), 0);
-  asio::error_code error;
+  ErrorCode error;
   context->use_certificate_chain(asio::buffer(tls.cert_pem), error);
   if (!error) context->use_private_key(asio::buffer(tls.key_pem), asio::ssl::context::pem, error);
   if (!error && !tls.client_ca_pem.empty()) {
@@ -108,7 +108,11 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
 
 class Server::Impl {
  public:
-  explicit Impl(Options options) : options_(std::move(options)) {}
+  explicit Impl(Options options)
+      : options_(std::move(options)),
+        connection_options_{options_.allowed_origins,
+                            std::chrono::nanoseconds(options_.keep_alive_interval.nanoseconds()),
+                            std::chrono::nanoseconds(options_.login_timeout.nanoseconds())} {}
 
   absl::Status Listen();
   void Stop() {
@@ -123,6 +127,7 @@ class Server::Impl {
   Connection::Events EventsOf(uint64_t number);
 
   const Options options_;
+  const Connection::Options connection_options_;
   asio::io_context io_{1};
   tcp::acceptor acceptor_{io_};
   asio::steady_timer pause_{io_};
@@ -136,7 +141,7 @@ class Server::Impl {
 };
 
 absl::Status Server::Impl::Listen() {
-  asio::error_code error;
+  ErrorCode error;
   const auto found = tcp::resolver(io_).resolve(options_.host, absl::StrCat(options_.port),
                                                 tcp::resolver::passive, error);
   if (!error) acceptor_.open(found.begin()->endpoint().protocol(), error);
@@ -157,13 +162,13 @@ absl::Status Server::Impl::Listen() {
 // NOLINTNEXTLINE(misc-no-recursion): the handler does not run on the caller's stack.
 void Server::Impl::Accept() {
   // NOLINTNEXTLINE(misc-no-recursion): as above.
-  acceptor_.async_accept([this](asio::error_code error, tcp::socket socket) {
+  acceptor_.async_accept([this](ErrorCode error, tcp::socket socket) {
     if (!error) {
       Open(std::move(socket));
       return Accept();
     }
     pause_.expires_after(std::chrono::milliseconds(100));  // probably out of files
-    pause_.async_wait([this](asio::error_code) { Accept(); });
+    pause_.async_wait([this](ErrorCode) { Accept(); });
   });
 }
 
@@ -179,7 +184,9 @@ void Server::Impl::Open(tcp::socket socket) {
     if (tls_context_ == nullptr) return;
   }
   ++open_;
-  std::make_shared<Connection>(std::move(socket), tls_context_, EventsOf(++accepted_))->Start();
+  auto stream = std::make_shared<SocketStream>(std::move(socket), tls_context_);
+  std::make_shared<Connection>(std::move(stream), connection_options_, EventsOf(++accepted_))
+      ->Start();
 }
 
 Connection::Events Server::Impl::EventsOf(uint64_t number) {
@@ -200,11 +207,14 @@ Connection::Events Server::Impl::EventsOf(uint64_t number) {
               session.Advance();
             });
           },
-      .closed =
-          [this, &loop, number] {
-            --open_;
-            loop.Post("bolt.closed", [this, number] { clients_.erase(number); });
-          }};
+      .noop_due =
+          [&loop](std::shared_ptr<Connection> connection) {
+            loop.Post("bolt.noop",
+                      [connection = std::move(connection)] { connection->WriteNoop(); });
+          },
+      .closed = [this, &loop,
+                 number] { loop.Post("bolt.closed", [this, number] { clients_.erase(number); }); },
+      .socket_closed = [this] { --open_; }};
 }
 
 Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

@@ -34,6 +34,10 @@ class Server {
     std::vector<std::string> allowed_origins = {};
     // Set by the write proxy, whose routing tables name only itself.
     std::optional<OwnRoute> own_route = {};
+    // The longest silence towards a client that waits for an answer.
+    Duration keep_alive_interval = Duration::Seconds(2);
+    // The time that a client has to log in, after it has connected or logged off.
+    Duration login_timeout = Duration::Seconds(30);
   };
 
   // kUnavailable if the address cannot be listened on.

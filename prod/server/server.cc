@@ -223,9 +223,9 @@ absl::Status Server::Impl::OpenServices() {
 absl::Status Server::Impl::OpenBolt(const ClientService::Options& like) {
   const config::HostPort& address = config.bolt->listen_addr;
   GRAPHDB_ASSIGN_OR_RETURN(
-      bolt_server,
-      bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt), &clock, &loop,
-                           like.origin_handler, like.observer, like.operation_observer}));
+      bolt_server, bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt),
+                                        &clock, &loop, like.origin_handler, like.observer,
+                                        like.operation_observer, config.bolt->allowed_origins}));
   log.Log(env::LogLevel::kInfo, "server",
           absl::StrCat("listening for Bolt on ", address.ToString()));
   return absl::OkStatus();

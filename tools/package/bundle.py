@@ -9,8 +9,8 @@ import tempfile
 # Every Debian 12 system has these packages. All other libraries are carried in the file.
 BASE_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6")
 # These are compiled into the programs, so the dynamic linker does not report them.
-COMPILED_IN_PACKAGES = ("libabsl-dev", "libcli11-dev", "libgrpc-dev", "libprotobuf-dev",
-                        "libre2-dev", "librocksdb-dev", "nlohmann-json3-dev")
+COMPILED_IN_PACKAGES = ("libabsl-dev", "libboost1.81-dev", "libcli11-dev", "libgrpc-dev",
+                        "libprotobuf-dev", "libre2-dev", "librocksdb-dev", "nlohmann-json3-dev")
 
 
 class PackageError(Exception):
