@@ -7,6 +7,7 @@
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/websocket/stream.hpp>
+#include <cstdint>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -146,6 +147,7 @@ class BeastWebSocket final : public WebSocket {
   void Answer(size_t request_bytes, Done done) {
     http::request_parser<http::empty_body> parser;
     parser.header_limit(kRequestBytesMax);
+    parser.body_limit(UINT64_MAX);  // a body is never read
     ErrorCode error;
     parser.put(asio::const_buffer(text_.data(), request_bytes), error);
     if (error) return Refuse("400 Bad Request", kNotAnUpgradeText, std::move(done));
