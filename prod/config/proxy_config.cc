@@ -105,7 +105,20 @@ absl::Status Mistake(const ProxyConfig& config, const std::string& key, absl::st
   return absl::InvalidArgumentError(absl::StrCat(config.At(key), ": ", what));
 }
 
+absl::Status ApplyBoltFlag(const std::string& text, ProxyConfig* config) {
+  config->origins[kBoltKey] = "--bolt-listen";
+  const absl::StatusOr<HostPort> address = ParseAddress(text);
+  if (!address.ok()) return Mistake(*config, kBoltKey, address.status().message());
+  if (!config->bolt.has_value()) config->bolt.emplace().tls = config->tls;
+  config->bolt->listen_addr = *address;
+  if (!config->AdvertisesBolt()) config->bolt->advertised_addr = *address;
+  return absl::OkStatus();
+}
+
 absl::Status ApplyFlags(const ProxyFlags& flags, ProxyConfig* config) {
+  if (flags.bolt_listen.has_value()) {
+    GRAPHDB_RETURN_IF_ERROR(ApplyBoltFlag(*flags.bolt_listen, config));
+  }
   if (flags.listen.has_value()) {
     config->origins[kListenKey] = "--listen";
     const absl::StatusOr<HostPort> address = ParseAddress(*flags.listen);

@@ -29,6 +29,7 @@ struct ProxyFlags {
   std::optional<std::string> primary;  // addresses, separated by commas
   std::optional<std::string> shadow;
   std::optional<std::string> metrics_listen;  // or "off"
+  std::optional<std::string> bolt_listen = {};
 };
 
 struct ProxySideConfig {
@@ -54,6 +55,8 @@ struct ProxyConfig {
 
   // How a message about the key begins: "FILE:LINE:COLUMN: key", or the flag that set it.
   std::string At(const std::string& key) const;
+  // Whether the file gives bolt.advertised_addr.
+  bool AdvertisesBolt() const { return origins.count("bolt.advertised_addr") > 0; }
 };
 
 // `file` is used in messages only.

@@ -69,6 +69,9 @@ std::string UsageError(const CLI::App* app, const CLI::Error& error) {
 void AddFlags(CLI::App& app, Flags* flags) {
   app.add_option("--listen", flags->proxy.listen, "Address on which clients reach the proxy")
       ->type_name("HOST:PORT");
+  app.add_option("--bolt-listen", flags->proxy.bolt_listen,
+                 "Address on which Neo4j's drivers reach the proxy (default: none)")
+      ->type_name("HOST:PORT");
   app.add_option("--primary", flags->proxy.primary, "Client address of the old database")
       ->type_name("HOST:PORT");
   app.add_option("--shadow", flags->proxy.shadow, "Client addresses of the new cluster")

@@ -13,12 +13,14 @@
 #include "core/base/program_version.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/live/write_proxy.h"
+#include "prod/bolt/server.h"
 #include "prod/env/os_random.h"
 #include "prod/env/stderr_event_log.h"
 #include "prod/env/system_clock.h"
 #include "prod/exit/exit_code.h"
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
+#include "prod/proxy/bolt_entry.h"
 #include "prod/proxy/proxy_metrics.h"
 #include "prod/rpc/client_service.h"
 #include "prod/rpc/grpc_remote.h"
@@ -96,6 +98,7 @@ class ProxyServer {
   absl::Status Run();
 
  private:
+  absl::Status OpenBolt(const ClientService::Options& like);
   absl::Status OpenMetrics();
   // From any thread.
   absl::StatusOr<ProxySample> TakeSample();
@@ -112,6 +115,8 @@ class ProxyServer {
   std::unique_ptr<ClientService> service_;
   GrpcRemote remote_;
   migrate::WriteProxy proxy_;
+  BoltEntry bolt_entry_{proxy_, loop_};
+  std::unique_ptr<bolt::Server> bolt_;
   RequestMetrics request_metrics_;
   std::unique_ptr<HttpServer> http_;
   std::atomic<bool> draining_{false};
@@ -139,6 +144,7 @@ absl::Status ProxyServer::Run() {
   service.observer = [this](const char* method, int code, int64_t microseconds) {
     if (http_ != nullptr) request_metrics_.Count(method, code, microseconds);
   };
+  if (config_.bolt.has_value()) GRAPHDB_RETURN_IF_ERROR(OpenBolt(service));
   GRAPHDB_ASSIGN_OR_RETURN(service_, ClientService::Start(std::move(service)));
   service_->SetServing(true);
   GRAPHDB_RETURN_IF_ERROR(OpenMetrics());
@@ -155,8 +161,31 @@ absl::Status ProxyServer::Run() {
   CheckForLoop(kLoopChecks);
   std::thread([this] { WaitForSignals(); }).detach();
   loop_.Run();
+  if (bolt_ != nullptr) bolt_->Stop();
   log_.Log(env::LogLevel::kInfo, "server", "stopped");
   return outcome_;
+}
+
+absl::Status ProxyServer::OpenBolt(const ClientService::Options& like) {
+  const config::BoltConfig& config = *config_.bolt;
+  bolt::Server::Options options;
+  options.host = config.listen_addr.host;
+  options.port = config.listen_addr.port;
+  options.tls = like.tls;
+  options.clock = &clock_;
+  options.loop = &loop_;
+  options.handler = [this](v1::ClientRequest request, const ClientService::Origin&,
+                           ClientService::Reply reply, ClientService::Backlog backlog) {
+    request.mutable_credentials();  // as for gRPC
+    bolt_entry_.Handle(std::move(request), std::move(reply), std::move(backlog));
+  };
+  options.observer = like.observer;
+  options.allowed_origins = config.allowed_origins;
+  options.own_route = {config.advertised_addr.ToString(), !config_.AdvertisesBolt()};
+  GRAPHDB_ASSIGN_OR_RETURN(bolt_, bolt::Server::Start(std::move(options)));
+  log_.Log(env::LogLevel::kInfo, "server",
+           absl::StrCat("listening for Bolt on ", config.listen_addr.ToString()));
+  return absl::OkStatus();
 }
 
 absl::Status ProxyServer::OpenMetrics() {
@@ -213,7 +242,11 @@ void ProxyServer::WaitForSignals() {
   loop_.Post("proxy.drain", [this] {
     const auto stop = [this] { loop_.Stop(); };
     loop_.After(kDrainLimit + kCancelLimit, "proxy.stop", stop);
-    service_->Drain(kDrainLimit, stop);
+    const auto stop_after_both = [stop, waiting = std::make_shared<int>(2)] {
+      if (--*waiting == 0) stop();
+    };
+    service_->Drain(kDrainLimit, stop_after_both);
+    bolt_entry_.Drain(stop_after_both);
   });
   if (!WaitForStopSignal()) return;
   log_.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
@@ -227,6 +260,10 @@ absl::Status CheckProxy(const config::ProxyConfig& config) { return LoadProxyTls
 absl::Status RunProxy(const config::ProxyConfig& config) {
   GRAPHDB_ASSIGN_OR_RETURN(const ProxyTls tls, LoadProxyTls(config));
   GRAPHDB_RETURN_IF_ERROR(CheckListenAddress(config.At("listen_addr"), config.listen_addr));
+  if (config.bolt.has_value()) {
+    GRAPHDB_RETURN_IF_ERROR(
+        CheckListenAddress(config.At("bolt.listen_addr"), config.bolt->listen_addr));
+  }
   if (config.metrics_addr.has_value()) {
     GRAPHDB_RETURN_IF_ERROR(
         CheckListenAddress(config.At("metrics.listen_addr"), *config.metrics_addr));
