@@ -107,6 +107,10 @@ bool Session::Handle(Received& received) {
     }
   }
   if (state_ == State::kFailed) return Answer(Packer().Structure(kIgnored, 0));
+  if (absl::IsResourceExhausted(received.message.status())) {
+    return Fail({"Neo.ClientError.General.LimitExceeded",
+                 std::string(received.message.status().message())});
+  }
   if (!received.message.ok()) {
     return Fail(InvalidRequest(std::string(received.message.status().message())));
   }
