@@ -1,32 +1,22 @@
 #!/usr/bin/env python3
 """Commands, error codes and limits of statements on real processes. commands.mjs is the client."""
 
-import os
-import sys
-from pathlib import Path
-
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "operations"))
-from cluster import ClusterTest, main  # noqa: E402
-from prod.testing.launcher.nodes import attempt, eventually, free_address  # noqa: E402
+from driver_test_case import DRIVERS, DriverTestCase, main
+from prod.testing.launcher.nodes import eventually
 
 
-class CommandsTest(ClusterTest):
+class CommandsTest(DriverTestCase):
+    script = "commands.mjs"
+
     def start(self, **config):
-        if "GRAPHDB_DRIVERS" not in os.environ:
-            self.skipTest("skipped: the drivers are installed by tools/test")
-        cluster = self.cluster(size=1)
-        self.bolt = free_address()
-        cluster.more = lambda node: {"bolt": {"listen_addr": self.bolt}, **config}
+        cluster = self.with_bolt(size=1, more=lambda node: config)
+        self.bolt = cluster.nodes[0].bolt
         cluster.start()
         return cluster
 
     def drive(self, case):
-        drivers = os.environ["GRAPHDB_DRIVERS"]
         with self.subTest(case=case):
-            result = attempt(f"{drivers}/node", HERE / "commands.mjs", case, f"bolt://{self.bolt}",
-                             GRAPHDB_DRIVERS=drivers)
-            self.assertEqual(result.returncode, 0, result.stderr[:3000])
+            self.end(self.begin(DRIVERS[-1], case, f"bolt://{self.bolt}"))
 
     def test_commands(self):
         cluster = self.start()

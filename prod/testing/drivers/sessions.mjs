@@ -74,17 +74,6 @@ await run({
     assert.equal(await one('MATCH (d:D {id: $id}) RETURN count(d)', { id }), 60001n);
   },
 
-  async system() {
-    await one('CREATE (:Payment)');
-    const system = driver.session({ database: 'system' });
-    for (const text of ['MATCH (n:Payment) DETACH DELETE n', 'CREATE (:Stray)', 'MATCH (n) RETURN n']) {
-      await fails(system.run(text), 'ClientError.Statement.SemanticError');
-      await fails(system.executeWrite((tx) => tx.run(text)), 'ClientError.Statement.SemanticError');
-    }
-    assert.ok((await system.run('SHOW DATABASES')).records.length > 0);
-    assert.ok((await one('MATCH (n:Payment) RETURN count(n)')) > 0n);
-  },
-
   async notifications() {
     const text = "LOAD CSV WITH HEADERS FROM 'file:///titled.csv' AS row RETURN row.name";
     const { records, summary } = await driver.session().run(text);

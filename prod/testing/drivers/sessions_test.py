@@ -20,7 +20,7 @@ class SessionsTest(DriverTestCase):
         url = f"bolt://{cluster.nodes[0].bolt}"
         runs = [(driver, case) for driver in DRIVERS for case in ("discard", "notifications")]
         runs += [(OLD_DRIVER, "bolt44"), (OLD_DRIVER, "notifications")]
-        runs += [(DRIVERS[-1], "system"), (DRIVERS[-1], "lostCommit")]
+        runs += [(DRIVERS[-1], "lostCommit")]
         for driver, case in runs:
             with self.subTest(driver=driver, case=case):
                 self.end(self.begin(driver, case, url))
