@@ -82,6 +82,11 @@ Json StatementJson(const StatementResult& statement) {
                                {"calls", step.calls()},
                                {"time_ns", step.time_ns()}});
   }
+  for (const v1::Notification& notification : statement.result.notifications) {
+    json["notifications"].push_back({{"code", notification.code()},
+                                     {"title", notification.title()},
+                                     {"description", notification.description()}});
+  }
   return json;
 }
 
@@ -101,6 +106,9 @@ void ResultPrinter::Print(const StatementResult& statement) {
     console_.out << ResultText(statement.result, width_) << ProfileText(statement.profile, width_);
   }
   console_.out.flush();
+  for (const v1::Notification& notification : statement.result.notifications) {
+    PrintError("warning: " + notification.description(), console_);
+  }
 }
 
 void ResultPrinter::Finish() {

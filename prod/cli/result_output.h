@@ -1,4 +1,5 @@
 // ResultPrinter: prints the results of `query` and `exec` as a table, as JSON or as CSV.
+// Notifications go to standard error in every format.
 //
 // Not synchronised.
 #pragma once

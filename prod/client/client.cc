@@ -226,6 +226,7 @@ void Client::AddResponse(const v1::ClientResponse& response, QueryResult* result
   result->timestamp = response.commit_timestamp();
   result->kind = response.statement_kind();
   result->profile = {rows.profile().begin(), rows.profile().end()};
+  result->notifications = {rows.notifications().begin(), rows.notifications().end()};
 }
 
 absl::StatusOr<v1::ClientRequest> Client::QueryOf(absl::string_view text, v1::MapValue parameters,

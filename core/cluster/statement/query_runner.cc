@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/result_stream.h"
 #include "core/cluster/statement/worker_transaction.h"
 #include "core/cypher/co_status.h"
@@ -173,12 +174,17 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) 
   cypher::ExecuteOptions options = Options();
   options.schema = schema.get();
   options.transactions = transactions.get();
+  statement::Notifications notifications;
+  options.notify = [&notifications](cypher::Notification one) {
+    notifications.Add(std::move(one));
+  };
   results_.Restart(plan_as_profile_ ? std::vector<std::string>() : plan_->columns());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      const cypher::QuerySummary summary,
-      co_await cypher::Execute(plan_, parameters_, *graph, results_, std::move(options)));
-  cypher::ToProto(summary.counters, results_.tail().mutable_counters());
-  for (const cypher::OperatorProfile& step : summary.profile) {
+  const absl::StatusOr<cypher::QuerySummary> summary =
+      co_await cypher::Execute(plan_, parameters_, *graph, results_, std::move(options));
+  notifications.AppendTo(&results_.tail());  // a read whose rows are discarded has them, too
+  GRAPHDB_CO_RETURN_IF_ERROR(summary.status());
+  cypher::ToProto(summary->counters, results_.tail().mutable_counters());
+  for (const cypher::OperatorProfile& step : summary->profile) {
     cypher::ToProto(step, results_.tail().add_profile());
   }
   co_return transaction.has_writes() && hooks_.open == nullptr ? results_.Serialize()
