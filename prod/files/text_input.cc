@@ -33,6 +33,8 @@ constexpr Mark kMarks[] = {{"\xef\xbb\xbf"sv, ""},
 // Text that begins with two ASCII characters shows its byte order even without a mark.
 const char* UnmarkedEncoding(const std::string& head) {
   if (head.size() < 4) return "";
+  if (head[0] != 0 && head[1] == 0 && head[2] == 0 && head[3] == 0) return "UTF-32LE";
+  if (head[0] == 0 && head[1] == 0 && head[2] == 0 && head[3] != 0) return "UTF-32BE";
   if (head[0] != 0 && head[1] == 0 && head[2] != 0 && head[3] == 0) return "UTF-16LE";
   if (head[0] == 0 && head[1] != 0 && head[2] == 0 && head[3] != 0) return "UTF-16BE";
   return "";

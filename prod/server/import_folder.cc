@@ -6,51 +6,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "core/base/status_macros.h"
 #include "core/base/utf8.h"
-#include "prod/cli/csv_import/row_reader.h"
+#include "prod/server/load_csv_file.h"
 
 namespace graphdb::prod {
-namespace {
 
 namespace fs = std::filesystem;
-
-class File final : public env::CsvFile {
- public:
-  File(const fs::path& path, std::string name)
-      : name_(std::move(name)), input_(path.string(), "", TextInput::kSeveral) {}
-
-  absl::Status Start(char delimiter) { return Named(reader_.Start(delimiter, nullptr).status()); }
-
-  absl::StatusOr<bool> Next(Row* row) override {
-    const absl::StatusOr<const cli::csv::Row*> next = reader_.Next();
-    if (!next.ok()) return Named(next.status());
-    if (*next == nullptr) return false;
-    const cli::csv::Row& cells = **next;
-    row->assign(cells.size(), std::nullopt);
-    for (size_t i = 0; i < cells.size(); ++i) {
-      if (FirstInvalidUtf8(cells[i]).has_value()) {
-        return absl::InvalidArgumentError(absl::StrCat(name_, ":", cells.line(), ": value ", i + 1,
-                                                       " is not UTF-8; save the file as UTF-8"));
-      }
-      if (cells.has(i)) (*row)[i] = std::string(cells[i]);
-    }
-    return true;
-  }
-  Position position() const override { return {}; }
-
- private:
-  absl::Status Named(const absl::Status& status) const {
-    return {status.code(), absl::StrReplaceAll(status.message(), {{input_.name(), name_}})};
-  }
-
-  const std::string name_;
-  TextInput input_;
-  cli::csv::RowReader reader_{&input_};
-};
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<env::CsvFile>> ImportFolder::Open(const std::string& path,
                                                                  Format format) {
@@ -66,9 +27,7 @@ absl::StatusOr<std::unique_ptr<env::CsvFile>> ImportFolder::Open(const std::stri
     return absl::NotFoundError(absl::StrCat(
         "there is no file '", name, "' in query.import_dir of the node that runs the query"));
   }
-  auto opened = std::make_unique<File>(file, name);
-  GRAPHDB_RETURN_IF_ERROR(opened->Start(format.delimiter.value_or(format.has_header ? 0 : ',')));
-  return opened;
+  return OpenLoadCsvFile(file.string(), name, format);
 }
 
 }  // namespace graphdb::prod

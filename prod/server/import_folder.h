@@ -1,5 +1,4 @@
-// ImportFolder: the files below query.import_dir, for LOAD CSV. They are read like those of
-// `graphdb-cli import`, so they may be compressed or UTF-16.
+// ImportFolder: the files below query.import_dir, for LOAD CSV.
 //
 // Thread-safe.
 #pragma once

@@ -4,10 +4,12 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/utf8.h"
 #include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
 #include "core/cypher/operators/nodes.h"
@@ -35,6 +37,33 @@ std::optional<std::string> PathOf(absl::string_view url) {
     if (escape) i += 2;
   }
   return path;
+}
+
+struct Warning {
+  absl::string_view code;
+  absl::string_view title;
+};
+constexpr Warning kTitleSkipped = {"CsvTitleSkipped", "Rows at the top of a CSV file were skipped"};
+constexpr Warning kSeparatorDetected = {"CsvSeparatorDetected",
+                                        "The separator was taken from a CSV file"};
+constexpr Warning kSeparatorIgnored = {"CsvSeparatorIgnored",
+                                       "A CSV file may have another separator"};
+constexpr Warning kSpacesInHeader = {"CsvSpacesInHeader",
+                                     "The name of a CSV column begins or ends with a space"};
+constexpr Warning kUnnamedColumn = {"CsvUnnamedColumn", "A CSV column without a name was left out"};
+constexpr Warning kBlankLineSkipped = {"CsvBlankLineSkipped", "A line of spaces was skipped"};
+constexpr Warning kEmptyRow = {"CsvEmptyRow", "A CSV row has no values"};
+constexpr Warning kShortRow = {"CsvShortRow", "A CSV row has fewer values than the header"};
+constexpr Warning kRepeatedHeader = {"CsvRepeatedHeader", "A CSV row repeats the header"};
+
+const Warning& WarningOf(env::CsvFile::Remark::Kind kind) {
+  using Kind = env::CsvFile::Remark::Kind;
+  if (kind == Kind::kTitleSkipped) return kTitleSkipped;
+  return kind == Kind::kSeparatorDetected ? kSeparatorDetected : kSeparatorIgnored;
+}
+
+bool IsBlankCell(const std::optional<std::string>& cell) {
+  return !cell.has_value() || absl::StripAsciiWhitespace(*cell).empty();
 }
 
 class LoadCsv : public Operator {
@@ -95,9 +124,30 @@ class LoadCsv : public Operator {
     auto file = files->Open(*path, {load_.delimiter, load_.has_headers});
     if (!file.ok()) return Failure(file.status().message());
     file_ = *std::move(file);
-    path_ = *path;
-    line_ = 0;
+    path_ = FirstInvalidUtf8(*path).has_value() ? absl::CHexEscape(*path) : *path;
+    headers_.clear();
+    warned_.clear();
+    for (env::CsvFile::Remark& remark : file_->remarks()) {
+      Notify(WarningOf(remark.kind), std::move(remark.text));
+    }
     return absl::OkStatus();
+  }
+
+  void Notify(const Warning& warning, std::string description) const {
+    if (!context_.options().notify) return;
+    context_.options().notify(
+        {std::string(warning.code), std::string(warning.title), std::move(description)});
+  }
+
+  template <typename... Pieces>
+  std::string AtLine(const Pieces&... problem) const {
+    return absl::StrCat(path_, ": line ", file_->position().line, problem...);
+  }
+
+  // Reports only the first row of a file that has the problem.
+  template <typename... Pieces>
+  void Warn(const Warning& warning, const Pieces&... problem) {
+    if (warned_.insert(warning.code).second) Notify(warning, AtLine(problem...));
   }
 
   absl::Status Fill(Batch* out) {
@@ -108,13 +158,17 @@ class LoadCsv : public Operator {
         file_.reset();
         break;
       }
-      if (++line_ == 1 && load_.has_headers) {
+      if (load_.has_headers && headers_.empty()) {
         GRAPHDB_RETURN_IF_ERROR(TakeHeaders());
         continue;
       }
+      if (headers_.size() > 1 && cells_.size() == 1 && IsBlankCell(cells_[0]) && cells_[0] != "") {
+        Warn(kBlankLineSkipped, " has only spaces; such lines were skipped");
+        continue;
+      }
       Datum* const row = out->Add(rows_.row(row_));
-      GRAPHDB_ASSIGN_OR_RETURN(row[load_.slot], Value());
-      row[load_.line_slot] = Datum::Integer(line_);
+      GRAPHDB_ASSIGN_OR_RETURN(row[load_.slot], load_.has_headers ? MapOfRow() : ListOfRow());
+      row[load_.line_slot] = Datum::Integer(static_cast<int64_t>(file_->position().row));
       GRAPHDB_RETURN_IF_ERROR(charge_.Add(row[load_.slot].MemoryBytes()));
     }
     return absl::OkStatus();
@@ -123,27 +177,63 @@ class LoadCsv : public Operator {
   absl::Status TakeHeaders() {
     headers_ = cells_;
     std::set<std::string> seen;
-    for (const std::optional<std::string>& name : headers_) {
-      if (!name.has_value() || seen.insert(*name).second) continue;
-      return Failure(absl::StrCat(path_, ": the header has two columns named '", *name, "'"));
+    for (size_t i = 0; i < headers_.size(); ++i) {
+      if (!headers_[i].has_value()) continue;
+      const std::string& name = *headers_[i];
+      if (absl::StripAsciiWhitespace(name) != name) {
+        Warn(kSpacesInHeader, ", column ", i + 1, ": the spaces around the name '", name,
+             "' are part of it, as are spaces around values");
+      }
+      if (seen.insert(name).second) continue;
+      if (!IsBlankCell(name)) {
+        return Failure(absl::StrCat(path_, ": the header has two columns named '", name, "'"));
+      }
+      headers_[i].reset();
     }
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Datum> Value() {
+  static Datum Take(std::optional<std::string>& cell) {
+    return cell.has_value() ? Datum::String(*std::move(cell)) : Datum();
+  }
+
+  absl::StatusOr<Datum> ListOfRow() {
     DatumList values;
-    for (std::optional<std::string>& cell : cells_) {
-      values.push_back(cell.has_value() ? Datum::String(*std::move(cell)) : Datum());
+    for (std::optional<std::string>& cell : cells_) values.push_back(Take(cell));
+    return Datum::List(std::move(values));
+  }
+
+  // Such rows are returned, although they are seldom data.
+  void WarnOfOddRow() {
+    if (headers_.size() < 2) return;
+    if (absl::c_all_of(cells_, IsBlankCell)) {
+      Warn(kEmptyRow, " has only empty cells; such rows are returned like any other");
+    } else if (cells_ == headers_) {
+      Warn(kRepeatedHeader, " repeats the header; such rows are returned like any other");
+    } else if (cells_.size() < headers_.size() && headers_[cells_.size()].has_value()) {
+      Warn(kShortRow, " has ", cells_.size(), " of the header's ", headers_.size(),
+           " columns; the missing values of such rows are null");
     }
-    if (!load_.has_headers) return Datum::List(std::move(values));
-    values.resize(std::max(values.size(), headers_.size()));
+  }
+
+  absl::StatusOr<Datum> MapOfRow() {
+    WarnOfOddRow();
+    cells_.resize(std::max(cells_.size(), headers_.size()));
     DatumMap map;
-    for (size_t i = 0; i < values.size(); ++i) {
-      if (i >= headers_.size() && !values[i].is_null()) {
-        return Failure(absl::StrCat(path_, ": row ", line_, " has ", values.size(),
-                                    " values, but the header has ", headers_.size()));
+    for (size_t i = 0; i < cells_.size(); ++i) {
+      if (i < headers_.size() && headers_[i].has_value()) {
+        map[*headers_[i]] = Take(cells_[i]);
+      } else if (!cells_[i].has_value() || cells_[i]->empty()) {
+        continue;
+      } else if (i < headers_.size()) {
+        Warn(kUnnamedColumn, ", column ", i + 1,
+             ": the header has no name there; the values of such columns were left out");
+      } else {
+        return Failure(AtLine(": the row has ", cells_.size(), " values, but the header has ",
+                              headers_.size(),
+                              "; quote values that contain the separator, and remove any lines "
+                              "above the header"));
       }
-      if (i < headers_.size() && headers_[i].has_value()) map[*headers_[i]] = std::move(values[i]);
     }
     return Datum::Map(std::move(map));
   }
@@ -157,9 +247,9 @@ class LoadCsv : public Operator {
   size_t row_ = 0;
   std::string path_;
   std::unique_ptr<env::CsvFile> file_;
-  env::CsvFile::Row headers_;
+  env::CsvFile::Row headers_;  // empty until they are read
   env::CsvFile::Row cells_;
-  int64_t line_ = 0;
+  std::set<absl::string_view> warned_;  // the codes, for the current file
 };
 
 }  // namespace

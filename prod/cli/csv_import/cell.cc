@@ -14,6 +14,7 @@
 #include "core/base/utf8.h"
 #include "core/graph/proto_convert.h"
 #include "core/graph/temporal_text.h"
+#include "prod/cli/csv_import/json_list.h"
 #include "prod/files/text_input.h"
 
 namespace graphdb::cli::csv {
@@ -40,11 +41,12 @@ absl::Status ParseInteger(absl::string_view text, v1::Value* value) {
 }
 
 // For example 1,234, which is either above a thousand or below two.
-bool MayGroupThousands(absl::string_view text) {
+bool MayGroupThousands(absl::string_view text, char mark) {
   text = absl::StripAsciiWhitespace(text);
   text = absl::StripPrefix(absl::StripPrefix(text, "-"), "+");
-  const size_t comma = text.find(',');
-  return comma >= 1 && comma <= 3 && text[0] != '0' && text.size() == comma + 4;
+  const size_t whole = text.find(mark);
+  return whole >= 1 && whole <= 3 && text[0] != '0' && text.size() == whole + 4 &&
+         AllDigits(text.substr(whole + 1));
 }
 
 absl::Status ParseFloat(absl::string_view text, const CellOptions& options, v1::Value* value) {
@@ -53,7 +55,7 @@ absl::Status ParseFloat(absl::string_view text, const CellOptions& options, v1::
     return absl::DataLossError("expected a number without a point, because of --decimal-comma");
   }
   if (absl::StrContains(text, ',')) {
-    if (!options.decimal_comma && MayGroupThousands(text)) {
+    if (!options.decimal_comma && MayGroupThousands(text, ',')) {
       return absl::DataLossError(
           "which is ambiguous; pass --decimal-comma, or remove the thousands separator");
     }
@@ -78,16 +80,19 @@ absl::Status ParseBoolean(absl::string_view text, v1::Value* value) {
   return absl::OkStatus();
 }
 
-absl::Status ParseTemporalOrPoint(absl::string_view text, Type type, v1::Value* value) {
+absl::Status ParseTemporalOrPoint(absl::string_view text, Type type, const ValueDefaults& defaults,
+                                  v1::Value* value) {
   const auto store = [](const auto& parsed, auto* out) {
     if (!parsed.ok()) return absl::DataLossError(absl::StrCat("but ", parsed.status().message()));
     graph::ToProto(*parsed, out);
     return absl::OkStatus();
   };
   text = absl::StripAsciiWhitespace(text);
-  if (type == Type::kPoint) return store(graph::ParsePoint(text), value->mutable_point_value());
+  if (type == Type::kPoint) {
+    return store(graph::ParsePoint(text, defaults.crs), value->mutable_point_value());
+  }
   const int kind = static_cast<int>(type) - static_cast<int>(Type::kDate);
-  return store(graph::ParseTemporal(graph::kTemporalKinds[kind], text),
+  return store(graph::ParseTemporal(graph::kTemporalKinds[kind], text, defaults.zone),
                value->mutable_temporal_value());
 }
 
@@ -131,7 +136,7 @@ std::string Excerpt(absl::string_view text) {
 const char* TypeName(Type type) {
   constexpr const char* kNames[] = {"string",   "integer",   "float", "boolean",
                                     "date",     "localtime", "time",  "localdatetime",
-                                    "datetime", "duration",  "point"};
+                                    "datetime", "duration",  "point", "list"};
   return kNames[static_cast<size_t>(type)];
 }
 
@@ -140,7 +145,11 @@ absl::Status ParseCell(absl::string_view text, Type type, const CellOptions& opt
   if (type == Type::kInteger) return ParseInteger(text, value);
   if (type == Type::kFloat) return ParseFloat(text, options, value);
   if (type == Type::kBoolean) return ParseBoolean(text, value);
-  if (type != Type::kString) return ParseTemporalOrPoint(text, type, value);
+  if (type == Type::kList) {
+    if (ParseJsonList(text, value->mutable_list_value())) return absl::OkStatus();
+    return absl::DataLossError("expected a JSON array of strings, of numbers or of booleans");
+  }
+  if (type != Type::kString) return ParseTemporalOrPoint(text, type, options.defaults, value);
   if (FirstInvalidUtf8(text).has_value()) {
     return absl::DataLossError(absl::StrCat("which is not UTF-8; ", prod::kEncodingAdvice));
   }
@@ -162,15 +171,34 @@ absl::Status ParseArrayCell(absl::string_view text, Type type, const CellOptions
   return absl::OkStatus();
 }
 
-void TypeInference::Add(absl::string_view text, const CellOptions& options) {
+absl::Status DecimalMarks::Add(absl::string_view text) {
+  const bool comma = absl::StrContains(text, ',');
+  if (comma && with_comma_.empty()) with_comma_ = Excerpt(text);
+  if (grouped_.empty() && MayGroupThousands(text, '.')) grouped_ = Excerpt(text);
+  if (with_comma_.empty() || grouped_.empty()) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("but the column also has '", comma ? grouped_ : with_comma_,
+                   "'; remove the thousands separators, or use one decimal mark throughout"));
+}
+
+Type TypeInference::TypeOf(absl::string_view text, const CellOptions& options) const {
+  if (candidates_.lists) {
+    v1::ListValue list;
+    if (ParseJsonList(text, &list)) return Type::kList;
+  }
   const Type type = NarrowestType(text, options.decimal_comma);
+  return candidates_.numbers || type == Type::kBoolean ? type : Type::kString;
+}
+
+void TypeInference::Add(absl::string_view text, const CellOptions& options) {
+  const Type type = TypeOf(text, options);
   if (type == Type::kString && first_text_.empty()) {
     first_text_ = Excerpt(text);
-    has_decimal_comma_ = NarrowestType(text, true) == Type::kFloat;
+    has_decimal_comma_ = candidates_.numbers && NarrowestType(text, true) == Type::kFloat;
   }
   has_long_integer_ = has_long_integer_ || (type == Type::kInteger && text.size() > kExactDigits);
   const auto numeric = [](Type t) { return t == Type::kInteger || t == Type::kFloat; };
-  has_number_ = has_number_ || numeric(type);
+  has_number_or_list_ = has_number_or_list_ || numeric(type) || type == Type::kList;
   if (!type_.has_value() || type == *type_) {
     type_ = type;
   } else {
@@ -183,7 +211,7 @@ Type TypeInference::type() const {
 }
 
 std::string TypeInference::ToString() const {
-  if (first_text_.empty() || !(has_number_ || has_decimal_comma_)) return TypeName(type());
+  if (first_text_.empty() || !(has_number_or_list_ || has_decimal_comma_)) return TypeName(type());
   return absl::StrCat("string (because of '", first_text_, "'",
                       has_decimal_comma_ ? "; see --decimal-comma)" : ")");
 }

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/graph/time_zone.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cli::csv {
@@ -25,13 +26,21 @@ enum class Type : uint8_t {
   kLocalDateTime,
   kDateTime,
   kDuration,
-  kPoint
+  kPoint,
+  kList  // in JSON
+};
+
+// What a column's header supplies for the values that leave it out.
+struct ValueDefaults {
+  graph::Zone zone = {};
+  std::string crs = {};
 };
 
 struct CellOptions {
   char array_delimiter = ';';
   bool decimal_comma = false;
   std::string null_text = {};  // a cell with this text is taken as empty
+  ValueDefaults defaults = {};
 };
 
 // The beginning of a value, for a message.
@@ -44,19 +53,42 @@ absl::Status ParseCell(absl::string_view text, Type type, const CellOptions& opt
 absl::Status ParseArrayCell(absl::string_view text, Type type, const CellOptions& options,
                             v1::Value* value);
 
+// Notices a float column in which 1.234 stands beside 1,5, and so probably means 1234.
+class DecimalMarks {
+ public:
+  // The message of an error continues "got 'TEXT', ".
+  absl::Status Add(absl::string_view text);
+
+ private:
+  std::string with_comma_;  // an excerpt of the first such value
+  std::string grouped_;     // of the first one whose point may separate thousands
+};
+
 // Finds the type of a column from all of its values. A column is a string if it holds a number that
 // would lose a digit, such as 007 or an integer of 20 digits.
 class TypeInference {
  public:
+  // What a column may be, besides a string and a boolean.
+  struct Candidates {
+    bool numbers;
+    bool lists;
+  };
+
+  explicit TypeInference(Candidates candidates) : candidates_(candidates) {}
+
   void Add(absl::string_view text, const CellOptions& options);
+  bool empty() const { return !type_.has_value(); }
   Type type() const;
-  // The type's name and, if a column with numbers is a string, the value that made it one.
+  // The type's name and, if a column with numbers or lists is a string, the value that made it one.
   std::string ToString() const;
 
  private:
+  Type TypeOf(absl::string_view text, const CellOptions& options) const;
+
+  Candidates candidates_;
   std::optional<Type> type_;
   std::string first_text_;  // an excerpt of the first value that is not a number
-  bool has_number_ = false;
+  bool has_number_or_list_ = false;
   bool has_decimal_comma_ = false;  // in a value that was taken as text
   bool has_long_integer_ = false;   // which a float cannot hold
 };

@@ -2,8 +2,11 @@
 
 #include <unistd.h>
 
+#include <filesystem>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -25,6 +28,50 @@ absl::Status AtRow(const prod::TextInput& file, const Row& row, const absl::Stat
 absl::Status Changed(absl::string_view file) {
   return absl::DataLossError(
       absl::StrCat(file, " has changed since the import began; restore its earlier content"));
+}
+
+bool SameFile(const std::string& a, const std::string& b) {
+  std::error_code ignored;
+  return a == b || std::filesystem::equivalent(a, b, ignored);
+}
+
+// The rows of one file that were left out for one reason.
+struct Skipped {
+  void Add(const Row& row) {
+    if (rows++ == 0) first_line = row.line();
+  }
+  std::string ToString(absl::string_view what) const {
+    return absl::StrCat("skipped ", terminal::Counted(rows, what),
+                        rows == 1 ? " on line " : ", the first on line ", first_line);
+  }
+
+  uint64_t rows = 0;
+  uint64_t first_line = 0;
+};
+
+// Files that were joined, or written in parts, repeat their header and its byte order mark.
+bool RepeatsHeader(const Row& row, absl::string_view header, bool first_in_file) {
+  absl::string_view bytes = row.bytes();
+  if (absl::StartsWith(bytes, "\xef\xbb\xbf")) bytes.remove_prefix(3);
+  return bytes == header && (first_in_file || row.size() > 1);
+}
+
+// What the layout of a header makes the import assume.
+std::vector<std::string> NotesOn(const Layout& layout) {
+  std::vector<std::string> notes;
+  if (layout.title_lines > 0) {
+    notes.push_back(absl::StrCat("skipped ", terminal::Counted(layout.title_lines, "line"),
+                                 " above the header"));
+  }
+  if (layout.padded) {
+    notes.push_back(
+        "the header has spaces around its names, so spaces around unquoted values are removed");
+  }
+  if (layout.comma_overruled) {
+    notes.push_back(absl::StrCat("the separator is taken to be '", std::string(1, layout.delimiter),
+                                 "'; if it is the comma, pass --delimiter ,"));
+  }
+  return notes;
 }
 
 }  // namespace
@@ -51,12 +98,14 @@ absl::StatusOr<Source> Source::Parse(Kind kind, const std::string& text) {
 }
 
 FileSet::FileSet(const std::vector<Source>& sources, FileOptions options)
-    : options_(std::move(options)), groups_(sources.size()) {
+    : options_(std::move(options)),
+      needs_ids_(sources.back().kind == Kind::kRelationships),
+      groups_(sources.size()) {
   for (size_t i = 0; i < sources.size(); ++i) {
     groups_[i].source = sources[i];
     for (const std::string& path : sources[i].paths) {
       groups_[i].files.push_back(
-          std::make_unique<prod::TextInput>(path, options_.encoding, prod::TextInput::kSeveral));
+          std::make_shared<prod::TextInput>(path, options_.encoding, prod::TextInput::kSeveral));
     }
   }
 }
@@ -70,99 +119,153 @@ void FileSet::StartFingerprint() {
   fingerprint_ = KeyedHash128(fingerprint_, options_.cells.null_text);
 }
 
+void FileSet::Note(const Group& group, const prod::TextInput& file, absl::string_view text) {
+  if (!group.second_reading) summary_.notes.push_back(absl::StrCat(file.name(), ": ", text));
+}
+
+void FileSet::AddSecondReading(const Group& nodes) {
+  bool listed = false;
+  for (Group& group : groups_) {
+    if (group.source.kind == Kind::kNodes ||
+        !absl::c_equal(group.source.paths, nodes.source.paths, SameFile)) {
+      continue;
+    }
+    group.second_reading = listed = true;
+  }
+  if (listed) return;
+  Group& group = groups_.emplace_back();
+  group.source = {.kind = Kind::kRelationships, .names = {}, .paths = nodes.source.paths};
+  group.files = nodes.files;
+  group.second_reading = true;
+}
+
 absl::Status FileSet::ReadHeader(const Row& row, const Layout& layout, Group* group) {
+  group->layout = layout;
+  group->header = row.bytes();
+  group->apoc = ApocHeader::Recognize(row);
+  fingerprint_ = KeyedHash128(fingerprint_, group->header);
+  // Earlier releases converted the same rows differently.
+  if (group->apoc.has_value()) fingerprint_ = KeyedHash128(fingerprint_, "APOC");
   if (group->converter.has_value()) return absl::OkStatus();
   const Source& source = group->source;
   const HeaderOptions options{.kind = source.kind,
                               .id_type = options_.id_type,
-                              .needs_ids = groups_.back().source.kind == Kind::kRelationships,
+                              .needs_ids = needs_ids_,
                               .has_type = !source.names.empty()};
-  GRAPHDB_ASSIGN_OR_RETURN(std::vector<Column> columns, ParseHeader(row, options));
-  if (layout.title_lines > 0) {
-    summary_.notes.push_back(absl::StrCat(group->files.front()->name(), ": skipped ",
-                                          terminal::Counted(layout.title_lines, "line"),
-                                          " above the header"));
+  GRAPHDB_ASSIGN_OR_RETURN(std::vector<Column> columns, group->apoc.has_value()
+                                                            ? group->apoc->Columns(options)
+                                                            : ParseHeader(row, options));
+  for (const std::string& note : NotesOn(layout)) Note(*group, *group->files.front(), note);
+  if (source.kind == Kind::kNodes && group->apoc.has_value() &&
+      group->apoc->Describes(Kind::kRelationships)) {
+    AddSecondReading(*group);
   }
   return group->converter.emplace(source.kind, source.names, std::move(columns), options_.cells)
       .Bind(&spaces_);
 }
 
-absl::Status FileSet::ReadGroup(Group* group, const RowHandler& handle) {
-  std::optional<Layout> header_layout;
-  std::string header;
-  for (const std::unique_ptr<prod::TextInput>& file : group->files) {
-    fingerprint_ = KeyedHash128(fingerprint_, absl::StrJoin(group->source.names, ":"));
-    RowReader reader(file.get());
-    const bool has_header = !header_layout.has_value();
-    GRAPHDB_ASSIGN_OR_RETURN(
-        const Layout layout,
-        reader.Start(options_.delimiter, has_header ? nullptr : &*header_layout));
-    GRAPHDB_ASSIGN_OR_RETURN(const Row* row, reader.Next());
-    if (has_header) {
-      if (row == nullptr) {
-        return absl::DataLossError(file->name() + ": the file is empty; expected a header line");
-      }
+absl::Status FileSet::TakeRow(const Group& group, const prod::TextInput& file, const Row& row,
+                              const RowHandler& handle) {
+  if (group.apoc.has_value() && group.apoc->KindOf(row) != group.source.kind) {
+    if (group.source.kind == Kind::kNodes || group.second_reading) return absl::OkStatus();
+    return AtRow(file, row,
+                 absl::DataLossError(": the row is a node; use --nodes for this export of APOC, "
+                                     "which also imports its relationships"));
+  }
+  fingerprint_ = KeyedHash128(fingerprint_, row.bytes());
+  return handle(file, row);
+}
+
+absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHandler& handle) {
+  const bool has_header = !group->layout.has_value();
+  RowReader reader(file);
+  GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view head, reader.ReadHead());
+  const Layout layout =
+      DetectLayout(head, options_.delimiter, has_header ? nullptr : &*group->layout);
+  reader.Start(layout);
+  Skipped blank;
+  Skipped repeated;
+  for (bool first = true;;) {  // each round consumes a row
+    GRAPHDB_ASSIGN_OR_RETURN(const Row* const row, reader.Next());
+    if (row == nullptr) break;
+    if (row->IsBlank()) {
+      blank.Add(*row);
+      continue;
+    }
+    const bool is_first = std::exchange(first, false);
+    if (is_first && has_header) {
       const absl::Status status = ReadHeader(*row, layout, group);
       if (!status.ok()) return AtRow(*file, *row, status);
-      header_layout = layout;
-      header = row->bytes();
-      fingerprint_ = KeyedHash128(fingerprint_, header);
-    }
-    bool skip = has_header || options_.skip_headers;
-    for (bool first = true; row != nullptr; first = false) {
-      // Files that were joined, or written in parts, repeat their header.
-      const bool repeats = row->bytes() == header && (first || row->size() > 1);
-      if (!std::exchange(skip, false) && !repeats) {
-        fingerprint_ = KeyedHash128(fingerprint_, row->bytes());
-        const absl::Status status = handle(*file, *row);
-        if (!status.ok() && first && absl::IsDataLoss(status)) {
-          return absl::DataLossError(
-              absl::StrCat(status.message(), "; if this line is a header, pass --skip-headers"));
-        }
-        GRAPHDB_RETURN_IF_ERROR(status);
-      }
-      GRAPHDB_ASSIGN_OR_RETURN(row, reader.Next());
+    } else if (is_first && options_.skip_headers) {
+      continue;
+    } else if (RepeatsHeader(*row, group->header, is_first)) {
+      repeated.Add(*row);
+    } else if (const absl::Status status = TakeRow(*group, *file, *row, handle); !status.ok()) {
+      if (!is_first || !absl::IsDataLoss(status)) return status;
+      return absl::DataLossError(
+          absl::StrCat(status.message(), "; if this line is a header, pass --skip-headers"));
     }
   }
+  if (!group->layout.has_value()) {
+    return absl::DataLossError(file->name() + ": the file is empty; expected a header line");
+  }
+  if (blank.rows > 0) Note(*group, *file, blank.ToString("blank row"));
+  if (repeated.rows > 0) Note(*group, *file, repeated.ToString("repeated header"));
+  return absl::OkStatus();
+}
+
+absl::Status FileSet::ReadGroup(Group* group, const RowHandler& handle) {
+  group->layout.reset();
+  for (const std::shared_ptr<prod::TextInput>& file : group->files) {
+    fingerprint_ = KeyedHash128(fingerprint_, absl::StrJoin(group->source.names, ":"));
+    GRAPHDB_RETURN_IF_ERROR(ReadFile(group, file.get(), handle));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FileSet::CheckGroup(size_t index, terminal::Progress* progress) {
+  Group& group = groups_[index];
+  const bool nodes = group.source.kind == Kind::kNodes;
+  const prod::TextInput* current = nullptr;
+  size_t weight = 0;
+  uint64_t rows = 0;
+  GRAPHDB_RETURN_IF_ERROR(ReadGroup(&group, [&](const prod::TextInput& file, const Row& row) {
+    const absl::Status status =
+        summary_.nodes == kNodesMax
+            ? absl::DataLossError(absl::StrCat(": limit import.nodes_max (", kNodesMax,
+                                               ") is reached; import the files in parts"))
+            : group.converter->Check(row, static_cast<uint32_t>(summary_.nodes));
+    if (!status.ok()) return AtRow(file, row, status);
+    if (&file != current) {
+      progress->Restart(absl::StrCat("Checking file ", index + 1, " of ", groups_.size()));
+      rows = 0;
+    }
+    weight += group.converter->Weight(row);
+    if (&file != current || cuts_.back().rows == kBatchRowsMax || weight > kBatchWeightMax) {
+      cuts_.emplace_back();
+      current = &file;
+      weight = group.converter->Weight(row);
+      progress->Update(rows, file.fraction());
+    }
+    cuts_.back() = {cuts_.back().rows + 1, fingerprint_};
+    ++(nodes ? summary_.nodes : summary_.relationships);
+    ++rows;
+    return absl::OkStatus();
+  }));
+  const std::string types = group.converter->FixTypes();
+  if (types.empty()) return absl::OkStatus();
+  const std::string subject = group.apoc.has_value()
+                                  ? absl::StrCat("APOC does not declare all types of its ",
+                                                 nodes ? "nodes" : "relationships")
+                                  : "the header declares no types";
+  summary_.notes.push_back(
+      absl::StrCat(group.files.front()->name(), ": ", subject, "; using ", types));
   return absl::OkStatus();
 }
 
 absl::StatusOr<Summary> FileSet::Check(terminal::Progress* progress) {
   StartFingerprint();
-  for (Group& group : groups_) {
-    uint64_t& count = group.source.kind == Kind::kNodes ? summary_.nodes : summary_.relationships;
-    const prod::TextInput* current = nullptr;
-    size_t weight = 0;
-    uint64_t rows = 0;
-    GRAPHDB_RETURN_IF_ERROR(ReadGroup(&group, [&](const prod::TextInput& file, const Row& row) {
-      const absl::Status status =
-          summary_.nodes == kNodesMax
-              ? absl::DataLossError(absl::StrCat(": limit import.nodes_max (", kNodesMax,
-                                                 ") is reached; import the files in parts"))
-              : group.converter->Check(row, static_cast<uint32_t>(summary_.nodes));
-      if (!status.ok()) return AtRow(file, row, status);
-      if (&file != current) {
-        progress->Restart(
-            absl::StrCat("Checking file ", &group - groups_.data() + 1, " of ", groups_.size()));
-        rows = 0;
-      }
-      weight += group.converter->Weight(row);
-      if (&file != current || cuts_.back().rows == kBatchRowsMax || weight > kBatchWeightMax) {
-        cuts_.emplace_back();
-        current = &file;
-        weight = group.converter->Weight(row);
-        progress->Update(rows, file.fraction());
-      }
-      cuts_.back() = {cuts_.back().rows + 1, fingerprint_};
-      ++count;
-      ++rows;
-      return absl::OkStatus();
-    }));
-    const std::string types = group.converter->FixTypes();
-    if (types.empty()) continue;
-    summary_.notes.push_back(
-        absl::StrCat(group.files.front()->name(), ": the header declares no types; using ", types));
-  }
+  for (size_t i = 0; i < groups_.size(); ++i) GRAPHDB_RETURN_IF_ERROR(CheckGroup(i, progress));
   summary_.fingerprint = fingerprint_;
   return summary_;
 }

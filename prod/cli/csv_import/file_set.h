@@ -7,10 +7,13 @@
 //   2. A batch holds rows of one file, and all nodes precede all relationships.
 //   3. Convert yields a batch only if the rows up to its end are those that Check has read.
 //
+// An export of APOC holds nodes and relationships, so each pass reads it once for either kind.
+//
 // Not synchronised.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -19,6 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/hash128.h"
+#include "prod/cli/csv_import/apoc_header.h"
 #include "prod/cli/csv_import/row_converter.h"
 #include "prod/files/text_input.h"
 #include "prod/terminal/progress.h"
@@ -76,8 +80,14 @@ class FileSet {
  private:
   struct Group {
     Source source;
-    std::vector<std::unique_ptr<prod::TextInput>> files;
+    std::vector<std::shared_ptr<prod::TextInput>> files;
     std::optional<RowConverter> converter;
+    std::optional<ApocHeader> apoc;
+    // Whether an earlier group has read the same files for their nodes.
+    bool second_reading = false;
+    // Of the header, once this pass has read it.
+    std::optional<Layout> layout;
+    std::string header;
   };
   // Where a batch ends, as Check has found it.
   struct Cut {
@@ -88,11 +98,19 @@ class FileSet {
 
   // Calls `handle` for every row below the header, and adds all rows to `fingerprint_`.
   absl::Status ReadGroup(Group* group, const RowHandler& handle);
+  absl::Status ReadFile(Group* group, prod::TextInput* file, const RowHandler& handle);
+  absl::Status TakeRow(const Group& group, const prod::TextInput& file, const Row& row,
+                       const RowHandler& handle);
   absl::Status ReadHeader(const Row& row, const Layout& layout, Group* group);
+  // Makes sure that a group reads the relationships in the files of `nodes`.
+  void AddSecondReading(const Group& nodes);
+  absl::Status CheckGroup(size_t index, terminal::Progress* progress);
+  void Note(const Group& group, const prod::TextInput& file, absl::string_view text);
   void StartFingerprint();
 
   const FileOptions options_;
-  std::vector<Group> groups_;
+  const bool needs_ids_;
+  std::deque<Group> groups_;  // grows while Check holds references into it
   IdSpaces spaces_;
   Hash128 fingerprint_;  // of what this pass has read
   std::vector<Cut> cuts_;

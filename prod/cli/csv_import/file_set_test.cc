@@ -98,6 +98,72 @@ TEST_F(FileSetTest, IdSpacesAreSeparate) {
             "1:A:B{} 2:C{k: 7} 2-T-1{}");
 }
 
+TEST_F(FileSetTest, OptionsOfAColumnAreDefaultsForItsValues) {
+  EXPECT_EQ(Read("t:time{timezone:+02:00},d:datetime{timezone: '-01:30'}[]\n"
+                 "10:00,2024-01-01T10:00\n10:00+05:00,\n"),
+            Read("t:time,d:datetime[]\n10:00+02:00,2024-01-01T10:00-01:30\n10:00+05:00,\n"));
+  EXPECT_EQ(Read("p:point{crs:WGS-84}|q:point{srid:4326}\n{x:1,y:2}|{x:3,y:4}\n"
+                 "{x:1,y:2,crs:cartesian}|{x:3,y:4,srid:7203}\n"),
+            Read("p:point|q:point\n{longitude:1,latitude:2}|{longitude:3,latitude:4}\n"
+                 "{x:1,y:2}|{x:3,y:4}\n"));
+}
+
+TEST_F(FileSetTest, SeveralColumnsFormOneId) {
+  const std::string nodes = "a:ID,b:ID{id-type:long}\nx,12\nx1,2\ny,3\n";
+  const std::string created = "1:{a: 'x', b: 12} 2:{a: 'x1', b: 2} 3:{a: 'y', b: 3} ";
+  EXPECT_EQ(Read(nodes, ":START_ID,:START_ID,:END_ID,:END_ID\nx1,2,x,12\n"), created + "2-R-1{}");
+  EXPECT_EQ(Read(nodes, ":START_ID,:END_ID\ny3,y3\n"), created + "3-R-3{}");
+  EXPECT_THAT(Read(nodes, ":START_ID,:END_ID\ny3,x12\n"), HasSubstr("the ids of several nodes"));
+}
+
+TEST_F(FileSetTest, ReadsTheExportOfApoc) {
+  const std::string text = R"("_id","_labels","born","name","tags","_start","_end","_type","name"
+,,,,,"7","8","KNOWS","1.5"
+"7",":A:B","1964","Ann","[""x;y"",""z""]",,,,
+"8","","","Bob","[]",,,,
+)";
+  const std::string graph =
+      "1:A:B{born: 1964, name: 'Ann', tags: ['x;y', 'z']} 2:{name: 'Bob', tags: []} "
+      "1-KNOWS-2{name: 1.5}";
+  EXPECT_EQ(Read(text), graph);
+  EXPECT_EQ(ReadSources({{Kind::kNodes, {}, {folder_ + "n.csv"}},
+                         {Kind::kRelationships, {}, {folder_ + "./n.csv"}}}),
+            graph);
+  EXPECT_THAT(Read(text, text), HasSubstr("r.csv: line 3: the row is a node"));
+  EXPECT_EQ(Read("_id,_labels\n0,:A\n", "_start,_end,_type\n0,0,T\n"), "1:A{} 1-T-1{}");
+  EXPECT_EQ(Read("_id,_labels,a,b\n0,,[[1]],[99999999999999999999]\n"),
+            "1:{a: '[[1]]', b: '[99999999999999999999]'}");
+  EXPECT_EQ(Read("_id,_type\n0,x\n"), "1:{_id: 0, _type: 'x'}");
+}
+
+TEST_F(FileSetTest, ReadsTheExportOfApocWithTypes) {
+  EXPECT_EQ(Read("_id:id,_labels:label,age:int,dc:title,l:long,ok,_start:id,_end:id,_type:label,"
+                 "w:float\n0,:A,42,7,\"[1,2]\",true,,,,\n,,,,,,0,0,T,1\n"),
+            "1:A{age: 42, `dc:title`: '7', l: [1, 2], ok: true} 1-T-1{w: 1.0}");
+}
+
+TEST_F(FileSetTest, RowsOfDataAreNotTakenForTitles) {
+  EXPECT_EQ(Read("fruit\napple\nuser:id\n"), "1:{fruit: 'apple'} 2:{fruit: 'user:id'}");
+  EXPECT_EQ(Read("# of items,note\n3,lost id badge\n"),
+            "1:{`# of items`: 3, note: 'lost id badge'}");
+  EXPECT_EQ(Read("# by me, today\nid,n\n1,2\n"), "1:{id: 1, n: 2}");
+}
+
+TEST_F(FileSetTest, TheRowsDecideBetweenSeparators) {
+  EXPECT_EQ(Read("name,tags;a;b\nAnn,x\n"), "1:{name: 'Ann', `tags;a;b`: 'x'}");
+  EXPECT_EQ(Read("n;price,net\n1;2\n"), "1:{n: 1, `price,net`: 2}");
+  EXPECT_THAT(summary_.notes[0], HasSubstr("the separator is taken to be ';'"));
+  EXPECT_EQ(ReadSources({{Kind::kNodes, {}, {Write("h", "s"), Write("a", "x;\n")}}}),
+            "1:{s: 'x;'}");
+}
+
+TEST_F(FileSetTest, WhatIsLeftOutHasANote) {
+  EXPECT_EQ(Read(":ID, s\n1, a\n,\n\"\",\"\"\n\xef\xbb\xbf:ID, s\n"), "1:{s: 'a'}");
+  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("spaces around unquoted values are removed"),
+                                          HasSubstr("skipped 2 blank rows, the first on line 3"),
+                                          HasSubstr("skipped 1 repeated header on line 5")));
+}
+
 TEST_F(FileSetTest, ReadsGremlinHeaders) {
   options_.id_type = Type::kInteger;
   EXPECT_EQ(Read("~id,~label,s:String(single)\n5,a;b,x\n", "~id,~from,~to,~label\n9,5,5,t\n"),
@@ -182,7 +248,16 @@ TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
       {"a,b\n1,\"x\n2,\"y\"\n", "continues after its closing quotation mark"},
       {"a,b:itn\n", "line 1, column 2: got the header 'b:itn', expected a type"},
       {"a,a:int\n", "has the same name"},
-      {"a:ID,b:ID\n", "has the same purpose"},
+      {"a:ID(A),b:ID(B)\n", "has another id space"},
+      {"a:ID,b:ID\nx,1\nx,1\n", "got 'x', with '1', but an earlier node has the same id"},
+      {"t:time{timezone:Nowhere}\n", "got the header 't:time{timezone:Nowhere}', but "},
+      {"t:datetime{crs:WGS-84}\n", "expected the option timezone"},
+      {"p:point{crs:Mars}\n", "expected the option crs"},
+      {"d:date{timezone:Z}\n", "only the types time, datetime and point"},
+      {"x:float\n\"1,5\"\n1.234\n", "got '1.234', but the column also has '1,5'"},
+      {"a\n\xff\n", "which is not UTF-8"},
+      {"_start,_end,_type\n", "has only relationships"},
+      {"_id,_labels,_start,_end,_type\n1,:A,1,1,T\n", "but the row is a relationship"},
       {":START_ID,:END_ID\n", "use --relationships"},
       {":LABEL\n" + std::string(1025, 'L'), "expected a name of 1 to 1024 bytes"},
       {"\n", "the file is empty"},
@@ -192,6 +267,7 @@ TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
   EXPECT_THAT(Read(":ID\n1\n", ":START_ID,:END_ID\n1,1\n1,2\n"),
               HasSubstr("r.csv: line 3, column 2 (:END_ID): got '2', but no node"));
   EXPECT_THAT(Read(":ID\n1\n", ":START_ID(P),:END_ID\n"), HasSubstr("has the column :ID(P)"));
+  EXPECT_THAT(Read(":ID\n1\n", ":TYPE,:TYPE\n"), HasSubstr("has the same purpose"));
   EXPECT_THAT(Read(":ID\n1\n", "a,b\n"), HasSubstr("expected a header with the columns"));
 }
 

@@ -1,12 +1,14 @@
 #include "prod/cli/csv_import/header.h"
 
 #include <initializer_list>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -14,6 +16,8 @@
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
 #include "core/graph/codec.h"
+#include "core/graph/point.h"
+#include "core/graph/temporal_text.h"
 
 namespace graphdb::cli::csv {
 namespace {
@@ -23,19 +27,6 @@ using Names = std::initializer_list<absl::string_view>;
 bool IsOneOf(absl::string_view word, Names names) {
   return absl::c_any_of(
       names, [word](absl::string_view name) { return absl::EqualsIgnoreCase(word, name); });
-}
-
-// GraphDB has no temporal or spatial values, so those are kept as they are written.
-std::optional<Type> TypeNamed(absl::string_view name) {
-  if (IsOneOf(name, {"int", "integer", "long", "short", "byte"})) return Type::kInteger;
-  if (IsOneOf(name, {"float", "double"})) return Type::kFloat;
-  if (IsOneOf(name, {"boolean", "bool"})) return Type::kBoolean;
-  if (IsOneOf(name, {"string", "char"})) return Type::kString;
-  for (const Type type : {Type::kDate, Type::kLocalTime, Type::kTime, Type::kLocalDateTime,
-                          Type::kDateTime, Type::kDuration, Type::kPoint}) {
-    if (IsOneOf(name, {TypeName(type)})) return type;
-  }
-  return std::nullopt;
 }
 
 std::optional<Role> RoleNamed(absl::string_view name) {
@@ -57,17 +48,64 @@ absl::string_view TakeSuffix(absl::string_view* text, char open, char close) {
   return absl::StripAsciiWhitespace(content);
 }
 
-absl::Status ApplyIdOptions(absl::string_view options, Column* column) {
-  const std::string bare = absl::StrReplaceAll(options, {{" ", ""}, {"'", ""}, {"\"", ""}});
-  for (const absl::string_view option : absl::StrSplit(bare, ',', absl::SkipEmpty())) {
-    const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(option, ':');
-    // The label only tells neo4j-admin which index to use.
-    if (IsOneOf(parts.first, {"label"})) continue;
-    const std::optional<Type> type = TypeNamed(parts.second);
-    if (!IsOneOf(parts.first, {"id-type"}) || (type != Type::kInteger && type != Type::kString)) {
-      return absl::DataLossError("expected the option id-type:long or id-type:string");
-    }
-    column->type = *type;
+absl::Status ApplyIdOption(absl::string_view key, absl::string_view value, Column* column) {
+  // The label only tells neo4j-admin which index to use.
+  if (IsOneOf(key, {"label"})) return absl::OkStatus();
+  const std::optional<Type> type = TypeNamed(value);
+  if (!IsOneOf(key, {"id-type"}) || (type != Type::kInteger && type != Type::kString)) {
+    return absl::DataLossError("expected the option id-type:long or id-type:string");
+  }
+  column->type = *type;
+  return absl::OkStatus();
+}
+
+absl::Status ApplyZoneOption(absl::string_view key, absl::string_view value, Column* column) {
+  if (!IsOneOf(key, {"timezone"})) return absl::DataLossError("expected the option timezone");
+  const absl::StatusOr<graph::Zone> zone = graph::ParseZone(value);
+  if (!zone.ok()) return absl::DataLossError(absl::StrCat("but ", zone.status().message()));
+  column->defaults.zone = *zone;
+  if (column->type != Type::kTime) return absl::OkStatus();
+  // A time has no date from which to tell summer from winter.
+  constexpr int64_t kJanuary2025 = 1'736'899'200;
+  constexpr int64_t kJuly2025 = 1'752'537'600;
+  const int32_t offset = graph::AtInstant(kJanuary2025, 0, *zone).offset;
+  column->defaults.zone = {.offset = offset};
+  if (graph::AtInstant(kJuly2025, 0, *zone).offset == offset) return absl::OkStatus();
+  return absl::DataLossError(
+      "but the offset of that zone depends on the date, which a time lacks; write an offset, as in "
+      "{timezone:+02:00}");
+}
+
+absl::Status ApplyPointOption(absl::string_view key, absl::string_view value, Column* column) {
+  graph::Point point;
+  if (IsOneOf(key, {"srid"}) && absl::SimpleAtoi(value, &point.srid)) {
+    value = graph::CrsName(point);
+  }
+  column->defaults.crs = std::string(value);
+  if (IsOneOf(key, {"crs", "srid"}) && graph::IsCrsName(value)) return absl::OkStatus();
+  return absl::DataLossError(
+      "expected the option crs with WGS-84, WGS-84-3D, cartesian or cartesian-3D, or srid with the "
+      "number of one of these");
+}
+
+absl::Status ApplyOption(absl::string_view key, absl::string_view value, Column* column) {
+  if (column->role == Role::kId) return ApplyIdOption(key, value, column);
+  if (column->type == Type::kPoint) return ApplyPointOption(key, value, column);
+  if (column->type == Type::kTime || column->type == Type::kDateTime) {
+    return ApplyZoneOption(key, value, column);
+  }
+  if (column->type < Type::kDate) return absl::OkStatus();
+  return absl::DataLossError("but only the types time, datetime and point take options in braces");
+}
+
+// `options` is the text between a title's braces.
+absl::Status ApplyOptions(absl::string_view options, Column* column) {
+  const std::string bare = absl::StrReplaceAll(options, {{"'", ""}, {"\"", ""}});
+  for (const absl::string_view option : absl::StrSplit(bare, ',', absl::SkipWhitespace())) {
+    const std::pair<absl::string_view, absl::string_view> parts =
+        absl::StrSplit(option, absl::MaxSplits(':', 1));
+    GRAPHDB_RETURN_IF_ERROR(ApplyOption(absl::StripAsciiWhitespace(parts.first),
+                                        absl::StripAsciiWhitespace(parts.second), column));
   }
   return absl::OkStatus();
 }
@@ -91,9 +129,11 @@ bool ParseGremlinColumn(const HeaderOptions& options, Column* column) {
 absl::StatusOr<bool> ParseColumn(const HeaderOptions& options, Column* column) {
   if (ParseGremlinColumn(options, column)) return true;
   absl::string_view text = column->title;
-  const absl::string_view id_options = TakeSuffix(&text, '{', '}');
+  // The options may stand before or after the other suffixes.
+  absl::string_view braced = TakeSuffix(&text, '{', '}');
   column->array = absl::ConsumeSuffix(&text, "[]");
   const absl::string_view id_space = TakeSuffix(&text, '(', ')');
+  if (braced.empty()) braced = TakeSuffix(&text, '{', '}');
   const size_t colon = text.rfind(':');
   if (colon == absl::string_view::npos) {
     column->array = false;
@@ -110,7 +150,7 @@ absl::StatusOr<bool> ParseColumn(const HeaderOptions& options, Column* column) {
     if (*role != Role::kId) return true;
     column->property = std::string(name);
     column->type = options.id_type.value_or(Type::kString);
-    GRAPHDB_RETURN_IF_ERROR(ApplyIdOptions(id_options, column));
+    GRAPHDB_RETURN_IF_ERROR(ApplyOptions(braced, column));
     return true;
   }
   const std::optional<Type> type = TypeNamed(word);
@@ -120,12 +160,9 @@ absl::StatusOr<bool> ParseColumn(const HeaderOptions& options, Column* column) {
         "one of ID, LABEL, START_ID, END_ID, TYPE and IGNORE");
   }
   if (name.empty()) return absl::DataLossError("expected a property name before the colon");
-  if (*type >= Type::kDate && !id_options.empty()) {
-    return absl::DataLossError(
-        "expected no options in braces; put the time zone or the reference system into each value");
-  }
   column->property = std::string(name);
   column->type = *type;
+  GRAPHDB_RETURN_IF_ERROR(ApplyOptions(braced, column));
   return true;
 }
 
@@ -160,12 +197,13 @@ void CompleteHeader(const HeaderOptions& options, bool plain, std::vector<Column
     if (options.id_type.has_value() && IsOneOf(column.title, {"id"})) {
       column.type = *options.id_type;
     } else if (plain && !column.property.empty()) {
-      column.inference.emplace();
+      column.inference.emplace(TypeInference::Candidates{.numbers = true, .lists = false});
     }
   }
 }
 
-absl::Status CheckColumn(const Column& column, Kind kind, std::set<Role>* roles,
+// `spaces` has the id space of the first column of each role.
+absl::Status CheckColumn(const Column& column, Kind kind, std::map<Role, std::string>* spaces,
                          std::set<std::string>* properties) {
   const Role role = column.role;
   const bool of_relationships = role == Role::kStart || role == Role::kEnd || role == Role::kType;
@@ -175,8 +213,13 @@ absl::Status CheckColumn(const Column& column, Kind kind, std::set<Role>* roles,
   if (kind == Kind::kRelationships && (role == Role::kId || role == Role::kLabel)) {
     return absl::DataLossError("which describes nodes; use --nodes for this file");
   }
-  if ((of_relationships || role == Role::kId) && !roles->insert(role).second) {
+  const auto [space, first] = spaces->try_emplace(role, column.id_space);
+  if (role == Role::kType && !first) {
     return absl::DataLossError("but an earlier column has the same purpose; keep one of them");
+  }
+  if ((of_relationships || role == Role::kId) && space->second != column.id_space) {
+    return absl::DataLossError(
+        "but an earlier column of the same id has another id space; give both the same");
   }
   if (column.property.empty()) return absl::OkStatus();
   if (!properties->insert(column.property).second) {
@@ -191,6 +234,18 @@ absl::Status InColumn(size_t index, const Column& column, const absl::Status& st
 }
 
 }  // namespace
+
+std::optional<Type> TypeNamed(absl::string_view name) {
+  if (IsOneOf(name, {"int", "integer", "long", "short", "byte"})) return Type::kInteger;
+  if (IsOneOf(name, {"float", "double"})) return Type::kFloat;
+  if (IsOneOf(name, {"boolean", "bool"})) return Type::kBoolean;
+  if (IsOneOf(name, {"string", "char"})) return Type::kString;
+  for (const Type type : {Type::kDate, Type::kLocalTime, Type::kTime, Type::kLocalDateTime,
+                          Type::kDateTime, Type::kDuration, Type::kPoint}) {
+    if (IsOneOf(name, {TypeName(type)})) return type;
+  }
+  return std::nullopt;
+}
 
 absl::Status CheckName(absl::string_view name) {
   if (FirstInvalidUtf8(name).has_value()) {
@@ -212,23 +267,28 @@ absl::StatusOr<std::vector<Column>> ParseHeader(const Row& row, const HeaderOpti
   }
   while (columns.size() > 1 && columns.back().role == Role::kUnnamed) columns.pop_back();
   CompleteHeader(options, plain, &columns);
-  std::set<Role> roles;
+  GRAPHDB_RETURN_IF_ERROR(CheckColumns(columns, options));
+  return columns;
+}
+
+absl::Status CheckColumns(const std::vector<Column>& columns, const HeaderOptions& options) {
+  std::map<Role, std::string> spaces;
   std::set<std::string> properties;
   for (size_t i = 0; i < columns.size(); ++i) {
-    const absl::Status status = CheckColumn(columns[i], options.kind, &roles, &properties);
+    const absl::Status status = CheckColumn(columns[i], options.kind, &spaces, &properties);
     if (!status.ok()) return InColumn(i, columns[i], status);
   }
-  if (options.kind == Kind::kNodes) return columns;
-  if (!roles.contains(Role::kStart) || !roles.contains(Role::kEnd)) {
+  if (options.kind == Kind::kNodes) return absl::OkStatus();
+  if (!spaces.contains(Role::kStart) || !spaces.contains(Role::kEnd)) {
     return absl::DataLossError(
         ": expected a header with the columns :START_ID and :END_ID, ~from and ~to, src and dst, "
         "or source and target");
   }
-  if (!options.has_type && !roles.contains(Role::kType)) {
+  if (!options.has_type && !spaces.contains(Role::kType)) {
     return absl::DataLossError(
         ": the header has no :TYPE column; add one, or write --relationships TYPE=FILE");
   }
-  return columns;
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::cli::csv

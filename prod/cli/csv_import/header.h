@@ -17,7 +17,17 @@
 namespace graphdb::cli::csv {
 
 enum class Kind : uint8_t { kNodes, kRelationships };
-enum class Role : uint8_t { kProperty, kIgnored, kUnnamed, kId, kLabel, kStart, kEnd, kType };
+enum class Role : uint8_t {
+  kProperty,
+  kIgnored,
+  kUnnamed,
+  kOfOtherKind,  // in a table of both nodes and relationships, it is empty in this kind of row
+  kId,           // several columns of this role, or of one of the next two, form one id
+  kStart,
+  kEnd,
+  kLabel,
+  kType
+};
 
 struct Column {
   std::string title;  // as written
@@ -26,6 +36,9 @@ struct Column {
   std::string id_space;
   Type type = Type::kString;
   bool array = false;
+  ValueDefaults defaults;
+  // The cell "" has no value, labels are separated by colons, and lists are JSON.
+  bool from_apoc = false;
   // Set in a header of plain names, until all values of the column have been seen.
   std::optional<TypeInference> inference;
 };
@@ -39,6 +52,12 @@ struct HeaderOptions {
 
 // The message of an error continues "FILE: line N".
 absl::StatusOr<std::vector<Column>> ParseHeader(const Row& row, const HeaderOptions& options);
+
+// Checks that the columns describe the kind of element that `options` names. Errors are as above.
+absl::Status CheckColumns(const std::vector<Column>& columns, const HeaderOptions& options);
+
+// The type that a header calls `name`.
+std::optional<Type> TypeNamed(absl::string_view name);
 
 // Checks a label, a relationship type or a property key. The message continues "got 'NAME', ".
 absl::Status CheckName(absl::string_view name);

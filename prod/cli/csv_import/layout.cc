@@ -9,13 +9,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "prod/cli/csv_import/shape.h"
 
 namespace graphdb::cli::csv {
 namespace {
 
 // Of two that are equally frequent, the earlier is less likely to be part of a name.
 constexpr char kDelimiters[] = {'\t', '|', ';', ','};
-constexpr size_t kTitleLinesMax = 10;
 
 bool IsBlank(absl::string_view line) {
   return line.find_first_not_of(" \t,;|\"") == absl::string_view::npos;
@@ -41,50 +41,79 @@ char MostFrequentDelimiter(absl::string_view line) {
   return absl::StrContains(text, best) ? best : ',';
 }
 
-// A title is a comment, or has nothing after its first cell.
-bool IsTitle(absl::string_view line, char delimiter) {
-  const std::string text = Unquoted(line);
-  return absl::StartsWith(line, "#") ||
-         IsBlank(absl::string_view(text).substr(std::min(text.find(delimiter), text.size())));
+bool FormsTable(absl::string_view text, char delimiter) {
+  const std::vector<Shape> rows = ShapesOf(text, delimiter);
+  return !rows.empty() && FormTable(rows, rows[0].extent);
 }
 
-bool NamesAnIdColumn(absl::string_view line) {
-  const std::string lower = absl::AsciiStrToLower(line);
-  const bool several = !IsTitle(line, MostFrequentDelimiter(line));
-  for (absl::string_view word : absl::StrSplit(lower, absl::ByAnyChar("\t|;,\"({ "))) {
-    if (several && (word == "id" || word == "src" || word == "dst")) return true;
-    if (word == "~id" || word == "~from" || absl::EndsWith(word, ":id") ||
-        absl::EndsWith(word, ":start_id")) {
-      return true;
-    }
+// `line` is the first line of `text`. A comma within it wins if only that fits the rows below.
+char ChooseDelimiter(absl::string_view line, absl::string_view text) {
+  const char frequent = MostFrequentDelimiter(line);
+  const bool comma = absl::StrContains(Unquoted(line), ',') && !FormsTable(text, frequent) &&
+                     FormsTable(text, ',');
+  return comma ? ',' : frequent;
+}
+
+bool HasOneValue(absl::string_view line, char delimiter) {
+  const std::string text = Unquoted(line);
+  return IsBlank(absl::string_view(text).substr(std::min(text.find(delimiter), text.size())));
+}
+
+bool IsIdName(absl::string_view word, bool among_several) {
+  const std::string lower = absl::AsciiStrToLower(word);
+  if (lower == "~id" || lower == "~from" || lower == ":id" || absl::EndsWith(word, ":ID")) {
+    return true;
+  }
+  return among_several && (lower == "id" || lower == "_id" || lower == "src" || lower == "dst" ||
+                           absl::EndsWith(lower, ":id") || absl::EndsWith(lower, ":start_id"));
+}
+
+// With `whole`, an id must be all of a column's name, not just one of its words.
+bool NamesAnIdColumn(absl::string_view line, bool whole) {
+  const bool several =
+      !absl::StartsWith(line, "#") && !HasOneValue(line, MostFrequentDelimiter(line));
+  const absl::ByAnyChar borders(whole ? "\t|;,\"({" : "\t|;,\"({ ");
+  for (const absl::string_view word : absl::StrSplit(line, borders)) {
+    if (IsIdName(absl::StripAsciiWhitespace(word), several)) return true;
   }
   return false;
 }
 
-// Only a header that names an id column can be told from the titles above it.
+// Only a header that names an id column can be told from the titles above it. A title has one
+// value. A comment with several could be a header itself, so it needs clearer evidence.
 size_t CountTitles(const std::vector<absl::string_view>& lines, char delimiter) {
-  const auto header = absl::c_find_if(lines, NamesAnIdColumn);
+  const auto header =
+      absl::c_find_if(lines, [](absl::string_view line) { return NamesAnIdColumn(line, false); });
   if (header == lines.end()) return 0;
   if (delimiter == 0) delimiter = MostFrequentDelimiter(*header);
-  const bool titles = std::all_of(lines.begin(), header,
-                                  [&](absl::string_view line) { return IsTitle(line, delimiter); });
+  const bool certain = NamesAnIdColumn(*header, true);
+  const bool titles = std::all_of(lines.begin(), header, [&](absl::string_view line) {
+    return HasOneValue(line, delimiter) || (certain && absl::StartsWith(line, "#"));
+  });
   return titles ? static_cast<size_t>(header - lines.begin()) : 0;
 }
 
-// The delimiter that a line such as `sep=;` declares, or 0.
-char DeclaredDelimiter(absl::string_view line) {
-  absl::ConsumePrefix(&line, "\"");
-  const bool declares =
-      absl::StartsWithIgnoreCase(line, "sep=") && line.size() > 4 && IsBlank(line.substr(5));
-  return declares ? line[4] : '\0';
+bool IsPadded(absl::string_view text, char delimiter) {
+  return absl::StrContains(text, std::string{delimiter, ' '}) ||
+         absl::StrContains(text, std::string{' ', delimiter}) || absl::StartsWith(text, " ") ||
+         absl::EndsWith(text, " ");
 }
 
 }  // namespace
 
+char DeclaredDelimiter(absl::string_view line) {
+  absl::ConsumePrefix(&line, "\"");
+  if (!absl::StartsWithIgnoreCase(line, "sep=") || line.size() <= 4) return 0;
+  const auto c = static_cast<unsigned char>(line[4]);
+  const bool usable =
+      absl::ascii_isascii(c) && !absl::ascii_isalnum(c) && c != '"' && c != '\r' && c != '\n';
+  return usable && IsBlank(line.substr(5)) ? line[4] : '\0';
+}
+
 Layout DetectLayout(absl::string_view head, char delimiter, const Layout* header) {
   std::vector<absl::string_view> lines;
   for (const absl::string_view line : absl::StrSplit(head, absl::ByAnyChar("\r\n"))) {
-    if (lines.size() > kTitleLinesMax) break;
+    if (lines.size() > kTitleLinesMax + 1) break;
     if (!IsBlank(line)) lines.push_back(line);
   }
   Layout layout;
@@ -93,21 +122,21 @@ Layout DetectLayout(absl::string_view head, char delimiter, const Layout* header
     layout.preamble_bytes = static_cast<size_t>(lines.front().end() - head.begin());
     lines.erase(lines.begin());
   }
+  lines.resize(std::min(lines.size(), kTitleLinesMax + 1));
   if (header == nullptr) layout.title_lines = CountTitles(lines, delimiter);
-  const absl::string_view first = lines.empty() ? "" : lines[layout.title_lines];
-  if (header == nullptr && !lines.empty()) {
-    layout.preamble_bytes = static_cast<size_t>(first.begin() - head.begin());
-  }
+  const absl::string_view first = lines.empty() ? head.substr(0, 0) : lines[layout.title_lines];
+  const auto begin = static_cast<size_t>(first.begin() - head.begin());
+  if (header == nullptr && !lines.empty()) layout.preamble_bytes = begin;
   const std::string text = Unquoted(first);
-  if (delimiter == 0 && header != nullptr && absl::StrContains(text, header->delimiter)) {
+  if (delimiter == 0 && header != nullptr &&
+      (header->single_column || absl::StrContains(text, header->delimiter))) {
     delimiter = header->delimiter;
   }
-  layout.delimiter = delimiter != 0 ? delimiter : MostFrequentDelimiter(first);
-  layout.padded = header != nullptr
-                      ? header->padded
-                      : absl::StrContains(text, std::string{layout.delimiter, ' '}) ||
-                            absl::StrContains(text, std::string{' ', layout.delimiter}) ||
-                            absl::StartsWith(text, " ") || absl::EndsWith(text, " ");
+  layout.delimiter = delimiter != 0 ? delimiter : ChooseDelimiter(first, head.substr(begin));
+  layout.padded = header != nullptr ? header->padded : IsPadded(text, layout.delimiter);
+  layout.single_column = !absl::StrContains(text, layout.delimiter);
+  layout.comma_overruled =
+      delimiter == 0 && layout.delimiter != ',' && absl::StrContains(text, ',');
   return layout;
 }
 

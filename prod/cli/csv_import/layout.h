@@ -9,6 +9,8 @@
 
 namespace graphdb::cli::csv {
 
+inline constexpr size_t kTitleLinesMax = 10;  // csv.title_lines_max
+
 struct Layout {
   char delimiter = ',';
   // The header has spaces beside its delimiters, so spaces around unquoted values are not data.
@@ -16,10 +18,16 @@ struct Layout {
   // What precedes the first row: blank lines, a `sep=` line and titles.
   size_t preamble_bytes = 0;
   uint64_t title_lines = 0;
+  bool single_column = false;
+  // Another delimiter was chosen although the header also has a comma.
+  bool comma_overruled = false;
 };
 
-// `head` is the beginning of a file. `delimiter` is the user's choice, or 0. `header` is the layout
-// of the file that holds the header, or null if this one does.
+// The layout of a file for `import`. `head` is the beginning of the file. `delimiter` is the user's
+// choice, or 0. `header` is the layout of the file that holds the header, or null if this one does.
 Layout DetectLayout(absl::string_view head, char delimiter, const Layout* header);
+
+// The delimiter that a line such as `sep=;` declares, or 0.
+char DeclaredDelimiter(absl::string_view line);
 
 }  // namespace graphdb::cli::csv

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -22,18 +24,27 @@ std::string SpaceText(const std::string& space) {
   return space.empty() ? "" : absl::StrCat(" in the id space '", space, "'");
 }
 
+absl::InlinedVector<absl::string_view, 2> CellsAt(const Row& row,
+                                                  const std::vector<size_t>& indexes) {
+  absl::InlinedVector<absl::string_view, 2> cells;
+  for (const size_t i : indexes) cells.push_back(row[i]);
+  return cells;
+}
+
 }  // namespace
 
 RowConverter::RowConverter(Kind kind, std::vector<std::string> names, std::vector<Column> columns,
-                           CellOptions options)
+                           const CellOptions& options)
     : kind_(kind),
       names_(std::move(names)),
       columns_(std::move(columns)),
-      options_(std::move(options)),
-      spaces_(columns_.size()),
+      options_(columns_.size(), options),
+      marks_(columns_.size()),
       scratch_(columns_.size()) {
   for (const std::string& name : names_) names_bytes_ += name.size();
   for (size_t i = 0; i < columns_.size(); ++i) {
+    options_[i].defaults = columns_[i].defaults;
+    if (IdColumns* const id = IdColumnsOf(columns_[i].role)) id->indexes.push_back(i);
     if (columns_[i].property.empty()) continue;
     stored_.push_back(i);
     names_bytes_ += columns_[i].property.size() + kGrowthMax;
@@ -42,17 +53,25 @@ RowConverter::RowConverter(Kind kind, std::vector<std::string> names, std::vecto
                [this](size_t a, size_t b) { return columns_[a].property < columns_[b].property; });
 }
 
+RowConverter::IdColumns* RowConverter::IdColumnsOf(Role role) {
+  if (role == Role::kId) return &id_;
+  if (role == Role::kStart) return &start_;
+  return role == Role::kEnd ? &end_ : nullptr;
+}
+
 absl::Status RowConverter::Bind(IdSpaces* spaces) {
-  for (size_t i = 0; i < columns_.size(); ++i) {
+  for (IdColumns* const id : {&id_, &start_, &end_}) {
+    if (id->indexes.empty()) continue;
+    const size_t i = id->indexes.front();
     const Column& column = columns_[i];
-    if (column.role == Role::kId)
-      spaces->try_emplace(column.id_space, column.type == Type::kInteger);
-    if (column.role != Role::kId && column.role != Role::kStart && column.role != Role::kEnd) {
-      continue;
+    if (id == &id_) {
+      // The parts of an id are compared as text.
+      spaces->try_emplace(column.id_space,
+                          id->indexes.size() == 1 && column.type == Type::kInteger);
     }
     const auto found = spaces->find(column.id_space);
     if (found != spaces->end()) {
-      spaces_[i] = &found->second;
+      id->space = &found->second;
       continue;
     }
     return absl::DataLossError(
@@ -69,6 +88,15 @@ absl::Status RowConverter::Error(const Row& row, size_t index, absl::string_view
   return absl::DataLossError(absl::StrCat(", column ", index + 1,
                                           named ? " (" + Excerpt(columns_[index].title) + ")" : "",
                                           ": got '", Excerpt(row[index]), "', ", problem));
+}
+
+absl::Status RowConverter::Error(const Row& row, const IdColumns& id,
+                                 absl::string_view problem) const {
+  std::string others;
+  for (size_t k = 1; k < id.indexes.size(); ++k) {
+    absl::StrAppend(&others, "with '", Excerpt(row[id.indexes[k]]), "', ");
+  }
+  return Error(row, id.indexes.front(), absl::StrCat(others, problem));
 }
 
 absl::Status RowConverter::CheckWidth(const Row& row) const {
@@ -88,30 +116,31 @@ absl::Status RowConverter::CheckWidth(const Row& row) const {
   return absl::OkStatus();
 }
 
-absl::Status RowConverter::AddId(const Row& row, size_t index, uint32_t number) {
-  if (IsBlank(row[index])) return Error(row, index, "expected the node's id");
-  if (columns_[index].type == Type::kInteger) {
-    GRAPHDB_RETURN_IF_ERROR(ParseValue(row, index, &scratch_[index]));
-  }
-  if (spaces_[index]->Add(row[index], number)) return absl::OkStatus();
-  const std::string& space = columns_[index].id_space;
-  return Error(row, index,
+absl::Status RowConverter::AddId(const Row& row, uint32_t number) {
+  if (id_.space->Add(CellsAt(row, id_.indexes), number)) return absl::OkStatus();
+  const std::string& space = columns_[id_.indexes.front()].id_space;
+  return Error(row, id_,
                absl::StrCat("but an earlier node", SpaceText(space), " has the same id",
                             space.empty() ? "; if files number their nodes separately, give each "
                                             "an id space, as in id:ID(Person)"
                                           : ""));
 }
 
-absl::StatusOr<uint32_t> RowConverter::FindNode(const Row& row, size_t index) const {
-  if (const std::optional<uint32_t> number = spaces_[index]->Find(row[index])) return *number;
-  return Error(row, index,
-               absl::StrCat("but no node", SpaceText(columns_[index].id_space),
+absl::StatusOr<uint32_t> RowConverter::FindNode(const Row& row, const IdColumns& id) const {
+  const std::optional<uint32_t> number = id.space->Find(CellsAt(row, id.indexes));
+  if (number == NodeNumbers::kAmbiguous) {
+    return Error(row, id,
+                 "which fits the ids of several nodes; give each part of the id its own column");
+  }
+  if (number.has_value()) return *number;
+  return Error(row, id,
+               absl::StrCat("but no node", SpaceText(columns_[id.indexes.front()].id_space),
                             " of this import has that id"));
 }
 
 absl::Status RowConverter::AddLabels(const Row& row, size_t index, v1::CreateNode* node) const {
-  for (absl::string_view label :
-       absl::StrSplit(row[index], options_.array_delimiter, absl::SkipWhitespace())) {
+  const char separator = columns_[index].from_apoc ? ':' : options_[index].array_delimiter;
+  for (absl::string_view label : absl::StrSplit(row[index], separator, absl::SkipWhitespace())) {
     label = absl::StripAsciiWhitespace(label);
     const absl::Status status = CheckName(label);
     if (!status.ok()) return Error(row, index, status.message());
@@ -134,15 +163,18 @@ absl::Status RowConverter::SetType(const Row& row, size_t index, v1::CreateEdge*
 
 bool RowConverter::HasValue(const Row& row, size_t index) const {
   const Column& column = columns_[index];
-  if (!options_.null_text.empty() && row[index] == options_.null_text) return false;
+  const std::string& null_text = options_[index].null_text;
+  if (row[index].empty() ? column.from_apoc : row[index] == null_text) return false;
   return row.has(index) && (column.type == Type::kString || column.array || !IsBlank(row[index]));
 }
 
 absl::Status RowConverter::ParseValue(const Row& row, size_t index, v1::Value* value) const {
   const Column& column = columns_[index];
-  const absl::Status status = column.array
-                                  ? ParseArrayCell(row[index], column.type, options_, value)
-                                  : ParseCell(row[index], column.type, options_, value);
+  const bool json = column.from_apoc && (column.array || column.type != Type::kString) &&
+                    absl::StartsWith(row[index], "[");
+  const auto parse = column.array && !json ? ParseArrayCell : ParseCell;
+  const absl::Status status =
+      parse(row[index], json ? Type::kList : column.type, options_[index], value);
   return status.ok() ? status : Error(row, index, status.message());
 }
 
@@ -156,22 +188,43 @@ absl::Status RowConverter::CheckSize(const Row& row, uint32_t number) {
                                           kRowBytesMax, ")"));
 }
 
+absl::Status RowConverter::CheckCell(const Row& row, size_t index) {
+  Column& column = columns_[index];
+  const absl::string_view text = row[index];
+  if (column.role == Role::kId) {
+    if (IsBlank(text)) return Error(row, index, "expected the node's id");
+    if (column.type == Type::kInteger) {
+      GRAPHDB_RETURN_IF_ERROR(ParseValue(row, index, &scratch_[index]));
+    }
+  }
+  if (column.role == Role::kLabel) return AddLabels(row, index, nullptr);
+  if (column.role == Role::kType) return SetType(row, index, nullptr);
+  if (column.role == Role::kUnnamed && !IsBlank(text)) {
+    return Error(row, index,
+                 "but the header has no name there; name the column, call it :IGNORE, or remove "
+                 "any lines above the header");
+  }
+  if (column.role == Role::kOfOtherKind && !IsBlank(text)) {
+    return Error(row, index,
+                 kind_ == Kind::kNodes
+                     ? "but the row is a node, and the column is for relationships"
+                     : "but the row is a relationship, and the column is for nodes");
+  }
+  if (column.property.empty() || !HasValue(row, index)) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(ParseValue(row, index, &scratch_[index]));
+  if (column.inference.has_value() && !text.empty()) column.inference->Add(text, options_[index]);
+  if (!scratch_[index].has_float_value()) return absl::OkStatus();
+  const absl::Status status = marks_[index].Add(text);
+  return status.ok() ? status : Error(row, index, status.message());
+}
+
 absl::Status RowConverter::Check(const Row& row, uint32_t number) {
   GRAPHDB_RETURN_IF_ERROR(CheckWidth(row));
-  for (size_t i = 0; i < columns_.size(); ++i) {
-    Column& column = columns_[i];
-    if (column.role == Role::kId) GRAPHDB_RETURN_IF_ERROR(AddId(row, i, number));
-    if (column.role == Role::kLabel) GRAPHDB_RETURN_IF_ERROR(AddLabels(row, i, nullptr));
-    if (column.role == Role::kType) GRAPHDB_RETURN_IF_ERROR(SetType(row, i, nullptr));
-    if (column.role == Role::kStart || column.role == Role::kEnd) {
-      GRAPHDB_RETURN_IF_ERROR(FindNode(row, i).status());
-    }
-    if (column.role == Role::kUnnamed && !IsBlank(row[i])) {
-      return Error(row, i, "but the header has no name there; name the column, or call it :IGNORE");
-    }
-    if (column.property.empty() || !HasValue(row, i)) continue;
-    GRAPHDB_RETURN_IF_ERROR(ParseValue(row, i, &scratch_[i]));
-    if (column.inference.has_value() && !row[i].empty()) column.inference->Add(row[i], options_);
+  for (size_t i = 0; i < columns_.size(); ++i) GRAPHDB_RETURN_IF_ERROR(CheckCell(row, i));
+  if (!id_.indexes.empty()) GRAPHDB_RETURN_IF_ERROR(AddId(row, number));
+  if (kind_ == Kind::kRelationships) {
+    GRAPHDB_RETURN_IF_ERROR(FindNode(row, start_).status());
+    GRAPHDB_RETURN_IF_ERROR(FindNode(row, end_).status());
   }
   return CheckSize(row, number);
 }
@@ -181,7 +234,10 @@ std::string RowConverter::FixTypes() {
   for (Column& column : columns_) {
     if (!column.inference.has_value()) continue;
     column.type = column.inference->type();
-    inferred.push_back(absl::StrCat(column.property, ": ", column.inference->ToString()));
+    // In an export of APOC, the columns without values are those of the other kind of element.
+    if (!column.from_apoc || !column.inference->empty()) {
+      inferred.push_back(absl::StrCat(column.property, ": ", column.inference->ToString()));
+    }
     column.inference.reset();
   }
   scratch_.clear();
@@ -196,16 +252,17 @@ absl::Status RowConverter::Convert(const Row& row, uint32_t number, uint64_t fir
   if (node != nullptr) {
     node->set_id(first_id + number);
     for (const std::string& label : names_) node->add_labels(label);
-  } else if (!names_.empty()) {
-    edge->set_type(names_.front());
+  } else {
+    if (!names_.empty()) edge->set_type(names_.front());
+    GRAPHDB_ASSIGN_OR_RETURN(const uint32_t start, FindNode(row, start_));
+    GRAPHDB_ASSIGN_OR_RETURN(const uint32_t end, FindNode(row, end_));
+    edge->mutable_start()->set_id(first_id + start);
+    edge->mutable_end()->set_id(first_id + end);
   }
   for (size_t i = 0; i < columns_.size(); ++i) {
     const Role role = columns_[i].role;
     if (role == Role::kLabel) GRAPHDB_RETURN_IF_ERROR(AddLabels(row, i, node));
     if (role == Role::kType) GRAPHDB_RETURN_IF_ERROR(SetType(row, i, edge));
-    if (edge == nullptr || (role != Role::kStart && role != Role::kEnd)) continue;
-    GRAPHDB_ASSIGN_OR_RETURN(const uint32_t found, FindNode(row, i));
-    (role == Role::kStart ? edge->mutable_start() : edge->mutable_end())->set_id(first_id + found);
   }
   for (const size_t i : stored_) {
     if (!HasValue(row, i)) continue;

@@ -20,7 +20,7 @@ class RowConverter {
  public:
   // `names` are the labels or the type from the command line.
   RowConverter(Kind kind, std::vector<std::string> names, std::vector<Column> columns,
-               CellOptions options);
+               const CellOptions& options);
   // Call this first. `spaces` outlives the converter.
   absl::Status Bind(IdSpaces* spaces);
 
@@ -36,24 +36,36 @@ class RowConverter {
   size_t Weight(const Row& row) const { return row.bytes().size() + names_bytes_; }
 
  private:
+  // The columns that together hold a node's id, or the id of one end of a relationship.
+  struct IdColumns {
+    std::vector<size_t> indexes;
+    NodeNumbers* space = nullptr;
+  };
+
+  IdColumns* IdColumnsOf(Role role);
   absl::Status CheckWidth(const Row& row) const;
   absl::Status CheckSize(const Row& row, uint32_t number);
-  absl::Status AddId(const Row& row, size_t index, uint32_t number);
-  absl::StatusOr<uint32_t> FindNode(const Row& row, size_t index) const;
+  absl::Status CheckCell(const Row& row, size_t index);
+  absl::Status AddId(const Row& row, uint32_t number);
+  absl::StatusOr<uint32_t> FindNode(const Row& row, const IdColumns& id) const;
   // Each takes null to check the cell only.
   absl::Status AddLabels(const Row& row, size_t index, v1::CreateNode* node) const;
   absl::Status SetType(const Row& row, size_t index, v1::CreateEdge* edge) const;
   bool HasValue(const Row& row, size_t index) const;
   absl::Status ParseValue(const Row& row, size_t index, v1::Value* value) const;
   absl::Status Error(const Row& row, size_t index, absl::string_view problem) const;
+  absl::Status Error(const Row& row, const IdColumns& id, absl::string_view problem) const;
 
   const Kind kind_;
   const std::vector<std::string> names_;
   std::vector<Column> columns_;
-  const CellOptions options_;
   std::vector<size_t> stored_;        // the columns with a property, sorted by its name
-  std::vector<NodeNumbers*> spaces_;  // by column
+  std::vector<CellOptions> options_;  // by column
+  std::vector<DecimalMarks> marks_;   // by column
   std::vector<v1::Value> scratch_;    // by column
+  IdColumns id_;
+  IdColumns start_;
+  IdColumns end_;
   size_t names_bytes_ = 0;
 };
 

@@ -16,14 +16,14 @@ constexpr unsigned char kStrict = kLenient | CSV_STRICT | CSV_STRICT_FINI;
 
 bool EndsLine(char c) { return c == '\n' || c == '\r'; }
 
-// DOS programs end a file with the character SUB.
-bool IsBlank(const Row& row) {
-  return std::all_of(row.bytes().begin(), row.bytes().end(), [](char c) {
-    return c == ' ' || c == '\t' || c == '\x1a' || c == '\xfe' || c == '\xff';
-  });
-}
-
 }  // namespace
+
+bool Row::IsBlank() const {
+  for (size_t i = 0; i < size(); ++i) {
+    if ((*this)[i].find_first_not_of(" \t\x1a") != absl::string_view::npos) return false;
+  }
+  return true;
+}
 
 RowReader::RowReader(prod::TextInput* input) : input_(input) {
   const int error = csv_init(&parser_, kStrict);
@@ -33,14 +33,18 @@ RowReader::RowReader(prod::TextInput* input) : input_(input) {
 
 RowReader::~RowReader() { csv_free(&parser_); }
 
-absl::StatusOr<Layout> RowReader::Start(char delimiter, const Layout* header) {
+absl::StatusOr<absl::string_view> RowReader::ReadHead() {
   input_->Rewind();
   while (head_.size() < kHeadBytes) {
     GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, input_->Next());
     if (bytes.empty()) break;
     head_.append(bytes.data(), bytes.size());
   }
-  const Layout layout = DetectLayout(head_, delimiter, header);
+  // The layout must not depend on the size of the pieces in which a pipe delivers its bytes.
+  return absl::string_view(head_).substr(0, kHeadBytes);
+}
+
+void RowReader::Start(const Layout& layout) {
   csv_set_delim(&parser_, static_cast<unsigned char>(layout.delimiter));
   if (layout.padded) {
     csv_set_space_func(&parser_, [](unsigned char c) { return c == ' ' ? 1 : 0; });
@@ -49,7 +53,6 @@ absl::StatusOr<Layout> RowReader::Start(char delimiter, const Layout* header) {
   }
   pending_ = head_;
   for (size_t left = layout.preamble_bytes; left > 0;) left -= TakeLine(left).size();
-  return layout;
 }
 
 void RowReader::OnCell(void* bytes, size_t size, void* reader) {
@@ -100,6 +103,15 @@ absl::Status RowReader::Parse(absl::string_view text) {
       kRowBytesMax, "); check that every quoted value has its closing quotation mark"));
 }
 
+absl::StatusOr<const Row*> RowReader::Finish() {
+  const bool quoted = parser_.quoted != 0;
+  if (csv_fini(&parser_, OnCell, OnRowEnd, this) != 0)
+    return Error("has no closing quotation mark");
+  // DOS programs end a file with the character SUB.
+  const bool end_mark = !quoted && row_.size() == 1 && row_[0] == "\x1a";
+  return row_ready_ && !end_mark ? &row_ : nullptr;
+}
+
 absl::StatusOr<const Row*> RowReader::Next() {
   for (;;) {  // each round consumes input
     if (row_ready_) {
@@ -110,17 +122,17 @@ absl::StatusOr<const Row*> RowReader::Next() {
     if (pending_.empty()) {
       GRAPHDB_ASSIGN_OR_RETURN(pending_, input_->Next());
     }
-    if (pending_.empty()) {
-      if (csv_fini(&parser_, OnCell, OnRowEnd, this) != 0) {
-        return Error("has no closing quotation mark");
-      }
-      return row_ready_ && !IsBlank(row_) ? &row_ : nullptr;
+    if (pending_.empty()) return Finish();
+    const uint64_t line = line_;
+    if (!in_row_) {
+      row_.line_ = line;
+      row_.number_ = line - quoted_breaks_;
     }
-    if (!in_row_) row_.line_ = line_;
     const absl::string_view text = TakeLine(pending_.size());
     in_row_ = in_row_ || text.find_first_not_of(" \r\n") != absl::string_view::npos;
     GRAPHDB_RETURN_IF_ERROR(Parse(text));
-    if (row_ready_ && !IsBlank(row_)) return &row_;
+    if (row_ready_) return &row_;
+    if (in_row_) quoted_breaks_ += line_ - line;
   }
 }
 

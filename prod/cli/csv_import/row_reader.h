@@ -1,7 +1,7 @@
 // RowReader: the rows of one CSV file with their line numbers. libcsv does the parsing.
 //
-// Quoting is that of RFC 4180, except that a quotation mark within an unquoted value is text. Rows
-// without a value are skipped. Errors name the file and the line.
+// Quoting is that of RFC 4180, except that a quotation mark within an unquoted value is text. Empty
+// lines are skipped. Errors name the file and the line.
 // Not synchronised.
 #pragma once
 
@@ -23,6 +23,8 @@ inline constexpr size_t kRowBytesMax = size_t{4} << 20;  // import.row_bytes_max
 class Row {
  public:
   uint64_t line() const { return line_; }  // on which the row begins
+  // The same, except that line breaks within quoted values do not count.
+  uint64_t number() const { return number_; }
   size_t size() const { return ends_.size(); }
   absl::string_view operator[](size_t i) const {
     const size_t begin = i == 0 ? 0 : ends_[i - 1] + 1;
@@ -30,6 +32,8 @@ class Row {
   }
   // False for an empty cell, and true for "".
   bool has(size_t i) const { return bytes_[ends_[i]] == kPresent; }
+  // Whether no cell has more than spaces and tabs.
+  bool IsBlank() const;
   // All cells, in a form that does not depend on the file's layout.
   const std::string& bytes() const { return bytes_; }
 
@@ -40,6 +44,7 @@ class Row {
   static constexpr char kAbsent = '\xfe';
 
   uint64_t line_ = 0;
+  uint64_t number_ = 0;
   std::string bytes_;
   std::vector<size_t> ends_;
 };
@@ -52,8 +57,10 @@ class RowReader {
   RowReader(const RowReader&) = delete;
   RowReader& operator=(const RowReader&) = delete;
 
-  // Call this first. The arguments are those of DetectLayout.
-  absl::StatusOr<Layout> Start(char delimiter, const Layout* header);
+  // Call this first. Returns the beginning of the file, from which the caller chooses a layout.
+  absl::StatusOr<absl::string_view> ReadHead();
+  // Call this second.
+  void Start(const Layout& layout);
   // Returns the next row, which stays valid until the next call, or null at the end.
   absl::StatusOr<const Row*> Next();
 
@@ -64,6 +71,7 @@ class RowReader {
   // Takes the pending bytes up to the end of a line, and counts that line.
   absl::string_view TakeLine(size_t bytes_max);
   absl::Status Parse(absl::string_view text);
+  absl::StatusOr<const Row*> Finish();
   absl::Status Error(absl::string_view problem) const;
 
   prod::TextInput* const input_;
@@ -71,6 +79,7 @@ class RowReader {
   std::string head_;
   absl::string_view pending_;
   uint64_t line_ = 1;
+  uint64_t quoted_breaks_ = 0;
   bool after_return_ = false;
   bool in_row_ = false;
   bool row_ready_ = false;
