@@ -26,6 +26,7 @@ uint64_t EstimateOf(const PlanNode& node) {
 }
 
 void DescribeInto(const PlanNode& node, size_t depth, std::string& out) {
+  if (node.hidden) return DescribeInto(*node.children[0], depth, out);
   absl::StrAppend(&out, std::string(std::min(depth, kIndentedMax) * 2, ' '),
                   absl::StrReplaceAll(node.Describe(), {{"\n", "\\n"}}));
   if (node.estimate >= 0) absl::StrAppend(&out, " ~", EstimateOf(node));
@@ -34,11 +35,12 @@ void DescribeInto(const PlanNode& node, size_t depth, std::string& out) {
 }
 
 void Number(PlanNode& node, int* next) {
-  node.number = (*next)++;
+  if (!node.hidden) node.number = (*next)++;
   for (const PlanPtr& child : node.children) Number(*child, next);
 }
 
 void AppendProfile(const PlanNode& node, uint32_t depth, std::vector<OperatorProfile>& out) {
+  if (node.hidden) return AppendProfile(*node.children[0], depth, out);
   OperatorProfile& line = out.emplace_back();
   line.name = node.Describe();
   if (const size_t space = line.name.find(' '); space != std::string::npos) {
@@ -71,15 +73,6 @@ Plan::Plan() = default;
 Plan::~Plan() = default;
 
 const std::string& Plan::text() const { return statement_->text; }
-bool Plan::is_system() const { return statement_->system; }
-
-bool Plan::is_on_transactions() const {
-  if (!is_system()) return false;
-  const Clause& first = statement_->query.parts.front().clauses.front();
-  const CommandClause::Kind kind = std::get<CommandClause>(first.body).kind;
-  return kind == CommandClause::Kind::kShowTransactions || kind == CommandClause::Kind::kTerminate;
-}
-
 bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 
@@ -102,6 +95,11 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->is_write_ = analysis.writes;
   plan->has_inner_transactions_ = analysis.inner_transactions && !plan->statement_->explain;
   plan->reads_files_ = analysis.reads_files;
+  plan->is_system_ = analysis.is_system;
+  plan->changes_schema_ = analysis.changes_schema;
+  plan->needs_admin_ = analysis.needs_admin;
+  plan->uses_graph_ = analysis.uses_graph;
+  plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {
     plan->columns_ = {"plan"};
     plan->is_write_ = false;

@@ -29,6 +29,7 @@ struct ProxyFlags {
   std::optional<std::string> primary;  // addresses, separated by commas
   std::optional<std::string> shadow;
   std::optional<std::string> metrics_listen;  // or "off"
+  std::optional<std::string> bolt_listen = {};
 };
 
 struct ProxySideConfig {
@@ -40,6 +41,9 @@ struct ProxySideConfig {
 struct ProxyConfig {
   HostPort listen_addr;
   TlsConfig tls;
+  // Its `tls` is a copy of the above. If it listens on every interface and the file gives no
+  // advertised_addr, advertised_addr.is_any_host() is true.
+  std::optional<BoltConfig> bolt;
   ProxySideConfig primary;
   ProxySideConfig shadow;
   std::optional<HostPort> metrics_addr;  // unset: off
@@ -51,6 +55,8 @@ struct ProxyConfig {
 
   // How a message about the key begins: "FILE:LINE:COLUMN: key", or the flag that set it.
   std::string At(const std::string& key) const;
+  // Whether the file gives bolt.advertised_addr.
+  bool AdvertisesBolt() const { return origins.count("bolt.advertised_addr") > 0; }
 };
 
 // `file` is used in messages only.

@@ -202,6 +202,7 @@ struct DistinctNode : PlanNode {
 struct SortNode : PlanNode {
   std::vector<const Expr*> keys;
   std::vector<bool> descending;
+  bool after_ordered_search = false;  // it holds only the rows whose order the index leaves open
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -278,7 +279,7 @@ struct UnionNode : PlanNode {
 };
 
 struct CallNode : PlanNode {
-  const Procedure* procedure = nullptr;
+  const Procedure* procedure = nullptr;  // null: a built-in one that waits for indexes
   const CallClause* call = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
 };
@@ -291,6 +292,7 @@ struct SubqueryNode : PlanNode {
   std::vector<std::pair<size_t, int>> outputs;
   bool optional = false;
   bool writes = false;
+  bool of_graph = false;  // as BuiltinProcedure::of_graph
   const InTransactions* batches = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
 };
