@@ -293,6 +293,8 @@ void Node::Impl::SlowTick() {
   gateway_.transactions().Tick();
   fitness_.LookAtLog(groups_.log());
   disk_.Look();
+  // Readiness follows the disk at once, so the check of writes must not wait for the next tick.
+  if (disk_.low() != presence_.IsDiskLow(options_.self)) presence_.Tick(disk_.low());
   groups_.SetTakesData(!disk_.at_reserve(), disk_.low() && LacksRoom(admin_.context(), presence_));
   groups_.Maintain([this](GroupHost& group) {
     if (!drainer_.started()) membership_.Advance(group, Meta(), IsFit());
