@@ -382,6 +382,7 @@ RocksKv::~RocksKv() {
 }
 
 absl::Status RocksKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
+  if (impl_->stalls != nullptr) GRAPHDB_RETURN_IF_ERROR(ToStatus(impl_->stalls->Failure()));
   const bool reclaims = impl_->reclaims.has_value() && OnlyDeletesRanges(batch);
   if (reclaims) GRAPHDB_RETURN_IF_ERROR(impl_->AwaitAll());
   if (!reclaims && impl_->queue.has_value() && impl_->queue->Takes(batch)) {

@@ -54,6 +54,33 @@ void StallWatch::LiftLimits(rocksdb::Options* options) {
   options->hard_pending_compaction_bytes_limit = 0;
 }
 
+// After a soft error of a compaction, such as a lack of space, RocksDB accepts writes and repeats
+// the compaction. It accepts writes after some errors of flushes too, but never flushes again.
+void StallWatch::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) {
+  changed_ = true;
+  if (reason == rocksdb::BackgroundErrorReason::kCompaction &&
+      error->severity() < rocksdb::Status::kHardError) {
+    return;
+  }
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (!failed_.exchange(true)) failure_ = *error;
+}
+
+// RocksDB recovers by itself from a full disk once there is space again.
+void StallWatch::OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) {
+  if (!info.new_bg_error.ok()) return;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  failure_ = rocksdb::Status::OK();
+  failed_ = false;
+  changed_ = true;
+}
+
+rocksdb::Status StallWatch::Failure() const {
+  if (!failed_) return rocksdb::Status::OK();
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return failure_;
+}
+
 bool StallWatch::Stalled(rocksdb::DB& db) {
   if (stalled_ || (changed_ && changed_.exchange(false))) {
     const bool was_stalled = std::exchange(stalled_, !failed_ && IsBehind(db));

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <mutex>
 
 namespace graphdb::prod {
 
@@ -25,11 +26,12 @@ class StallWatch : public rocksdb::EventListener {
     ++compactions_;
     changed_ = true;
   }
-  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
-    failed_ = true;
-  }
+  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
+  void OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) override;
 
-  // Deterministic thread only. After an error the next Write has to report it, so nothing stalls.
+  // The background error that RocksDB cannot work around, if any. Write must return it. Any thread.
+  rocksdb::Status Failure() const;
+  // Deterministic thread only. Nothing stalls after a Failure, so that the next Write reports it.
   bool Stalled(rocksdb::DB& db);
 
   uint64_t compactions() const { return compactions_; }
@@ -41,6 +43,8 @@ class StallWatch : public rocksdb::EventListener {
 
   std::atomic<bool> changed_{true};
   std::atomic<bool> failed_{false};
+  mutable std::mutex mutex_;
+  rocksdb::Status failure_;  // guarded by mutex_
   std::atomic<uint64_t> compactions_{0};
   std::atomic<uint64_t> stalls_{0};
   bool stalled_ = false;
