@@ -1,6 +1,5 @@
 #include "prod/frontend/authenticator.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -23,6 +22,16 @@ std::string HashOfNobody() {
   return PasswordHash{.salt = std::string(PasswordHash::kSaltBytes, '\0'),
                       .key = std::string(PasswordHash::kKeyBytes, '\0')}
       .ToString();
+}
+
+// The limits of the ports bound the clients that wait, but not those that have come and gone.
+void Join(Authenticator::Waiter waiter, std::vector<Authenticator::Waiter>* waiters) {
+  if (waiters->size() == waiters->capacity()) {
+    std::erase_if(*waiters, [](const Authenticator::Waiter& other) {
+      return other.backlog && !other.backlog().has_value();
+    });
+  }
+  waiters->push_back(std::move(waiter));
 }
 
 }  // namespace
@@ -58,7 +67,8 @@ std::optional<Authenticator::Verdict> Authenticator::Recall(const v1::Credential
   if (user.size() > kUserBytesMax || credentials.password().size() > security::kSecretBytesMax) {
     return Wrong();
   }
-  const std::string guess = Guess(credentials, HashOf(user));
+  const std::string hash = HashOf(user);
+  const std::string guess = Guess(credentials, hash);
   if (!throttle_.empty()) {
     const LoginThrottle::Key key(HostOf(origin.Peer()), user);
     if (checks_.contains({key.first, guess})) return std::nullopt;
@@ -70,47 +80,88 @@ std::optional<Authenticator::Verdict> Authenticator::Recall(const v1::Credential
     }
     if (throttle_.Repeats(key, guess)) return Wrong();
   }
-  const auto known = verified_.find(user);
-  if (known != verified_.end() && security::SecretsEqual(known->second, guess))
-    return PrincipalOf(user);
+  if (Remembered(user, hash, guess).value_or(false)) return PrincipalOf(user);
   return std::nullopt;
 }
 
-void Authenticator::Verify(const v1::Credentials& credentials, const std::string& peer, Done done) {
-  const LoginThrottle::Key key(HostOf(peer), credentials.user());
-  const std::string hash = HashOf(credentials.user());
+std::optional<bool> Authenticator::Remembered(const std::string& user, const std::string& hash,
+                                              const std::string& guess) const {
+  const auto known = verified_.find(user);
+  if (known == verified_.end() || known->second.first != hash) return std::nullopt;
+  return security::SecretsEqual(known->second.second, guess);
+}
+
+void Authenticator::Verify(const v1::Credentials& credentials, const std::string& peer,
+                           Waiter waiter) {
+  const std::string& user = credentials.user();
+  const std::string host = HostOf(peer);
+  const std::string hash = HashOf(user);
   const std::string guess = Guess(credentials, hash);
-  if (const auto running = checks_.find({key.first, guess}); running != checks_.end()) {
-    return running->second.push_back(std::move(done));
+  if (const auto queued = checks_.find({host, guess}); queued != checks_.end()) {
+    return Join(std::move(waiter), &queued->second.waiters);
   }
-  // Also counted if it cannot be checked now: Recall has already revealed that it is not the
-  // password that was verified before.
-  throttle_.Begin(key, options_.clock->Monotonic());
-  const auto of_host = [&key](const auto& check) { return check.first.first == key.first; };
-  if (checks_.size() >= kChecksMax ||
-      static_cast<size_t>(std::count_if(checks_.begin(), checks_.end(), of_host)) >=
-          kChecksPerHostMax) {
-    return done(absl::UnavailableError("too many logins are being checked; try again"));
+  const auto queue = queues_.find(host);
+  const bool full = checks_.size() >= kChecksMax ||
+                    (queue != queues_.end() && queue->second.size() >= kChecksPerHostMax);
+  // A refused guess counts only if another password is known to be the right one. Recall would have
+  // accepted that one, so the refusal tells the client that this one is wrong.
+  if (!full || Remembered(user, hash, guess) == false) {
+    throttle_.Begin({host, user}, options_.clock->Monotonic());
   }
-  checks_[{key.first, guess}].push_back(std::move(done));
-  const auto right = std::make_shared<bool>(false);
+  if (full) {
+    return waiter.done(absl::UnavailableError(
+        "security.login_queue_max: too many logins are waiting for their check; try again"));
+  }
+  if (queue == queues_.end()) turns_.push_back(host);
+  queues_[host].push_back(guess);
+  Check& check = checks_[{host, guess}];
+  check.credentials.set_user(user);
+  check.credentials.set_password(credentials.password());
+  check.hash = hash;
+  check.waiters.push_back(std::move(waiter));
+  if (checks_.size() == 1) CheckNext();
+}
+
+void Authenticator::CheckNext() {
+  const CheckKey key(turns_.front(), queues_.at(turns_.front()).front());
+  const Check& check = checks_.at(key);
+  // Another host may have had the same password verified in the meantime.
+  const auto right = std::make_shared<bool>(
+      Remembered(check.credentials.user(), check.hash, key.second).value_or(false));
   options_.workers->Run(
       env::Workers::Lane::kRead, "login.check",
-      [right, hash, password = credentials.password()] {
+      [right, hash = check.hash, password = check.credentials.password()] {
+        if (*right) return;
         *right = security::PasswordMatches(password, hash.empty() ? HashOfNobody() : hash) &&
                  !hash.empty();
       },
-      [this, right, key, guess, hash] { Finish(key, guess, hash, *right); });
+      [this, right, key] { Finish(key, *right); });
 }
 
-void Authenticator::Finish(const LoginThrottle::Key& key, const std::string& guess,
-                           const std::string& hash, bool right) {
-  const std::string& user = key.second;
-  throttle_.End(key, guess, right);
-  const bool valid = right && HashOf(user) == hash;
-  if (valid) verified_[user] = guess;
-  auto check = checks_.extract({key.first, guess});
-  for (Done& done : check.mapped()) done(valid ? Verdict(PrincipalOf(user)) : Wrong());
+void Authenticator::Finish(const CheckKey& key, bool right) {
+  const auto& [host, guess] = key;
+  Check check = std::move(checks_.extract(key).mapped());
+  turns_.pop_front();
+  queues_.at(host).pop_front();
+  if (queues_.at(host).empty()) {
+    queues_.erase(host);
+  } else {
+    turns_.push_back(host);
+  }
+  const std::string& user = check.credentials.user();
+  const std::string hash = HashOf(user);
+  // The password may be right for a hash that was stored during the wait.
+  const bool outdated = hash != check.hash && !hash.empty();
+  throttle_.End({host, user}, guess, right || outdated);
+  Verdict verdict = Wrong();
+  if (outdated) {
+    verdict = absl::UnavailableError("the user was changed during the login; try again");
+  } else if (right && hash == check.hash) {
+    verified_[user] = {hash, guess};
+    verdict = PrincipalOf(user);
+  }
+  if (!checks_.empty()) CheckNext();
+  for (Waiter& waiter : check.waiters) waiter.done(verdict);
 }
 
 }  // namespace graphdb::prod

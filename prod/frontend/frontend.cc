@@ -36,8 +36,16 @@ Frontend::Frontend(Options options)
 
 void Frontend::Handle(v1::ClientRequest request, const Origin& origin, Reply reply,
                       Backlog backlog) {
-  const std::unique_ptr<v1::Credentials> credentials(request.release_credentials());
-  Call call{std::move(request), std::move(reply), std::move(backlog)};
+  Identify({std::move(request), std::move(reply), std::move(backlog)}, origin);
+}
+
+void Frontend::LogIn(v1::ClientRequest request, const Origin& origin, Reply reply,
+                     Backlog backlog) {
+  Identify({std::move(request), std::move(reply), std::move(backlog), /*login_only=*/true}, origin);
+}
+
+void Frontend::Identify(Call call, const Origin& origin) {
+  const std::unique_ptr<v1::Credentials> credentials(call.request.release_credentials());
   const bool recovery = credentials != nullptr && authenticator_.IsRecovery(credentials->user());
   // Applications can be given their passwords before the first user is added.
   if (!recovery && !options_.has_users()) return Pass(std::move(call), origin, {});
@@ -49,11 +57,12 @@ void Frontend::Handle(v1::ClientRequest request, const Origin& origin, Reply rep
     return Continue(std::move(call), origin, credentials->user(), *verdict);
   }
   const std::string peer = origin.Peer();
-  authenticator_.Verify(*credentials, peer,
-                        [this, call = std::move(call), peer, user = credentials->user()](
-                            const Authenticator::Verdict& verdict) mutable {
-                          Continue(std::move(call), SavedOrigin(peer), user, verdict);
-                        });
+  Backlog backlog = call.backlog;
+  auto done = [this, call = std::move(call), peer,
+               user = credentials->user()](const Authenticator::Verdict& verdict) mutable {
+    Continue(std::move(call), SavedOrigin(peer), user, verdict);
+  };
+  authenticator_.Verify(*credentials, peer, {std::move(done), std::move(backlog)});
 }
 
 void Frontend::Continue(Call call, const Origin& origin, const std::string& user,
@@ -71,6 +80,11 @@ void Frontend::Continue(Call call, const Origin& origin, const std::string& user
 }
 
 void Frontend::Pass(Call call, const Origin& origin, const cluster::Principal& principal) {
+  if (call.login_only && (principal.trusted || options_.logins.hash_of(principal.user))) {
+    v1::ClientResponse response;
+    response.set_last(true);
+    return call.reply(std::move(response));
+  }
   if (options_.has_users()) {
     call.reply = [this, reply = std::move(call.reply)](v1::ClientResponse response) mutable {
       if (caller_.origin != nullptr && IsRefusal(response.error()))

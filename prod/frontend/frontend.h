@@ -33,6 +33,9 @@ class Frontend {
   explicit Frontend(Options options);
 
   void Handle(v1::ClientRequest request, const Origin& origin, Reply reply, Backlog backlog);
+  // Answers without an error if Handle would accept the sender. The node gets the request only if
+  // it has to refuse it.
+  void LogIn(v1::ClientRequest request, const Origin& origin, Reply reply, Backlog backlog);
   uint64_t failed_logins() const { return failed_logins_.load(std::memory_order_relaxed); }
 
  private:
@@ -40,12 +43,14 @@ class Frontend {
     v1::ClientRequest request;
     Reply reply;
     Backlog backlog;
+    bool login_only = false;
   };
   struct Caller {
     const Origin* origin = nullptr;
     const std::string* user = nullptr;
   };
 
+  void Identify(Call call, const Origin& origin);
   void Continue(Call call, const Origin& origin, const std::string& user,
                 const Authenticator::Verdict& verdict);
   void Pass(Call call, const Origin& origin, const cluster::Principal& principal);

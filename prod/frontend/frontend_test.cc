@@ -18,6 +18,7 @@
 namespace graphdb::prod {
 namespace {
 
+using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -58,11 +59,20 @@ class FrontendTest : public ::testing::Test {
         nullptr);
   }
 
+  void RunJob() {
+    ASSERT_EQ(ports_.jobs.size(), 1u) << "one password is checked at a time";
+    auto [work, done] = std::move(std::exchange(ports_.jobs, {}).front());
+    work();
+    done();
+  }
+
+  void FillQueueOfHost() {
+    for (size_t i = 0; i < Authenticator::kChecksPerHostMax; ++i)
+      Send(absl::StrCat("user", i), "x");
+  }
+
   void RunJobs() {
-    for (auto& [work, done] : std::exchange(ports_.jobs, {})) {
-      work();
-      done();
-    }
+    while (!ports_.jobs.empty()) RunJob();
   }
 
   std::string Login(const std::string& user, const std::string& password) {
@@ -129,8 +139,8 @@ TEST_F(FrontendTest, UsersWithoutAPasswordLookLikeUnknownOnes) {
 TEST_F(FrontendTest, GuessingPausesEvenTheRightPasswordOnThatHost) {
   ASSERT_EQ(Login("ada", "right"), "as ada");
   for (int i = 0; i < 20; ++i) Send("ada", absl::StrCat(i));
-  EXPECT_EQ(ports_.checks, 1 + LoginThrottle::kFreeGuesses);
   RunJobs();
+  EXPECT_EQ(ports_.checks, 1 + LoginThrottle::kFreeGuesses);
   EXPECT_THAT(Login("ada", "right"), HasSubstr("try again in 1 s"));
   ports_.now = ports_.now + Duration::Seconds(1);
   EXPECT_EQ(Login("ada", "right"), "as ada");
@@ -158,11 +168,49 @@ TEST_F(FrontendTest, AnOldPasswordThatIsSentAgainLocksNobodyOut) {
 }
 
 TEST_F(FrontendTest, OneHostCannotOccupyAllChecks) {
-  for (size_t i = 0; i <= Authenticator::kChecksPerHostMax; ++i) Send(absl::StrCat("user", i), "x");
-  EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("too many logins")));
+  FillQueueOfHost();
+  Send("one more", "x");
+  EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("security.login_queue_max")));
   ports_.host = "ipv4:10.0.0.2";
   Send("ada", "right");
-  EXPECT_EQ(ports_.checks, Authenticator::kChecksPerHostMax + 1);
+  RunJob();
+  RunJob();
+  EXPECT_EQ(outcomes_.back(), "as ada");
+}
+
+TEST_F(FrontendTest, TheQueueOfAllHostsIsBounded) {
+  for (size_t i = 0; i <= Authenticator::kChecksMax; ++i) {
+    ports_.host = absl::StrCat("host", i);
+    Send("ada", "right");
+  }
+  EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("security.login_queue_max")));
+  RunJobs();
+  EXPECT_THAT(outcomes_, Contains("as ada").Times(Authenticator::kChecksMax));
+}
+
+TEST_F(FrontendTest, AFullQueueDoesNotCountTheRightPassword) {
+  FillQueueOfHost();
+  for (int i = 0; i < 20; ++i) Send("ada", "right");
+  EXPECT_THAT(outcomes_, Contains(HasSubstr("security.login_queue_max")).Times(20));
+  EXPECT_EQ(frontend_.failed_logins(), 0);
+  EXPECT_EQ(Audit(), "");
+}
+
+TEST_F(FrontendTest, AFullQueueDoesNotSpeedUpGuessing) {
+  ASSERT_EQ(Login("ada", "right"), "as ada");
+  FillQueueOfHost();
+  for (uint32_t i = 0; i < LoginThrottle::kFreeGuesses; ++i) Send("ada", absl::StrCat(i));
+  Send("ada", "right");
+  EXPECT_THAT(outcomes_.back(), HasSubstr("try again in 1 s"));
+}
+
+TEST_F(FrontendTest, APasswordThatBecomesRightDuringTheWaitIsNoFailure) {
+  Send("ada", "new");
+  hashes_["ada"] = security::HashPassword("new");
+  RunJobs();
+  EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("try again")));
+  EXPECT_EQ(frontend_.failed_logins(), 0);
+  EXPECT_EQ(Login("ada", "new"), "as ada");
 }
 
 TEST_F(FrontendTest, ARecordIsOneLineWithoutSecrets) {
