@@ -1,7 +1,12 @@
 #include "prod/metrics/http_server.h"
 
 #include <httplib.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <chrono>
 #include <condition_variable>
 #include <functional>
 #include <mutex>
@@ -15,6 +20,11 @@ namespace {
 
 constexpr int kThreads = 4;
 constexpr int kConnectionsMax = 32;
+constexpr size_t kRequestBytesMax = 32u << 10;
+constexpr std::chrono::seconds kRequestWithin{5};
+constexpr int kIdleMs = 1000;
+constexpr int kWriteMs = 5000;
+constexpr int kRequestsPerConnectionMax = 5;
 constexpr char kText[] = "text/plain; charset=utf-8";
 constexpr char kPrometheusText[] = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -47,10 +57,83 @@ class BoundedPool final : public httplib::TaskQueue {
   httplib::ThreadPool pool_{kThreads};
 };
 
+bool AwaitSocket(socket_t socket, short event, int64_t milliseconds) {
+  pollfd wanted{.fd = socket, .events = event, .revents = 0};
+  return milliseconds > 0 && poll(&wanted, 1, static_cast<int>(milliseconds)) > 0;
+}
+
+// The input of one request, which fails after kRequestBytesMax or kRequestWithin.
+class BoundedStream final : public httplib::Stream {
+ public:
+  explicit BoundedStream(socket_t socket) : socket_(socket) {}
+
+  bool is_readable() const override {
+    const auto left = deadline_ - std::chrono::steady_clock::now();
+    return AwaitSocket(socket_, POLLIN, left / std::chrono::milliseconds(1));
+  }
+  bool is_writable() const override { return AwaitSocket(socket_, POLLOUT, kWriteMs); }
+  ssize_t read(char* data, size_t bytes) override {
+    if (bytes_left_ == 0 || !is_readable()) return -1;
+    const ssize_t received = recv(socket_, data, std::min(bytes, bytes_left_), 0);
+    if (received > 0) bytes_left_ -= static_cast<size_t>(received);
+    return received;
+  }
+  ssize_t write(const char* data, size_t bytes) override {
+    return is_writable() ? send(socket_, data, bytes, MSG_NOSIGNAL) : -1;
+  }
+  // No page depends on the addresses.
+  void get_remote_ip_and_port(std::string&, int&) const override {}
+  void get_local_ip_and_port(std::string&, int&) const override {}
+  socket_t socket() const override { return socket_; }
+
+ private:
+  const socket_t socket_;
+  const std::chrono::steady_clock::time_point deadline_ =
+      std::chrono::steady_clock::now() + kRequestWithin;
+  size_t bytes_left_ = kRequestBytesMax;
+};
+
+// The library has no limit on the length of a line, the number of headers, a chunked or compressed
+// body, or the number of ranges, each of which copies the page.
+class BoundedServer final : public httplib::Server {
+ public:
+  BoundedServer() {
+    set_pre_routing_handler([](const httplib::Request& request, httplib::Response& response) {
+      if (OnlyReads(request)) return HandlerResponse::Unhandled;
+      response.status = 405;
+      response.set_header("Allow", "GET, HEAD");
+      return HandlerResponse::Handled;
+    });
+  }
+
+ private:
+  static bool OnlyReads(const httplib::Request& request) {
+    return request.method == "GET" || request.method == "HEAD";
+  }
+
+  bool process_and_close_socket(socket_t socket) override {
+    bool open = true;
+    for (int left = kRequestsPerConnectionMax; open && left > 0; --left) {
+      if (svr_sock_ == INVALID_SOCKET || !AwaitSocket(socket, POLLIN, kIdleMs)) break;
+      BoundedStream stream(socket);
+      bool closed = false;
+      bool complete = false;  // nothing of the request is left unread
+      const auto prepare = [&complete](httplib::Request& request) {
+        request.ranges.clear();
+        complete = OnlyReads(request);
+      };
+      open = process_request(stream, left == 1, closed, prepare) && complete && !closed;
+    }
+    shutdown(socket, SHUT_RDWR);
+    close(socket);
+    return true;
+  }
+};
+
 }  // namespace
 
 struct HttpServer::Impl {
-  httplib::Server server;
+  BoundedServer server;
   std::thread thread;
 };
 
@@ -66,10 +149,9 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
   auto impl = std::make_unique<Impl>();
   httplib::Server& server = impl->server;
   server.new_task_queue = [] { return new BoundedPool; };
-  server.set_payload_max_length(64 << 10);
-  server.set_read_timeout(5);
-  server.set_write_timeout(5);
-  server.set_keep_alive_timeout(1);
+  server.set_write_timeout(kWriteMs / 1000);
+  server.set_keep_alive_timeout(kIdleMs / 1000);
+  server.set_keep_alive_max_count(kRequestsPerConnectionMax);
   server.Get("/metrics",
              [metrics = pages.metrics](const httplib::Request&, httplib::Response& response) {
                const absl::StatusOr<std::string> text = metrics();
