@@ -136,6 +136,8 @@ absl::Status ProxyServer::Run() {
     request.mutable_credentials();
     proxy_.HandleClient(std::move(request), std::move(reply), std::move(backlog));
   };
+  // Only the primary knows whether there are users, so it judges the first call of a connection.
+  service.requires_login = [] { return true; };
   service.observer = [this](const char* method, int code, int64_t microseconds) {
     if (http_ != nullptr) request_metrics_.Count(method, code, microseconds);
   };

@@ -5,19 +5,28 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/graph_calls.h"
 #include "prod/rpc/health_service.h"
+#include "prod/rpc/login_gate.h"
+#include "prod/rpc/reflection_service.h"
 #include "prod/rpc/service_rules.h"
 
 namespace graphdb::prod {
 
 struct ClientService::Impl {
-  GraphPort port;
-  HealthService health;
+  explicit Impl(Options given) : options(std::move(given)) {}
+
+  const Options options;
+  LoginGate gate{options.loop, options.requires_login};
+  CallPort port{options.loop->queue(), &gate};
+  GraphService graph{&options, &port, &gate};
+  HealthService health{&port};
+  ReflectionService reflection{&port};
   std::shared_ptr<grpc::ServerCredentials> credentials;
   std::unique_ptr<grpc::Server> server;
   std::unique_ptr<GrpcListener> listener;
@@ -30,29 +39,30 @@ ClientService::ClientService(std::unique_ptr<Impl> impl) : impl_(std::move(impl)
 
 ClientService::~ClientService() {
   Drain(Duration(), [] {});
-  impl_->port.options.loop->RunTagsUntil(
-      [this] { return impl_->shut_down && impl_->port.calls + impl_->health.calls() == 0; });
+  impl_->options.loop->RunTagsUntil(
+      [this] { return impl_->shut_down && impl_->port.calls() == 0; });
   impl_->shutdown.join();
 }
 
 absl::StatusOr<std::unique_ptr<ClientService>> ClientService::Start(Options options) {
-  auto impl = std::make_unique<Impl>();
-  impl->port.options = std::move(options);
-  const Options& in = impl->port.options;
+  auto impl = std::make_unique<Impl>(std::move(options));
+  const Options& in = impl->options;
   grpc::ServerBuilder* const builder = in.loop->builder();
   impl->credentials = ServerCredentials(in.tls);
   const std::string failure = absl::StrCat(in.listen_key, ": cannot listen on ", in.listen_address);
-  auto listener = OpenClientPort(in.listen_address, impl->credentials, builder);
+  auto listener = OpenClientPort(in.listen_address, impl->credentials,
+                                 std::bind_front(&LoginGate::OnSpent, &impl->gate), builder);
   if (!listener.ok())
     return absl::UnavailableError(absl::StrCat(failure, ": ", listener.status().message()));
   impl->listener = *std::move(listener);
-  builder->RegisterService(&impl->port.service);
-  builder->RegisterService(impl->health.service());
+  impl->gate.set_port(impl->listener->port());
+  builder->RegisterService(&impl->port);
   impl->server = builder->BuildAndStart();
   if (impl->server == nullptr) return absl::UnavailableError(failure);
   impl->listener->Start();
-  WaitForGraphCalls(&impl->port);
-  impl->health.Start(in.loop->queue());
+  impl->graph.Start();
+  impl->health.Start();
+  impl->reflection.Start();
   return std::unique_ptr<ClientService>(new ClientService(std::move(impl)));
 }
 
@@ -65,7 +75,7 @@ void ClientService::Drain(Duration grace, absl::AnyInvocable<void()> done) {
   impl_->shutdown = std::thread([impl = impl_.get(), grace, done = std::move(done)]() mutable {
     impl->server->Shutdown(std::chrono::system_clock::now() +
                            std::chrono::milliseconds(grace.milliseconds()));
-    impl->port.options.loop->Post("client.drained", std::move(done));
+    impl->options.loop->Post("client.drained", std::move(done));
     impl->shut_down = true;
   });
 }

@@ -10,6 +10,8 @@
 //   2. Named limits: kRequestBytesMax and kStreamBufferBytesMax are answered with
 //      RESOURCE_EXHAUSTED and LIMIT; kRequestsInFlightMax, which says nothing of the
 //      request, with UNAVAILABLE.
+//   3. While logins are required, the size and the credentials of a request are checked before it
+//      is parsed, and LoginGate bounds the memory of a connection that has not logged in.
 //
 // The loop's thread only, and so are replies and backlogs. One service per loop.
 #pragma once
@@ -66,6 +68,11 @@ class ClientService {
     OriginHandler origin_handler;          // if set, it is called in place of `handler`
     Observer observer;                     // may be empty
     OperationObserver operation_observer;  // may be empty
+    // Whether requests need credentials at present. If it is empty, they never do.
+    std::function<bool()> requires_login;
+    // Gets a request for `raft_stats.for_login` with the credentials of a call, and answers without
+    // an error if they are valid. If it is empty, `handler` is called in its place.
+    OriginHandler login_handler;
   };
 
   // kUnavailable where the address can't be listened on.

@@ -1,5 +1,6 @@
 #include "prod/rpc/graph_calls.h"
 
+#include <array>
 #include <chrono>
 #include <list>
 #include <memory>
@@ -8,17 +9,24 @@
 
 #include "prod/rpc/element_calls.h"
 #include "prod/rpc/errors.h"
-#include "prod/rpc/server_call.h"
 #include "prod/rpc/service_rules.h"
 
 namespace graphdb::prod {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
-using Service = v1::GraphService::AsyncService;
+using SystemTime = std::chrono::system_clock::time_point;
 
 // Calls of each method that wait for a client. gRPC queues further clients until one is free.
 constexpr int kWaitingCalls = 32;
+// On a connection that has logged in, a request up to this size is parsed without a prior check.
+constexpr size_t kUncheckedBytesMax = 64u << 10;
+// An admin request up to this size is parsed on any connection. The write proxy answers some
+// without its primary, so they must not wait for a login there.
+constexpr size_t kCommandBytesMax = 512;
+
+// How long the write proxy may hold the login of a request that has no time limit.
+constexpr uint32_t kLoginTimeoutMs = 10'000;
 
 enum class Access { kOther, kRead, kWrite };
 
@@ -38,113 +46,6 @@ v1::ClientResponse LastResponse(v1::ErrorInfo error) {
   return response;
 }
 
-class Call : public ServerCall, public ClientService::Origin {
- public:
-  Call(GraphPort* port, const char* method)
-      : ServerCall(&port->calls), port_(port), method_(method) {}
-
-  std::string Peer() const override { return context()->peer(); }
-  std::string CertificateName() const override {
-    const std::shared_ptr<const grpc::AuthContext> auth = context()->auth_context();
-    if (auth == nullptr) return "";
-    const std::vector<grpc::string_ref> names = auth->FindPropertyValues("x509_common_name");
-    return names.size() == 1 ? std::string(names[0].data(), names[0].size()) : "";
-  }
-
- protected:
-  virtual v1::ClientRequest TakeRequest() = 0;
-  virtual void Push(v1::ClientResponse response) = 0;
-  virtual void WriteNext() {}
-  virtual size_t QueuedBytes() const { return 0; }
-
-  // Counts the call as ended. Nothing may be written after the operation that follows.
-  void End(int code) {
-    if (std::exchange(ended_, true)) return;
-    --port_->in_flight;
-    const ClientService::Options& options = port_->options;
-    const int64_t took_us = (SteadyClock::now() - begun_) / std::chrono::microseconds(1);
-    if (options.observer) options.observer(method_, code, took_us);
-    if (options.operation_observer && access_ != Access::kOther) {
-      options.operation_observer(access_ == Access::kWrite, code, took_us);
-    }
-  }
-
-  GraphPort* port() const { return port_; }
-  grpc::ServerCompletionQueue* queue() const { return port_->options.loop->queue(); }
-  const char* method() const { return method_; }
-
- private:
-  // The handler's way to answer. It does not keep the call alive, and ends it if it is destroyed
-  // before the last response.
-  class Reply {
-   public:
-    explicit Reply(std::weak_ptr<Call> call) : call_(std::move(call)) {}
-    Reply(Reply&&) noexcept = default;
-    ~Reply() {
-      if (call_.expired()) return;
-      (*this)(LastResponse(MakeError(absl::StatusCode::kUnavailable, v1::OUTCOME_UNKNOWN,
-                                     "the node shut down before it responded")));
-    }
-    void operator()(v1::ClientResponse response) {
-      const std::shared_ptr<Call> call = call_.lock();
-      if (response.last()) call_.reset();
-      if (call == nullptr || call->ended_) return;
-      if (response.last() && response.has_rows() &&
-          response.rows().counters().ByteSizeLong() == 0) {
-        call->access_ = Access::kRead;
-      }
-      call->Push(std::move(response));
-    }
-
-   private:
-    std::weak_ptr<Call> call_;
-  };
-
-  void Begin() override {
-    begun_ = SteadyClock::now();
-    v1::ClientRequest request = TakeRequest();
-    access_ = AccessOf(request);
-    v1::ErrorInfo refused = Admit(request, ++port_->in_flight);
-    if (refused.code() != 0) return Push(LastResponse(std::move(refused)));
-    const auto& metadata = context()->client_metadata();
-    if (const auto header = metadata.find("authorization"); header != metadata.end()) {
-      TakeAuthorization({header->second.data(), header->second.size()}, &request);
-    }
-    BoundTimeout(context()->deadline(), &request);
-    const std::weak_ptr<Call> self = std::static_pointer_cast<Call>(shared_from_this());
-    // As an event, so that heartbeats can overtake it.
-    port_->options.loop->Post("client.request", [port = port_, self, request = std::move(request),
-                                                 reply = Reply(self)]() mutable {
-      ClientService::Backlog backlog = [self]() -> std::optional<size_t> {
-        const std::shared_ptr<Call> call = self.lock();
-        if (call == nullptr || call->ended_) return std::nullopt;
-        return call->QueuedBytes();
-      };
-      const ClientService::Options& options = port->options;
-      if (!options.origin_handler) {
-        return options.handler(std::move(request), std::move(reply), std::move(backlog));
-      }
-      // A request whose client has already gone cannot be attributed, so it does not run.
-      if (const std::shared_ptr<Call> call = self.lock()) {
-        options.origin_handler(std::move(request), *call, std::move(reply), std::move(backlog));
-      }
-    });
-  }
-
-  void OnWritten(bool ok) override {
-    if (!ok) End(grpc::StatusCode::CANCELLED);
-    if (!ended_) WriteNext();
-  }
-
-  void OnClosed() override { End(grpc::StatusCode::CANCELLED); }
-
-  GraphPort* const port_;
-  const char* const method_;
-  SteadyClock::time_point begun_;
-  Access access_ = Access::kOther;
-  bool ended_ = false;
-};
-
 // A body of another kind is refused as an empty one is. The write proxy sends all calls about
 // transactions through Query.
 bool Accepts(absl::string_view method, const v1::ClientRequest& request) {
@@ -155,31 +56,196 @@ bool Accepts(absl::string_view method, const v1::ClientRequest& request) {
          (method == "Rollback" && request.has_rollback());
 }
 
-class StreamCall final : public Call {
- public:
-  using Writer = grpc::ServerAsyncWriter<v1::ClientResponse>;
-  using Requester = void (Service::*)(grpc::ServerContext*, v1::ClientRequest*, Writer*,
-                                      grpc::CompletionQueue*, grpc::ServerCompletionQueue*, void*);
+template <typename In>
+bool DecodeAs(RawMessage& message, v1::ClientRequest* request) {
+  if constexpr (std::is_same_v<In, v1::ClientRequest>) {
+    return message.Parse(request);
+  } else {
+    In call;
+    if (!message.Parse(&call)) return false;
+    *request = ToBatch(call);
+    return true;
+  }
+}
 
-  StreamCall(GraphPort* port, const char* method, Requester requester)
-      : Call(port, method), requester_(requester), writer_(context()) {}
+using AnyMessage = std::unique_ptr<google::protobuf::MessageLite>;
+
+template <typename Out>
+AnyMessage EncodeAs(const v1::ClientResponse& answer, v1::ErrorInfo* error) {
+  auto response = std::make_unique<Out>();
+  *error = FromBatch(answer, response.get());
+  return response;
+}
+
+constexpr int kRequestHead[] = {v1::ClientRequest::kRetryFieldNumber,
+                                v1::ClientRequest::kTimeoutMsFieldNumber,
+                                v1::ClientRequest::kCredentialsFieldNumber};
+constexpr int kElementHead[] = {v1::CreateNodeRequest::kOptionsFieldNumber};
+
+struct GraphMethod {
+  const char* name;
+  absl::Span<const int> head;  // the fields that a login needs
+  bool (*decode)(RawMessage&, v1::ClientRequest*);
+  // Makes the only response of a unary method. Null if the method streams.
+  AnyMessage (*encode)(const v1::ClientResponse&, v1::ErrorInfo*);
+};
+
+constexpr auto kDecodeRequest = &DecodeAs<v1::ClientRequest>;
+constexpr auto kEncodeResponse = &EncodeAs<v1::ClientResponse>;
+constexpr std::array<GraphMethod, 11> kGraphMethods = {{
+    {"Query", kRequestHead, kDecodeRequest, nullptr},
+    {"Admin", kRequestHead, kDecodeRequest, nullptr},
+    {"Begin", kRequestHead, kDecodeRequest, nullptr},
+    {"Commit", kRequestHead, kDecodeRequest, kEncodeResponse},
+    {"Rollback", kRequestHead, kDecodeRequest, kEncodeResponse},
+    {"Batch", kRequestHead, kDecodeRequest, kEncodeResponse},
+    {"CreateNode", kElementHead, &DecodeAs<v1::CreateNodeRequest>,
+     &EncodeAs<v1::CreateNodeResponse>},
+    {"GetNode", {}, &DecodeAs<v1::GetNodeRequest>, &EncodeAs<v1::GetNodeResponse>},
+    {"CreateEdge", kElementHead, &DecodeAs<v1::CreateEdgeRequest>,
+     &EncodeAs<v1::CreateEdgeResponse>},
+    {"Update", kElementHead, &DecodeAs<v1::UpdateRequest>, &EncodeAs<v1::UpdateResponse>},
+    {"Delete", kElementHead, &DecodeAs<v1::DeleteRequest>, &EncodeAs<v1::DeleteResponse>},
+}};
+
+}  // namespace
+
+class GraphService::Call final : public ServerCall, public ClientService::Origin {
+ public:
+  Call(GraphService* service, size_t index)
+      : ServerCall(service->port_, service->numbers_[index]),
+        service_(service),
+        index_(index),
+        method_(kGraphMethods[index]) {}
+
+  std::string Peer() const override { return context().peer(); }
+  std::string CertificateName() const override {
+    const std::shared_ptr<const grpc::AuthContext> auth = context().auth_context();
+    if (auth == nullptr) return "";
+    const std::vector<grpc::string_ref> names = auth->FindPropertyValues("x509_common_name");
+    return names.size() == 1 ? std::string(names[0].data(), names[0].size()) : "";
+  }
 
  private:
-  void Request(QueueTag* tag) override {
-    (port()->service.*requester_)(context(), &request_, &writer_, queue(), queue(), tag);
-  }
-  void WaitForNext() const override {
-    std::make_shared<StreamCall>(port(), method(), requester_)->Wait();
-  }
-  v1::ClientRequest TakeRequest() override {
-    if (!Accepts(method(), request_)) request_.clear_body();
-    return std::move(request_);
-  }
-  size_t QueuedBytes() const override { return queued_bytes_; }
+  using Receiver = void (Call::*)(v1::ClientResponse);
 
-  void Push(v1::ClientResponse response) override {
+  // The handler's way to answer. It does not keep the call alive, and ends it if it is destroyed
+  // before the last response.
+  class Reply {
+   public:
+    Reply(std::weak_ptr<Call> call, Receiver receiver)
+        : call_(std::move(call)), receiver_(receiver) {}
+    Reply(Reply&&) noexcept = default;
+    ~Reply() {
+      if (call_.expired()) return;
+      (*this)(LastResponse(MakeError(absl::StatusCode::kUnavailable, v1::OUTCOME_UNKNOWN,
+                                     "the node shut down before it responded")));
+    }
+    void operator()(v1::ClientResponse response) {
+      const std::shared_ptr<Call> call = call_.lock();
+      if (response.last()) call_.reset();
+      if (call != nullptr && !call->ended_) ((*call).*receiver_)(std::move(response));
+    }
+
+   private:
+    std::weak_ptr<Call> call_;
+    Receiver receiver_;
+  };
+
+  void WaitForNext() const override { std::make_shared<Call>(service_, index_)->Wait(); }
+
+  void Begin() override {
+    begun_ = SteadyClock::now();
+    AwaitTurn();
+  }
+  void OnTurn() override { Read(); }
+  void OnRefused(v1::ErrorInfo error) override { Push(LastResponse(std::move(error))); }
+  void OnEndOfInput() override { RefuseAsMalformed(); }
+
+  void OnMessage(RawMessage message) override {
+    const size_t bytes = message.Size(ClientService::kRequestBytesMax);
+    if (bytes > ClientService::kRequestBytesMax) {
+      return OnRefused(RequestTooLong(ClientService::kRequestBytesMax));
+    }
+    if (!NeedsLogin(bytes)) return Run(message);
+    std::optional<RawMessage> head = message.Excerpt(method_.head);
+    v1::ClientRequest login;
+    if (!head.has_value() || !method_.decode(*head, &login)) return RefuseAsMalformed();
+    login.DiscardUnknownFields();
+    login.mutable_admin()->mutable_raft_stats()->set_for_login(true);
+    if (login.timeout_ms() == 0 && context().deadline() == SystemTime::max()) {
+      login.set_timeout_ms(kLoginTimeoutMs);
+    }
+    unparsed_ = std::move(message);
+    Post(std::move(login), &Call::OnLogin);
+  }
+
+  bool NeedsLogin(size_t bytes) const {
+    if (bytes > kUncheckedBytesMax) return service_->gate_->required();
+    return awaits_login() &&
+           (bytes > kCommandBytesMax || absl::string_view(method_.name) != "Admin");
+  }
+
+  void OnLogin(v1::ClientResponse response) {
+    if (!response.last()) return;
+    RawMessage message = std::exchange(unparsed_, {});
+    if (response.error().code() != 0) return Push(std::move(response));
+    NoteLogin();
+    Run(message);
+  }
+
+  void Run(RawMessage& message) {
+    EndTurn();
+    v1::ClientRequest request;
+    if (!method_.decode(message, &request)) return RefuseAsMalformed();
+    if (method_.decode == kDecodeRequest && !Accepts(method_.name, request)) request.clear_body();
+    access_ = AccessOf(request);
+    in_flight_ = true;
+    v1::ErrorInfo refused = Admit(request, ++service_->in_flight_);
+    if (refused.code() != 0) return OnRefused(std::move(refused));
+    Post(std::move(request), &Call::OnResponse);
+  }
+
+  // Passes the request to its handler as an event, so that heartbeats can overtake it.
+  void Post(v1::ClientRequest request, Receiver receiver) {
+    const auto& metadata = context().client_metadata();
+    if (const auto header = metadata.find("authorization"); header != metadata.end()) {
+      TakeAuthorization({header->second.data(), header->second.size()}, &request);
+    }
+    BoundTimeout(context().deadline(), &request);
+    const std::weak_ptr<Call> self = std::static_pointer_cast<Call>(shared_from_this());
+    const ClientService::Options& options = service_->options_;
+    const ClientService::OriginHandler& handler =
+        receiver == &Call::OnLogin ? options.login_handler : options.origin_handler;
+    options.loop->Post("client.request", [&options, &handler, self, request = std::move(request),
+                                          reply = Reply(self, receiver)]() mutable {
+      ClientService::Backlog backlog = [self]() -> std::optional<size_t> {
+        const std::shared_ptr<Call> call = self.lock();
+        if (call == nullptr || call->ended_) return std::nullopt;
+        return call->queued_bytes_;
+      };
+      if (!handler)
+        return options.handler(std::move(request), std::move(reply), std::move(backlog));
+      // A request whose client has already gone cannot be attributed, so it does not run.
+      if (const std::shared_ptr<Call> call = self.lock()) {
+        handler(std::move(request), *call, std::move(reply), std::move(backlog));
+      }
+    });
+  }
+
+  void OnResponse(v1::ClientResponse response) {
+    // Only a request with valid credentials succeeds.
+    if (response.error().code() == 0) NoteLogin();
+    if (response.last() && response.has_rows() && response.rows().counters().ByteSizeLong() == 0) {
+      access_ = Access::kRead;
+    }
+    Push(std::move(response));
+  }
+
+  void Push(v1::ClientResponse response) {
+    if (method_.encode != nullptr && !response.last()) return;
     if (!queue_.empty() && queue_.back().last()) return;
-    if (!writing()) return Write(response);
+    if (!writing()) return Send(response);
     queued_bytes_ += response.ByteSizeLong();
     if (queued_bytes_ > ClientService::kStreamBufferBytesMax) {
       queue_.clear();
@@ -188,94 +254,68 @@ class StreamCall final : public Call {
     queue_.push_back(std::move(response));
   }
 
-  void WriteNext() override {
-    if (queue_.empty()) return;
+  void Send(const v1::ClientResponse& response) {
+    if (!response.last()) return Write(response);
+    v1::ErrorInfo error = response.error();
+    AnyMessage encoded;
+    if (error.code() == 0 && method_.encode != nullptr) encoded = method_.encode(response, &error);
+    End(error.code());
+    if (error.code() != 0) return Finish(ToGrpc(std::move(error)));
+    encoded != nullptr ? WriteLast(*encoded) : WriteLast(response);
+  }
+
+  void OnWritten(bool ok) override {
+    if (!ok) End(grpc::StatusCode::CANCELLED);
+    if (ended_ || queue_.empty()) return;
     queued_bytes_ -= queue_.front().ByteSizeLong();
-    Write(queue_.front());
+    Send(queue_.front());
     queue_.pop_front();
   }
 
-  // gRPC encodes the message before it returns.
-  void Write(const v1::ClientResponse& response) {
-    if (!response.last()) return writer_.Write(response, WriteTag());
-    End(response.error().code());
-    if (response.error().code() != 0) return writer_.Finish(ToGrpc(response.error()), WriteTag());
-    writer_.WriteAndFinish(response, grpc::WriteOptions(), grpc::Status::OK, WriteTag());
+  void OnClosed() override { End(grpc::StatusCode::CANCELLED); }
+
+  void RefuseAsMalformed() {
+    End(MalformedRequest().error_code());
+    Finish(MalformedRequest());
   }
 
-  const Requester requester_;
-  v1::ClientRequest request_;
-  Writer writer_;
+  // Counts the call as ended. Nothing may be written after the operation that follows.
+  void End(int code) {
+    if (std::exchange(ended_, true)) return;
+    unparsed_ = {};
+    if (in_flight_) --service_->in_flight_;
+    const ClientService::Options& options = service_->options_;
+    const int64_t took_us = (SteadyClock::now() - begun_) / std::chrono::microseconds(1);
+    if (options.observer) options.observer(method_.name, code, took_us);
+    if (options.operation_observer && access_ != Access::kOther) {
+      options.operation_observer(access_ == Access::kWrite, code, took_us);
+    }
+  }
+
+  GraphService* const service_;
+  const size_t index_;
+  const GraphMethod& method_;
+  SteadyClock::time_point begun_;
+  RawMessage unparsed_;  // while its credentials are being checked
+  Access access_ = Access::kOther;
+  bool in_flight_ = false;
+  bool ended_ = false;
   std::list<v1::ClientResponse> queue_;
   size_t queued_bytes_ = 0;
 };
 
-template <typename In, typename Out>
-class UnaryCall final : public Call {
- public:
-  using Writer = grpc::ServerAsyncResponseWriter<Out>;
-  using Requester = void (Service::*)(grpc::ServerContext*, In*, Writer*, grpc::CompletionQueue*,
-                                      grpc::ServerCompletionQueue*, void*);
-
-  UnaryCall(GraphPort* port, const char* method, Requester requester)
-      : Call(port, method), requester_(requester), writer_(context()) {}
-
- private:
-  void Request(QueueTag* tag) override {
-    (port()->service.*requester_)(context(), &request_, &writer_, queue(), queue(), tag);
+GraphService::GraphService(const ClientService::Options* options, CallPort* port,
+                           const LoginGate* gate)
+    : options_(*options), port_(port), gate_(gate) {
+  for (const GraphMethod& method : kGraphMethods) {
+    numbers_.push_back(port->Add(kGraphServiceName, method.name));
   }
-  void WaitForNext() const override {
-    std::make_shared<UnaryCall>(port(), method(), requester_)->Wait();
-  }
-  v1::ClientRequest TakeRequest() override {
-    if constexpr (std::is_same_v<In, v1::ClientRequest>) {
-      if (!Accepts(method(), request_)) request_.clear_body();
-      return std::move(request_);
-    } else {
-      return ToBatch(request_);
-    }
-  }
-
-  void Push(v1::ClientResponse answer) override {
-    if (!answer.last()) return;
-    Out response;
-    const v1::ErrorInfo error =
-        answer.error().code() != 0 ? answer.error() : FromBatch(answer, &response);
-    End(error.code());
-    writer_.Finish(response, ToGrpc(error), WriteTag());
-  }
-
-  const Requester requester_;
-  In request_;
-  Writer writer_;
-};
-
-template <typename In, typename Out>
-void WaitForUnary(GraphPort* port, const char* method,
-                  typename UnaryCall<In, Out>::Requester request) {
-  std::make_shared<UnaryCall<In, Out>>(port, method, request)->Wait();
 }
 
-void WaitForEachMethod(GraphPort* port) {
-  std::make_shared<StreamCall>(port, "Query", &Service::RequestQuery)->Wait();
-  std::make_shared<StreamCall>(port, "Admin", &Service::RequestAdmin)->Wait();
-  std::make_shared<StreamCall>(port, "Begin", &Service::RequestBegin)->Wait();
-  WaitForUnary<v1::ClientRequest, v1::ClientResponse>(port, "Commit", &Service::RequestCommit);
-  WaitForUnary<v1::ClientRequest, v1::ClientResponse>(port, "Rollback", &Service::RequestRollback);
-  WaitForUnary<v1::ClientRequest, v1::ClientResponse>(port, "Batch", &Service::RequestBatch);
-  WaitForUnary<v1::CreateNodeRequest, v1::CreateNodeResponse>(port, "CreateNode",
-                                                              &Service::RequestCreateNode);
-  WaitForUnary<v1::GetNodeRequest, v1::GetNodeResponse>(port, "GetNode", &Service::RequestGetNode);
-  WaitForUnary<v1::CreateEdgeRequest, v1::CreateEdgeResponse>(port, "CreateEdge",
-                                                              &Service::RequestCreateEdge);
-  WaitForUnary<v1::UpdateRequest, v1::UpdateResponse>(port, "Update", &Service::RequestUpdate);
-  WaitForUnary<v1::DeleteRequest, v1::DeleteResponse>(port, "Delete", &Service::RequestDelete);
-}
-
-}  // namespace
-
-void WaitForGraphCalls(GraphPort* port) {
-  for (int i = 0; i < kWaitingCalls; ++i) WaitForEachMethod(port);
+void GraphService::Start() {
+  for (size_t index = 0; index < kGraphMethods.size(); ++index) {
+    for (int i = 0; i < kWaitingCalls; ++i) std::make_shared<Call>(this, index)->Wait();
+  }
 }
 
 }  // namespace graphdb::prod

@@ -1,25 +1,34 @@
-// The calls of GraphService. Each becomes one ClientRequest for the handler of a ClientService, and
-// the handler's responses become the call's.
+// GraphService: each call becomes one ClientRequest for the handler of a ClientService, and the
+// handler's responses become the call's.
 //
 // Private to prod/rpc. The loop's thread only.
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
 #include "prod/rpc/client_service.h"
-#include "proto/service.grpc.pb.h"
+#include "prod/rpc/login_gate.h"
+#include "prod/rpc/server_call.h"
 
 namespace graphdb::prod {
 
-// What all calls share. It outlives them.
-struct GraphPort {
-  ClientService::Options options;
-  v1::GraphService::AsyncService service;
-  size_t in_flight = 0;  // calls that have begun and have not ended
-  size_t calls = 0;      // objects, also those that wait for a client
-};
+// It outlives its calls, as do the arguments of its constructor.
+class GraphService {
+ public:
+  GraphService(const ClientService::Options* options, CallPort* port, const LoginGate* gate);
 
-// Requires a started server.
-void WaitForGraphCalls(GraphPort* port);
+  // Requires a started server.
+  void Start();
+
+ private:
+  class Call;
+
+  const ClientService::Options& options_;
+  CallPort* const port_;
+  const LoginGate* const gate_;
+  std::vector<int> numbers_;  // of the methods
+  size_t in_flight_ = 0;      // calls whose request has been parsed and that have not ended
+};
 
 }  // namespace graphdb::prod

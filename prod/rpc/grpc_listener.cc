@@ -7,7 +7,6 @@
 #include <netinet/tcp.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -80,11 +79,6 @@ absl::StatusOr<std::vector<int>> Listen(absl::string_view host, int port) {
   return both_families.ok() ? both_families : ListenOnHost("0.0.0.0", port);
 }
 
-ino_t InodeOf(int descriptor) {
-  struct stat info {};
-  return fstat(descriptor, &info) == 0 && S_ISSOCK(info.st_mode) ? info.st_ino : 0;
-}
-
 // gRPC does not report closed connections, so they are found by their descriptors. Thread-safe.
 class OpenConnections {
  public:
@@ -94,11 +88,12 @@ class OpenConnections {
     const std::lock_guard<std::mutex> lock(mutex_);
     open_.erase(descriptor);
     if (open_.size() >= limit && now >= recount_at_) {
-      std::erase_if(open_, [](const auto& known) { return InodeOf(known.first) != known.second; });
+      std::erase_if(open_,
+                    [](const auto& known) { return SocketInode(known.first) != known.second; });
       if (open_.size() >= limit) recount_at_ = now + kRecountAfter;
     }
     if (open_.size() >= limit) return false;
-    open_[descriptor] = InodeOf(descriptor);
+    open_[descriptor] = SocketInode(descriptor);
     return true;
   }
 
@@ -178,6 +173,7 @@ class GrpcListener::Impl {
   void HandOver(int socket, int connection) {
     (void)SetOption(connection, IPPROTO_TCP, TCP_NODELAY, 1);
     (void)SetOption(connection, IPPROTO_TCP, TCP_USER_TIMEOUT, options_.unacknowledged_ms_max);
+    if (options_.on_spent) ReadMeter::Attach(connection, port_, options_.on_spent);
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
     parameters.listener_fd = socket;
     parameters.fd = connection;

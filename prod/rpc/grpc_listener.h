@@ -13,6 +13,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "prod/rpc/read_meter.h"
 
 namespace grpc {
 class ServerBuilder;
@@ -34,6 +35,8 @@ class GrpcListener {
     size_t files_share = 1;
     // A connection is closed when sent data stays unacknowledged for this long.
     int unacknowledged_ms_max = 0;
+    // If set, each connection gets a ReadMeter with this callback.
+    ReadMeter::OnSpent on_spent = nullptr;
   };
 
   // Opens the port for the server that `builder` will build. An error contains only the cause.

@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "prod/rpc/server_call.h"
 #include "prod/rpc/service_rules.h"
 
 namespace graphdb::prod {
@@ -14,73 +13,60 @@ using grpc::health::v1::HealthCheckResponse;
 
 class HealthService::Check final : public ServerCall {
  public:
-  explicit Check(HealthService* owner)
-      : ServerCall(&owner->calls_), owner_(owner), writer_(context()) {}
+  explicit Check(HealthService* owner) : ServerCall(owner->port_, owner->check_), owner_(owner) {}
 
  private:
-  void Request(QueueTag* tag) override {
-    owner_->service_.RequestCheck(context(), &request_, &writer_, owner_->queue_, owner_->queue_,
-                                  tag);
-  }
   void WaitForNext() const override { std::make_shared<Check>(owner_)->Wait(); }
-  void Begin() override {
-    const HealthCheckResponse response = owner_->StatusOf(request_.service());
-    if (response.status() != HealthCheckResponse::SERVICE_UNKNOWN) {
-      return writer_.Finish(response, grpc::Status::OK, WriteTag());
-    }
-    writer_.FinishWithError(
-        {grpc::StatusCode::NOT_FOUND, absl::StrCat("the only service is ", kGraphServiceName)},
-        WriteTag());
+  void OnMessage(RawMessage message) override {
+    HealthCheckRequest request;
+    if (!ParseSmall(message, &request)) return;
+    const HealthCheckResponse response = owner_->StatusOf(request.service());
+    if (response.status() != HealthCheckResponse::SERVICE_UNKNOWN) return WriteLast(response);
+    Finish({grpc::StatusCode::NOT_FOUND, absl::StrCat("the only service is ", kGraphServiceName)});
   }
 
   HealthService* const owner_;
-  HealthCheckRequest request_;
-  grpc::ServerAsyncResponseWriter<HealthCheckResponse> writer_;
 };
 
 class HealthService::Watch final : public ServerCall {
  public:
-  explicit Watch(HealthService* owner)
-      : ServerCall(&owner->calls_), owner_(owner), writer_(context()) {}
+  explicit Watch(HealthService* owner) : ServerCall(owner->port_, owner->watch_), owner_(owner) {}
 
   // Sends the status if it differs from the last one sent.
   void Update() {
-    if (writing() || ended_) return;
-    const HealthCheckResponse response = owner_->StatusOf(request_.service());
+    if (writing() || finished()) return;
+    const HealthCheckResponse response = owner_->StatusOf(service_);
     if (sent_ != response.status()) {
       sent_ = response.status();
-      writer_.Write(response, WriteTag());
+      Write(response);
     } else if (owner_->stopped_) {
-      ended_ = true;
-      writer_.Finish({grpc::StatusCode::UNAVAILABLE, "the server is shutting down"}, WriteTag());
+      Finish({grpc::StatusCode::UNAVAILABLE, "the server is shutting down"});
     }
   }
 
  private:
-  void Request(QueueTag* tag) override {
-    owner_->service_.RequestWatch(context(), &request_, &writer_, owner_->queue_, owner_->queue_,
-                                  tag);
-  }
   void WaitForNext() const override { std::make_shared<Watch>(owner_)->Wait(); }
-  void Begin() override {
+  void OnMessage(RawMessage message) override {
+    HealthCheckRequest request;
+    if (!ParseSmall(message, &request)) return;
+    service_ = request.service();
     owner_->watches_.insert(this);
     Update();
   }
   void OnWritten(bool ok) override {
-    ended_ = ended_ || !ok;
-    Update();
+    if (ok) Update();
   }
-  void OnClosed() override {
-    ended_ = true;
-    owner_->watches_.erase(this);
-  }
+  void OnClosed() override { owner_->watches_.erase(this); }
 
   HealthService* const owner_;
-  HealthCheckRequest request_;
-  grpc::ServerAsyncWriter<HealthCheckResponse> writer_;
+  std::string service_;
   std::optional<HealthCheckResponse::ServingStatus> sent_;
-  bool ended_ = false;
 };
+
+HealthService::HealthService(CallPort* port)
+    : port_(port),
+      check_(port->Add(kHealthServiceName, "Check")),
+      watch_(port->Add(kHealthServiceName, "Watch")) {}
 
 HealthCheckResponse HealthService::StatusOf(const std::string& service) const {
   HealthCheckResponse response;
@@ -92,8 +78,7 @@ HealthCheckResponse HealthService::StatusOf(const std::string& service) const {
   return response;
 }
 
-void HealthService::Start(grpc::ServerCompletionQueue* queue) {
-  queue_ = queue;
+void HealthService::Start() {
   std::make_shared<Check>(this)->Wait();
   std::make_shared<Watch>(this)->Wait();
 }

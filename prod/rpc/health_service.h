@@ -6,22 +6,25 @@
 // Private to prod/rpc. The loop's thread only.
 #pragma once
 
-#include <cstddef>
 #include <set>
+#include <string>
 
-#include "proto/health.grpc.pb.h"
+#include "prod/rpc/server_call.h"
+#include "proto/health.pb.h"
 
 namespace graphdb::prod {
 
+inline constexpr char kHealthServiceName[] = "grpc.health.v1.Health";
+
 class HealthService {
  public:
-  grpc::Service* service() { return &service_; }
+  explicit HealthService(CallPort* port);
+
   // Requires a started server.
-  void Start(grpc::ServerCompletionQueue* queue);
+  void Start();
   void SetServing(bool serving);
   // Reports NOT_SERVING from now on, and ends the watches.
   void Stop();
-  size_t calls() const { return calls_; }
 
  private:
   class Check;
@@ -29,10 +32,10 @@ class HealthService {
 
   grpc::health::v1::HealthCheckResponse StatusOf(const std::string& service) const;
 
-  grpc::health::v1::Health::AsyncService service_;
-  grpc::ServerCompletionQueue* queue_ = nullptr;
+  CallPort* const port_;
+  const int check_;
+  const int watch_;
   std::set<Watch*> watches_;
-  size_t calls_ = 0;
   bool serving_ = false;
   bool stopped_ = false;
 };

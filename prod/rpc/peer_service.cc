@@ -26,6 +26,8 @@ constexpr Duration kTickEvery = Duration::Milliseconds(20);
 constexpr Duration kHelloWithin = Duration::Seconds(5);
 // Twice what the largest cluster needs before it has a key.
 constexpr size_t kStrangerStreamsMax = 256;
+// A node that asks to be admitted reaches this after many attempts, and then connects again.
+constexpr uint64_t kStrangerBytesMax = 256u << 10;
 constexpr size_t kChallengeBytes = 32;
 
 }  // namespace
@@ -76,6 +78,10 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     has_key_ = trust.ProvesKey(proof_, challenge_, name_);
     allowed_ = has_key_ || trust.AllowsStranger(proof_, challenge_, name_);
     CountAsStranger(!has_key_);
+    if (!has_key_ && !(allowed_ && trust.TrustsStrangers())) return;
+    if (const auto meter = ReadMeter::Find(service_->listener_->port(), context_.peer())) {
+      meter->Remove();
+    }
   }
 
   void Refuse(const std::string& why) {
@@ -198,6 +204,9 @@ void PeerServiceImpl::LogRefusal(const std::string& why) {
 
 absl::Status PeerServiceImpl::Start(grpc::ServerBuilder* builder, GrpcListener::Options port) {
   credentials_ = port.credentials;
+  port.on_spent = [this](std::shared_ptr<ReadMeter> meter) {
+    options_.loop->Post("rpc.credit", [this, meter = std::move(meter)] { Review(*meter); });
+  };
   GRAPHDB_ASSIGN_OR_RETURN(listener_, GrpcListener::Open(std::move(port), builder));
   builder->RegisterService(&service_);
   arrivals_ = builder->AddCompletionQueue();
@@ -216,6 +225,12 @@ void PeerServiceImpl::TakeNewStreams() {
          grpc::CompletionQueue::GOT_EVENT) {
     static_cast<QueueTag*>(tag)->Done(ok);
   }
+}
+
+void PeerServiceImpl::Review(ReadMeter& meter) {
+  TakeNewStreams();
+  if (!meter.spent()) return;
+  meter.bytes_read() < kStrangerBytesMax ? meter.Grant(ReadMeter::kStepBytes) : meter.Close();
 }
 
 void PeerServiceImpl::Tick() {

@@ -43,6 +43,8 @@ class PeerServiceImpl {
   // Says each reason once in a row.
   void LogRefusal(const std::string& why);
   void TakeNewStreams();
+  // Gives more credit to a connection that has proved no secret, or closes it.
+  void Review(ReadMeter& meter);
   void Tick();
 
   const PeerServiceOptions options_;

@@ -36,6 +36,9 @@ class PeerTrust {
   // `certificate_pem` is empty without TLS. The error is meant for the operators of both nodes.
   absl::Status CheckHello(const v1::PeerHello& hello, const std::string& certificate_pem) const;
 
+  // Whether a sender who is allowed to speak without the key may be a member, or knows a secret.
+  bool TrustsStrangers() const { return cluster_key_.empty() || !join_secret_.empty(); }
+
   v1::PeerProof Prove(const std::string& challenge, const std::string& to) const;
   bool ProvesKey(const v1::PeerProof& proof, const std::string& challenge,
                  const std::string& from) const;

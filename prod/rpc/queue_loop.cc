@@ -2,7 +2,6 @@
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
-#include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/server_builder.h>
 
 #include <atomic>
@@ -60,12 +59,7 @@ struct QueueLoop::Impl {
   SteadyClock::time_point polled;
 };
 
-QueueLoop::QueueLoop(env::Clock* clock)
-    : EventLoop(clock), impl_([] {
-        grpc::reflection::InitProtoReflectionServerBuilderPlugin();  // before a builder is
-                                                                     // constructed
-        return std::make_unique<Impl>();
-      }()) {}
+QueueLoop::QueueLoop(env::Clock* clock) : EventLoop(clock), impl_(std::make_unique<Impl>()) {}
 
 QueueLoop::~QueueLoop() {
   DropAll();

@@ -35,12 +35,18 @@ bool IsComplete(const v1::ClientRequest& request) {
 
 }  // namespace
 
+v1::ErrorInfo RequestTooLong(size_t bytes_max) {
+  return MakeError(
+      absl::StatusCode::kResourceExhausted, v1::LIMIT,
+      absl::StrCat("request_bytes_max: the request exceeds the limit of ", bytes_max, " bytes"));
+}
+
+// The code is the one that gRPC uses for this case.
+grpc::Status MalformedRequest() {
+  return {grpc::StatusCode::INTERNAL, "the request is missing or cannot be parsed"};
+}
+
 v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight) {
-  if (request.ByteSizeLong() > ClientService::kRequestBytesMax) {
-    return MakeError(absl::StatusCode::kResourceExhausted, v1::LIMIT,
-                     absl::StrCat("request_bytes_max: the request has ", request.ByteSizeLong(),
-                                  " bytes; the limit is ", ClientService::kRequestBytesMax));
-  }
   if (!IsComplete(request)) {
     return MakeError(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
                      "the request contains no operation");
@@ -91,12 +97,16 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
 
 absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
     const std::string& address, std::shared_ptr<grpc::ServerCredentials> credentials,
-    grpc::ServerBuilder* builder) {
+    ReadMeter::OnSpent on_spent, grpc::ServerBuilder* builder) {
   builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
+  // RawMessage decompresses within the limit. gRPC would do so without any.
+  builder->AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
+  // The probe would enlarge the window of a stream that nobody reads to megabytes.
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
   builder->SetMaxSendMessageSize(-1);
   builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
@@ -106,7 +116,8 @@ absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
                              .credentials = std::move(credentials),
                              .connections_max = kConnectionsMax,
                              .files_share = 2,
-                             .unacknowledged_ms_max = kKeepaliveTimeoutMs},
+                             .unacknowledged_ms_max = kKeepaliveTimeoutMs,
+                             .on_spent = std::move(on_spent)},
                             builder);
 }
 

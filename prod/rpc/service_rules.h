@@ -24,6 +24,9 @@ namespace graphdb::prod {
 
 inline constexpr char kGraphServiceName[] = "graphdb.v1.GraphService";
 
+v1::ErrorInfo RequestTooLong(size_t bytes_max);
+grpc::Status MalformedRequest();
+
 // Returns code 0, or why the request cannot be passed on. `in_flight` includes its own call.
 v1::ErrorInfo Admit(const v1::ClientRequest& request, size_t in_flight);
 
@@ -40,6 +43,6 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
 
 absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
     const std::string& address, std::shared_ptr<grpc::ServerCredentials> credentials,
-    grpc::ServerBuilder* builder);
+    ReadMeter::OnSpent on_spent, grpc::ServerBuilder* builder);
 
 }  // namespace graphdb::prod

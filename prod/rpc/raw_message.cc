@@ -1,0 +1,97 @@
+#include "prod/rpc/raw_message.h"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/gzip_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/wire_format_lite.h>
+#include <grpcpp/support/proto_buffer_reader.h>
+
+#include <string>
+
+#include "absl/algorithm/container.h"
+
+namespace graphdb::prod {
+namespace {
+
+namespace io = google::protobuf::io;
+using google::protobuf::internal::WireFormatLite;
+
+bool CopyFields(io::CodedInputStream& in, absl::Span<const int> fields,
+                io::CodedOutputStream& out) {
+  for (uint32_t tag = in.ReadTag(); tag != 0; tag = in.ReadTag()) {
+    const WireFormatLite::WireType type = WireFormatLite::GetTagWireType(tag);
+    const bool has_bytes = type == WireFormatLite::WIRETYPE_LENGTH_DELIMITED;
+    if (!absl::c_linear_search(fields, WireFormatLite::GetTagFieldNumber(tag)) ||
+        (!has_bytes && type != WireFormatLite::WIRETYPE_VARINT)) {
+      if (!WireFormatLite::SkipField(&in, tag)) return false;
+      continue;
+    }
+    uint64_t number = 0;
+    std::string bytes;
+    if (!in.ReadVarint64(&number)) return false;
+    if (has_bytes && (number > RawMessage::kExcerptBytesMax ||
+                      !in.ReadString(&bytes, static_cast<int>(number)))) {
+      return false;
+    }
+    out.WriteTag(tag);
+    out.WriteVarint64(number);
+    out.WriteString(bytes);
+    if (static_cast<size_t>(out.ByteCount()) > RawMessage::kExcerptBytesMax) return false;
+  }
+  return in.ConsumedEntireMessage();
+}
+
+}  // namespace
+
+// The C++ class is only a pointer to the C structure, as gRPC asserts, but it hides this field.
+bool RawMessage::IsCompressed() const {
+  static_assert(sizeof(grpc::ByteBuffer) == sizeof(grpc_byte_buffer*));
+  const grpc_byte_buffer* const buffer = *reinterpret_cast<grpc_byte_buffer* const*>(&buffer_);
+  return buffer != nullptr && buffer->data.raw.compression != GRPC_COMPRESS_NONE;
+}
+
+bool RawMessage::Read(absl::FunctionRef<bool(Input*)> read) {
+  grpc::ProtoBufferReader reader(&buffer_);
+  if (!reader.status().ok()) return false;
+  if (!IsCompressed()) return read(&reader);
+  io::GzipInputStream inflated(&reader);  // recognizes both gzip and deflate
+  return read(&inflated) && inflated.ZlibErrorCode() == Z_STREAM_END;
+}
+
+size_t RawMessage::Size(size_t bytes_max) {
+  if (!IsCompressed()) return buffer_.Length();
+  size_t total = 0;
+  Read([&](Input* input) {
+    const void* data = nullptr;
+    int bytes = 0;
+    while (total <= bytes_max && input->Next(&data, &bytes)) total += static_cast<size_t>(bytes);
+    return true;
+  });
+  return total;
+}
+
+bool RawMessage::Parse(google::protobuf::MessageLite* out) {
+  return Read([out](Input* input) { return out->ParseFromZeroCopyStream(input); });
+}
+
+std::optional<RawMessage> RawMessage::Excerpt(absl::Span<const int> fields) {
+  std::string bytes;
+  const bool copied = Read([&](Input* input) {
+    io::CodedInputStream in(input);
+    io::StringOutputStream output(&bytes);
+    io::CodedOutputStream out(&output);
+    return CopyFields(in, fields, out);
+  });
+  if (!copied) return std::nullopt;
+  const grpc::Slice slice(bytes);
+  return RawMessage(grpc::ByteBuffer(&slice, 1));
+}
+
+grpc::ByteBuffer Serialize(const google::protobuf::MessageLite& message) {
+  grpc_slice bytes = grpc_slice_malloc(message.ByteSizeLong());
+  message.SerializeWithCachedSizesToArray(GRPC_SLICE_START_PTR(bytes));
+  const grpc::Slice slice(bytes, grpc::Slice::STEAL_REF);
+  return grpc::ByteBuffer(&slice, 1);
+}
+
+}  // namespace graphdb::prod
