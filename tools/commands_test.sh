@@ -68,6 +68,9 @@ campaign() {
 }
 results_of() { campaign "$@" 2>&1 | grep -c '^campaign: '; }
 expect 2 "'9..1': expected FIRST..LAST" campaign rocks 9..1
+expect 2 "'soon': expected a number of seconds" campaign blackbox soon
+expect 2 "--seed '-1': expected" campaign blackbox 20 --seed -1
+expect 2 "got '--seed'" campaign blackbox --seed
 stand_in sim 'kill -TERM $$'
 expect 1 0 results_of swarm 1..9
 expect 1 0 results_of explore
