@@ -8,6 +8,8 @@
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/operators/subquery.h"
+#include "core/cypher/value_size.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -110,17 +112,13 @@ class Apply : public Operator {
           co_await ForEachRow(context_, batch.rows(), [&](size_t i) -> absl::Status {
             GRAPHDB_ASSIGN_OR_RETURN(items[i],
                                      Evaluate(*plan_.item, batch.row(i), context_.eval()));
-            return absl::OkStatus();
+            return charge_.Add(sizeof(Datum) + items[i].MemoryBytes());
           }));
     }
-    size_t bytes = 0;
     for (size_t i = 0; i < batch.rows(); ++i) {
       const size_t row = NoteMatch(batch.row(i));
-      if (plan_.item == nullptr) continue;
-      bytes += sizeof(Datum) + items[i].MemoryBytes();
-      lists[row].push_back(std::move(items[i]));
+      if (plan_.item != nullptr) lists[row].push_back(std::move(items[i]));
     }
-    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(bytes));
     co_return co_await context_.Work(batch.rows());
   }
 
@@ -291,6 +289,7 @@ std::unique_ptr<Operator> UnionNode::Open(ExecutionContext& context) const {
 std::string UnionNode::Describe() const { return "Union"; }
 
 std::unique_ptr<Operator> CallNode::Open(ExecutionContext& context) const {
+  if (procedure == nullptr) return OpenAwaitIndexes(context, *this);
   return std::make_unique<Call>(context, *this);
 }
 std::string CallNode::Describe() const { return absl::StrCat("Call ", call->procedure); }
