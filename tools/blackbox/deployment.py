@@ -39,7 +39,7 @@ class Deployment:
         self.new.launch()
         self.proxy.config_file.write_text(json.dumps({
             "listen_addr": self.proxy.client,
-            "bolt": {"listen_addr": self._relays[self.proxy].target},
+            **self._bolt_section(self.proxy),
             "primary": {"addresses": [self.source.client]},
             "shadow": {"addresses": [node.client for node in self.new.nodes]}}, indent=2))
         self.proxy.start()
