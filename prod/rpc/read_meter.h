@@ -2,7 +2,7 @@
 //
 // gRPC 1.51 buffers a whole message or header block before it applies a size limit, and it has no
 // hook for its reads. This file therefore defines recvmsg, the only call by which gRPC reads
-// (docs/adr/0081-metered-reads.md). Other sockets of the process are not affected.
+// (docs/adr/0079-metered-reads.md). Other sockets of the process are not affected.
 //
 // Invariants:
 //   1. No byte is read beyond the credit. The sender is then held back by TCP.
