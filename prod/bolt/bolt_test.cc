@@ -126,6 +126,18 @@ TEST_F(SessionTest, AnUnknownOutcomeIsSettledInsteadOfBeingRetriedByTheDriver) {
   EXPECT_EQ(host_.sent(), "SSS");
 }
 
+TEST_F(SessionTest, AStepWithAnUnknownOutcomeMayBeRepeatedByTheDriver) {
+  host_.Receive(Hex("b111a0"));
+  v1::ClientResponse begun;
+  begun.set_transaction_id("t");
+  host_.Answer(begun);
+  RunAndPull();
+  host_.Answer({});  // moves the call that holds the transaction behind the step
+  End(v1::OUTCOME_UNKNOWN);
+  EXPECT_EQ(host_.sent(), "SSFI");
+  EXPECT_THAT(host_.last_failure(), HasSubstr("Neo.TransientError"));
+}
+
 TEST_F(SessionTest, DiscardStopsARead) {
   host_.Receive(Hex("b3108178a0a0"));
   Rows(v1::STATEMENT_READ);

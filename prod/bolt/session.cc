@@ -269,7 +269,16 @@ bool Session::Fail(const v1::ErrorInfo& error) {
                      transaction_->begin->failed() &&
                      transaction_->begin->last()->error().reason() != v1::CONFLICT &&
                      transaction_->begin->last()->error().reason() != v1::OUTCOME_UNKNOWN;
-  const Failure failure = FailureOf(ended ? transaction_->begin->last()->error() : error);
+  v1::ErrorInfo cause = ended ? transaction_->begin->last()->error() : error;
+  // A node that stops gives every open call an unknown outcome, but only a commit or an auto-commit
+  // write can have had an effect. The driver may repeat anything else.
+  const bool pulls = Is(queue_.front(), kPull) || Is(queue_.front(), kDiscard);
+  const bool may_have_effect =
+      progress_.unsettled.has_value() || (pulls && !transaction_.has_value());
+  if (cause.reason() == v1::OUTCOME_UNKNOWN && !may_have_effect) {
+    cause.set_reason(v1::UNAVAILABLE_SHARD);
+  }
+  const Failure failure = FailureOf(cause);
   if (error.reason() == v1::NOT_LOGGED_IN) state_ = State::kLoggedOut;
   return Fail(failure);
 }

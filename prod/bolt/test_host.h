@@ -51,6 +51,7 @@ class TestHost final : public SessionHost {
 
   // One letter for each message sent so far: Success, Record, Ignored or Failure.
   const std::string& sent() const { return sent_; }
+  const std::string& last_failure() const { return last_failure_; }
   const std::deque<Request>& requests() const { return requests_; }
   size_t unreleased() const { return unreleased_; }
   bool closed() const { return closed_; }
@@ -61,6 +62,7 @@ class TestHost final : public SessionHost {
     for (absl::string_view rest = bytes; !rest.empty();) {
       const std::string message = dechunker_.Take(&rest).value().value();
       const auto tag = static_cast<uint8_t>(message.at(1));
+      if (tag == kFailure) last_failure_ = message;
       sent_ += tag == kSuccess ? 'S' : tag == kRecord ? 'R' : tag == kIgnored ? 'I' : 'F';
     }
   }
@@ -79,6 +81,7 @@ class TestHost final : public SessionHost {
 
   Dechunker dechunker_;
   std::string sent_;
+  std::string last_failure_;
   std::deque<Request> requests_;
   std::vector<absl::AnyInvocable<void()>> timers_;
   size_t unreleased_ = 0;
