@@ -55,6 +55,7 @@ constexpr Warning kBlankLineSkipped = {"CsvBlankLineSkipped", "A line of spaces 
 constexpr Warning kEmptyRow = {"CsvEmptyRow", "A CSV row has no values"};
 constexpr Warning kShortRow = {"CsvShortRow", "A CSV row has fewer values than the header"};
 constexpr Warning kRepeatedHeader = {"CsvRepeatedHeader", "A CSV row repeats the header"};
+constexpr Warning kTotalRow = {"CsvTotalRow", "The last row of a CSV file may be a total"};
 
 const Warning& WarningOf(env::CsvFile::Remark::Kind kind) {
   using Kind = env::CsvFile::Remark::Kind;
@@ -127,6 +128,7 @@ class LoadCsv : public Operator {
     path_ = FirstInvalidUtf8(*path).has_value() ? absl::CHexEscape(*path) : *path;
     headers_.clear();
     warned_.clear();
+    last_is_total_ = false;
     for (env::CsvFile::Remark& remark : file_->remarks()) {
       Notify(WarningOf(remark.kind), std::move(remark.text));
     }
@@ -155,6 +157,9 @@ class LoadCsv : public Operator {
       const absl::StatusOr<bool> more = file_->Next(&cells_);
       if (!more.ok()) return Failure(more.status().message());
       if (!*more) {
+        if (last_is_total_) {
+          Warn(kTotalRow, " begins with 'Total'; it is returned like any other row");
+        }
         file_.reset();
         break;
       }
@@ -208,7 +213,10 @@ class LoadCsv : public Operator {
     if (headers_.size() < 2) return;
     if (absl::c_all_of(cells_, IsBlankCell)) {
       Warn(kEmptyRow, " has only empty cells; such rows are returned like any other");
-    } else if (cells_ == headers_) {
+      return;
+    }
+    last_is_total_ = cells_[0].has_value() && absl::EqualsIgnoreCase(*cells_[0], "total");
+    if (cells_ == headers_) {
       Warn(kRepeatedHeader, " repeats the header; such rows are returned like any other");
     } else if (cells_.size() < headers_.size() && headers_[cells_.size()].has_value()) {
       Warn(kShortRow, " has ", cells_.size(), " of the header's ", headers_.size(),
@@ -250,6 +258,7 @@ class LoadCsv : public Operator {
   env::CsvFile::Row headers_;  // empty until they are read
   env::CsvFile::Row cells_;
   std::set<absl::string_view> warned_;  // the codes, for the current file
+  bool last_is_total_ = false;
 };
 
 }  // namespace

@@ -185,6 +185,7 @@ absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHan
   reader.Start(layout);
   Skipped blank;
   Skipped repeated;
+  bool last_is_total = false;
   for (bool first = true;;) {  // each round consumes a row
     GRAPHDB_ASSIGN_OR_RETURN(const Row* const row, reader.Next());
     if (row == nullptr) break;
@@ -193,6 +194,7 @@ absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHan
       continue;
     }
     const bool is_first = std::exchange(first, false);
+    last_is_total = !is_first && row->size() > 1 && absl::EqualsIgnoreCase((*row)[0], "total");
     if (is_first && has_header) {
       const absl::Status status = ReadHeader(*row, layout, group);
       if (!status.ok()) return AtRow(*file, *row, status);
@@ -211,6 +213,9 @@ absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHan
   }
   if (blank.rows > 0) Note(*group, *file, blank.ToString("blank row"));
   if (repeated.rows > 0) Note(*group, *file, repeated.ToString("repeated header"));
+  if (last_is_total) {
+    Note(*group, *file, "the last row begins with 'Total'; it is imported like any other row");
+  }
   return absl::OkStatus();
 }
 

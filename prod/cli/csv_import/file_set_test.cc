@@ -164,6 +164,11 @@ TEST_F(FileSetTest, WhatIsLeftOutHasANote) {
                                           HasSubstr("skipped 1 repeated header on line 5")));
 }
 
+TEST_F(FileSetTest, ARowOfTotalsIsImportedWithANote) {
+  EXPECT_EQ(Read("k:ID,n:int\na,1\nTotal,1\n"), "1:{k: 'a', n: 1} 2:{k: 'Total', n: 1}");
+  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("the last row begins with 'Total'")));
+}
+
 TEST_F(FileSetTest, ReadsGremlinHeaders) {
   options_.id_type = Type::kInteger;
   EXPECT_EQ(Read("~id,~label,s:String(single)\n5,a;b,x\n", "~id,~from,~to,~label\n9,5,5,t\n"),

@@ -106,6 +106,11 @@ class LoadCsvTest(unittest.TestCase):
             self.assertEqual(load(text), ([row, row], [code]), text)
         self.assertEqual(load("a;b\n1;2\n", False), ([["a;b"], ["1;2"]], ["CsvSeparatorIgnored"]))
 
+    def test_a_last_row_of_totals_is_returned_and_reported(self):
+        self.assertEqual(load("k,n\na,1\nTotal,1\n", tail="RETURN row.k"),
+                         (["a", "Total"], ["CsvTotalRow"]))
+        self.assertEqual(load("k,n\nTotal,1\na,1\n", tail="RETURN row.k"), (["Total", "a"], []))
+
     def test_linenumber_counts_what_is_skipped(self):
         self.assertEqual(load('Title\r\na,b\r\n1,"x\r\ny"\r\n\r\n2,z', tail="RETURN linenumber()"),
                          ([3, 5], ["CsvTitleSkipped"]))
