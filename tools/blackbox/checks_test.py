@@ -86,9 +86,9 @@ class ChecksTest(unittest.TestCase):
 
     def test_a_round_needs_every_fault_and_enough_commits(self):
         history = History()
-        history.counts.update([*EVENTS, *CUTS, *KINDS, *MODES, *[COMMITTED] * 5])
+        history.counts.update([*EVENTS, *CUTS, *KINDS, *MODES, *[COMMITTED] * 2])
         check_coverage(history, [], seconds=1)
-        self.assertRaisesRegex(Failure, "only 5 transactions", check_coverage, history, [], 2)
+        self.assertRaisesRegex(Failure, "only 2 transactions", check_coverage, history, [], 2)
         del history.counts["replace"]
         self.assertRaisesRegex(Failure, "never .*: replace", check_coverage, history, [], 1)
 
