@@ -188,7 +188,7 @@ TEST_F(UpgradeTest, AnOldProgramIsNotAdmitted) {
   join();
   EXPECT_TRUE(absl::StrContains(trace_,
                                 "halted: FAILED_PRECONDITION: refused: the cluster is at cluster "
-                                "version 6, this program knows versions through 5"))
+                                "version 7, this program knows versions through 6"))
       << trace_;
   SetActiveMutant("upgrade.admits-old");
   join();

@@ -71,6 +71,8 @@ class MonitoringTest(ClusterTest):
         new.nodes[2].kill()
         new.cli("node", "replace", "node3")
         self.writer(old)
+        eventually("every group has a leader again",
+                   lambda: get(node, "/")[1].count('class="leader"') == 6)
         page = self.browse(node, "status")
         self.assertEqual(len(re.findall(r'class="leader"', page)), 6)
         for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline"):
