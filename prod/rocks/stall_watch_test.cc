@@ -27,7 +27,7 @@ class FailingTables final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override {
-    const rocksdb::IOStatus status = target()->NewWritableFile(name, options, file, debug);
+    rocksdb::IOStatus status = target()->NewWritableFile(name, options, file, debug);
     if (status.ok() && absl::EndsWith(name, ".sst")) {
       *file = std::make_unique<Table>(std::move(*file), this);
     }
@@ -65,7 +65,7 @@ class StallWatchTest : public ::testing::Test {
     env::KvBatch batch;
     batch.Put("a", "1");
     batch.Put("z", "1");
-    const absl::Status written = kv_->Write(ShardId(0), LogIndex(++index_), std::move(batch));
+    absl::Status written = kv_->Write(ShardId(0), LogIndex(++index_), std::move(batch));
     if (!written.ok()) return written;
     std::promise<absl::Status> flushed;
     kv_->RequestFlush([&flushed](const absl::Status& status) { flushed.set_value(status); });

@@ -45,6 +45,7 @@ class RenamingSink final : public migrate::SnapshotSink {
   absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
     migrate::SnapshotHeader renamed = header;
     renamed.cluster = std::string(header.cluster.size(), 'f');
+    if (!header.history.id.empty()) renamed.history.id = renamed.cluster;
     renamed.snapshot_id = std::string(header.snapshot_id.size(), 'e');
     writer.emplace(renamed);
     return absl::OkStatus();

@@ -202,7 +202,7 @@ absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHan
       continue;
     } else if (RepeatsHeader(*row, group->header, is_first)) {
       repeated.Add(*row);
-    } else if (const absl::Status status = TakeRow(*group, *file, *row, handle); !status.ok()) {
+    } else if (absl::Status status = TakeRow(*group, *file, *row, handle); !status.ok()) {
       if (!is_first || !absl::IsDataLoss(status)) return status;
       return absl::DataLossError(
           absl::StrCat(status.message(), "; if this line is a header, pass --skip-headers"));
