@@ -165,7 +165,10 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
   void OnMessage(RawMessage message) override {
     const size_t bytes = message.Size(ClientService::kRequestBytesMax);
     if (bytes > ClientService::kRequestBytesMax) {
-      return OnRefused(RequestTooLong(ClientService::kRequestBytesMax));
+      v1::ErrorInfo error = RequestTooLong(ClientService::kRequestBytesMax);
+      // A compressed request is not counted to its end.
+      error.mutable_message()->append("; it has at least " + std::to_string(bytes) + " bytes");
+      return OnRefused(std::move(error));
     }
     if (!NeedsLogin(bytes)) return Run(message);
     std::optional<RawMessage> head = message.Excerpt(method_.head);

@@ -21,7 +21,8 @@ restore() {
   "$graphdb" restore --snapshot "$snapshot" --data-dir "$disk/data" 2>&1
 }
 
-expected=$(restore)
+# The summary with the counts and the digest. A warning about users precedes it.
+expected=$(restore | grep "^restored ") || exit 1
 for ((kib = 4; kib <= 256; kib += 4)); do
   mount -t tmpfs -o "size=${kib}k" tmpfs "$disk"
   status=0
