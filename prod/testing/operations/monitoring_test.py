@@ -72,7 +72,7 @@ class MonitoringTest(ClusterTest):
         new.cli("node", "replace", "node3")
         self.writer(old)
         eventually("every group has a leader again",
-                   lambda: get(node, "/")[1].count('class="leader"') == 6)
+                   lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6)
         page = self.browse(node, "status")
         self.assertEqual(len(re.findall(r'class="leader"', page)), 6)
         for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline"):
