@@ -206,7 +206,7 @@ absl::Status Server::Impl::OpenServices() {
   options.tls = Reloading(&TlsMaterial::grpc);
   options.loop = &loop;
   options.origin_handler = absl::bind_front(&Frontend::Handle, &*frontend);
-  options.requires_login = [this] { return node->has_users(); };
+  options.requires_login = [this] { return !node->serves_everybody(); };
   options.login_handler = absl::bind_front(&Frontend::LogIn, &*frontend);
   options.observer = [this](const char* method, int code, int64_t microseconds) {
     request_metrics.Count(method, code, microseconds);

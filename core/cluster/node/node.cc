@@ -461,6 +461,8 @@ bool Node::has_users() const {
   return impl_->gate().KnowsUsers() && !impl_->Meta().users().users().empty();
 }
 
+bool Node::serves_everybody() const { return impl_->gate().KnowsUsers() && !has_users(); }
+
 std::optional<std::string> Node::PasswordHash(const std::string& user) const {
   const v1::User* const found = FindUser(impl_->Meta().users(), user);
   return found == nullptr ? std::nullopt : std::optional(found->password_hash());

@@ -53,6 +53,8 @@ class Node {
   // Whether requests need a principal. False as well while the node cannot tell; it then serves
   // nobody.
   bool has_users() const;
+  // Whether the node knows that there are no users.
+  bool serves_everybody() const;
   // Unset if there is no such user, and empty if the user has no password.
   std::optional<std::string> PasswordHash(const std::string& user) const;
 

@@ -79,6 +79,10 @@ const cases = {
     assert.match(message, /request_bytes_max/);
   },
   anonymous: () => expect(UNAUTHENTICATED, QUERY, expanding(8 * MiB - 100)),
+  async early() {
+    const { message } = await expect(UNAVAILABLE, QUERY, expanding(8 * MiB - 100));
+    assert.match(decodeURIComponent(message), /catching up/);
+  },
   // The test has sent this password before, so that it needs no further check.
   wrong: () => expect(UNAUTHENTICATED, QUERY,
     Buffer.concat([expanding(8 * MiB - 100), credentials('wrong')]), RIGHT),

@@ -104,6 +104,22 @@ class LoginsTest(ClusterTest):
             with self.cheap(what, node.pid()):
                 send(address, HTTP2_PREFACE, start, *[frame(9, 0, 1, b"x" * 16384)] * 4000)
 
+    def test_a_node_that_does_not_know_its_users_yet(self):
+        cluster = self.cluster(shards=1)
+        self.with_users(cluster)
+        snapshot = self.folder() / "full"
+        cluster.cli("snapshot", "create", "--output", snapshot)
+        cluster.kill()
+        # This node cannot apply the restored users before the founder has admitted it.
+        node = cluster.nodes[1]
+        node.wipe()
+        node.restore(snapshot)
+        node.start()
+        eventually("the node listens", lambda: "listening" in node.log().rpartition("starting")[2])
+        for case in ("early", "oversized"):
+            with self.cheap(case, node.pid()):
+                self.client(case, node.client)
+
     def test_tls(self):
         certs = self.folder()
         cluster = self.cluster(size=1)
