@@ -1,10 +1,10 @@
 #include "prod/rpc/raw_message.h"
 
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/gzip_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/wire_format_lite.h>
 #include <grpcpp/support/proto_buffer_reader.h>
+#include <zlib.h>
 
 #include <string>
 
@@ -15,6 +15,49 @@ namespace {
 
 namespace io = google::protobuf::io;
 using google::protobuf::internal::WireFormatLite;
+
+// Decompresses gzip or deflate. Protobuf's GzipInputStream takes any end of its input for the end
+// of the data, so it would accept a request that has lost its last fields.
+class Inflater final : public io::CopyingInputStream {
+ public:
+  explicit Inflater(io::ZeroCopyInputStream* input)
+      : input_(input), code_(inflateInit2(&stream_, MAX_WBITS + kDetectHeader)) {}
+  ~Inflater() override { inflateEnd(&stream_); }
+  Inflater(const Inflater&) = delete;
+  Inflater& operator=(const Inflater&) = delete;
+
+  int Read(void* buffer, int size) override {
+    const auto room = static_cast<uInt>(size);
+    stream_.next_out = static_cast<Bytef*>(buffer);
+    stream_.avail_out = room;
+    while (code_ == Z_OK && stream_.avail_out == room) {
+      Refill();
+      code_ = inflate(&stream_, Z_NO_FLUSH);
+    }
+    return code_ == Z_OK || code_ == Z_STREAM_END ? static_cast<int>(room - stream_.avail_out) : -1;
+  }
+
+  // Whether the checksum has been verified and nothing follows it.
+  bool IsComplete() { return code_ == Z_STREAM_END && !Refill(); }
+
+ private:
+  static constexpr int kDetectHeader = 32;
+
+  // Returns whether any input is left.
+  bool Refill() {
+    const void* data = nullptr;
+    int bytes = 0;
+    while (stream_.avail_in == 0 && input_->Next(&data, &bytes)) {
+      stream_.next_in = static_cast<Bytef*>(const_cast<void*>(data));
+      stream_.avail_in = static_cast<uInt>(bytes);
+    }
+    return stream_.avail_in > 0;
+  }
+
+  io::ZeroCopyInputStream* const input_;
+  z_stream stream_{};
+  int code_;
+};
 
 bool CopyFields(io::CodedInputStream& in, absl::Span<const int> fields,
                 io::CodedOutputStream& out) {
@@ -54,8 +97,9 @@ bool RawMessage::Read(absl::FunctionRef<bool(Input*)> read) {
   grpc::ProtoBufferReader reader(&buffer_);
   if (!reader.status().ok()) return false;
   if (!IsCompressed()) return read(&reader);
-  io::GzipInputStream inflated(&reader);  // recognizes both gzip and deflate
-  return read(&inflated) && inflated.ZlibErrorCode() == Z_STREAM_END;
+  Inflater inflater(&reader);
+  io::CopyingInputStreamAdaptor inflated(&inflater);
+  return read(&inflated) && inflater.IsComplete();
 }
 
 size_t RawMessage::Size(size_t bytes_max) {

@@ -115,7 +115,9 @@ const cases = {
     await expect(OK, QUERY, signed, { authorization: `Basic ${btoa('ada:wrong')}` });
     await expect(OK, QUERY, gzipSync(signed), { 'grpc-encoding': 'gzip' });
     await expect(OK, QUERY, deflateSync(signed), { 'grpc-encoding': 'deflate' });
-    await expect(INTERNAL, QUERY, gzipSync(signed).subarray(0, 1000), { 'grpc-encoding': 'gzip' });
+    for (const end of [1000, -8, -1]) {
+      await expect(INTERNAL, QUERY, gzipSync(signed).subarray(0, end), { 'grpc-encoding': 'gzip' });
+    }
     await expect(INTERNAL, QUERY, signed.subarray(0, 1000), RIGHT);
     await expect(OK, HEALTH, Buffer.alloc(0));
     const { data } = await expect(OK, REFLECTION, field(4, 'graphdb.v1.GraphService'));
