@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <iterator>
 
-#include "prod/bolt/test_host.h"
+#include "core/bolt/testing/test_host.h"
 
 namespace graphdb::bolt {
 namespace {

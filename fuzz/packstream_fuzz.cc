@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "core/base/check.h"
-#include "prod/bolt/packstream.h"
+#include "core/bolt/packstream.h"
 
 namespace {
 

@@ -20,10 +20,10 @@
 #include <string>
 #include <vector>
 
-#include "prod/bolt/inbox.h"
-#include "prod/bolt/session.h"
+#include "core/bolt/inbox.h"
+#include "core/bolt/session.h"
+#include "core/bolt/version.h"
 #include "prod/bolt/socket_stream.h"
-#include "prod/bolt/version.h"
 #include "prod/bolt/websocket.h"
 
 namespace graphdb::bolt {

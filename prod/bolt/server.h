@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/bolt/routing.h"
 #include "core/env/clock.h"
 #include "core/env/scheduler.h"
-#include "prod/bolt/routing.h"
 #include "prod/rpc/client_service.h"
 
 namespace graphdb::bolt {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "core/bolt/framing.h"
 #include "gtest/gtest.h"
-#include "prod/bolt/framing.h"
 #include "prod/env/event_loop.h"
 #include "prod/env/system_clock.h"
 

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "core/base/program_version.h"
 #include "prod/config/nearest.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -232,7 +232,7 @@ class Parser {
   }
 
   ParsedCommandLine Usage(const std::string& message) const {
-    err_ << kProgram << ": " << terminal::EscapeControl(message) << "\nRun '" << SelectedPath()
+    err_ << kProgram << ": " << EscapeControl(message) << "\nRun '" << SelectedPath()
          << " --help' for usage and examples.\n";
     return {.code = prod::kUsage, .flags = {}};
   }

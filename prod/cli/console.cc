@@ -7,11 +7,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "core/base/escape.h"
 #include "core/base/utf8.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/table.h"
 #include "prod/rpc/errors.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -42,8 +42,8 @@ void PrintAnswerError(absl::string_view message, const Console& console) {
   for (size_t column = 1; column < lines.back().size() && bytes < excerpt.size(); ++column) {
     bytes += std::max<size_t>(DecodeUtf8(excerpt.substr(bytes)).bytes, 1);
   }
-  const size_t indent = DisplayWidth(terminal::EscapeControl(excerpt.substr(0, bytes)));
-  console.err << terminal::EscapeControl(excerpt) << "\n" << std::string(indent, ' ') << "^\n";
+  const size_t indent = DisplayWidth(EscapeControl(excerpt.substr(0, bytes)));
+  console.err << EscapeControl(excerpt) << "\n" << std::string(indent, ' ') << "^\n";
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ void PrintJson(const nlohmann::ordered_json& json, const Console& console) {
 }
 
 void PrintError(absl::string_view message, const Console& console) {
-  console.err << "graphdb-cli: " << terminal::EscapeControl(message) << std::endl;
+  console.err << "graphdb-cli: " << EscapeControl(message) << std::endl;
 }
 
 ExitCode Fail(ExitCode code, absl::string_view message, const Console& console) {

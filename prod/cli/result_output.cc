@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/format_value.h"
 #include "prod/cli/table.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -24,7 +24,7 @@ using Json = nlohmann::ordered_json;
 constexpr uint32_t kIndentLevelsMax = 32;
 
 std::string CsvText(std::string text, const CsvStyle& style) {
-  if (style.escape_control) text = terminal::EscapeControl(text);
+  if (style.escape_control) text = EscapeControl(text);
   const absl::string_view bare = absl::StripAsciiWhitespace(text);
   double number = 0;
   const bool numeric = absl::SimpleAtod(bare, &number);

@@ -6,8 +6,8 @@
 #include <numeric>
 
 #include "core/base/check.h"
+#include "core/base/escape.h"
 #include "core/base/utf8.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -73,11 +73,11 @@ bool Fit(size_t width_max, std::vector<size_t>* widths) {
 size_t DisplayWidth(absl::string_view text) { return TakeFitting(&text, SIZE_MAX / 2); }
 
 Table::Table(std::vector<Column> columns) : columns_(std::move(columns)) {
-  for (Column& column : columns_) column.title = terminal::EscapeControl(column.title);
+  for (Column& column : columns_) column.title = EscapeControl(column.title);
 }
 
 void Table::AddRow(std::vector<std::string> cells) {
-  for (std::string& cell : cells) cell = terminal::EscapeControl(cell);
+  for (std::string& cell : cells) cell = EscapeControl(cell);
   rows_.push_back(std::move(cells));
 }
 

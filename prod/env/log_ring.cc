@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "prod/terminal/escape.h"
+#include "core/base/escape.h"
 
 namespace graphdb::prod {
 
@@ -15,8 +15,7 @@ LogRing& LogRing::OfProcess() {
 
 void LogRing::Add(int64_t unix_us, env::LogLevel level, absl::string_view component,
                   absl::string_view text) {
-  Line line{unix_us, level, std::string(component),
-            terminal::EscapeControl(text.substr(0, kLineBytesMax))};
+  Line line{unix_us, level, std::string(component), EscapeControl(text.substr(0, kLineBytesMax))};
   if (text.size() > kLineBytesMax) line.text += "...";
   const std::lock_guard<std::mutex> lock(mutex_);
   bytes_ += line.text.size();

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/escape.h"
 #include "prod/env/log_ring.h"
-#include "prod/terminal/escape.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
@@ -41,7 +41,7 @@ spdlog::logger& Sink() {
 }  // namespace
 
 std::string LogLine(absl::string_view node, absl::string_view component, absl::string_view text) {
-  return absl::StrCat(node, " ", component, ": ", terminal::EscapeControl(text));
+  return absl::StrCat(node, " ", component, ": ", EscapeControl(text));
 }
 
 StderrEventLog::StderrEventLog(std::string node, env::LogLevel least)

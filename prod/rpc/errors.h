@@ -17,14 +17,6 @@
 
 namespace graphdb::prod {
 
-// A status travels in gRPC metadata, of which clients accept 8 KiB by default. The message is in it
-// three times, once percent-encoded.
-inline constexpr size_t kErrorMessageBytesMax = 1200;
-
-// Makes a message safe to send: valid UTF-8 of at most kErrorMessageBytesMax bytes. A longer
-// message loses its middle, because the cause is at its start or its end.
-std::string FitErrorMessage(absl::string_view message);
-
 // The bytes of trailer grpc-status-details-bin.
 std::string EncodeErrorDetails(const v1::ErrorInfo& error);
 // Unset where the bytes are not details of ours.

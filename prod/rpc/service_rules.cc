@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/error_message.h"
 #include "prod/rpc/client_service.h"
 #include "prod/rpc/errors.h"
 
@@ -84,7 +85,7 @@ void BoundTimeout(SystemTime deadline, v1::ClientRequest* request) {
 
 grpc::Status ToGrpc(v1::ErrorInfo error) {
   if (error.code() == 0) return grpc::Status::OK;
-  error.set_message(FitErrorMessage(error.message()));
+  error.set_message(client::FitErrorMessage(error.message()));
   return grpc::Status(static_cast<grpc::StatusCode>(error.code()), error.message(),
                       EncodeErrorDetails(error));
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "core/graph/schema_rules.h"
 #include "core/migrate/restore.h"
@@ -14,7 +15,6 @@
 #include "prod/env/system_clock.h"
 #include "prod/rocks/sst_bulk_load.h"
 #include "prod/server/restore_target.h"
-#include "prod/terminal/escape.h"
 #include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
@@ -84,7 +84,7 @@ std::string Report(const RestoreOptions& options, const Restore& restore,
                     "\n");
   }
   for (const graph::IndexDefinition& index : marker.indexes) {
-    absl::StrAppend(&text, "restored ", terminal::EscapeControl(graph::Describe(index)), "\n");
+    absl::StrAppend(&text, "restored ", EscapeControl(graph::Describe(index)), "\n");
   }
   if (!marker.users.empty()) {
     absl::StrAppend(&text, "restored ", terminal::Counted(marker.users.size(), "user"), "\n");

@@ -1,8 +1,8 @@
 // Checks escaping on each class of control character, and progress lines at chosen times.
 #include <sstream>
 
+#include "core/base/escape.h"
 #include "gtest/gtest.h"
-#include "prod/terminal/escape.h"
 #include "prod/terminal/progress.h"
 
 namespace graphdb::terminal {

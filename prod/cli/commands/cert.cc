@@ -17,13 +17,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/cli/text.h"
 #include "prod/rpc/credentials.h"
 #include "prod/security/certificates.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -138,8 +138,8 @@ ExitCode Run(const Invocation& call, const CertFlags& flags, Use use) {
     PrintJson({{"cert_file", stem + ".crt"}, {"key_file", stem + ".key"}, {"expires", expires}},
               call.console());
   } else {
-    call.console().out << terminal::EscapeControl(absl::StrCat("Wrote ", stem, ".crt and ", stem,
-                                                               ".key, valid until ", expires, "."))
+    call.console().out << EscapeControl(absl::StrCat("Wrote ", stem, ".crt and ", stem,
+                                                     ".key, valid until ", expires, "."))
                        << "\n";
   }
   return kOk;

@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -134,9 +134,8 @@ ExitCode WaitHealthy(Invocation& call) {
       return PrintStatus(call, answer->cluster_status());
     }
     if (absl::IsUnauthenticated(answer.status())) return Report(answer.status(), call.console());
-    const std::string last = answer.ok()
-                                 ? StatusText(answer->cluster_status())
-                                 : terminal::EscapeControl(answer.status().message()) + "\n";
+    const std::string last = answer.ok() ? StatusText(answer->cluster_status())
+                                         : EscapeControl(answer.status().message()) + "\n";
     const auto waited = std::chrono::steady_clock::now() - begun;
     if (waited >= std::chrono::seconds(timeout_s)) {
       err << "graphdb-cli: the cluster is not healthy after " << timeout_s << " s; last status:\n"
@@ -167,7 +166,7 @@ std::string StatusText(const v1::ClusterStatus& status) {
                     status.configured(), " configured nodes are voters",
                     edited ? "; `graphdb-cli node list` shows which are missing\n" : "\n");
   }
-  for (const std::string& line : Remarks(status)) out += terminal::EscapeControl(line) + "\n";
+  for (const std::string& line : Remarks(status)) out += EscapeControl(line) + "\n";
   return out;
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/proto_convert.h"
@@ -13,7 +14,6 @@
 #include "prod/cli/commands/index_report.h"
 #include "prod/cli/format_value.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -54,7 +54,7 @@ std::string ElementText(const v1::StoredElement& element) {
   std::string text =
       value.ok() ? ValueText(*value) : absl::StrCat("damaged: ", value.status().message());
   if (text.size() > kElementTextBytesMax) text = text.substr(0, kElementTextBytesMax) + "...";
-  return terminal::EscapeControl(text);
+  return EscapeControl(text);
 }
 
 Json ElementJson(const Element& element) {

@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/node_poller.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -28,8 +28,7 @@ class Findings {
     if (!reply.error.empty()) {
       ++problems_;
       json_["not_checked"].push_back({{"node", reply.node}, {"error", reply.error}});
-      notes_ +=
-          terminal::EscapeControl("Not checked from " + reply.node + ": " + reply.error) + "\n";
+      notes_ += EscapeControl("Not checked from " + reply.node + ": " + reply.error) + "\n";
       return;
     }
     const v1::ConnectivityAnswer& answer = reply.answer.connectivity();

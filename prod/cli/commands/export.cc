@@ -11,9 +11,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/escape.h"
 #include "prod/cli/commands/snapshot_download.h"
 #include "prod/cli/invocation.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -72,8 +72,7 @@ ExitCode Export(Invocation& call, const ExportFlags& flags) {
     console.err << "exported " << SummaryText(download.summary) << "\n";
   } else if (!download.resume_id.empty()) {
     console.err << "The export is incomplete. To send the same snapshot again, run:\n  "
-                << terminal::EscapeControl(ResumeCommand(call.flags(), flags, download.resume_id))
-                << "\n";
+                << EscapeControl(ResumeCommand(call.flags(), flags, download.resume_id)) << "\n";
   }
   return download.code;
 }

@@ -1,9 +1,9 @@
 #include "prod/cli/commands/index_report.h"
 
 #include "absl/strings/str_cat.h"
+#include "core/base/escape.h"
 #include "core/graph/schema_rules.h"
 #include "nlohmann/json.hpp"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 
@@ -13,7 +13,7 @@ std::string IndexLines(const std::vector<graph::IndexDefinition>& definitions,
                        absl::string_view before, absl::string_view after) {
   std::string lines;
   for (const graph::IndexDefinition& one : definitions) {
-    absl::StrAppend(&lines, before, terminal::EscapeControl(graph::Describe(one)), after, "\n");
+    absl::StrAppend(&lines, before, EscapeControl(graph::Describe(one)), after, "\n");
   }
   return lines;
 }

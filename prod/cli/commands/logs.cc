@@ -13,10 +13,10 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/node_poller.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -91,8 +91,8 @@ void PrintMerged(const std::vector<NodeReply>& replies, const Console& console) 
         "%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMicros(entry->unix_us()), absl::UTCTimeZone());
     const char* const level = kLevels[std::clamp<int>(entry->severity(), 0, v1::SEVERITY_ERROR)];
     if (console.format == Format::kTable) {
-      console.out << terminal::EscapeControl(absl::StrCat(time, " ", level, " ", reply->node, " ",
-                                                          entry->component(), ": ", entry->text()))
+      console.out << EscapeControl(absl::StrCat(time, " ", level, " ", reply->node, " ",
+                                                entry->component(), ": ", entry->text()))
                   << "\n";
       continue;
     }

@@ -9,12 +9,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/activity.h"
 #include "prod/cli/node_poller.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -54,7 +54,7 @@ std::string ToText(const std::vector<Activity>& all) {
   for (const Activity& node : all) {
     if (!node.error.empty()) {
       table.AddRow({node.name, "-", "-", "-", "-", "-", "-", "-", "-"});
-      notes += terminal::EscapeControl("No metrics from " + node.name + ": " + node.error) + "\n";
+      notes += EscapeControl("No metrics from " + node.name + ": " + node.error) + "\n";
       continue;
     }
     table.AddRow({node.name, rate(node.reads.per_second), rate(node.writes.per_second),

@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "prod/cli/commands/interrupt.h"
 #include "prod/cli/invocation.h"
@@ -22,7 +23,6 @@
 #include "prod/cli/script.h"
 #include "prod/cli/text.h"
 #include "prod/rpc/errors.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -49,7 +49,7 @@ struct Flags {
 
 // Quotes an argument for bash, without printing control characters.
 std::string Quoted(const std::string& text) {
-  if (terminal::EscapeControl(text) != text) return "$'" + absl::CEscape(text) + "'";
+  if (EscapeControl(text) != text) return "$'" + absl::CEscape(text) + "'";
   return "'" + absl::StrReplaceAll(text, {{"'", "'\\''"}}) + "'";
 }
 

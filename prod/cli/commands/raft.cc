@@ -2,11 +2,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -91,7 +91,7 @@ std::string RaftText(const v1::RaftStats& stats) {
                   OrDash(group.leader()), OrDash(absl::StrJoin(group.voters(), ",")),
                   OrDash(absl::StrJoin(group.learners(), ","))});
   }
-  return absl::StrCat("Node: ", terminal::EscapeControl(stats.node()), "\n", table.ToString(),
+  return absl::StrCat("Node: ", EscapeControl(stats.node()), "\n", table.ToString(),
                       "Log: ", BytesText(stats.log_bytes()), "\n");
 }
 

@@ -10,10 +10,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/rpc/errors.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -48,7 +48,7 @@ void PrintState(const Invocation& call, const v1::ReadOnlyRequest& change,
   if (state.note().empty()) {
     console.out << "writes are enabled\n";
   } else {
-    console.out << "writes are still refused: " << terminal::EscapeControl(state.note()) << "\n";
+    console.out << "writes are still refused: " << EscapeControl(state.note()) << "\n";
   }
 }
 
@@ -84,9 +84,9 @@ std::string WhatMayBeLost(const v1::MigrationRoute& route) {
           : "If the cluster completed a cutover that this database has not heard of, the writes\n"
             "that it acknowledged since then will be lost.\n";
   return absl::StrCat(
-      "This takes the database out of live migration ",
-      terminal::EscapeControl(route.migration_id()), "\nwithout the consent of the cluster at ",
-      terminal::EscapeControl(absl::StrJoin(route.other_side(), ",")), ".\n", loss,
+      "This takes the database out of live migration ", EscapeControl(route.migration_id()),
+      "\nwithout the consent of the cluster at ",
+      EscapeControl(absl::StrJoin(route.other_side(), ",")), ".\n", loss,
       "If that cluster is still running, both may accept writes until it reaches this database.\n"
       "Stop its nodes first. If it can be brought back, use `graphdb-cli migrate rollback`.\n");
 }

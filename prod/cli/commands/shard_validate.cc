@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -86,7 +86,7 @@ Validation Evaluate(const v1::Stats& stats) {
 std::string Lines(const char* prefix, const std::vector<std::string>& lines) {
   std::string out;
   for (const std::string& line : lines) {
-    absl::StrAppend(&out, prefix, terminal::EscapeControl(line), "\n");
+    absl::StrAppend(&out, prefix, EscapeControl(line), "\n");
   }
   return out;
 }

@@ -10,6 +10,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/snapshot_chain.h"
 #include "core/migrate/verify.h"
@@ -19,7 +20,6 @@
 #include "prod/cli/invocation.h"
 #include "prod/files/input_file.h"
 #include "prod/files/temp_scratch_file.h"
-#include "prod/terminal/escape.h"
 #include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
 
@@ -140,8 +140,8 @@ ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
     if (!download.warning.empty()) json["warning"] = download.warning;
     PrintJson(json, console);
   } else {
-    console.out << "wrote " << terminal::EscapeControl(flags.file) << ": "
-                << SummaryText(download.summary) << "\n"
+    console.out << "wrote " << EscapeControl(flags.file) << ": " << SummaryText(download.summary)
+                << "\n"
                 << DetailLines(download.summary.header);
     if (!download.summary.header.users.has_value()) {
       console.out << "  warning: " << kEarlierRelease << "\n";
@@ -167,7 +167,7 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
     positions.push_back(lines.size());
     lines.push_back(SummaryJson(file, *summary));
     if (console.format == Format::kTable) {
-      console.out << terminal::EscapeControl(file) << ": ok, " << SummaryText(*summary) << "\n"
+      console.out << EscapeControl(file) << ": ok, " << SummaryText(*summary) << "\n"
                   << DetailLines(summary->header) << std::flush;
     }
   }

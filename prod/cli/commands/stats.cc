@@ -8,11 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -140,7 +140,7 @@ std::string StatsText(const v1::Stats& stats, const v1::ClusterStatus& status, b
                   "\nReplicas: ", EqualityText(stats), "\n");
   for (const v1::SkippedReplica& skipped : stats.skipped()) {
     absl::StrAppend(&out, "Not compared: shard ", skipped.shard(), " on ", skipped.node(), ": ",
-                    terminal::EscapeControl(skipped.reason()), "\n");
+                    EscapeControl(skipped.reason()), "\n");
   }
   return out;
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/csv_import/batch_writer.h"
@@ -17,7 +18,6 @@
 #include "prod/cli/csv_import/ledger.h"
 #include "prod/cli/invocation.h"
 #include "prod/rpc/errors.h"
-#include "prod/terminal/escape.h"
 #include "prod/terminal/plural.h"
 
 namespace graphdb::cli {
@@ -311,8 +311,7 @@ ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags) {
   for (const csv::Ledger& ledger : *found) {
     const absl::Status removed = ledger.Remove(client);
     if (!removed.ok()) return ReportFailure(removed, console);
-    console.out << "the unfinished import '" << terminal::EscapeControl(ledger.name())
-                << "' was removed\n";
+    console.out << "the unfinished import '" << EscapeControl(ledger.name()) << "' was removed\n";
   }
   return kOk;
 }

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "prod/rpc/errors.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli::csv {
 namespace {
@@ -73,10 +73,10 @@ Ledger::Ledger(const Hash128& fingerprint, uint64_t nodes, std::string name,
                std::vector<std::string> files)
     : first_id_(kFirstIdMin + fingerprint.low % kFirstIdSpread),
       nodes_(nodes),
-      name_(terminal::EscapeControl(name)),
+      name_(EscapeControl(name)),
       files_(std::move(files)) {
   // A file's name need not be UTF-8, but a property must.
-  for (std::string& file : files_) file = terminal::EscapeControl(file);
+  for (std::string& file : files_) file = EscapeControl(file);
 }
 
 absl::StatusOr<std::vector<Ledger>> Ledger::FindUnfinished(client::Client* client) {

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/escape.h"
 #include "core/base/sha256.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/migrate/calls.h"
@@ -9,7 +10,6 @@
 #include "prod/cli/migrate/status_report.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -69,7 +69,7 @@ std::string AuditText(const v1::MigrateResponse& log, bool intact) {
   }
   if (!intact) return text;
   return absl::StrCat(text, "the hash chain is intact; the last hash is ",
-                      terminal::EscapeControl(log.audit().rbegin()->hash()), "\n");
+                      EscapeControl(log.audit().rbegin()->hash()), "\n");
 }
 
 ExitCode Audit(Invocation& call) {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/migrate/calls.h"
 #include "prod/cli/migrate/status_report.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -45,7 +45,7 @@ std::string LineText(const ChecklistLine& line, const Finding& finding) {
       "%-14s%s: %s\n", failed ? "FAILED" : VerdictText(finding.verdict), line.name, line.title);
   if (finding.verdict == Verdict::kSkipped) return text;
   const auto add = [&text](const char* label, const std::string& value) {
-    absl::StrAppendFormat(&text, "%16s%-8s%s\n", "", label, terminal::EscapeControl(value));
+    absl::StrAppendFormat(&text, "%16s%-8s%s\n", "", label, EscapeControl(value));
   };
   add("value:", finding.value);
   add("limit:", line.limit);

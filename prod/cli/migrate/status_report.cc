@@ -8,11 +8,11 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/base/escape.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/migrate/calls.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
-#include "prod/terminal/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -149,8 +149,7 @@ std::string MigrationText(const v1::MigrationStatus& status) {
   if (!status.next_command().empty()) lines.emplace_back("Next", status.next_command());
   std::string text;
   for (const auto& [name, value] : lines) {
-    absl::StrAppendFormat(&text, "%-11s%s\n", absl::StrCat(name, ":"),
-                          terminal::EscapeControl(value));
+    absl::StrAppendFormat(&text, "%-11s%s\n", absl::StrCat(name, ":"), EscapeControl(value));
   }
   return text;
 }

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "prod/terminal/escape.h"
+#include "core/base/escape.h"
 
 namespace graphdb::cli {
 namespace {
@@ -80,7 +80,7 @@ Completions Complete(absl::string_view before_cursor, const NameSource& names) {
       kind.has_value() ? names(*kind) : std::vector<std::string>(absl::StrSplit(kKeywords, ' '));
   for (const std::string& name : known) {
     // A name with control characters would act on the terminal.
-    if (absl::StartsWithIgnoreCase(name, prefix) && terminal::EscapeControl(name) == name) {
+    if (absl::StartsWithIgnoreCase(name, prefix) && EscapeControl(name) == name) {
       found.candidates.push_back(Quoted(name));
     }
   }

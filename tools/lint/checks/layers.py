@@ -16,6 +16,7 @@ _CORE = {
     "core/raft": {"core/base", "core/env", "proto"},
     "core/graph": {"core/base", "core/env", "proto"},
     "core/client": {"core/base", "core/env", "proto"},
+    "core/bolt": _BELOW_STORAGE | {"core/client"},
     "core/storage": _BELOW_STORAGE,
     "core/shard": _BELOW_SHARD,
     "core/txn": _BELOW_SHARD | {"core/shard"},

@@ -17,8 +17,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "prod/bolt/framing.h"
-#include "prod/bolt/session.h"
+#include "core/bolt/framing.h"
+#include "core/bolt/session.h"
 
 namespace graphdb::bolt {
 

@@ -1,6 +1,6 @@
 // Goal: an Inbox bounds what a client can make the server hold, and still finds a RESET.
 // Method: bytes of messages, and the states of a session that has or has not answered them.
-#include "prod/bolt/inbox.h"
+#include "core/bolt/inbox.h"
 
 #include <string>
 

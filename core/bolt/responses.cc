@@ -1,11 +1,11 @@
-#include "prod/bolt/responses.h"
+#include "core/bolt/responses.h"
 
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "prod/bolt/notifications.h"
-#include "prod/rpc/errors.h"
+#include "core/bolt/notifications.h"
+#include "core/client/error_message.h"
 
 namespace graphdb::bolt {
 namespace {
@@ -80,7 +80,7 @@ Packer Success(size_t entries) {
 
 Packer FailureMessage(const Failure& failure, Version version) {
   const bool gql = version >= kSinceGqlErrors;
-  const std::string message = prod::FitErrorMessage(failure.message);
+  const std::string message = client::FitErrorMessage(failure.message);
   const GqlStatus status = GqlStatusOf(failure);
   const size_t gql_entries = status.cause.empty() ? 5 : 6;
   Packer out;

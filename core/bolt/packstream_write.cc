@@ -4,9 +4,9 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
+#include "core/bolt/packstream.h"
 #include "core/graph/point.h"
 #include "core/graph/temporal.h"
-#include "prod/bolt/packstream.h"
 
 namespace graphdb::bolt {
 namespace {

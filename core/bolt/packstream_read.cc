@@ -6,12 +6,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
+#include "core/bolt/packstream.h"
 #include "core/graph/calendar.h"
 #include "core/graph/duration.h"
 #include "core/graph/proto_convert.h"
 #include "core/graph/temporal_math.h"
 #include "core/graph/time_zone.h"
-#include "prod/bolt/packstream.h"
 
 namespace graphdb::bolt {
 namespace {

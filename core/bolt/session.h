@@ -21,14 +21,14 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "core/bolt/call.h"
+#include "core/bolt/notifications.h"
+#include "core/bolt/packstream.h"
+#include "core/bolt/responses.h"
+#include "core/bolt/routing.h"
+#include "core/bolt/version.h"
 #include "core/client/safe_retry.h"
 #include "core/env/time.h"
-#include "prod/bolt/call.h"
-#include "prod/bolt/notifications.h"
-#include "prod/bolt/packstream.h"
-#include "prod/bolt/responses.h"
-#include "prod/bolt/routing.h"
-#include "prod/bolt/version.h"
 
 namespace graphdb::bolt {
 

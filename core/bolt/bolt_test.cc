@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/escaping.h"
-#include "prod/bolt/test_host.h"
+#include "core/bolt/testing/test_host.h"
 
 namespace graphdb::bolt {
 namespace {

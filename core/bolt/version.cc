@@ -1,4 +1,4 @@
-#include "prod/bolt/version.h"
+#include "core/bolt/version.h"
 
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-#include "prod/bolt/framing.h"
+#include "core/bolt/framing.h"
 
 #include <algorithm>
 #include <cstdint>

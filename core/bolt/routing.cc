@@ -1,6 +1,6 @@
-#include "prod/bolt/routing.h"
+#include "core/bolt/routing.h"
 
-#include "prod/bolt/responses.h"
+#include "core/bolt/responses.h"
 
 namespace graphdb::bolt {
 namespace {

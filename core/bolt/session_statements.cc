@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "prod/bolt/session.h"
+#include "core/bolt/session.h"
 
 namespace graphdb::bolt {
 namespace {

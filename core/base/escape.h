@@ -8,11 +8,11 @@
 
 #include "absl/strings/string_view.h"
 
-namespace graphdb::terminal {
+namespace graphdb {
 
 // Replaces control characters (C0, DEL, C1), line and paragraph separators and bidirectional
 // overrides with \n, \r, \t or \uXXXX, and bytes that are not UTF-8 with \xNN. The result is one
 // line of valid UTF-8. Backslashes are kept, so escaping twice changes nothing.
 std::string EscapeControl(absl::string_view text);
 
-}  // namespace graphdb::terminal
+}  // namespace graphdb

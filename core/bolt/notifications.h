@@ -3,8 +3,8 @@
 // Pure functions; thread-safe.
 #pragma once
 
-#include "prod/bolt/packstream.h"
-#include "prod/bolt/version.h"
+#include "core/bolt/packstream.h"
+#include "core/bolt/version.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::bolt {

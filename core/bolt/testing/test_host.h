@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "prod/bolt/framing.h"
-#include "prod/bolt/session.h"
+#include "core/bolt/framing.h"
+#include "core/bolt/session.h"
 
 namespace graphdb::bolt {
 

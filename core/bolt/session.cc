@@ -1,5 +1,5 @@
 // The queue of messages, logins and routing. session_statements.cc has the rest of Session.
-#include "prod/bolt/session.h"
+#include "core/bolt/session.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/program_version.h"
-#include "prod/bolt/framing.h"
+#include "core/bolt/framing.h"
 
 namespace graphdb::bolt {
 namespace {

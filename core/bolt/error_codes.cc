@@ -1,4 +1,4 @@
-#include "prod/bolt/error_codes.h"
+#include "core/bolt/error_codes.h"
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"

@@ -1,4 +1,4 @@
-#include "prod/bolt/notifications.h"
+#include "core/bolt/notifications.h"
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"

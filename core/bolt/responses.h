@@ -6,10 +6,10 @@
 #include <cstdint>
 #include <string>
 
-#include "prod/bolt/call.h"
-#include "prod/bolt/error_codes.h"
-#include "prod/bolt/packstream.h"
-#include "prod/bolt/version.h"
+#include "core/bolt/call.h"
+#include "core/bolt/error_codes.h"
+#include "core/bolt/packstream.h"
+#include "core/bolt/version.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::bolt {

@@ -1,9 +1,9 @@
-#include "prod/terminal/escape.h"
+#include "core/base/escape.h"
 
 #include "absl/strings/str_format.h"
 #include "core/base/utf8.h"
 
-namespace graphdb::terminal {
+namespace graphdb {
 namespace {
 
 bool IsControl(uint32_t c) {
@@ -39,4 +39,4 @@ std::string EscapeControl(absl::string_view text) {
   return out;
 }
 
-}  // namespace graphdb::terminal
+}  // namespace graphdb

@@ -1,10 +1,10 @@
-#include "prod/bolt/inbox.h"
+#include "core/bolt/inbox.h"
 
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "prod/bolt/packstream.h"
+#include "core/bolt/packstream.h"
 
 namespace graphdb::bolt {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "prod/bolt/packstream.h"
+#include "core/bolt/packstream.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::bolt {
