@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/units_row.h"
 #include "core/base/utf8.h"
 #include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
@@ -55,6 +56,7 @@ constexpr Warning kBlankLineSkipped = {"CsvBlankLineSkipped", "A line of spaces 
 constexpr Warning kEmptyRow = {"CsvEmptyRow", "A CSV row has no values"};
 constexpr Warning kShortRow = {"CsvShortRow", "A CSV row has fewer values than the header"};
 constexpr Warning kRepeatedHeader = {"CsvRepeatedHeader", "A CSV row repeats the header"};
+constexpr Warning kUnitsRow = {"CsvUnitsRow", "The first row of a CSV file may hold units"};
 constexpr Warning kTotalRow = {"CsvTotalRow", "The last row of a CSV file may be a total"};
 
 const Warning& WarningOf(env::CsvFile::Remark::Kind kind) {
@@ -129,6 +131,7 @@ class LoadCsv : public Operator {
     headers_.clear();
     warned_.clear();
     last_is_total_ = false;
+    units_ = {};
     for (env::CsvFile::Remark& remark : file_->remarks()) {
       Notify(WarningOf(remark.kind), std::move(remark.text));
     }
@@ -216,6 +219,11 @@ class LoadCsv : public Operator {
       return;
     }
     last_is_total_ = cells_[0].has_value() && absl::EqualsIgnoreCase(*cells_[0], "total");
+    const auto cell = [this](size_t i) { return cells_[i] ? absl::string_view(*cells_[i]) : ""; };
+    if (cells_ != headers_ && units_.Precedes(cells_.size(), cell)) {
+      Warn(kUnitsRow,
+           " has numbers below a row of text or units, which is returned like any other");
+    }
     if (cells_ == headers_) {
       Warn(kRepeatedHeader, " repeats the header; such rows are returned like any other");
     } else if (cells_.size() < headers_.size() && headers_[cells_.size()].has_value()) {
@@ -259,6 +267,7 @@ class LoadCsv : public Operator {
   env::CsvFile::Row cells_;
   std::set<absl::string_view> warned_;  // the codes, for the current file
   bool last_is_total_ = false;
+  UnitsRow units_;
 };
 
 }  // namespace

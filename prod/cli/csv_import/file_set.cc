@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
+#include "core/base/units_row.h"
 #include "prod/terminal/plural.h"
 
 namespace graphdb::cli::csv {
@@ -186,6 +187,7 @@ absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHan
   Skipped blank;
   Skipped repeated;
   bool last_is_total = false;
+  UnitsRow units;
   for (bool first = true;;) {  // each round consumes a row
     GRAPHDB_ASSIGN_OR_RETURN(const Row* const row, reader.Next());
     if (row == nullptr) break;
@@ -206,6 +208,8 @@ absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHan
       if (!is_first || !absl::IsDataLoss(status)) return status;
       return absl::DataLossError(
           absl::StrCat(status.message(), "; if this line is a header, pass --skip-headers"));
+    } else if (units.Precedes(row->size(), [row](size_t i) { return (*row)[i]; })) {
+      Note(*group, *file, "the first row has text or units above numbers; it is read as data");
     }
   }
   if (!group->layout.has_value()) {

@@ -169,6 +169,11 @@ TEST_F(FileSetTest, ARowOfTotalsIsImportedWithANote) {
   EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("the last row begins with 'Total'")));
 }
 
+TEST_F(FileSetTest, ARowOfUnitsIsImportedWithANote) {
+  EXPECT_EQ(Read("k:ID,w\n-,kg\na,1\n"), "1:{k: '-', w: 'kg'} 2:{k: 'a', w: '1'}");
+  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("the first row has text or units")));
+}
+
 TEST_F(FileSetTest, ReadsGremlinHeaders) {
   options_.id_type = Type::kInteger;
   EXPECT_EQ(Read("~id,~label,s:String(single)\n5,a;b,x\n", "~id,~from,~to,~label\n9,5,5,t\n"),

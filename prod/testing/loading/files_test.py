@@ -111,6 +111,11 @@ class LoadCsvTest(unittest.TestCase):
                          (["a", "Total"], ["CsvTotalRow"]))
         self.assertEqual(load("k,n\nTotal,1\na,1\n", tail="RETURN row.k"), (["Total", "a"], []))
 
+    def test_a_row_of_units_is_returned_and_reported(self):
+        for first, notes in ((",kg", ["CsvUnitsRow"]), ("7,kg", []), ("b,", [])):
+            rows, found = load(f"k,w\n{first}\na,1.5\n")
+            self.assertEqual((len(rows), found), (2, notes), first)
+
     def test_linenumber_counts_what_is_skipped(self):
         self.assertEqual(load('Title\r\na,b\r\n1,"x\r\ny"\r\n\r\n2,z', tail="RETURN linenumber()"),
                          ([3, 5], ["CsvTitleSkipped"]))
