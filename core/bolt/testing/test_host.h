@@ -42,11 +42,12 @@ class TestHost final : public SessionHost {
       requests_.push_back(std::move(requests_.front()));
       requests_.pop_front();
     }
-    for (auto& timer : std::exchange(timers_, {})) timer();
+    FireTimers();
   }
   void SetCongested(bool congested) {
     congested_ = congested;
     session_->Advance();
+    FireTimers();
   }
 
   // One letter for each message sent so far: Success, Record, Ignored or Failure.
@@ -57,6 +58,9 @@ class TestHost final : public SessionHost {
   bool closed() const { return closed_; }
 
  private:
+  void FireTimers() {
+    for (auto& timer : std::exchange(timers_, {})) timer();
+  }
   void Write(std::string bytes) override {
     GRAPHDB_CHECK(!closed_);
     for (absl::string_view rest = bytes; !rest.empty();) {
