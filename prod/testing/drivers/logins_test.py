@@ -115,7 +115,8 @@ class LoginsTest(ClusterTest):
         node.wipe()
         node.restore(snapshot)
         node.start()
-        eventually("the node listens", lambda: "listening" in node.log().rpartition("starting")[2])
+        eventually("the node listens", lambda: "catching up" in cluster.attempt(
+            "--timeout", 1, "query", "RETURN 1", at=node.client).stderr)
         for case in ("early", "oversized"):
             with self.cheap(case, node.pid()):
                 self.client(case, node.client)
