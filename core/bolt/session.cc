@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/program_version.h"
 #include "core/bolt/framing.h"
 
@@ -98,7 +99,8 @@ bool Session::Handle(Received& received) {
   }
   if (logged_in && Is(received, kReset)) return Reset();
   // A RESET interrupts what comes before it, except a commit whose outcome is awaited.
-  const bool commits = Is(received, kCommit) && progress_.call != nullptr;
+  const bool commits = Is(received, kCommit) && progress_.call != nullptr &&
+                       !GRAPHDB_MUTANT("bolt.reset-awaits-commit");
   if (logged_in && resets_queued_ > 0 && !commits) {
     EndTransaction();
     state_ = State::kFailed;
@@ -106,7 +108,9 @@ bool Session::Handle(Received& received) {
       return Fail({"Neo.ClientError.Transaction.Terminated", "interrupted by the client"});
     }
   }
-  if (state_ == State::kFailed) return Answer(Packer().Structure(kIgnored, 0));
+  if (state_ == State::kFailed && !GRAPHDB_MUTANT("bolt.ignores-after-failure")) {
+    return Answer(Packer().Structure(kIgnored, 0));
+  }
   if (absl::IsResourceExhausted(received.message.status())) {
     return Fail({"Neo.ClientError.General.LimitExceeded",
                  std::string(received.message.status().message())});
@@ -190,7 +194,7 @@ bool Session::LogOff() {
 }
 
 bool Session::Reset() {
-  EndTransaction();
+  if (!GRAPHDB_MUTANT("bolt.reset-ends-transaction")) EndTransaction();
   state_ = State::kReady;
   return Answer(Success(0));
 }

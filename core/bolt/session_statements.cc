@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/bolt/session.h"
 
 namespace graphdb::bolt {
@@ -106,7 +107,8 @@ bool Session::Settles() {
     progress_.call->Add(std::move(unknown));
   }
   if (step.action != client::RetryAction::kRepeat) return false;
-  progress_.retry.PrepareRepeat(&*progress_.unsettled);
+  if (!GRAPHDB_MUTANT("bolt.repeats-as-retry"))
+    progress_.retry.PrepareRepeat(&*progress_.unsettled);
   progress_.pausing = true;
   host_.After(kSettlePause, [self = weak_from_this(), call = std::weak_ptr(progress_.call)] {
     const std::shared_ptr<Session> session = self.lock();
@@ -174,7 +176,8 @@ bool Session::Pull(const v1::Value& extra, bool sends) {
     for (const v1::Value& value : result.row().values()) record.Value(value);
     Write(record);
   }
-  if (result.has_row() || !result.last().has_value()) {
+  const bool rows_left = result.has_row() && !GRAPHDB_MUTANT("bolt.keeps-unread-rows");
+  if (rows_left || !result.last().has_value()) {
     return progress_.records == wanted && Answer(Success(1).String("has_more").Boolean(true));
   }
   if (result.failed()) return Fail(result.last()->error());
@@ -202,7 +205,7 @@ bool Session::Commit() {
     request.set_session(options_.id);
     request.set_sequence(sequence_);
     AddStep(&request);
-    KeepForRetry(request);
+    if (!GRAPHDB_MUTANT("bolt.settles-commit")) KeepForRetry(request);
     progress_.call = Send(std::move(request));
   }
   if (!progress_.call->last().has_value() || Settles()) return false;

@@ -147,6 +147,11 @@ void Driver::NoteWrite(const Client& client, const PlannedOp& op, const OpOutcom
 }
 
 void Driver::NoteRefusal(const Client& client, const OpOutcome& outcome) {
+  if (!wrong_refusal_ && !outcome.protocol_error.empty()) {
+    wrong_refusal_ =
+        Violation{"bolt", absl::StrCat(OpName(client.session->client(), outcome.invoked), ": ",
+                                       outcome.protocol_error)};
+  }
   const bool wrong = client.workload->never_wrong() && outcome.outcome == Outcome::kFail &&
                      IsOfContent(outcome.reason);
   if (wrong_refusal_ || !wrong) return;

@@ -97,14 +97,16 @@ class BankWorkload final : public Workload {
 // Transactions over several lists.
 class AppendWorkload final : public Workload {
  public:
-  explicit AppendWorkload(uint32_t index) : first_(FirstIdOf(index)) {}
-  const char* name() const override { return "append"; }
+  AppendWorkload(uint32_t index, bool over_bolt)
+      : first_(FirstIdOf(index)), over_bolt_(over_bolt) {}
+  const char* name() const override { return over_bolt_ ? "bolt" : "append"; }
   bool never_wrong() const override { return true; }
 
   std::vector<v1::BatchRequest> Setup() override { return NodesFrom(first_, kKeys, "List"); }
 
   PlannedOp Plan(const PlanContext& context, Random& rng) override {
     PlannedOp op;
+    op.over_bolt = over_bolt_;
     // Now and then all are after one key: short transactions on one shard.
     const auto window = static_cast<uint64_t>(context.now.nanoseconds() / kWindow.nanoseconds());
     const bool hot = window % 2 == 1 && rng.Chance(3, 4);
@@ -158,7 +160,8 @@ class AppendWorkload final : public Workload {
       Mop read;
       read.kind = Mop::Kind::kReadList;
       read.key = append ? asked.append_to_list().id() : asked.get_node().id();
-      read.list = append ? IntList(result.value()) : ListProperty(result.node(), "l");
+      const bool as_value = append || (over_bolt_ && result.has_value());
+      read.list = as_value ? IntList(result.value()) : ListProperty(result.node(), "l");
       op.mops.push_back(std::move(read));
       if (!append) continue;
       Mop write;
@@ -171,6 +174,7 @@ class AppendWorkload final : public Workload {
   }
 
   const uint64_t first_;
+  const bool over_bolt_;  // the set-up and the final read use the client API all the same
   History history_;
   PlannedOp final_;
   bool final_asked_ = false;
@@ -250,7 +254,8 @@ class RegisterWorkload final : public Workload {
 std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
                                        uint64_t write_keys_max) {
   if (name == "bank") return std::make_unique<BankWorkload>(index);
-  if (name == "append") return std::make_unique<AppendWorkload>(index);
+  if (name == "append") return std::make_unique<AppendWorkload>(index, /*over_bolt=*/false);
+  if (name == "bolt") return std::make_unique<AppendWorkload>(index, /*over_bolt=*/true);
   if (name == "register") return std::make_unique<RegisterWorkload>(index);
   if (name == "skew") return std::make_unique<SkewWorkload>(FirstIdOf(index));
   if (name == "bulk") return std::make_unique<BulkWorkload>(FirstIdOf(index));

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "sim/bolt/client.h"
 #include "sim/workload/batches.h"
 
 namespace graphdb::sim {
@@ -62,7 +63,7 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   const uint32_t anonymous_ppm = world_.options().clients.anonymous_ppm;
   const bool anonymous = may_fail && op.write && Happens(ChoiceKind::kAnonymous, anonymous_ppm);
   request_.set_session(anonymous ? 0 : 1 + client_);
-  request_.set_sequence(op.write && !anonymous ? ++sequence_ : 0);
+  request_.set_sequence(op.write && !anonymous && !op.over_bolt ? ++sequence_ : 0);
   request_.set_timeout_ms(static_cast<uint32_t>(policy.timeout.milliseconds()));
   write_ = op.write;
   policy_ = policy;
@@ -81,7 +82,25 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   }
   const bool another = rng_.Chance(1, 8);
   TurnTo(another ? rng_.Below(world_.options().nodes) : 0);
-  Attempt();
+  op.over_bolt ? RunOverBolt() : Attempt();
+}
+
+// A driver cannot ask for an outcome again, so there is one attempt.
+void Session::RunOverBolt() {
+  if (bolt_ == nullptr) bolt_ = std::make_shared<BoltClient>(world_, client_);
+  ++counters_.attempts;
+  Record(TraceEvent::Kind::kAttempt, gateway_, "Bolt");
+  bolt_->Run(gateway_, request_.batch(), write_, policy_.timeout, [this](BoltResult result) {
+    v1::ClientResponse response;
+    response.set_commit_timestamp(result.commit.value());
+    for (int i = 0; result.outcome == Outcome::kOk && i < request_.batch().ops_size(); ++i) {
+      auto* list = response.mutable_batch()->add_results()->mutable_value()->mutable_list_value();
+      for (const int64_t item : result.lists[i]) list->add_items()->set_int_value(item);
+    }
+    protocol_error_ = std::move(result.protocol_error);
+    if (!world_.Up(gateway_)) TurnTo(1);
+    Finish(result.outcome, v1::REASON_NONE, std::move(response));
+  });
 }
 
 void Session::TurnTo(uint64_t step) {
@@ -198,6 +217,10 @@ void Session::Record(TraceEvent::Kind kind, NodeId peer, absl::string_view text)
 }
 
 std::string Session::Describe() const {
+  if (bolt_ != nullptr && bolt_->awaited() != nullptr) {
+    return absl::StrCat("client", client_, " is waiting for ", NodeName(gateway_),
+                        " to answer the Bolt message ", bolt_->awaited());
+  }
   return absl::StrCat("client", client_, " is waiting on attempt ", attempts_, " of a ",
                       write_ ? "write" : "read", "; last error: ", last_refusal_);
 }
@@ -224,6 +247,7 @@ void Session::Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse
   done.invoked = invoked_;
   done.completed = world_.loop().now();
   done.sequence = request_.sequence();
+  done.protocol_error = std::exchange(protocol_error_, {});
   if (outcome == Outcome::kOk) done.commit = Timestamp(response.commit_timestamp());
   if (response.has_batch()) done.result = std::move(*response.mutable_batch());
   if (response.has_admin()) done.admin = std::move(*response.mutable_admin());

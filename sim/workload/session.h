@@ -26,6 +26,8 @@
 
 namespace graphdb::sim {
 
+class BoltClient;
+
 struct SessionPolicy {
   // Attempts before an outcome stays unknown; 0: until it is known and good.
   uint32_t attempts_max = 6;
@@ -63,6 +65,7 @@ class Session {
   // Whether the client behaves unlike others, now.
   bool Happens(ChoiceKind kind, uint32_t ppm);
   void Attempt();
+  void RunOverBolt();
   void Send(World::Done done);
   // Asks the gateway so many nodes further on from now on.
   void TurnTo(uint64_t step);
@@ -79,7 +82,9 @@ class Session {
   SessionCounters& counters_;
   NodeId gateway_;
   v1::ClientRequest request_;
-  std::shared_ptr<Stepwise> steps_;  // if the request is made as a transaction
+  std::shared_ptr<Stepwise> steps_;   // if the request is made as a transaction
+  std::shared_ptr<BoltClient> bolt_;  // made for the first request over Bolt
+  std::string protocol_error_;
   bool write_ = false;
   client::SafeRetry retry_;
   SessionPolicy policy_;

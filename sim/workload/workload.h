@@ -33,8 +33,9 @@ struct PlannedOp {
   v1::AdminRequest admin;
   bool write = false;
   uint32_t client = 0;
-  uint64_t number = 0;  // of this client, from 0
-  uint64_t detail = 0;  // the generator's own
+  uint64_t number = 0;     // of this client, from 0
+  uint64_t detail = 0;     // the generator's own
+  bool over_bolt = false;  // a driver runs the batch, which only reads and appends to lists
 };
 
 // Who plans, and when.
@@ -50,11 +51,12 @@ struct OpOutcome {
   v1::ErrorReason reason = v1::REASON_NONE;
   Duration invoked;
   Duration completed;
-  v1::BatchResult result;   // kOk, of a batch
-  v1::QueryRows rows;       // kOk, of a query
-  v1::AdminResponse admin;  // kOk, of an operator's request
-  Timestamp commit;         // kOk
-  uint64_t sequence = 0;    // of a write
+  v1::BatchResult result;           // kOk, of a batch
+  v1::QueryRows rows;               // kOk, of a query
+  v1::AdminResponse admin;          // kOk, of an operator's request
+  Timestamp commit;                 // kOk
+  uint64_t sequence = 0;            // of a write
+  std::string protocol_error = {};  // how the server has broken the Bolt protocol
 };
 
 // What somebody was told that the whole graph holds at a timestamp.

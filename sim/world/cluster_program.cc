@@ -198,6 +198,10 @@ class ClusterProgram final : public Program {
   void HandleClient(v1::ClientRequest request, Reply reply) override {
     cluster::Backlog backlog = nullptr;
     if (!request.has_admin()) backlog = UnsteadyReader;
+    HandleStream(std::move(request), std::move(reply), std::move(backlog));
+  }
+
+  void HandleStream(v1::ClientRequest request, Reply reply, Backlog backlog) override {
     // Passwords are checked in prod, so here the name suffices.
     const cluster::Principal principal{.user = request.credentials().user()};
     node_.HandleClient(std::move(request), std::move(reply), std::move(backlog), principal);

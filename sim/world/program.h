@@ -118,10 +118,15 @@ struct ReplicaView {
 class Program {
  public:
   using Reply = absl::AnyInvocable<void(v1::ClientResponse)>;
+  using Backlog = std::function<std::optional<size_t>()>;  // as cluster::Backlog
 
   virtual ~Program() = default;
   virtual absl::Status Start() = 0;
   virtual void HandleClient(v1::ClientRequest request, Reply reply) = 0;
+  // For a client that reads the responses at its own pace, and may go away.
+  virtual void HandleStream(v1::ClientRequest request, Reply reply, Backlog backlog) {
+    HandleClient(std::move(request), std::move(reply));
+  }
   virtual void VisitReplicas(absl::FunctionRef<void(const ReplicaView&)> visit) const = 0;
   // Those alone that may look different than at the last call of this.
   virtual void VisitNews(absl::FunctionRef<void(const ReplicaView&)> visit) {

@@ -448,6 +448,12 @@ void WidenSlowLinks(RunOptions* options) {
   }
 }
 
+void DrawBoltClients(uint64_t seed, RunOptions* options) {
+  Random rng(StreamSeed(seed, "swarm.bolt", 0));
+  if (!rng.Chance(1, 4)) return;
+  options->workloads.push_back({"bolt", static_cast<uint32_t>(rng.Between(2, 4))});
+}
+
 RunOptions DrawAll(uint64_t seed) {
   Random rng(StreamSeed(seed, "swarm", 0));
   RunOptions options;
@@ -472,6 +478,7 @@ RunOptions DrawAll(uint64_t seed) {
   DrawLongStaleness(seed, &options);
   DrawSecondFounder(seed, &options);
   DrawReshaping(seed, &options);
+  DrawBoltClients(seed, &options);
   WidenSlowLinks(&options);
   return options;
 }
@@ -520,7 +527,7 @@ void DropStatements(RunOptions* options) {
   options->spares_majorities = false;
   std::erase_if(options->workloads, [](const WorkloadSpec& spec) {
     return spec.name == "leaves" || spec.name == "elements" || spec.name == "operator" ||
-           spec.name == "bulk" ||
+           spec.name == "bulk" || spec.name == "bolt" ||
            std::find(std::begin(kStatementKinds), std::end(kStatementKinds), spec.name) !=
                std::end(kStatementKinds);
   });
