@@ -476,15 +476,25 @@ void World::Call(uint32_t client, NodeId gateway, const v1::ClientRequest& reque
         if (call != calls_.end() && !copy.has_admin() && copy.timeout_ms() > 0) {
           call->second.timeout = Duration::Milliseconds(copy.timeout_ms());
         }
-        live->HandleClient(std::move(copy), [this, id](v1::ClientResponse response) {
-          OnReply(id, std::move(response));
-        });
+        const auto reply = std::bind_front(&World::OnReply, this, id);
+        if (call != calls_.end() && call->second.reader.backlog) {
+          return live->HandleStream(std::move(copy), reply, call->second.reader.backlog);
+        }
+        live->HandleClient(std::move(copy), reply);
       },
       payload);
   if (!gone) return;
   CallResult broken;
   broken.kind = CallResult::Kind::kBroken;
   Settle(id, std::move(broken), "client.lost", id, BreakDelay(actor));
+}
+
+void World::Stream(uint32_t client, NodeId gateway, const v1::ClientRequest& request, Reader reader,
+                   Done done) {
+  const uint64_t id = next_call_;
+  Call(client, gateway, request, /*write=*/false, std::move(done));
+  const auto call = calls_.find(id);
+  if (call != calls_.end()) call->second.reader = std::move(reader);
 }
 
 void World::VisitWaiting(absl::FunctionRef<void(const WaitingCall&)> visit) const {
@@ -498,6 +508,9 @@ void World::OnReply(uint64_t call, v1::ClientResponse response) {
   if (found == calls_.end()) return;  // its gateway died meanwhile
   // It halted in this very event: nothing leaves it any more, and Bury breaks the call.
   if (!loop_.HasLife(NodeActor(found->second.gateway))) return;
+  if (!response.last() && found->second.reader.on_part != nullptr) {
+    return found->second.reader.on_part(std::move(response));
+  }
   if (!response.last() && found->second.begun != nullptr) {
     const uint32_t client = found->second.client;
     loop_.After(ClientDelay(ClientActor(client)), ClientLife(client), "client.begun",

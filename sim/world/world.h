@@ -178,6 +178,13 @@ class World {
   // opens a transaction, `begun` receives the response with its id before `done` is called.
   void Call(uint32_t client, NodeId gateway, const v1::ClientRequest& request, bool write,
             Done done, Done begun = nullptr);
+  // Like Call, but the responses are not merged, and `done` receives only the last one.
+  struct Reader {
+    Program::Reply on_part;  // is called in the gateway's event, so it may only schedule events
+    Program::Backlog backlog;
+  };
+  void Stream(uint32_t client, NodeId gateway, const v1::ClientRequest& request, Reader reader,
+              Done done);
   // What LOAD CSV reads, on every node.
   SimCsvFiles& csv_files() { return csv_files_; }
 
@@ -255,6 +262,7 @@ class World {
     v1::ClientResponse merged;
     Done done;
     Done begun;
+    Reader reader = {};  // of Stream
   };
 
   void ListenToDisk(NodeId node);

@@ -7,10 +7,6 @@
 #include "sim/migrate/live/live_schema.h"
 #include "sim/migrate/live/operator_tasks.h"
 #include "sim/migrate/migration_file.h"
-#include "sim/run/collect_watch.h"
-#include "sim/run/engine_equality.h"
-#include "sim/run/index_check.h"
-#include "sim/run/intents.h"
 
 namespace graphdb::sim {
 namespace {
@@ -43,7 +39,6 @@ class Ending {
   bool CheckRefusesWrites(Side side);
   bool CheckGraph(Side side, const LedgerGraph& graph);
   bool CheckDelta(const LedgerGraph& graph);
-  bool CheckReplicas(Side side);
 
   LiveParts& parts_;
   Sides& sides_;
@@ -66,8 +61,8 @@ bool Ending::Run() {
   if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
   if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
   watch_.CheckDigests();
-  return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) && CheckReplicas(Side::kSource) &&
-         CheckReplicas(Side::kCluster);
+  return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) &&
+         sides_.CheckReplicas(Side::kSource) && sides_.CheckReplicas(Side::kCluster);
 }
 
 bool Ending::StopClients() {
@@ -289,24 +284,6 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
       Difference(Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph);
   return difference.empty() ||
          sides_.Fail("delta", "a snapshot with its delta differs from the ledger: " + difference);
-}
-
-bool Ending::CheckReplicas(Side side) {
-  World& world = sides_.world(side);
-  Observer& observer = sides_.observer(side);
-  const auto all = [](NodeId) { return true; };
-  const auto settled = [&] { return !observer.AnyUnresolved(all) && observer.Settled(all); };
-  if (!sides_.Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
-      !sides_.Check(side, observer.CompareLogs())) {
-    return false;
-  }
-  for (uint32_t n = 1; n < world.options().nodes; ++n) {
-    if (!sides_.Check(side, CompareEngines(world, NodeId(0), NodeId(n)))) return false;
-  }
-  const env::KvReader& engine = *world.engine(NodeId(0));
-  return sides_.Check(side, CheckIntents(engine, world.options().shards)) &&
-         sides_.Check(side, CheckIndexes(engine, world.options().shards)) &&
-         sides_.Check(side, CheckCollectDue(engine, world.options().shards));
 }
 
 }  // namespace

@@ -20,14 +20,7 @@ constexpr Duration kSyncLimit = Duration::Seconds(3);
 constexpr Duration kRunUp = Duration::Milliseconds(15);
 
 bool Form(LiveParts& parts) {
-  for (const Side side : kBothSides) parts.sides.world(side).StartAll();
-  const auto all = [](NodeId) { return true; };
-  const bool formed = parts.sides.Poll("both sides to form", [&] {
-    return std::all_of(std::begin(kBothSides), std::end(kBothSides), [&](Side side) {
-      const Observer& observer = parts.sides.observer(side);
-      return observer.versions().Switched() && observer.Settled(all);
-    });
-  });
+  const bool formed = parts.sides.Form();
   parts.proxies.StartAll();
   return formed && parts.clients.SetUp();
 }

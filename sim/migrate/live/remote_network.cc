@@ -157,7 +157,8 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
   pending->timer = pending->loop->After(
       pending->call.timeout, pending->life, "remote.timeout",
       [pending] { pending->End(absl::DeadlineExceededError("no answer in time"), true); });
-  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending};
+  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending,
+                    pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy};
   Random random(pending->loop->Draw(pending->life.actor));
   if (!to || !IsUp(*to) || Happens(random, rates_.lost_percent, "call-refused")) {
     return Break(route, random.UniformDuration(kDelayMax), /*sent=*/false);
@@ -191,6 +192,7 @@ void RemoteNetwork::Send(const Route& route, v1::ClientRequest request, Random& 
 void RemoteNetwork::Arrive(const Route& route, v1::ClientRequest request) {
   if (!IsUp(route.to)) return Break(route, Duration(), /*sent=*/true);
   if (route.to.kind == Host::Kind::kProxy) return ArriveAtProxy(route, std::move(request));
+  if (route.streams) return ArriveAsStream(route, request);
   if (route.link && link_listener_) link_listener_(nullptr);
   WorldOf(route.to).Call(CallerNumber(route.from), NodeId(route.to.number), request,
                          /*write=*/false, [this, route](const CallResult& result) {
@@ -199,6 +201,21 @@ void RemoteNetwork::Arrive(const Route& route, v1::ClientRequest request) {
                            }
                            Break(route, Duration(), /*sent=*/true);
                          });
+}
+
+void RemoteNetwork::ArriveAsStream(const Route& route, const v1::ClientRequest& request) {
+  World::Reader reader;
+  reader.on_part = [this, route](const v1::ClientResponse& part) { RespondWithPart(route, part); };
+  reader.backlog = [route]() -> std::optional<size_t> {
+    const std::shared_ptr<Pending> pending = route.pending.lock();
+    return pending == nullptr || pending->ended ? std::nullopt : pending->call.backlog();
+  };
+  const auto done = [this, route](const CallResult& result) {
+    if (result.kind == CallResult::Kind::kAnswered) return RespondWithPart(route, result.response);
+    Break(route, Duration(), /*sent=*/true);
+  };
+  WorldOf(route.to).Stream(CallerNumber(route.from), NodeId(route.to.number), request,
+                           std::move(reader), done);
 }
 
 void RemoteNetwork::ArriveAtProxy(const Route& route, v1::ClientRequest request) {

@@ -83,11 +83,13 @@ class RemoteNetwork {
     Host to;
     bool link = false;
     std::weak_ptr<Pending> pending;
+    bool streams = false;  // the caller is a proxy whose client has flow control
   };
 
   void Call(Host from, env::RemoteCall call);
   void Send(const Route& route, v1::ClientRequest request, Random& random);
   void Arrive(const Route& route, v1::ClientRequest request);
+  void ArriveAsStream(const Route& route, const v1::ClientRequest& request);
   void ArriveAtProxy(const Route& route, v1::ClientRequest request);
   void Respond(const Route& route, v1::ClientResponse response);
   void RespondWithPart(const Route& route, const v1::ClientResponse& response);

@@ -2,7 +2,12 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/run/collect_watch.h"
+#include "sim/run/engine_equality.h"
+#include "sim/run/index_check.h"
+#include "sim/run/intents.h"
 
 namespace graphdb::sim {
 namespace {
@@ -69,6 +74,33 @@ bool Sides::AwaitReshaper() {
     Step();
   }
   return !ended();
+}
+
+bool Sides::Form() {
+  for (const Side side : kBothSides) world(side).StartAll();
+  const auto formed = [this](Side side) {
+    return observer(side).versions().Switched() &&
+           observer(side).Settled([](NodeId) { return true; });
+  };
+  return Poll("both sides to form", [&] { return absl::c_all_of(kBothSides, formed); });
+}
+
+bool Sides::CheckReplicas(Side side) {
+  World& nodes = world(side);
+  Observer& watch = observer(side);
+  const auto all = [](NodeId) { return true; };
+  const auto settled = [&] { return !watch.AnyUnresolved(all) && watch.Settled(all); };
+  if (!Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
+      !Check(side, watch.CompareLogs())) {
+    return false;
+  }
+  for (uint32_t n = 1; n < nodes.options().nodes; ++n) {
+    if (!Check(side, CompareEngines(nodes, NodeId(0), NodeId(n)))) return false;
+  }
+  const env::KvReader& engine = *nodes.engine(NodeId(0));
+  return Check(side, CheckIntents(engine, nodes.options().shards)) &&
+         Check(side, CheckIndexes(engine, nodes.options().shards)) &&
+         Check(side, CheckCollectDue(engine, nodes.options().shards));
 }
 
 RunResult Sides::SoFar() {

@@ -48,6 +48,10 @@ class Sides final : public PresentRun {
   // Changes the members of the cluster, if the options say so, until the faults end.
   Reshaper& reshaper() { return cluster_.reshaper(); }
   bool AwaitReshaper();
+  // Starts all nodes, and steps until both sides have the newest cluster version.
+  bool Form();
+  // Steps until the replicas have settled, and checks their logs and engines.
+  bool CheckReplicas(Side side);
 
   uint64_t seed() const override { return seed_; }
   EventLoop& loop() override { return active_->world().loop(); }
