@@ -219,6 +219,27 @@ CommandSpec Exhaust() {
 Exit status: 0 no violation, 1 a violation, 2 usage error, 3 the search is incomplete.)"};
 }
 
+CommandSpec Serve() {
+  return {"serve",
+          "Let an application connect to a simulated cluster with faults",
+          {
+              {"--bolt", "ADDRESS", "Listen on HOST:PORT; port 0 is any (default: 127.0.0.1:7687)"},
+              {"--seed", "N", "Seed of the run (default: 1)"},
+              {"--faults", "LEVEL", "none, mild or harsh (default: mild)"},
+              {"--record", "FILE", "Save what the application sends, for --replay"},
+              {"--replay", "FILE", "Repeat a recorded run without the application"},
+              {"--verbose", "", "Also print each statement and its outcome"},
+              {"--mutate", "ID", kMutateHelp},
+          },
+          R"(The database starts empty and is kept in memory. SIGINT or SIGTERM ends the run.
+
+Examples:
+  graphdb-sim serve --bolt 127.0.0.1:7687 --seed 7 --faults harsh --record run.rec
+  graphdb-sim serve --replay run.rec --verbose
+
+Exit status: 0 passed, 1 an oracle failed, 2 usage error, 4 the replay differs from the recording.)"};
+}
+
 CommandSpec Check() {
   return {"check",
           "Check a recorded history for linearizability",
@@ -237,8 +258,8 @@ Exit status: 0 linearizable, 1 not linearizable, 2 usage error, 3 unknown.)"};
 }  // namespace
 
 std::vector<CommandSpec> Commands() {
-  return {Run(),    Explore(), Migrate(), Explain(), Shrink(),
-          Bisect(), Diverge(), Mutants(), Exhaust(), Check()};
+  return {Run(),     Explore(), Migrate(), Explain(), Shrink(), Bisect(),
+          Diverge(), Mutants(), Exhaust(), Serve(),   Check()};
 }
 
 std::string ProgramFooter() {

@@ -37,6 +37,7 @@
 #include "sim/tool/report.h"
 #include "sim/tool/run_apart.h"
 #include "sim/tool/run_spec.h"
+#include "sim/tool/serve_command.h"
 #include "sim/tool/shrink_command.h"
 #include "sim/tripwire/tripwire.h"
 #include "sim/world/scenario.h"
@@ -371,6 +372,7 @@ int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statemen
   if (command == "shrink") return ShrinkMain(line->options, factory, statements);
   if (command == "mutants") return MutantsMain(line->options, factory, statements);
   if (command == "exhaust") return ExhaustMain(line->options);
+  if (command == "serve") return ServeMain(line->options);
   if (command == "check") return CheckMain(line->options);
   absl::StatusOr<Arguments> arguments = ParseArguments(command, line->options);
   if (!arguments.ok()) return Complain(arguments.status().message());

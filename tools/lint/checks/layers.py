@@ -52,7 +52,8 @@ _OURS = re.compile(r"(core|sim|prod|proto|bench|fuzz|scenarios)/")
 _PROD_ONLY = re.compile(r'#\s*include\s*["<](rocksdb/|grpc|yaml-cpp/|spdlog/|CLI/|httplib'
                         r'|prometheus/|openssl/|boost/)')
 # The paths outside prod that may include one of those libraries.
-_PROD_ONLY_EXCEPTIONS = {"rocksdb/": ("sim/rocks_lane/",), "CLI/": ("sim/tool/command_line.cc",)}
+_PROD_ONLY_EXCEPTIONS = {"rocksdb/": ("sim/rocks_lane/",), "CLI/": ("sim/tool/command_line.cc",),
+                         "boost/": ("sim/tool/port/",)}
 
 
 def layer(package):

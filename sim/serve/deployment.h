@@ -1,0 +1,65 @@
+// ServedDeployment: the processes behind the port of `graphdb-sim serve`. A write proxy stands in
+// front of a cluster of three nodes, which has taken over from a single node in a live migration.
+// The migration is never finalized, so that the primary can change at any time.
+//
+// The nodes have the server's default limits, not the small ones of other runs.
+//
+// Deterministic thread only. A call that returns false has ended the run.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "sim/migrate/live/committed_state.h"
+#include "sim/migrate/live/proxies.h"
+#include "sim/migrate/live/remote_network.h"
+#include "sim/migrate/live/sides.h"
+#include "sim/serve/fault_deck.h"
+#include "sim/serve/input.h"
+
+namespace graphdb::sim {
+
+class ServedDeployment {
+ public:
+  // `say` receives a sentence whenever a fault ends or the primary changes.
+  ServedDeployment(const ServeSettings& settings, std::function<void(const std::string&)> say);
+  ~ServedDeployment();
+
+  // Steps until the cluster is the primary and the proxy runs.
+  bool Start();
+  // Ends the faults, and compares the replicas and the two sides.
+  bool CheckAtRest();
+
+  Sides& sides() { return sides_; }
+  migrate::WriteProxy& proxy() { return proxy_->proxy; }
+  Life proxy_life() { return sides_.outside().loop().LifeOf(ProxyActor(0)); }
+
+  // Whether the last fault has ended.
+  bool calm() const { return calm_; }
+  // Begins a fault of the cluster within the time that a commit takes, and describes it. Requires
+  // calm().
+  std::string Strike(CommitFault fault);
+
+ private:
+  ProgramFactory NodesOf(Side side, int64_t clock_unix_ms);
+  // Repeats the operator's command until it succeeds.
+  void Command(const v1::MigrateRequest& command, Duration begun,
+               const std::function<void()>& done);
+  bool RunCommand(const v1::MigrateRequest& command);
+  void RollBackAndCutOver();
+  void PlayAndEnd(FaultAction fault, FaultKind end, std::string ended);
+  bool CompareSides();
+
+  const std::function<void(const std::string&)> say_;
+  Random random_;
+  CommittedState source_;
+  CommittedState cluster_;
+  Sides sides_;
+  RemoteNetwork network_;
+  std::optional<ProxyProcess> proxy_;
+  bool calm_ = true;
+};
+
+}  // namespace graphdb::sim

@@ -1,0 +1,216 @@
+#include "sim/tool/serve_command.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/base/escape.h"
+#include "core/base/status_macros.h"
+#include "sim/mutants/known_mutants.h"
+#include "sim/serve/recording_file.h"
+#include "sim/serve/served_run.h"
+#include "sim/tool/option_reader.h"
+#include "sim/tool/port/port_loop.h"
+#include "sim/tool/report.h"
+#include "sim/tool/stop_signal.h"
+#include "sim/tool/text_file.h"
+#include "sim/tripwire/tripwire.h"
+
+namespace graphdb::sim {
+namespace {
+
+enum ServeStatus { kServePassed = 0, kServeFailed = 1, kServeUsage = 2, kServeDiverged = 4 };
+
+struct ServeArguments {
+  ServeSettings settings;
+  std::string bolt = "127.0.0.1:7687";
+  std::optional<std::string> record;
+  std::optional<std::string> replay;
+  bool verbose = false;
+};
+
+absl::Status TakeServeOption(const GivenOption& option, ServeArguments* parsed) {
+  const auto& [name, value] = option;
+  if (name == "--bolt") parsed->bolt = value;
+  if (name == "--record") parsed->record = value;
+  if (name == "--replay") parsed->replay = value;
+  if (name == "--verbose") parsed->verbose = true;
+  if (name == "--seed" && !absl::SimpleAtoi(value, &parsed->settings.seed)) {
+    return Expected(name, value, "a whole number that is not negative");
+  }
+  if (name == "--faults") {
+    const std::optional<FaultLevel> level = ParseFaultLevel(value);
+    if (!level.has_value()) return Expected(name, value, "none, mild or harsh");
+    parsed->settings.faults = *level;
+  }
+  if (name == "--mutate") {
+    GRAPHDB_ASSIGN_OR_RETURN(parsed->settings.mutant, MutantId(value));
+  }
+  return absl::OkStatus();
+}
+
+// A replay accepts the options of the recorded command, so that --record can be changed to
+// --replay.
+absl::Status CheckAgreement(const GivenOptions& options, const ServeSettings& given,
+                            const ServeSettings& recorded) {
+  for (const auto& [name, value] : options) {
+    if (name == "--record") {
+      return absl::InvalidArgumentError("--record and --replay cannot be used together");
+    }
+    if ((name == "--seed" && given.seed != recorded.seed) ||
+        (name == "--faults" && given.faults != recorded.faults) ||
+        (name == "--mutate" && given.mutant != recorded.mutant)) {
+      return Expected(name, value, "the value in the recording; --replay needs no other option");
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Writes each line through at once, so that the recording of a killed program can be replayed.
+class RecordingWriter {
+ public:
+  // Without a path, nothing is written.
+  explicit RecordingWriter(const std::optional<std::string>& path) : path_(path.value_or("")) {
+    if (!path.has_value()) return;
+    out_.open(path_, std::ios::binary);
+    if (!out_) Fail(std::strerror(errno));
+    // It contains whatever the application sends, including its password.
+    namespace fs = std::filesystem;
+    std::error_code ignored;
+    if (out_ && fs::is_regular_file(path_, ignored)) {
+      fs::permissions(path_, fs::perms::owner_read | fs::perms::owner_write, ignored);
+    }
+  }
+
+  void Append(const std::string& text) {
+    if (!out_.is_open() || !status_.ok()) return;
+    bytes_ += text.size();
+    if (bytes_ > kServeRecordingBytesMax) {
+      return Fail(absl::StrCat("a recording may have at most ", kServeRecordingBytesMax, " bytes"));
+    }
+    if (!(out_ << text).flush()) Fail(std::strerror(errno));
+  }
+
+  const absl::Status& status() const { return status_; }
+
+ private:
+  void Fail(absl::string_view cause) {
+    status_ = absl::UnavailableError(absl::StrCat("cannot write to '", path_, "': ", cause));
+  }
+
+  const std::string path_;
+  std::ofstream out_;
+  size_t bytes_ = 0;
+  absl::Status status_;
+};
+
+void PrintNow(const std::string& line) {
+  std::printf("%s\n", line.c_str());
+  std::fflush(stdout);
+}
+
+void PrintProblem(absl::string_view message) {
+  std::fprintf(stderr, "graphdb-sim: %s\n", EscapeControl(message).c_str());
+}
+
+ServeStatus ConcludeRun(ServedRun& run) {
+  const TripwireArmed armed;
+  const RunResult result = run.Finish();
+  PrintNow(absl::StrCat(run.Summary(), VerdictLine(result), "events=", result.events,
+                        " trace=", TraceHash::HexOf(result.trace_hash)));
+  return result.verdict == RunResult::Verdict::kOk ? kServePassed : kServeFailed;
+}
+
+absl::StatusOr<ServeStatus> ServePort(const ServeArguments& arguments) {
+  WatchForStop();
+  const absl::StatusOr<std::unique_ptr<TcpPort>> listening = TcpPort::Listen(arguments.bolt);
+  if (!listening.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--bolt '", arguments.bolt, "': ", listening.status().message()));
+  }
+  TcpPort& port = **listening;
+  if (!port.is_loopback()) PrintProblem("warning: other machines can connect, without a password");
+  ServeSettings settings = arguments.settings;
+  settings.address = port.address();
+  settings.clock_unix_ms = WallClockUnixMs();
+  RecordingWriter writer(arguments.record);
+  writer.Append(RecordingHeader(settings));
+  GRAPHDB_RETURN_IF_ERROR(writer.status());
+  ServedRun run(settings, {.write = std::bind_front(&TcpPort::Write, &port),
+                           .close = std::bind_front(&TcpPort::Close, &port),
+                           .log = &PrintNow,
+                           .logs_statements = arguments.verbose});
+  {
+    const TripwireArmed armed;
+    run.Start();
+  }
+  PrintNow(absl::StrCat("listening on bolt://", port.address(), " (seed ", settings.seed,
+                        ", faults ", FaultLevelName(settings.faults), "); stop with Ctrl-C"));
+  RunPortLoop(
+      port, run, [&writer] { return StopAsked() || !writer.status().ok(); },
+      [&writer](const RecordedInput& input) { writer.Append(RecordingLine(input)); });
+  const ServeStatus status = ConcludeRun(run);
+  GRAPHDB_RETURN_IF_ERROR(writer.status());
+  if (arguments.record.has_value()) {
+    const std::string quoted = absl::StrReplaceAll(*arguments.record, {{"'", "'\\''"}});
+    PrintNow(absl::StrCat("replay: graphdb-sim serve --replay '", EscapeControl(quoted), "'"));
+  }
+  return status;
+}
+
+ServeStatus ReplayRecording(const ServeRecording& recording, const ServeArguments& arguments) {
+  const TripwireArmed armed;
+  ServedRun run(recording.settings, {.write = [](uint64_t, const std::string&) {},
+                                     .close = [](uint64_t) {},
+                                     .log = &PrintNow,
+                                     .logs_statements = arguments.verbose});
+  run.Start();
+  for (const RecordedInput& recorded : recording.inputs) {
+    run.AdvanceTo(recorded.at);
+    if (run.trace_hash() != recorded.trace) {
+      PrintProblem(
+          absl::StrCat(*arguments.replay, ":", recorded.line,
+                       ": the replay differs from the recorded run; the file was changed "
+                       "at or before this line, or another version of graphdb-sim wrote it"));
+      return kServeDiverged;
+    }
+    run.Take(recorded.input);
+  }
+  if (recording.inputs.empty() || recording.inputs.back().input.kind != ServeInput::Kind::kEnd) {
+    PrintProblem(absl::StrCat("warning: ", *arguments.replay,
+                              " has no line 'end'; it was cut short, or its program was killed"));
+    run.AdvanceTo(run.now() + kServeGapMax);  // to repeat a crash after the last input
+  }
+  return ConcludeRun(run);
+}
+
+absl::StatusOr<ServeStatus> ServeOrReplay(const GivenOptions& options) {
+  ServeArguments arguments;
+  for (const GivenOption& option : options) {
+    GRAPHDB_RETURN_IF_ERROR(TakeServeOption(option, &arguments));
+  }
+  if (!arguments.replay.has_value()) return ServePort(arguments);
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string text,
+                           ReadTextFile("--replay", *arguments.replay, kServeRecordingBytesMax));
+  GRAPHDB_ASSIGN_OR_RETURN(const ServeRecording recording, ParseRecording(text, *arguments.replay));
+  GRAPHDB_RETURN_IF_ERROR(CheckAgreement(options, arguments.settings, recording.settings));
+  return ReplayRecording(recording, arguments);
+}
+
+}  // namespace
+
+int ServeMain(const GivenOptions& options) {
+  const absl::StatusOr<ServeStatus> status = ServeOrReplay(options);
+  if (!status.ok()) PrintProblem(status.status().message());
+  return status.value_or(kServeUsage);
+}
+
+}  // namespace graphdb::sim
