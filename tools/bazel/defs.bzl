@@ -156,7 +156,14 @@ def graphdb_two_process_test(name, program, args = [], data = [], size = "medium
     )
 
 def graphdb_scenario_tests(files):
-    """Each scenario file of this package is run by the simulator, twice."""
+    """Each scenario file of this package is run by the simulator twice, and at the newest version."""
+    native.sh_test(
+        name = "newest_version_test",
+        size = "medium",
+        srcs = ["//tools/bazel:newest_version_test.sh"],
+        args = ["$(rootpath //sim/tool:graphdb-sim)"] + ["$(rootpath %s)" % file for file in files],
+        data = ["//sim/tool:graphdb-sim"] + files,
+    )
     for file in files:
         graphdb_two_process_test(
             name = file[:-len(".txt")] + "_test",
