@@ -102,6 +102,8 @@ bool IsPadded(absl::string_view text, char delimiter) {
 }  // namespace
 
 char DeclaredDelimiter(absl::string_view line) {
+  // Such a line begins a quoted value that continues on the next line.
+  if (std::count(line.begin(), line.end(), '"') % 2 != 0) return 0;
   absl::ConsumePrefix(&line, "\"");
   if (!absl::StartsWithIgnoreCase(line, "sep=") || line.size() <= 4) return 0;
   const auto c = static_cast<unsigned char>(line[4]);

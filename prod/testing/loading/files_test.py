@@ -60,6 +60,7 @@ class LoadCsvTest(unittest.TestCase):
                 ('a,b\n,\n"",""\n" "," "\nc,d\n',
                  [["a", "b"], [None, None], ["", ""], [" ", " "], ["c", "d"]]),
                 (',\n""\n \nTitle\nid,x\n', [[None, None], [""], [" "], ["Title"], ["id", "x"]]),
+                ('"sep=|\nx"\nb\n', [["sep=|\nx"], ["b"]]),
                 ("sep=a\nb\n", [["sep=a"], ["b"]]),
                 ("a, b\nc,  d \n", [["a", " b"], ["c", "  d "]])]:
             for tail in ["RETURN row", "FIELDTERMINATOR ',' RETURN row"]:
