@@ -108,10 +108,12 @@ class LoginsTest(ClusterTest):
         cluster = self.cluster(shards=1)
         self.with_users(cluster)
         snapshot = self.folder() / "full"
-        cluster.cli("snapshot", "create", "--output", snapshot)
+        cluster.cli("snapshot", "create", snapshot)
         cluster.kill()
-        # This node cannot apply the restored users before the founder has admitted it.
-        node = cluster.nodes[1]
+        # While a node of the old cluster answers, no cluster is founded with the restored users.
+        node, survivor, _ = cluster.nodes
+        survivor.start()
+        eventually("the survivor listens", lambda: survivor.log().count("listening for") == 2)
         node.wipe()
         node.restore(snapshot)
         node.start()
