@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/check.h"
@@ -22,13 +20,6 @@ constexpr uint64_t kSeedsMax = 100'000'000;
 
 bool ParseNumber(absl::string_view text, uint64_t* value) {
   return !text.empty() && text[0] >= '0' && text[0] <= '9' && absl::SimpleAtoi(text, value);
-}
-
-std::string ForTheShell(const std::string& word) {
-  const bool plain = std::all_of(word.begin(), word.end(), [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("_-+./:,@", c);
-  });
-  return plain ? word : absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 absl::Status SetSeeds(absl::string_view value, Arguments* arguments) {
@@ -245,17 +236,16 @@ absl::Status CheckCommit(const Arguments& arguments) {
 }
 
 std::string ReplayLine(const Arguments& arguments, uint64_t seed) {
-  std::string line = "tools/dev sim run";
+  std::string line = ReplayProgram() + " run";
   if (arguments.scenario.empty()) {
     absl::StrAppend(&line, arguments.live ? " --live" : " --swarm");
   } else {
-    absl::StrAppend(&line, " --scenario ", ForTheShell(arguments.scenario));
+    absl::StrAppend(&line, " --scenario ", ShellWord(arguments.scenario));
   }
   absl::StrAppend(&line, " --seed ", seed);
   if (arguments.profile_given) absl::StrAppend(&line, " --profile ", arguments.profile);
   if (!arguments.mutant.empty()) absl::StrAppend(&line, " --mutate=", arguments.mutant);
-  absl::StrAppend(&line, " --at ", arguments.commit.empty() ? kUnknownCommit : arguments.commit);
-  return line;
+  return line + ReplayCommitOption(arguments.commit);
 }
 
 }  // namespace graphdb::sim

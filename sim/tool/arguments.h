@@ -11,12 +11,12 @@
 #include "absl/strings/string_view.h"
 #include "core/env/time.h"
 #include "sim/tool/command_line.h"
+#include "sim/tool/replay_line.h"
 
 namespace graphdb::sim {
 
 enum class LogDetail { kNone, kShort, kFull };
 
-inline constexpr char kUnknownCommit[] = "unknown";
 inline constexpr char kDirtySuffix[] = "-dirty";  // as git describe has it
 
 struct Arguments {
@@ -61,7 +61,7 @@ std::string CommitOr(const std::string& given);
 // program doesn't know its own. Changes beside a commit ("-dirty") are nobody's to compare.
 absl::Status CheckCommit(const Arguments& arguments);
 
-// The one line that runs this seed again from a clone.
+// The one line that runs this seed again.
 std::string ReplayLine(const Arguments& arguments, uint64_t seed);
 
 }  // namespace graphdb::sim

@@ -13,6 +13,7 @@
 #include "sim/mutants/known_mutants.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/option_reader.h"
+#include "sim/tool/replay_line.h"
 
 namespace graphdb::sim {
 namespace {
@@ -65,7 +66,7 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Exhau
 }
 
 std::string ReplayLine(const ExhaustArguments& arguments, absl::string_view path) {
-  std::string line = "tools/dev sim exhaust";
+  std::string line = ReplayProgram() + " exhaust";
   for (const ScopeOption& option : kScopeOptions) {
     absl::StrAppend(&line, " ", option.name, " ", arguments.scope.*option.field);
   }

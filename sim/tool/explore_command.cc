@@ -21,6 +21,7 @@
 #include "sim/tool/campaign.h"
 #include "sim/tool/explore_arguments.h"
 #include "sim/tool/out_folder.h"
+#include "sim/tool/replay_line.h"
 #include "sim/tool/report.h"
 #include "sim/tool/shrink_run.h"
 #include "sim/tool/stop_signal.h"
@@ -301,10 +302,10 @@ class Explorer {
 
 std::string TrialReplayLine(const Trial& trial, const std::string& mutant,
                             const std::string& commit) {
-  return absl::StrCat("tools/dev sim run --swarm --seed ", trial.seed,
+  return absl::StrCat(ReplayProgram(), " run --swarm --seed ", trial.seed,
                       trial.profile == trial.seed ? "" : absl::StrCat(" --profile ", trial.profile),
-                      mutant.empty() ? "" : absl::StrCat(" --mutate=", mutant), " --at ",
-                      commit.empty() ? kUnknownCommit : commit);
+                      mutant.empty() ? "" : absl::StrCat(" --mutate=", mutant),
+                      ReplayCommitOption(commit));
 }
 
 int ExploreMain(const GivenOptions& args, const ProgramFactory& factory, bool statements) {

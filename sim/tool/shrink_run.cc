@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "sim/migrate/any_run.h"
 #include "sim/tool/campaign.h"
+#include "sim/tool/replay_line.h"
 #include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
 #include "sim/world/scenario.h"
@@ -183,8 +184,8 @@ std::string ShrunkFile(const Shrunk& shrunk, std::string found, std::string name
   if (file.empty()) file = absl::StrCat(name, ".txt");
   const std::string mutate =
       scenario.mutant.empty() ? "" : absl::StrCat(" --mutate=", scenario.mutant);
-  return WriteScenario(scenario, absl::StrCat("tools/dev sim run --scenario ", file, " --seed ",
-                                              scenario.options.seed, mutate));
+  return WriteScenario(scenario, absl::StrCat(ReplayProgram(), " run --scenario ", ShellWord(file),
+                                              " --seed ", scenario.options.seed, mutate));
 }
 
 }  // namespace graphdb::sim

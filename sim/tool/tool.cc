@@ -34,6 +34,7 @@
 #include "sim/tool/memory_limit.h"
 #include "sim/tool/migrate_command.h"
 #include "sim/tool/mutants_command.h"
+#include "sim/tool/replay_line.h"
 #include "sim/tool/report.h"
 #include "sim/tool/run_apart.h"
 #include "sim/tool/run_spec.h"
@@ -126,8 +127,8 @@ class Tool {
     Scenario scenario = spec_.scenario;
     scenario.options = options;
     std::ofstream out(arguments_.write_scenario);
-    out << WriteScenario(scenario,
-                         absl::StrCat("tools/dev sim run --scenario ", arguments_.write_scenario));
+    out << WriteScenario(scenario, absl::StrCat(ReplayProgram(), " run --scenario ",
+                                                ShellWord(arguments_.write_scenario)));
     out.close();
     if (out.good()) return true;
     Complain(absl::StrCat("--write-scenario '", arguments_.write_scenario,

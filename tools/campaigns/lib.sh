@@ -8,7 +8,7 @@ state=${CAMPAIGN_STATE:-$(mktemp -d)}
 out=${CAMPAIGN_OUT:-$(mktemp -d)}
 mkdir -p "$state" "$out"
 GRAPHDB_COMMIT=$(tree_commit)
-export GRAPHDB_COMMIT
+export GRAPHDB_COMMIT GRAPHDB_SIM_COMMAND='tools/dev sim'
 
 # program //PACKAGE:NAME [FLAG...]: prints the path of the campaign's own copy of it, which no
 # build beside the campaign changes.

@@ -65,10 +65,10 @@ exec '$GRAPHDB' --config '$config' \"\$@\""
 [ ! -e '$config' ] || exec '$CLI' --config '$config' \"\$@\"
 exec '$CLI' --config '$page_scratch/bin/default.yaml' \"\$@\""
   stand_in bin/graphdb-write-proxy "exec '${PROXY:-false}' \"\$@\""
-  stand_in bin/graphdb-sim "exec '${SIM:-false}' \"\$@\""
+  stand_in bin/graphdb-sim "GRAPHDB_SIM_COMMAND= exec -a graphdb-sim '${SIM:-false}' \"\$@\""
   stand_in bazel-bin/prod/client/example/example "exec '${CLIENT_EXAMPLE:-false}' \"\$@\""
   stand_in tools/dev "case \$1 in
-sim) exec '${SIM:-false}' \"\${@:2}\" ;;
+sim) GRAPHDB_SIM_COMMAND='tools/dev sim' exec '${SIM:-false}' \"\${@:2}\" ;;
 property) exec '${PROPERTY_TEST:-false}' \"\${@:2}\" ;;
 esac
 exit 2"
