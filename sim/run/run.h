@@ -68,6 +68,7 @@ struct RunResult {
   std::vector<FaultMoment> moments;         // where they were asked for
   std::map<std::string, uint64_t> cover;
   std::vector<uint32_t> constellations;  // see Observer
+  std::string attachment;  // further results, in a format that the kind of run defines
 
   uint64_t fault_count() const;
 };

@@ -307,7 +307,7 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
 
 MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::Versions& collected,
                                const std::vector<WriteOutcome>& writes,
-                               const std::vector<GraphCount>& counts) const {
+                               const std::vector<GraphCount>& counts, bool holds_copies) const {
   Versions versions;
   const absl::Status read = versions.Read(engine, collected);
   if (!read.ok()) return Violation{"transactions", std::string(read.message())};
@@ -330,7 +330,8 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
     return Violation{
         "transactions", absl::StrCat(names.Of(start, txn), " ", wrong), {.txn = start}};
   }
-  if (MaybeViolation violation = versions.Unexplained()) return violation;
+  if (MaybeViolation violation = versions.Unexplained(); violation && !holds_copies)
+    return violation;
   return versions.CheckCounts(counts);
 }
 

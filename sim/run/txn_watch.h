@@ -46,10 +46,11 @@ class TxnWatch {
   // The group has committed an entry: each once, in the order of its log.
   void OnCommitted(ShardId group, const DecisionView& decision);
   // `engine` has applied all that was committed, and no transaction is undecided. A
-  // violation names the operations of `writes` that the transactions belong to.
+  // violation names the operations of `writes` that the transactions belong to. With
+  // `holds_copies`, versions may also have come from an import or a migration.
   MaybeViolation Check(const env::KvReader& engine, const CollectWatch::Versions& collected,
                        const std::vector<WriteOutcome>& writes,
-                       const std::vector<GraphCount>& counts) const;
+                       const std::vector<GraphCount>& counts, bool holds_copies = false) const;
 
  private:
   using Request = std::pair<uint64_t, uint64_t>;  // session, sequence

@@ -163,6 +163,7 @@ std::string EncodeResult(const RunResult& result) {
   PutNumbers(&out, result.operations);
   PutTape(&out, result.tape);
   PutMoments(&out, result.moments);
+  PutBytes(&out, result.attachment);
   return out;
 }
 
@@ -171,13 +172,14 @@ bool DecodeResult(absl::string_view bytes, RunResult* result) {
   bool good = true;
   VisitNumbers(*result, [&](uint64_t& number) { good = good && in.Varint64(&number); });
   uint64_t verdict = 0, time = 0, slowest_ack = 0;
-  absl::string_view oracle, message, left_out, unrecoverable;
+  absl::string_view oracle, message, left_out, unrecoverable, attachment;
   good = good && in.Varint64(&verdict) && in.Varint64(&time) && in.Varint64(&slowest_ack) &&
          in.Bytes(&oracle) && in.Bytes(&message) && in.Bytes(&left_out) &&
          in.Bytes(&unrecoverable) && ReadCounts(&in, &result->excused) &&
          ReadCounts(&in, &result->faults) && ReadCounts(&in, &result->cover) &&
          ReadPatterns(&in, &result->constellations) && ReadNumbers(&in, &result->operations) &&
-         ReadTape(&in, &result->tape) && ReadMoments(&in, &result->moments);
+         ReadTape(&in, &result->tape) && ReadMoments(&in, &result->moments) &&
+         in.Bytes(&attachment);
   if (!good || verdict > 2) return false;
   result->verdict = static_cast<RunResult::Verdict>(verdict);
   result->virtual_time = Duration::Nanoseconds(static_cast<int64_t>(time));
@@ -186,6 +188,7 @@ bool DecodeResult(absl::string_view bytes, RunResult* result) {
   result->message = std::string(message);
   result->left_out = std::string(left_out);
   result->unrecoverable = std::string(unrecoverable);
+  result->attachment = std::string(attachment);
   return in.empty();
 }
 

@@ -43,7 +43,6 @@ class Ending {
   bool CheckRefusesWrites(Side side);
   bool CheckGraph(Side side, const LedgerGraph& graph);
   bool CheckDelta(const LedgerGraph& graph);
-  bool CheckReplicas(Side side);
 
   LiveParts& parts_;
   Sides& sides_;
@@ -66,8 +65,8 @@ bool Ending::Run() {
   if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
   if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
   watch_.CheckDigests();
-  return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) && CheckReplicas(Side::kSource) &&
-         CheckReplicas(Side::kCluster);
+  return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) &&
+         CheckReplicas(sides_, Side::kSource) && CheckReplicas(sides_, Side::kCluster);
 }
 
 bool Ending::StopClients() {
@@ -291,25 +290,25 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
          sides_.Fail("delta", "a snapshot with its delta differs from the ledger: " + difference);
 }
 
-bool Ending::CheckReplicas(Side side) {
-  World& world = sides_.world(side);
-  Observer& observer = sides_.observer(side);
+}  // namespace
+
+bool CheckReplicas(Sides& sides, Side side) {
+  World& world = sides.world(side);
+  Observer& observer = sides.observer(side);
   const auto all = [](NodeId) { return true; };
   const auto settled = [&] { return !observer.AnyUnresolved(all) && observer.Settled(all); };
-  if (!sides_.Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
-      !sides_.Check(side, observer.CompareLogs())) {
+  if (!sides.Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
+      !sides.Check(side, observer.CompareLogs())) {
     return false;
   }
   for (uint32_t n = 1; n < world.options().nodes; ++n) {
-    if (!sides_.Check(side, CompareEngines(world, NodeId(0), NodeId(n)))) return false;
+    if (!sides.Check(side, CompareEngines(world, NodeId(0), NodeId(n)))) return false;
   }
   const env::KvReader& engine = *world.engine(NodeId(0));
-  return sides_.Check(side, CheckIntents(engine, world.options().shards)) &&
-         sides_.Check(side, CheckIndexes(engine, world.options().shards)) &&
-         sides_.Check(side, CheckCollectDue(engine, world.options().shards));
+  return sides.Check(side, CheckIntents(engine, world.options().shards)) &&
+         sides.Check(side, CheckIndexes(engine, world.options().shards)) &&
+         sides.Check(side, CheckCollectDue(engine, world.options().shards));
 }
-
-}  // namespace
 
 bool EndMigration(LiveParts& parts) { return Ending(parts).Run(); }
 

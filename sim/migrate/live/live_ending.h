@@ -10,5 +10,8 @@ namespace graphdb::sim {
 
 // Returns false if the run has ended with a verdict.
 bool EndMigration(LiveParts& parts);
+// Waits until the replicas of one side have settled, and checks their logs and engines. Requires
+// that every node holds every shard. Returns false as above.
+bool CheckReplicas(Sides& sides, Side side);
 
 }  // namespace graphdb::sim
