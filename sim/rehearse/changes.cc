@@ -1,0 +1,241 @@
+#include "sim/rehearse/changes.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/migrate/transfer/comparison.h"
+
+namespace graphdb::sim::rehearse {
+namespace {
+
+constexpr Duration kBetweenSteps = Duration::Seconds(1);
+constexpr Duration kLoadWithoutChange = Duration::Seconds(6);
+constexpr Duration kDrainLimit = Duration::Seconds(5);
+constexpr uint32_t kShiftedPercent = 50;
+
+class Procedure {
+ public:
+  Procedure(Deployment& deployment, Clients& clients)
+      : deployment_(deployment),
+        sides_(deployment.sides()),
+        cluster_(sides_.world(Side::kCluster)),
+        clients_(clients),
+        random_(StreamSeed(sides_.seed(), "rehearse.operator", 0)) {}
+
+  bool Run() { return Wait() && Perform() && Wait(); }
+
+ private:
+  using Action = LiveStep::Action;
+
+  bool Perform() {
+    switch (deployment_.run().change) {
+      case Change::kStandardMigration:
+        return MigrateWithDowntime();
+      case Change::kLiveMigration:
+        return MigrateLive();
+      case Change::kUpgrade:
+        return Upgrade();
+      case Change::kAddNode:
+        return AddNode();
+      case Change::kReplaceNode:
+        return ReplaceNode();
+      case Change::kNone:
+        break;
+    }
+    return sides_.For(kLoadWithoutChange);
+  }
+
+  bool Wait() { return sides_.For(kBetweenSteps) && AwaitBurst(); }
+  // The next command then meets running transactions.
+  bool AwaitBurst() {
+    return sides_.For(DuringNextBurst(deployment_.elapsed(), random_) - deployment_.elapsed());
+  }
+  bool Announce(const std::string& step) {
+    deployment_.NoteStep(step);
+    return true;
+  }
+
+  // Odd seeds restore the last delta before the cluster starts, and even seeds import it.
+  bool MigrateWithDowntime() {
+    if (!TakeSnapshot(/*incremental=*/false) || !Announce("graphdb restore") ||
+        !deployment_.Restore(file_, /*incremental=*/false)) {
+      return false;
+    }
+    const bool imports = sides_.seed() % 2 == 0;
+    if (imports && !(StartCluster() && SetReadOnly(Side::kCluster, true))) return false;
+    if (!Wait() || !SetReadOnly(Side::kSource, true) || !TakeSnapshot(/*incremental=*/true)) {
+      return false;
+    }
+    Announce(imports ? "import" : "graphdb restore --incremental");
+    const bool copied = imports
+                            ? deployment_.Import(Side::kCluster, file_)
+                            : deployment_.Restore(file_, /*incremental=*/true) && StartCluster();
+    if (!copied || !Announce("diff") || !Compare()) return false;
+    if (imports && !SetReadOnly(Side::kCluster, false)) return false;
+    Announce("point the application at the cluster");
+    clients_.ConnectTo(Side::kCluster);
+    return Wait();
+  }
+
+  bool StartCluster() { return Announce("start the cluster") && deployment_.Start(Side::kCluster); }
+
+  bool TakeSnapshot(bool incremental) {
+    Announce(incremental ? "snapshot create --incremental" : "snapshot create");
+    v1::AdminRequest request;
+    request.mutable_snapshot()->set_incremental(incremental);
+    request.mutable_snapshot()->set_base_id(file_id_);
+    const std::optional<v1::AdminResponse> answer = deployment_.Require(Side::kSource, request);
+    if (!answer.has_value()) return false;
+    file_ = answer->snapshot().data();
+    file_id_ = answer->snapshot().snapshot_id();
+    return true;
+  }
+
+  bool SetReadOnly(Side side, bool enable) {
+    Announce(absl::StrCat("readonly ", enable ? "enable" : "disable", " on ", SideName(side)));
+    v1::AdminRequest request;
+    request.mutable_read_only()->set_enable(enable);
+    return deployment_.Require(side, request).has_value();
+  }
+
+  std::optional<migrate::Comparison> Compare() {
+    Terminals& terminals = deployment_.terminals();
+    absl::StatusOr<migrate::Comparison> comparison;
+    const bool compared = deployment_.Repeat("a comparison of both sides", [&] {
+      comparison = migrate::CompareGraphs(terminals.CallTo(Side::kSource),
+                                          terminals.CallTo(Side::kCluster), {});
+      return comparison.ok();
+    });
+    if (!compared) return std::nullopt;
+    if (comparison->differences() == 0) return *std::move(comparison);
+    sides_.Fail("comparison", absl::StrCat("the cluster differs from the source in ",
+                                           comparison->differences(), " of its elements"));
+    return std::nullopt;
+  }
+
+  // Even seeds also rehearse the way back.
+  bool MigrateLive() {
+    if (!Migrate("start", Action::kStart) || !AwaitSync() || !Verify() ||
+        !Migrate(absl::StrCat("shift-reads ", kShiftedPercent), Action::kShift, kShiftedPercent) ||
+        !Switch("cutover", Action::kCutover)) {
+      return false;
+    }
+    if (sides_.seed() % 2 == 0 &&
+        !(Switch("rollback", Action::kRollback) && Switch("cutover", Action::kCutover))) {
+      return false;
+    }
+    return Wait() && Migrate("finalize", Action::kFinalize) &&
+           sides_.Until("both sides to have their final roles",
+                        [this] { return deployment_.watch().state().settled(); });
+  }
+
+  bool Migrate(const std::string& command, Action action, uint32_t number = 0) {
+    Announce("migrate " + command);
+    std::string refusal;
+    return deployment_.Repeat(absl::StrCat("`migrate ", command, "` to succeed"), [&] {
+      const auto answer = deployment_.terminals().Command(action, number);
+      if (!answer.has_value() || answer->error().code() == 0) return answer.has_value();
+      if (std::exchange(refusal, answer->error().message()) != answer->error().message()) {
+        Announce(absl::StrCat("migrate ", command, " is refused and repeated: ", refusal));
+      }
+      Wait();
+      return false;
+    });
+  }
+
+  bool Switch(const std::string& command, Action action) {
+    return Wait() && AwaitSync() && AwaitBurst() && Migrate(command, action);
+  }
+
+  bool AwaitSync() {
+    return deployment_.Repeat("the follower to catch up", [this] {
+      const std::optional<v1::MigrationStatus> status = deployment_.terminals().Status();
+      return status.has_value() && status->synced();
+    });
+  }
+
+  bool Verify() {
+    Announce("migrate verify");
+    const std::optional<migrate::Comparison> comparison = Compare();
+    if (!comparison.has_value()) return false;
+    v1::AdminRequest request;
+    v1::MigrationVerification* const result = request.mutable_migrate()->mutable_verified();
+    result->set_timestamp(comparison->target_timestamp);
+    result->set_compared(comparison->nodes + comparison->relationships);
+    return deployment_.Require(Side::kCluster, request).has_value();
+  }
+
+  bool Upgrade() {
+    for (uint32_t n = 0; n < cluster_.options().nodes; ++n) {
+      const NodeId node(n);
+      Announce(absl::StrCat("restart ", NodeName(node), " with the new program"));
+      deployment_.Apply(Side::kCluster, node, FaultKind::kUpgrade, kDrainLimit);
+      const auto restarted = [&] {
+        return cluster_.ProgramVersion(node) == shard::kNewestClusterVersion;
+      };
+      if (!sides_.Until("a node to restart", restarted) ||
+          !deployment_.AwaitHealthy(Side::kCluster) || !AwaitBurst()) {
+        return false;
+      }
+    }
+    return Announce("wait for the new cluster version") &&
+           sides_.Poll("the switch to the newest cluster version",
+                       [this] { return sides_.observer(Side::kCluster).versions().Switched(); });
+  }
+
+  bool AddNode() {
+    const NodeId node(cluster_.options().nodes - 1);
+    Announce("node add " + NodeName(node));
+    v1::AdminRequest request;
+    v1::NodeChange* const added = request.mutable_membership()->mutable_add();
+    added->set_name(NodeName(node));
+    added->set_raft_address(NodeName(node) + ":9001");
+    added->set_client_address(Host::Node(Side::kCluster, node.value()).address());
+    if (!deployment_.Require(Side::kCluster, request)) return false;
+    Announce("start " + NodeName(node));
+    deployment_.Apply(Side::kCluster, node, FaultKind::kRestart);
+    if (!deployment_.AwaitPlacement()) return false;
+    clients_.ConnectTo(Side::kCluster);
+    request.mutable_membership()->mutable_balance();
+    return Wait() && Announce("shard balance") && deployment_.Require(Side::kCluster, request) &&
+           deployment_.AwaitPlacement();
+  }
+
+  // The founder is spared, because its config could found a second cluster while it is cut off.
+  bool ReplaceNode() {
+    const RunOptions& options = cluster_.options();
+    const NodeId node(static_cast<uint32_t>((options.founder + random_.Below(options.nodes - 1)) %
+                                            options.nodes));
+    const std::optional<v1::MembershipState> members = deployment_.Members();
+    if (!members.has_value()) return false;
+    Announce("destroy the disk of " + NodeName(node));
+    cluster_.Wipe(node);
+    v1::AdminRequest request;
+    v1::NodeChange* const replaced = request.mutable_membership()->mutable_replace();
+    replaced->set_name(NodeName(node));
+    replaced->set_store_id(members->nodes(static_cast<int>(node.value())).store_id());
+    // The command is refused as long as the node seems to be running.
+    const auto replace = [&] {
+      const auto answer = deployment_.terminals().Admin(Side::kCluster, request);
+      return answer.has_value() && answer->error().code() == 0;
+    };
+    return Wait() && Announce("node replace " + NodeName(node)) &&
+           deployment_.Repeat("`node replace` to succeed", replace) && deployment_.AwaitPlacement();
+  }
+
+  Deployment& deployment_;
+  Sides& sides_;
+  World& cluster_;
+  Clients& clients_;
+  Random random_;
+  std::string file_;  // the newest snapshot or delta
+  std::string file_id_;
+};
+
+}  // namespace
+
+bool PerformChange(Deployment& deployment, Clients& clients) {
+  return Procedure(deployment, clients).Run();
+}
+
+}  // namespace graphdb::sim::rehearse

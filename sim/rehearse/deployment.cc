@@ -1,0 +1,190 @@
+#include "sim/rehearse/deployment.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "core/migrate/transfer/importer.h"
+#include "sim/world/cluster_program.h"
+
+namespace graphdb::sim::rehearse {
+namespace {
+
+constexpr Duration kOperatorPause = Duration::Milliseconds(100);
+// Far longer than the faults last.
+constexpr Duration kGoalLimit = Duration::Seconds(180);
+
+// The oracle `transactions` takes the limits from the knobs.
+void UseServerLimits(NodeKnobs* knobs) {
+  const cluster::NodeOptions server;
+  knobs->log_segment_bytes = server.log_segment_bytes;
+  knobs->log_bytes_max = server.log_bytes_max;
+  knobs->write_keys_max = server.tuning.write_keys_max;
+  knobs->write_bytes_max = server.tuning.write_bytes_max;
+  knobs->read_keys_max = server.tuning.read_keys_max;
+  knobs->read_ranges_max = server.tuning.read_ranges_max;
+  knobs->commit_bytes_max = server.tuning.commit_bytes_max;
+  knobs->piece_keys = server.tuning.piece_keys;
+}
+
+void Configure(Side side, const Layout& layout, cluster::NodeOptions* node) {
+  // Only a node that is added later has itself among its peers.
+  const bool added = node->self.value() >= layout.size();
+  if (!added) node->peers.resize(layout.size());
+  for (uint32_t n = 0; n < node->peers.size(); ++n) {
+    node->peers[n].name = ActorName(Host::Node(side, n).actor());
+    node->peers[n].client_address = Host::Node(side, n).address();
+  }
+  const NodeSettings& given = layout.nodes[added ? 0 : node->self.value()];
+  const cluster::NodeOptions server;
+  node->standalone = layout.standalone;
+  node->tuning = server.tuning;
+  node->max_append_entries = given.max_append_entries;
+  node->transfer_bytes_per_second = given.transfer_bytes_per_second;
+  node->adjacency_cache_lists = given.adjacency_cache_lists.value_or(server.adjacency_cache_lists);
+  node->node_cache_bytes = given.node_cache_bytes.value_or(server.node_cache_bytes);
+  node->memory_budget_bytes = given.memory_budget_bytes.value_or(server.memory_budget_bytes);
+  node->holds.retention = given.hold_retention.value_or(server.holds.retention);
+  node->holds.lease = given.hold_lease.value_or(server.holds.lease);
+  node->holds.budget_bytes = given.hold_budget_bytes.value_or(server.holds.budget_bytes);
+}
+
+}  // namespace
+
+Deployment::Deployment(const System& system, const Case& run, RunTrace trace)
+    : system_(system),
+      run_(run),
+      sides_(run.seed, SetupOf(Side::kSource), SetupOf(Side::kCluster), std::move(trace)) {
+  sides_.world(Side::kCluster)
+      .SetReshaping(run.change == Change::kAddNode || run.change == Change::kReplaceNode ||
+                    system.cluster.replication_factor < system.cluster.size());
+  if (run.change == Change::kLiveMigration) return;
+  // MigrationWatch applies only to a live migration, so its listeners are replaced.
+  for (const Side side : kBothSides) {
+    sides_.world(side).SetApplyListener(
+        [this, side](ShardId group, LogIndex index, const env::KvBatch& batch) {
+          NoteCommits(side, group, index, batch);
+        });
+  }
+}
+
+Sides::Setup Deployment::SetupOf(Side side) {
+  const Layout& given = layout(side);
+  RunOptions options;
+  options.seed = StreamSeed(run_.seed, "rehearse.world", static_cast<uint64_t>(side));
+  options.nodes = given.size() + (side == Side::kCluster && run_.change == Change::kAddNode);
+  options.shards = given.shards;
+  options.founder = given.founder + 1;
+  options.replication_factor = given.standalone ? 0 : given.replication_factor;
+  options.version = shard::kNewestClusterVersion - (run_.change == Change::kUpgrade ? 1 : 0);
+  UseServerLimits(&options.knobs);
+  const ProgramFactory nodes = EditedClusterProgramFactory(
+      [side, &given](cluster::NodeOptions* node) { Configure(side, given, node); });
+  return {options, [this, side, nodes](const ProgramOptions& program, env::Env& env) {
+            if (side == Side::kCluster && restore_) return MakeRestoreProgram(&*restore_, env);
+            env.remote = &network_.RemoteOf(Host::Node(side, program.self.value()));
+            return nodes(program, env);
+          }};
+}
+
+void Deployment::NoteCommits(Side side, ShardId group, LogIndex index, const env::KvBatch& batch) {
+  LogIndex& applied = applied_[{side, group}];
+  if (group == kMetaGroup || index <= applied) return;
+  applied = index;
+  std::vector<RetryWatch::Commit> commits;
+  sides_.Check(side, RetryWatch().OnBatch(group, v1::LIVE_NONE, batch, &commits));
+  for (const auto& [session, sequence, record] : commits) {
+    const LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
+    sides_.Check(side, history_.OnCommit(session, sequence, commit, record.result()));
+  }
+}
+
+void Deployment::NoteStep(const std::string& text) {
+  timeline_.push_back({.kind = Entry::Kind::kStep, .at = elapsed(), .text = text});
+  sides_.SayStep(text);
+}
+
+void Deployment::Apply(Side side, NodeId node, FaultKind kind, Duration amount) {
+  FaultAction action;
+  action.kind = kind;
+  action.target.node = node;
+  action.amount = amount;
+  sides_.world(side).Apply(action);
+}
+
+bool Deployment::Start(Side side) {
+  for (uint32_t n = 0; n < layout(side).size(); ++n) Apply(side, NodeId(n), FaultKind::kRestart);
+  return sides_.Poll(absl::StrCat(SideName(side), " to form"),
+                     [&] { return sides_.observer(side).versions().Switched(); }) &&
+         AwaitHealthy(side) && (layout(side).standalone || AwaitPlacement());
+}
+
+bool Deployment::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
+  const Duration end = sides_.now() + kGoalLimit;
+  while (!sides_.ended() && !attempt() && sides_.For(kOperatorPause)) {
+    if (sides_.now() <= end) continue;
+    sides_.FailToProgress(
+        absl::StrCat("timed out after ", DurationText(kGoalLimit), " waiting for ", goal));
+  }
+  return !sides_.ended();
+}
+
+std::optional<v1::AdminResponse> Deployment::Require(Side side, const v1::AdminRequest& request) {
+  std::optional<v1::AdminResponse> answer;
+  const auto ask = [&] { return (answer = terminals_.Require(side, request)).has_value(); };
+  return Repeat("the answer to an admin request", ask) ? answer : std::nullopt;
+}
+
+std::optional<v1::MembershipState> Deployment::Members() {
+  v1::AdminRequest request;
+  request.mutable_membership()->set_list(true);
+  const std::optional<v1::AdminResponse> answer = Require(Side::kCluster, request);
+  return answer ? std::optional(answer->membership()) : std::nullopt;
+}
+
+bool Deployment::AwaitHealthy(Side side) {
+  v1::AdminRequest request;
+  request.mutable_cluster_status();
+  return Repeat(absl::StrCat(SideName(side), " to become healthy"), [&] {
+    const std::optional<v1::AdminResponse> answer = Require(side, request);
+    return answer && answer->cluster_status().voters() >= layout(side).size() &&
+           absl::c_all_of(answer->cluster_status().nodes(),
+                          [](const v1::NodeStatus& node) { return node.health() == v1::HEALTHY; });
+  });
+}
+
+bool Deployment::AwaitPlacement() {
+  return Repeat("all nodes to join and all replicas to be in place", [&] {
+    const std::optional<v1::MembershipState> state = Members();
+    const auto active = [](const auto& node) { return node.state() == v1::MemberInfo::ACTIVE; };
+    return state && absl::c_all_of(state->nodes(), active) &&
+           absl::c_all_of(state->shards(), [](const auto& shard) { return shard.settled(); });
+  });
+}
+
+bool Deployment::Import(Side side, const std::string& file) {
+  return Repeat("an import to finish", [&] {
+    const auto run = static_cast<uint64_t>(sides_.now().nanoseconds());
+    migrate::Importer importer(terminals_.CallTo(side), {.run = run});
+    migrate::SnapshotReader reader(&importer);
+    absl::Status status = reader.Feed(file);
+    if (status.ok()) status = reader.Finish().status();
+    if (status.ok() || absl::IsCancelled(importer.cluster_error())) return status.ok();
+    return sides_.Fail("import", absl::StrCat("a valid file was refused: ", status.message()));
+  });
+}
+
+bool Deployment::Restore(std::string file, bool incremental) {
+  const NodeId founder(system_.cluster.founder);
+  restore_.emplace().file = std::move(file);
+  restore_->incremental = incremental;
+  Apply(Side::kCluster, founder, FaultKind::kRestart);
+  if (!sides_.Until("the restore to end", [&] { return restore_->result.has_value(); })) {
+    return false;
+  }
+  Apply(Side::kCluster, founder, FaultKind::kCrash);
+  const absl::Status status = restore_->result->status();
+  restore_.reset();
+  return status.ok() ||
+         sides_.Fail("restore", absl::StrCat("a valid file was refused: ", status.message()));
+}
+
+}  // namespace graphdb::sim::rehearse

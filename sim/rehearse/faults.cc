@@ -1,0 +1,123 @@
+#include "sim/rehearse/faults.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "sim/rehearse/clients.h"
+
+namespace graphdb::sim::rehearse {
+namespace {
+
+constexpr Duration kFaultPeriod = Duration::Milliseconds(1500);
+constexpr int64_t kFaultMsMin = 100;
+constexpr int64_t kFaultMsMax = 1800;
+constexpr Duration kSlowSync = Duration::Milliseconds(200);
+constexpr NetworkRates kLossyNetwork = {
+    .drop_ppm = 50'000, .duplicate_ppm = 50'000, .tail_ppm = 100'000};
+
+// One fault. Each method starts one kind, schedules its end and describes it.
+class Fault {
+ public:
+  Fault(Deployment& deployment, Side side, NodeId node, Duration length)
+      : deployment_(deployment),
+        world_(deployment.sides().world(side)),
+        side_(side),
+        host_(Host::Node(side, node.value())),
+        length_(length) {
+    begin_.target.node = end_.target.node = node;
+    end_.at = length;
+  }
+
+  std::string CutPower() { return Play(FaultKind::kCrash, FaultKind::kRestart, " loses power"); }
+  std::string Kill() {
+    begin_.power = false;
+    return Play(FaultKind::kCrash, FaultKind::kRestart, " is killed and stays down");
+  }
+  std::string Isolate() {
+    begin_.groups = {{begin_.target.node}};
+    for (const Host other : deployment_.network().NodesOf(OtherSide(side_))) {
+      Cut(host_, other);
+      Cut(other, host_);
+    }
+    return Play(FaultKind::kPartition, FaultKind::kHeal, " is cut off from the other nodes");
+  }
+  std::string Stall() {
+    deployment_.Apply(side_, begin_.target.node, FaultKind::kPause, length_);
+    return ActorName(host_.actor()) + " stalls";
+  }
+  std::string SlowDisk() {
+    begin_.amount = kSlowSync;
+    end_.amount = world_.options().disk.sync_latency_max;
+    return Play(FaultKind::kSlowDisk, FaultKind::kSlowDisk, " has a slow disk");
+  }
+  std::string DisturbNetwork() {
+    if (world_.options().nodes == 1) return LoseAnswers();
+    begin_.network = kLossyNetwork;
+    return Play(FaultKind::kNetwork, FaultKind::kNetwork, " and its peers have a lossy network");
+  }
+  std::string LoseAnswers() {
+    Cut(host_, {Host::Kind::kProxy, 0});
+    for (uint32_t n = 0; n < kClientHosts; ++n) Cut(host_, {Host::Kind::kClient, n});
+    return absl::StrCat("the answers of ", ActorName(host_.actor()), " are lost");
+  }
+  std::string KillProxy() {
+    if (deployment_.run().change != Change::kLiveMigration) return LoseAnswers();
+    deployment_.proxies().Kill(0, length_);
+    return "the write proxy is killed and stays down";
+  }
+
+ private:
+  std::string Play(FaultKind begin, FaultKind end, const char* description) {
+    begin_.kind = begin;
+    end_.kind = end;
+    world_.Play({begin_, end_});
+    return ActorName(host_.actor()) + description;
+  }
+  void Cut(Host from, Host to) { deployment_.network().Cut(from, to, world_.now() + length_); }
+
+  Deployment& deployment_;
+  World& world_;
+  const Side side_;
+  const Host host_;
+  const Duration length_;
+  FaultAction begin_;
+  FaultAction end_;
+};
+
+constexpr std::string (Fault::*kFaultKinds[])() = {
+    &Fault::CutPower, &Fault::Kill,           &Fault::Isolate,     &Fault::Stall,
+    &Fault::SlowDisk, &Fault::DisturbNetwork, &Fault::LoseAnswers, &Fault::KillProxy};
+
+void Strike(Deployment& deployment, uint32_t number, Random random) {
+  std::vector<std::pair<Side, NodeId>> members;
+  for (const Side side : kBothSides) {
+    World& world = deployment.sides().world(side);
+    for (uint32_t n = 0; n < world.options().nodes; ++n) {
+      const Program* const program = world.program(NodeId(n));
+      if (program != nullptr && program->MemberStore() != StoreId()) members.emplace_back(side, n);
+    }
+  }
+  if (members.empty() || !deployment.sides().faults_on()) return;
+  const Duration length = Duration::Milliseconds(random.Between(kFaultMsMin, kFaultMsMax));
+  const auto kind = kFaultKinds[random.Below(std::size(kFaultKinds))];
+  const auto [side, node] = members[random.Below(members.size())];
+  const std::string text =
+      absl::StrCat((Fault(deployment, side, node, length).*kind)(), " for ", DurationText(length));
+  deployment.sides().SayFault(text);
+  deployment.timeline().push_back({Entry::Kind::kFault, number, deployment.elapsed(), text});
+}
+
+}  // namespace
+
+void ScheduleFaults(Deployment& deployment) {
+  for (uint32_t number = 1; number <= kFaultsMax; ++number) {
+    if (!Selects(deployment.run().faults, number)) continue;
+    Random random(StreamSeed(deployment.run().seed, "rehearse.fault", number));
+    const Duration earliest = kFaultPeriod * (number - 1) + random.UniformDuration(kFaultPeriod);
+    const Duration at = DuringNextBurst(earliest, random);
+    deployment.sides().After(at, "rehearse.fault",
+                             [&deployment, number, random] { Strike(deployment, number, random); });
+  }
+}
+
+}  // namespace graphdb::sim::rehearse

@@ -1,0 +1,13 @@
+// The faults of a rehearsal. About one begins in each 1.5 s of the load, and each ends by itself.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "sim/rehearse/deployment.h"
+
+namespace graphdb::sim::rehearse {
+
+// Schedules the faults that the case selects. None begins after Sides::EndFaults.
+void ScheduleFaults(Deployment& deployment);
+
+}  // namespace graphdb::sim::rehearse
