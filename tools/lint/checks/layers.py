@@ -47,6 +47,15 @@ _EXCEPTIONS = [
     (re.compile(r"sim/rocks_lane"), re.compile(r"prod/rocks"), False),
     (re.compile(r"core/migrate"), re.compile(r"sim(/.*)?"), True),
 ]
+# The simulator reads a user's files with these headers and targets of prod (ADR 0081). Only the
+# tool may use the package that does so, which keeps them out of every simulated run.
+_USER_FILES = "sim/tool/user_files"
+_FILE_READERS = {
+    "prod/cli/script.h": "//prod/cli:script",
+    "prod/config/config.h": "//prod/config",
+    "prod/files/text_input.h": "//prod/files:text_input",
+    "prod/terminal/escape.h": "//prod/terminal:escape",
+}
 _OURS = re.compile(r"(core|sim|prod|proto|bench|fuzz|scenarios)/")
 _PROD_ONLY = re.compile(r'#\s*include\s*["<](rocksdb/|grpc|yaml-cpp/|spdlog/|CLI/|httplib'
                         r'|prometheus/|openssl/|boost/)')
@@ -84,11 +93,15 @@ def _allowed_inside(user, used, is_test):
 
 def _name(user, used):
     """What a finding calls `user`: its layer, or its package if `used` is in the same layer."""
+    if used == _USER_FILES:
+        return user
     return f"{layer(user)}/{_inner(user)}" if layer(user) == layer(used) else layer(user)
 
 
 def allowed(user, used, is_test):
     """May the package `user` depend on the package `used`?"""
+    if used == _USER_FILES:
+        return user in ("sim/tool", _USER_FILES)
     if layer(user) == layer(used):
         return _allowed_inside(user, used, is_test)
     for who, what, tests_only in _EXCEPTIONS:
@@ -126,7 +139,8 @@ def _check_includes(tree):
             match = re.match(r'#\s*include\s*"([^"]+)"', line)
             if match and _OURS.match(match.group(1)):
                 used = posixpath.dirname(match.group(1))
-                if not allowed(package, used, is_test):
+                is_reader = package == _USER_FILES and match.group(1) in _FILE_READERS
+                if not is_reader and not allowed(package, used, is_test):
                     yield Finding(path, number, "layer",
                                   f"{_name(package, used)} may not use {used}")
             third = _PROD_ONLY.match(line)
@@ -149,7 +163,8 @@ def _check_dependencies(tree):
                 if not label.startswith("//") or not _OURS.match(label[2:].split(":")[0] + "/"):
                     continue
                 used = label[2:].split(":")[0]
-                if not allowed(package, used, _is_test(target)):
+                is_reader = package == _USER_FILES and label in _FILE_READERS.values()
+                if not is_reader and not allowed(package, used, _is_test(target)):
                     user = _name(package, used)
                     yield Finding(path, target.line, "layer",
                                   f"{target.name}: {user} may not depend on {label}")

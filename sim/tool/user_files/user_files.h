@@ -1,0 +1,28 @@
+// Reads the files of a rehearsal with the code that the server and graphdb-cli use for them. The
+// results are plain values, so no code of prod runs inside a simulation (ADR 0081).
+//
+// Calls block. Every error names its file.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "sim/rehearse/plan.h"
+
+namespace graphdb::sim::rehearse {
+
+inline constexpr size_t kScriptFileBytesMax = size_t{4} << 20;
+
+absl::StatusOr<std::vector<Statement>> ReadScript(const std::string& path, ScriptKind kind);
+absl::StatusOr<GraphSample> ReadSnapshot(const std::string& path, uint64_t elements_max);
+// Sets the layouts of `system`. Returns notes on what the rehearsal does not model.
+absl::StatusOr<std::vector<std::string>> ReadConfigs(const std::vector<std::string>& paths,
+                                                     Change change, System* system);
+
+// Escapes invalid UTF-8 and control characters other than LF.
+std::string Printable(absl::string_view text);
+
+}  // namespace graphdb::sim::rehearse
