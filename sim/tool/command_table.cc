@@ -60,6 +60,48 @@ std::vector<OptionSpec> OptionsOfARun(const std::vector<OptionSpec>& own) {
   return options;
 }
 
+CommandSpec Rehearse() {
+  return {
+      "rehearse",
+      "Run your own graph and statements through a change, under faults",
+      {
+          {"--change", "CHANGE",
+           "standard-migration, live-migration, upgrade, add-node, replace-node or none"},
+          {"--statements", "FILE", "Cypher script with the statements that clients run"},
+          {"--invariants", "FILE", "Cypher script with queries that must return no rows"},
+          {"--snapshot", "FILE", "Snapshot or export to start from (default: an empty graph)"},
+          {"--sample", "N", "Most nodes and relationships to take from it (default: 5000)"},
+          {"--config", "FILE", "Config file of a node; may be repeated"},
+          {"--seeds", "A..B", "Run every seed from A to B in parallel"},
+          {"--seed", "N", "Run one seed and print its timeline"},
+          {"--junit", "FILE", "Write a JUnit XML report"},
+          {"--faults", "LIST", "Faults to inject: all (default), none or numbers such as 2,5-7"},
+          {"--requests", "LIST", "Requests to send, in the same form"},
+          {"--shrink", "S", "Seconds for shrinking the first failure (default: 30)"},
+          {"--fail-fast", "", "With --seeds: stop at the first failure"},
+          {"--log", "LEVEL", "With --seed: trace to print: none (default), short or full"},
+          {"--jobs", "N", kJobsHelp},
+          {"--seed-timeout", "S", kTimeoutHelp},
+          {"--mutate", "ID", kMutateHelp},
+          {"--at", "HASH", "Refuse to run unless built from this commit"},
+          {"--force", "", "Run even if --at names another commit"},
+          {"--commit", "HASH", kCommitHelp},
+      },
+      R"help(Comments above a statement control how it runs:
+  // @setup                once, before the load
+  // @name TEXT            its name in the report
+  // @weight N             its relative frequency (default: 1)
+  // @unchecked            its results are not compared with the model
+  // @param x = GENERATOR  integer(1, 9), float(0, 1), choice('a', 'b'), sequence(1000), uuid()
+                           or query(MATCH (p:Person) RETURN p.id)
+
+Examples:
+  graphdb-sim rehearse --change upgrade --statements app.cypher --seeds 1..20
+  graphdb-sim rehearse --change none --statements app.cypher --snapshot graph.json --seed 1
+
+Exit status: 0 passed, 1 a run failed, 2 usage error or bad file, 3 a run was undecided.)help"};
+}
+
 CommandSpec Run() {
   return {"run", "Run a scenario file or randomly generated runs", OptionsOfARun(RunOptionSpecs()),
           R"(Examples:
@@ -237,8 +279,8 @@ Exit status: 0 linearizable, 1 not linearizable, 2 usage error, 3 unknown.)"};
 }  // namespace
 
 std::vector<CommandSpec> Commands() {
-  return {Run(),    Explore(), Migrate(), Explain(), Shrink(),
-          Bisect(), Diverge(), Mutants(), Exhaust(), Check()};
+  return {Rehearse(), Run(),     Explore(), Migrate(), Explain(), Shrink(),
+          Bisect(),   Diverge(), Mutants(), Exhaust(), Check()};
 }
 
 std::string ProgramFooter() {

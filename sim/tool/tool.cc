@@ -34,6 +34,7 @@
 #include "sim/tool/memory_limit.h"
 #include "sim/tool/migrate_command.h"
 #include "sim/tool/mutants_command.h"
+#include "sim/tool/rehearse_command.h"
 #include "sim/tool/replay_line.h"
 #include "sim/tool/report.h"
 #include "sim/tool/run_apart.h"
@@ -365,6 +366,7 @@ int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statemen
   }
   const MessageDescriber describer = describe ? describe : MessageDescriber(&EscapedBytes);
   const std::string& command = line->command;
+  if (command == "rehearse") return RehearseMain(line->options);
   if (command == "explore") return ExploreMain(line->options, factory, statements);
   if (command == "migrate") return MigrateMain(line->options, factory);
   if (command == "diverge") return DivergeMain(*line, factory, statements, describer);
