@@ -11,7 +11,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/known_mutants.h"
@@ -19,6 +18,7 @@
 #include "sim/serve/served_run.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/port/port_loop.h"
+#include "sim/tool/replay_line.h"
 #include "sim/tool/report.h"
 #include "sim/tool/stop_signal.h"
 #include "sim/tool/text_file.h"
@@ -160,8 +160,8 @@ absl::StatusOr<ServeStatus> ServePort(const ServeArguments& arguments) {
   const ServeStatus status = ConcludeRun(run);
   GRAPHDB_RETURN_IF_ERROR(writer.status());
   if (arguments.record.has_value()) {
-    const std::string quoted = absl::StrReplaceAll(*arguments.record, {{"'", "'\\''"}});
-    PrintNow(absl::StrCat("replay: graphdb-sim serve --replay '", EscapeControl(quoted), "'"));
+    PrintNow(absl::StrCat("replay: ", ReplayProgram(), " serve --replay ",
+                          ShellWord(*arguments.record)));
   }
   return status;
 }

@@ -1,3 +1,7 @@
-#include "prod/env/clock.h"
 #include <grpcpp/grpcpp.h>
+
 #include <CLI/CLI.hpp>
+
+#include "prod/config/config.h"
+#include "prod/env/clock.h"
+#include "sim/tool/user_files/user_files.h"

@@ -1,1 +1,3 @@
 #include <CLI/CLI.hpp>
+
+#include "sim/tool/user_files/user_files.h"
