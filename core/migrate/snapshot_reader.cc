@@ -22,6 +22,13 @@ namespace {
 
 constexpr absl::string_view kByteOrderMark = "\xef\xbb\xbf";
 constexpr size_t kHashPieceBytes = 32u << 10;
+// An allocator that continued above a higher number could run out of ids. The header's bound covers
+// such numbers if an allocator has issued them; otherwise a client has chosen the id.
+constexpr uint64_t kFollowedIdLimit = storage::kPlainIdLimit / 2;
+
+bool RaisesAllocator(uint64_t id) {
+  return (storage::IsPlainId(id) ? id : storage::CounterOf(id)) < kFollowedIdLimit;
+}
 
 absl::string_view WithoutTrailingSpace(absl::string_view line) {
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ' || line.back() == '\t')) {
@@ -144,6 +151,8 @@ absl::Status SnapshotReader::On(const SnapshotHeader& line) {
   if (at_ != At::kHeader) return OutOfPlace("a header");
   at_ = At::kSection;
   summary_.header = line;
+  // No allocator gets this far by itself, but a restore of an earlier release could put it there.
+  if (line.id_bound >= storage::kPlainIdLimit) summary_.header.id_bound = kFollowedIdLimit;
   return sink_->OnHeader(line);
 }
 
@@ -199,7 +208,7 @@ absl::Status SnapshotReader::TakeRecord(const RecordShape& shape) {
                                             "; expected ascending keys, each once"));
   }
   last_key_.assign(record.key.data(), record.key.size());
-  summary_.ids.Cover(key.id);
+  if (RaisesAllocator(key.id)) summary_.ids.Cover(key.id);
   tally_.Add(record);
   ++section_records_;
   block_text_bytes_ += line_.size() + 1;

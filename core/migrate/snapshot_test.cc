@@ -93,7 +93,29 @@ TEST(SnapshotFormatTest, GoldenFile) {
   EXPECT_EQ(summary->digest.nodes, 2u);
   EXPECT_EQ(summary->digest.edges, 1u);
   EXPECT_EQ(summary->bytes, golden.size());
-  EXPECT_GT(summary->IdBound(), 9u);
+  EXPECT_EQ(summary->IdBound(), 9u);
+}
+
+TEST(SnapshotReaderTest, NoIdLeavesTheAllocatorWithoutRoom) {
+  const auto bound = [](uint64_t id, uint64_t of_header = 9) {
+    SnapshotHeader header = Header();
+    header.id_bound = of_header;
+    SnapshotWriter writer(header);
+    graph::Node node;
+    node.id = ElementId(id);
+    EXPECT_TRUE(writer.Add(node, Timestamp(7)).ok());
+    writer.Finish();
+    return ReadAll(writer.TakeOutput()).value().IdBound();
+  };
+  constexpr uint64_t kHalf = uint64_t{1} << 47;
+  uint64_t counter = 1000;
+  const uint64_t placed = storage::NextPlacedId(Slot(3), &counter);
+  EXPECT_EQ(bound(placed), counter);
+  EXPECT_EQ(bound(kHalf - 1), kHalf);
+  EXPECT_EQ(bound(kHalf), 9u);
+  EXPECT_EQ(bound(kHalf + 5, kHalf + 100), kHalf + 100);
+  EXPECT_EQ(bound(1, 2 * kHalf), kHalf);
+  for (int bit = 48; bit < 64; ++bit) EXPECT_LE(bound((uint64_t{1} << bit) - 1), kHalf) << bit;
 }
 
 TEST(SnapshotReaderTest, EveryTruncationIsRefused) {

@@ -38,6 +38,19 @@ def header(file):
     return json.loads(file.read_text().splitlines()[0])
 
 
+class IdsTest(ClusterTest):
+    def test_a_copy_with_a_very_large_id_can_create_elements(self):
+        file = Path("core/migrate/testdata/golden.gsnap.jsonl").resolve()
+        restored, imported = self.cluster(size=1), self.cluster(size=1)
+        restored.nodes[0].restore(file)
+        restored.start()
+        imported.start()
+        imported.cli("import", "--format=jsonl", file)
+        for cluster in (restored, imported):
+            cluster.cli("exec", "CREATE ()-[:NEAR]->()")
+            self.assertEqual(cluster.value("MATCH ()-[r:NEAR]->() RETURN count(r)"), 2)
+
+
 class UsersTest(ClusterTest):
     def source(self):
         source = self.cluster(size=1)
