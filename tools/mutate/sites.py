@@ -29,7 +29,10 @@ inline bool SampleReached() {
   static const bool noted = std::fclose(std::fopen(std::getenv("GRAPHDB_REACHED"), "w")) == 0;
   return noted;
 }
-#define SAMPLED(n) (!__builtin_is_constant_evaluated() && kSampled == (n) && SampleReached())
+constexpr bool IsSampled(int number) {
+  return !__builtin_is_constant_evaluated() && kSampled == number && SampleReached();
+}
+#define SAMPLED(number) ::IsSampled(number)
 #endif
 #line 1
 """

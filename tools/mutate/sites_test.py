@@ -9,8 +9,9 @@ from pathlib import Path
 
 from sites import find_sites, plant
 
+COMPILER = ["g++", "-std=c++20", "-Wall", "-Wextra", "-Wconversion", "-Werror"]
 SOURCE = """\
-#define GRAPHDB_COVER(name)
+#define GRAPHDB_COVER(name) (void)0
 int main() {
   int sum = 1'000 - 1'000;
   const char* text = "if (a < b) x = 1;";  // if (c > d) y = 2;
@@ -38,7 +39,7 @@ class SitesTest(unittest.TestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         drop, unreached, *conditions = find_sites("f", SOURCE)
         for condition in conditions:
-            subprocess.run(["g++", "-std=c++20", "-xc++", "-", "-o", folder / "program"], text=True,
+            subprocess.run([*COMPILER, "-xc++", "-", "-o", folder / "program"], text=True,
                            input=plant(SOURCE, {1: drop, 2: unreached, 3: condition}), check=True)
             for number, expected in enumerate([(1, False), (10, True), (1, False), (10, True)]):
                 mark = folder / f"{condition.kind}{number}"
