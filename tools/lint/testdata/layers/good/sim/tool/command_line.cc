@@ -1,3 +1,2 @@
 #include <CLI/CLI.hpp>
-
 #include "sim/tool/user_files/user_files.h"
