@@ -11,6 +11,8 @@ from typing import Iterator
 # Comments, raw strings, strings, characters (but not digit separators) and directives.
 _NOT_CODE = re.compile(r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:[^"\\\n]|\\.)*"'
                        r"|(?<!\w)'(?:[^'\\\n]|\\.)+'|^#(?:\\\n|[^\n])*", re.S | re.M)
+# A guard has no effect on what the compiler evaluates.
+_CONSTEXPR_FUNCTION = re.compile(r"^constexpr [^;{}]*\) \{\n.*?^\}", re.S | re.M)
 _INSTRUMENTATION = re.compile(r"GRAPHDB_(?:BUGGIFY|COVER|CHECK)|[.>]reserve\(|\bLog\(")
 _PLACE = r"\*?[a-zA-Z_](?:\w|::|\.|->|\[[^\]\n]*\])*"
 _STATEMENT = re.compile(
@@ -69,7 +71,9 @@ def _closing(code: str, opening: int) -> int:
 
 
 def _changes(text: str) -> Iterator[tuple[str, int, int, str]]:
-    code = _NOT_CODE.sub(lambda found: re.sub(r"[^\n]", " ", found[0]), text)
+    code = text
+    for hidden in (_NOT_CODE, _CONSTEXPR_FUNCTION):
+        code = hidden.sub(lambda found: re.sub(r"[^\n]", " ", found[0]), code)
     for statement in _STATEMENT.finditer(code):
         words = statement[1]
         balanced = words.count("(") == words.count(")") and words.count("{") == words.count("}")

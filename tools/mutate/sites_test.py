@@ -26,6 +26,10 @@ int main() {
   }
   return sum;
 }
+constexpr int Next(int number) {
+  ++number;
+  return number;
+}
 """
 
 
