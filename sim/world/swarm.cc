@@ -261,9 +261,9 @@ void DrawCrowd(uint64_t seed, RunOptions* options) {
   }
 }
 
-constexpr const char* kStatementKinds[] = {"queries", "ring", "unique", "indexes"};
+constexpr const char* kStatementKinds[] = {"queries", "ring", "unique", "indexes", "phantoms"};
 
-// Statements cost more than batches, so each run has one kind of them at most.
+// Statements cost more than batches, so a run has few kinds of them.
 void DrawStatements(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.statements", 0));
   const uint64_t kind = rng.Below(8);
@@ -272,6 +272,8 @@ void DrawStatements(uint64_t seed, RunOptions* options) {
   if (kind == 4 || kind == 5) options->workloads.push_back({"operator", 1u});
   if (kind == 2 || kind == 3) options->workloads.push_back({kStatementKinds[kind - 1], 2u});
   if (kind == 7) options->workloads.push_back({kStatementKinds[3], clients + 2});
+  Random phantoms(StreamSeed(seed, "swarm.phantoms", 0));
+  if (phantoms.Chance(1, 5)) options->workloads.push_back({kStatementKinds[4], clients + 2});
 }
 
 // Limits that whole transactions of one client lie beyond, and now and then a DETACH

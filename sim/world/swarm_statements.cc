@@ -16,10 +16,10 @@ void DrawFirstNodes(Random& rng, RunOptions* options) {
 }
 
 // Races between searches, writes and changes of the schema.
-void DrawSearches(Random& rng, RunOptions* options) {
+void DrawSearches(const char* workload, Random& rng, RunOptions* options) {
   options->duration = Milliseconds(rng, 3'000, 5'000);
   options->think_mean = Milliseconds(rng, 20, 80);
-  options->workloads.push_back({"indexes", static_cast<uint32_t>(rng.Between(4, 7))});
+  options->workloads.push_back({workload, static_cast<uint32_t>(rng.Between(4, 7))});
   // Unlike the other runs of this kind it has a fault: a node fails while indexes are built.
   FaultAction crash;
   crash.kind = FaultKind::kCrash;
@@ -68,14 +68,18 @@ void DrawQuestions(Random& rng, RunOptions* options) {
 bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.statements_only", 0));
   const uint64_t dice = rng.Below(24);
-  if (dice > 3) return false;
+  if (dice > 4) return false;
   // Of one node mostly: what lies between several is for the others.
   options->nodes = rng.Chance(3, 4) ? 1 : 3;
   options->shards = static_cast<uint32_t>(rng.Between(1, 4));
   options->think_mean = Milliseconds(rng, 5, 25);
   options->knobs.adjacency_cache_lists = rng.Chance(1, 2) ? rng.Below(4) : 1000;
   if (rng.Chance(3, 4)) DrawTuning(seed, &options->knobs);
-  (dice == 0 ? DrawFirstNodes : dice == 3 ? DrawSearches : DrawQuestions)(rng, options);
+  if (dice >= 3) {
+    DrawSearches(dice == 3 ? "indexes" : "phantoms", rng, options);
+  } else {
+    (dice == 0 ? DrawFirstNodes : DrawQuestions)(rng, options);
+  }
   return true;
 }
 

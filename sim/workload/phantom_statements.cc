@@ -1,0 +1,220 @@
+#include "sim/workload/phantom_statements.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "sim/workload/batches.h"
+#include "sim/workload/phantom_clauses.h"
+
+namespace graphdb::sim {
+namespace {
+
+// Longer than the part of a value that an index key holds.
+constexpr size_t kLongPrefixBytes = 120;
+
+constexpr const char* kIndexed[] = {"n.<x>", "n.y", "n.<x>, n.y", "n.y, n.<x>"};
+
+ClauseArguments DrawArguments(int64_t number, Random& rng) {
+  ClauseArguments drawn;
+  drawn.number = number;
+  drawn.label = rng.Chance(2, 3) ? 'A' : 'B';
+  drawn.type = rng.Chance(2, 3) ? 'R' : 'S';
+  drawn.p = rng.Between(0, kPoles - 1);
+  drawn.q = rng.Between(0, kPoles - 1);
+  drawn.v = rng.Between(0, kValues - 1);
+  drawn.u = rng.Between(0, kValues - 1);
+  return drawn;
+}
+
+std::string WithNames(absl::string_view text, uint64_t first) {
+  return absl::StrReplaceAll(text, {{"<A>", absl::StrCat("PhantomA", first)},
+                                    {"<B>", absl::StrCat("PhantomB", first)},
+                                    {"<R>", absl::StrCat("PHANTOM_R", first)},
+                                    {"<S>", absl::StrCat("PHANTOM_S", first)},
+                                    {"<Receipt>", absl::StrCat("Receipt", first)},
+                                    {"<x>", absl::StrCat("x", first)}});
+}
+
+// Fills in the arguments of clauses. It spells numbers as integers or as equal floats, and as
+// literals or as parameters.
+class Speller {
+ public:
+  Speller(uint64_t first, Random& rng, v1::QueryRequest* query)
+      : first_(first), rng_(rng), query_(query) {}
+
+  std::string Spell(absl::string_view clause, const ClauseArguments& arguments) {
+    const std::string v = Number(arguments.v);
+    const std::string u = Number(arguments.u);
+    const std::string text = absl::StrReplaceAll(
+        clause, {{"<L>", std::string{'<', arguments.label, '>'}},
+                 {"<T>", std::string{'<', arguments.type, '>'}},
+                 {"<P>", absl::StrCat(first_ + static_cast<uint64_t>(arguments.p))},
+                 {"<Q>", absl::StrCat(first_ + static_cast<uint64_t>(arguments.q))},
+                 {"<V>", v},
+                 {"<U>", u},
+                 {"<W>", absl::StrCat(arguments.u)},
+                 {"<Y>", absl::StrCat("$prefix + '", arguments.u, "'")},
+                 {"<N>", absl::StrCat(arguments.number)},
+                 {"<Poles>", absl::StrCat(kPoles)}});
+    if (text.find("$prefix") != std::string::npos && !has_prefix_) {
+      AddParameter("prefix")->set_string_value(std::string(kLongPrefixBytes, 'y'));
+      has_prefix_ = true;
+    }
+    return text;
+  }
+
+ private:
+  v1::Value* AddParameter(const std::string& name) {
+    auto* const entry = query_->mutable_parameters()->add_entries();
+    entry->set_key(name);
+    return entry->mutable_value();
+  }
+
+  std::string Number(int64_t value) {
+    const uint64_t form = rng_.Below(4);
+    if (form < 3) return absl::StrCat(value, form == 0 ? ".0" : "");
+    const std::string name = absl::StrCat("v", query_->parameters().entries_size());
+    AddParameter(name)->set_int_value(value);
+    return absl::StrCat("$", name);
+  }
+
+  const uint64_t first_;
+  Random& rng_;
+  v1::QueryRequest* const query_;
+  bool has_prefix_ = false;
+};
+
+// A statement that is put together clause by clause. After each clause there is one row, and the
+// variable `seen` holds what has been read.
+class Composer {
+ public:
+  Composer(uint64_t first, int64_t number, Random& rng)
+      : first_(first), number_(number), rng_(rng), speller_(first, rng, &statement_.query) {}
+
+  void Read(const ReadClause& clause, const ClauseArguments& arguments) {
+    const std::string text = speller_.Spell(clause.text, arguments);
+    if (has_seen_) {
+      absl::StrAppend(&text_, "CALL { ", text,
+                      " AS found RETURN found } WITH seen + found AS seen ");
+    } else {
+      absl::StrAppend(&text_, text, " AS seen ");
+    }
+    has_seen_ = true;
+    steps_.push_back([&clause, arguments](PhantomGraph* graph, Seen* seen) {
+      const Seen found = clause.run(*graph, arguments);
+      seen->insert(seen->end(), found.begin(), found.end());
+    });
+  }
+
+  void ReadAny() {
+    const ReadClause& clause = ReadClauses()[rng_.Below(ReadClauses().size())];
+    Read(clause, DrawArguments(number_, rng_));
+    if (!rng_.Chance(1, 4)) return;
+    // The gateway merges the ranges of two searches of the same kind into one filter.
+    Read(clause, DrawArguments(number_, rng_));
+  }
+
+  void WriteAny() {
+    const WriteClause& clause = WriteClauses()[rng_.Below(WriteClauses().size())];
+    const ClauseArguments arguments = DrawArguments(number_, rng_);
+    const std::string text = speller_.Spell(clause.text, arguments);
+    absl::StrAppend(&text_, has_seen_ ? absl::StrCat("CALL { ", text, " } ")
+                                      : absl::StrCat(text, " WITH count(*) AS written "));
+    statement_.write = true;
+    steps_.push_back(
+        [&clause, arguments](PhantomGraph* graph, Seen*) { clause.run(graph, arguments); });
+  }
+
+  PhantomStatement Finish() && {
+    if (!has_seen_) text_ += "WITH [] AS seen ";
+    if (statement_.write) {
+      absl::StrAppend(&text_, "CREATE (:<Receipt> {number: ", number_, ", seen: seen}) ");
+    }
+    statement_.query.set_text(WithNames(text_ + "RETURN seen", first_));
+    statement_.run = [steps = std::move(steps_), write = statement_.write](PhantomGraph* graph) {
+      Seen seen;
+      for (const auto& step : steps) step(graph, &seen);
+      if (write) ++graph->receipts;
+      std::sort(seen.begin(), seen.end());
+      return seen;
+    };
+    return std::move(statement_);
+  }
+
+ private:
+  const uint64_t first_;
+  const int64_t number_;
+  Random& rng_;
+  PhantomStatement statement_;
+  Speller speller_;
+  std::string text_;
+  bool has_seen_ = false;
+  std::vector<std::function<void(PhantomGraph*, Seen*)>> steps_;
+};
+
+}  // namespace
+
+v1::BatchRequest PhantomStatements::Setup() const {
+  v1::BatchRequest batch;
+  for (const auto& [tag, node] : InitialGraph().nodes) {
+    const uint64_t id = first_ + static_cast<uint64_t>(tag);
+    AddCreateNode(&batch, id, WithNames("<A>", first_), "tag", tag);
+    AddSetInt(&batch, id, WithNames("<x>", first_), *node.x);
+  }
+  return batch;
+}
+
+PhantomGraph PhantomStatements::InitialGraph() {
+  PhantomGraph graph;
+  for (int64_t tag = 0; tag < kPoles; ++tag) graph.nodes[tag] = {{'A'}, tag % kValues, {}};
+  return graph;
+}
+
+PhantomStatement PhantomStatements::Draw(int64_t number, Random& rng) const {
+  Composer composer(first_, number, rng);
+  const uint64_t shape = rng.Below(10);
+  if (shape < 2) {
+    composer.ReadAny();
+    // This tells the oracle how many writes with an unknown outcome have taken effect.
+    composer.Read(CountReceipts(), {});
+  } else if (shape < 6) {
+    composer.ReadAny();
+    composer.WriteAny();
+  } else {
+    composer.WriteAny();
+    if (shape < 8) composer.ReadAny();
+  }
+  return std::move(composer).Finish();
+}
+
+v1::QueryRequest PhantomStatements::DrawSchemaChange(Random& rng) const {
+  const char label = rng.Chance(2, 3) ? 'A' : 'B';
+  const uint64_t which = rng.Below(std::size(kIndexed));
+  const std::string name = absl::StrCat("phantom", first_, std::string(1, label), which);
+  const std::string text =
+      rng.Chance(1, 4) ? absl::StrCat("DROP INDEX ", name, " IF EXISTS")
+                       : absl::StrCat("CREATE INDEX ", name, " IF NOT EXISTS FOR (n:<",
+                                      std::string(1, label), ">) ON (", kIndexed[which], ")");
+  v1::QueryRequest query;
+  query.set_text(WithNames(text, first_));
+  return query;
+}
+
+PhantomStatement PhantomStatements::ReadAll() const {
+  Random rng(first_);
+  Composer composer(first_, 0, rng);
+  for (const ReadClause& clause : DumpClauses()) composer.Read(clause, {});
+  composer.Read(CountReceipts(), {});
+  return std::move(composer).Finish();
+}
+
+v1::QueryRequest PhantomStatements::ReadReceipts() const {
+  v1::QueryRequest query;
+  query.set_text(WithNames("MATCH (r:<Receipt>) RETURN r.seen, r.number", first_));
+  return query;
+}
+
+}  // namespace graphdb::sim
