@@ -15,6 +15,7 @@
 #include "sim/workload/indexes.h"
 #include "sim/workload/leaves.h"
 #include "sim/workload/operator.h"
+#include "sim/workload/pace.h"
 #include "sim/workload/phantoms.h"
 #include "sim/workload/queries.h"
 #include "sim/workload/ring.h"
@@ -266,6 +267,8 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
   if (name == "leaves") return std::make_unique<LeavesWorkload>(FirstIdOf(index));
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));
+  if (name == "pace") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/false);
+  if (name == "pace-handover") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/true);
   if (name == "phantoms") return MakePhantomsWorkload(FirstIdOf(index));
   if (name == "queries") return std::make_unique<QueriesWorkload>(FirstIdOf(index));
   if (name == "ring") return std::make_unique<RingWorkload>(FirstIdOf(index));

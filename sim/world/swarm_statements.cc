@@ -63,12 +63,36 @@ void DrawQuestions(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) options->knobs.rows_per_response = 1 + static_cast<uint32_t>(rng.Below(4));
 }
 
+// The workload judges latencies, so the knobs that add round trips keep their defaults.
+void DrawPace(Random& rng, RunOptions* options) {
+  options->nodes = rng.Chance(1, 4) ? 5 : 3;
+  options->shards = static_cast<uint32_t>(rng.Between(2, 5));
+  options->duration = Duration::Milliseconds(4'500);
+  options->think_mean = Milliseconds(rng, 60, 120);
+  if (rng.Chance(1, 2)) options->knobs.follower_apply_ms = 20;
+  const bool handovers = rng.Chance(1, 3);
+  options->workloads.push_back({handovers ? "pace-handover" : "pace", 8u});
+  for (int i = 0; handovers && i < 3; ++i) {
+    FaultAction transfer = ActionAt(Duration::Milliseconds(2'700 + 600 * i), FaultKind::kTransfer);
+    const uint64_t shard = rng.Below(options->shards + 1);
+    transfer.target.kind = FaultTarget::Kind::kLeader;
+    transfer.target.group =
+        shard == options->shards ? kMetaGroup : ShardId(static_cast<uint16_t>(shard));
+    transfer.to = NodeId(static_cast<uint32_t>(rng.Below(options->nodes)));
+    options->plan.push_back(transfer);
+  }
+}
+
 }  // namespace
 
 bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.statements_only", 0));
   const uint64_t dice = rng.Below(24);
-  if (dice > 4) return false;
+  if (dice > 5) return false;
+  if (dice == 5) {
+    DrawPace(rng, options);
+    return true;
+  }
   // Of one node mostly: what lies between several is for the others.
   options->nodes = rng.Chance(3, 4) ? 1 : 3;
   options->shards = static_cast<uint32_t>(rng.Between(1, 4));
