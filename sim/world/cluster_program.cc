@@ -19,6 +19,7 @@
 #include "core/txn/leader/shard_leader.h"
 #include "proto/shard.pb.h"
 #include "sim/env/mixing.h"
+#include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
 namespace {
@@ -189,7 +190,7 @@ std::optional<size_t> UnsteadyReader() {
   return GRAPHDB_BUGGIFY("client.reads_slowly") ? SIZE_MAX : 0;
 }
 
-class ClusterProgram final : public Program {
+class ClusterProgram final : public Program, public RaftReplicas {
  public:
   ClusterProgram(cluster::NodeOptions options, env::Env& env) : node_(std::move(options), env) {}
 
@@ -225,6 +226,10 @@ class ClusterProgram final : public Program {
 
   void VisitNews(absl::FunctionRef<void(const ReplicaView&)> visit) override {
     node_.VisitStepped([&](const cluster::GroupView& group) { Show(group, visit); });
+  }
+
+  void VisitRaft(absl::FunctionRef<void(ShardId, const raft::Group&)> visit) const override {
+    node_.VisitGroups([&](const cluster::GroupView& group) { visit(group.group, *group.raft); });
   }
 
  private:

@@ -9,6 +9,7 @@
 #include "sim/env/mixing.h"
 #include "sim/env/sim_workers.h"
 #include "sim/world/halt_reason.h"
+#include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
 namespace {
@@ -295,6 +296,7 @@ void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare)
     if (!key.empty()) applied_.OnWrite(node, group, index, batch, key);
     if (write_listener_) write_listener_(node, group, *engine(node), batch);
     if (apply_listener_) apply_listener_(group, index, batch);
+    if (auto* watcher = ActiveWorldWatcher()) watcher->OnWrite(*this, node, group, index, batch);
   });
   const absl::Status started = slot.live->program->Start();
   if (started.ok()) return;
