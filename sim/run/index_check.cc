@@ -83,10 +83,21 @@ std::vector<std::string> EntriesOf(ShardId shard, const v1::ShardIndex& index,
   return entries;
 }
 
-// Each of these returns what is wrong, or nothing.
+using Faults = std::vector<IndexFault>;
 
-std::string CheckEntries(const env::KvReader& engine, ShardId shard, const v1::IndexState& state,
-                         const Scan& scan) {
+IndexFault FaultOf(IndexFault::Kind kind, ShardId shard, absl::string_view key,
+                   absl::string_view what) {
+  Violation violation{"indexes", absl::StrCat(GroupName(shard), " ", what), {.groups = {shard}}};
+  // An entry ends with the node's id and the timestamp of its version.
+  constexpr size_t kTailBytes = 2 * sizeof(uint64_t);
+  if (kind == IndexFault::Kind::kEntry && key.size() >= kTailBytes) {
+    violation.clue.elements = {LoadBig64(key.data() + key.size() - kTailBytes)};
+  }
+  return {kind, std::string(key), std::move(violation)};
+}
+
+void CheckEntries(const env::KvReader& engine, ShardId shard, const v1::IndexState& state,
+                  const Scan& scan, Faults* faults) {
   std::map<std::string, bool> expected;  // -> whether it must be there already
   for (const v1::ShardIndex& index : state.indexes()) {
     for (const NodeVersion& version : scan.versions) {
@@ -97,17 +108,20 @@ std::string CheckEntries(const env::KvReader& engine, ShardId shard, const v1::I
     const storage::KeyRange all = storage::ShardKeyRange(tag, shard);
     for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
       if (expected.erase(std::string(it->key())) != 0) continue;
-      return absl::StrCat("has the index entry ", storage::DescribeKey(it->key()),
-                          ", which no index and version of a node explains");
+      faults->push_back(
+          FaultOf(IndexFault::Kind::kEntry, shard, it->key(),
+                  absl::StrCat("has the index entry ", storage::DescribeKey(it->key()),
+                               ", which no index and version of a node explains")));
     }
   }
   for (const auto& [entry, needed] : expected) {
-    if (needed) return absl::StrCat("lacks the index entry ", storage::DescribeKey(entry));
+    if (!needed) continue;
+    faults->push_back(FaultOf(IndexFault::Kind::kEntry, shard, entry,
+                              "lacks the index entry " + storage::DescribeKey(entry)));
   }
-  return "";
 }
 
-std::string CheckCounts(const env::KvReader& engine, ShardId shard, const Scan& scan) {
+void CheckCounts(const env::KvReader& engine, ShardId shard, const Scan& scan, Faults* faults) {
   std::map<std::string, uint64_t> stored;
   const storage::KeyRange all = storage::ShardKeyRange(Tag::kCount, shard);
   for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
@@ -117,28 +131,29 @@ std::string CheckCounts(const env::KvReader& engine, ShardId shard, const Scan& 
   for (const auto& [name, count] : stored) scanned.emplace(name, 0);
   for (const auto& [name, count] : scanned) {
     if (stored[name] == count) continue;
-    return absl::StrCat("has the count ", stored[name], " for ",
-                        name[0] == 'n' ? "nodes" : "relationships", " `", name.substr(1),
-                        "`, but a scan finds ", count);
+    faults->push_back(FaultOf(IndexFault::Kind::kCount, shard, all.begin + name,
+                              absl::StrCat("has the count ", stored[name], " for ",
+                                           name[0] == 'n' ? "nodes" : "relationships", " `",
+                                           name.substr(1), "`, but a scan finds ", count)));
   }
-  return "";
 }
 
-std::string CheckFilterIntents(const env::KvReader& engine, ShardId shard) {
+void CheckFilterIntents(const env::KvReader& engine, ShardId shard, Faults* faults) {
   const storage::KeyRange all = storage::ShardKeyRange(Tag::kFilterIntent, shard);
   for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
     if (it->key().size() != all.begin.size() + sizeof(uint64_t)) continue;
     const Timestamp start(LoadBig64(it->key().data() + all.begin.size()));
     const auto prepared = engine.Get(shard::PreparedKey(shard, start));
     if (prepared.ok() && prepared->has_value()) continue;
-    return absl::StrCat("has a filter intent of transaction ", start.value(),
-                        ", which is not prepared");
+    faults->push_back(FaultOf(IndexFault::Kind::kFilterIntent, shard, it->key(),
+                              absl::StrCat("has a filter intent of transaction ", start.value(),
+                                           ", which is not prepared")));
+    faults->back().violation.clue.txn = start;
   }
-  return "";
 }
 
-MaybeViolation CheckConstraint(const v1::IndexDefinition& constraint,
-                               const std::vector<graph::Node>& nodes) {
+void CheckConstraint(const v1::IndexDefinition& constraint, const std::vector<graph::Node>& nodes,
+                     Faults* faults) {
   const std::vector<std::string> names(constraint.properties().begin(),
                                        constraint.properties().end());
   std::map<std::string, uint64_t> owners;
@@ -147,15 +162,20 @@ MaybeViolation CheckConstraint(const v1::IndexDefinition& constraint,
     if (!key || (!constraint.label().empty() && !node.HasLabel(constraint.label()))) continue;
     const auto [owner, first] = owners.emplace(*key, node.id.value());
     if (first) continue;
-    return Violation{"constraints",
-                     absl::StrCat("nodes ", owner->second, " and ", node.id.value(),
-                                  " violate the uniqueness constraint `", constraint.name(), "`"),
-                     {.elements = {owner->second, node.id.value()}}};
+    faults->push_back(
+        {IndexFault::Kind::kConstraint, constraint.name(),
+         Violation{"constraints",
+                   absl::StrCat("nodes ", owner->second, " and ", node.id.value(),
+                                " violate the uniqueness constraint `", constraint.name(), "`"),
+                   {.elements = {owner->second, node.id.value()}}}});
   }
-  return std::nullopt;
 }
 
-absl::StatusOr<MaybeViolation> Check(const env::KvReader& engine, uint32_t shards) {
+}  // namespace
+
+absl::StatusOr<Faults> FindIndexFaults(const env::KvReader& engine, uint32_t shards,
+                                       bool mid_commit) {
+  Faults faults;
   std::vector<graph::Node> nodes;
   bool settled = true;  // the newest versions are those of one moment
   for (uint32_t number = 0; number < shards; ++number) {
@@ -171,12 +191,9 @@ absl::StatusOr<MaybeViolation> Check(const env::KvReader& engine, uint32_t shard
         GRAPHDB_RETURN_IF_ERROR(ScanRange(engine, storage::LogicalRange(tag, span), &scan));
       }
     }
-    std::string wrong = CheckEntries(engine, shard, state->indexes(), scan);
-    if (wrong.empty() && state->indexes().counted()) wrong = CheckCounts(engine, shard, scan);
-    if (wrong.empty()) wrong = CheckFilterIntents(engine, shard);
-    if (!wrong.empty()) {
-      return Violation{"indexes", absl::StrCat(GroupName(shard), " ", wrong), {.groups = {shard}}};
-    }
+    CheckEntries(engine, shard, state->indexes(), scan, &faults);
+    if (state->indexes().counted()) CheckCounts(engine, shard, scan, &faults);
+    CheckFilterIntents(engine, shard, &faults);
     nodes.insert(nodes.end(), scan.newest.begin(), scan.newest.end());
     const storage::KeyRange prepared = shard::PreparedRange(shard);
     settled = settled && !state->import().copying() &&
@@ -186,17 +203,17 @@ absl::StatusOr<MaybeViolation> Check(const env::KvReader& engine, uint32_t shard
   GRAPHDB_ASSIGN_OR_RETURN(const v1::MetaStateView meta, shard::MetaStateMachine::Load(engine));
   for (const v1::SchemaIndex& index : meta.schema().indexes()) {
     const bool holds = index.phase() == v1::INDEX_ONLINE || index.phase() == v1::INDEX_REBUILDING;
-    if (!settled || !holds || !index.definition().unique()) continue;
-    if (MaybeViolation violation = CheckConstraint(index.definition(), nodes)) return violation;
+    if (!(settled || mid_commit) || !holds || !index.definition().unique()) continue;
+    CheckConstraint(index.definition(), nodes, &faults);
   }
-  return MaybeViolation();
+  return faults;
 }
 
-}  // namespace
-
 MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards) {
-  const absl::StatusOr<MaybeViolation> checked = Check(engine, shards);
-  return checked.ok() ? *checked : Violation{"indexes", std::string(checked.status().message())};
+  const absl::StatusOr<Faults> faults = FindIndexFaults(engine, shards, /*mid_commit=*/false);
+  if (!faults.ok()) return Violation{"indexes", std::string(faults.status().message())};
+  if (faults->empty()) return std::nullopt;
+  return faults->front().violation;
 }
 
 }  // namespace graphdb::sim

@@ -14,12 +14,28 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
 #include "sim/check/history.h"
 
 namespace graphdb::sim {
 
+struct IndexFault {
+  enum class Kind : uint8_t { kEntry, kCount, kFilterIntent, kConstraint };
+  Kind kind = Kind::kEntry;
+  std::string subject;  // the engine key, or the name of the constraint
+  Violation violation;
+};
+
+// With `mid_commit`, constraints are also checked while a commit or a copy has reached only some
+// shards, so a reported duplicate may be transient.
+absl::StatusOr<std::vector<IndexFault>> FindIndexFaults(const env::KvReader& engine,
+                                                        uint32_t shards, bool mid_commit);
+
+// The first of the faults.
 MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards);
 
 }  // namespace graphdb::sim

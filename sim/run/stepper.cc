@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "sim/env/mutants_on.h"
 #include "sim/run/halt_report.h"
+#include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
 namespace {
@@ -29,6 +30,7 @@ Stepper::Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& tr
     world_.trace().SetSink(trace.detail, [&trace](absl::string_view line) { trace.sink(line); });
   }
   world_.SetRecorder(trace.recorder);
+  if (auto* watcher = ActiveWorldWatcher()) watcher->OnWorld(world_, shared != nullptr);
 }
 
 Stepper::~Stepper() {
@@ -61,6 +63,7 @@ bool Stepper::Step() {
   if (RarePathsMet() != rare_before) world_.OnRarePath();
   if (!stepped) return Fail("stalled", "no event is left");
   if (!CheckEventRate()) return false;
+  if (auto* watcher = ActiveWorldWatcher()) watcher->AfterEvent(world_, elsewhere_ + loop.now());
   if (trace_.after_event) trace_.after_event(loop);
   if (auto violation = observer_.Look()) return Fail(*violation);
   if (trace_.stop && trace_.stop(elsewhere_ + loop.now())) {
