@@ -118,6 +118,7 @@ class PageData {
                     {"failed", failure_.failed},
                     {"oracle", result.oracle},
                     {"message", Shortened(result.message, kVerdictMax)},
+                    {"cause", title.cause},
                     {"end", Us(result.virtual_time)},
                     {"events", result.events},
                     {"trace", TraceHash::HexOf(result.trace_hash)}};

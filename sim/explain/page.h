@@ -28,7 +28,8 @@ struct PageTitle {
   std::string options;  // ToText(RunOptions)
   std::string replay;
   uint32_t nodes = 0;
-  uint32_t shards = 0;  // of equal size
+  uint32_t shards = 0;     // of equal size
+  std::string cause = {};  // the lines that name the cause of the failure, if there are any
 };
 
 std::string HtmlPage(const PageTitle& title, const Recording& recording, const RunResult& result,

@@ -451,13 +451,14 @@ std::vector<std::string> StandingAt(const Recording& recording, Duration at) {
 }
 
 std::string Explain(const Recording& recording, const RunResult& result,
-                    const MessageDescriber& describe, size_t lines_max) {
+                    const MessageDescriber& describe, size_t lines_max, absl::string_view cause) {
   const Failure failure = FindFailure(recording, result);
   const absl::string_view message = result.message;
   const size_t state_at = std::min(message.find(kClusterState), message.size());
   std::string text = Headline(result, message.substr(0, state_at));
   const std::string named = NamedText(failure, recording.shards());
   if (!named.empty()) absl::StrAppend(&text, "Involved: ", named, ".\n");
+  if (!cause.empty()) absl::StrAppend(&text, "\n", cause);
   absl::StrAppend(&text,
                   failure.failed
                       ? "\nEvents that led to the failure (> marks those directly involved):\n"

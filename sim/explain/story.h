@@ -30,9 +30,11 @@ std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
 // 26.167135s"; "node4 -> node2: nothing arrives".
 std::vector<std::string> StandingAt(const Recording& recording, Duration at);
 
-// The story for a terminal, with the verdict; `lines_max` as `others_max`.
+// The story for a terminal, with the verdict; `lines_max` as `others_max`. The lines of `cause`
+// follow the verdict.
 std::string Explain(const Recording& recording, const RunResult& result,
-                    const MessageDescriber& describe, size_t lines_max);
+                    const MessageDescriber& describe, size_t lines_max,
+                    absl::string_view cause = {});
 
 // "node2 leads shard 1, term 4", "node3 crashes: power": one line for a mark.
 std::string DescribeMark(const RecordedMark& mark);

@@ -80,6 +80,8 @@ function setUpHead() {
   byId("oracle").hidden = !run.failed;
   const [reason, ...details] = run.message.split("\n");
   byId("reason").textContent = reason;
+  byId("cause").textContent = run.cause;
+  byId("cause").hidden = run.cause === "";
   byId("details").textContent = details.map((line) => line.replace(/^ {4}/, "")).join("\n");
   byId("more").hidden = details.length === 0;
   byId("more").open = details.length <= DETAILS_OPEN_MAX;

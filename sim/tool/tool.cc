@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "sim/check/history_edn.h"
+#include "sim/explain/cause/cause.h"
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
@@ -231,12 +232,17 @@ class Tool {
     const uint32_t shards = options.migration ? options.migration->shards : options.shards;
     Recording recording(shards);
     RunTrace trace;
-    trace.recorder = &recording;
+    cause::Journal journal(recording);
+    trace.recorder = &journal;
+    ActiveWorldWatcher() = &journal;
     const Apart apart = RunApart(options, factory_, std::move(trace), [&](const RunResult& result) {
-      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, shards};
-      return Notes{Explain(recording, result, describe_, arguments_.lines),
+      const auto found = cause::FindCause(journal, recording, result, describe_);
+      const std::string cause = found ? cause::CauseText(journal, *found, g_replay) : "";
+      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, shards, cause};
+      return Notes{Explain(recording, result, describe_, arguments_.lines, cause),
                    arguments_.html.empty() ? "" : HtmlPage(title, recording, result, describe_)};
     });
+    ActiveWorldWatcher() = nullptr;
     const RunResult& result = apart.result;
     const bool told = apart.notes.size() == 2;
     std::printf("run: %s seed %llu\n%s%s", options.name.c_str(),
