@@ -1,14 +1,17 @@
 #include "sim/migrate/comparison_step.h"
 
+#include <algorithm>
 #include <limits>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/migrate/transfer/comparison.h"
 #include "core/storage/elements.h"
 #include "core/storage/keys.h"
 #include "sim/run/key_elements.h"
+#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -57,6 +60,51 @@ std::string Mismatch(const migrate::Comparison& comparison, Differences expected
   return "";
 }
 
+// Empty if the comparison's totals are those of the two graphs.
+std::string WrongTotals(const migrate::Comparison& comparison, const LedgerGraph& source,
+                        const Differences& expected) {
+  std::map<std::string, uint64_t> kinds;
+  for (const auto& [key, kind] : expected) ++kinds[kind];
+  const uint64_t added = kinds[KindOfDifference(false, true)];
+  const bool right = comparison.only_in_target == added &&
+                     comparison.only_in_source == kinds[KindOfDifference(true, false)] &&
+                     comparison.nodes >= source.nodes.size() &&
+                     comparison.relationships >= source.relationships.size() &&
+                     comparison.nodes + comparison.relationships ==
+                         source.nodes.size() + source.relationships.size() + added;
+  return right ? "" : "miscounts the elements or the kinds of difference";
+}
+
+// Compares half of the elements, lists one difference at most, and renews its holds all the time.
+std::string TrySample(Database& source, Database& target, const migrate::Comparison& whole) {
+  // A sample of this many elements is neither empty nor complete, except once in 2^39 cases.
+  constexpr uint64_t kManyElements = 40;
+  constexpr uint64_t kHourMs = 3'600'000;
+  migrate::ComparisonOptions options{
+      .sample_rate = 0.5, .sample_salt = source.stage().seed(), .listed_max = 1};
+  uint64_t now_ms = 0;
+  uint64_t pages = 0;
+  uint64_t renewals = 0;
+  options.now_ms = [&] { return now_ms += kHourMs; };
+  options.on_progress = [&](uint64_t, bool, double) { ++pages; };
+  const auto counting = [&](Database& side) -> migrate::AdminCall {
+    return [&, call = side.admin_call()](v1::AdminRequest request) {
+      if (request.hold().has_renew()) ++renewals;
+      return call(std::move(request));
+    };
+  };
+  const absl::StatusOr<migrate::Comparison> sample =
+      migrate::CompareGraphs(counting(source), counting(target), options);
+  if (!sample.ok()) return "of a sample failed: " + sample.status().ToString();
+  const uint64_t all = whole.nodes + whole.relationships;
+  const uint64_t some = sample->nodes + sample->relationships;
+  const bool right = sample->differences() <= whole.differences() && some <= all &&
+                     sample->listed.size() == std::min<uint64_t>(sample->differences(), 1) &&
+                     (all < kManyElements || (some != 0 && some != all)) && pages != 0 &&
+                     renewals == 2 * pages;
+  return right ? "" : "of a sample has wrong counts, or does not renew its holds";
+}
+
 }  // namespace
 
 std::optional<uint64_t> CheckComparison(Database& source, Database& target,
@@ -74,9 +122,15 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
   const absl::StatusOr<migrate::Comparison> comparison =
       migrate::CompareGraphs(source.admin_call(), target.admin_call(), options);
   Clue clue;
-  const std::string problem = comparison.ok()
+  std::string problem = comparison.ok()
                                   ? Mismatch(*comparison, expected, &clue)
                                   : absl::StrCat("failed: ", comparison.status().ToString());
+  const MigrationPlan& plan = *target.stage().world().options().migration;
+  if (problem.empty()) problem = WrongTotals(*comparison, *old_graph, expected);
+  // A short lease may end before it is renewed.
+  if (problem.empty() && LivePlanOf(plan).inspect && LivePlanOf(plan).lease_ms == 0 && !expected.empty()) {
+    problem = TrySample(source, target, *comparison);
+  }
   if (!problem.empty()) {
     target.stage().Check(Violation{"comparison", "the comparison " + problem, clue});
   }

@@ -16,6 +16,7 @@
 #include "sim/run/requests.h"
 #include "sim/workload/batches.h"
 #include "sim/world/cluster_program.h"
+#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -47,6 +48,7 @@ ProgramFactory NodesOf(const MigrationPlan& plan) {
   return EditedClusterProgramFactory([plan](cluster::NodeOptions* options) {
     options->snapshot_page_entries = plan.page;
     if (plan.hold_ms != 0) options->holds.retention = Duration::Milliseconds(plan.hold_ms);
+    if (LivePlanOf(plan).lease_ms != 0) options->holds.lease = Duration::Milliseconds(LivePlanOf(plan).lease_ms);
     if (plan.hold_bytes != 0) options->holds.budget_bytes = plan.hold_bytes;
   });
 }
@@ -73,6 +75,7 @@ std::optional<v1::ClientResponse> Database::Admin(const v1::AdminRequest& reques
     }
     if (answer && !IsTemporary(answer->error())) return answer;
     if (answer) last_error = answer->error().message();
+    ++repeats_;
     gateway_ = NodeId((gateway_.value() + 1) % world.options().nodes);
     if (!stage_.For(kOperatorPause)) return std::nullopt;
   }
@@ -92,6 +95,15 @@ std::optional<v1::AdminResponse> Database::Require(const v1::AdminRequest& reque
   stage_.Fail("refusal", absl::StrCat("a valid admin request was refused: ", Excerpt(request), ": ",
                                       answer->error().message()));
   return std::nullopt;
+}
+
+void Database::CrashDuring(const v1::AdminRequest& request, uint64_t events) {
+  v1::ClientRequest asked;
+  *asked.mutable_admin() = request;
+  stage_.Ask(kOperator, gateway_, asked, [&] {
+    if (events == 0 || stage_.loop().last_ran() != NodeActor(gateway_) || --events != 0) return;
+    stage_.Reboot(gateway_, /*power=*/false);
+  });
 }
 
 migrate::AdminCall Database::admin_call() {
@@ -192,6 +204,13 @@ bool Database::CheckRefusesWrites(absl::string_view when) {
   return true;
 }
 
+bool Database::CheckRefuses(const std::vector<BadRequest>& requests) {
+  return std::all_of(requests.begin(), requests.end(), [&](const BadRequest& bad) {
+    const std::optional<v1::ClientResponse> answer = Admin(bad.request);
+    return answer && stage_.Check(CheckRefused(bad, answer->error()));
+  });
+}
+
 bool Database::CheckReads(const LedgerGraph& expected, absl::string_view when) {
   std::vector<uint64_t> ids = clients_.NodeIds();
   for (const auto& [id, node] : expected.nodes) ids.push_back(id);
@@ -202,10 +221,11 @@ bool Database::CheckReads(const LedgerGraph& expected, absl::string_view when) {
     std::optional<v1::BatchResult> result;
     clients_.Read(batch, [&](const OpOutcome& outcome) { result = outcome.result; });
     if (!stage_.Until("the answer to a read", [&] { return result.has_value(); })) return false;
-    const std::string difference = CompareReads(batch, *result, expected);
+    Clue clue;
+    const std::string difference = CompareReads(batch, *result, expected, &clue.elements);
     if (difference.empty()) continue;
-    return stage_.Fail(oracle_,
-                       absl::StrCat("a read ", when, " differs from the ledger: ", difference));
+    return stage_.Check(Violation{std::string(oracle_),
+                       absl::StrCat("a read ", when, " differs from the ledger: ", difference), clue});
   }
   return true;
 }

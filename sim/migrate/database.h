@@ -15,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "core/migrate/transfer/admin_call.h"
+#include "sim/migrate/bad_requests.h"
 #include "sim/migrate/graph_clients.h"
 #include "sim/migrate/stage.h"
 #include "sim/workload/graph_ledger.h"
@@ -42,6 +43,10 @@ class Database {
   std::optional<v1::ClientResponse> Admin(const v1::AdminRequest& request);
   // Like Admin, but a refusal fails the run.
   std::optional<v1::AdminResponse> Require(const v1::AdminRequest& request);
+  // Sends the request once, and restarts its gateway after so many of that node's events.
+  void CrashDuring(const v1::AdminRequest& request, uint64_t events);
+  // How often Admin has sent a request again.
+  uint64_t repeats() const { return repeats_; }
   // Admin, for the shipped importer and comparison.
   migrate::AdminCall admin_call();
   std::optional<v1::ReadOnlyState> SetReadOnly(bool enable);
@@ -57,6 +62,7 @@ class Database {
 
   // Every node must refuse a write with WRITES_DISABLED. `when` is part of the message.
   bool CheckRefusesWrites(absl::string_view when);
+  bool CheckRefuses(const std::vector<BadRequest>& requests);
   // Reads the graph through the API, node by node.
   bool CheckReads(const LedgerGraph& expected, absl::string_view when);
   // Compares the digest of every replica with the graph's.
@@ -72,6 +78,7 @@ class Database {
   Stage stage_;
   GraphClients clients_;
   NodeId gateway_;  // of the operator
+  uint64_t repeats_ = 0;
   bool read_only_ = false;
   std::set<std::string> released_holds_;
 };

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "sim/migrate/copy_readers.h"
 #include "sim/migrate/database.h"
+#include "sim/migrate/import_tally.h"
 #include "sim/migrate/migration_file.h"
 #include "sim/migrate/migration_run.h"
 
@@ -23,25 +24,43 @@ class ImportSteps {
   // All arguments outlive it.
   ImportSteps(const MigrationPlan& plan, Database& cluster, MigrationResult& result);
 
-  // Imports the file over the copy `earlier`, repeating the command until it is complete.
-  bool Import(const MigrationFile& file, const LedgerGraph& earlier);
+  // Imports the file over the copy that `earlier` has left, repeating the command until it is
+  // complete. If `abandoned` is not null, an import of that file is interrupted first; it is `file`
+  // itself or an older one. For an empty cluster, `earlier` is a default value.
+  bool Import(const MigrationFile& file, const MigrationFile& earlier,
+              const MigrationFile* abandoned);
   // Runs the command once, to its end, and returns what it reports.
   std::optional<absl::Status> Offer(const std::string& bytes);
   // Likewise with --force-consistency.
   std::optional<absl::Status> Repair(const MigrationFile& file);
+  // Of the last command.
+  const migrate::ImportReport& report() const { return report_; }
 
  private:
   struct Command {
     const std::string& bytes;
     std::optional<uint32_t> stop_after = {};  // requests
+    // If not 0, the command stops before its last request at the latest. If it stops at a batch,
+    // the node that works on that batch crashes after so many events.
+    uint64_t crash_after = 0;
     std::string repair_to_digest = {};
     bool probes_writes = false;  // once the import has begun, checks that writes are refused
+  };
+  // What interrupted commands have left in the cluster.
+  struct Unfinished {
+    std::string file_id;
+    uint64_t stored = 0;  // records
+    bool exact = true;    // false if a further batch may have been stored
   };
 
   // An interrupted command reports kCancelled.
   std::optional<absl::Status> Run(const Command& command);
-  bool ImportDamaged(const MigrationFile& file, const LedgerGraph& earlier);
-  bool Abort(const LedgerGraph& earlier);
+  // Run for a valid file. Checks where the import resumes.
+  std::optional<absl::Status> Continue(const MigrationFile& file, const Command& command);
+  bool ImportDamaged(const MigrationFile& file, const MigrationFile& earlier);
+  bool Abandon(const MigrationFile& file, const MigrationFile& earlier);
+  bool ExpectRefusal(const std::string& bytes, absl::string_view what, absl::string_view advice);
+  bool Abort(const MigrationFile& earlier);
 
   const MigrationPlan& plan_;
   Database& cluster_;
@@ -49,6 +68,9 @@ class ImportSteps {
   MigrationResult& result_;
   CopyReaders readers_;
   uint64_t runs_ = 0;
+  std::optional<Unfinished> unfinished_;
+  ImportTally tally_;
+  migrate::ImportReport report_;
 };
 
 }  // namespace graphdb::sim

@@ -34,6 +34,8 @@ class Source {
   Database& database() { return database_; }
   // What the cluster receives, in order. The first file is a full snapshot.
   const std::vector<MigrationFile>& files() const { return files_; }
+  // Full snapshots that the cluster does not need.
+  const std::vector<MigrationFile>& backups() const { return backups_; }
   // A delta that begins after the first file ends, if the plan has produced one.
   const std::optional<MigrationFile>& delta_with_gap() const { return delta_with_gap_; }
 

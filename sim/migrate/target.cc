@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/graph/schema_proto.h"
 #include "core/storage/slots.h"
+#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -98,15 +99,34 @@ bool Target::Form() {
 
 bool Target::ImportFiles(size_t first) {
   const std::vector<MigrationFile>& files = source_.files();
-  const LedgerGraph empty;
+  const MigrationFile none;
   if (first > 0 && !OfferWrongFiles(first - 1, /*running=*/true)) return false;
   // Without the last file the copy is stale, so that a repair has something to do.
   const size_t end = files.size() - (plan_.repair && files.size() > 1 ? 1 : 0);
+  const MigrationFile* copy = first == 0 ? &none : &files[first - 1];
   for (size_t i = first; i < end; ++i) {
-    if (!imports_.Import(files[i], i == 0 ? empty : files[i - 1].graph)) return false;
-    if (!OfferWrongFiles(i, /*running=*/true) || !CheckDefinitions(files[i])) return false;
+    if (files[i].to <= copy->to) continue;
+    const MigrationFile* const abandoned = LivePlanOf(plan_).import_switch != 0 ? &files[i] : nullptr;
+    const MigrationFile& file =
+        abandoned != nullptr ? ChooseReplacement(files[i], *copy, files[end - 1].to) : files[i];
+    if (!imports_.Import(file, *copy, abandoned)) return false;
+    copy = &file;
+    if (copy == &files[i] && !OfferWrongFiles(i, /*running=*/true)) return false;
+    if (!CheckDefinitions(file)) return false;
   }
   return true;
+}
+
+const MigrationFile& Target::ChooseReplacement(const MigrationFile& file, const MigrationFile& copy,
+                                               Timestamp last) const {
+  std::vector<const MigrationFile*> fitting;
+  for (const std::vector<MigrationFile>* list : {&source_.files(), &source_.backups()}) {
+    for (const MigrationFile& other : *list) {
+      if (other.to >= file.to && other.to <= last && other.from <= copy.to) fitting.push_back(&other);
+    }
+  }
+  Random random(StreamSeed(plan_.seed, "migration.replacement", file.to.value()));
+  return *fitting[random.Below(fitting.size())];
 }
 
 bool Target::CreateOwnDefinitions(const MigrationFile& next) {
@@ -193,6 +213,12 @@ bool Target::OfferWrongFiles(size_t applied, bool running) {
       return stage_.Fail("delta", absl::StrCat("a delta that was already applied is refused: ",
                                                answer->message()));
     }
+  }
+  const migrate::ImportReport& report = imports_.report();
+  if (old.delta && running &&
+      (!report.unneeded || report.begun || !report.finished || report.written != 0 ||
+       report.records != old.versions.size() || report.through != copy.to.value())) {
+    return stage_.Fail("import", "the report for a delta that was already applied is wrong");
   }
   return !running || database_.CheckDigests(copy.graph, "after wrong files were offered");
 }

@@ -44,6 +44,9 @@ class Target {
   bool RestoreFiles(size_t count);
   bool Form();
   bool ImportFiles(size_t first);
+  // A file that can complete an unfinished import of `file` over `copy`, and is not after `last`.
+  const MigrationFile& ChooseReplacement(const MigrationFile& file, const MigrationFile& copy,
+                                         Timestamp last) const;
   // Creates an index of the cluster's own, and checks that an own constraint stops an import.
   bool CreateOwnDefinitions(const MigrationFile& next);
   bool Execute(const std::string& statement);

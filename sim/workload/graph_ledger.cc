@@ -1,6 +1,7 @@
 #include "sim/workload/graph_ledger.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -143,14 +144,16 @@ class Replay {
 
 // The first id where the two maps differ, and how; empty: none.
 template <typename Map>
-std::string DifferenceOf(absl::string_view what, const Map& found, const Map& expected) {
+std::string DifferenceOf(absl::string_view what, const Map& found, const Map& expected, uint64_t* id) {
   auto a = found.begin();
   auto b = expected.begin();
   while (a != found.end() || b != expected.end()) {
     if (b == expected.end() || (a != found.end() && a->first < b->first)) {
+      *id = a->first;
       return absl::StrCat(what, " ", a->first, " of version ", a->second.ts.value(),
                           " is present, but was never committed or was deleted");
     }
+    *id = b->first;
     if (a == found.end() || b->first < a->first) {
       return absl::StrCat(what, " ", b->first, ", committed at ", b->second.ts.value(),
                           ", is missing");
@@ -177,7 +180,8 @@ bool SameNode(uint64_t id, const v1::ElementResult& answer, const LedgerGraph& e
   return answer.node().SerializeAsString() == node.SerializeAsString();
 }
 
-bool SameList(const v1::Expand& asked, const v1::EdgeList& answer, const LedgerGraph& expected) {
+bool SameList(const v1::Expand& asked, const v1::EdgeList& answer, const LedgerGraph& expected,
+ std::vector<uint64_t>* ids) {
   std::map<uint64_t, std::string> listed;
   for (const v1::RelationshipValue& edge : answer.edges()) {
     if (!listed.emplace(edge.id(), edge.SerializeAsString()).second) return false;
@@ -190,7 +194,12 @@ bool SameList(const v1::Expand& asked, const v1::EdgeList& answer, const LedgerG
     graph::ToProto(r.element, &edge);
     wanted[id] = edge.SerializeAsString();
   }
-  return listed == wanted;
+  if (listed == wanted) return true;
+  std::vector<std::pair<uint64_t, std::string>> different;
+  std::set_symmetric_difference(listed.begin(), listed.end(), wanted.begin(), wanted.end(),
+                                std::back_inserter(different));
+  if (ids != nullptr) ids->push_back(different.front().first);
+  return false;
 }
 
 }  // namespace
@@ -206,20 +215,26 @@ storage::GraphDigest LedgerGraph::Digest() const {
   return digest;
 }
 
-std::string Difference(const LedgerGraph& found, const LedgerGraph& expected) {
-  const std::string nodes = DifferenceOf("node", found.nodes, expected.nodes);
-  if (!nodes.empty()) return nodes;
-  return DifferenceOf("relationship", found.relationships, expected.relationships);
+std::string Difference(const LedgerGraph& found, const LedgerGraph& expected, std::vector<uint64_t>* ids) {
+  uint64_t id = 0;
+  std::string difference = DifferenceOf("node", found.nodes, expected.nodes, &id);
+  if (difference.empty()) {
+    difference = DifferenceOf("relationship", found.relationships, expected.relationships, &id);
+  }
+  if (!difference.empty() && ids != nullptr) ids->push_back(id);
+  return difference;
 }
 
 std::string CompareReads(const v1::BatchRequest& batch, const v1::BatchResult& result,
-                         const LedgerGraph& expected) {
+                         const LedgerGraph& expected, std::vector<uint64_t>* ids) {
   for (int i = 0; i < batch.ops_size(); ++i) {
     const v1::ElementResult& answer = ResultAt(result, i);
     const bool same = batch.ops(i).has_get_node()
                           ? SameNode(batch.ops(i).get_node().id(), answer, expected)
-                          : SameList(batch.ops(i).expand(), answer.edges(), expected);
+                          : SameList(batch.ops(i).expand(), answer.edges(), expected, ids);
     if (!same) {
+      const v1::ElementOp& op = batch.ops(i);
+      if (ids != nullptr) ids->push_back(op.has_get_node() ? op.get_node().id() : op.expand().id());
       return absl::StrCat(batch.ops(i).ShortDebugString(), " was answered with ",
                           answer.ShortDebugString());
     }

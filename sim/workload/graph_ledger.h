@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
@@ -32,12 +33,14 @@ struct LedgerGraph {
   storage::GraphDigest Digest() const;
 };
 
-// Empty where they are equal; else the first element that differs.
-std::string Difference(const LedgerGraph& found, const LedgerGraph& expected);
+// Empty where they are equal; else the first element that differs. Its id is added to `ids`.
+std::string Difference(const LedgerGraph& found, const LedgerGraph& expected,
+                       std::vector<uint64_t>* ids = nullptr);
 
-// What GetNode and Expand answered against the graph; empty: equal.
+// What GetNode and Expand answered against the graph; empty: equal. The ids of the elements that
+// differ are added to `ids`.
 std::string CompareReads(const v1::BatchRequest& batch, const v1::BatchResult& result,
-                         const LedgerGraph& expected);
+                         const LedgerGraph& expected, std::vector<uint64_t>* ids = nullptr);
 
 class GraphLedger {
  public:

@@ -15,7 +15,7 @@ using Kind = PlannedFault::Kind;
 using Steps = std::vector<LiveStep>;
 using Who = LiveStep::Who;
 
-constexpr int kEpisodes = 5;
+constexpr int kEpisodes = 7;
 constexpr int kDisturbancesMax = 3;  // of one episode
 
 // What the operator does between two periods in which the follower catches up.
@@ -31,6 +31,9 @@ enum class Episode : uint8_t {
   kLoseLog,
   kAnyCommand,
   kImport,
+  kStall,
+  kThereAndBack,
+  kMisuse,
 };
 
 bool OneIn(Dice dice, uint32_t n) { return dice(n) == n - 1; }
@@ -113,6 +116,29 @@ Steps DrawDisturbances(Dice dice, uint32_t share) {
   return steps;
 }
 
+// A stall that outlasts the timeouts of requests and transactions, the time limit of a switch, and
+// the short leases and retentions of holds. It begins during `work`.
+Steps DrawLongStall(Dice dice, const LiveStep& change) {
+  const uint32_t for_ms = 3'000 + dice(3'500);
+  const Who who = OneOf(dice, {Who::kSource, Who::kLeader, Who::kCluster, Who::kProxy1,
+                               Who::kOperator, Who::kClients});
+  LiveStep stall{.action = Action::kFault,
+                 .fault = who == Who::kOperator ? Kind::kKill : Kind::kPause,
+                 .who = who,
+                 .for_ms = for_ms};
+  const LiveStep work = OneOf(dice, {change, change, Do(Action::kVerify), Do(Action::kRepair),
+                                     Do(Action::kImport), Do(Action::kShift, 100)});
+  const bool switches = work == change;
+  (switches ? stall.after : stall.at_ms) = 1 + dice(switches ? 10 : 30);
+  if (who != Who::kClients) return {stall, work, Wait(for_ms / 2), Do(Action::kSync)};
+  // Instead of the clients, the two sides are cut off from each other.
+  LiveStep cut{.action = Action::kCut, .who = Who::kCluster, .to = Who::kSource};
+  cut.after = stall.after;
+  cut.at_ms = stall.at_ms;
+  cut.for_ms = for_ms;
+  return {cut, work, Wait(for_ms / 2), Do(Action::kSync)};
+}
+
 // `cut_over` is what the operator believes.
 Steps DrawEpisode(Dice dice, bool* cut_over) {
   const Episode episode =
@@ -120,7 +146,7 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
                    Episode::kSwitch, Episode::kSwitch, Episode::kSwitch, Episode::kSwitch,
                    Episode::kShiftReads, Episode::kShiftReads, Episode::kPause, Episode::kVerify,
                    Episode::kDamage, Episode::kRepair, Episode::kRestart, Episode::kLoseLog,
-                   Episode::kAnyCommand, Episode::kImport});
+                   Episode::kAnyCommand, Episode::kImport, Episode::kStall, Episode::kThereAndBack, Episode::kThereAndBack, Episode::kMisuse, Episode::kMisuse, Episode::kAnyCommand});
   const LiveStep wait = Wait(1 + dice(OneOf<uint32_t>(dice, {100, 600})));
   const LiveStep long_wait = Wait(1 + dice(OneOf<uint32_t>(dice, {600, 3'500})));
   const LiveStep any = DrawCommand(dice);
@@ -134,7 +160,9 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
   const LiveStep objection{.action = Action::kRollback, .after = 1 + dice(6)};
   const bool contested = OneIn(dice, 8) && !*cut_over;
   const LiveStep change = Do(*cut_over ? Action::kRollback : Action::kCutover);
+  const LiveStep back = Do(*cut_over ? Action::kCutover : Action::kRollback);
   const LiveStep sync = Do(Action::kSync);
+  const Steps long_stall = DrawLongStall(dice, change);
   switch (episode) {
     case Episode::kNothing:
       break;
@@ -164,6 +192,12 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
       return {any, any, wait};
     case Episode::kImport:
       return {Do(Action::kImport)};
+    case Episode::kStall:
+      return long_stall;
+    case Episode::kThereAndBack:  // within the life of one transaction
+      return {change, back, wait};
+    case Episode::kMisuse:
+      return {Do(Action::kMisuse)};
   }
   return {};
 }
@@ -181,6 +215,8 @@ Steps DrawBeginning(Dice dice, uint32_t share) {
   if (throttle != 0) steps.push_back(Do(Action::kThrottle, throttle));
   for (const LiveStep& step : DrawDisturbances(dice, share)) steps.push_back(step);
   steps.push_back(Do(Action::kStart));
+  const LiveStep hasty = OneOf(dice, {DrawCommand(dice), Do(Action::kMisuse)});
+  if (OneIn(dice, 3)) steps.push_back(hasty);
   steps.push_back(Do(Action::kSync));
   return steps;
 }
@@ -215,6 +251,7 @@ void DrawClients(Dice dice, LivePlan* live) {
   live->impatient_percent = OneOf<uint32_t>(dice, {0, 5, 30});
   live->tardy_percent = OneOf<uint32_t>(dice, {0, 0, 10, 50});
   live->late_percent = OneOf<uint32_t>(dice, {0, 0, 2, 10});
+  live->transaction_percent = OneOf<uint32_t>(dice, {0, 20, 20, 50});
 }
 
 void DrawSizes(Dice dice, LivePlan* live) {
@@ -272,6 +309,8 @@ MigrationPlan DrawLivePlan(Dice dice) {
   live.broken_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 10, 50});
   plan.schema_ms = OneOf<uint32_t>(dice, {0, 0, 1000, 200, 30});
   DrawLaggard(dice, &live);
+  live.inspect = OneIn(dice, 2);
+  live.lease_ms = OneOf<uint32_t>(dice, {0, 0, 2'500});
   plan.live = LivePlanText(live);
   return plan;
 }

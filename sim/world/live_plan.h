@@ -46,6 +46,7 @@ struct LiveStep {
     kOccupy,   // tries to start while the cluster has a graph of its own
     kDamage,   // one node on the follower: `number` 0 changes, 1 removes and 2 adds it
     kReuse,    // aborts, and lets the cluster serve its copy as a database of its own
+    kMisuse,   // sends requests that must be refused
     // Faults. They happen while the plan goes on.
     kFault,        // `fault` strikes `who`
     kCut,          // nothing from `who` reaches the client port or the calls of `to`
@@ -97,6 +98,10 @@ struct LivePlan {
   uint32_t impatient_percent = 0;    // of the attempts: abandoned within milliseconds
   uint32_t tardy_percent = 0;        // of the retries: sent seconds later
   uint32_t late_percent = 0;         // of all calls between processes: arrive seconds later
+  uint32_t transaction_percent = 0;  // sent as explicit transactions
+  uint32_t inspect = 0;  //TMP
+  uint32_t lease_ms = 0;  //TMP
+  uint32_t import_switch = 0;  //TMP
   // Of the proxies' requests: the connection breaks, and the request arrives afterwards.
   uint32_t broken_percent = 0;
 

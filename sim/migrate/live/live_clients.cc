@@ -130,6 +130,8 @@ void LiveClients::Act(uint32_t client) {
   Call call{.hosts = DrawHosts(random), .random = Random(random.Next())};
   call.host = random.Below(call.hosts.size());
   call.write = !random.Chance(plan_.read_percent, 100);
+  call.in_steps =
+      plan_.transaction_percent != 0 && call.random.Chance(plan_.transaction_percent, 100);
   if (random.Chance(1, 6)) return ActWithStatement(client, std::move(call));
   bool with_session = true;
   v1::BatchRequest batch;
@@ -138,7 +140,7 @@ void LiveClients::Act(uint32_t client) {
     const bool hub = random.Chance(1, 4);
     batch = ReadsOf({hub ? IdOf(FixedNode::kAnchor) : batches_.DrawNode(random)}, 1)[0];
     AddGetNode(&batch, IdOf(FixedNode::kAnchor));
-  } else if (random.Chance(plan_.sessionless_percent, 100)) {
+  } else if (random.Chance(plan_.sessionless_percent, 100) && !call.in_steps) {
     with_session = false;
     AddCreateNode(&batch, 0, "Tagged", LiveHistory::kTagProperty,
                   static_cast<int64_t>(history_.size()));
@@ -166,18 +168,18 @@ void LiveClients::ActWithStatement(uint32_t client, Call call) {
   Begin(client, std::move(batch), /*with_session=*/true, std::move(call));
 }
 
-const LiveHistory::Request* LiveClients::Run(const v1::BatchRequest& batch, bool write, Host host) {
+const LiveHistory::Request* LiveClients::Run(const v1::BatchRequest& batch, bool write, Host host, bool in_steps) {
   const size_t number = history_.size();
   Begin(kFirstTerminal, batch, /*with_session=*/true,
-        {.write = write, .hosts = {host}, .follows_hints = false, .random = Random(number)});
+        {.write = write, .hosts = {host}, .follows_hints = false, .random = Random(number), .in_steps = in_steps});
   const auto answered = [this] { return !clients_[kFirstTerminal].call.has_value(); };
   return sides_.Until("the answer to a request", answered) ? &history_.at(number) : nullptr;
 }
 
-bool LiveClients::Require(const v1::BatchRequest& batch, bool write, Host host) {
+bool LiveClients::Require(const v1::BatchRequest& batch, bool write, Host host, bool in_steps) {
   const Duration end = sides_.now() + Sides::kLimit;
   for (;;) {
-    const LiveHistory::Request* const request = Run(batch, write, host);
+    const LiveHistory::Request* const request = Run(batch, write, host, in_steps);
     if (request == nullptr) return false;
     if (request->outcome == Outcome::kOk || !request->commits.empty()) return true;
     // An earlier request has created the node.
@@ -206,6 +208,11 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
   entry.sequence = call.request.sequence();
   entry.batch = std::move(batch);
   entry.statement = call.request.has_query();
+  entry.in_steps = call.in_steps;
+  if (call.in_steps && call.write) {
+    const uint64_t node = call.random.Chance(1, 2) ? IdOf(FixedNode::kAnchor) : batches_.DrawNode(call.random);
+    entry.first_read = ReadsOf({node}, 1)[0];
+  }
   entry.invoked = sides_.now();
   call.number = history_.Begin(std::move(entry));
   call.retry = client::SafeRetry({.write = call.write, .attempts_max = kAttemptsMax});
@@ -215,10 +222,45 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
     Record(TraceEvent::Kind::kInvoked, client,
            sent.has_query() ? sent.query().ShortDebugString() : sent.batch().ShortDebugString());
   }
+  if (own.call->in_steps) return BeginTransaction(client);
   Attempt(client);
 }
 
-void LiveClients::Attempt(uint32_t client) {
+void LiveClients::BeginTransaction(uint32_t client) {
+  Call& call = *clients_[client].call;
+  LiveTransaction::Plan plan{.client = {Host::Kind::kClient, client},
+                             .host = call.hosts[call.host],
+                             .request = call.request,
+                             .write = call.write,
+                             .first_read = history_.at(call.number).first_read,
+                             .random = Random(call.random.Next())};
+  LiveTransaction::Listener listener{
+      .on_ready = [this, client](const v1::ClientRequest& commit) { Commit(client, commit); },
+      .on_failure =
+          [this, client](v1::ClientResponse response) {
+            CheckRefusal(*clients_[client].call, response.error());
+            Finish(client, Outcome::kFail, std::move(response));
+          }};
+  call.transaction =
+      std::make_shared<LiveTransaction>(sides_, network_, std::move(plan), std::move(listener));
+  call.transaction->Start();
+}
+
+// Later attempts only ask for the outcome of the commit, which any node or proxy can tell.
+void LiveClients::Commit(uint32_t client, const v1::ClientRequest& commit) {
+  Call& call = *clients_[client].call;
+  history_.ReadyToCommit(call.number, call.transaction->first_result(),
+                         call.transaction->result().batch());
+  call.request.mutable_commit();
+  call.retry = client::SafeRetry({.write = call.write,
+                                  .settled_by = client::SettlingRefusals::kFinalOrConflict,
+                                  .attempts_max = kAttemptsMax});
+  Send(client, commit);
+}
+
+void LiveClients::Attempt(uint32_t client) { Send(client, clients_[client].call->request); }
+
+void LiveClients::Send(uint32_t client, const v1::ClientRequest& request) {
   Call& call = *clients_[client].call;
   ++counters_.attempts;
   if (call.request.retry()) ++counters_.retried;
@@ -227,7 +269,7 @@ void LiveClients::Attempt(uint32_t client) {
     patience = call.random.UniformDuration(kImpatientMax);
   }
   Record(TraceEvent::Kind::kAttempt, client, call.request.retry() ? "retry" : "");
-  network_.Ask({Host::Kind::kClient, client}, call.hosts[call.host], call.request, patience,
+  network_.Ask({Host::Kind::kClient, client}, call.hosts[call.host], request, patience,
                [this, client](const absl::Status& status, bool sent, v1::ClientResponse response) {
                  OnAttempt(client, status, sent, std::move(response));
                });
@@ -244,12 +286,17 @@ void LiveClients::OnAttempt(uint32_t client, const absl::Status& status, bool se
   const auto [action, next] = call.retry.After(
       call.request, {.error = error, .said_by_node = status.ok(), .maybe_ran = sent}, Instant());
   if (action == RetryAction::kSucceeded) {
-    if (call.request.has_query()) RowsAsBatch(&response);
+    if (call.in_steps) {
+      const uint64_t timestamp = response.commit_timestamp();
+      response = call.transaction->result();
+      response.set_commit_timestamp(timestamp);
+    }
+    if (history_.at(call.number).statement) RowsAsBatch(&response);
     return Finish(client, Outcome::kOk, std::move(response));
   }
   if (error.reason() == v1::CONFLICT) ++counters_.conflicts;
   CheckRefusal(call, error);
-  if (action != RetryAction::kRepeat) {
+  if (action != RetryAction::kRepeat || (call.in_steps && !call.retry.unknown())) {
     const bool unknown = action == RetryAction::kGiveUp && call.retry.unknown();
     return Finish(client, unknown ? Outcome::kInfo : Outcome::kFail, std::move(response));
   }
@@ -279,11 +326,11 @@ void LiveClients::CheckRefusal(const Call& call, const v1::ErrorInfo& error) {
   const LiveHistory::Request& request = history_.at(call.number);
   const std::string name = OpName(request.client, request.invoked);
   if (error.reason() == v1::NO_SUCH_ELEMENT && UpdatesAnchor(request.batch)) {
-    sides_.Fail(
+    sides_.Fail(Violation{
         "live-read",
-        absl::StrCat(name, " did not find a node that has always existed: ", error.message()));
+        absl::StrCat(name, " did not find a node that has always existed: ", error.message()), {.elements = {IdOf(FixedNode::kAnchor)}}});
   }
-  const bool redirected = error.has_redirect() || error.reason() == v1::WRITES_DISABLED;
+  const bool redirected = error.has_redirect() || error.reason() == v1::WRITES_DISABLED || !error.leader_hint().empty();
   if (redirected && call.hosts[call.host].kind == Host::Kind::kProxy) {
     sides_.Fail(
         "proxy",

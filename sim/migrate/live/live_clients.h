@@ -6,12 +6,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "core/client/safe_retry.h"
 #include "sim/migrate/graph_batches.h"
 #include "sim/migrate/live/live_history.h"
+#include "sim/migrate/live/live_transaction.h"
 #include "sim/migrate/live/migration_watch.h"
 #include "sim/migrate/live/remote_network.h"
 #include "sim/world/live_plan.h"
@@ -38,9 +40,9 @@ class LiveClients {
 
   // One request of the operator to one process, which the history records. The result is valid
   // until the next request begins, and null if the run has ended.
-  const LiveHistory::Request* Run(const v1::BatchRequest& batch, bool write, Host host);
+  const LiveHistory::Request* Run(const v1::BatchRequest& batch, bool write, Host host, bool in_steps = false);
   // The same, repeated until it succeeds.
-  bool Require(const v1::BatchRequest& batch, bool write, Host host);
+  bool Require(const v1::BatchRequest& batch, bool write, Host host, bool in_steps = false);
   v1::BatchRequest AnchorUpdate() const;
   std::vector<uint64_t> NodeIds() const { return batches_.NodeIds(); }
   const SessionCounters& counters() const { return counters_; }
@@ -56,6 +58,8 @@ class LiveClients {
     bool follows_hints = true;
     client::SafeRetry retry = {};
     Random random;
+    bool in_steps = false;  // as an explicit transaction
+    std::shared_ptr<LiveTransaction> transaction = nullptr;
   };
   struct Client {
     uint64_t requests = 0;
@@ -69,7 +73,10 @@ class LiveClients {
   void ActWithStatement(uint32_t client, Call call);
   std::vector<Host> DrawHosts(Random& random);
   void Begin(uint32_t client, v1::BatchRequest batch, bool with_session, Call call);
+  void BeginTransaction(uint32_t client);
+  void Commit(uint32_t client, const v1::ClientRequest& commit);
   void Attempt(uint32_t client);
+  void Send(uint32_t client, const v1::ClientRequest& request);
   void OnAttempt(uint32_t client, const absl::Status& status, bool sent,
                  v1::ClientResponse response);
   void Retry(uint32_t client, const v1::ErrorInfo& error, bool elsewhere);

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/migrate/live/inspections.h"
 #include "sim/migrate/live/live_schema.h"
 #include "sim/migrate/live/operator_tasks.h"
 #include "sim/migrate/migration_file.h"
@@ -48,6 +50,8 @@ class Ending {
       std::any_of(parts_.plan.steps.begin(), parts_.plan.steps.end(),
                   [](const LiveStep& step) { return step.action == Action::kReuse; });
   const bool aborts_ = reuses_ || parts_.plan.end_abort;
+  const bool inspects_ = LivePlanOf(parts_.migration).inspect;
+  bool reads_inspected_ = false;
 };
 
 bool Ending::Run() {
@@ -57,6 +61,7 @@ bool Ending::Run() {
   if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
     return false;
   }
+  if (inspects_ && !InspectEnd(parts_)) return false;
   LedgerGraph graph;
   if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
   if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
@@ -108,6 +113,8 @@ void Ending::TakeNextStep() {
     if (!Verify(parts_)) sides_.For(kPause);
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
+  } else if (inspects_ && !state.cluster_is_primary() && !std::exchange(reads_inspected_, true)) {
+    if (StopClients() && InspectShiftedReads(parts_)) parts_.clients.Start();
   } else if (state.cluster_is_primary() == aborts_) {
     parts_.clients.Hurry();
     terminals_.Command(aborts_ ? Action::kRollback : Action::kCutover);
@@ -164,6 +171,7 @@ bool Ending::CheckFollower() {
     sides_.For(kPause);
     return false;
   }
+  if (inspects_ && (!InspectHold(parts_) || changed())) return false;
   watch_.CheckDigests();
   LedgerGraph graph;
   return sides_.Check(Side::kCluster, parts_.history.Check(&graph)) && CheckGraph(follower, graph);
@@ -221,6 +229,10 @@ bool Ending::CheckService() {
   }
   for (const Host host : hosts) {
     if (!parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host)) return false;
+    if (parts_.plan.transaction_percent != 0 &&
+        !parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host, /*in_steps=*/true)) {
+      return false;
+    }
   }
   for (const v1::BatchRequest& batch : ReadsOf(parts_.clients.NodeIds(), kNodesPerRead)) {
     if (!parts_.clients.Require(batch, /*write=*/false, hosts.back())) return false;
@@ -280,10 +292,11 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
   if (!answer.has_value() || answer->error().code() != 0) return answer.has_value();
   const absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->admin().snapshot().data());
   if (!delta.ok()) return sides_.Fail("delta", delta.status().message());
+  Clue clue;
   const std::string difference =
-      Difference(Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph);
+      Difference(Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue.elements);
   return difference.empty() ||
-         sides_.Fail("delta", "a snapshot with its delta differs from the ledger: " + difference);
+         sides_.Fail(Violation{"delta", "a snapshot with its delta differs from the ledger: " + difference, clue});
 }
 
 }  // namespace

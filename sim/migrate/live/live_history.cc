@@ -22,9 +22,38 @@ std::string Where(const Commit& commit) {
                       commit.on_cluster ? "cluster" : "source");
 }
 
+Clue ClueOf(const Request& write, const Commit& commit) {
+  Clue clue;
+  for (const v1::ElementResult& result : commit.result.results()) {
+    if (result.has_node()) clue.elements.push_back(result.node().id());
+    if (result.has_edge()) clue.elements.push_back(result.edge().id());
+  }
+  for (const v1::ElementOp& op : write.batch.ops()) {
+    for (const uint64_t id : {op.update_node().id(), op.delete_node().id(), op.update_edge().id(),
+                              op.delete_edge().id()}) {
+      if (id != 0) clue.elements.push_back(id);
+    }
+  }
+  return clue;
+}
+
+MaybeViolation CheckRead(const Request& request, Timestamp at, const LedgerGraph& graph) {
+  const v1::BatchRequest& asked = request.write ? request.first_read : request.batch;
+  const v1::BatchResult& result = request.write ? request.first_result : request.response.batch();
+  Clue clue;
+  const std::string difference = result.results_size() == asked.ops_size()
+                                     ? CompareReads(asked, result, graph, &clue.elements)
+                                     : absl::StrCat("it has ", result.results_size(), " results");
+  if (difference.empty()) return std::nullopt;
+  return Violation{"live-read",
+                   absl::StrCat(request.write ? "a read within " : "", NameOf(request),
+                                " differs from the ledger at timestamp ", at.value(), ": ", difference),
+                   clue};
+}
+
 Violation Twice(const Request& write, const Commit& first, const Commit& second) {
   return {"exactly-once", absl::StrCat(NameOf(write), " was committed twice, ", Where(first),
-                                       " and ", Where(second))};
+                                       " and ", Where(second)), ClueOf(write, second)};
 }
 
 }  // namespace
@@ -33,6 +62,12 @@ size_t LiveHistory::Begin(Request request) {
   if (request.write && request.session != 0) writes_[{request.session, request.sequence}] = size();
   requests_.push_back(std::move(request));
   return size() - 1;
+}
+
+void LiveHistory::ReadyToCommit(size_t number, v1::BatchResult first_result,
+                                v1::BatchResult step_results) {
+  requests_[number].first_result = std::move(first_result);
+  requests_[number].step_results = std::move(step_results);
 }
 
 void LiveHistory::End(size_t number, Duration now, Outcome outcome, v1::ClientResponse response) {
@@ -57,6 +92,13 @@ MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit
                      absl::StrCat("a write that no client sent was committed ", Where(commit))};
   }
   Request& write = requests_[number];
+  if (write.in_steps && !write.step_results.has_value()) {
+    return Violation{"exactly-once",
+                     absl::StrCat(NameOf(write), " was committed ", Where(commit),
+                                  ", but its client had rolled it back or not asked for that"),
+                     ClueOf(write, commit)};
+  }
+  if (write.in_steps) commit.result = *write.step_results;
   newest_commit_ = std::max(newest_commit_, commit.ts);
   write.commits.push_back(std::move(commit));
   if (write.commits.size() == 1 || cluster_lost_) return std::nullopt;
@@ -105,14 +147,15 @@ MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
   if (write.outcome == Outcome::kFail && kept != nullptr && !FencesAreLost(write, *kept)) {
     return Violation{"exactly-once", absl::StrCat(NameOf(write), " was reported as failed (",
                                                   write.response.error().message(),
-                                                  "), but was committed ", Where(*kept))};
+                                                  "), but was committed ", Where(*kept)), ClueOf(write, *kept)};
   }
   if (write.outcome != Outcome::kOk || reported) return std::nullopt;
   return Violation{
       "exactly-once",
       absl::StrCat(NameOf(write), " was acknowledged at timestamp ",
                    write.response.commit_timestamp(), ", but was ",
-                   kept == nullptr ? "never committed" : "committed differently " + Where(*kept))};
+                   kept == nullptr ? "never committed" : "committed differently " + Where(*kept)),
+ ClueOf(write, {.ts = {}, .result = write.response.batch()})};
 }
 
 MaybeViolation LiveHistory::CheckIds() const {
@@ -143,7 +186,9 @@ MaybeViolation LiveHistory::Replay(LedgerGraph* graph) const {
   std::multimap<Timestamp, const Request*> reads = {{kMaxTimestamp, nullptr}};
   for (const Request& request : requests_) {
     for (const Commit& commit : request.commits) {
-      if (!IsLost(commit)) commits.emplace(commit.ts, std::pair(&request, &commit));
+      if (IsLost(commit)) continue;
+      commits.emplace(commit.ts, std::pair(&request, &commit));
+      if (request.in_steps) reads.emplace(Timestamp(commit.ts.value() - 1), &request);
     }
     if (request.write || request.outcome != Outcome::kOk || IsLost(request)) continue;
     reads.emplace(Timestamp(request.response.commit_timestamp()), &request);
@@ -161,14 +206,7 @@ MaybeViolation LiveHistory::Replay(LedgerGraph* graph) const {
       *graph = *std::move(later);
     }
     if (read == nullptr) continue;
-    const v1::BatchResult& result = read->response.batch();
-    const std::string difference = result.results_size() == read->batch.ops_size()
-                                       ? CompareReads(read->batch, result, *graph)
-                                       : absl::StrCat("it has ", result.results_size(), " results");
-    if (difference.empty()) continue;
-    return Violation{"live-read",
-                     absl::StrCat(NameOf(*read), " differs from the ledger at timestamp ",
-                                  at.value(), ": ", difference)};
+    if (MaybeViolation violation = CheckRead(*read, at, *graph)) return violation;
   }
   return std::nullopt;
 }

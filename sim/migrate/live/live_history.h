@@ -7,7 +7,9 @@
 //     writes that were lost with the cluster.
 //   - In the order of their timestamps the commits form a valid history of one graph, in which the
 //     database never chose an id twice.
-//   - Every read returned that graph at its timestamp.
+//   - Every read returned that graph at its timestamp. A read in a transaction that wrote returned
+//     the graph just before the commit.
+//   - An explicit transaction commits only after its client has asked for that.
 //   - Timestamps follow real time, so no read is stale.
 //
 // Deterministic thread only.
@@ -43,6 +45,11 @@ class LiveHistory {
     uint64_t sequence = 0;
     v1::BatchRequest batch;
     bool statement = false;  // it was sent as a statement that does the same as the batch
+    bool in_steps = false;   // it was sent as an explicit transaction
+    // Of such a write: what it read first, and the results of its steps once it is ready to commit.
+    v1::BatchRequest first_read;
+    v1::BatchResult first_result;
+    std::optional<v1::BatchResult> step_results;
     Duration invoked;
     Duration completed;
     Outcome outcome = Outcome::kInfo;
@@ -55,6 +62,7 @@ class LiveHistory {
   size_t size() const { return requests_.size(); }
   const Request& at(size_t number) const { return requests_[number]; }
   size_t Begin(Request request);
+  void ReadyToCommit(size_t number, v1::BatchResult first_result, v1::BatchResult step_results);
   void End(size_t number, Duration now, Outcome outcome, v1::ClientResponse response);
   // `result` is encoded as in the retry record.
   MaybeViolation OnCommit(uint64_t session, uint64_t sequence, Commit commit,

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/check.h"
 #include "sim/migrate/live/deferred_steps.h"
+#include "sim/migrate/live/inspections.h"
 #include "sim/migrate/live/live_ending.h"
 #include "sim/migrate/live/operator_tasks.h"
 #include "sim/migrate/live/stray_proxy.h"
@@ -44,6 +45,9 @@ void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
       return ReleaseHolds(parts);
     case Action::kOccupy:
       return StartOnOccupiedCluster(parts);
+    case Action::kMisuse:
+      MisuseCommands(parts);
+      return;
     case Action::kDamage:
       return DamageFollower(parts, step.number);
     default:
@@ -54,7 +58,8 @@ void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
 
 // Returns the number of steps that were still waiting at the end.
 size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
-  if (parts.migration.hold_bytes != 0) parts.watch.AllowLostLog();
+  if (parts.migration.hold_bytes != 0) parts.watch.AllowExceededBudget();
+  if (LivePlanOf(parts.migration).lease_ms != 0) parts.watch.AllowExpiredBase();
   parts.sides.SayPhase(DescribePhase(parts.watch.state()));
   parts.clients.Start();
   parts.schema.Start();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
@@ -9,6 +10,7 @@
 #include "core/graph/element_digest.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/migrate/live/event_rules.h"
 #include "sim/run/key_elements.h"
 
 namespace graphdb::sim {
@@ -62,10 +64,11 @@ void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env
   if (group == kMetaGroup) {
     if (!committed.Apply(group, index, batch) || side == Side::kSource) return;
     const v1::LiveCell& cell = committed.meta().live();
-    if (std::exchange(revision_, cell.revision()) == cell.revision()) return;
+    const uint64_t known = std::exchange(revision_, cell.revision());
+    if (known == revision_) return;
     v1::LiveState next;
     GRAPHDB_CHECK(next.ParseFromString(cell.state()));
-    return OnState(std::move(next));
+    return OnState(std::move(next), known + 1 == revision_);
   }
   const v1::LiveRole before = committed.shards()[group.value()].live().role();
   const uint64_t through = committed.shards()[group.value()].live().through();
@@ -168,7 +171,7 @@ void MigrationWatch::OnRole(Side side, ShardId shard, const v1::LiveRole& before
   if (on_step_) on_step_();
 }
 
-void MigrationWatch::OnState(v1::LiveState next) {
+void MigrationWatch::OnState(v1::LiveState next, bool adjacent) {
   if (DescribePhase(next) != DescribePhase(state_)) sides_.SayPhase(DescribePhase(next));
   cluster_attached_ = cluster_attached_ || next.phase() == v1::MIGRATION_BACKFILLING;
   sides_.Check(Side::kCluster, CheckTransition(state_, next));
@@ -178,6 +181,7 @@ void MigrationWatch::OnState(v1::LiveState next) {
     if (next.switches() > state_.switches()) CheckSwitch(next);
     CheckCheckpoint(next);
   }
+  if (adjacent) sides_.Check(Side::kCluster, CheckEvents(state_, next));
   const bool is_step = next.epoch() != state_.epoch() || next.phase() != state_.phase();
   state_ = next;
   next.clear_audit();
@@ -186,11 +190,16 @@ void MigrationWatch::OnState(v1::LiveState next) {
 }
 
 void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
-  if (next.phase() == v1::MIGRATION_STOPPED && !may_lose_log_) {
-    sides_.Fail("needless-stop",
-                absl::StrCat("the migration stopped, although no hold was released and "
-                             "none had a small budget: ",
-                             next.problem()));
+  // A hold that is over its budget loses its records, and is not inherited by a stream.
+  const bool caused = absl::StrContains(next.problem(), "holds.budget")
+                          ? may_exceed_budget_
+                          : may_lose_log_ || may_exceed_budget_ ||
+                                (base_may_expire_ && !next.stream().base_hold().empty());
+  const bool explained = absl::StrContains(next.problem(), "no longer has changes");
+  if (next.phase() == v1::MIGRATION_STOPPED && !(caused && explained)) {
+    sides_.Fail(Violation{"needless-stop",
+                "the migration stopped for a reason that the plan has not caused: " + next.problem(),
+                {.groups = {kMetaGroup}}});
   }
   const bool damaged = std::any_of(damaged_.begin(), damaged_.end(), [&](const auto& damage) {
     return damage.first == next.stream().id();

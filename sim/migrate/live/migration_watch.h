@@ -7,8 +7,8 @@
 //   - A follower does not log the changes that it receives, and neither changes nor collects what a
 //     read at its `through` sees. A fenced primary gives it no timestamp for shifted reads.
 //   - The rules of retry_watch.h.
-//   - The arbiter keeps the rules of arbiter_rules.h, and reports a lost log, a read mismatch or a
-//     divergence only if the plan has caused one.
+//   - The arbiter keeps the rules of arbiter_rules.h and event_rules.h. It reports a lost log, a
+//     read mismatch or a divergence only if the plan has caused one.
 //
 // It also tells the rest of the run what has been committed.
 //
@@ -52,6 +52,8 @@ class MigrationWatch {
 
   // What the plan has done, and what may therefore happen.
   void AllowLostLog() { may_lose_log_ = true; }
+  void AllowExceededBudget() { may_exceed_budget_ = true; }
+  void AllowExpiredBase() { base_may_expire_ = true; }
   void AllowDamage(std::string key);
   void AllowAbandonment() { abandoned_ = true; }
   void DetachCluster() { cluster_attached_ = false; }
@@ -63,7 +65,8 @@ class MigrationWatch {
 
  private:
   void OnBatch(Side side, ShardId group, LogIndex index, const env::KvBatch& batch);
-  void OnState(v1::LiveState next);
+  // `adjacent`: it is the revision directly after the present one.
+  void OnState(v1::LiveState next, bool adjacent);
   void OnRole(Side side, ShardId shard, const v1::LiveRole& before);
   void CheckFollowerEntry(Side side, ShardId shard, uint64_t through, const env::KvBatch& batch);
   void NoteCommits(Side side, ShardId shard, const env::KvBatch& batch);
@@ -83,6 +86,8 @@ class MigrationWatch {
   uint64_t entries_ = 0;
   bool cluster_attached_ = false;
   bool may_lose_log_ = false;
+  bool may_exceed_budget_ = false;
+  bool base_may_expire_ = false;
   bool abandoned_ = false;
   std::vector<std::pair<uint64_t, std::string>> damaged_;  // stream and key
   std::function<void()> on_step_;

@@ -10,6 +10,7 @@
 #include "core/migrate/transfer/importer.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/packed_versions.h"
+#include "sim/run/key_elements.h"
 #include "sim/workload/batches.h"
 
 namespace graphdb::sim {
@@ -27,6 +28,14 @@ bool IsStreaming(const MigrationWatch& watch) {
 bool HasStrayNode(const LiveParts& parts) {
   const std::string key = storage::NodeKey(ElementId(IdOf(FixedNode::kStray)));
   return parts.watch.committed(Side::kCluster).ContentAt(kMaxTimestamp).contains(key);
+}
+
+Clue ClueOf(const migrate::Comparison& comparison) {
+  if (comparison.listed.empty()) {
+    return {.elements = {IdOf(FixedNode::kCanary), IdOf(FixedNode::kStray)}};
+  }
+  const migrate::Difference& first = comparison.listed.front();
+  return {.elements = ElementsOfKey(first.source ? first.source->key() : first.target->key())};
 }
 
 // The cluster is still a database of its own, so the request is not part of the history.
@@ -89,10 +98,10 @@ bool Verify(LiveParts& parts) {
            key == storage::NodeKey(ElementId(IdOf(FixedNode::kStray)));
   });
   if (result->differences() != static_cast<uint64_t>(damaged)) {
-    return parts.sides.Fail(
+    return parts.sides.Fail(Violation{
         "comparison",
         absl::StrCat("`verify` reports ", result->differences(), " differences at timestamp ",
-                     result->timestamp(), ", but ", damaged, " nodes were damaged"));
+                     result->timestamp(), ", but ", damaged, " nodes were damaged"), ClueOf(*comparison)});
   }
   return parts.terminals.Admin(Side::kCluster, request).has_value();
 }
@@ -110,6 +119,10 @@ void ImportSnapshot(LiveParts& parts) {
   absl::Status status = reader.Feed(file->admin().snapshot().data());
   if (status.ok()) status = reader.Finish().status();
   parts.sides.SayStep("the import ends: " + status.ToString());
+  const migrate::ImportReport& report = importer.report();
+  if (status.ok() && (report.through < file->commit_timestamp() || report.records != file->admin().snapshot().records())) {
+    parts.sides.Fail("import", "an import succeeded before the cluster had the file's data");
+  }
   if (status.ok() || !importer.cluster_error().ok()) return;
   parts.sides.Fail("import", "the source wrote an invalid snapshot: " + status.ToString());
 }

@@ -15,7 +15,7 @@ ProxyProcess::ProxyProcess(World& world, Life life, migrate::WriteProxyOptions o
       proxy(std::move(options), clock, scheduler, remote, random, log) {}
 
 Proxies::Proxies(Sides& sides, RemoteNetwork& network, const LivePlan& plan)
-    : sides_(sides), network_(network), held_max_(plan.held_max), processes_(plan.proxies) {
+    : sides_(sides), network_(network), held_max_(plan.held_max), meters_(plan.proxies), processes_(plan.proxies) {
   network.SetProxyHandler([this](uint32_t proxy, v1::ClientRequest request, Program::Reply reply) {
     Handle(proxy, std::move(request), std::move(reply));
   });
@@ -38,8 +38,9 @@ void Proxies::Start(uint32_t proxy) {
   World& world = sides_.outside();
   const Life life = world.loop().Begin(ProxyActor(proxy));
   world.Record(TraceEvent::Kind::kStart, life.actor, life.incarnation, "");
-  processes_[proxy] = std::make_unique<ProxyProcess>(
-      world, life, std::move(options), network_.RemoteOf({Host::Kind::kProxy, proxy}));
+  meters_[proxy] = std::make_unique<ProxyMeter>(sides_, network_, Host{Host::Kind::kProxy, proxy});
+  processes_[proxy] = std::make_unique<ProxyProcess>(world, life, std::move(options), *meters_[proxy]);
+  meters_[proxy]->Watch(at(proxy).counters());
   processes_[proxy]->proxy.Start();
 }
 

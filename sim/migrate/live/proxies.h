@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/migrate/live/write_proxy.h"
+#include "sim/migrate/live/proxy_meter.h"
 #include "sim/migrate/live/remote_network.h"
 #include "sim/world/live_plan.h"
 
@@ -31,6 +32,8 @@ class Proxies {
   ~Proxies();
 
   uint32_t count() const { return static_cast<uint32_t>(processes_.size()); }
+  // Requires that the proxy is running.
+  const migrate::WriteProxy& at(uint32_t proxy) const { return processes_[proxy]->proxy; }
   // Starts those that are not running.
   void StartAll();
   void Kill(uint32_t proxy, Duration down_for);
@@ -44,6 +47,7 @@ class Proxies {
   Sides& sides_;
   RemoteNetwork& network_;
   const uint32_t held_max_;
+  std::vector<std::unique_ptr<ProxyMeter>> meters_;
   std::vector<std::unique_ptr<ProxyProcess>> processes_;  // null while down
 };
 

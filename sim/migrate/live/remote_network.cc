@@ -157,8 +157,9 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
   pending->timer = pending->loop->After(
       pending->call.timeout, pending->life, "remote.timeout",
       [pending] { pending->End(absl::DeadlineExceededError("no answer in time"), true); });
-  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending,
-                    pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy};
+  const bool streams =
+      request.has_begin() || (pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy);
+  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending, streams};
   Random random(pending->loop->Draw(pending->life.actor));
   if (!to || !IsUp(*to) || Happens(random, rates_.lost_percent, "call-refused")) {
     return Break(route, random.UniformDuration(kDelayMax), /*sent=*/false);
@@ -208,7 +209,8 @@ void RemoteNetwork::ArriveAsStream(const Route& route, const v1::ClientRequest& 
   reader.on_part = [this, route](const v1::ClientResponse& part) { RespondWithPart(route, part); };
   reader.backlog = [route]() -> std::optional<size_t> {
     const std::shared_ptr<Pending> pending = route.pending.lock();
-    return pending == nullptr || pending->ended ? std::nullopt : pending->call.backlog();
+    if (pending == nullptr || pending->ended) return std::nullopt;
+    return pending->call.backlog == nullptr ? std::optional<size_t>(0) : pending->call.backlog();
   };
   const auto done = [this, route](const CallResult& result) {
     if (result.kind == CallResult::Kind::kAnswered) return RespondWithPart(route, result.response);

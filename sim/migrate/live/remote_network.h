@@ -83,7 +83,7 @@ class RemoteNetwork {
     Host to;
     bool link = false;
     std::weak_ptr<Pending> pending;
-    bool streams = false;  // the caller is a proxy whose client has flow control
+    bool streams = false;  // it begins a transaction, or a proxy's client has flow control
   };
 
   void Call(Host from, env::RemoteCall call);

@@ -7,9 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sim/migrate/live/answer_rules.h"
 
 namespace graphdb::sim {
 namespace {
@@ -194,6 +196,15 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
   sides_.SayStep(name + (error.code() != 0 ? "is refused: " + error.message()
                          : changed         ? "succeeds"
                                            : "succeeds and changes nothing"));
+  const auto contradicts = [&](const v1::LiveState& state) {
+    return Succeeds(step, state) == (error.code() != 0);
+  };
+  if (absl::c_all_of(absl::MakeSpan(watch_.states()).subspan(first_state), contradicts)) {
+    sides_.Fail("command",
+                absl::StrCat(name, error.code() == 0 ? "succeeded" : "was refused",
+                             " in the phase \"", DescribePhase(watch_.states()[first_state]),
+                             "\", which is wrong there. ", error.message()));
+  }
   if (error.code() != 0) {
     const bool advises =
         absl::StrContains(error.message(), "; ") || absl::StrContains(error.message(), "already");
@@ -212,6 +223,21 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
   }
   if (!reached) sides_.Fail("command", name + "succeeded, but did not take effect");
   if (changed && !missed) sides_.Fail("command", name + "made a change, but none was needed");
+  CheckStatus(first_state, answer.admin().migrate().status());
+}
+
+void Terminals::CheckStatus(size_t first_state, const v1::MigrationStatus& status) {
+  std::string why = WhyStatusIsWrong(status, absl::MakeSpan(watch_.states()).subspan(first_state));
+  const v1::LiveState& state = watch_.state();
+  if (status.settled() && IsRunning(state) && status.epoch() == state.epoch() &&
+      watch_.RolesAreChanging()) {
+    why = "a shard has not received its role";
+  }
+  if (why.empty()) return;
+  sides_.Fail(Violation{"status",
+                        absl::StrCat("`migrate status` is wrong, because ", why, ": ",
+                                     status.ShortDebugString()),
+                        {.groups = {kMetaGroup}}});
 }
 
 std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
@@ -240,7 +266,9 @@ void Terminals::CommandInBackground(const LiveStep& step) {
 std::optional<v1::MigrationStatus> Terminals::Status() {
   v1::AdminRequest request;
   request.mutable_migrate()->set_status(true);
+  const size_t first_state = watch_.states().size() - 1;
   const std::optional<v1::AdminResponse> answer = Require(Side::kCluster, request);
+  if (answer) CheckStatus(first_state, answer->migrate().status());
   return answer ? std::optional(answer->migrate().status()) : std::nullopt;
 }
 

@@ -3,7 +3,7 @@
 //
 // Every answer to a command is checked against the states that the migration had while the command
 // ran: a success means that its goal was reached, `changed` means that it had not been reached
-// before, and a refusal is WRONG_STATE with advice.
+// before, and a refusal is WRONG_STATE with advice. The rules of answer_rules.h apply too.
 //
 // Deterministic thread only.
 #pragma once
@@ -51,6 +51,7 @@ class Terminals {
   v1::ClientRequest RequestOf(const LiveStep& step);
   // `first_state`: the place in MigrationWatch::states at which the command was first sent.
   void CheckAnswer(const LiveStep& step, size_t first_state, const v1::ClientResponse& answer);
+  void CheckStatus(size_t first_state, const v1::MigrationStatus& status);
 
   Sides& sides_;
   RemoteNetwork& network_;
