@@ -34,9 +34,11 @@ void AdmissionWatch::OnSent(NodeId to, absl::string_view bytes) {
   if (sound && message.has_admit()) admitted_.emplace(to, StoreId(message.admit().store_id()));
 }
 
-MaybeViolation AdmissionWatch::OnMember(NodeId node, StoreId store) const {
+MaybeViolation AdmissionWatch::OnMember(NodeId node, StoreId store) {
   const bool founds = node == NodeId(world_.options().founder - 1);
-  if (founds || admitted_.count({node, store}) > 0) return std::nullopt;
+  // Only the founder's first store needs no admission.
+  if (founds && !std::exchange(founded_, true)) admitted_.emplace(node, store);
+  if (admitted_.count({node, store}) > 0) return std::nullopt;
   return Violation{"admission",
                    absl::StrCat(NodeName(node), " acts as a member with store id ", store.value(),
                                 ", which was never admitted"),

@@ -36,11 +36,12 @@ class AdmissionWatch {
 
  private:
   void OnSent(NodeId to, absl::string_view message);
-  MaybeViolation OnMember(NodeId node, StoreId store) const;
+  MaybeViolation OnMember(NodeId node, StoreId store);
 
   World& world_;
   std::vector<StoreId> members_;  // by node: as which it was seen last
   std::set<std::pair<NodeId, StoreId>> admitted_;
+  bool founded_ = false;
 };
 
 }  // namespace graphdb::sim

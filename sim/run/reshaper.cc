@@ -11,9 +11,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/shard/shard_map.h"
-#include "core/storage/keys.h"
 #include "proto/peer.pb.h"
+#include "sim/operations/membership_answers.h"
+#include "sim/operations/stored_graph.h"
 
 namespace graphdb::sim {
 namespace {
@@ -23,20 +23,6 @@ constexpr Duration kPoll = Duration::Milliseconds(200);
 constexpr Duration kNewsSpread = Duration::Seconds(3);
 constexpr uint32_t kCopiesMin = 3;
 constexpr char kForged[] = "this refusal is forged";
-
-bool IsSettled(const v1::MembershipState& state) {
-  return absl::c_all_of(state.shards(), [](const auto& shard) { return shard.settled(); }) &&
-         absl::c_all_of(state.nodes(), [](const v1::MemberInfo& node) {
-           return node.state() == v1::MemberInfo::ACTIVE;
-         });
-}
-
-bool HoldsKeysOf(const env::KvReader& engine, ShardId shard, uint32_t shards) {
-  const storage::SlotSet slots(shard::ShardMap::Equal(shards).Entry(shard).slots);
-  return absl::c_any_of(storage::OwnedRanges(shard, slots), [&](const storage::KeyRange& range) {
-    return engine.Iterate(range.begin, range.end)->Valid();
-  });
-}
 
 }  // namespace
 
@@ -89,8 +75,9 @@ void Reshaper::CheckDeletions() {
       uint32_t& seen = generations_[{node, world_.incarnation(node), view.group}];
       const bool deleted = std::exchange(seen, view.generation) < view.generation;
       if (deleted && Votes(node, view.group)) {
-        Fail(node, absl::StrCat("has deleted its replica of ", GroupName(view.group),
-                                ", which still votes"));
+        Fail(node, view.group,
+             absl::StrCat("has deleted its replica of ", GroupName(view.group),
+                          ", which still votes"));
       }
     });
   }
@@ -106,7 +93,7 @@ void Reshaper::CheckRemoved() {
   if (!removed_.has_value()) return;
   for (const auto& [group, config] : configs_) {
     if (!Votes(*removed_, group)) continue;
-    Fail(*removed_, absl::StrCat("has been removed, but still votes in ", GroupName(group)));
+    Fail(*removed_, group, absl::StrCat("has been removed, but still votes in ", GroupName(group)));
   }
 }
 
@@ -117,8 +104,9 @@ void Reshaper::CheckTerms() {
     world_.VisitReplicas(node, [&](const ReplicaView& view) {
       Term& highest = terms_[{node, world_.incarnation(node), view.group}];
       if (view.term < highest) {
-        Fail(node, absl::StrCat("has a replica of ", GroupName(view.group), " in term ",
-                                view.term.value(), " after one in term ", highest.value()));
+        Fail(node, view.group,
+             absl::StrCat("has a replica of ", GroupName(view.group), " in term ",
+                          view.term.value(), " after one in term ", highest.value()));
       }
       highest = std::max(highest, view.term);
     });
@@ -142,8 +130,9 @@ void Reshaper::CheckVoters() {
     if (voters == 0 || voters >= kCopiesMin) continue;
     // Restarted replicas pass through old configs while they replay their logs (rule L1).
     if (epoch < configs_[group].first) continue;
-    Fail(node, absl::StrCat("has a config of ", GroupName(group), " with only ", voters,
-                            " voters during a move"));
+    Fail(node, group,
+         absl::StrCat("has a config of ", GroupName(group), " with only ", voters,
+                      " voters during a move"));
   }
 }
 
@@ -164,6 +153,12 @@ void Reshaper::Fail(NodeId node, const std::string& what) {
   violation_ = Violation{"membership", absl::StrCat(NodeName(node), " ", what), {.nodes = {node}}};
 }
 
+void Reshaper::Fail(NodeId node, ShardId group, const std::string& what) {
+  if (violation_) return;
+  Fail(node, what);
+  violation_->clue.groups = {group};
+}
+
 // --- The course of a run ------------------------------------------------------
 
 Task<bool> Reshaper::Run() {
@@ -181,7 +176,7 @@ Task<bool> Reshaper::Run() {
 
 Task<bool> Reshaper::Step(bool may_destroy) {
   const uint64_t dice = rng_.Below(12);
-  const NodeId node = DrawOtherThanFounder();
+  const NodeId node = DrawVictim();
   const v1::MembershipState state = co_await List();
   only_moves_ = only_moves_ || (IsSettled(state) && CanLoseADisk());
   if (dice < 4) co_return co_await Move(state);
@@ -204,7 +199,7 @@ Task<bool> Reshaper::Finish() {
   Note("wait for the moves to end");
   (void)co_await AwaitDeletions(co_await AwaitSettled());
   if (rng_.Chance(1, 3)) (void)co_await CheckRefusalOfWrites();
-  if (rng_.Chance(1, 3)) (void)co_await Replace(DrawOtherThanFounder(), /*from_old_copy=*/true);
+  if (rng_.Chance(1, 3)) (void)co_await Replace(DrawVictim(), /*from_old_copy=*/true);
   Note("give every node every shard");
   v1::MembershipRequest request;
   request.mutable_balance()->set_on_every_node(true);
@@ -270,6 +265,7 @@ Task<bool> Reshaper::Drain(std::string name, bool remove) {
     (void)co_await Sleep(kPoll);
   }
   GRAPHDB_COVER("reshaper.removed");
+  if (world_.config_changes(node).clears_bootstrap) GRAPHDB_COVER("reshaper.founder_removed");
   removed_ = node;
   (void)co_await Sleep(rng_.UniformDuration(kNewsSpread));
   removed_.reset();
@@ -308,6 +304,7 @@ Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy) {
     (void)co_await Sleep(kPoll);
   }
   GRAPHDB_COVER("reshaper.replaced");
+  if (world_.config_changes(node).clears_bootstrap) GRAPHDB_COVER("reshaper.founder_replaced");
   if (from_old_copy) world_.Wipe(node);  // the server sets the folders aside
   outdated_.reset();
   // In half of the cases, further commands meet the node while it is being rebuilt.
@@ -381,10 +378,19 @@ Task<Reshaper::State> Reshaper::Ask(v1::MembershipRequest request) {
   v1::ClientRequest call;
   *call.mutable_admin()->mutable_membership() = std::move(request);
   for (;;) {  // ends with the faults
-    const CallResult result = co_await Call(DrawNode(), call);
+    const NodeId gateway = DrawNode();
+    const CallResult result = co_await Call(gateway, call);
     const v1::ClientResponse& response = result.response;
     if (result.kind == CallResult::Kind::kAnswered) last_answer_ = response.ShortDebugString();
-    if (response.admin().has_membership()) co_return response.admin().membership();
+    if (response.admin().has_membership()) {
+      const v1::MembershipState& state = response.admin().membership();
+      const std::string flaw = FlawOfAnswer(call.admin().membership(), state);
+      if (!flaw.empty()) Fail(gateway, absl::StrCat("answered wrongly: ", flaw));
+      co_return state;
+    }
+    if (response.error().reason() == v1::SEMANTIC) {
+      Fail(gateway, absl::StrCat("refused a valid command: ", response.error().message()));
+    }
     if (response.error().reason() == v1::WRONG_STATE) co_return std::nullopt;
     (void)co_await Sleep(kPoll);
   }
@@ -448,17 +454,22 @@ bool Reshaper::CanLoseADisk() const {
 // Whether no peer can crash or be cut off while an older copy starts.
 bool Reshaper::IsCalm() const {
   const RunOptions& options = world_.options();
-  return options.plan.empty() && options.forming_plan.empty() && !options.migration.has_value() &&
-         options.network == LinkProfile() && options.slow_links.empty() &&
-         options.disk == DiskFaults() && options.kv == KvFaults();
+  return options.identity_crashes == 0 && options.plan.empty() && options.forming_plan.empty() &&
+         !options.migration.has_value() && options.network == LinkProfile() &&
+         options.slow_links.empty() && options.disk == DiskFaults() && options.kv == KvFaults();
 }
 
 NodeId Reshaper::DrawNode() {
   return NodeId(static_cast<uint32_t>(rng_.Below(world_.options().nodes)));
 }
 
-NodeId Reshaper::DrawOtherThanFounder() {
+NodeId Reshaper::DrawVictim() {
   const uint32_t nodes = world_.options().nodes;
+  if (world_.options().reshapes_founder && rng_.Chance(1, 2)) {
+    const NodeId founder(world_.options().founder - 1);
+    world_.config_changes(founder).clears_bootstrap = true;
+    return founder;
+  }
   return NodeId(static_cast<uint32_t>((world_.options().founder + rng_.Below(nodes - 1)) % nodes));
 }
 

@@ -10,9 +10,10 @@
 //   5. A move never leaves a shard with fewer voters than its replication factor.
 //   6. A node that has been removed votes in no group.
 //   7. A node deletes no replica that votes.
+//   8. Every answer is consistent, and shows the change that was asked for.
 //
-// It destroys a disk only while every group can do without it, and never the founder's, whose
-// config could found a second cluster.
+// It destroys a disk only while every group can do without it. It destroys the founder's only with
+// RunOptions::reshapes_founder, and first clears `raft.bootstrap` in the founder's config.
 //
 // Deterministic thread only.
 #pragma once
@@ -74,9 +75,11 @@ class Reshaper {
   bool CanLoseADisk() const;
   bool IsCalm() const;
   NodeId DrawNode();
-  NodeId DrawOtherThanFounder();
+  // Draws a node that may lose its disk.
+  NodeId DrawVictim();
   void Note(std::string doing);
   void Fail(NodeId node, const std::string& what);
+  void Fail(NodeId node, ShardId group, const std::string& what);
 
   World& world_;
   Random rng_;

@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "sim/env/mutants_on.h"
+#include "sim/operations/drills.h"
 #include "sim/run/engine_equality.h"
 #include "sim/run/index_check.h"
 #include "sim/run/intents.h"
@@ -333,17 +334,28 @@ class Run final : public PresentRun {
   void Epilogue() {
     if (!forms_cluster_) return;
     for (uint32_t n = 0; n < options_.nodes; ++n) {
-      if (world_.Faulty(NodeId(n))) return;  // the founder's disk may be one too many
+      if (!world_.Faulty(NodeId(n))) continue;
+      // The founder's disk may be one too many, but the drill begins by replacing lost nodes.
+      return CarryOutDrill();
     }
     const NodeId asked(static_cast<uint32_t>(options_.seed % options_.nodes));
     if (auto violation = CheckStatus(world_, asked)) {
-      Fail(violation->oracle, violation->message);
+      Fail(*violation);
       return;
     }
-    if (options_.epilogue == sim::Epilogue::kNone) return;
-    stepper_.Say("epilogue");
-    if (options_.epilogue == sim::Epilogue::kRestore) return TryRestore();
-    WipeFounder();
+    if (options_.epilogue != sim::Epilogue::kNone) stepper_.Say("epilogue");
+    if (options_.epilogue == sim::Epilogue::kRestore) {
+      TryRestore();
+    } else if (options_.epilogue != sim::Epilogue::kNone) {
+      return WipeFounder();
+    }
+    CarryOutDrill();
+  }
+
+  void CarryOutDrill() {
+    if (options_.drill == Drill::kNone || stepper_.ended()) return;
+    stepper_.Say("drill");
+    if (auto violation = RunDrill(world_)) Fail(*violation);
   }
 
   void TryRestore() {

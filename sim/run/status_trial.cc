@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/run/restore_trial.h"
 
@@ -70,11 +71,17 @@ bool Fits(const v1::RaftStats& stats, NodeId asked, const Truth& truth, uint32_t
     if (group.leader() != truth.leaders.at(id)) return false;
     if (!AreAll(group.voters(), nodes) || group.learners_size() > 0) return false;
   }
-  return stats.groups_size() == static_cast<int>(truth.leaders.size());
+  return stats.node() == NodeName(asked) && stats.log_bytes() > 0 && stats.log_segments() > 0 &&
+         stats.groups_size() == static_cast<int>(truth.leaders.size());
 }
 
 bool Fits(const v1::ShardMap& map, const Truth& truth, uint32_t nodes) {
+  uint32_t next_slot = 0;
   for (const v1::ShardInfo& shard : map.shards()) {
+    if (shard.epoch() == 0 || shard.epoch() > map.epoch() || shard.slots_size() != 1 ||
+        shard.slots(0).first() != std::exchange(next_slot, shard.slots(0).last() + 1)) {
+      return false;
+    }
     const auto leader = truth.leaders.find(ShardId(static_cast<uint16_t>(shard.shard())));
     if (leader == truth.leaders.end() || shard.leader() != leader->second) return false;
     if (!AreAll(shard.replicas(), nodes)) return false;
@@ -113,11 +120,39 @@ bool Fits(const v1::ClusterStatus& status, const Truth& truth, const RunOptions&
   return led == truth.leaders.size();
 }
 
-bool Fits(const v1::AdminResponse& answer, NodeId asked, const Truth& truth,
-          const RunOptions& options) {
+// The fields that follow from the configs and the stores.
+bool NamesNodes(const v1::ClusterStatus& status, World& world) {
+  constexpr size_t kClusterIdDigits = 32;
+  if (status.cluster_id().size() != kClusterIdDigits || status.has_read_only() ||
+      status.has_origin() || status.has_migration() ||
+      status.cluster_version() != world.ProgramVersion(NodeId(0))) {
+    return false;
+  }
+  for (int i = 0; i < status.nodes_size(); ++i) {
+    const NodeId id(static_cast<uint32_t>(i));
+    const v1::NodeStatus& node = status.nodes(i);
+    if (node.name() != NodeName(id) || node.client_address() != NodeName(id) + ":9000" ||
+        node.store_id() != world.program(id)->MemberStore().value() ||
+        node.groups_expected() != status.num_shards() + 1 ||
+        !absl::c_is_sorted(node.shards_led())) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool Fits(const v1::ShardMapCheck& check, const Truth& truth, uint32_t nodes) {
+  return Fits(check.map(), truth, nodes) && check.problems().empty() &&
+         check.nodes_unreachable().empty() && AreAll(check.nodes_checked(), nodes);
+}
+
+bool Fits(const v1::AdminResponse& answer, NodeId asked, const Truth& truth, World& world) {
+  const RunOptions& options = world.options();
+  if (answer.has_shard_map_check()) return Fits(answer.shard_map_check(), truth, options.nodes);
   if (answer.has_raft_stats()) return Fits(answer.raft_stats(), asked, truth, options.nodes);
   if (answer.has_shard_map()) return Fits(answer.shard_map(), truth, options.nodes);
-  return Fits(answer.cluster_status(), truth, options);
+  return Fits(answer.cluster_status(), truth, options) &&
+         NamesNodes(answer.cluster_status(), world);
 }
 
 std::string Describe(const Truth& truth) {
@@ -142,6 +177,22 @@ std::optional<std::string> Ailing(World& world, NodeId asked) {
   return names;
 }
 
+// A gateway that runs no request has returned all of its memory.
+MaybeViolation CheckServers(World& world) {
+  for (uint32_t n = 0; n < world.options().nodes; ++n) {
+    const Program* const program = world.program(NodeId(n));
+    if (program == nullptr) continue;
+    const cluster::WorkStats work = program->Server().work;
+    if (work.running > 0 || (work.memory_bytes == 0 && work.waiting_for_memory == 0)) continue;
+    return Violation{
+        "status",
+        absl::StrCat(NodeName(NodeId(n)), " runs no request, but has reserved ", work.memory_bytes,
+                     " bytes, and ", work.waiting_for_memory, " requests wait for memory"),
+        {.nodes = {NodeId(n)}}};
+  }
+  return std::nullopt;
+}
+
 // What was wrong with a node passes, and what it thinks of itself.
 MaybeViolation CheckHealth(World& world, NodeId asked) {
   const Duration end = world.loop().now() + kRecovers;
@@ -162,10 +213,11 @@ MaybeViolation CheckHealth(World& world, NodeId asked) {
 }  // namespace
 
 MaybeViolation CheckStatus(World& world, NodeId asked) {
-  std::vector<v1::ClientRequest> requests(3);
+  std::vector<v1::ClientRequest> requests(4);
   requests[0].mutable_admin()->mutable_raft_stats();
   requests[1].mutable_admin()->mutable_shard_map();
   requests[2].mutable_admin()->mutable_cluster_status();
+  requests[3].mutable_admin()->mutable_check_shard_map();
   for (const v1::ClientRequest& request : requests) {
     for (int i = 0; i < kTries; ++i) {
       const Truth before = Look(world);
@@ -176,14 +228,16 @@ MaybeViolation CheckStatus(World& world, NodeId asked) {
       const bool calm = truth == before && truth.all_follow &&
                         truth.leaders.size() == world.options().shards + 1u;
       if (!calm) continue;
-      if (Fits(answer->admin(), asked, truth, world.options())) break;
+      if (Fits(answer->admin(), asked, truth, world)) break;
       return Violation{
           "status",
           absl::StrCat(NodeName(asked), " reported a wrong cluster status\n    reported: ",
-                       answer->admin().ShortDebugString(), "\n    actual: ", Describe(truth))};
+                       answer->admin().ShortDebugString(), "\n    actual: ", Describe(truth)),
+          {.nodes = {asked}}};
     }
   }
-  return CheckHealth(world, asked);
+  if (auto violation = CheckHealth(world, asked)) return violation;
+  return CheckServers(world);
 }
 
 }  // namespace graphdb::sim

@@ -214,6 +214,12 @@ class ClusterProgram final : public Program, public RaftReplicas {
 
   StoreId MemberStore() const override { return node_.member_store(); }
 
+  ServerView Server() const override {
+    return {node_.ready(), node_.has_users(), node_.serves_everybody(), node_.work()};
+  }
+  std::optional<std::string> PasswordHash(const std::string& user) const override {
+    return node_.PasswordHash(user);
+  }
   void HandLeadership(ShardId group, NodeId to) override { node_.HandLeadership(group, to); }
 
   void Drain(Duration limit, absl::AnyInvocable<void()> done) override {

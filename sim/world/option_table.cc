@@ -19,6 +19,9 @@ constexpr uint64_t kHour = 3'600'000'000'000;  // in nanoseconds
 
 constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-founder", "restore"};
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
+constexpr const char* kDrills[] = {"none",    "users",    "members",   "recover",
+                                   "rebuild", "transfer", "statements"};
+constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);
 
@@ -102,11 +105,14 @@ constexpr Option kTable[] = {
     Run<&RunOptions::spares_majorities>("spare-majorities", Unit::kCount, 0, 1),
     Run<&RunOptions::reshape_mean>("reshape", Unit::kTime, 0, kHour),
     Run<&RunOptions::replication_factor>("replication-factor", Unit::kCount, 0, 9),
+    Run<&RunOptions::reshapes_founder>("reshape-founder", Unit::kCount, 0, 1),
+    Run<&RunOptions::identity_crashes>("identity-crashes", Unit::kCount, 0, 9),
     Run<&RunOptions::version>("version", Unit::kCount, shard::kFirstClusterVersion,
                               shard::kTestClusterVersion),
     Row<&RunOptions::mistake>(Group::kRun, "mistake", Unit::kWord, 0, kMistakeCount - 1, kMistakes),
     Row<&RunOptions::epilogue>(Group::kRun, "epilogue", Unit::kWord, 0, kEpilogueCount - 1,
                                kEpilogues),
+    Row<&RunOptions::drill>(Group::kRun, "drill", Unit::kWord, 0, kDrillCount - 1, kDrills),
     Run<&RunOptions::form_limit>("form-limit", Unit::kTime, 0, kHour),
     Run<&RunOptions::final_limit>("final-limit", Unit::kTime, 0, kHour),
     Run<&RunOptions::ack_limit>("ack-limit", Unit::kTime, 0, kHour),

@@ -16,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "core/base/ids.h"
+#include "core/cluster/api/node_stats.h"
 #include "core/env/env.h"
 #include "proto/client.pb.h"
 #include "sim/check/raft_safety.h"
@@ -115,6 +116,14 @@ struct ReplicaView {
   uint64_t voting_nodes = 0;  // one bit for each node that votes in its config, joint or not
 };
 
+// What a node reports to its server program, for logins, readiness checks and metrics.
+struct ServerView {
+  bool ready = false;
+  bool has_users = false;
+  bool serves_everybody = false;
+  cluster::WorkStats work = {};
+};
+
 class Program {
  public:
   using Reply = absl::AnyInvocable<void(v1::ClientResponse)>;
@@ -140,6 +149,11 @@ class Program {
   virtual std::string AppliedRecordKey(ShardId group) const { return ""; }
   // The store as which it belongs to a cluster; 0: to none.
   virtual StoreId MemberStore() const { return StoreId(); }
+  virtual ServerView Server() const { return {}; }
+  // Unset if the node knows no such user.
+  virtual std::optional<std::string> PasswordHash(const std::string& user) const {
+    return std::nullopt;
+  }
   // Whether it serves only in a cluster that a majority has formed (rule I1); toys don't.
   virtual bool FormsCluster() const { return true; }
 };

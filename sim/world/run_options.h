@@ -119,6 +119,10 @@ enum class Epilogue : uint8_t {
   kRestore             // the graph is restored into another cluster (sim/run/restore_trial.h)
 };
 
+// A procedure that an operator carries out when the run has been judged, because it would disturb
+// the other oracles (sim/operations/drills.h).
+enum class Drill : uint8_t { kNone, kUsers, kMembers, kRecover, kRebuild, kTransfer, kStatements };
+
 // An operator's, in the config of one node: the last but for the founder. It is mended when the
 // node starts again, so it has to stop before anybody admits it (rule I1).
 enum class Mistake : uint8_t {
@@ -167,6 +171,9 @@ struct RunOptions {
   // Mean time between an operator's changes of the members (sim/run/reshaper.h); 0: none.
   Duration reshape_mean;
   uint32_t replication_factor = 0;  // at founding, if members are changed; 0: every node
+  bool reshapes_founder = false;    // the operator also replaces and removes the founder
+  // How often each node may lose power while it writes its identity file.
+  uint32_t identity_crashes = 0;
   Mistake mistake = Mistake::kNone;
   // The newest cluster version that the program of every node knows at first.
   uint32_t version = shard::kFirstClusterVersion;
@@ -181,6 +188,7 @@ struct RunOptions {
   // cluster that is restored from it (//sim/migrate). Rates and knobs count there as well.
   std::optional<MigrationPlan> migration;
   Epilogue epilogue = Epilogue::kNone;
+  Drill drill = Drill::kNone;
   std::string mutant;
   // Limits in virtual time; beyond them the cluster has lost its liveness.
   Duration form_limit = Duration::Seconds(60);

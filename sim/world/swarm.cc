@@ -480,6 +480,7 @@ RunOptions DrawAll(uint64_t seed) {
   DrawLongStaleness(seed, &options);
   DrawSecondFounder(seed, &options);
   DrawReshaping(seed, &options);
+  DrawOperations(seed, &options);
   DrawBoltClients(seed, &options);
   WidenSlowLinks(&options);
   return options;

@@ -1,4 +1,4 @@
-// The swarm's runs in which an operator changes the members.
+// The swarm's runs in which an operator changes the members or carries out a drill.
 //
 // Pure functions of the seed.
 #pragma once
@@ -11,5 +11,9 @@ namespace graphdb::sim {
 
 // Called when the faults have been drawn. It also draws how replicas are transferred.
 void DrawReshaping(uint64_t seed, RunOptions* options);
+
+// Called after DrawReshaping. Draws crashes during writes of the identity file, long stalls and
+// the drill.
+void DrawOperations(uint64_t seed, RunOptions* options);
 
 }  // namespace graphdb::sim

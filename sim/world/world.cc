@@ -7,8 +7,8 @@
 #include "core/base/cover.h"
 #include "core/cluster/api/repair.h"
 #include "sim/env/mixing.h"
-#include "sim/env/sim_workers.h"
 #include "sim/world/halt_reason.h"
+#include "sim/world/incarnation.h"
 #include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
@@ -26,37 +26,6 @@ void Merge(v1::ClientResponse part, v1::ClientResponse* merged) {
 }
 
 }  // namespace
-
-// All that hangs off one life of a node. The program is last: it is destroyed
-// first, while its ports are still there.
-struct World::Incarnation {
-  Incarnation(World& world, Slot& slot, Life its_life, const ClockModel& clock_model)
-      : life(its_life),
-        clock(world.loop_, clock_model),
-        scheduler(world.loop_, clock, life),
-        network(world.fabric_, world.loop_, life),
-        streams(world.loop_.seed(), life),
-        disk(scheduler, slot.disk_state, streams.Stream("sim.disk", 0), slot.disk_faults),
-        kv(slot.engine_store->Open(scheduler, streams.Stream("sim.kv", 0), slot.kv_faults)),
-        log(world.trace_, life.actor),
-        process(world.loop_, life),
-        workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
-        env{clock,   scheduler, network,          disk, *kv, streams, log, process,
-            nullptr, &workers,  &world.csv_files_} {}
-
-  const Life life;
-  SimClock clock;
-  SimScheduler scheduler;
-  SimNetwork network;
-  SimRandomSource streams;
-  SimDisk disk;
-  std::unique_ptr<SimEngine> kv;
-  SimEventLog log;
-  SimProcess process;
-  SimWorkers workers;
-  env::Env env;
-  std::unique_ptr<Program> program;
-};
 
 World::World(const RunOptions& options, ProgramFactory factory, EngineStoreFactory engines,
              EventLoop* shared)
@@ -113,6 +82,9 @@ bool World::Step() {
   if (!loop_.RunOne()) return false;
   if (loop_.TakeEnded()) BuryTheHalted();
   if (armed_count_ > 0 && IsNodeActor(loop_.last_ran())) StrikeArmed(NodeOf(loop_.last_ran()));
+  if (options_.identity_crashes > 0 && faults_on_ && IsNodeActor(loop_.last_ran())) {
+    StrikeIdentityWrite(NodeOf(loop_.last_ran()));
+  }
   if (milestones_ && IsNodeActor(loop_.last_ran())) PullTriggers(NodeOf(loop_.last_ran()));
   return true;
 }
@@ -195,47 +167,6 @@ void World::StartWhoIsDown() {
   }
 }
 
-void World::Wipe(NodeId node) {
-  Say(env::LogLevel::kWarning, NodeActor(node), "its disk is wiped");
-  Crash(node, /*power=*/true);
-  EmptyFolders(node);
-  Start(node);
-}
-
-World::Folders World::CopyFolders(NodeId node) {
-  Say(env::LogLevel::kInfo, NodeActor(node), "its folders are copied");
-  Crash(node, /*power=*/true);
-  Folders folders;
-  Start(node, [&folders](Incarnation& live) {
-    const absl::StatusOr<std::vector<std::string>> names = live.disk.List();
-    for (const std::string& name : *names) {
-      folders.files.emplace_back(name, *live.disk.Read(name, 0, *live.disk.Size(name)));
-    }
-    for (auto it = live.kv->Iterate("", "\xff"); it->Valid(); it->Next()) {
-      folders.engine.Put(std::string(it->key()), std::string(it->value()));
-    }
-  });
-  return folders;
-}
-
-void World::PutBack(NodeId node, const Folders& folders) {
-  Say(env::LogLevel::kWarning, NodeActor(node), "an older copy of its folders is put back");
-  Crash(node, /*power=*/true);
-  EmptyFolders(node);
-  for (const auto& [name, bytes] : folders.files)
-    slots_[node.value()].disk_state.Install(name, bytes);
-  Start(node, [&folders](Incarnation& live) {
-    GRAPHDB_CHECK_OK(live.kv->Write(kMetaGroup, LogIndex(0), folders.engine));
-  });
-}
-
-void World::EmptyFolders(NodeId node) {
-  slots_[node.value()].disk_state = SimDiskState();
-  slots_[node.value()].engine_store = engines_();
-  if (durable_listener_) durable_listener_(node, "", 0, "");
-  ListenToDisk(node);
-}
-
 void World::SetDurableListener(DurableListener listener) {
   durable_listener_ = std::move(listener);
   for (uint32_t n = 0; n < slots_.size(); ++n) ListenToDisk(NodeId(n));
@@ -260,6 +191,23 @@ bool World::RunsMistaken(NodeId node) const {
   return node.value() + (founds ? 1 : 0) == last && slots_[node.value()].starts <= 1;
 }
 
+ProgramOptions World::ConfigOf(NodeId node) const {
+  const Slot& slot = slots_[node.value()];
+  const ConfigChanges& changes = slot.config_changes;
+  ProgramOptions config;
+  config.replication_factor = options_.replication_factor;
+  config.self = node;
+  config.nodes = options_.nodes;
+  config.shards = changes.shards.value_or(options_.shards);
+  config.founder = changes.clears_bootstrap ? kNoNode : NodeId(options_.founder - 1);
+  if (RunsMistaken(node)) config.mistake = options_.mistake;
+  config.knobs = options_.knobs;
+  config.knobs.memory_budget_bytes =
+      changes.memory_budget_bytes.value_or(options_.knobs.memory_budget_bytes);
+  config.version = slot.version;
+  return config;
+}
+
 void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare) {
   Slot& slot = slots_[node.value()];
   if (slot.lost || slot.gone) return;
@@ -277,18 +225,9 @@ void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare)
   Say(env::LogLevel::kInfo, life.actor, absl::StrCat("starts, incarnation ", life.incarnation));
   Record(TraceEvent::Kind::kStart, life.actor, life.incarnation, "");
   if (prepare != nullptr) prepare(*slot.live);
-  ProgramOptions program_options;
-  program_options.replication_factor = options_.replication_factor;
-  program_options.self = node;
-  program_options.nodes = options_.nodes;
-  program_options.shards = options_.shards;
-  program_options.founder = NodeId(options_.founder - 1);
-  if (RunsMistaken(node)) program_options.mistake = options_.mistake;
-  program_options.knobs = options_.knobs;
-  program_options.version = slot.version;
   slot.runs = slot.version;
   slot.known = std::max(slot.known, slot.runs);
-  slot.live->program = factory_(program_options, slot.live->env);
+  slot.live->program = factory_(ConfigOf(node), slot.live->env);
   applied_.OnStart(node);
   slot.live->kv->SetWriteListener([this, node, program = slot.live->program.get()](
                                       ShardId group, LogIndex index, const env::KvBatch& batch) {
@@ -407,6 +346,8 @@ void World::Bury(NodeId node, bool power) {
   const Life life = slot.live->life;
   Record(TraceEvent::Kind::kCrash, life.actor, life.incarnation, power ? "power" : "process");
   if (std::exchange(slot.armed, std::nullopt)) --armed_count_;
+  slot.writes_identity = false;
+  slot.events_to_crash = 0;
   // First, so that a reply from the program's destructor finds nobody.
   for (auto it = calls_.begin(); it != calls_.end();) {
     const uint64_t id = (it++)->first;  // Settle erases it

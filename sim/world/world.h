@@ -100,6 +100,19 @@ class World {
   // Both restart the node. They require that no device fails.
   Folders CopyFolders(NodeId node);
   void PutBack(NodeId node, const Folders& folders);
+  // Replaces a machine whose disk is damaged. The node starts with an empty disk and engine.
+  void Renew(NodeId node);
+  // Whether a fault has damaged its disk for good. It may not have noticed yet.
+  bool Damaged(NodeId node) const { return slots_[node.value()].damage.has_value(); }
+  // The files in the node's Raft folder; empty if it is down. Requires that no device fails.
+  std::vector<std::string> FileNames(NodeId node) const;
+  // An operator's changes to a node's config. They take effect at its next start.
+  struct ConfigChanges {
+    bool clears_bootstrap = false;
+    std::optional<uint32_t> shards;
+    std::optional<uint64_t> memory_budget_bytes;
+  };
+  ConfigChanges& config_changes(NodeId node) { return slots_[node.value()].config_changes; }
   void ReportFreeBytes(NodeId node, uint64_t bytes) {
     slots_[node.value()].disk_faults.free_bytes = bytes;
   }
@@ -248,6 +261,10 @@ class World {
     bool gone = false;                // it is never restarted
     Duration always_slow;             // the least that its disk's longest sync takes; 0: none
     std::optional<ArmedCrash> armed;
+    ConfigChanges config_changes;
+    uint32_t identity_crashes = 0;  // so far
+    bool writes_identity = false;   // its temporary identity file existed after its last event
+    uint32_t events_to_crash = 0;   // until the write of that file is cut short; 0: it is not
     Halt halt;
   };
   struct Slowness {
@@ -288,6 +305,9 @@ class World {
   void Strike(NodeId node, const FaultAction& action);
   // Crashes whose moment is now.
   void StrikeArmed(NodeId node);
+  // Implements RunOptions::identity_crashes, after an event of the node.
+  void StrikeIdentityWrite(NodeId node);
+  ProgramOptions ConfigOf(NodeId node) const;
   // It dies, and its supervisor starts it again.
   void Reboot(NodeId node, bool power);
   void Misread(NodeId node);

@@ -1,0 +1,70 @@
+#include "sim/operations/drills.h"
+
+#include <vector>
+
+#include "core/base/cover.h"
+#include "sim/operations/procedures.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr uint32_t kNodesMin = 3;
+
+struct Entry {
+  Drill drill;
+  const char* oracle;
+  void (*run)(Console& console);
+};
+
+constexpr Entry kDrills[] = {
+    {Drill::kUsers, "users", &DrillUsers},
+    {Drill::kMembers, "membership", &DrillMembers},
+    {Drill::kRecover, "recover", &DrillRecover},
+    {Drill::kRebuild, "rebuild", &DrillRebuild},
+    {Drill::kTransfer, "transfer", &DrillTransfer},
+    {Drill::kStatements, "statements", &DrillStatements},
+};
+
+// Returns false if a fault remains that an operator cannot mend in this way.
+bool ReplaceDamagedNodes(Console& console) {
+  World& world = console.world();
+  std::vector<NodeId> damaged;
+  std::vector<NodeId> sound;
+  for (const NodeId node : console.nodes()) {
+    if (world.Faulty(node) && !world.Damaged(node)) return false;
+    (world.Damaged(node) ? damaged : sound).push_back(node);
+  }
+  console.SetGateways(sound);
+  for (const NodeId node : damaged) {
+    world.config_changes(node).clears_bootstrap = true;
+    world.Renew(node);
+    if (world.Faulty(node)) return false;
+    console.Crash(node);
+  }
+  for (const NodeId node : damaged) {
+    GRAPHDB_COVER("drill.damaged_node_replaced");
+    RetireStoreOf(console, node);
+    console.Restart(node);
+  }
+  console.SetGateways(console.nodes());
+  return true;
+}
+
+}  // namespace
+
+MaybeViolation RunDrill(World& world) {
+  for (const Entry& entry : kDrills) {
+    if (entry.drill != world.options().drill || world.options().nodes < kNodesMin) continue;
+    world.SetWriteListener(nullptr);
+    world.SetDurableListener(nullptr);
+    Console console(world, entry.oracle);
+    if (!ReplaceDamagedNodes(console)) break;
+    console.Note("wait until the cluster is healthy");
+    AwaitWhole(console);
+    if (console.ok()) entry.run(console);
+    return console.violation();
+  }
+  return std::nullopt;
+}
+
+}  // namespace graphdb::sim

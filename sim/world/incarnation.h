@@ -1,0 +1,44 @@
+// World::Incarnation: the ports and the program of one life of a node. Private to World.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <memory>
+
+#include "sim/env/sim_workers.h"
+#include "sim/world/world.h"
+
+namespace graphdb::sim {
+
+// All that hangs off one life of a node. The program is last: it is destroyed
+// first, while its ports are still there.
+struct World::Incarnation {
+  Incarnation(World& world, Slot& slot, Life its_life, const ClockModel& clock_model)
+      : life(its_life),
+        clock(world.loop_, clock_model),
+        scheduler(world.loop_, clock, life),
+        network(world.fabric_, world.loop_, life),
+        streams(world.loop_.seed(), life),
+        disk(scheduler, slot.disk_state, streams.Stream("sim.disk", 0), slot.disk_faults),
+        kv(slot.engine_store->Open(scheduler, streams.Stream("sim.kv", 0), slot.kv_faults)),
+        log(world.trace_, life.actor),
+        process(world.loop_, life),
+        workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
+        env{clock,   scheduler, network,          disk, *kv, streams, log, process,
+            nullptr, &workers,  &world.csv_files_} {}
+
+  const Life life;
+  SimClock clock;
+  SimScheduler scheduler;
+  SimNetwork network;
+  SimRandomSource streams;
+  SimDisk disk;
+  std::unique_ptr<SimEngine> kv;
+  SimEventLog log;
+  SimProcess process;
+  SimWorkers workers;
+  env::Env env;
+  std::unique_ptr<Program> program;
+};
+
+}  // namespace graphdb::sim
