@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
@@ -17,6 +18,9 @@
 
 namespace graphdb::cypher {
 namespace {
+
+// A statement that begins with this comment is planned without indexes, fragments and shortcuts.
+constexpr absl::string_view kPlainPlanHint = "/*+ plain */";
 
 // Deeper steps stand below each other: the text of a long plan isn't the square of its steps.
 constexpr size_t kIndentedMax = 100;
@@ -88,7 +92,9 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   GRAPHDB_ASSIGN_OR_RETURN(plan->statement_, Parse(text, options.limits));
   GRAPHDB_ASSIGN_OR_RETURN(const Analysis analysis,
                            Analyze(*plan->statement_, options.limits, options.procedures));
-  GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, analysis, options));
+  PrepareOptions planning = options;
+  if (absl::StartsWith(text, kPlainPlanHint)) planning.optimize = false;
+  GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, analysis, planning));
   int lines = 0;
   Number(*plan->root_, &lines);
   plan->columns_ = analysis.columns;

@@ -52,6 +52,9 @@ struct NaiveFunction {
 };
 // In parts; naive_functions*.cc.
 std::vector<absl::Span<const NaiveFunction>> NaiveFunctions();
+// nodes(p) and relationships(p). They are not in the table, which has no type for their results.
+const NaiveFunction& NaiveNodesOfPath();
+const NaiveFunction& NaiveEdgesOfPath();
 
 // A step of a pattern, or several.
 struct Hop {
@@ -64,6 +67,9 @@ struct Hop {
   static constexpr uint64_t kEndless = ~uint64_t{0};
   NaiveMap properties;  // of each step
   int64_t e = 0;        // of one that MERGE creates; ON CREATE says so
+  // Each end node is matched once, however many trails lead to it. This is for a statement that
+  // cannot tell the difference, and whose trails are too many to list. REQUIRES: least <= 1.
+  bool ends_only = false;
 };
 
 // Whether a relationship has what the hop asks of each, whatever its ends.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -226,7 +227,8 @@ constexpr NaiveFunction kTruths[] = {
     // What is no text gives null.
     Nullable("($0 STARTS WITH $1)", kB, {kX, kS},
              [](C&, const V* a) {
-               const bool texts = a[0].As<std::string>() != nullptr && !a[1].is_null();
+               const bool texts =
+                   a[0].As<std::string>() != nullptr && a[1].As<std::string>() != nullptr;
                return texts ? V::Boolean(Txt(a[0]).rfind(Txt(a[1]), 0) == 0) : V();
              }),
     Row("($0 STARTS WITH $1)", kB, {kS, kS},
@@ -247,8 +249,21 @@ constexpr NaiveFunction kTruths[] = {
     Row("toBoolean($0)", kB, {kI}, [](C&, const V* a) { return V::Boolean(Int(a[0]) != 0); }),
 };
 
+template <size_t kFirst>
+V EverySecond(C&, const V* a) {
+  NaiveList items;
+  for (size_t i = kFirst; i < Lst(a[0]).size(); i += 2) items.push_back(Lst(a[0])[i]);
+  return V::List(std::move(items));
+}
+
+constexpr NaiveFunction kNodesOfPath = Row("nodes($0)", kX, {T::kPath}, EverySecond<0>);
+constexpr NaiveFunction kEdgesOfPath = Row("relationships($0)", kX, {T::kPath}, EverySecond<1>);
+
 }  // namespace
 }  // namespace naive_table
+
+const NaiveFunction& NaiveNodesOfPath() { return naive_table::kNodesOfPath; }
+const NaiveFunction& NaiveEdgesOfPath() { return naive_table::kEdgesOfPath; }
 
 std::vector<absl::Span<const NaiveFunction>> NaiveFunctions() {
   return {naive_table::kNumbers, naive_table::kTruths, naive_table::TextsAndLists(),

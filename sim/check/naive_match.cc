@@ -1,11 +1,48 @@
 // Patterns: every node and every relationship is tried at each place.
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "sim/check/naive_query.h"
 
 namespace graphdb::sim::naive {
 namespace {
+
+// Where the hop leads from the node `at` over this relationship, if it may take it.
+std::optional<int64_t> Across(const Hop& hop, const NaiveGraph::Edge& edge, int64_t at) {
+  const bool out = edge.from == at && hop.direction != Hop::Direction::kIn;
+  const bool in = edge.to == at && hop.direction != Hop::Direction::kOut;
+  if ((!out && !in) || !Fits(hop, edge)) return std::nullopt;
+  return out ? edge.to : edge.from;
+}
+
+// The nodes that any number of steps lead to from `start` without the relationship `avoided`.
+std::set<int64_t> Closure(const Hop& hop, const NaiveGraph& graph, int64_t start,
+                          std::optional<int64_t> avoided) {
+  std::set<int64_t> reached = {start};
+  std::vector<int64_t> open = {start};
+  while (!open.empty()) {
+    const int64_t at = open.back();
+    open.pop_back();
+    for (const auto& [e, edge] : graph.edges()) {
+      const std::optional<int64_t> next = Across(hop, edge, at);
+      if (next && e != avoided && reached.insert(*next).second) open.push_back(*next);
+    }
+  }
+  return reached;
+}
+
+// The ends of the trails of a hop that has no upper bound and a lower bound of at most 1.
+std::set<int64_t> Ends(const Hop& hop, const NaiveGraph& graph, int64_t start) {
+  std::set<int64_t> ends;
+  if (hop.least == 0) ends.insert(start);
+  for (const auto& [e, edge] : graph.edges()) {
+    const std::optional<int64_t> next = Across(hop, edge, start);
+    if (next) ends.merge(Closure(hop, graph, *next, e));
+  }
+  return ends;
+}
 
 class Matcher {
  public:
@@ -93,6 +130,10 @@ class Matcher {
   // On along the hop after `place`, `steps` of which are behind us.
   void Walk(size_t pattern, size_t place, int64_t at, uint64_t steps) {
     const Hop& hop = patterns_[pattern].hops[place];
+    if (hop.ends_only) {
+      for (const int64_t end : Ends(hop, *context_.graph, at)) Place(pattern, place + 1, end);
+      return;
+    }
     if (steps >= hop.least) {
       const size_t size = row_.size();
       NaiveList edges;
@@ -105,17 +146,14 @@ class Matcher {
     }
     if (steps == hop.most) return;
     for (const auto& [e, edge] : context_.graph->edges()) {
-      if (!Fits(hop, edge)) continue;
+      const std::optional<int64_t> next = Across(hop, edge, at);
+      if (!next) continue;
       // No relationship stands at two places of a match.
       if (std::find(used_.begin(), used_.end(), e) != used_.end()) continue;
-      const bool out = edge.from == at && hop.direction != Hop::Direction::kIn;
-      const bool in = edge.to == at && hop.direction != Hop::Direction::kOut;
-      if (!out && !in) continue;
-      const int64_t next = out ? edge.to : edge.from;
       used_.push_back(e);
       trails_[pattern].push_back(NaiveValue::Edge(e));
-      trails_[pattern].push_back(NaiveValue::Node(next));
-      Walk(pattern, place, next, steps + 1);
+      trails_[pattern].push_back(NaiveValue::Node(*next));
+      Walk(pattern, place, *next, steps + 1);
       trails_[pattern].resize(trails_[pattern].size() - 2);
       used_.pop_back();
     }
@@ -131,10 +169,38 @@ class Matcher {
   std::vector<NaiveRow> found_;
 };
 
+// For each pair of ends, tries one length after the other.
+std::vector<NaiveRow> MatchShortest(const NaiveClause& clause, const NaiveRow& row,
+                                    NaiveContext& context) {
+  const NaivePattern& pattern = clause.patterns[0];
+  const Hop& hop = pattern.hops[0];
+  NaiveClause ends;
+  for (const NaivePlace& place : pattern.places) ends.patterns.emplace_back().places = {place};
+  NaiveClause of_length = clause;
+  Hop& fixed = of_length.patterns[0].hops[0];
+  std::vector<NaiveRow> all;
+  for (const NaiveRow& pair : Matcher(ends, context, row).Find()) {
+    const int64_t from = Find(pair, pattern.places[0].name)->As<NaiveNode>()->k;
+    const int64_t to = Find(pair, pattern.places[1].name)->As<NaiveNode>()->k;
+    if (from == to && hop.least > 0) continue;
+    if (Closure(hop, *context.graph, from, std::nullopt).count(to) == 0) continue;
+    std::vector<NaiveRow> found;
+    for (uint64_t length = hop.least; found.empty() && length <= hop.most; ++length) {
+      fixed.least = fixed.most = length;
+      found = Matcher(of_length, context, pair).Find();
+    }
+    if (pattern.shortest == NaivePattern::Shortest::kOne && !found.empty()) found.resize(1);
+    all.insert(all.end(), found.begin(), found.end());
+  }
+  return all;
+}
+
 }  // namespace
 
 std::vector<NaiveRow> Match(const NaiveClause& clause, const NaiveRow& row, NaiveContext& context) {
-  std::vector<NaiveRow> found = Matcher(clause, context, row).Find();
+  const bool shortest = clause.patterns[0].shortest != NaivePattern::Shortest::kNo;
+  std::vector<NaiveRow> found =
+      shortest ? MatchShortest(clause, row, context) : Matcher(clause, context, row).Find();
   if (clause.kind != NaiveClause::Kind::kOptionalMatch || !found.empty()) return found;
   NaiveRow nothing = row;
   const auto add = [&nothing](const std::string& name) {

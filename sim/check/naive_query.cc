@@ -10,7 +10,8 @@ namespace naive {
 namespace {
 
 bool IsScalar(const NaiveValue& value) {
-  return value.As<bool>() != nullptr || value.is_number() || value.As<std::string>() != nullptr;
+  return value.As<bool>() != nullptr || value.is_number() || value.As<std::string>() != nullptr ||
+         value.As<NaiveConstant>() != nullptr;
 }
 
 bool Storable(const NaiveValue& value) {
@@ -47,7 +48,8 @@ void Change::Create(const std::vector<NaivePattern>& patterns, NaiveRow* row) {
         continue;
       }
       NaiveMap properties = Properties(place, *row);
-      const int64_t k = *properties.at("k").As<int64_t>();
+      const NaiveValue name = place.k ? Evaluate(*place.k, *row, context_) : properties.at("k");
+      const int64_t k = *name.As<int64_t>();
       graph_.AddNode(k, {place.labels.begin(), place.labels.end()}, std::move(properties));
       ++answer_.counters.nodes_created;
       answer_.counters.labels_added += graph_.node(k).labels.size();
@@ -139,61 +141,101 @@ namespace {
 
 using Kind = NaiveClause::Kind;
 
-// One part of a UNION.
-class Part {
+void MakeDistinct(std::vector<NaiveRow>* rows) {
+  const auto same = [](const auto& a, const auto& b) { return NaiveSameGroup(a.second, b.second); };
+  std::vector<NaiveRow> distinct;
+  for (NaiveRow& row : *rows) {
+    const bool again = std::any_of(distinct.begin(), distinct.end(), [&](const NaiveRow& other) {
+      return std::equal(row.begin(), row.end(), other.begin(), other.end(), same);
+    });
+    if (!again) distinct.push_back(std::move(row));
+  }
+  *rows = std::move(distinct);
+}
+
+bool Returns(const NaiveQuery& query) { return query.parts[0].back().kind == Kind::kReturn; }
+
+// Runs a statement and the queries that are nested in it.
+class Runner {
  public:
-  Part(NaiveGraph* graph, NaiveAnswer* answer)
-      : graph_(*graph), answer_(*answer), change_(graph, &context_, answer) {
+  Runner(NaiveGraph* graph, NaiveAnswer* answer) : change_(graph, &context_, answer) {
     context_.graph = graph;
   }
 
-  void Run(const std::vector<NaiveClause>& clauses) {
-    for (const NaiveClause& clause : clauses) rows_ = Through(clause);
-    if (context_.failed) answer_.fate = NaiveAnswer::Fate::kMaybe;
-    if (clauses.back().kind != Kind::kReturn) return;
-    for (const NaiveRow& row : rows_) {
-      std::vector<NaiveValue>& values = answer_.rows.emplace_back();
-      for (const auto& [name, value] : row) values.push_back(Shown(value, graph_));
+  // The rows after the last clause, if each part of the query begins with the row `start`.
+  std::vector<NaiveRow> Rows(const NaiveQuery& query, const NaiveRow& start) {
+    std::vector<NaiveRow> all;
+    for (const std::vector<NaiveClause>& part : query.parts) {
+      std::vector<NaiveRow> rows = {start};
+      for (const NaiveClause& clause : part) rows = Through(clause, std::move(rows));
+      for (NaiveRow& row : rows) all.push_back(std::move(row));
     }
+    if (query.parts.size() > 1 && !query.union_all) MakeDistinct(&all);
+    return all;
   }
 
+  bool failed() const { return context_.failed; }
+
  private:
-  std::vector<NaiveRow> Through(const NaiveClause& clause) {
+  std::vector<NaiveRow> Through(const NaiveClause& clause, std::vector<NaiveRow> rows) {
     switch (clause.kind) {
       case Kind::kMatch:
       case Kind::kOptionalMatch:
-        return Each([&](const NaiveRow& row) { return naive::Match(clause, row, context_); });
+        return Each(rows, [&](const NaiveRow& row) { return naive::Match(clause, row, context_); });
       case Kind::kUnwind:
-        return Each([&](const NaiveRow& row) { return Unwound(clause, row); });
+        return Each(rows, [&](const NaiveRow& row) { return Unwound(clause, row); });
       case Kind::kWith:
       case Kind::kReturn:
-        return naive::Project(clause, rows_, context_);
+        return naive::Project(clause, rows, context_);
       case Kind::kMerge:
-        return Each([&](const NaiveRow& row) { return Merged(clause, row); });
+        return Each(rows, [&](const NaiveRow& row) { return Merged(clause, row); });
+      case Kind::kCall:
+      case Kind::kOptionalCall:
+        return Each(rows, [&](const NaiveRow& row) { return Called(clause, row); });
+      case Kind::kForeach:
+        for (const NaiveRow& row : rows) {
+          for (const NaiveRow& item : Unwound(clause, row)) Rows(clause.body, item);
+        }
+        break;
       case Kind::kCreate:
-        for (NaiveRow& row : rows_) change_.Create(clause.patterns, &row);
-        return std::move(rows_);
+        for (NaiveRow& row : rows) change_.Create(clause.patterns, &row);
+        break;
       case Kind::kSet:
       case Kind::kRemove:
-        for (const NaiveRow& row : rows_) {
+        for (const NaiveRow& row : rows) {
           change_.Set(clause.sets, clause.kind == Kind::kRemove, row);
         }
-        return std::move(rows_);
+        break;
       case Kind::kDelete:
       case Kind::kDetachDelete:
-        change_.Delete(clause, rows_);
-        return std::move(rows_);
+        change_.Delete(clause, rows);
+        break;
     }
-    return {};
+    return rows;
   }
 
   template <typename F>
-  std::vector<NaiveRow> Each(F to_rows) {
+  static std::vector<NaiveRow> Each(const std::vector<NaiveRow>& rows, F to_rows) {
     std::vector<NaiveRow> all;
-    for (const NaiveRow& row : rows_) {
+    for (const NaiveRow& row : rows) {
       for (NaiveRow& made : to_rows(row)) all.push_back(std::move(made));
     }
     return all;
+  }
+
+  std::vector<NaiveRow> Called(const NaiveClause& clause, const NaiveRow& row) {
+    NaiveRow imported;
+    for (const std::string& name : clause.imports) imported.emplace_back(name, *Find(row, name));
+    std::vector<NaiveRow> rows = Rows(clause.body, imported);
+    if (!Returns(clause.body)) return {row};
+    if (rows.empty() && clause.kind == Kind::kOptionalCall) {
+      NaiveRow& nulls = rows.emplace_back();
+      for (const NaiveItem& item : clause.body.parts[0].back().items) {
+        nulls.emplace_back(item.name, NaiveValue());
+      }
+    }
+    for (NaiveRow& columns : rows) columns.insert(columns.begin(), row.begin(), row.end());
+    return rows;
   }
 
   std::vector<NaiveRow> Unwound(const NaiveClause& clause, const NaiveRow& row) {
@@ -218,30 +260,22 @@ class Part {
     return {made};
   }
 
-  NaiveGraph& graph_;
-  NaiveAnswer& answer_;
   NaiveContext context_;
   naive::Change change_;
-  std::vector<NaiveRow> rows_ = std::vector<NaiveRow>(1);
 };
-
-void MakeDistinct(std::vector<std::vector<NaiveValue>>* rows) {
-  std::vector<std::vector<NaiveValue>> distinct;
-  for (std::vector<NaiveValue>& row : *rows) {
-    const bool again = std::any_of(distinct.begin(), distinct.end(), [&](const auto& other) {
-      return NaiveSameGroup(NaiveValue::List(row), NaiveValue::List(other));
-    });
-    if (!again) distinct.push_back(std::move(row));
-  }
-  *rows = std::move(distinct);
-}
 
 }  // namespace
 
 NaiveAnswer Run(const NaiveQuery& query, NaiveGraph* graph) {
   NaiveAnswer answer;
-  for (const std::vector<NaiveClause>& part : query.parts) Part(graph, &answer).Run(part);
-  if (query.parts.size() > 1 && !query.union_all) MakeDistinct(&answer.rows);
+  Runner runner(graph, &answer);
+  std::vector<NaiveRow> rows = runner.Rows(query, {});
+  if (runner.failed()) answer.fate = NaiveAnswer::Fate::kMaybe;
+  if (!Returns(query)) rows.clear();
+  for (const NaiveRow& row : rows) {
+    std::vector<NaiveValue>& values = answer.rows.emplace_back();
+    for (const auto& [name, value] : row) values.push_back(Shown(value, *graph));
+  }
   for (const auto& [e, edge] : graph->edges()) {
     if (graph->HasNode(edge.from) && graph->HasNode(edge.to)) continue;
     answer.fate = NaiveAnswer::Fate::kConstraint;

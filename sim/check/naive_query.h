@@ -35,10 +35,16 @@ struct NaivePlace {
   std::vector<std::string> labels;
   std::vector<NaiveLabelTest> tests;  // of what is looked for
   std::vector<std::pair<std::string, Expression>> properties;
+  std::optional<Expression> k;  // of a node that MERGE creates, if only ON CREATE sets it
 };
 
 // A chain of places with a hop between any two.
 struct NaivePattern {
+  // A shortest path is the only pattern of its clause, and has one hop and named ends. Which of
+  // several paths kOne yields is not defined, so a statement may use only its length and its ends.
+  // A hop without an upper bound admits no WHERE.
+  enum class Shortest : uint8_t { kNo, kOne, kAll };
+  Shortest shortest = Shortest::kNo;
   std::string path;  // its name; may be empty
   std::vector<NaivePlace> places;
   std::vector<Hop> hops;
@@ -76,6 +82,13 @@ struct NaiveSet {
   std::vector<std::string> labels;
 };
 
+struct NaiveClause;
+
+struct NaiveQuery {
+  std::vector<std::vector<NaiveClause>> parts;  // of a UNION
+  bool union_all = false;
+};
+
 struct NaiveClause {
   enum class Kind : uint8_t {
     kMatch,
@@ -89,14 +102,17 @@ struct NaiveClause {
     kRemove,
     kDelete,
     kDetachDelete,
+    kCall,
+    kOptionalCall,
+    kForeach,
   };
   Kind kind = Kind::kMatch;
   std::vector<NaivePattern> patterns;  // of kMerge one
   // kMatch: k and id of nodes, one of which stands at the first place; none: any.
   std::vector<std::pair<int64_t, uint64_t>> among;
   std::optional<Expression> where;  // of kMatch, kOptionalMatch, kWith
-  std::string name;                 // kUnwind
-  Expression list;                  // kUnwind
+  std::string name;                 // kUnwind, kForeach
+  Expression list;                  // kUnwind, kForeach
   std::vector<NaiveItem> items;     // kWith, kReturn
   bool distinct = false;
   bool star = false;                               // `items` is all there is, by name
@@ -106,11 +122,8 @@ struct NaiveClause {
   std::vector<NaiveSet> sets;        // kSet, kRemove; of kMerge ON CREATE
   std::vector<NaiveSet> on_match;    // kMerge
   std::vector<std::string> targets;  // kDelete, kDetachDelete
-};
-
-struct NaiveQuery {
-  std::vector<std::vector<NaiveClause>> parts;  // of a UNION
-  bool union_all = false;
+  std::vector<std::string> imports;  // kCall, kOptionalCall
+  NaiveQuery body;                   // kCall, kOptionalCall, kForeach
 };
 
 struct NaiveCounters {

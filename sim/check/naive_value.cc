@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "sim/check/naive_constants.h"
 
 namespace graphdb::sim {
 namespace {
@@ -32,6 +33,12 @@ std::optional<int> Comparable(const NaiveValue& a, const NaiveValue& b) {
   if (a.held.index() != b.held.index()) return std::nullopt;
   if (const bool* x = a.As<bool>()) return ThreeWay(*x, *b.As<bool>());
   if (const std::string* x = a.As<std::string>()) return ThreeWay(*x, *b.As<std::string>());
+  if (const NaiveConstant* x = a.As<NaiveConstant>()) {
+    const size_t other = b.As<NaiveConstant>()->index;
+    const NaiveConstantSpec& spec = NaiveConstants()[x->index];
+    if (spec.type != NaiveConstants()[other].type || !spec.compares()) return std::nullopt;
+    return ThreeWay(x->index, other);
+  }
   const NaiveList* x = a.As<NaiveList>();
   const NaiveList* y = b.As<NaiveList>();
   if (x == nullptr) return std::nullopt;
@@ -60,16 +67,17 @@ Truth AllEqual(const Range& a, const Range& b, Same same) {
 
 // In the order of ORDER BY; what has no place there comes first.
 int Rank(const NaiveValue& v) {
-  if (v.is_null()) return 5;
-  if (v.is_number()) return 4;
-  if (v.As<bool>() != nullptr) return 3;
-  if (v.As<std::string>() != nullptr) return 2;
+  if (v.is_null()) return 6;
+  if (v.is_number()) return 5;
+  if (v.As<bool>() != nullptr) return 4;
+  if (v.As<std::string>() != nullptr) return 3;
+  if (v.As<NaiveConstant>() != nullptr) return 2;
   return v.As<NaiveList>() != nullptr ? 1 : 0;
 }
 
 bool Close(double a, double b) {
   if (std::isnan(a) || std::isnan(b)) return std::isnan(a) && std::isnan(b);
-  if (a == b) return true;
+  if (a == b || std::isinf(a) || std::isinf(b)) return a == b;
   return std::fabs(a - b) <= 1e-12 + 1e-9 * std::max(std::fabs(a), std::fabs(b));
 }
 
@@ -93,6 +101,7 @@ Truth NaiveEquals(const NaiveValue& a, const NaiveValue& b) {
   }
   if (const NaiveNode* x = a.As<NaiveNode>()) return *x == *b.As<NaiveNode>();
   if (const NaiveEdge* x = a.As<NaiveEdge>()) return *x == *b.As<NaiveEdge>();
+  if (const NaiveConstant* x = a.As<NaiveConstant>()) return *x == *b.As<NaiveConstant>();
   if (const bool* x = a.As<bool>()) return *x == *b.As<bool>();
   return *a.As<std::string>() == *b.As<std::string>();
 }
@@ -111,6 +120,9 @@ int NaiveOrder(const NaiveValue& a, const NaiveValue& b) {
   if (a.is_number()) {
     if (IsNan(a) || IsNan(b)) return ThreeWay(IsNan(a), IsNan(b));
     return ThreeWay(Exact(a), Exact(b));
+  }
+  if (const NaiveConstant* x = a.As<NaiveConstant>()) {
+    return ThreeWay(x->index, b.As<NaiveConstant>()->index);
   }
   const NaiveList* x = a.As<NaiveList>();
   if (x == nullptr) return Comparable(a, b).value_or(0);
@@ -182,6 +194,11 @@ std::string ToText(const NaiveValue& value) {
     return absl::StrCat("'", absl::CHexEscape(*v), "'");
   if (const NaiveNode* v = value.As<NaiveNode>()) return absl::StrCat("node ", v->k);
   if (const NaiveEdge* v = value.As<NaiveEdge>()) return absl::StrCat("relationship ", v->e);
+  if (const NaiveConstant* v = value.As<NaiveConstant>()) {
+    const NaiveConstantSpec& spec = NaiveConstants()[v->index];
+    if (spec.type != NaiveConstantSpec::Type::kBytes) return std::string(spec.text);
+    return absl::StrCat("bytes '", absl::CHexEscape(spec.text), "'");
+  }
   std::string text;
   if (const NaiveList* list = value.As<NaiveList>()) {
     for (const NaiveValue& item : *list)

@@ -8,7 +8,7 @@
 // A node is its name (NaiveGraph), a relationship its number, a path the list of
 // its nodes and relationships.
 //
-// What it does not know: bytes (the workload of elements does).
+// Of temporal values, points and bytes it knows only those in sim/check/naive_constants.h.
 //
 // Plain values; thread-safe.
 #pragma once
@@ -35,10 +35,15 @@ struct NaiveEdge {
   int64_t e = 0;
   friend bool operator==(NaiveEdge, NaiveEdge) = default;
 };
+// A position in NaiveConstants().
+struct NaiveConstant {
+  size_t index = 0;
+  friend bool operator==(NaiveConstant, NaiveConstant) = default;
+};
 
 struct NaiveValue {
   std::variant<std::monostate, bool, int64_t, double, std::string, NaiveList, NaiveMap, NaiveNode,
-               NaiveEdge>
+               NaiveEdge, NaiveConstant>
       held;
 
   // Of a whole number an integer: Of(1) would be ambiguous otherwise.
@@ -50,6 +55,7 @@ struct NaiveValue {
   static NaiveValue Map(NaiveMap v) { return {std::move(v)}; }
   static NaiveValue Node(int64_t k) { return {NaiveNode{k}}; }
   static NaiveValue Edge(int64_t e) { return {NaiveEdge{e}}; }
+  static NaiveValue Constant(size_t index) { return {NaiveConstant{index}}; }
 
   bool is_null() const { return held.index() == 0; }
   template <typename T>
@@ -67,7 +73,7 @@ using Truth = std::optional<bool>;
 Truth NaiveEquals(const NaiveValue& a, const NaiveValue& b);
 // `op` is one of < <= > >=.
 Truth NaiveCompares(const std::string& op, const NaiveValue& a, const NaiveValue& b);
-// ORDER BY, min and max: negative, 0 or positive. Of lists, text, booleans,
+// ORDER BY, min and max: negative, 0 or positive. Of lists, constants, text, booleans,
 // numbers and null.
 int NaiveOrder(const NaiveValue& a, const NaiveValue& b);
 // DISTINCT, groups: null is null, 1 is 1.0.

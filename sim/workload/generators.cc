@@ -261,6 +261,9 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "register") return std::make_unique<RegisterWorkload>(index);
   if (name == "skew") return std::make_unique<SkewWorkload>(FirstIdOf(index));
   if (name == "bulk") return std::make_unique<BulkWorkload>(FirstIdOf(index));
+  if (name == "cypher") {
+    return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kWide);
+  }
   if (name == "edges") return std::make_unique<EdgesWorkload>(FirstIdOf(index));
   if (name == "elements")
     return std::make_unique<ElementsWorkload>(FirstIdOf(index), write_keys_max);

@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/cover.h"
+#include "sim/workload/index_values.h"
 #include "sim/workload/judge_answer.h"
+#include "sim/workload/search_draw.h"
 
 namespace graphdb::sim {
 namespace {
@@ -35,6 +38,36 @@ v1::ErrorReason ReasonOf(NaiveAnswer::Fate fate) {
   return fate == NaiveAnswer::Fate::kConstraint ? v1::CONSTRAINT : v1::SEMANTIC;
 }
 
+bool HoldsTemporals(const NaiveGraph& graph) {
+  for (const auto& [k, node] : graph.nodes()) {
+    for (const auto& [name, value] : node.properties) {
+      if (HasTemporalOrPoint(value)) return true;
+    }
+  }
+  return false;
+}
+
+// A retry counts nothing if it finds the work done and no record of its first attempt.
+bool CountsOnly(const SchemaCommand& command, const v1::QueryCounters& counters) {
+  v1::QueryCounters one;
+  if (command.index.unique) {
+    command.drops ? one.set_constraints_removed(1) : one.set_constraints_added(1);
+  } else {
+    command.drops ? one.set_indexes_removed(1) : one.set_indexes_added(1);
+  }
+  return counters.ByteSizeLong() == 0 || counters.SerializeAsString() == one.SerializeAsString();
+}
+
+std::string Describe(const NaiveSchema& schema) {
+  std::string text;
+  for (const auto& [name, entry] : schema.entries()) {
+    absl::StrAppend(&text, "\n    ", entry.index.unique ? "constraint " : "index ", name,
+                    " on :", entry.index.label, "(", absl::StrJoin(entry.index.properties, ", "),
+                    ")", entry.state == NaiveSchema::State::kExists ? " exists" : " may exist");
+  }
+  return text;
+}
+
 }  // namespace
 
 QueriesWorkload::Region& QueriesWorkload::RegionOf(uint32_t client) {
@@ -43,10 +76,34 @@ QueriesWorkload::Region& QueriesWorkload::RegionOf(uint32_t client) {
   return region;
 }
 
+void QueriesWorkload::DrawNext(Region* region, bool only_reads, Random& rng) const {
+  Statement& asked = region->asked;
+  const bool has_other_plan = !asked.query.parts.empty() && !asked.writes && !asked.explained &&
+                              !asked.needs_optimizer && !asked.plain_plan;
+  asked.plain_plan = wide_ && has_other_plan && rng.Chance(1, 6);
+  if (asked.plain_plan) {
+    GRAPHDB_COVER("queries.plain_plan");
+    return;
+  }
+  if (AskOtherwise(&asked, rng)) return;
+  if (!wide_) {
+    asked = only_reads ? DrawQuestion(region->place, rng) : DrawStatement(region->place, rng);
+    return;
+  }
+  const NaiveGraph empty;
+  const KnownState known{region->place,
+                         region->possible.empty() ? empty : region->possible[0].graph,
+                         region->schema, temporals_refused_};
+  asked = only_reads ? DrawWideQuestion(known, rng) : DrawWideStatement(known, rng);
+  if (!asked.command) return;
+  const NaiveIndex& index = asked.command->index;
+  asked.command->drops ? region->schema.BeginDrop(index.name) : region->schema.BeginCreate(index);
+}
+
 PlannedOp QueriesWorkload::Plan(const PlanContext& context, Random& rng) {
   Region& region = RegionOf(context.client);
   region.place.settled = Settled(region);
-  if (!AskOtherwise(&region.asked, rng)) region.asked = DrawStatement(region.place, rng);
+  DrawNext(&region, /*only_reads=*/false, rng);
   region.place.next_k += region.asked.nodes;
   region.place.next_e += region.asked.edges;
   PlannedOp op;
@@ -74,7 +131,7 @@ std::optional<PlannedOp> QueriesWorkload::NextFinal() {
     Random rng(first_ + finals_.back() * 1'000'003 +
                static_cast<uint64_t>(region.place.next_k) * 101 +
                static_cast<uint64_t>(region.place.next_e) * 10'007 + region.questions);
-    if (!AskOtherwise(&region.asked, rng)) region.asked = DrawQuestion(region.place, rng);
+    DrawNext(&region, /*only_reads=*/true, rng);
   }
   PlannedOp op;
   op.query = ToQuery(region.asked);
@@ -105,12 +162,12 @@ void QueriesWorkload::AddWhatMayHaveCome(std::vector<Possible>* possible) {
 void QueriesWorkload::Violate(const Region& region, const std::string& answered,
                               const std::string& expected) {
   const v1::QueryRequest query = ToQuery(region.asked);
-  violation_ =
-      Violation{"queries", absl::StrCat("statement: ", query.text(),
-                                        "\n    parameters: ", query.parameters().ShortDebugString(),
-                                        "\n    answer: ", answered,
-                                        "\n    expected by the reference model: ", expected, " (",
-                                        region.possible.size(), " possible states were checked)")};
+  violation_ = Violation{
+      "queries",
+      absl::StrCat(
+          "statement: ", query.text(), "\n    parameters: ", query.parameters().ShortDebugString(),
+          "\n    answer: ", answered, "\n    expected by the reference model: ", expected, " (",
+          region.possible.size(), " possible states were checked)", Describe(region.schema))};
 }
 
 bool QueriesWorkload::Settled(const Region& region) {
@@ -122,8 +179,46 @@ void QueriesWorkload::Lose(Region* region) {
   region->lost = true;
 }
 
+void QueriesWorkload::JudgeCommand(Region* region, const OpOutcome& outcome) {
+  const SchemaCommand& command = *region->asked.command;
+  const NaiveIndex& index = command.index;
+  const bool succeeded = outcome.outcome == Outcome::kOk;
+  if (!succeeded && (outcome.outcome == Outcome::kInfo || !IsOfContent(outcome.reason))) return;
+  if (succeeded) {
+    command.drops ? region->schema.Dropped(index.name) : region->schema.Created(index.name);
+    if (!CountsOnly(command, outcome.rows.counters())) {
+      return Violate(*region, outcome.rows.counters().ShortDebugString(), "one change");
+    }
+  }
+  if (!command.drops && index.unique && (succeeded || outcome.reason == v1::CONSTRAINT)) {
+    if (!succeeded) region->schema.NotCreated(index.name);
+    return JudgeNewConstraint(region, succeeded);
+  }
+  // The cluster may be too old for indexes, and another client may have the same shared index.
+  const bool may_refuse =
+      !command.drops && (!region->schema.supported() || index.label != region->place.label);
+  if (succeeded || (may_refuse && outcome.reason == v1::CONSTRAINT)) return;
+  Violate(*region, v1::ErrorReason_Name(outcome.reason), "success");
+}
+
+void QueriesWorkload::JudgeNewConstraint(Region* region, bool created) {
+  if (region->lost) return;
+  AddWhatMayHaveCome(&region->possible);
+  if (region->possible.size() > kPossibleMax) return Lose(region);
+  const auto contradicts = [&](const Possible& possible) {
+    return HasDuplicates(region->asked.command->index, possible.graph) == created;
+  };
+  if (std::all_of(region->possible.begin(), region->possible.end(), contradicts)) {
+    return Violate(*region, created ? "success" : "CONSTRAINT",
+                   created ? "a refusal, because two nodes have the same values" : "success");
+  }
+  if (!created) GRAPHDB_COVER("queries.constraint_refused");
+  std::erase_if(region->possible, contradicts);
+}
+
 void QueriesWorkload::Judge(Region* region, const OpOutcome& outcome) {
   const Statement& statement = region->asked;
+  if (statement.command && !violation_) return JudgeCommand(region, outcome);
   if (region->lost || violation_) return;
   if (outcome.outcome == Outcome::kInfo) {
     if (!statement.writes || !statement.refused.empty()) return;
@@ -153,11 +248,20 @@ void QueriesWorkload::Judge(Region* region, const OpOutcome& outcome) {
 }
 
 void QueriesWorkload::JudgeRefusal(Region* region, const OpOutcome& outcome) {
+  const Statement& statement = region->asked;
+  const bool of_write = statement.writes && outcome.reason == v1::CONSTRAINT;
+  const bool may_be_old = of_write && (!temporals_stored_ || temporals_refused_);
   std::vector<Possible> left;
   for (const Possible& possible : region->possible) {
     NaiveGraph scratch = possible.graph;
-    const NaiveAnswer its = Run(region->asked.query, &scratch);
-    if (ReasonOf(its.fate) == outcome.reason) left.push_back(possible);
+    const NaiveAnswer its = Run(statement.query, &scratch);
+    const bool duplicates = of_write && region->schema.MayRefuse(scratch);
+    if (duplicates) GRAPHDB_COVER("queries.duplicate_refused");
+    const bool predicted = duplicates || ReasonOf(its.fate) == outcome.reason;
+    const bool too_old =
+        !predicted && may_be_old && (statement.stores_temporals || HoldsTemporals(scratch));
+    temporals_refused_ = temporals_refused_ || too_old;
+    if (predicted || too_old) left.push_back(possible);
   }
   if (left.empty()) {
     return Violate(*region, v1::ErrorReason_Name(outcome.reason), "success");
@@ -174,8 +278,13 @@ void QueriesWorkload::JudgeAnswer(Region* region, const OpOutcome& outcome) {
   for (Possible& possible : region->possible) {
     NaiveAnswer ran = Run(statement.query, &possible.graph);
     // What failed here may not have been evaluated there.
+    if (ran.fate == NaiveAnswer::Fate::kMaybe && wide_ && !statement.writes) {
+      left.push_back(std::move(possible));
+      continue;
+    }
     if (ran.fate == NaiveAnswer::Fate::kMaybe) return Lose(region);
-    const bool answered = ran.fate == NaiveAnswer::Fate::kAnswered;
+    const bool answered = ran.fate == NaiveAnswer::Fate::kAnswered &&
+                          !(statement.writes && region->schema.MustRefuse(possible.graph));
     const Answer its = Comparable(statement, std::move(ran));
     if (answered && SameAnswer(statement, its, answer)) {
       left.push_back(std::move(possible));
@@ -185,6 +294,9 @@ void QueriesWorkload::JudgeAnswer(Region* region, const OpOutcome& outcome) {
   }
   if (left.empty()) Violate(*region, ToText(answer), expected);
   region->possible = std::move(left);
+  if (statement.writes && Settled(*region) && HoldsTemporals(region->possible[0].graph)) {
+    temporals_stored_ = true;
+  }
   // A name may come back, with another id.
   if (answer.counters.nodes_deleted > 0) region->place.ids.clear();
   const bool stays = Settled(*region) && answer.counters.nodes_deleted == 0;

@@ -7,6 +7,10 @@
 // every answer and every refusal rules some out. None left: the oracle "queries"
 // fails. In the end, when nothing is in the way any more, each is asked many questions.
 //
+// The workload `cypher` is the wide variant. It also creates and drops indexes and constraints,
+// draws the statements of sim/workload/search_draw.h, and repeats some reads with a plain plan.
+// Both plans must give the answer of the model.
+//
 // What it does not see: races between clients (the other workloads are for
 // that); what the naive query doesn't know (sim/check/naive_query.h); ids.
 //
@@ -19,6 +23,7 @@
 #include <vector>
 
 #include "sim/check/naive_graph.h"
+#include "sim/check/naive_schema.h"
 #include "sim/workload/statement.h"
 #include "sim/workload/workload.h"
 
@@ -26,9 +31,12 @@ namespace graphdb::sim {
 
 class QueriesWorkload final : public Workload {
  public:
-  explicit QueriesWorkload(uint64_t first_id) : first_(first_id) {}
+  enum class Variant : uint8_t { kBasic, kWide };
 
-  const char* name() const override { return "queries"; }
+  explicit QueriesWorkload(uint64_t first_id, Variant variant = Variant::kBasic)
+      : first_(first_id), wide_(variant == Variant::kWide) {}
+
+  const char* name() const override { return wide_ ? "cypher" : "queries"; }
   std::vector<v1::BatchRequest> Setup() override { return {}; }
   PlannedOp Plan(const PlanContext& context, Random& rng) override;
   void Done(const PlannedOp& op, const OpOutcome& outcome) override;
@@ -45,12 +53,16 @@ class QueriesWorkload final : public Workload {
   struct Region {
     StatementPlace place;
     std::vector<Possible> possible = std::vector<Possible>(1);
+    NaiveSchema schema;
     Statement asked;
     bool lost = false;       // too many ways: nothing more is said of it
     uint32_t questions = 0;  // asked in the end
   };
 
   Region& RegionOf(uint32_t client);
+  void DrawNext(Region* region, bool only_reads, Random& rng) const;
+  void JudgeCommand(Region* region, const OpOutcome& outcome);
+  void JudgeNewConstraint(Region* region, bool created);
   void Judge(Region* region, const OpOutcome& outcome);
   void JudgeAnswer(Region* region, const OpOutcome& outcome);
   void JudgeRefusal(Region* region, const OpOutcome& outcome);
@@ -60,6 +72,11 @@ class QueriesWorkload final : public Workload {
   static void AddWhatMayHaveCome(std::vector<Possible>* possible);
 
   const uint64_t first_;
+  const bool wide_;
+  // Whether a write of a temporal value or a point has succeeded, and whether one has been refused
+  // as by an older cluster version. After such a refusal, some node may always lag behind.
+  bool temporals_stored_ = false;
+  bool temporals_refused_ = false;
   std::map<uint32_t, Region> regions_;  // by client
   std::vector<uint32_t> finals_;
   bool finals_listed_ = false;

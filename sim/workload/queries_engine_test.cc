@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "core/cypher/datum_proto.h"
 #include "core/cypher/testing/run_query.h"
 #include "sim/workload/queries.h"
@@ -13,7 +14,8 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr int kGraphs = 400;
+constexpr uint64_t kGraphs = 400;
+constexpr uint64_t kWideGraphs = 200;
 constexpr int kStatements = 100;  // on each
 
 void AddRows(const cypher::QueryResult& result, v1::QueryRows* rows) {
@@ -27,6 +29,8 @@ void AddRows(const cypher::QueryResult& result, v1::QueryRows* rows) {
 
 OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::MemoryGraph* graph) {
   OpOutcome outcome;
+  // The graph in memory does not enforce constraints, so they stay in doubt.
+  if (absl::StartsWith(query.text(), "CREATE CONSTRAINT")) return outcome;
   outcome.outcome = Outcome::kFail;
   const auto plan = cypher::Prepare(query.text(), cypher::PrepareOptions());
   if (plan.ok() && query.read_only() && (*plan)->is_write()) {
@@ -46,10 +50,10 @@ OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::Memory
   return outcome;
 }
 
-TEST(QueriesEngineTest, EngineAndNaiveGraphAgree) {
-  for (uint64_t seed = 1; seed <= kGraphs; ++seed) {
+void Compare(QueriesWorkload::Variant variant, uint64_t graphs) {
+  for (uint64_t seed = 1; seed <= graphs; ++seed) {
     SCOPED_TRACE(seed);
-    QueriesWorkload workload(seed);
+    QueriesWorkload workload(seed, variant);
     cypher::MemoryGraph graph;
     Random rng(seed);
     const auto batch_rows = static_cast<uint32_t>(1 + rng.Below(5));
@@ -64,6 +68,33 @@ TEST(QueriesEngineTest, EngineAndNaiveGraphAgree) {
     const std::optional<PlannedOp> all = workload.NextFinal();
     workload.FinalDone(0, Ask(all->query, batch_rows, &graph));
     ASSERT_FALSE(workload.Check().violation) << workload.Check().violation->message;
+  }
+}
+
+TEST(QueriesEngineTest, EngineAndNaiveGraphAgree) {
+  Compare(QueriesWorkload::Variant::kBasic, kGraphs);
+}
+
+TEST(QueriesEngineTest, EngineAndNaiveGraphAgreeOnSearchesPathsAndSubqueries) {
+  Compare(QueriesWorkload::Variant::kWide, kWideGraphs);
+}
+
+TEST(QueriesEngineTest, PlainHintTurnsOffIndexesAndFragments) {
+  graph::Catalog catalog;
+  catalog.indexes = {{"by_v", "Q", {"v"}}};
+  catalog.nodes = catalog.labels["Q"] = 1'000;
+  cypher::PrepareOptions options;
+  options.catalog = &catalog;
+  Statement statement = ReadAllStatement("Q");
+  statement.plain_plan = true;
+  const std::string hinted = ToQuery(statement).text();
+  const std::string hint = hinted.substr(0, hinted.find("MATCH"));
+  const std::string text = "MATCH (n:Q) WHERE n.v > 1 RETURN sum(n.a)";
+  const std::string chosen = (*cypher::Prepare(text, options))->Describe();
+  const std::string plain = (*cypher::Prepare(hint + text, options))->Describe();
+  for (const char* name : {"IndexSeek", "OnShards"}) {
+    EXPECT_NE(chosen.find(name), std::string::npos) << chosen;
+    EXPECT_EQ(plain.find(name), std::string::npos) << plain;
   }
 }
 

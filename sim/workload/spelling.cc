@@ -1,6 +1,7 @@
 #include "sim/workload/spelling.h"
 
 #include <algorithm>
+#include <cmath>
 #include <iterator>
 
 #include "absl/strings/ascii.h"
@@ -47,7 +48,7 @@ std::string Spelling::Text(absl::string_view text) {
     static constexpr absl::string_view kEscaped = "\b\f\n\r\t\\";
     static constexpr absl::string_view kLetters = "bfnrt\\";
     const size_t known = kEscaped.find(character[0]);
-    if (escapes && Otherwise(2)) {
+    if ((escapes && Otherwise(2)) || point.value == 0) {
       out += UnicodeEscape(point.value);
     } else if (known != absl::string_view::npos) {
       absl::StrAppend(&out, "\\", std::string(1, kLetters[known]));
@@ -64,7 +65,11 @@ std::string Spelling::Integer(int64_t value) {
 }
 
 std::string Spelling::Float(double value) {
-  return Otherwise(6) ? absl::StrFormat("%.17E", value) : absl::StrFormat("%.17g", value);
+  if (std::isnan(value)) return "NaN";
+  if (std::isinf(value)) return value < 0 ? "-INF" : "INF";
+  if (Otherwise(6)) return absl::StrFormat("%.17E", value);
+  const std::string text = absl::StrFormat("%.17g", value);
+  return text.find_first_of(".e") == std::string::npos ? text + ".0" : text;
 }
 
 std::string Spelling::Space() {

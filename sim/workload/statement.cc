@@ -6,12 +6,23 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sim/check/naive_constants.h"
 #include "sim/workload/expression_draw.h"
 
 namespace graphdb::sim {
 namespace {
 
 NaiveMap PropertiesOf(const v1::MapValue& properties);
+
+NaiveValue ConstantOf(const v1::Value& value) {
+  const std::string bytes = value.SerializeAsString();
+  for (size_t i = 0; i < NaiveConstants().size(); ++i) {
+    v1::Value known;
+    ToProto(NaiveValue::Constant(i), &known);
+    if (known.SerializeAsString() == bytes) return NaiveValue::Constant(i);
+  }
+  return NaiveValue::Text(absl::StrCat("unexpected value: ", value.ShortDebugString()));
+}
 
 NaiveValue ValueOf(const v1::Value& value) {
   switch (value.kind_case()) {
@@ -33,7 +44,7 @@ NaiveValue ValueOf(const v1::Value& value) {
     case v1::Value::kMapValue:
       return NaiveValue::Map(PropertiesOf(value.map_value()));
     default:
-      return NaiveValue::Text(absl::StrCat("unexpected value: ", value.ShortDebugString()));
+      return ConstantOf(value);
   }
 }
 

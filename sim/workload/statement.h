@@ -6,20 +6,30 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/env/random.h"
 #include "proto/client.pb.h"
 #include "sim/check/naive_query.h"
+#include "sim/check/naive_schema.h"
 
 namespace graphdb::sim {
+
+// CREATE or DROP of an index or a constraint.
+struct SchemaCommand {
+  NaiveIndex index;
+  bool drops = false;
+  bool conditional = false;  // IF EXISTS, or IF NOT EXISTS
+};
 
 struct Statement {
   // What of the query's rows is asked for: RETURN count { query }, RETURN exists { query }.
   enum class Asks : uint8_t { kRows, kHowMany, kWhetherAny };
 
   NaiveQuery query;
+  std::optional<SchemaCommand> command;  // instead of a query
   Asks asks = Asks::kRows;
   std::vector<std::string> columns;
   bool writes = false;
@@ -28,8 +38,11 @@ struct Statement {
   std::vector<size_t> bags;  // columns whose lists are in any order
   int64_t nodes = 0;         // names of nodes and numbers of relationships it takes
   int64_t edges = 0;
-  uint64_t spelling = 0;   // how it is written
-  bool explained = false;  // only its plan is asked for: nothing of it happens
+  uint64_t spelling = 0;          // how it is written
+  bool explained = false;         // only its plan is asked for: nothing of it happens
+  bool plain_plan = false;        // it asks for a plan without indexes and fragments
+  bool needs_optimizer = false;   // a plain plan would take too long
+  bool stores_temporals = false;  // it may write a temporal value or a point that it contains
   // Of one that has to be refused: its text, and why it is.
   std::string refused;
   v1::ErrorReason reason = v1::REASON_NONE;

@@ -30,6 +30,11 @@ class StatementDraw {
   Statement Write();
   // One that has to be refused, whatever is there.
   Statement Refused();
+  // Creates a few nodes with relationships between them.
+  Statement WriteGraph();
+  // With CALL { }, FOREACH, shortest paths or reachability, which Read and Write do not draw.
+  Statement ReadNested();
+  Statement WriteNested();
 
  private:
   using Clauses = std::vector<NaiveClause>;
@@ -99,6 +104,19 @@ class StatementDraw {
   NaiveSet SetOne(const std::string& target, bool is_edge, bool remove);
   Expression MapOf(const std::string& target, bool is_edge, bool replace);
   void AddTail(bool reads, Clauses* clauses);
+
+  // Paths, subqueries and loops.
+  NaiveClause MatchSome(const char* name);
+  Expression PathCondition();
+  Hop LongHop();
+  Clauses ShortestPaths();
+  Clauses Reachable();
+  Clauses SubqueryPart(bool correlated);
+  Clauses CallReading();
+  Clauses CallCreating();
+  Clauses CallUnit();
+  Expression NewNumbers();
+  Clauses ForeachWriting();
 
   const StatementPlace& place_;
   Random& rng_;

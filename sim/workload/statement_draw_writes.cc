@@ -5,39 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "sim/workload/statement_draw.h"
+#include "sim/workload/statement_parts.h"
 
 namespace graphdb::sim {
 
 using Kind = NaiveClause::Kind;
-
-namespace {
-
-NaiveClause ClauseOf(Kind kind) {
-  NaiveClause clause;
-  clause.kind = kind;
-  return clause;
-}
-
-NaivePlace Named(std::string name) {
-  NaivePlace place;
-  place.name = std::move(name);
-  return place;
-}
-
-NaivePattern Alone(NaivePlace place) {
-  NaivePattern pattern;
-  pattern.places.push_back(std::move(place));
-  return pattern;
-}
-
-NaivePattern Between(NaivePlace from, Hop hop, NaivePlace to) {
-  NaivePattern pattern;
-  pattern.places = {std::move(from), std::move(to)};
-  pattern.hops.push_back(std::move(hop));
-  return pattern;
-}
-
-}  // namespace
 
 // ---- what is new
 
@@ -462,12 +434,15 @@ void StatementDraw::AddTail(bool reads, Clauses* clauses) {
   clauses->push_back(Return());
 }
 
-Statement StatementDraw::Write() {
+Statement StatementDraw::WriteGraph() {
   s_.writes = true;
-  if (place_.next_k <= 3) {
-    Finish(CreateGraph());
-    return std::move(s_);
-  }
+  Finish(CreateGraph());
+  return std::move(s_);
+}
+
+Statement StatementDraw::Write() {
+  if (place_.next_k <= 3) return WriteGraph();
+  s_.writes = true;
   const uint64_t dice = rng_.Below(100);
   Clauses clauses = dice < 7    ? CreateGraph()
                     : dice < 11 ? CreateTrack()

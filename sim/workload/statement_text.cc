@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
+#include "sim/check/naive_constants.h"
 #include "sim/workload/spelling.h"
 #include "sim/workload/statement.h"
 
@@ -24,23 +25,52 @@ class Writer {
       query_.set_text(statement.refused);
       return std::move(query_);
     }
+    if (statement.plain_plan) Add("/*+ plain */ ");
+    if (statement.command) AddCommand(*statement.command);
     if (statement.explained) AddWord("EXPLAIN ");
     const bool inside = statement.asks != Statement::Asks::kRows;
     if (inside) AddWord("RETURN ");
     if (inside) Add(statement.asks == Statement::Asks::kHowMany ? "count { " : "exists { ");
-    for (size_t i = 0; i < statement.query.parts.size(); ++i) {
-      if (i > 0) AddWord(statement.query.union_all ? " UNION ALL " : " UNION ");
-      for (const NaiveClause& clause : statement.query.parts[i]) {
-        if (&clause != &statement.query.parts[i].front()) Add(spelling_.Space());
-        AddClause(clause);
-      }
-    }
+    AddQuery(statement.query, "");
     if (inside) Add(" } AS c0");
     query_.set_text(std::move(text_));
     return std::move(query_);
   }
 
  private:
+  void AddCommand(const SchemaCommand& command) {
+    const NaiveIndex& index = command.index;
+    Add(command.drops ? "DROP " : "CREATE ", index.unique ? "CONSTRAINT " : "INDEX ", index.name);
+    if (command.conditional) Add(command.drops ? " IF EXISTS" : " IF NOT EXISTS");
+    if (command.drops) return;
+    Add(" FOR (n", index.label.empty() ? "" : ":", index.label,
+        index.unique ? ") REQUIRE (n." : ") ON (n.", absl::StrJoin(index.properties, ", n."),
+        index.unique ? ") IS UNIQUE" : ")");
+  }
+
+  // Each part of a UNION begins with `prologue`.
+  void AddQuery(const NaiveQuery& query, absl::string_view prologue) {
+    for (size_t i = 0; i < query.parts.size(); ++i) {
+      if (i > 0) AddWord(query.union_all ? " UNION ALL " : " UNION ");
+      Add(prologue);
+      for (const NaiveClause& clause : query.parts[i]) {
+        if (&clause != &query.parts[i].front()) Add(spelling_.Space());
+        AddClause(clause);
+      }
+    }
+  }
+
+  // The variables are imported by a list, by a star, or by a WITH in the body.
+  void AddSubquery(const NaiveClause& call) {
+    AddWord(call.kind == Kind::kCall ? "CALL " : "OPTIONAL CALL ");
+    const std::string imports = absl::StrJoin(call.imports, ", ");
+    const bool by_with = spelling_.Otherwise(2);
+    if (!by_with) Add("(", spelling_.Otherwise(2) ? "*" : imports, ") ");
+    Add("{ ");
+    AddQuery(call.body, by_with && !imports.empty() ? absl::StrCat("WITH ", imports, " ") : "");
+    Add(" }");
+  }
+
   void AddClause(const NaiveClause& clause) {
     switch (clause.kind) {
       case Kind::kMatch:
@@ -81,6 +111,18 @@ class Writer {
         AddWord(clause.kind == Kind::kDelete ? "DELETE " : "DETACH DELETE ");
         Add(absl::StrJoin(clause.targets, ", "));
         break;
+      case Kind::kCall:
+      case Kind::kOptionalCall:
+        AddSubquery(clause);
+        break;
+      case Kind::kForeach:
+        AddWord("FOREACH (");
+        Add(clause.name, " IN ");
+        AddExpression(clause.list);
+        Add(" | ");
+        AddQuery(clause.body, "");
+        Add(")");
+        break;
     }
   }
 
@@ -91,10 +133,13 @@ class Writer {
         AddName(pattern.path);
         Add(" = ");
       }
+      if (pattern.shortest == NaivePattern::Shortest::kOne) Add("shortestPath(");
+      if (pattern.shortest == NaivePattern::Shortest::kAll) Add("allShortestPaths(");
       for (size_t i = 0; i < pattern.places.size(); ++i) {
         if (i > 0) AddHop(pattern.hops[i - 1]);
         AddPlace(pattern.places[i]);
       }
+      if (pattern.shortest != NaivePattern::Shortest::kNo) Add(")");
     }
   }
 
@@ -243,12 +288,13 @@ class Writer {
     }
   }
 
-  void AddValue(const Expression& e) {
-    if (!e.parameter) return AddLiteral(e.value);
+  void AddValue(const Expression& e) { e.parameter ? AddParameter(e.value) : AddLiteral(e.value); }
+
+  void AddParameter(const NaiveValue& value) {
     v1::MapEntry* entry = query_.mutable_parameters()->add_entries();
     entry->set_key(
         absl::StrCat("p", absl::Dec(query_.parameters().entries_size(), absl::kZeroPad3)));
-    ToProto(e.value, entry->mutable_value());
+    ToProto(value, entry->mutable_value());
     Add("$", entry->key());
   }
 
@@ -356,6 +402,10 @@ class Writer {
     if (const int64_t* v = value.As<int64_t>()) return Add(spelling_.Integer(*v));
     if (const double* v = value.As<double>()) return Add(spelling_.Float(*v));
     if (const std::string* v = value.As<std::string>()) return Add(spelling_.Text(*v));
+    if (const NaiveConstant* v = value.As<NaiveConstant>()) {
+      const NaiveConstantSpec& spec = NaiveConstants()[v->index];
+      return spec.type == NaiveConstantSpec::Type::kBytes ? AddParameter(value) : Add(spec.text);
+    }
     const char* before = "";
     if (const NaiveList* list = value.As<NaiveList>()) {
       Add("[");
@@ -387,9 +437,30 @@ class Writer {
   std::string text_;
 };
 
+void ConstantToProto(const NaiveConstantSpec& spec, v1::Value* out) {
+  if (spec.type == NaiveConstantSpec::Type::kBytes) {
+    out->set_bytes_value(std::string(spec.text));
+  } else if (spec.type == NaiveConstantSpec::Type::kPoint) {
+    v1::PointValue* const point = out->mutable_point_value();
+    point->set_srid(static_cast<uint32_t>(spec.fields[0]));
+    point->set_x(spec.fields[1]);
+    point->set_y(spec.fields[2]);
+    point->set_z(spec.fields[3]);
+  } else {
+    v1::TemporalValue* const temporal = out->mutable_temporal_value();
+    temporal->set_kind(static_cast<v1::TemporalValue::Kind>(spec.type));
+    temporal->set_months(spec.fields[0]);
+    temporal->set_days(spec.fields[1]);
+    temporal->set_seconds(spec.fields[2]);
+    temporal->set_nanos(spec.fields[3]);
+    temporal->set_offset_seconds(spec.fields[4]);
+  }
+}
+
 }  // namespace
 
 void ToProto(const NaiveValue& value, v1::Value* out) {
+  if (const auto* v = value.As<NaiveConstant>()) ConstantToProto(NaiveConstants()[v->index], out);
   if (const bool* v = value.As<bool>()) out->set_bool_value(*v);
   if (const int64_t* v = value.As<int64_t>()) out->set_int_value(*v);
   if (const double* v = value.As<double>()) out->set_float_value(*v);

@@ -23,7 +23,7 @@ struct Variation {
     if (is_value && of == Of::kTexts && text != nullptr) {
       e->value = NaiveValue::Text(InOtherCase(*text));
     } else if (is_value && of == Of::kIntegers && integer != nullptr) {
-      e->value = NaiveValue::Of(rng.Chance(1, 2) ? *integer : (*integer + 1) % 6);
+      e->value = NaiveValue::Of(rng.Chance(1, 2) ? *integer : (*integer % 6 + 1) % 6);
     } else if (e->kind == Expression::Kind::kProperty && of == Of::kProperties) {
       e->name = InOtherCase(e->name);  // which nothing has
     }

@@ -29,7 +29,7 @@ constexpr uint64_t kOperationsMax = 1'000'000;  // of a client
 
 // Of MakeWorkload.
 constexpr absl::string_view kWorkloads[] = {
-    "append",  "bank",     "bolt",     "bulk", "edges",         "elements",
+    "append",  "bank",     "bolt",     "bulk", "cypher", "edges",         "elements",
     "indexes", "leaves",   "operator", "pace", "pace-handover", "phantoms",
     "queries", "register", "ring",     "skew", "unique"};
 

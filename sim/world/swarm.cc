@@ -261,7 +261,7 @@ void DrawCrowd(uint64_t seed, RunOptions* options) {
   }
 }
 
-constexpr const char* kStatementKinds[] = {"queries", "ring", "unique", "indexes", "phantoms"};
+constexpr const char* kStatementKinds[] = {"cypher", "ring", "unique", "indexes", "phantoms"};
 
 // Statements cost more than batches, so a run has few kinds of them.
 void DrawStatements(uint64_t seed, RunOptions* options) {

@@ -56,11 +56,13 @@ void DrawSearches(const char* workload, Random& rng, RunOptions* options) {
 void DrawQuestions(Random& rng, RunOptions* options) {
   // By the count of statements: graphs grow with it, and a join costs their square.
   options->duration = options->think_mean * rng.Between(150, 300);
-  options->workloads.push_back({"queries", static_cast<uint32_t>(rng.Between(2, 3))});
+  options->workloads.push_back({"cypher", static_cast<uint32_t>(rng.Between(2, 3))});
   if (rng.Chance(1, 3)) options->workloads.push_back({"elements", 2u});
   // Who asks again is told what came of it the first time, in as many parts.
   if (rng.Chance(1, 2)) options->clients.lost_ppm = static_cast<uint32_t>(rng.Below(100'000));
   if (rng.Chance(1, 2)) options->knobs.rows_per_response = 1 + static_cast<uint32_t>(rng.Below(4));
+  // A search of a few dozen nodes then has several pages.
+  if (rng.Chance(1, 2)) options->knobs.scan_page_nodes = 2 + static_cast<uint32_t>(rng.Below(6));
 }
 
 // The workload judges latencies, so the knobs that add round trips keep their defaults.

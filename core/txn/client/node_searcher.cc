@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -18,6 +19,7 @@ namespace {
 
 // Of one filter in a commit. Beyond it, neighboring ranges are joined.
 constexpr size_t kFilterBytesMax = 256u << 10;
+constexpr size_t kTinyFilterBytes = 32;
 // A small page would cost a round trip for each few nodes that the caller rejects.
 constexpr size_t kPageNodesMin = 16;
 constexpr size_t kOwnNodesPerStep = 2'000;
@@ -125,7 +127,10 @@ std::vector<v1::NodeFilter> NodeSearcher::Filters() const {
     NodeSearch all;
     all.label = what.first;
     all.properties = what.second;
-    all.ranges = Coarsen(searched.ranges, kFilterBytesMax / searched_.size());
+    const size_t bytes_max = GRAPHDB_BUGGIFY("txn.coarse_filters")
+                                 ? kTinyFilterBytes
+                                 : kFilterBytesMax / searched_.size();
+    all.ranges = Coarsen(searched.ranges, bytes_max);
     filters.push_back(FilterOf(all));
   }
   return filters;
@@ -197,7 +202,8 @@ AsyncOr<NodePage> NodeSearcher::Find(NodeSearch search, std::optional<std::strin
   if (!search.properties.empty() && request.filter().ranges().empty()) co_return page;
   const auto lookup = [this](ElementId id) { return options_.buffer(id).value_or(nullptr); };
   for (bool indexed = false; !indexed;) {
-    const absl::StatusOr<bool> step = own_.CatchUp(request.filter(), lookup, kOwnNodesPerStep);
+    const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep;
+    const absl::StatusOr<bool> step = own_.CatchUp(request.filter(), lookup, nodes_max);
     if (!step.ok()) co_return step.status();
     indexed = *step;
     if (!indexed) co_await client_.Sleep(Duration());
