@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "sim/workload/examples.h"
 #include "sim/workload/generators.h"
 
 namespace graphdb::sim {
@@ -45,6 +46,10 @@ std::vector<Driver::Assignment> Driver::MakeAssignments(const RunOptions& option
   for (const WorkloadSpec& spec : options.workloads) {
     std::unique_ptr<Workload> workload =
         MakeWorkload(spec.name, index++, options.knobs.write_keys_max);
+    if (spec.name == "examples") {
+      workload = std::make_unique<ExamplesWorkload>(FirstIdOf(index - 1), spec.clients, options,
+                                                    EmbeddedExamples());
+    }
     GRAPHDB_CHECK(workload != nullptr) << "no workload " << spec.name;
     assignments.push_back({std::move(workload), spec.clients});
   }
@@ -55,6 +60,7 @@ Driver::Driver(World& world, std::vector<Assignment> assignments)
     : world_(world), assignments_(std::move(assignments)) {
   const uint64_t seed = world.options().seed;
   for (Assignment& assignment : assignments_) {
+    assignment.workload->PutFiles(world.csv_files());
     first_client_.push_back(static_cast<uint32_t>(clients_.size()));
     for (uint32_t place = 0; place < assignment.clients; ++place) {
       const auto number = static_cast<uint32_t>(clients_.size());
@@ -123,12 +129,18 @@ void Driver::LoadStep(Client& client) {
   PlanContext context;
   context.client = client.session->client();
   context.place = client.place;
-  context.number = client.next_number++;
+  context.number = client.next_number;
   context.now = world_.loop().now();
+  if (!client.workload->HasOperation(context)) return;
+  ++client.next_number;
   Random rng = PlanStream(world_.options().seed, context.client, context.number);
   PlannedOp op = client.workload->Plan(context, rng);
   op.client = context.client;
   op.number = context.number;
+  Send(client, std::move(op));
+}
+
+void Driver::Send(Client& client, PlannedOp op) {
   const PlannedOp request = op;
   client.session->Run(request, SessionPolicy(),
                       [this, &client, op = std::move(op)](const OpOutcome& outcome) {
@@ -136,7 +148,11 @@ void Driver::LoadStep(Client& client) {
                         NoteRefusal(client, outcome);
                         NoteAnswer(client, op, outcome);
                         client.workload->Done(op, outcome);
-                        Think(client);
+                        std::optional<PlannedOp> next = client.workload->FollowUp(op);
+                        if (!next || !loading_) return Think(client);
+                        next->client = op.client;
+                        next->number = op.number;
+                        Send(client, *std::move(next));
                       });
 }
 
@@ -163,7 +179,7 @@ void Driver::NoteRefusal(const Client& client, const OpOutcome& outcome) {
 }
 
 void Driver::NoteAnswer(const Client& client, const PlannedOp& op, const OpOutcome& outcome) {
-  const bool timed = op.admin.request_case() == v1::AdminRequest::REQUEST_NOT_SET;
+  const bool timed = op.admin.request_case() == v1::AdminRequest::REQUEST_NOT_SET && !op.verbatim;
   if (!timed || outcome.outcome != Outcome::kOk) return;
   answers_.push_back(
       {client.session->client(), outcome.invoked, outcome.completed, outcome.commit});

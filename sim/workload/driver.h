@@ -86,6 +86,7 @@ class Driver {
   void SetupStep(uint32_t first_client, std::shared_ptr<std::vector<v1::BatchRequest>> batches,
                  size_t next);
   void LoadStep(Client& client);
+  void Send(Client& client, PlannedOp op);
   void Think(Client& client);
   void NoteWrite(const Client& client, const PlannedOp& op, const OpOutcome& outcome);
   void NoteRefusal(const Client& client, const OpOutcome& outcome);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "sim/bolt/client.h"
+#include "sim/bolt/dialogue_client.h"
 #include "sim/workload/batches.h"
 
 namespace graphdb::sim {
@@ -63,9 +64,11 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   const uint32_t anonymous_ppm = world_.options().clients.anonymous_ppm;
   const bool anonymous = may_fail && op.write && Happens(ChoiceKind::kAnonymous, anonymous_ppm);
   request_.set_session(anonymous ? 0 : 1 + client_);
-  request_.set_sequence(op.write && !anonymous && !op.over_bolt ? ++sequence_ : 0);
+  const bool has_dialogue = !op.dialogue.messages.empty();
+  request_.set_sequence(op.write && !anonymous && !op.over_bolt && !has_dialogue ? ++sequence_ : 0);
   request_.set_timeout_ms(static_cast<uint32_t>(policy.timeout.milliseconds()));
   write_ = op.write;
+  verbatim_ = op.verbatim;
   policy_ = policy;
   retry_ = client::SafeRetry(RetryOptionsOf(policy, op.write));
   attempts_ = 0;
@@ -82,7 +85,20 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   }
   const bool another = rng_.Chance(1, 8);
   TurnTo(another ? rng_.Below(world_.options().nodes) : 0);
+  if (has_dialogue) return RunDialogue(op.dialogue);
   op.over_bolt ? RunOverBolt() : Attempt();
+}
+
+// The workload reads the outcome of the statement from the transcript.
+void Session::RunDialogue(const BoltDialogue& dialogue) {
+  if (dialogues_ == nullptr) dialogues_ = std::make_shared<BoltDialogueClient>(world_, client_);
+  ++counters_.attempts;
+  Record(TraceEvent::Kind::kAttempt, gateway_, "Bolt");
+  dialogues_->Run(gateway_, dialogue, [this](BoltTranscript transcript) {
+    transcript_ = std::move(transcript);
+    if (!world_.Up(gateway_)) TurnTo(1);
+    Finish(transcript_.broken ? Outcome::kInfo : Outcome::kOk, v1::REASON_NONE, {});
+  });
 }
 
 // A driver cannot ask for an outcome again, so there is one attempt.
@@ -131,7 +147,7 @@ void Session::Send(World::Done done) {
     return world_.Call(client_, gateway_, settle, write_, std::move(done));
   }
   const uint32_t stepwise_ppm = world_.options().clients.stepwise_ppm;
-  const bool may = stepwise_ppm != 0 && attempts_ == 1 && policy_.attempts_max > 0;
+  const bool may = stepwise_ppm != 0 && !verbatim_ && attempts_ == 1 && policy_.attempts_max > 0;
   if (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm)) {
     return world_.Call(client_, gateway_, request_, write_, std::move(done));
   }
@@ -141,6 +157,7 @@ void Session::Send(World::Done done) {
 
 void Session::Attempt() {
   ++attempts_;
+  error_.Clear();
   ++counters_.attempts;
   if (request_.retry()) ++counters_.retried;
   const uint64_t attempt = ++attempt_id_;
@@ -184,6 +201,7 @@ void Session::OnAnswer(v1::ClientResponse response) {
   if (response.error().code() == 0) {
     return Finish(Outcome::kOk, reason, std::move(response));
   }
+  error_ = response.error();
   if (reason == v1::CONFLICT) ++counters_.conflicts;
   last_refusal_ = absl::StrCat(v1::ErrorReason_Name(reason), ": ", response.error().message());
   const bool insist = policy_.attempts_max == 0;
@@ -248,6 +266,9 @@ void Session::Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse
   done.completed = world_.loop().now();
   done.sequence = request_.sequence();
   done.protocol_error = std::exchange(protocol_error_, {});
+  done.error = std::exchange(error_, {});
+  done.kind = response.statement_kind();
+  done.transcript = std::exchange(transcript_, {});
   if (outcome == Outcome::kOk) done.commit = Timestamp(response.commit_timestamp());
   if (response.has_batch()) done.result = std::move(*response.mutable_batch());
   if (response.has_admin()) done.admin = std::move(*response.mutable_admin());

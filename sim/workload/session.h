@@ -27,6 +27,7 @@
 namespace graphdb::sim {
 
 class BoltClient;
+class BoltDialogueClient;
 
 struct SessionPolicy {
   // Attempts before an outcome stays unknown; 0: until it is known and good.
@@ -66,6 +67,7 @@ class Session {
   bool Happens(ChoiceKind kind, uint32_t ppm);
   void Attempt();
   void RunOverBolt();
+  void RunDialogue(const BoltDialogue& dialogue);
   void Send(World::Done done);
   // Asks the gateway so many nodes further on from now on.
   void TurnTo(uint64_t step);
@@ -82,9 +84,13 @@ class Session {
   SessionCounters& counters_;
   NodeId gateway_;
   v1::ClientRequest request_;
-  std::shared_ptr<Stepwise> steps_;   // if the request is made as a transaction
-  std::shared_ptr<BoltClient> bolt_;  // made for the first request over Bolt
+  std::shared_ptr<Stepwise> steps_;                // if the request is made as a transaction
+  std::shared_ptr<BoltClient> bolt_;               // made for the first request over Bolt
+  std::shared_ptr<BoltDialogueClient> dialogues_;  // likewise
   std::string protocol_error_;
+  BoltTranscript transcript_;
+  v1::ErrorInfo error_;  // of the last attempt
+  bool verbatim_ = false;
   bool write_ = false;
   client::SafeRetry retry_;
   SessionPolicy policy_;

@@ -21,9 +21,12 @@
 #include "core/base/ids.h"
 #include "core/env/random.h"
 #include "proto/client.pb.h"
+#include "sim/bolt/transcript.h"
 #include "sim/check/history.h"
 
 namespace graphdb::sim {
+
+class SimCsvFiles;
 
 // A batch of element operations or, where the query has a text, a statement, or,
 // where it asks for something, a request of an operator.
@@ -36,6 +39,10 @@ struct PlannedOp {
   uint64_t number = 0;     // of this client, from 0
   uint64_t detail = 0;     // the generator's own
   bool over_bolt = false;  // a driver runs the batch, which only reads and appends to lists
+  // The statement is sent as it is, and never as a step of a transaction. It may be a command, so
+  // its answer need not have a timestamp.
+  bool verbatim = false;
+  BoltDialogue dialogue = {};  // if it has messages, a driver sends them in place of the statement
 };
 
 // Who plans, and when.
@@ -57,6 +64,10 @@ struct OpOutcome {
   Timestamp commit;                 // kOk
   uint64_t sequence = 0;            // of a write
   std::string protocol_error = {};  // how the server has broken the Bolt protocol
+
+  v1::ErrorInfo error = {};                            // of the last attempt, if it was refused
+  v1::StatementKind kind = v1::STATEMENT_UNSPECIFIED;  // kOk, of a query
+  BoltTranscript transcript = {};                      // of a dialogue
 };
 
 // What somebody was told that the whole graph holds at a timestamp.
@@ -76,10 +87,16 @@ class Workload {
   // Whether what its clients ask for is always there, and always allowed: to refuse it as
   // wrong is a fault of the server then.
   virtual bool never_wrong() const { return false; }
+  // Adds the files that its statements read with LOAD CSV.
+  virtual void PutFiles(SimCsvFiles& files) const {}
   // All have to be acknowledged before the load starts.
   virtual std::vector<v1::BatchRequest> Setup() = 0;
+  // A client stops at the first operation that its workload does not have.
+  virtual bool HasOperation(const PlanContext& context) const { return true; }
   virtual PlannedOp Plan(const PlanContext& context, Random& rng) = 0;
   virtual void Done(const PlannedOp& op, const OpOutcome& outcome) = 0;
+  // After Done: a further request of the same operation, which is sent at once.
+  virtual std::optional<PlannedOp> FollowUp(const PlannedOp& op) { return std::nullopt; }
   // Reads after the faults, one after another, each until it is answered.
   virtual std::optional<PlannedOp> NextFinal() = 0;
   virtual void FinalDone(uint32_t client, const OpOutcome& outcome) = 0;

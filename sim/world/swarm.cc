@@ -8,6 +8,7 @@
 #include "core/env/random.h"
 #include "sim/world/swarm_draw.h"
 #include "sim/world/swarm_engine.h"
+#include "sim/world/swarm_examples.h"
 #include "sim/world/swarm_forever.h"
 #include "sim/world/swarm_members.h"
 #include "sim/world/swarm_upgrades.h"
@@ -482,6 +483,7 @@ RunOptions DrawAll(uint64_t seed) {
   DrawReshaping(seed, &options);
   DrawOperations(seed, &options);
   DrawBoltClients(seed, &options);
+  DrawExampleClients(seed, &options);
   WidenSlowLinks(&options);
   return options;
 }
@@ -504,6 +506,7 @@ RunOptions DrawSwarmOptions(uint64_t seed) {
   RunOptions options;
   options.seed = seed;
   options.version = shard::kNewestClusterVersion;
+  if (DrawExamplesRun(seed, &options)) return options;
   if (DrawMigration(seed, &options)) {
     DrawBuggify(seed, &options);
     return options;
@@ -530,7 +533,7 @@ void DropStatements(RunOptions* options) {
   options->spares_majorities = false;
   std::erase_if(options->workloads, [](const WorkloadSpec& spec) {
     return spec.name == "leaves" || spec.name == "elements" || spec.name == "operator" ||
-           spec.name == "bulk" || spec.name == "bolt" ||
+           spec.name == "bulk" || spec.name == "bolt" || spec.name == "examples" ||
            std::find(std::begin(kStatementKinds), std::end(kStatementKinds), spec.name) !=
                std::end(kStatementKinds);
   });
