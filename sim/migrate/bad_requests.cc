@@ -144,7 +144,9 @@ std::vector<BadRequest> BadImportSteps(uint64_t run, const MigrationFile& file) 
   batch("its timestamp is 0")->mutable_elements(0)->set_timestamp(0);
   batch("its timestamp is")->mutable_elements(0)->set_timestamp(file.to.value() + 1);
   batch("cannot import")->mutable_elements(0)->set_record("\xff");
-  batch("neither a node")->mutable_elements(0)->set_key(storage::RelationshipKey(RelationshipId(1)));
+  batch("neither a node")
+      ->mutable_elements(0)
+      ->set_key(storage::RelationshipKey(RelationshipId(1)));
   v1::ImportRequest* other = list.Refused("has taken over").mutable_import();
   other->set_run(~run);
   other->mutable_batch();
@@ -168,10 +170,11 @@ MaybeViolation CheckRefused(const BadRequest& bad, const v1::ErrorInfo& error) {
   const auto code = static_cast<absl::StatusCode>(error.code());
   if (code == bad.code && absl::StrContains(error.message(), bad.words)) return std::nullopt;
   return Violation{
-      "refusal", absl::StrCat("the request `", bad.request.ShortDebugString().substr(0, kExcerptMax),
-                              "` was answered with \"", absl::Status(code, error.message()).ToString(),
-                              "\"; expected ", absl::StatusCodeToString(bad.code), " with \"",
-                              bad.words, "\"")};
+      "refusal",
+      absl::StrCat("the request `", bad.request.ShortDebugString().substr(0, kExcerptMax),
+                   "` was answered with \"", absl::Status(code, error.message()).ToString(),
+                   "\"; expected ", absl::StatusCodeToString(bad.code), " with \"", bad.words,
+                   "\"")};
 }
 
 }  // namespace graphdb::sim

@@ -11,7 +11,6 @@
 #include "core/storage/elements.h"
 #include "core/storage/keys.h"
 #include "sim/run/key_elements.h"
-#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -122,13 +121,12 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
   const absl::StatusOr<migrate::Comparison> comparison =
       migrate::CompareGraphs(source.admin_call(), target.admin_call(), options);
   Clue clue;
-  std::string problem = comparison.ok()
-                                  ? Mismatch(*comparison, expected, &clue)
-                                  : absl::StrCat("failed: ", comparison.status().ToString());
+  std::string problem = comparison.ok() ? Mismatch(*comparison, expected, &clue)
+                                        : absl::StrCat("failed: ", comparison.status().ToString());
   const MigrationPlan& plan = *target.stage().world().options().migration;
   if (problem.empty()) problem = WrongTotals(*comparison, *old_graph, expected);
   // A short lease may end before it is renewed.
-  if (problem.empty() && LivePlanOf(plan).inspect && LivePlanOf(plan).lease_ms == 0 && !expected.empty()) {
+  if (problem.empty() && plan.inspect && plan.lease_ms == 0 && !expected.empty()) {
     problem = TrySample(source, target, *comparison);
   }
   if (!problem.empty()) {

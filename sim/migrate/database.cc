@@ -16,7 +16,6 @@
 #include "sim/run/requests.h"
 #include "sim/workload/batches.h"
 #include "sim/world/cluster_program.h"
-#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -48,7 +47,7 @@ ProgramFactory NodesOf(const MigrationPlan& plan) {
   return EditedClusterProgramFactory([plan](cluster::NodeOptions* options) {
     options->snapshot_page_entries = plan.page;
     if (plan.hold_ms != 0) options->holds.retention = Duration::Milliseconds(plan.hold_ms);
-    if (LivePlanOf(plan).lease_ms != 0) options->holds.lease = Duration::Milliseconds(LivePlanOf(plan).lease_ms);
+    if (plan.lease_ms != 0) options->holds.lease = Duration::Milliseconds(plan.lease_ms);
     if (plan.hold_bytes != 0) options->holds.budget_bytes = plan.hold_bytes;
   });
 }
@@ -224,8 +223,9 @@ bool Database::CheckReads(const LedgerGraph& expected, absl::string_view when) {
     Clue clue;
     const std::string difference = CompareReads(batch, *result, expected, &clue.elements);
     if (difference.empty()) continue;
-    return stage_.Check(Violation{std::string(oracle_),
-                       absl::StrCat("a read ", when, " differs from the ledger: ", difference), clue});
+    return stage_.Check(
+        Violation{std::string(oracle_),
+                  absl::StrCat("a read ", when, " differs from the ledger: ", difference), clue});
   }
   return true;
 }

@@ -227,7 +227,8 @@ absl::Status TryHistoryAndUsers(const SnapshotHeader& header) {
   using Role = graph::UserRecord::Role;
   SnapshotHeader forked = header;
   forked.history = {std::string(kIdDigits, 'b'), migrate::HistoryId(header), Timestamp(1)};
-  forked.users = {{"ada", Role::kAdmin, ""}, {"bob", Role::kReader, ""}, {"eve", Role::kWriter, ""}};
+  forked.users = {
+      {"ada", Role::kAdmin, ""}, {"bob", Role::kReader, ""}, {"eve", Role::kWriter, ""}};
   GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, Write(forked, {}));
   GRAPHDB_ASSIGN_OR_RETURN(const SnapshotSummary summary, Verify(bytes));
   if (summary.header != forked || migrate::RecoveredHistory(forked) != forked.history.id) {

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/migrate/snapshot_reader.h"
 #include "core/migrate/transfer/importer.h"
-#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -49,7 +48,7 @@ bool ImportSteps::Import(const MigrationFile& file, const MigrationFile& earlier
   if (!stage_.Until("the last reads of an import", [&] { return readers_.idle(); })) return false;
   result_.reads_during_imports = readers_.reads();
   // An abort after the end must find nothing to undo.
-  if (LivePlanOf(plan_).inspect) return Abort(file);
+  if (plan_.inspect) return Abort(file);
   return stage_.Check(readers_.violation()) && cluster_.CheckDigests(file.graph, "after an import");
 }
 
@@ -65,7 +64,8 @@ std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
   if (!status->ok()) ++result_.imports_interrupted;
   if (!report_.begun) return status;
   tally_.repeated = unfinished_.has_value() || cluster_.repeats() != repeats;
-  const Unfinished left = unfinished_ && unfinished_->file_id == file.id ? *unfinished_ : Unfinished();
+  const Unfinished left =
+      unfinished_ && unfinished_->file_id == file.id ? *unfinished_ : Unfinished();
   if (left.exact ? tally_.resumed_at != left.stored : tally_.resumed_at < left.stored) {
     stage_.Fail("import", absl::StrCat("an import resumes after record ", tally_.resumed_at,
                                        ", but the cluster has ", left.stored, " of that file"));
@@ -80,12 +80,13 @@ std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
 bool ImportSteps::Abandon(const MigrationFile& file, const MigrationFile& earlier) {
   Random random(StreamSeed(plan_.seed, "migration.abandon", runs_));
   const Command command{.bytes = file.bytes,
-                        .stop_after = LivePlanOf(plan_).import_switch,
+                        .stop_after = plan_.import_switch,
                         .crash_after = 1 + random.Below(kBatchEventsMax)};
   if (!Continue(file, command) || !cluster_.CheckRefuses(BadImportSteps(runs_, file))) return false;
   stage_.Begin("other files during an unfinished import");
   return ExpectRefusal(FromAnotherSource(file), "a file of another source", "--abort` first") &&
-         (earlier.bytes.empty() || ExpectRefusal(earlier.bytes, "an older file", "is unfinished")) &&
+         (earlier.bytes.empty() ||
+          ExpectRefusal(earlier.bytes, "an older file", "is unfinished")) &&
          cluster_.CheckRefusesWrites("during an unfinished import");
 }
 
@@ -121,10 +122,10 @@ bool ImportSteps::Abort(const MigrationFile& earlier) {
   }
   const bool needed = std::exchange(unfinished_, std::nullopt).has_value();
   if (progress->done() != needed || progress->through() != earlier.to.value()) {
-    return stage_.Fail("import", absl::StrCat("an abort ", needed ? "with" : "without",
-                                              " an unfinished import over the copy at ",
-                                              earlier.to.value(), " reports {",
-                                              progress->ShortDebugString(), "}"));
+    return stage_.Fail("import",
+                       absl::StrCat("an abort ", needed ? "with" : "without",
+                                    " an unfinished import over the copy at ", earlier.to.value(),
+                                    " reports {", progress->ShortDebugString(), "}"));
   }
   return stage_.Check(readers_.violation()) &&
          cluster_.CheckDigests(earlier.graph, "after `import --abort`");
@@ -145,7 +146,8 @@ std::optional<absl::Status> ImportSteps::Run(const Command& command) {
   const auto call = [&](const v1::AdminRequest& request) -> absl::StatusOr<v1::AdminResponse> {
     const bool crashes = command.crash_after != 0;
     if (requests++ == command.stop_after || (crashes && request.import().has_finish())) {
-      if (crashes && request.import().has_batch()) cluster_.CrashDuring(request, command.crash_after);
+      if (crashes && request.import().has_batch())
+        cluster_.CrashDuring(request, command.crash_after);
       return absl::CancelledError("interrupted");
     }
     const bool begins = request.import().has_begin() || request.import().has_begin_with_indexes();

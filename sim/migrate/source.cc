@@ -9,7 +9,6 @@
 #include "sim/migrate/file_trials.h"
 #include "sim/migrate/source_inspection.h"
 #include "sim/workload/batches.h"
-#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -60,7 +59,8 @@ Source::Source(Stages& stages, const RunOptions& options, MigrationResult& resul
       schema_(stage_.world(), plan_.seed, plan_.schema_ms, SendToAnyNode(stage_.world())) {}
 
 bool Source::holds_may_end() const {
-  return plan_.hold_ms != 0 || plan_.hold_bytes != 0 || plan_.release_hold || warned_ || LivePlanOf(plan_).lease_ms != 0;
+  return plan_.hold_ms != 0 || plan_.hold_bytes != 0 || plan_.release_hold || warned_ ||
+         plan_.lease_ms != 0;
 }
 
 bool Source::TakeFiles() {
@@ -213,7 +213,8 @@ bool Source::Take(const v1::SnapshotRequest& request, const std::vector<uint32_t
   if (answer->error().code() != 0) {
     const bool hold_ended = answer->error().reason() == v1::WRONG_STATE ||
                             answer->error().code() == static_cast<int>(absl::StatusCode::kAborted);
-    const bool may_end = request.incremental() ? holds_may_end() : plan_.hold_bytes != 0 || LivePlanOf(plan_).lease_ms != 0;
+    const bool may_end =
+        request.incremental() ? holds_may_end() : plan_.hold_bytes != 0 || plan_.lease_ms != 0;
     if (hold_ended && may_end) return true;
     return stage_.Fail(oracle, absl::StrCat("the request was refused although no hold has ended: ",
                                             answer->error().message()));
@@ -250,7 +251,7 @@ bool Source::CheckFiles() {
                                              ", after its base at ", files_[i - 1].to.value()));
   }
   for (const MigrationFile* file : {&files_.front(), &files_.back()}) {
-    if (LivePlanOf(plan_).inspect && !stage_.Check(TryFile(*file, plan_.seed))) return false;
+    if (plan_.inspect && !stage_.Check(TryFile(*file, plan_.seed))) return false;
   }
   result_.nodes = files_.back().graph.nodes.size();
   result_.relationships = files_.back().graph.relationships.size();
@@ -276,14 +277,18 @@ bool Source::CheckFile(MigrationFile* file) {
       return stage_.Check(Violation{
           oracle,
           absl::StrCat("the file for timestamps ", file->from.value(), " to ", file->to.value(),
-                       " differs from the ledger at ", at.value(), ": ", difference), clue});
+                       " differs from the ledger at ", at.value(), ": ", difference),
+          clue});
     }
     file->graph = *std::move(expected);
   }
   // The database has chosen the id of every relationship.
   for (const auto& [id, relationship] : file->graph.relationships) {
     if ((storage::IsPlainId(id) ? id : storage::CounterOf(id)) <= file->id_bound) continue;
-    return stage_.Check(Violation{oracle, absl::StrCat("relationship ", id, " is above the file's id bound ", file->id_bound), {.elements = {id}}});
+    return stage_.Check(Violation{
+        oracle,
+        absl::StrCat("relationship ", id, " is above the file's id bound ", file->id_bound),
+        {.elements = {id}}});
   }
   if (!stage_.Check(CheckConstraintsHold(file->indexes, file->graph, "a file"))) return false;
   return file->delta || file->digest == file->graph.Digest().exact.ToHex() ||
@@ -344,11 +349,12 @@ bool Source::CheckAtRest() {
   // The cluster's engines hold versions that none of its transactions wrote, so only the old
   // database can be checked against its logs.
   const Observer& observer = stage_.observer();
-  const bool inspects = LivePlanOf(plan_).inspect && plan_.transfer != Transfer::kSnapshot;
+  const bool inspects = plan_.inspect && plan_.transfer != Transfer::kSnapshot;
   return stage_.Check(observer.transactions().Check(*stage_.world().engine(NodeId(0)),
                                                     observer.collected().versions(),
                                                     database_.clients().writes(), {})) &&
-         (!inspects || InspectSource(database_, plan_, files_, !holds_may_end())) && CheckHoldsEnd();
+         (!inspects || InspectSource(database_, plan_, files_, !holds_may_end())) &&
+         CheckHoldsEnd();
 }
 
 }  // namespace graphdb::sim

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/migrate/bad_requests.h"
-#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -32,12 +31,11 @@ bool Fail(Database& source, absl::string_view what, const v1::HoldInfo& hold) {
 
 bool CheckHoldOfFile(Database& source, const MigrationFile& file) {
   const v1::HoldInfo hold = FindHold(source, file.id);
-  const bool right = hold.kind() == (file.delta ? v1::HOLD_DELTA : v1::HOLD_SNAPSHOT) &&
-                     hold.timestamp() == file.to.value() && hold.keeps_changes() &&
-                     !hold.keeps_versions() && hold.lost().empty() && hold.created_unix_ms() != 0 &&
-                     hold.remaining_ms() > kLeaseMsDefault &&
-                     hold.remaining_ms() <= kRetentionMsDefault &&
-                     hold.bytes() < hold.budget_bytes();
+  const bool right =
+      hold.kind() == (file.delta ? v1::HOLD_DELTA : v1::HOLD_SNAPSHOT) &&
+      hold.timestamp() == file.to.value() && hold.keeps_changes() && !hold.keeps_versions() &&
+      hold.lost().empty() && hold.created_unix_ms() != 0 && hold.remaining_ms() > kLeaseMsDefault &&
+      hold.remaining_ms() <= kRetentionMsDefault && hold.bytes() < hold.budget_bytes();
   return right || Fail(source, absl::StrCat("the hold of the file at ", file.to.value()), hold);
 }
 
@@ -98,8 +96,7 @@ bool InspectSource(Database& source, const MigrationPlan& plan,
   }
   // The hold of a complete export keeps no versions, so a short retention may remove them.
   if (held && plan.retention_periods == 0 && !CheckResumedExport(source)) return false;
-  return CheckReaderHold(source, LivePlanOf(plan).lease_ms) &&
-         source.CheckRefuses(MalformedRequests()) &&
+  return CheckReaderHold(source, plan.lease_ms) && source.CheckRefuses(MalformedRequests()) &&
          source.CheckRefuses(ImpossibleFiles(files.back()));
 }
 

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/graph/schema_proto.h"
 #include "core/storage/slots.h"
-#include "sim/world/live_plan.h"
 
 namespace graphdb::sim {
 namespace {
@@ -106,7 +105,7 @@ bool Target::ImportFiles(size_t first) {
   const MigrationFile* copy = first == 0 ? &none : &files[first - 1];
   for (size_t i = first; i < end; ++i) {
     if (files[i].to <= copy->to) continue;
-    const MigrationFile* const abandoned = LivePlanOf(plan_).import_switch != 0 ? &files[i] : nullptr;
+    const MigrationFile* const abandoned = plan_.import_switch != 0 ? &files[i] : nullptr;
     const MigrationFile& file =
         abandoned != nullptr ? ChooseReplacement(files[i], *copy, files[end - 1].to) : files[i];
     if (!imports_.Import(file, *copy, abandoned)) return false;
@@ -122,7 +121,8 @@ const MigrationFile& Target::ChooseReplacement(const MigrationFile& file, const 
   std::vector<const MigrationFile*> fitting;
   for (const std::vector<MigrationFile>* list : {&source_.files(), &source_.backups()}) {
     for (const MigrationFile& other : *list) {
-      if (other.to >= file.to && other.to <= last && other.from <= copy.to) fitting.push_back(&other);
+      if (other.to >= file.to && other.to <= last && other.from <= copy.to)
+        fitting.push_back(&other);
     }
   }
   Random random(StreamSeed(plan_.seed, "migration.replacement", file.to.value()));

@@ -144,7 +144,8 @@ class Replay {
 
 // The first id where the two maps differ, and how; empty: none.
 template <typename Map>
-std::string DifferenceOf(absl::string_view what, const Map& found, const Map& expected, uint64_t* id) {
+std::string DifferenceOf(absl::string_view what, const Map& found, const Map& expected,
+                         uint64_t* id) {
   auto a = found.begin();
   auto b = expected.begin();
   while (a != found.end() || b != expected.end()) {
@@ -181,7 +182,7 @@ bool SameNode(uint64_t id, const v1::ElementResult& answer, const LedgerGraph& e
 }
 
 bool SameList(const v1::Expand& asked, const v1::EdgeList& answer, const LedgerGraph& expected,
- std::vector<uint64_t>* ids) {
+              std::vector<uint64_t>* ids) {
   std::map<uint64_t, std::string> listed;
   for (const v1::RelationshipValue& edge : answer.edges()) {
     if (!listed.emplace(edge.id(), edge.SerializeAsString()).second) return false;
@@ -215,7 +216,8 @@ storage::GraphDigest LedgerGraph::Digest() const {
   return digest;
 }
 
-std::string Difference(const LedgerGraph& found, const LedgerGraph& expected, std::vector<uint64_t>* ids) {
+std::string Difference(const LedgerGraph& found, const LedgerGraph& expected,
+                       std::vector<uint64_t>* ids) {
   uint64_t id = 0;
   std::string difference = DifferenceOf("node", found.nodes, expected.nodes, &id);
   if (difference.empty()) {

@@ -141,12 +141,14 @@ Steps DrawLongStall(Dice dice, const LiveStep& change) {
 
 // `cut_over` is what the operator believes.
 Steps DrawEpisode(Dice dice, bool* cut_over) {
-  const Episode episode =
-      OneOf(dice, {Episode::kNothing, Episode::kNothing, Episode::kSwitch, Episode::kSwitch,
-                   Episode::kSwitch, Episode::kSwitch, Episode::kSwitch, Episode::kSwitch,
-                   Episode::kShiftReads, Episode::kShiftReads, Episode::kPause, Episode::kVerify,
-                   Episode::kDamage, Episode::kRepair, Episode::kRestart, Episode::kLoseLog,
-                   Episode::kAnyCommand, Episode::kImport, Episode::kStall, Episode::kThereAndBack, Episode::kThereAndBack, Episode::kMisuse, Episode::kMisuse, Episode::kAnyCommand});
+  const Episode episode = OneOf(
+      dice,
+      {Episode::kNothing,      Episode::kNothing,    Episode::kSwitch,  Episode::kSwitch,
+       Episode::kSwitch,       Episode::kSwitch,     Episode::kSwitch,  Episode::kSwitch,
+       Episode::kShiftReads,   Episode::kShiftReads, Episode::kPause,   Episode::kVerify,
+       Episode::kDamage,       Episode::kRepair,     Episode::kRestart, Episode::kLoseLog,
+       Episode::kAnyCommand,   Episode::kImport,     Episode::kStall,   Episode::kThereAndBack,
+       Episode::kThereAndBack, Episode::kMisuse,     Episode::kMisuse,  Episode::kAnyCommand});
   const LiveStep wait = Wait(1 + dice(OneOf<uint32_t>(dice, {100, 600})));
   const LiveStep long_wait = Wait(1 + dice(OneOf<uint32_t>(dice, {600, 3'500})));
   const LiveStep any = DrawCommand(dice);
@@ -309,8 +311,8 @@ MigrationPlan DrawLivePlan(Dice dice) {
   live.broken_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 10, 50});
   plan.schema_ms = OneOf<uint32_t>(dice, {0, 0, 1000, 200, 30});
   DrawLaggard(dice, &live);
-  live.inspect = OneIn(dice, 2);
-  live.lease_ms = OneOf<uint32_t>(dice, {0, 0, 2'500});
+  plan.inspect = OneIn(dice, 2);
+  plan.lease_ms = OneOf<uint32_t>(dice, {0, 0, 2'500});
   plan.live = LivePlanText(live);
   return plan;
 }

@@ -23,9 +23,9 @@ constexpr uint32_t kAny = ~uint32_t{0};
 
 // A fault has the name of its kind.
 constexpr absl::string_view kActionNames[] = {
-    "start",   "pause",  "resume", "throttle", "shift", "schedule", "cutover",     "rollback",
-    "dry-run", "repair", "abort",  "finalize", "wait",  "sync",     "verify",      "import",
-    "release", "occupy", "damage", "reuse", "misuse", "",      "cut",      "lose-cluster"};
+    "start",   "pause",  "resume", "throttle", "shift",  "schedule", "cutover", "rollback",
+    "dry-run", "repair", "abort",  "finalize", "wait",   "sync",     "verify",  "import",
+    "release", "occupy", "damage", "reuse",    "misuse", "",         "cut",     "lose-cluster"};
 constexpr absl::string_view kWhoNames[] = {"source", "leader", "other",   "cluster", "proxy1",
                                            "proxy2", "proxy3", "clients", "operator"};
 
@@ -50,9 +50,6 @@ constexpr Number kNumbers[] = {{"proxies", &LivePlan::proxies, 1, kProxiesMax},
                                {"late_percent", &LivePlan::late_percent, 0, 100},
                                {"broken_percent", &LivePlan::broken_percent, 0, 100},
                                {"transaction_percent", &LivePlan::transaction_percent, 0, 100},
-{"inspect", &LivePlan::inspect, 0, 1}, //TMP
-{"lease_ms", &LivePlan::lease_ms, 0, kAny}, //TMP
-{"import_switch", &LivePlan::import_switch, 0, kAny}, //TMP
                                {"page_keys", &LivePlan::page_keys, 1, kAny},
                                {"digest_keys", &LivePlan::digest_keys, 1, kAny},
                                {"retry_records", &LivePlan::retry_records, 1, kAny},

@@ -99,9 +99,6 @@ struct LivePlan {
   uint32_t tardy_percent = 0;        // of the retries: sent seconds later
   uint32_t late_percent = 0;         // of all calls between processes: arrive seconds later
   uint32_t transaction_percent = 0;  // sent as explicit transactions
-  uint32_t inspect = 0;  //TMP
-  uint32_t lease_ms = 0;  //TMP
-  uint32_t import_switch = 0;  //TMP
   // Of the proxies' requests: the connection breaks, and the request arrives afterwards.
   uint32_t broken_percent = 0;
 

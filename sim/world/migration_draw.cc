@@ -3,7 +3,6 @@
 #include <initializer_list>
 #include <iterator>
 #include <vector>
-#include "sim/world/live_plan.h" //TMP
 
 namespace graphdb::sim {
 namespace {
@@ -143,13 +142,11 @@ MigrationPlan DrawMigrationPlan(const MigrationDraw& draw, Dice dice) {
     DrawTransfer(dice, &plan);
   }
   plan.schema_ms = OneOf<uint32_t>(dice, {0, 0, 300, 60, 10});
-  LivePlan live; //TMP
-  live.inspect = dice(3) != 0;
+  plan.inspect = dice(3) != 0;
   if (draw.type2) {
-    live.import_switch = OneOf<uint32_t>(dice, {0, 1, 2, 3, 6});
-    live.lease_ms = OneOf<uint32_t>(dice, {0, 0, 0, 0, 3'000});
+    plan.import_switch = OneOf<uint32_t>(dice, {0, 1, 2, 3, 6});
+    plan.lease_ms = OneOf<uint32_t>(dice, {0, 0, 0, 0, 3'000});
   }
-  plan.live = LivePlanText(live); //TMP
   return plan;
 }
 

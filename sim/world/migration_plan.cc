@@ -49,6 +49,8 @@ std::map<std::string, uint32_t*> Numbers(MigrationPlan* plan) {
           {"lost_percent", &plan->lost_percent},
           {"retention_periods", &plan->retention_periods},
           {"schema_ms", &plan->schema_ms},
+          {"lease_ms", &plan->lease_ms},
+          {"import_switch", &plan->import_switch},
           {"source_nodes", &plan->source_nodes},
           {"source_shards", &plan->source_shards},
           {"purge_percent", &plan->purge_percent},
@@ -67,6 +69,7 @@ struct Field {
 
 constexpr Field<bool> kFlags[] = {{"start_unfinished", &MigrationPlan::start_unfinished},
                                   {"buggify", &MigrationPlan::buggify},
+                                  {"inspect", &MigrationPlan::inspect},
                                   {"release_hold", &MigrationPlan::release_hold},
                                   {"wrong_files", &MigrationPlan::wrong_files},
                                   {"read_only_first", &MigrationPlan::read_only_first},

@@ -101,6 +101,8 @@ struct MigrationPlan {
   uint32_t retention_periods = 0;  // how long old versions are kept; 0: as in the run's options
   // At most, between two statements that create or drop an index or constraint; 0: there are none.
   uint32_t schema_ms = 0;
+  uint32_t lease_ms = 0;  // how long a hold lasts that nobody renews; 0: the default
+  bool inspect = false;   // the operator also checks what does not affect the graph
   // The old database.
   uint32_t source_nodes = 1;
   uint32_t source_shards = 1;
@@ -123,6 +125,8 @@ struct MigrationPlan {
   bool read_only_first = false;  // the cluster is read-only until the cutover
   // The i-th attempt at each import is interrupted after so many requests.
   std::vector<uint32_t> import_stops;
+  // If not 0, an import of another file is first abandoned after so many requests.
+  uint32_t import_switch = 0;
   bool import_abort = false;  // an interrupted import is aborted before it is run again
   std::vector<PlannedFault> import_faults;  // injected in every import
   bool repair = false;                      // import a full copy with --force-consistency

@@ -7,8 +7,8 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr uint64_t kOneRunIn = 18;
-constexpr uint64_t kOneLiveRunIn = 24;
+constexpr uint64_t kOneRunIn = 9;
+constexpr uint64_t kOneLiveRunIn = 6;
 
 void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   // Small: nodes that live for seconds are to roll segments over and flush, too.

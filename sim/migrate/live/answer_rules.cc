@@ -56,7 +56,8 @@ std::map<std::string, ExpectedCheck> ChecksOf(const v1::MigrationStatus& status,
   const bool stopped = state.phase() == v1::MIGRATION_STOPPED;
   ExpectedCheck lag{if_synced, "--wait-synced"};
   if (status.lag_ms() != 0) lag.value = absl::StrCat(status.lag_ms(), " ms");
-  if (status.lag_ms() != 0 && status.lag_ms() != kLagMsMax) lag.passed = status.lag_ms() < kLagMsMax;
+  if (status.lag_ms() != 0 && status.lag_ms() != kLagMsMax)
+    lag.passed = status.lag_ms() < kLagMsMax;
   return {
       {"phase", {state.phase() == v1::MIGRATION_STREAMING, stopped ? "repair" : "--wait-synced"}},
       {"paused", {!state.paused(), "resume", state.paused() ? "yes" : "no"}},
@@ -94,8 +95,9 @@ std::string WhyDetailsAreWrong(const v1::MigrationStatus& status, const v1::Live
   if (status.keys_copied() < progress.keys_copied() || status.through() < progress.through()) {
     return "it is behind the checkpoint";
   }
-  if (status.keys_total() != 0 && (progress.copy_done() ? status.keys_total() != status.keys_copied()
-                                                        : status.keys_total() < status.keys_copied())) {
+  if (status.keys_total() != 0 &&
+      (progress.copy_done() ? status.keys_total() != status.keys_copied()
+                            : status.keys_total() < status.keys_copied())) {
     return "keys_total contradicts keys_copied";
   }
   if (status.synced() &&
@@ -104,8 +106,9 @@ std::string WhyDetailsAreWrong(const v1::MigrationStatus& status, const v1::Live
     return "the follower cannot be synced";
   }
   if (state.settled() && !status.settled()) return "the migration is settled";
-  if (state.phase() == v1::MIGRATION_STOPPED ? status.problem() != state.problem()
-                                             : status.problem().empty() && !state.problem().empty()) {
+  if (state.phase() == v1::MIGRATION_STOPPED
+          ? status.problem() != state.problem()
+          : status.problem().empty() && !state.problem().empty()) {
     return "it does not state the problem: " + state.problem();
   }
   if (status.next_step_ms() > (state.schedule().empty() ? 0 : state.schedule_interval_ms())) {

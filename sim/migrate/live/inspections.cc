@@ -38,7 +38,8 @@ bool Eventually(LiveParts& parts, absl::string_view what, absl::FunctionRef<bool
 std::vector<v1::HoldInfo> MigrationHolds(LiveParts& parts, Side side) {
   v1::AdminRequest request;
   request.mutable_hold()->set_list(true);
-  const v1::AdminResponse list = parts.terminals.Require(side, request).value_or(v1::AdminResponse());
+  const v1::AdminResponse list =
+      parts.terminals.Require(side, request).value_or(v1::AdminResponse());
   std::vector<v1::HoldInfo> holds;
   for (const v1::HoldInfo& hold : list.holds().holds()) {
     if (hold.kind() == v1::HOLD_MIGRATION) holds.push_back(hold);

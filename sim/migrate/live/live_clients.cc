@@ -168,10 +168,15 @@ void LiveClients::ActWithStatement(uint32_t client, Call call) {
   Begin(client, std::move(batch), /*with_session=*/true, std::move(call));
 }
 
-const LiveHistory::Request* LiveClients::Run(const v1::BatchRequest& batch, bool write, Host host, bool in_steps) {
+const LiveHistory::Request* LiveClients::Run(const v1::BatchRequest& batch, bool write, Host host,
+                                             bool in_steps) {
   const size_t number = history_.size();
   Begin(kFirstTerminal, batch, /*with_session=*/true,
-        {.write = write, .hosts = {host}, .follows_hints = false, .random = Random(number), .in_steps = in_steps});
+        {.write = write,
+         .hosts = {host},
+         .follows_hints = false,
+         .random = Random(number),
+         .in_steps = in_steps});
   const auto answered = [this] { return !clients_[kFirstTerminal].call.has_value(); };
   return sides_.Until("the answer to a request", answered) ? &history_.at(number) : nullptr;
 }
@@ -210,7 +215,8 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
   entry.statement = call.request.has_query();
   entry.in_steps = call.in_steps;
   if (call.in_steps && call.write) {
-    const uint64_t node = call.random.Chance(1, 2) ? IdOf(FixedNode::kAnchor) : batches_.DrawNode(call.random);
+    const uint64_t node =
+        call.random.Chance(1, 2) ? IdOf(FixedNode::kAnchor) : batches_.DrawNode(call.random);
     entry.first_read = ReadsOf({node}, 1)[0];
   }
   entry.invoked = sides_.now();
@@ -328,9 +334,11 @@ void LiveClients::CheckRefusal(const Call& call, const v1::ErrorInfo& error) {
   if (error.reason() == v1::NO_SUCH_ELEMENT && UpdatesAnchor(request.batch)) {
     sides_.Fail(Violation{
         "live-read",
-        absl::StrCat(name, " did not find a node that has always existed: ", error.message()), {.elements = {IdOf(FixedNode::kAnchor)}}});
+        absl::StrCat(name, " did not find a node that has always existed: ", error.message()),
+        {.elements = {IdOf(FixedNode::kAnchor)}}});
   }
-  const bool redirected = error.has_redirect() || error.reason() == v1::WRITES_DISABLED || !error.leader_hint().empty();
+  const bool redirected =
+      error.has_redirect() || error.reason() == v1::WRITES_DISABLED || !error.leader_hint().empty();
   if (redirected && call.hosts[call.host].kind == Host::Kind::kProxy) {
     sides_.Fail(
         "proxy",

@@ -40,7 +40,8 @@ class LiveClients {
 
   // One request of the operator to one process, which the history records. The result is valid
   // until the next request begins, and null if the run has ended.
-  const LiveHistory::Request* Run(const v1::BatchRequest& batch, bool write, Host host, bool in_steps = false);
+  const LiveHistory::Request* Run(const v1::BatchRequest& batch, bool write, Host host,
+                                  bool in_steps = false);
   // The same, repeated until it succeeds.
   bool Require(const v1::BatchRequest& batch, bool write, Host host, bool in_steps = false);
   v1::BatchRequest AnchorUpdate() const;

@@ -50,7 +50,7 @@ class Ending {
       std::any_of(parts_.plan.steps.begin(), parts_.plan.steps.end(),
                   [](const LiveStep& step) { return step.action == Action::kReuse; });
   const bool aborts_ = reuses_ || parts_.plan.end_abort;
-  const bool inspects_ = LivePlanOf(parts_.migration).inspect;
+  const bool inspects_ = parts_.migration.inspect;
   bool reads_inspected_ = false;
 };
 
@@ -230,7 +230,8 @@ bool Ending::CheckService() {
   for (const Host host : hosts) {
     if (!parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host)) return false;
     if (parts_.plan.transaction_percent != 0 &&
-        !parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host, /*in_steps=*/true)) {
+        !parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host,
+                                /*in_steps=*/true)) {
       return false;
     }
   }
@@ -293,10 +294,11 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
   const absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->admin().snapshot().data());
   if (!delta.ok()) return sides_.Fail("delta", delta.status().message());
   Clue clue;
-  const std::string difference =
-      Difference(Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue.elements);
+  const std::string difference = Difference(
+      Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue.elements);
   return difference.empty() ||
-         sides_.Fail(Violation{"delta", "a snapshot with its delta differs from the ledger: " + difference, clue});
+         sides_.Fail(Violation{
+             "delta", "a snapshot with its delta differs from the ledger: " + difference, clue});
 }
 
 }  // namespace

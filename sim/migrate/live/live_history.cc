@@ -45,15 +45,18 @@ MaybeViolation CheckRead(const Request& request, Timestamp at, const LedgerGraph
                                      ? CompareReads(asked, result, graph, &clue.elements)
                                      : absl::StrCat("it has ", result.results_size(), " results");
   if (difference.empty()) return std::nullopt;
-  return Violation{"live-read",
-                   absl::StrCat(request.write ? "a read within " : "", NameOf(request),
-                                " differs from the ledger at timestamp ", at.value(), ": ", difference),
-                   clue};
+  return Violation{
+      "live-read",
+      absl::StrCat(request.write ? "a read within " : "", NameOf(request),
+                   " differs from the ledger at timestamp ", at.value(), ": ", difference),
+      clue};
 }
 
 Violation Twice(const Request& write, const Commit& first, const Commit& second) {
-  return {"exactly-once", absl::StrCat(NameOf(write), " was committed twice, ", Where(first),
-                                       " and ", Where(second)), ClueOf(write, second)};
+  return {
+      "exactly-once",
+      absl::StrCat(NameOf(write), " was committed twice, ", Where(first), " and ", Where(second)),
+      ClueOf(write, second)};
 }
 
 }  // namespace
@@ -145,9 +148,11 @@ MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
     kept = &commit;
   }
   if (write.outcome == Outcome::kFail && kept != nullptr && !FencesAreLost(write, *kept)) {
-    return Violation{"exactly-once", absl::StrCat(NameOf(write), " was reported as failed (",
-                                                  write.response.error().message(),
-                                                  "), but was committed ", Where(*kept)), ClueOf(write, *kept)};
+    return Violation{
+        "exactly-once",
+        absl::StrCat(NameOf(write), " was reported as failed (", write.response.error().message(),
+                     "), but was committed ", Where(*kept)),
+        ClueOf(write, *kept)};
   }
   if (write.outcome != Outcome::kOk || reported) return std::nullopt;
   return Violation{
@@ -155,7 +160,7 @@ MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
       absl::StrCat(NameOf(write), " was acknowledged at timestamp ",
                    write.response.commit_timestamp(), ", but was ",
                    kept == nullptr ? "never committed" : "committed differently " + Where(*kept)),
- ClueOf(write, {.ts = {}, .result = write.response.batch()})};
+      ClueOf(write, {.ts = {}, .result = write.response.batch()})};
 }
 
 MaybeViolation LiveHistory::CheckIds() const {

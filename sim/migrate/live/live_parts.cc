@@ -56,8 +56,8 @@ ProgramFactory LiveParts::NodesOf(Side side) {
         }
         node->snapshot_page_entries = migration.page;
         if (migration.hold_bytes != 0) node->holds.budget_bytes = migration.hold_bytes;
-        if (LivePlanOf(migration).lease_ms != 0) {
-          node->holds.lease = node->holds.retention = Duration::Milliseconds(LivePlanOf(migration).lease_ms);
+        if (migration.lease_ms != 0) {
+          node->holds.lease = node->holds.retention = Duration::Milliseconds(migration.lease_ms);
         }
         node->live = LiveOptionsOf(plan);
         StartOracleAt(side == Side::kSource ? plan.source_oracle : plan.cluster_oracle, node);

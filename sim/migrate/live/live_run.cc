@@ -59,7 +59,7 @@ void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
 // Returns the number of steps that were still waiting at the end.
 size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
   if (parts.migration.hold_bytes != 0) parts.watch.AllowExceededBudget();
-  if (LivePlanOf(parts.migration).lease_ms != 0) parts.watch.AllowExpiredBase();
+  if (parts.migration.lease_ms != 0) parts.watch.AllowExpiredBase();
   parts.sides.SayPhase(DescribePhase(parts.watch.state()));
   parts.clients.Start();
   parts.schema.Start();

@@ -197,9 +197,10 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
                                 (base_may_expire_ && !next.stream().base_hold().empty());
   const bool explained = absl::StrContains(next.problem(), "no longer has changes");
   if (next.phase() == v1::MIGRATION_STOPPED && !(caused && explained)) {
-    sides_.Fail(Violation{"needless-stop",
-                "the migration stopped for a reason that the plan has not caused: " + next.problem(),
-                {.groups = {kMetaGroup}}});
+    sides_.Fail(Violation{
+        "needless-stop",
+        "the migration stopped for a reason that the plan has not caused: " + next.problem(),
+        {.groups = {kMetaGroup}}});
   }
   const bool damaged = std::any_of(damaged_.begin(), damaged_.end(), [&](const auto& damage) {
     return damage.first == next.stream().id();

@@ -101,7 +101,8 @@ bool Verify(LiveParts& parts) {
     return parts.sides.Fail(Violation{
         "comparison",
         absl::StrCat("`verify` reports ", result->differences(), " differences at timestamp ",
-                     result->timestamp(), ", but ", damaged, " nodes were damaged"), ClueOf(*comparison)});
+                     result->timestamp(), ", but ", damaged, " nodes were damaged"),
+        ClueOf(*comparison)});
   }
   return parts.terminals.Admin(Side::kCluster, request).has_value();
 }
@@ -120,7 +121,8 @@ void ImportSnapshot(LiveParts& parts) {
   if (status.ok()) status = reader.Finish().status();
   parts.sides.SayStep("the import ends: " + status.ToString());
   const migrate::ImportReport& report = importer.report();
-  if (status.ok() && (report.through < file->commit_timestamp() || report.records != file->admin().snapshot().records())) {
+  if (status.ok() && (report.through < file->commit_timestamp() ||
+                      report.records != file->admin().snapshot().records())) {
     parts.sides.Fail("import", "an import succeeded before the cluster had the file's data");
   }
   if (status.ok() || !importer.cluster_error().ok()) return;

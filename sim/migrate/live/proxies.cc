@@ -15,7 +15,11 @@ ProxyProcess::ProxyProcess(World& world, Life life, migrate::WriteProxyOptions o
       proxy(std::move(options), clock, scheduler, remote, random, log) {}
 
 Proxies::Proxies(Sides& sides, RemoteNetwork& network, const LivePlan& plan)
-    : sides_(sides), network_(network), held_max_(plan.held_max), meters_(plan.proxies), processes_(plan.proxies) {
+    : sides_(sides),
+      network_(network),
+      held_max_(plan.held_max),
+      meters_(plan.proxies),
+      processes_(plan.proxies) {
   network.SetProxyHandler([this](uint32_t proxy, v1::ClientRequest request, Program::Reply reply) {
     Handle(proxy, std::move(request), std::move(reply));
   });
@@ -39,7 +43,8 @@ void Proxies::Start(uint32_t proxy) {
   const Life life = world.loop().Begin(ProxyActor(proxy));
   world.Record(TraceEvent::Kind::kStart, life.actor, life.incarnation, "");
   meters_[proxy] = std::make_unique<ProxyMeter>(sides_, network_, Host{Host::Kind::kProxy, proxy});
-  processes_[proxy] = std::make_unique<ProxyProcess>(world, life, std::move(options), *meters_[proxy]);
+  processes_[proxy] =
+      std::make_unique<ProxyProcess>(world, life, std::move(options), *meters_[proxy]);
   meters_[proxy]->Watch(at(proxy).counters());
   processes_[proxy]->proxy.Start();
 }

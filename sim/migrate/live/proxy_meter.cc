@@ -81,9 +81,8 @@ void ProxyMeter::Count(const Send& send, const v1::ErrorInfo* error) {
     ++side.latency_buckets[static_cast<size_t>(bucket)];
     side.latency_sum_us += took_us;
     const bool failed =
-        error == nullptr ||
-        (!succeeded && !refused &&
-         (counters == &most_ || error->reason() == v1::UNAVAILABLE_SHARD));
+        error == nullptr || (!succeeded && !refused &&
+                             (counters == &most_ || error->reason() == v1::UNAVAILABLE_SHARD));
     if (refused) ++side.refusals;
     if (failed) ++side.errors;
     if (send.shifted && succeeded) ++counters->shifted_reads;
@@ -103,7 +102,8 @@ void ProxyMeter::Compare() {
   if (found.resends > most_.resends) wrong = "resends";
   if (found.held < found.held_now + found.held_timeouts) wrong = "held";
   if ((found.held_now == 0) != (found.held_bytes_now == 0)) wrong = "held_bytes_now";
-  if (wrong != nullptr) Fail(absl::StrCat("has a counter `", wrong, "` that contradicts its sends"));
+  if (wrong != nullptr)
+    Fail(absl::StrCat("has a counter `", wrong, "` that contradicts its sends"));
 }
 
 void ProxyMeter::Fail(const std::string& what) {

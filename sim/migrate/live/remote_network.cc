@@ -159,7 +159,8 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
       [pending] { pending->End(absl::DeadlineExceededError("no answer in time"), true); });
   const bool streams =
       request.has_begin() || (pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy);
-  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending, streams};
+  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending,
+                    streams};
   Random random(pending->loop->Draw(pending->life.actor));
   if (!to || !IsUp(*to) || Happens(random, rates_.lost_percent, "call-refused")) {
     return Break(route, random.UniformDuration(kDelayMax), /*sent=*/false);

@@ -234,10 +234,10 @@ void Terminals::CheckStatus(size_t first_state, const v1::MigrationStatus& statu
     why = "a shard has not received its role";
   }
   if (why.empty()) return;
-  sides_.Fail(Violation{"status",
-                        absl::StrCat("`migrate status` is wrong, because ", why, ": ",
-                                     status.ShortDebugString()),
-                        {.groups = {kMetaGroup}}});
+  sides_.Fail(Violation{
+      "status",
+      absl::StrCat("`migrate status` is wrong, because ", why, ": ", status.ShortDebugString()),
+      {.groups = {kMetaGroup}}});
 }
 
 std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
