@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -23,6 +24,17 @@ constexpr size_t kExpressionsPerStatement = 12;
 
 Halves SplitAt(absl::string_view text, absl::string_view separator) {
   return absl::StrSplit(text, absl::MaxSplits(absl::ByString(separator), 1));
+}
+
+// Replaces each %uXXXX by the character with that code.
+std::string WithCharacters(std::string text) {
+  constexpr size_t kDigits = 4;
+  for (size_t at = text.find("%u"); at != std::string::npos; at = text.find("%u", at + 1)) {
+    std::string character;
+    if (!absl::CUnescape("\\u" + text.substr(at + 2, kDigits), &character)) continue;
+    text.replace(at, 2 + kDigits, character);
+  }
+  return text;
 }
 
 class CaseParser {
@@ -171,7 +183,8 @@ absl::Status ParseCaseFile(absl::string_view name, absl::string_view text, Examp
 }
 
 std::string ExpandMacros(absl::string_view text, absl::string_view tag) {
-  const std::string replaced = absl::StrReplaceAll(text, {{"@@", tag}, {"%n", "\n"}});
+  const std::string replaced =
+      WithCharacters(absl::StrReplaceAll(text, {{"@@", tag}, {"%n", "\n"}}));
   std::string out;
   for (absl::string_view rest = replaced; !rest.empty();) {
     const auto [before, macro] = SplitAt(rest, "<<");

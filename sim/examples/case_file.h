@@ -57,7 +57,8 @@ absl::Status ParseCaseFile(absl::string_view name, absl::string_view text, Examp
 // The cases of sim/examples/cases, which are part of the program.
 ExampleSet EmbeddedExamples();
 
-// Replaces `@@` by `tag`, `%n` by a line break, and `<<N:text>>` by N copies of the text.
+// Replaces `@@` by `tag`, `%n` and `%uXXXX` by characters, and `<<N:text>>` by N copies of the
+// text.
 std::string ExpandMacros(absl::string_view text, absl::string_view tag);
 
 }  // namespace graphdb::sim

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kPoll = Duration::Milliseconds(500);
 constexpr uint64_t kLeaseMsDefault = uint64_t{3600} * 1000;
 constexpr uint64_t kRetentionMsDefault = 48 * kLeaseMsDefault;
+// A shard lists the remaining time by its replicated clock, which is advanced only now and then.
+constexpr uint64_t kClockLagMs = 120'000;
 
 // The result has no id if there is no such hold, or if the run has ended.
 v1::HoldInfo FindHold(Database& source, const std::string& id) {
@@ -31,11 +33,12 @@ bool Fail(Database& source, absl::string_view what, const v1::HoldInfo& hold) {
 
 bool CheckHoldOfFile(Database& source, const MigrationFile& file) {
   const v1::HoldInfo hold = FindHold(source, file.id);
-  const bool right =
-      hold.kind() == (file.delta ? v1::HOLD_DELTA : v1::HOLD_SNAPSHOT) &&
-      hold.timestamp() == file.to.value() && hold.keeps_changes() && !hold.keeps_versions() &&
-      hold.lost().empty() && hold.created_unix_ms() != 0 && hold.remaining_ms() > kLeaseMsDefault &&
-      hold.remaining_ms() <= kRetentionMsDefault && hold.bytes() < hold.budget_bytes();
+  const bool right = hold.kind() == (file.delta ? v1::HOLD_DELTA : v1::HOLD_SNAPSHOT) &&
+                     hold.timestamp() == file.to.value() && hold.keeps_changes() &&
+                     !hold.keeps_versions() && hold.lost().empty() && hold.created_unix_ms() != 0 &&
+                     hold.remaining_ms() > kLeaseMsDefault &&
+                     hold.remaining_ms() <= kRetentionMsDefault + kClockLagMs &&
+                     hold.bytes() < hold.budget_bytes();
   return right || Fail(source, absl::StrCat("the hold of the file at ", file.to.value()), hold);
 }
 
@@ -50,7 +53,8 @@ bool CheckReaderHold(Database& source, uint32_t lease_ms) {
   const uint64_t lease = lease_ms != 0 ? lease_ms : kLeaseMsDefault;
   const auto is_right = [&](const v1::HoldInfo& hold) {
     return hold.kind() == v1::HOLD_READER && hold.keeps_versions() && !hold.keeps_changes() &&
-           hold.timestamp() == taken.timestamp() && !hold.copied() && hold.remaining_ms() <= lease;
+           hold.timestamp() == taken.timestamp() && !hold.copied() &&
+           hold.remaining_ms() <= lease + kClockLagMs;
   };
   if (!is_right(taken) || taken.remaining_ms() != lease ||
       taken.timestamp() < source.clients().last().value()) {

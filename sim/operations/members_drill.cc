@@ -285,6 +285,8 @@ class MembersDrill {
 
   // A shard with one or two replicas cannot do without any of them.
   void RefuseToReplaceAMajority() {
+    state_ = AwaitWhole(console_);
+    if (!console_.ok()) return;
     const uint32_t factor = state_.replication_factor();
     if (factor != 1 && factor != 2) return Move();
     const auto holds = [this](NodeId node) { return NodeName(node) == state_.shards(0).target(0); };

@@ -82,15 +82,18 @@ class RebuildDrill {
              check.problems().empty() &&
              static_cast<size_t>(check.nodes_checked_size()) == console_.nodes().size() - 1;
     });
-    ExpectReport("ask_nodes { timeout_ms: 200 }", [this](const v1::AdminResponse& answer) {
-      return absl::c_equal(answer.node_answers().nodes(), console_.nodes(),
-                           [this](const v1::NodeAnswer& shown, NodeId node) {
-                             return shown.node() == NodeName(node) &&
-                                    shown.raft_address() == NodeName(node) + ":9001" &&
-                                    shown.client_address() == NodeName(node) + ":9000" &&
-                                    shown.error().empty() == (node != victim_);
-                           });
-    });
+    ExpectReport(
+        "ask_nodes { question: 'q' timeout_ms: 200 }", [this](const v1::AdminResponse& answer) {
+          return absl::c_equal(answer.node_answers().nodes(), console_.nodes(),
+                               [this](const v1::NodeAnswer& shown, NodeId node) {
+                                 return shown.node() == NodeName(node) &&
+                                        shown.raft_address() == NodeName(node) + ":9001" &&
+                                        shown.client_address() == NodeName(node) + ":9000" &&
+                                        shown.error().empty() == (node != victim_) &&
+                                        shown.answer() ==
+                                            (node == victim_ ? "" : NodeName(node) + ": q");
+                               });
+        });
     if (console_.rng().Chance(1, 2)) CheckDigest();
     console_.Restart(victim_);
     AwaitWhole(console_);

@@ -18,7 +18,7 @@ namespace {
 constexpr uint64_t kBudgetBytes = 1u << 20;
 // A request takes eight times its size. One of these fits the budget, but two do not.
 constexpr size_t kLargeRequestBytes = kBudgetBytes / 16;
-constexpr int64_t kRows = 600;
+constexpr int64_t kRows = 800;  // more than a node leaves to the connection without waiting
 constexpr Duration kTransactionTimeout = Duration::Milliseconds(1500);
 constexpr Duration kDefaultTimeout = Duration::Seconds(10);
 constexpr Duration kPromptly = Duration::Milliseconds(300);

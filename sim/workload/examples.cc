@@ -12,6 +12,8 @@ namespace graphdb::sim {
 namespace {
 
 constexpr size_t kDrawnCases = 80;
+// The cluster must not choose the anchor's id, because an explicit transaction would then fail.
+constexpr uint64_t kAnchorOffset = 5'000'000;
 
 // Whether nothing can keep a valid statement from succeeding.
 bool IsCalm(const RunOptions& options) {
@@ -45,7 +47,7 @@ void ExamplesWorkload::PutFiles(SimCsvFiles& files) const {
 
 std::vector<v1::BatchRequest> ExamplesWorkload::Setup() {
   v1::BatchRequest batch;
-  AddCreateNode(&batch, first_id_, anchor_, "", 0);
+  AddCreateNode(&batch, first_id_ + kAnchorOffset, anchor_, "", 0);
   return {batch};
 }
 

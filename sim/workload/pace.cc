@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
@@ -29,13 +27,15 @@ struct Limits {
   int64_t median_ms;
   int64_t longest_ms;
 };
+// A median is allowed about 1.6 times its usual value. The timers that a lost message would wait
+// for take 20 to 100 ms.
 constexpr Limits kLimits[kKinds] = {
-    {"a read of one node", 1000, 1000},
-    {"a read of all nodes", 1000, 1000},
-    {"a search", 1000, 1000},
-    {"a write of one node", 1000, 1000},
-    {"a write of several nodes", 1000, 1000},
-    {"a statement that replaces a relationship", 1000, 1000},
+    {"a read of one node", 7, 45},
+    {"a read of all nodes", 45, 95},
+    {"a search", 9, 45},
+    {"a write of one node", 12, 45},
+    {"a write of several nodes", 24, 60},
+    {"a statement that replaces a relationship", 24, 60},
 };
 
 class PaceWorkload final : public Workload {
@@ -107,8 +107,6 @@ class PaceWorkload final : public Workload {
       if (all.size() < kSamplesForMedian) continue;
       std::sort(all.begin(), all.end());
       const Duration median = all[all.size() / 2];
-      std::fprintf(stderr, "PACE %zu %zu %ld %ld\n", kind, all.size(), median.nanoseconds() / 1000,
-                   all.back().nanoseconds() / 1000);  // TEMP
       const Duration limit = Duration::Milliseconds(kLimits[kind].median_ms);
       if (handovers_ || median <= limit) continue;
       Fail(absl::StrCat("the median time of ", kLimits[kind].what, " was ", DurationText(median),

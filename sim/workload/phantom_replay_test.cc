@@ -17,7 +17,7 @@ PhantomStep Counting(bool write, int64_t second, std::optional<uint64_t> at, int
   PhantomStep step;
   step.statement.write = write;
   step.statement.run = [write](PhantomGraph* graph) {
-    const Seen count = {graph->receipts};
+    Seen count = {graph->receipts};
     if (write) ++graph->receipts;
     return count;
   };

@@ -48,7 +48,7 @@ class Speller {
   std::string Spell(absl::string_view clause, const ClauseArguments& arguments) {
     const std::string v = Number(arguments.v);
     const std::string u = Number(arguments.u);
-    const std::string text = absl::StrReplaceAll(
+    std::string text = absl::StrReplaceAll(
         clause, {{"<L>", std::string{'<', arguments.label, '>'}},
                  {"<T>", std::string{'<', arguments.type, '>'}},
                  {"<P>", absl::StrCat(first_ + static_cast<uint64_t>(arguments.p))},

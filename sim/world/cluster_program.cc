@@ -73,6 +73,10 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
 
 cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_page_entries) {
   cluster::NodeOptions node;
+  node.bolt_address = NodeName(options.self) + ":7687";
+  node.answer_question = [self = options.self](const std::string& question, auto done) {
+    done(NodeName(self) + ": " + question);
+  };
   migrate::FillNodeSeams("graphdb-sim", &node);
   if (snapshot_page_entries != 0) node.snapshot_page_entries = snapshot_page_entries;
   node.self = options.self;

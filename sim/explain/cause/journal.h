@@ -141,7 +141,7 @@ class Journal final : public Recorder, public WorldWatcher {
   void LookAtReplica(const Place& place, const raft::Group& raft);
 
   Recorder& next_;
-  std::map<const World*, Db> worlds_;
+  std::map<const World*, Db> worlds_;  // LINT-OK(pointer): it is never iterated
   uint32_t shards_[2] = {};
   bool migrates_ = false;
   bool live_ = false;

@@ -1,5 +1,6 @@
 #include "sim/migrate/live/proxy_meter.h"
 
+#include <cstdlib>
 #include <memory>
 #include <utility>
 
@@ -25,7 +26,9 @@ const char* WrongCounter(const ProxySideCounters& found, const ProxySideCounters
   if (found.requests != least.requests) return "requests";
   if (found.refusals != least.refusals) return "refusals";
   if (found.errors < least.errors || found.errors > most.errors) return "errors";
-  if (found.latency_sum_us != least.latency_sum_us) return "latency_sum_us";
+  // Each reading advances a simulated clock by a nanosecond, so a time may be rounded differently.
+  const int64_t difference_us = std::abs(found.latency_sum_us - least.latency_sum_us);
+  if (difference_us > static_cast<int64_t>(found.requests)) return "latency_sum_us";
   return found.latency_buckets != least.latency_buckets ? "latency_buckets" : nullptr;
 }
 

@@ -219,7 +219,10 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
   for (size_t i = first_state; i < watch_.states().size(); ++i) {
     const std::optional<bool> goal = IsGoal(step, watch_.states()[i]);
     reached = reached || goal.value_or(true);
-    missed = missed || !goal.value_or(step.action == Action::kDryRun);
+    // `start` also changes the source's addresses, or their spelling.
+    const bool moves = step.action == Action::kStart &&
+                       watch_.states()[i].source() != answer.admin().migrate().status().source();
+    missed = missed || moves || !goal.value_or(step.action == Action::kDryRun);
   }
   if (!reached) sides_.Fail("command", name + "succeeded, but did not take effect");
   if (changed && !missed) sides_.Fail("command", name + "made a change, but none was needed");
