@@ -44,7 +44,7 @@ bool Driver::Leads() const {
 
 void Driver::EnsureRunning() {
   if (session_.has_value() || !NeedsDriver(store_.Known()) || !Leads()) return;
-  session_.emplace();
+  session_ = Session();
   Spawn(Run(), [this](bool) {
     const std::shared_ptr<Stream> stream = std::move(session_->stream);
     session_.reset();
