@@ -107,7 +107,7 @@ bool ImportSteps::ImportDamaged(const MigrationFile& file, const MigrationFile& 
   const std::optional<absl::Status> status = Run({.bytes = damaged});
   if (!status) return false;
   if (status->ok()) return stage_.Fail("import", "a damaged copy was imported");
-  if (report_.begun) unfinished_.emplace();
+  if (report_.begun) unfinished_ = Unfinished();
   result_.way = MigrationResult::Way::kRerun;
   result_.refused_for = "damaged copy";
   return Abort(earlier);

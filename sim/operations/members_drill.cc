@@ -223,8 +223,10 @@ class MembersDrill {
     });
     console_.Expect(stopped, member.name() + " has been removed, but keeps running",
                     {.nodes = {node}});
-    Change(absl::StrCat("add { name: '", member.name(), "' raft_address: '", member.raft_address(),
-                        "' client_address: '", member.client_address(), "' }"));
+    // A new store announces the addresses of its config, whatever `node set-address` had said.
+    Change(
+        absl::StrReplaceAll("add { name: '$N' raft_address: '$N:9001' client_address: '$N:9000' }",
+                            {{"$N", member.name()}}));
     AwaitState(member.name(), Info::ACTIVE);
     console_.SetGateways(console_.nodes());
   }

@@ -55,6 +55,8 @@ class StatementsDrill {
     world_.config_changes(gateway_).memory_budget_bytes = kBudgetBytes;
     console_.Reboot(gateway_);
     AwaitWhole(console_);
+    // The transactions update this node. A new node could conflict with an id that a client chose.
+    console_.Insist(Statement("MERGE (:DrillSlot)"));
     for (int i = 0; i < 4; ++i) EndATransaction();
     for (int i = 0; i < 2; ++i) StallAReader();
     ExceedTheBudget();
@@ -158,7 +160,7 @@ class StatementsDrill {
     console_.RunUntil(Console::kPatience,
                       [&] { return !begun->transaction.empty() || begun->last->has_value(); });
     const CallResult written =
-        Step(*begun, Statement(absl::StrCat("CREATE (:Drill {drill: ", ++writes_, "})")), 1);
+        Step(*begun, Statement(absl::StrCat("MATCH (d:DrillSlot) SET d.drill = ", ++writes_)), 1);
     if (read_only) {
       console_.ExpectError(written, v1::READ_ONLY, "its transaction is read-only");
       console_.ExpectError(console_.Await(begun->last), v1::CONFLICT, "a statement failed");
@@ -175,8 +177,8 @@ class StatementsDrill {
     } else {
       console_.ExpectError(committed, v1::CONFLICT, "is not open on this node");
     }
-    const CallResult found =
-        console_.Settle(Statement(absl::StrCat("MATCH (d:Drill {drill: ", writes_, "}) RETURN 1")));
+    const CallResult found = console_.Settle(
+        Statement(absl::StrCat("MATCH (d:DrillSlot {drill: ", writes_, "}) RETURN 1")));
     console_.ExpectAnswer(found.response.rows().rows_size() == (commits ? 1 : 0),
                           "a transaction has another effect than was reported", found);
   }

@@ -3,10 +3,16 @@
 #include "core/env/random.h"
 
 namespace graphdb::sim {
+namespace {
+
+// These runs are evenly spaced, so that a short search cannot miss them.
+constexpr uint64_t kOneRunIn = 30;
+
+}  // namespace
 
 bool DrawExamplesRun(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.examples_only", 0));
-  if (!rng.Chance(1, 40)) return false;
+  if (seed % kOneRunIn != kOneRunIn / 3) return false;
   options->nodes = rng.Chance(3, 4) ? 1 : 3;
   options->shards = static_cast<uint32_t>(rng.Between(1, 3));
   options->duration = Duration::Seconds(15);

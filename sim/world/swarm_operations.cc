@@ -44,6 +44,9 @@ void DrawDrill(uint64_t seed, RunOptions* options) {
   const Drill drill = kDrills[rng.Below(std::size(kDrills))];
   // A page of `shard repair` exceeds lowered limits of transactions.
   if (drill == Drill::kRecover && options->knobs.read_keys_max < NodeKnobs().read_keys_max) return;
+  // This drill expects a statement to begin promptly.
+  if (drill == Drill::kStatements && options->worker_delay_max > RunOptions().worker_delay_max)
+    return;
   options->drill = drill;
 }
 

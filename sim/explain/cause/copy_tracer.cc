@@ -111,8 +111,10 @@ Comparison Compare(const Past& past, const Claim& claim, const std::string& key)
           Newest(past.VersionsOf(Other(claim.db), key), claim.through, counts)};
 }
 
-bool Agree(const Version* a, const Version* b) {
-  return SameContent(a, b) && (!Exists(a) || a->ts == b->ts);
+// A file has one timestamp for each relationship, that of its out edge. The other keys of a
+// relationship may therefore be newer in a correct copy.
+bool Agree(const std::string& key, const Version* a, const Version* b) {
+  return SameContent(a, b) && (!Exists(a) || a->ts == b->ts || !storage::IsElementKey(key));
 }
 
 // The last change of a key from right to wrong.
@@ -133,7 +135,7 @@ std::optional<Turn> FindTurn(const Past& past, const std::vector<Claim>& claims,
     const Comparison now = Compare(past, claim, key);
     const bool own = claim.kind == Claim::Kind::kFile && !claim.shard && now.copy != nullptr &&
                      now.copy->by_client;
-    if (own || Agree(now.copy, now.original)) {
+    if (own || Agree(key, now.copy, now.original)) {
       right = now;
       if (turn) turn->lasts = false;
     } else if (!turn || !turn->lasts) {
@@ -166,7 +168,9 @@ struct Blame {
 // The step is the claim itself unless an earlier write mishandled the version.
 Blame FindBlame(const Past& past, const Turn& turn) {
   const auto& [claim, copy, original] = turn.wrong;
-  const auto is_copy = [copy = copy](const Version& version) { return Agree(&version, copy); };
+  const auto is_copy = [&turn](const Version& version) {
+    return Agree(turn.key, &version, turn.wrong.copy);
+  };
   if (copy != nullptr && !copy->by_client && (original == nullptr || copy->ts >= original->ts) &&
       absl::c_none_of(past.VersionsOf(Other(claim->db), turn.key), is_copy)) {
     return {&past.write(copy->written), absl::StrCat("The step stored a version that ",
@@ -250,7 +254,7 @@ Cause CauseOf(const Inquiry& inquiry, const std::vector<Claim>& claims, const Tu
     if (earlier.write->position >= blame.write->position) break;
     if (earlier.shard && earlier.shard != past.ShardOf(earlier.db, turn.key)) continue;
     const Comparison then = Compare(past, earlier, turn.key);
-    if (Agree(then.copy, then.original)) right = then;
+    if (Agree(turn.key, then.copy, then.original)) right = then;
   }
   if (right.claim != nullptr) {
     cause.before = {right.claim->write->event,

@@ -36,7 +36,9 @@ std::string PropertiesText(const graph::PropertyMap& properties) {
 }
 
 std::string ContentText(const storage::LogicalKey& key, absl::string_view value) {
-  if (key.tag == storage::Tag::kRelationship) return "present";
+  // Only the out edge of a relationship has its properties.
+  const bool in_edge = key.tag == storage::Tag::kEdge && !key.outgoing;
+  if (in_edge || key.tag == storage::Tag::kRelationship) return "present";
   if (key.tag == storage::Tag::kEdge) {
     const auto properties = graph::DecodeRelationshipProperties(value);
     if (!properties.ok()) return "an unreadable value";
