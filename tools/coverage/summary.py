@@ -12,7 +12,8 @@ import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
-_CORE = re.compile(r"(?:^|/)(core/.*)$")
+_LINE = re.compile(r'#line (\d+) "(.*)"')
+_TESTING = re.compile(r"/(?:harness|testing)/")
 _ONE_SIDED = re.compile(r"GRAPHDB_(?:\w*CHECK|MUTANT)")
 
 
@@ -27,24 +28,43 @@ class Source:
         return sorted(number for number, reached in self.lines.items() if not reached)
 
 
+def origins(compiled: str, root: Path) -> list[tuple[str, int]]:
+    """The source and line of each line of a compiled file.
+
+    The build joins sources into generated files, and llvm-cov ignores their #line directives.
+    """
+    path, number = compiled.removeprefix("/proc/self/cwd/").removeprefix("./"), 1
+    if "core/" not in path or not (root / path).is_file():
+        return []
+    places = []
+    for line in (root / path).read_text().splitlines():
+        places.append((path, number))
+        directive = _LINE.match(line)
+        path, number = (directive[2], int(directive[1])) if directive else (path, number + 1)
+    return places
+
+
 def parse(lcov: str, root: Path) -> list[Source]:
     """A file may have several records, for example one for each path that names it."""
     sources: dict[str, Source] = {}
-    source = None
+    places: list[tuple[str, int]] = []
     for record in lcov.splitlines():
         kind, _, rest = record.partition(":")
         fields = rest.split(",")
         if kind == "SF":
-            found = _CORE.search(rest)
-            source = None
-            if found and (root / found[1]).is_file():
-                text = (root / found[1]).read_text().splitlines()
-                source = sources.setdefault(found[1], Source(found[1], text))
-        elif source and kind == "DA":
-            number = int(fields[0])
+            places = origins(rest, root)
+        if kind not in ("DA", "BRDA") or not places:
+            continue
+        path, number = places[int(fields[0]) - 1]
+        if not path.startswith("core/") or _TESTING.search(path):
+            continue
+        if path not in sources:
+            sources[path] = Source(path, (root / path).read_text().splitlines())
+        source = sources[path]
+        if kind == "DA":
             source.lines[number] = source.lines.get(number, False) or fields[1] != "0"
-        elif source and kind == "BRDA" and not _ONE_SIDED.search(source.text[int(fields[0]) - 1]):
-            key = (int(fields[0]), f"{fields[1]}.{fields[2]}")
+        elif not _ONE_SIDED.search(source.text[number - 1]):
+            key = (number, f"{fields[1]}.{fields[2]}")
             source.branches[key] = source.branches.get(key, False) or fields[3] not in ("0", "-")
     return list(sources.values())
 

@@ -19,7 +19,7 @@ DA:3,0
 BRDA:1,0,0,5
 BRDA:1,0,1,0
 BRDA:3,0,0,-
-SF:./core/raft/a.cc
+SF:./out/core/raft/joined.cc
 DA:3,1
 SF:sim/run/b.cc
 DA:1,0
@@ -31,6 +31,9 @@ class SummaryTest(unittest.TestCase):
         root = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
         (root / "core/raft").mkdir(parents=True)
         (root / "core/raft/a.cc").write_text("if (x)\nRare();\nGRAPHDB_CHECK(y);\n")
+        (root / "out/core/raft").mkdir(parents=True)
+        (root / "out/core/raft/joined.cc").write_text(
+            '#include <map>\n#line 3 "core/raft/a.cc"\nGRAPHDB_CHECK(y);\n')
         self.sources = summary.parse(LCOV, root)
 
     def test_records_of_a_file_are_merged_and_checks_have_no_branches(self):
