@@ -50,6 +50,7 @@ struct ExampleFile {
 struct ExampleSet {
   std::vector<ExampleCase> cases;
   std::map<std::string, ExampleFile> files;  // for LOAD CSV
+  size_t mismatches_max = 1;                 // after so many, no further case begins
 };
 
 // Adds the content of a case file to `set`. An error names the file and the line.

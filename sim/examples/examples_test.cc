@@ -35,6 +35,7 @@ ExampleSet ReadCaseFiles() {
 
 // Returns the mismatches.
 std::vector<std::string> RunCases(ExampleSet set, uint64_t seed, uint32_t nodes, uint32_t shards) {
+  set.mismatches_max = SIZE_MAX;
   RunOptions options;
   options.seed = seed;
   options.nodes = nodes;

@@ -128,7 +128,8 @@ bool ImportSteps::Abort(const MigrationFile& earlier) {
                                     " reports {", progress->ShortDebugString(), "}"));
   }
   return stage_.Check(readers_.violation()) &&
-         cluster_.CheckDigests(earlier.graph, "after `import --abort`");
+         cluster_.CheckDigests(earlier.graph, "after `import --abort`") &&
+         cluster_.CheckReads(earlier.graph, "after `import --abort`");
 }
 
 std::optional<absl::Status> ImportSteps::Offer(const std::string& bytes) {

@@ -48,9 +48,13 @@ class RestoreProgram final : public IdleProgram {
     options.incremental = job_.incremental;
     options.force_consistency = job_.force_consistency;
     options.limits = LimitsOf(job_);
-    auto restore = std::make_shared<migrate::Restore>(
+    const auto restore = std::make_shared<migrate::Restore>(
         migrate::Restore::Ports{source_, env_.kv, load_, env_.scheduler}, std::move(options),
-        [this](absl::StatusOr<storage::RestoreMarker> marker) { job_.result = std::move(marker); });
+        [this](absl::StatusOr<storage::RestoreMarker> marker) {
+          job_.outcome = restore_->outcome();
+          job_.result = std::move(marker);
+        });
+    restore_ = restore.get();
     restore->Start();
     return absl::OkStatus();
   }
@@ -60,6 +64,7 @@ class RestoreProgram final : public IdleProgram {
   env::Env& env_;
   JobSource source_;
   SimBulkLoad load_;
+  const migrate::Restore* restore_ = nullptr;  // lives until it has reported its result
 };
 
 }  // namespace

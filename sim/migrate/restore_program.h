@@ -25,6 +25,7 @@ struct RestoreJob {
   uint32_t batch = 512;
   Random rng{0};
   std::optional<absl::StatusOr<storage::RestoreMarker>> result;
+  migrate::Restore::Outcome outcome = {};  // after a success
 };
 
 migrate::Restore::Limits LimitsOf(const RestoreJob& job);

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sim/migrate/bad_requests.h"
@@ -90,6 +91,39 @@ bool CheckResumedExport(Database& source) {
          source.stage().Fail("snapshot", "a resumed export differs from the original one");
 }
 
+// Rule C5: a long chain of deltas keeps few holds, and every delta can still be a base.
+bool CheckLongChain(Database& source, const MigrationFile& last) {
+  constexpr size_t kDeltas = 36;
+  constexpr size_t kHoldsMax = 32;
+  constexpr size_t kLatestKept = 8;
+  v1::AdminRequest request;
+  request.mutable_snapshot()->set_incremental(true);
+  const uint64_t repeats = source.repeats();
+  std::vector<MigrationFile> chain = {last};
+  for (size_t i = 0; i <= kDeltas; ++i) {
+    const MigrationFile& base = i < kDeltas ? chain.back() : chain[1 + last.to.value() % kDeltas];
+    request.mutable_snapshot()->set_base_id(base.id);
+    request.mutable_snapshot()->set_base_timestamp(base.to.value());
+    const std::optional<v1::AdminResponse> answer = source.Require(request);
+    if (!answer) return false;
+    absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->snapshot().data());
+    if (!delta.ok()) return source.stage().Fail("delta", delta.status().message());
+    chain.push_back(*std::move(delta));
+  }
+  // A request whose answer was lost has left a hold of its own.
+  if (source.repeats() != repeats) return true;
+  size_t kept = 0;
+  for (size_t i = 1; i < chain.size(); ++i) {
+    const bool has_hold = !FindHold(source, chain[i].id).id().empty();
+    if (has_hold) ++kept;
+    if (kept <= kHoldsMax && (has_hold || i + kLatestKept < chain.size())) continue;
+    return !source.stage().ended() &&
+           source.stage().Fail("hold", has_hold ? "a chain of deltas keeps too many holds"
+                                                : "one of the latest deltas has lost its hold");
+  }
+  return true;
+}
+
 }  // namespace
 
 bool InspectSource(Database& source, const MigrationPlan& plan,
@@ -100,6 +134,7 @@ bool InspectSource(Database& source, const MigrationPlan& plan,
   }
   // The hold of a complete export keeps no versions, so a short retention may remove them.
   if (held && plan.retention_periods == 0 && !CheckResumedExport(source)) return false;
+  if (held && plan.seed % 2 == 0 && !CheckLongChain(source, files.back())) return false;
   return CheckReaderHold(source, plan.lease_ms) && source.CheckRefuses(MalformedRequests()) &&
          source.CheckRefuses(ImpossibleFiles(files.back()));
 }

@@ -17,12 +17,12 @@ struct Entry {
 };
 
 constexpr Entry kDrills[] = {
-    {Drill::kUsers, "users", &DrillUsers},
-    {Drill::kMembers, "membership", &DrillMembers},
-    {Drill::kRecover, "recover", &DrillRecover},
-    {Drill::kRebuild, "rebuild", &DrillRebuild},
-    {Drill::kTransfer, "transfer", &DrillTransfer},
-    {Drill::kStatements, "statements", &DrillStatements},
+    {.drill = Drill::kUsers, .oracle = "users", .run = &DrillUsers},
+    {.drill = Drill::kMembers, .oracle = "membership", .run = &DrillMembers},
+    {.drill = Drill::kRecover, .oracle = "recover", .run = &DrillRecover},
+    {.drill = Drill::kRebuild, .oracle = "rebuild", .run = &DrillRebuild},
+    {.drill = Drill::kTransfer, .oracle = "transfer", .run = &DrillTransfer},
+    {.drill = Drill::kStatements, .oracle = "statements", .run = &DrillStatements},
 };
 
 // Returns false if a fault remains that an operator cannot mend in this way.

@@ -21,6 +21,8 @@ using State = v1::MembershipState;
 // A node that is added but never started.
 constexpr char kAbsent[] = "Absent.node-9_";
 
+constexpr Duration kDrainLimit = Duration::Seconds(10);
+
 struct Invalid {
   const char* action;  // $N is a member, and $S the number of shards
   v1::ErrorReason reason;
@@ -89,6 +91,7 @@ class MembersDrill {
   void Run() {
     writes_.WriteDurably(2);
     state_ = AwaitWhole(console_);
+    if (console_.ok() && console_.rng().Chance(1, 2)) StopALeaderGracefully();
     if (console_.ok() && console_.rng().Chance(2, 3)) Balance();
     for (int step = 0; step < 3 && console_.ok(); ++step) {
       const uint64_t dice = console_.rng().Below(8);
@@ -125,6 +128,21 @@ class MembersDrill {
                     "a repeated command changed something");
     if (console_.ok()) state_ = after;
     return after;
+  }
+
+  // The node must hand over every group that it leads, and must not need its whole time limit.
+  void StopALeaderGracefully() {
+    const NodeId node = world_.LeaderOf(ShardId(0)).value_or(NodeId(0));
+    console_.Note(absl::StrCat("stop ", NodeName(node), " gracefully"));
+    FaultAction drain;
+    drain.kind = FaultKind::kDrain;
+    drain.target.node = node;
+    drain.amount = kDrainLimit;
+    world_.Apply(drain);
+    const bool stopped = console_.RunUntil(kDrainLimit / 2, [&] { return !world_.Up(node); });
+    console_.Expect(stopped, NodeName(node) + " did not hand over its groups promptly",
+                    {.nodes = {node}});
+    state_ = AwaitWhole(console_);
   }
 
   void SendIneffectiveCommands() {

@@ -131,10 +131,19 @@ void RetireStoreOf(Console& console, NodeId node) {
 
 void CompactLogs(Console& console) {
   console.Note("raft compact");
+  // A log may grow by a few entries before the command arrives.
+  constexpr uint64_t kEntriesMeanwhile = 4;
+  std::map<NodeId, uint64_t> entries_max;
+  for (const NodeId node : console.nodes()) {
+    console.world().VisitReplicas(node, [&](const ReplicaView& view) {
+      entries_max[node] += view.last.value() + 1 - view.first.value() + kEntriesMeanwhile;
+    });
+  }
   const CallResult result = console.Settle(AdminCommand("compact_log {}"));
-  const auto is_right = [&console](const v1::CompactedLog& log, NodeId node) {
+  const auto is_right = [&](const v1::CompactedLog& log, NodeId node) {
     const bool up = console.world().Up(node);
     if (log.node() != NodeName(node) || log.error().empty() != up) return false;
+    if (!console.repeated() && log.entries_before() > entries_max[node]) return false;
     return !up || (log.bytes_before() > 0 && log.bytes_after() > 0);
   };
   console.ExpectAnswer(

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -98,6 +99,25 @@ std::string GoesBefore(const env::KvReader& engine, const storage::KeyRange& ran
   return "";
 }
 
+// A retry record is removed through its entry in the table of ages. Returns the key of a record
+// that has no such entry, or nothing.
+std::string RecordWithoutAge(const env::KvReader& engine, ShardId shard) {
+  const auto first_without = [&](const storage::KeyRange& ages, auto key_of) {
+    std::set<std::string> aged;
+    for (auto it = engine.Iterate(ages.begin, ages.end); it->Valid(); it->Next()) {
+      const absl::StatusOr<shard::RequestAge> age = shard::ParseAgeKey(it->key());
+      if (age.ok()) aged.insert(key_of(shard, age->session, age->sequence));
+    }
+    const std::string end = key_of(shard, UINT64_MAX, UINT64_MAX);
+    for (auto it = engine.Iterate(key_of(shard, 0, 0), end); it->Valid(); it->Next()) {
+      if (aged.count(std::string(it->key())) == 0) return std::string(it->key());
+    }
+    return std::string();
+  };
+  const std::string result = first_without(shard::DedupeAgeRange(shard), shard::DedupeKey);
+  return result.empty() ? first_without(shard::FenceAgeRange(shard), shard::FenceKey) : result;
+}
+
 }  // namespace
 
 void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& before,
@@ -125,6 +145,12 @@ void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& befo
 MaybeViolation CheckCollectDue(const env::KvReader& engine, uint32_t shards) {
   for (uint32_t s = 0; s < shards; ++s) {
     const ShardId shard(static_cast<uint16_t>(s));
+    if (const std::string record = RecordWithoutAge(engine, shard); !record.empty()) {
+      return Violation{"collection",
+                       absl::StrCat(GroupName(shard), " never removes the retry record ",
+                                    storage::DescribeKey(record)),
+                       {.groups = {shard}}};
+    }
     const auto state = shard::LoadShardState(shard, engine);
     // A pass that is under way finds the rest itself.
     if (!state.ok() || !state->collect_after.empty()) continue;

@@ -3,13 +3,16 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/migrate/snapshot_reader.h"
 #include "core/migrate/snapshot_writer.h"
 #include "core/migrate/verify.h"
+#include "core/shard/import_target.h"
 #include "core/storage/keys.h"
 #include "core/storage/restore_marker.h"
 #include "sim/workload/batches.h"
@@ -92,6 +95,22 @@ std::string WithAdmin(const std::string& file) {
   return sink.writer->TakeOutput();
 }
 
+// Removes a version of an element or gives it another value. Returns false if there is none.
+bool DamageGraph(env::KvEngine& engine, Random& rng) {
+  std::vector<std::string> keys;
+  for (const storage::KeyRange& range : shard::VersionRanges(storage::SlotSet::All())) {
+    for (auto it = engine.Iterate(range.begin, range.end); it->Valid(); it->Next()) {
+      keys.emplace_back(it->key());
+    }
+  }
+  if (keys.empty()) return false;
+  env::KvBatch batch;
+  const std::string& key = keys[rng.Below(keys.size())];
+  rng.Chance(2, 3) ? batch.Delete(key) : batch.Put(key, "damaged");
+  GRAPHDB_CHECK_OK(engine.Write(kMetaGroup, LogIndex(0), std::move(batch)));
+  return true;
+}
+
 Violation Wrong(absl::string_view what) { return Violation{"restore", std::string(what)}; }
 
 }  // namespace
@@ -127,6 +146,7 @@ RestoreTrial::RestoreTrial(const RunOptions& run, const ProgramFactory& factory,
 // Without a marker there is nothing that a node should not start on.
 std::unique_ptr<Program> RestoreTrial::Make(const ProgramFactory& factory,
                                             const ProgramOptions& options, env::Env& env) {
+  damages_ = damages_ && DamageGraph(env.kv, rng_);
   if (runs_ == Runs::kRestore) return MakeRestoreProgram(&job_, env);
   const auto marker = storage::ReadRestoreMarker(env.kv);
   const bool marked = marker.ok() && marker->has_value();
@@ -200,6 +220,42 @@ MaybeViolation RestoreTrial::RestoreAgain() {
   if (job_.result->ok() == same) return std::nullopt;
   return Wrong(same ? "restore refused to repeat the same snapshot"
                     : "restore accepted a different snapshot into a restored data folder");
+}
+
+MaybeViolation RestoreTrial::ExpectRefusal(const std::string& file, absl::string_view words) {
+  if (auto violation = RestoreToItsEnd(file)) return violation;
+  const absl::Status& status = job_.result->status();
+  if (absl::IsFailedPrecondition(status) && absl::StrContains(status.message(), words)) {
+    return std::nullopt;
+  }
+  return Wrong(absl::StrCat("restore should have refused a file with '", words,
+                            "', but says: ", status.ToString()));
+}
+
+// `restore --force-consistency` on the folder of a finished restore replaces the graph exactly if
+// it is damaged. It does not go back to an older snapshot, nor change to another source.
+MaybeViolation RestoreTrial::ForceConsistency() {
+  const migrate::SnapshotHeader header = ReadSnapshot(file_)->summary.header;
+  job_.incremental = true;
+  if (auto violation = ExpectRefusal(file_, "not a delta")) return violation;
+  job_.incremental = false;
+  job_.force_consistency = true;
+  const bool own = rng_.Chance(1, 2);
+  const bool refusable = !own || (header.history.id.empty() && header.to_seq > Timestamp(1));
+  if (refusable) {
+    const std::string other = OtherSnapshot(own ? header.cluster : std::string(32, 'c'), 2);
+    if (auto violation = ExpectRefusal(other, own ? "older snapshot" : "an empty folder")) {
+      return violation;
+    }
+  }
+  damages_ = rng_.Chance(2, 3);
+  if (auto violation = RestoreWhole()) return violation;
+  const bool damaged = std::exchange(damages_, false);
+  if (damaged) GRAPHDB_COVER("run.restore_repaired");
+  using Result = migrate::Restore::Outcome;
+  if (job_.outcome == (damaged ? Result::kRepaired : Result::kUnchanged)) return std::nullopt;
+  return Wrong(damaged ? "restore --force-consistency did not repair a damaged graph"
+                       : "restore --force-consistency replaced an intact graph");
 }
 
 std::optional<v1::ClientResponse> RestoreTrial::Ask(v1::ClientRequest request) {
@@ -309,6 +365,10 @@ MaybeViolation RestoreTrial::Run() {
   if (auto violation = RestoreWhole()) return violation;
   if (rng_.Chance(1, 2)) {
     if (auto violation = RestoreAgain()) return violation;
+  }
+  // A node that has run on the folder rules a repair out.
+  if (!(before == 1 && holds_a_graph_) && rng_.Chance(2, 3)) {
+    if (auto violation = ForceConsistency()) return violation;
   }
   GRAPHDB_COVER("run.restored");
   Start(Runs::kNode);

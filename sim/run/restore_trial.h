@@ -52,6 +52,8 @@ class RestoreTrial {
   MaybeViolation RestoreToItsEnd(const std::string& file);
   MaybeViolation RestoreWhole();
   MaybeViolation RestoreAgain();
+  MaybeViolation ExpectRefusal(const std::string& file, absl::string_view words);
+  MaybeViolation ForceConsistency();
   std::optional<v1::ClientResponse> Ask(v1::ClientRequest request);
   MaybeViolation JudgeAccess();
   MaybeViolation Judge();
@@ -64,6 +66,7 @@ class RestoreTrial {
   std::string other_file_;  // another snapshot, of the same cluster mostly
   RestoreJob job_;
   Runs runs_ = Runs::kRestore;
+  bool damages_ = false;        // the next restore finds its folder damaged
   bool holds_a_graph_ = false;  // that a restore has finished
   World world_;
 };

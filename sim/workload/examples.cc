@@ -56,7 +56,8 @@ size_t ExamplesWorkload::PositionOf(const PlanContext& context) const {
 }
 
 bool ExamplesWorkload::HasOperation(const PlanContext& context) const {
-  return PositionOf(context) < order_.size();
+  // A bug can make every further case run until its timeout.
+  return PositionOf(context) < order_.size() && mismatches_.size() < set_.mismatches_max;
 }
 
 PlannedOp ExamplesWorkload::Plan(const PlanContext& context, Random& rng) {

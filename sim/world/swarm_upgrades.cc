@@ -57,7 +57,7 @@ void DrawUpgrades(uint64_t seed, RunOptions* options) {
     at = at + (hasty ? Milliseconds(rng, 0, 400) : Milliseconds(rng, 1'000, 4'000));
   }
   // It is refused where the cluster has switched by then.
-  const bool too_late = rng.Chance(1, 3);
+  const bool too_late = rng.Chance(3, 4);
   const Duration late = at + Milliseconds(rng, 500, 8'000);
   const NodeId node = order[rng.Below(order.size())];
   if (too_late) Restart(draw, FaultKind::kDowngrade, node, late);

@@ -10,7 +10,7 @@
 
 namespace graphdb::sim {
 
-inline constexpr uint64_t kUpgradePercent = 8;
+inline constexpr uint64_t kUpgradePercent = 14;
 
 // What is left undone the world finishes when the faults end.
 void DrawUpgrades(uint64_t seed, RunOptions* options);

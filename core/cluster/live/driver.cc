@@ -388,7 +388,7 @@ bool Driver::HasAssigned(const v1::LiveState& state, Side side) const {
 void Driver::Describe(const v1::LiveState& state, v1::MigrationStatus* status) const {
   status->set_settled(HasAssigned(state, Side::kSource) && HasAssigned(state, Side::kCluster));
   if (!session_.has_value()) return;
-  if (const Stream* const stream = StreamOf(state)) stream->Describe(status);
+  if (const Stream* const stream = StreamOf(state)) stream->Describe(state, status);
   if (!session_->error.empty() && state.phase() != v1::MIGRATION_STOPPED) {
     status->set_problem(session_->error);
   }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/live/bolt_addresses.h"
@@ -264,6 +265,8 @@ Task<absl::StatusOr<Timestamp>> RaiseAllocators(const Context& context, uint64_t
 }
 
 absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max) {
+  constexpr size_t kTinyPartBytes = 256;
+  if (GRAPHDB_BUGGIFY("live.tiny_parts")) bytes_max = kTinyPartBytes;
   std::vector<v1::ApplyCopy> parts;
   if (copy.ByteSizeLong() <= bytes_max) {
     parts.push_back(std::move(copy));

@@ -228,18 +228,21 @@ std::optional<Duration> Stream::Lag() const {
   return Now() - *complete_at_;
 }
 
-void Stream::Describe(v1::MigrationStatus* status) const {
-  const uint64_t copied = progress_.keys_copied();
+void Stream::Describe(const v1::LiveState& state, v1::MigrationStatus* status) const {
+  // A node that has just become the leader again may not have followed the last checkpoint yet.
+  v1::LiveProgress progress = progress_;
+  MergeProgress(state.stream().progress(), &progress);
+  const uint64_t copied = progress.keys_copied();
   status->set_keys_copied(copied);
   // The count is of the present graph, and the backfill copies an earlier one.
   const uint64_t counted = primary_.digest->keys();
   const uint64_t total = counted == 0 ? 0 : std::max(counted, copied);
-  status->set_keys_total(progress_.copy_done() ? copied : total);
-  status->set_through(progress_.through());
+  status->set_keys_total(progress.copy_done() ? copied : total);
+  status->set_through(progress.through());
   status->set_lag_records(lag_records_);
   status->set_lag_ms(static_cast<uint64_t>(Lag().value_or(Duration()).milliseconds()));
   status->set_records_shipped(records_shipped_);
-  status->set_remaining_ms(progress_.copy_done()
+  status->set_remaining_ms(progress.copy_done()
                                ? pace_.RemainingMs(Now(), records_shipped_, lag_records_)
                                : backfill_.RemainingMs(total - std::min(total, copied)));
 }

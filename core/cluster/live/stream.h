@@ -66,7 +66,7 @@ class Stream {
   std::optional<Duration> Lag() const;
   bool DigestsReady() const { return primary_.digest->complete() && follower_.digest->complete(); }
   bool FollowerIsReadOnly() const { return follower_.read_only && !primary_.read_only; }
-  void Describe(v1::MigrationStatus* status) const;
+  void Describe(const v1::LiveState& state, v1::MigrationStatus* status) const;
 
  private:
   struct SideFacts {
