@@ -167,7 +167,7 @@ constexpr PlantedLive kPlantedLive[] = {
     {"rule-M4.proxy-needs-session", "exactly-once",
      "pace_ms=20 sessionless_percent=100 lost_percent=10 load_ms=3000"},
     {"rule-M4.proxy-checks-source", "proxy", "stray_proxy=1 steps=start,sync,shift:100,wait+600"},
-    {"rule-M4.proxy-names-migration", "time-order", "steps=start,sync,reuse"},
+    {"rule-M4.proxy-names-migration", "proxy", "steps=start,sync,reuse"},
     {"rule-M4.proxy-retries-unordered", "exactly-once",
      "pace_ms=20 clients=4 ids=2 broken_percent=50 load_ms=3000"},
     {"rule-M5.fresh-round", "time-order", "pace_ms=20 steps=start,sync,shift:100,wait+500"},

@@ -331,7 +331,7 @@ TEST(ScenarioTest, AForgottenOptionIsSeen) {
   EXPECT_FALSE(*parsed == scenario);
 }
 
-TEST(SwarmTest, OneRunIn18IsAMigrationAndOneIn24ALiveOne) {
+TEST(SwarmTest, OneRunIn11IsAMigrationAndOneIn6ALiveOne) {
   int migrations = 0, live = 0;
   for (uint64_t seed = 1; seed <= 3'600; ++seed) {
     const RunOptions options = DrawSwarmOptions(seed);
@@ -340,9 +340,9 @@ TEST(SwarmTest, OneRunIn18IsAMigrationAndOneIn24ALiveOne) {
     }
     EXPECT_FALSE(DrawStoreOptions(seed).migration) << seed;
   }
-  EXPECT_GT(migrations, 160);
-  EXPECT_LT(migrations, 240);
-  EXPECT_EQ(live, 150);
+  EXPECT_GT(migrations, 280);
+  EXPECT_LT(migrations, 380);
+  EXPECT_EQ(live, 600);
 }
 
 TEST(SwarmTest, RunsTheNewestVersionOrUpgradesToIt) {
@@ -363,7 +363,9 @@ TEST(SwarmTest, RunsTheNewestVersionOrUpgradesToIt) {
 TEST(SwarmTest, SeedsDifferAndSomeAreFaultFree) {
   int fault_free = 0;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
-    fault_free += DrawSwarmOptions(seed).plan.empty() ? 1 : 0;
+    const RunOptions options = DrawSwarmOptions(seed);
+    // The faults of a migration are in its own plan.
+    fault_free += options.plan.empty() && !options.migration ? 1 : 0;
     EXPECT_EQ(ToText(DrawSwarmOptions(seed)), ToText(DrawSwarmOptions(seed)));
   }
   EXPECT_GT(fault_free, 15);

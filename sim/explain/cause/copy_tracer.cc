@@ -91,6 +91,21 @@ std::vector<Claim> ClaimsOf(const Past& past) {
   return claims;
 }
 
+// An import whose verification has failed makes no claim, although its last batch was meant to
+// complete the copy.
+std::optional<Claim> ClaimOfFailedImport(const Inquiry& inquiry) {
+  const Past& past = inquiry.past;
+  std::optional<Claim> claim;
+  if (!inquiry.Says("differs from the file")) return claim;
+  for (const Write* write : past.history(Db::kCluster)) {
+    const v1::ShardCommand command = past.CommandOf(*write);
+    if (!command.has_import() && !command.control().has_import_versions()) continue;
+    const Timestamp to(past.MetaAt(Db::kCluster, write->position).copy().to_timestamp());
+    claim = Claim{write, Claim::Kind::kFile, Db::kCluster, to};
+  }
+  return claim;
+}
+
 // One key at one claim.
 struct Comparison {
   const Claim* claim = nullptr;
@@ -332,7 +347,8 @@ MaybeCause TraceNamedCopy(const Inquiry& inquiry) {
 }
 
 MaybeCause TraceAnyCopy(const Inquiry& inquiry) {
-  const std::vector<Claim> claims = ClaimsOf(inquiry.past);
+  std::vector<Claim> claims = ClaimsOf(inquiry.past);
+  if (const std::optional<Claim> failed = ClaimOfFailedImport(inquiry)) claims.push_back(*failed);
   // Prefers a key that is still wrong, and then the one that went wrong first.
   const auto rank = [](const Turn& turn) {
     return std::tuple(!turn.lasts, turn.wrong.claim->write->position,
