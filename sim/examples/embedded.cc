@@ -7,7 +7,7 @@ namespace graphdb::sim {
 
 ExampleSet EmbeddedExamples() {
   ExampleSet set;
-  for (const auto& [name, text] : kCaseTexts) GRAPHDB_CHECK_OK(ParseCaseFile(name, text, &set));
+  for (const auto& [name, text] : CaseTexts()) GRAPHDB_CHECK_OK(ParseCaseFile(name, text, &set));
   return set;
 }
 

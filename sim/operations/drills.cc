@@ -1,5 +1,6 @@
 #include "sim/operations/drills.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "core/base/cover.h"
@@ -40,6 +41,14 @@ bool ReplaceDamagedNodes(Console& console) {
     world.Renew(node);
     if (world.Faulty(node)) return false;
     console.Crash(node);
+  }
+  // A node that had lost its disk has introduced another store since. If such a message arrived
+  // after `node replace`, the cluster would admit that store.
+  const LinkProfile& network = world.options().network;
+  if (!damaged.empty()) {
+    console.RunFor(
+        std::max({network.tail_max, network.stale_ppm != 0 ? network.stale_max : Duration(),
+                  network.copy_ppm != 0 ? network.copy_max : Duration()}));
   }
   for (const NodeId node : damaged) {
     GRAPHDB_COVER("drill.damaged_node_replaced");

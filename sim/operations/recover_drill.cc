@@ -218,8 +218,8 @@ class RecoverDrill {
     StoredGraph stored;
     console_.Eventually([&]() -> MaybeViolation {
       stored = StoredGraph();
-      for (uint16_t number = 0; number < console_.shards(); ++number) {
-        const ShardId shard(number);
+      for (uint32_t number = 0; number < console_.shards(); ++number) {
+        const ShardId shard(static_cast<uint16_t>(number));
         bool read = false;
         for (const NodeId node : survivors_) {
           world_.VisitReplicas(node, [&](const ReplicaView& view) {

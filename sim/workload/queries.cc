@@ -196,7 +196,7 @@ void QueriesWorkload::JudgeCommand(Region* region, const OpOutcome& outcome) {
   }
   // The cluster may be too old for indexes, and another client may have the same shared index.
   const bool may_refuse =
-      !command.drops && (!region->schema.supported() || index.label != region->place.label);
+      !region->schema.supported() || (!command.drops && index.label != region->place.label);
   if (succeeded || (may_refuse && outcome.reason == v1::CONSTRAINT)) return;
   Violate(*region, v1::ErrorReason_Name(outcome.reason), "success");
 }

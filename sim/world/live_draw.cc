@@ -164,7 +164,7 @@ Steps DrawEpisode(Dice dice, bool* cut_over) {
   const LiveStep change = Do(*cut_over ? Action::kRollback : Action::kCutover);
   const LiveStep back = Do(*cut_over ? Action::kCutover : Action::kRollback);
   const LiveStep sync = Do(Action::kSync);
-  const Steps long_stall = DrawLongStall(dice, change);
+  Steps long_stall = DrawLongStall(dice, change);
   switch (episode) {
     case Episode::kNothing:
       break;

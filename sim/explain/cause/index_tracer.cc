@@ -292,7 +292,7 @@ MaybeCause TraceDefinition(const Inquiry& inquiry) {
   if (name.empty()) return std::nullopt;
   const Past& past = inquiry.past;
   const auto state_at = [&](size_t position) {
-    const std::string cluster = DefinitionState(past, Db::kCluster, name, position);
+    std::string cluster = DefinitionState(past, Db::kCluster, name, position);
     if (!inquiry.journal.migrates()) return cluster;
     return absl::StrCat(DefinitionState(past, Db::kSource, name, position), " on the source, ",
                         cluster, " on the cluster");

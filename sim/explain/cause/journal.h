@@ -114,7 +114,7 @@ class Journal final : public Recorder, public WorldWatcher {
   bool migrates() const { return migrates_; }
   bool live() const { return live_; }
   bool reshapes() const { return reshapes_; }
-  uint32_t shards(Db db) const { return shards_[static_cast<size_t>(db)]; }
+  uint16_t shards(Db db) const { return static_cast<uint16_t>(shards_[static_cast<size_t>(db)]); }
 
   uint64_t last_event() const { return events_.size(); }
   // An event that a failed check interrupted has the time of the one before it.

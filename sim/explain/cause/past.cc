@@ -119,7 +119,7 @@ const Versions& Past::VersionsOf(Db db, const std::string& key) const {
 }
 
 ShardId Past::ShardOf(Db db, absl::string_view logical_key) const {
-  return shard::ShardMap::Equal(std::max(journal_.shards(db), 1u))
+  return shard::ShardMap::Equal(std::max<uint32_t>(journal_.shards(db), 1u))
       .ShardOf(storage::SlotOfKey(logical_key));
 }
 

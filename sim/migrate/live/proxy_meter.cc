@@ -29,7 +29,17 @@ const char* WrongCounter(const ProxySideCounters& found, const ProxySideCounters
   // Each reading advances a simulated clock by a nanosecond, so a time may be rounded differently.
   const int64_t difference_us = std::abs(found.latency_sum_us - least.latency_sum_us);
   if (difference_us > static_cast<int64_t>(found.requests)) return "latency_sum_us";
-  return found.latency_buckets != least.latency_buckets ? "latency_buckets" : nullptr;
+  // The sums count the sends that took no longer than the bound of a bucket.
+  uint64_t found_sum = 0;
+  uint64_t least_sum = 0;
+  uint64_t most_sum = 0;
+  for (size_t i = 0; i < found.latency_buckets.size(); ++i) {
+    found_sum += found.latency_buckets[i];
+    least_sum += least.latency_buckets[i];
+    most_sum += most.latency_buckets[i];
+    if (found_sum < least_sum || found_sum > most_sum) return "latency_buckets";
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -74,13 +84,14 @@ void ProxyMeter::CheckRouting(const v1::ClientRequest& request, const Send& send
 
 void ProxyMeter::Count(const Send& send, const v1::ErrorInfo* error) {
   const int64_t took_us = (sides_.now() - send.sent_at).nanoseconds() / 1000;
-  const auto bucket = absl::c_count_if(migrate::kProxyLatencyBoundsUs,
-                                       [took_us](int64_t bound) { return bound < took_us; });
   const bool refused = error != nullptr && error->has_redirect();
   const bool succeeded = error != nullptr && error->code() == 0;
   for (WriteProxyCounters* const counters : {&least_, &most_}) {
     ProxySideCounters& side = send.to_cluster ? counters->cluster : counters->source;
     ++side.requests;
+    const int64_t rounded_us = took_us + (counters == &least_ ? 1 : -1);
+    const auto bucket = absl::c_count_if(
+        migrate::kProxyLatencyBoundsUs, [rounded_us](int64_t bound) { return bound < rounded_us; });
     ++side.latency_buckets[static_cast<size_t>(bucket)];
     side.latency_sum_us += took_us;
     const bool failed =
