@@ -282,9 +282,12 @@ bool Source::CheckFile(MigrationFile* file) {
     }
     file->graph = *std::move(expected);
   }
-  // The database has chosen the id of every relationship.
+  // The database has chosen the id of every relationship. Before the fence, a commit at a spare
+  // timestamp may be in the file although it took its id after the bound was read.
+  const bool fenced = file == &files_.back() && plan_.transfer != Transfer::kSnapshot;
   for (const auto& [id, relationship] : file->graph.relationships) {
-    if ((storage::IsPlainId(id) ? id : storage::CounterOf(id)) <= file->id_bound) continue;
+    if (!fenced || (storage::IsPlainId(id) ? id : storage::CounterOf(id)) <= file->id_bound)
+      continue;
     return stage_.Check(Violation{
         oracle,
         absl::StrCat("relationship ", id, " is above the file's id bound ", file->id_bound),

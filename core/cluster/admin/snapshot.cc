@@ -82,7 +82,7 @@ Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan
   SnapshotHeader& header = plan->header;
   GRAPHDB_CO_ASSIGN_OR_RETURN(header.at, co_await context.router.GetTimestamp());
   if (early != Timestamp()) header.at = early;
-  // Read after the timestamp: an id that is in use at the timestamp was allocated before it.
+  // A commit at a spare timestamp may still use a later id, so readers also cover the elements.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
   if (header.history != HistoryOf(before)) co_return RecoveredError();
   header.indexes = InForceThroughout(before.schema(), plan->schema);

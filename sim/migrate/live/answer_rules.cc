@@ -55,7 +55,12 @@ std::map<std::string, ExpectedCheck> ChecksOf(const v1::MigrationStatus& status,
   const uint64_t differences = state.verification().differences();
   const bool stopped = state.phase() == v1::MIGRATION_STOPPED;
   ExpectedCheck lag{if_synced, "--wait-synced"};
-  if (status.lag_ms() != 0) lag.value = absl::StrCat(status.lag_ms(), " ms");
+  // The check reads the clock again, which may by then show the next millisecond.
+  const std::string later = absl::StrCat(status.lag_ms() + 1, " ms");
+  const auto is_later = [&later](const v1::MigrationCheck& one) { return one.value() == later; };
+  if (status.lag_ms() != 0 && absl::c_none_of(status.checks(), is_later)) {
+    lag.value = absl::StrCat(status.lag_ms(), " ms");
+  }
   if (status.lag_ms() != 0 && status.lag_ms() != kLagMsMax)
     lag.passed = status.lag_ms() < kLagMsMax;
   return {
