@@ -26,3 +26,18 @@
   auto statusor = (expr);                                           \
   if (ABSL_PREDICT_FALSE(!statusor.ok())) return statusor.status(); \
   lhs = *std::move(statusor)
+
+// The same inside coroutines.
+#define GRAPHDB_CO_RETURN_IF_ERROR(expr)                  \
+  do {                                                    \
+    absl::Status graphdb_status_ = (expr);                \
+    if (!graphdb_status_.ok()) co_return graphdb_status_; \
+  } while (false)
+
+#define GRAPHDB_CO_ASSIGN_OR_RETURN(lhs, expr) \
+  GRAPHDB_CO_ASSIGN_OR_RETURN_IMPL_(GRAPHDB_CONCAT_(graphdb_statusor_, __LINE__), lhs, expr)
+
+#define GRAPHDB_CO_ASSIGN_OR_RETURN_IMPL_(statusor, lhs, expr) \
+  auto statusor = (expr);                                      \
+  if (!statusor.ok()) co_return statusor.status();             \
+  lhs = *std::move(statusor)

@@ -281,7 +281,9 @@ struct CallClause {
 
 struct InTransactions {
   enum class OnError : uint8_t { kFail, kContinue, kBreak };
-  ExprPtr rows;  // null: the default
+  bool concurrent = false;
+  ExprPtr concurrency;  // null: the default
+  ExprPtr rows;         // null: the default
   OnError on_error = OnError::kFail;
   std::string status;  // the variable of REPORT STATUS, if there is one
   int status_slot = kNoSlot;

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
 #include "core/graph/codec.h"
 

@@ -78,6 +78,7 @@ class ExecutionContext {
     return transaction_;
   }
   bool has_buffered_writes() const { return transaction_.has_writes(); }
+  bool validates_reads() const { return transaction_.validates_reads(); }
   EvalContext& eval() { return eval_; }
   const Limits& limits() const { return options_.limits; }
   const ExecuteOptions& options() const { return options_; }

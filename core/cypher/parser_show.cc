@@ -30,9 +30,11 @@ absl::string_view ColumnListOf(Kind kind) {
       return "id name state populationPercent type entityType labelsOrTypes properties "
              "owningConstraint +createStatement";
     case Kind::kShowConstraints:
-      return "id name type entityType labelsOrTypes properties ownedIndex +createStatement";
+      return "id name type entityType labelsOrTypes properties ownedIndex +createStatement "
+             "+keyState";
     case Kind::kShowTransactions:
-      return "transactionId node currentQuery status startTime elapsedTime estimatedUsedHeapMemory";
+      return "transactionId node currentQuery status startTime elapsedTime estimatedUsedHeapMemory "
+             "+conflicts +waitingFor";
     case Kind::kShowDatabases:
     case Kind::kShowDefaultDatabase:
       return "name type aliases access +databaseID +serverID address role writer requestedStatus "

@@ -37,8 +37,10 @@ absl::StatusOr<SubqueryClause> Parser::ParseCallSubquery(bool optional) {
 
 // [[n] CONCURRENT] TRANSACTIONS, then in any order: OF n ROWS, ON ERROR ..., REPORT STATUS AS name.
 absl::Status Parser::ParseInTransactions(InTransactions& batches) {
-  if (!AtWord("TRANSACTIONS CONCURRENT")) GRAPHDB_RETURN_IF_ERROR(ParseExpression().status());
-  TryWord("CONCURRENT");
+  if (!AtWord("TRANSACTIONS CONCURRENT")) {
+    GRAPHDB_ASSIGN_OR_RETURN(batches.concurrency, ParseExpression());
+  }
+  batches.concurrent = TryWord("CONCURRENT");
   GRAPHDB_RETURN_IF_ERROR(ExpectWord("TRANSACTIONS"));
   for (;;) {  // each round takes a token or returns
     if (batches.rows == nullptr && TryWord("OF")) {

@@ -263,9 +263,18 @@ PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {
   const Expr* properties = merge.path.nodes[0].properties.get();
   node->batched = options_.optimize && merge.path.nodes.size() == 1 && merge.path.slot == kNoSlot &&
                   properties != nullptr && !Draws(*properties);
+  if (merge.path.relationships.size() == 1) {
+    // What one row sets could change the properties that a later row asks for.
+    const Expr* const asked = merge.path.relationships[0].properties.get();
+    const bool stable =
+        asked == nullptr || (!Draws(*asked) && merge.on_create.empty() && merge.on_match.empty());
+    node->by_pairs = options_.optimize && stable && IsBound(merge.path.nodes[0].slot) &&
+                     IsBound(merge.path.nodes[1].slot);
+  }
   const double rows = rows_;
   PlanPtr inner = ArgumentPlan(&node->argument);
-  node->children.push_back(PlanPattern(std::move(inner), {&merge.path}, nullptr));
+  node->children.push_back(
+      PlanPattern(std::move(inner), {&merge.path}, nullptr, /*keys_first=*/true));
   rows_ = rows;
   BindPath(merge.path);
   node->on_create = PlanMergeItems(*node, merge.on_create);

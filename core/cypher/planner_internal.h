@@ -69,8 +69,8 @@ class Planner {
 
   // Patterns (planner_match.cc).
   struct Match;
-  PlanPtr PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>& paths,
-                      const Expr* where);
+  PlanPtr PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>& paths, const Expr* where,
+                      bool keys_first = false);
   PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
   PlanPtr TestReady(PlanPtr plan, Match& match, bool all);
   PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);

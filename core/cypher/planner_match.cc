@@ -293,8 +293,9 @@ bool Planner::SearchAnswers(ShortestPathNode& node, const PathPattern& path,
 }
 
 PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>& paths,
-                             const Expr* where) {
+                             const Expr* where, bool keys_first) {
   Match match{DescribePattern(paths, where), {}};
+  match.pattern.keys_first = keys_first;
   plan = TestReady(std::move(plan), match, false);
   for (const Step& step :
        ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize)) {

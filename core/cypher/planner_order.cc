@@ -161,6 +161,12 @@ class Order {
     return true;
   }
 
+  void StartAtKeys() {
+    for (size_t node = 0; node < reached_.size(); ++node) {
+      if (!reached_[node] && BestAccess(node).unique) Take(Start(node));
+    }
+  }
+
   void Complete() {
     while (std::optional<Step> step = NextStep()) Take(*std::move(step));
     if (std::find(walked_.begin(), walked_.end(), false) == walked_.end()) return;
@@ -297,6 +303,11 @@ class Order {
     return access.scanned * kScanCost * std::ceil(rows_ / kRowsPerSearch) + rows_ * access.found;
   }
 
+  // A unique key is on one shard, whereas every other search visits all of them.
+  bool IsKeyBeside(const Access& seek, const Access& best) const {
+    return seek.unique && !best.unique && CostOf(seek) <= CostOf(best);
+  }
+
   Access BestAccess(size_t i) const {
     const PatternNode& node = pattern_.nodes[i];
     for (const NodeTest& test : node.ids) {
@@ -310,7 +321,8 @@ class Order {
     if (!optimize_ || node.tests.empty()) return best;
     for (const graph::IndexDefinition& index : statistics_.indexes()) {
       std::optional<Access> seek = Seek(node, index);
-      if (seek.has_value() && CostOf(*seek) < CostOf(best)) best = *std::move(seek);
+      if (seek.has_value() && (CostOf(*seek) < CostOf(best) || IsKeyBeside(*seek, best)))
+        best = *std::move(seek);
     }
     return best;
   }
@@ -398,6 +410,7 @@ class Order {
     }
     access.found = Found(access, statistics_.Nodes(index.label));
     if (index.unique && access.equal.size() == index.properties.size()) {
+      access.unique = true;
       access.found = 1;
       for (const NodeTest* test : access.equal) access.found *= ItemsOf(*test);
     }
@@ -447,7 +460,8 @@ absl::Span<const graph::IndexDefinition> Statistics::indexes() const {
 std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
                               const Statistics& statistics, bool optimize) {
   const Estimates estimates = Estimate(pattern, bound, statistics);
-  const Order empty(pattern, estimates, statistics, bound, rows, optimize);
+  Order empty(pattern, estimates, statistics, bound, rows, optimize);
+  if (pattern.keys_first && !pattern.hops.empty()) empty.StartAtKeys();
   Order greedy = empty;
   greedy.Complete();
   double best_cost = greedy.cost();

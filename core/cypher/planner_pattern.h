@@ -56,6 +56,9 @@ struct Pattern {
   std::vector<PatternNode> nodes;  // one for each slot
   std::vector<PatternHop> hops;    // without shortest paths
   std::vector<Conjunct> conjuncts;
+  // The nodes with a unique key are found first. A MERGE then reads only the relationships between
+  // its ends, and does not conflict with others that add to the same node.
+  bool keys_first = false;
 };
 
 Pattern DescribePattern(const std::vector<const PathPattern*>& paths, const Expr* where);
@@ -97,8 +100,9 @@ struct Access {
   const NodeTest* upper = nullptr;
   const NodeTest* prefix = nullptr;
   bool indexed = false;
-  double scanned = 0;  // nodes that one search reads in vain
-  double found = 0;    // for each input row
+  bool unique = false;  // by an equality on each property of a uniqueness constraint
+  double scanned = 0;   // nodes that one search reads in vain
+  double found = 0;     // for each input row
 };
 
 struct Step {

@@ -9,7 +9,6 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/ast.h"
-#include "core/cypher/co_status.h"
 #include "core/cypher/execution.h"
 #include "core/cypher/operators/operator.h"
 #include "core/cypher/parser.h"

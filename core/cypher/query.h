@@ -174,8 +174,9 @@ struct ExecuteOptions {
   env::CsvFiles* csv_files = nullptr;
   // If set, it receives the notifications. An operator may send the same one many times.
   std::function<void(Notification)> notify;
-  // Runs the body in a new transaction and commits that. It may repeat the body after a conflict.
-  std::function<Task<absl::Status>(InnerBody body)> run_transaction;
+  // Runs each body in a new transaction and commits that. It may repeat a body after a conflict.
+  // One body runs at a time, but another may run while it waits for a call of its transaction.
+  std::function<Task<std::vector<absl::Status>>(std::vector<InnerBody> bodies)> run_transactions;
   int64_t unix_ms = 0;           // what datetime() and timestamp() give
   bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
   // The procedures on the graph do nothing. The caller refuses a plan that uses the graph

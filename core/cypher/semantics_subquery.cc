@@ -157,6 +157,11 @@ absl::Status Analyzer::CheckBatches(InTransactions& batches, uint32_t offset) {
                        "CALL { } IN TRANSACTIONS cannot be part of a subquery or a UNION");
   }
   analysis_.inner_transactions = analysis_.writes = true;
+  // A negative number is relative to the default.
+  const Expr* const count = batches.concurrency.get();
+  if (count != nullptr && (count->kind != ExprKind::kLiteral || !count->literal.is_integer())) {
+    GRAPHDB_RETURN_IF_ERROR(CheckPagination(batches.concurrency.get(), "CONCURRENT"));
+  }
   return CheckPagination(batches.rows.get(), "OF ... ROWS");
 }
 

@@ -16,11 +16,15 @@
 
 namespace graphdb::cypher {
 
+// Of the unique keys of a constraint.
+enum class KeyState : uint8_t { kOnline, kPopulating, kUnavailable };
+
 struct IndexInfo {
   graph::IndexDefinition definition;
   uint64_t id = 0;
   bool online = false;
   double populated_percent = 0;
+  KeyState keys = KeyState::kOnline;
 };
 
 class SchemaCommands {
@@ -45,6 +49,8 @@ struct StatementInfo {
   int64_t started_unix_ms = 0;
   uint64_t elapsed_ms = 0;
   uint64_t memory_bytes = 0;
+  uint64_t conflicts = 0;
+  std::string waiting_for = {};  // empty unless another transaction blocks it
 };
 
 class TransactionCommands {

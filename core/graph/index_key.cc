@@ -180,6 +180,12 @@ IndexRange EqualRange(const ValueList& equal) {
   return {key, After(key)};
 }
 
+ExactValue ExactValueOf(const ValueList& values) {
+  ExactValue out{{}, EqualRange(values)};
+  for (const Value& value : values) AppendExact(value, &out.exact);
+  return out;
+}
+
 IndexRange BoundedRange(const ValueList& equal, const std::optional<IndexBound>& lower,
                         const std::optional<IndexBound>& upper) {
   if (!lower.has_value() && !upper.has_value()) return EqualRange(equal);

@@ -59,6 +59,13 @@ IndexRange BoundedRange(const ValueList& equal, const std::optional<IndexBound>&
 // The next property is a string that begins with `prefix`.
 IndexRange PrefixRange(const ValueList& equal, absl::string_view prefix);
 
+// One value for each property of an index.
+struct ExactValue {
+  std::string exact;  // as of ExactKeyOf
+  IndexRange range;   // it begins with the index key
+};
+ExactValue ExactValueOf(const ValueList& values);
+
 // Sorts the ranges, drops empty ones and joins those that touch.
 std::vector<IndexRange> Normalize(std::vector<IndexRange> ranges);
 

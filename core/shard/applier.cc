@@ -9,10 +9,13 @@
 #include "core/shard/index/derive.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
 #include "core/shard/live_side.h"
 #include "core/shard/retry_records.h"
+#include "core/shard/unique_keys.h"
 #include "core/shard/validation.h"
+#include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
@@ -71,8 +74,8 @@ absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
   Origin origin = Origin::kClient;
   if (kind == Body::kControl) origin = Origin::kCopy;
   if (kind == Body::kCollect) origin = Origin::kCollector;
-  GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive({reader_, nodes_, shard_, origin, additions_},
-                                                      state_.mutable_indexes(), batch_));
+  const DeriveContext context{reader_, nodes_, shard_, origin, additions_, HasKeysVersion()};
+  GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive(context, state_.mutable_indexes(), batch_));
   if (changed) PutState();
   return absl::OkStatus();
 }
@@ -181,51 +184,98 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
   return true;
 }
 
-absl::StatusOr<std::optional<std::string>> Applier::NewerInRangesOrSchema(Timestamp start_ts,
-                                                                          const v1::TxnPart& part,
-                                                                          const Touched& touched,
-                                                                          bool own_nodes) const {
+void Applier::RefuseAtLimit() {
+  Refuse(HasKeysVersion() ? v1::VERDICT_LIMIT : v1::VERDICT_CONFLICT,
+         absl::StrCat("limit txn.validated_nodes_max (", kValidatedNodesMax,
+                      ") is exceeded: other transactions have written too many nodes that a search "
+                      "without an index would have to test again; create an index for it"));
+}
+
+absl::StatusOr<bool> Applier::ValidateSearches(Timestamp start_ts, const v1::TxnPart& part,
+                                               const Touched& touched, bool own_nodes) {
+  const auto conflict = [this](const char* why) {
+    Refuse(v1::VERDICT_CONFLICT, why);
+    return false;
+  };
   // The check of a new constraint does not see earlier pieces, so later ones answer for them.
   const bool writes = own_nodes || !part.writes().empty();
   if (part.schema_revision() < state_.indexes().enforced_since() && writes &&
       !GRAPHDB_MUTANT("rule-X5.schema-revision")) {
-    return "a constraint has been created since the transaction began";
+    return conflict("a constraint has been created since the transaction began");
   }
   const ChangeFinder changes(reader_, shard_, state_, start_ts, pages_.range_entries);
   if (!GRAPHDB_MUTANT("rule-T1.validate-ranges")) {
     GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InRanges(touched.ranges));
-    if (changed) return "range changed since read";
+    if (changed) return conflict("range changed since read");
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InFilters(part.read_filters()));
-  if (changed) return "the result of a search has changed";
-  return std::nullopt;
+  GRAPHDB_ASSIGN_OR_RETURN(const Finding found, changes.InFilters(part.read_filters()));
+  if (found == Finding::kChanged) return conflict("the result of a search has changed");
+  if (found == Finding::kTooManyNodes) RefuseAtLimit();
+  return found == Finding::kUnchanged;
+}
+
+absl::StatusOr<bool> Applier::ValidateIntents(Timestamp start_ts, const v1::TxnPart& part,
+                                              const Touched& touched, uint32_t own_kinds) {
+  const IntentFinder intents(reader_, shard_, slots_,
+                             state_.has_prepared() ? &state_.prepared() : nullptr,
+                             HasKeysVersion() ? &state_.indexes() : nullptr);
+  GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> foreign,
+                           intents.Conflicting(start_ts, own_kinds, touched));
+  bool exact = true;
+  if (foreign.empty()) {
+    GRAPHDB_ASSIGN_OR_RETURN(exact, AddFilterConflicts(intents, start_ts, part, &foreign));
+  }
+  if (foreign.empty()) return true;
+  GRAPHDB_COVER("shard.intent_conflict");
+  Refuse(v1::VERDICT_CONFLICT,
+         absl::StrCat("meets an intent of transaction ", foreign.begin()->value()));
+  if (!exact) RefuseAtLimit();
+  return false;
+}
+
+bool Applier::ValidateUniqueKeys(const Touched& touched, const KeyVersions& versions) {
+  const auto vouched = [this](const std::string& key) {
+    return VouchesFor(state_.indexes(), GenerationOfKey(key));
+  };
+  // Unique keys sort last.
+  for (auto key = touched.reads.rbegin(); key != touched.reads.rend(); ++key) {
+    if (!storage::IsUniqueKey(*key)) break;
+    if (vouched(*key)) continue;
+    Refuse(v1::VERDICT_CONFLICT, "a constraint has changed since the transaction began");
+    return false;
+  }
+  for (size_t i = touched.writes.size(); i-- > 0;) {
+    const v1::TxnWrite& write = *touched.writes[i];
+    if (!storage::IsUniqueKey(write.key())) break;
+    const bool blank = !write.tombstone() && write.value().empty();
+    const bool taken =
+        write.create() && versions.writes_live[i] && !GRAPHDB_MUTANT("rule-X7.key-is-free");
+    if (!taken && (blank || vouched(write.key()))) continue;
+    Refuse(v1::VERDICT_KEY_TAKEN, "a unique key is not free");
+    return false;
+  }
+  return true;
 }
 
 absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
                                        const Touched& touched, uint32_t own_kinds) {
   if (RefusesWrites(start_ts)) return false;
+  if (!part.reserved_by().empty()) {
+    Refuse(v1::VERDICT_CONFLICT, absl::StrCat("the data is reserved by ", part.reserved_by()));
+    return false;
+  }
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
   const LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
   GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
-  if (!versions.newer.has_value()) {
-    GRAPHDB_ASSIGN_OR_RETURN(versions.newer,
-                             NewerInRangesOrSchema(start_ts, part, touched, own_nodes));
-  }
   if (versions.newer.has_value()) {
     Refuse(v1::VERDICT_CONFLICT, *std::move(versions.newer));
     return false;
   }
-  const IntentFinder intents(reader_, shard_, slots_,
-                             state_.has_prepared() ? &state_.prepared() : nullptr);
-  GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> foreign,
-                           intents.Conflicting(start_ts, own_kinds, touched));
-  GRAPHDB_RETURN_IF_ERROR(AddFilterConflicts(intents, start_ts, part, &foreign));
-  if (!foreign.empty()) {
-    GRAPHDB_COVER("shard.intent_conflict");
-    Refuse(v1::VERDICT_CONFLICT,
-           absl::StrCat("meets an intent of transaction ", foreign.begin()->value()));
-    return false;
+  GRAPHDB_ASSIGN_OR_RETURN(bool valid, ValidateSearches(start_ts, part, touched, own_nodes));
+  if (valid) {
+    GRAPHDB_ASSIGN_OR_RETURN(valid, ValidateIntents(start_ts, part, touched, own_kinds));
   }
+  if (!valid || !ValidateUniqueKeys(touched, versions)) return false;
   GRAPHDB_ASSIGN_OR_RETURN(
       std::optional<std::string> violation,
       Violation(reader_, part, touched, versions, own_nodes, pages_.edge_entries));
@@ -310,7 +360,8 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
     if (before.has_value()) return DropIntents(start_ts, std::nullopt);
   }
   if (!valid) return absl::OkStatus();
-  PutIntents(prepare, touched, std::move(before).value_or(v1::PreparedRecord()));
+  GRAPHDB_RETURN_IF_ERROR(
+      PutIntents(prepare, touched, std::move(before).value_or(v1::PreparedRecord())));
   GRAPHDB_RETURN_IF_ERROR(
       PutFilterIntent(reader_, shard_, start_ts, prepare.part().read_filters(), batch_));
   if (prepare.home() && !record.has_value()) {

@@ -58,11 +58,14 @@ class Applier {
   // Rules T1 and T8; false: the verdict is set. `own_kinds`: the intents of earlier pieces.
   absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part, const Touched& touched,
                                 uint32_t own_kinds = 0);
-  // Rules T1, X3 and X5: why a range, a search or the schema is no longer what it was.
-  absl::StatusOr<std::optional<std::string>> NewerInRangesOrSchema(Timestamp start_ts,
-                                                                   const v1::TxnPart& part,
-                                                                   const Touched& touched,
-                                                                   bool own_nodes) const;
+  // Rules T1, X3 and X5: whether the ranges, the searches and the schema are still what they were.
+  absl::StatusOr<bool> ValidateSearches(Timestamp start_ts, const v1::TxnPart& part,
+                                        const Touched& touched, bool own_nodes);
+  absl::StatusOr<bool> ValidateIntents(Timestamp start_ts, const v1::TxnPart& part,
+                                       const Touched& touched, uint32_t own_kinds);
+  bool ValidateUniqueKeys(const Touched& touched, const KeyVersions& versions);  // rule X7
+  void RefuseAtLimit();
+  bool HasKeysVersion() const { return state_.cluster_version() >= kKeysClusterVersion; }
   // Runs after everything else that the entry does.
   absl::Status UpdateIndexes(v1::ShardCommand::BodyCase kind);
   void Refuse(v1::Verdict verdict, std::string message);
@@ -90,7 +93,9 @@ class Applier {
   bool AdmitPiece(const v1::Prepare& prepare, const v1::PreparedRecord* before,
                   const Touched& touched);
   // `prepared` is the record of the earlier pieces, or empty.
-  void PutIntents(const v1::Prepare& prepare, const Touched& touched, v1::PreparedRecord prepared);
+  absl::Status PutIntents(const v1::Prepare& prepare, const Touched& touched,
+                          v1::PreparedRecord prepared);
+  absl::Status ListValues(const Touched& touched, v1::WrittenValues* values) const;
   // Lists them in `keys` and returns their kinds.
   uint32_t PutReadIntents(Timestamp start_ts, const Touched& touched, uint32_t first_range,
                           v1::PreparedRecord* keys);

@@ -13,13 +13,20 @@
 #include "core/shard/index/build.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
+#include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::shard {
 
 absl::Status Applier::Control(const v1::ShardControl& control) {
   if (control.action_case() == v1::ShardControl::ACTION_NOT_SET) return absl::OkStatus();
+  const auto key_sets = state_.indexes().key_generations();
   GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
+  // Copied versions arrive without their unique keys (rule X7).
+  const bool copies = state_.import().copying() || state_.live().role().mode() == v1::LIVE_FOLLOWER;
+  if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_key_generations();
+  const auto is_kept = [this](uint64_t set) { return VouchesFor(state_.indexes(), set); };
+  if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteCollectDue(Timestamp(1));
   result_->control_refused = !accepted;
   PutState();
   return absl::OkStatus();
@@ -52,6 +59,9 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return live.Undo(control.undo_copy(), &result_->undo_after);
     case v1::ShardControl::kSchema:
       if (!state_.has_indexes()) return false;
+      if (HasKeysVersion() && control.schema().revision() > state_.indexes().schema_revision()) {
+        FollowKeySets(control.schema(), state_.mutable_indexes());
+      }
       FollowSchema(shard_, control.schema(), state_.mutable_indexes(), batch_);
       return true;
     case v1::ShardControl::kBuildStep:
@@ -123,6 +133,7 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
                                      absl::string_view value, bool adds) {
   if (adds) additions_.push_back(batch_->ops().size());
   PutWrite(key, ts, tombstone, value);
+  if (storage::IsUniqueKey(key)) return absl::OkStatus();
   if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
     state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));
     PutState();

@@ -11,7 +11,9 @@
 #include "core/shard/index/build.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
+#include "core/shard/unique_keys.h"
 #include "core/storage/collect.h"
+#include "core/storage/element_keys.h"
 
 namespace graphdb::shard {
 
@@ -138,8 +140,14 @@ absl::Status Applier::Collect(const v1::Collect& collect) {
   if (state_.import().copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
     return absl::OkStatus();
   }
-  const std::vector<storage::KeyRange> ranges = VersionRanges(slots_);
+  std::vector<storage::KeyRange> ranges = VersionRanges(slots_);
+  for (const storage::SlotRange& span : slots_.ranges()) {
+    ranges.push_back(storage::LogicalRange(storage::Tag::kUniqueKey, span));
+  }
   storage::CollectOptions options;
+  options.is_obsolete = [this](absl::string_view key) {
+    return storage::IsUniqueKey(key) && !VouchesFor(state_.indexes(), GenerationOfKey(key));
+  };
   options.floor = Timestamp(state_.read_floor());
   if (GRAPHDB_MUTANT("rule-L5.collect-above-floor")) options.floor = kMaxTimestamp;
   options.entries_max = collect.entries_max();

@@ -7,11 +7,15 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
+#include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
 #include "core/shard/validation.h"
 
 namespace graphdb::shard {
 namespace {
+
+// The intents of a smaller part are tested one by one.
+constexpr size_t kListedValuesWritesMin = 4;
 
 // Nodes are written before edges, so that a piece can check the ends of its relationships.
 std::pair<IntentKind, absl::string_view> PlaceOf(absl::string_view key) {
@@ -83,8 +87,26 @@ uint32_t Applier::PutReadIntents(Timestamp start_ts, const Touched& touched, uin
   return kinds;
 }
 
-void Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched,
-                         v1::PreparedRecord prepared) {
+absl::Status Applier::ListValues(const Touched& touched, v1::WrittenValues* values) const {
+  const auto add = [&](absl::string_view record) {
+    GRAPHDB_RETURN_IF_ERROR(AddLabels(record, values));
+    return AddIndexKeys(state_.indexes(), record, values);
+  };
+  values->set_last_number(state_.indexes().last_number());
+  storage::NodeReader nodes(reader_, nodes_);
+  for (const v1::TxnWrite* write : touched.writes) {
+    if (WriteKind(write->key()) != kNodeWrite) continue;
+    if (!write->tombstone()) GRAPHDB_RETURN_IF_ERROR(add(write->value()));
+    if (write->create() || GRAPHDB_MUTANT("rule-X2.lists-old-values")) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const before,
+                             nodes.At(write->key(), kMaxTimestamp));
+    if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(add(before->value));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched,
+                                 v1::PreparedRecord prepared) {
   const Timestamp start_ts(prepare.txn().start_ts());
   *prepared.mutable_txn() = prepare.txn();
   prepared.set_home(prepare.home());
@@ -102,8 +124,16 @@ void Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched,
     keys->add_write_keys(write->key());
     kinds |= BitOf(WriteKind(write->key()));
   }
+  const bool many = prepare.pieces() > 0 || touched.writes.size() >= kListedValuesWritesMin;
+  if (HasKeysVersion() && many)
+    GRAPHDB_RETURN_IF_ERROR(ListValues(touched, keys->mutable_values()));
   if (prepare.pieces() > 0) {
     v1::PieceProgress* const progress = prepared.mutable_pieces();
+    // A piece from before cluster version 7 has listed no labels.
+    if (piece.has_values() && (progress->applied() == 0 || prepared.has_values())) {
+      v1::WrittenValues* const all = prepared.mutable_values();
+      for (const std::string& label : piece.values().labels()) AddLabel(label, all);
+    }
     if (progress->applied() == 0) {
       auto* const list = state_.mutable_prepared()->mutable_in_pieces();
       list->Add(start_ts.value());
@@ -122,6 +152,7 @@ void Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched,
     PutState();
   }
   batch_->Put(PreparedKey(shard_, start_ts), EncodeRecord(prepared));
+  return absl::OkStatus();
 }
 
 absl::Status Applier::DropListed(Timestamp start_ts, const v1::PreparedRecord& keys,

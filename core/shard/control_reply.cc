@@ -27,6 +27,8 @@ absl::StatusOr<v1::ShardControlReply> ReadControlReply(ShardId shard, const env:
   *reply.mutable_import() = state->import();
   reply.set_written(state->written());
   if (state->has_live()) *reply.mutable_live() = state->live();
+  *reply.mutable_key_generations() = state->indexes().key_generations();
+  reply.set_cluster_version(state->cluster_version());
   GRAPHDB_RETURN_IF_ERROR(ReportSchema(reader, shard, *state, &reply));
 
   // A prepared transaction takes its commit timestamp after the prepare was applied, so that
@@ -37,6 +39,7 @@ absl::StatusOr<v1::ShardControlReply> ReadControlReply(ShardId shard, const env:
   for (; it->Valid(); it->Next()) {
     GRAPHDB_ASSIGN_OR_RETURN(const auto record,
                              DecodeRecord<v1::PreparedRecord>("prepared", it->value()));
+    if (reply.prepared() == 0) reply.set_oldest_prepared(record.txn().start_ts());
     reply.set_prepared(reply.prepared() + 1);
     if (LacksPieces(record)) continue;  // its last piece will note the closed timestamp
     if (IsResolving(record) && GRAPHDB_MUTANT("rule-C2.steps-hold-back")) continue;

@@ -329,7 +329,7 @@ void ListFields(const google::protobuf::Descriptor& message, std::set<std::strin
   }
 }
 
-// The file lists the fields of cluster versions 1 to 6. Add new fields to it; never change a line.
+// The file lists the fields of cluster versions 1 to 7. Add new fields to it; never change a line.
 TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
   std::set<std::string> lines;
   for (const google::protobuf::Descriptor* const stored :

@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 
@@ -16,10 +17,9 @@ namespace {
 using storage::KeyRange;
 using storage::Tag;
 
-constexpr size_t kIntentsTestedMax = 1'000;
-
 IntentKind WriteKindOf(Tag tag) {
   if (tag == Tag::kNode) return kNodeWrite;
+  if (tag == Tag::kUniqueKey) return kUniqueWrite;
   return tag == Tag::kEdge ? kEdgeWrite : kRelationshipWrite;
 }
 
@@ -36,11 +36,14 @@ IntentKind WriteKind(absl::string_view logical_key) {
 }
 
 IntentKind ReadKind(absl::string_view logical_key) {
+  if (storage::IsUniqueKey(logical_key)) return kUniqueRead;
   return static_cast<IntentKind>(WriteKind(logical_key) + kNodeRead);
 }
 
 void CountHolders(uint32_t kinds, int step, v1::PreparedSummary* summary) {
-  summary->mutable_holders()->Resize(kIntentKinds, 0);
+  const int size =
+      (kinds & (BitOf(kUniqueWrite) | BitOf(kUniqueRead))) != 0 ? kIntentKinds : kUniqueWrite;
+  summary->mutable_holders()->Resize(std::max(size, summary->holders_size()), 0);
   for (int kind = 0; kind < kIntentKinds; ++kind) {
     if ((kinds & BitOf(static_cast<IntentKind>(kind))) == 0) continue;
     summary->set_holders(kind, summary->holders(kind) + static_cast<uint32_t>(step));
@@ -78,7 +81,7 @@ bool AnyResolving(const env::KvReader& reader, ShardId shard, Timestamp read_ts)
 }
 
 uint32_t IntentFinder::ForeignKinds(uint32_t own_kinds) const {
-  if (summary_ == nullptr) return (BitOf(kIntentKinds) - 1) & ~BitOf(kEdgeRange);
+  if (summary_ == nullptr) return kFirstKinds & ~BitOf(kEdgeRange);
   uint32_t kinds = 0;
   for (int kind = 0; kind < std::min<int>(summary_->holders_size(), kIntentKinds); ++kind) {
     const uint32_t bit = BitOf(static_cast<IntentKind>(kind));
@@ -233,6 +236,49 @@ absl::Status IntentFinder::AddFirstWriter(Tag tag, Concerns concerns, IntentTest
     if (found) out->insert(start_ts);
     return absl::OkStatus();
   });
+}
+
+absl::StatusOr<bool> IntentFinder::AnyNodePasses(const v1::PreparedRecord& record,
+                                                 const NodeFilters& filters, IntentTest test,
+                                                 size_t* budget) const {
+  const auto any_listed = [&](const v1::PreparedRecord& keys) -> absl::StatusOr<bool> {
+    const v1::WrittenValues& values = keys.values();
+    if (keys.has_values() && RulesOut(values, values.labels(), *indexes_, filters)) return false;
+    return AnyListedPasses(keys, Tag::kNode, test, budget);
+  };
+  if (!record.has_pieces()) return any_listed(record);
+  if (record.has_values() && !HasLabelOf(record.values().labels(), filters)) return false;
+  const Timestamp start_ts(record.txn().start_ts());
+  for (uint32_t i = 0; i < record.pieces().applied() - record.pieces().resolved(); ++i) {
+    GRAPHDB_ASSIGN_OR_RETURN(
+        const auto piece,
+        GetRecord<v1::PreparedRecord>(reader_, "piece", PieceKey(shard_, start_ts, i)));
+    if (!piece.has_value()) return absl::DataLossError("a piece of a transaction is missing");
+    GRAPHDB_ASSIGN_OR_RETURN(const bool passes, any_listed(*piece));
+    if (passes) return true;
+    // Nodes are written first.
+    if (!piece->write_keys().empty() && WriteKind(*piece->write_keys().rbegin()) > kEdgeWrite)
+      break;
+  }
+  return false;
+}
+
+absl::StatusOr<bool> IntentFinder::AddFirstNodeWriter(const NodeFilters& filters, size_t tests_max,
+                                                      Concerns concerns, IntentTest test,
+                                                      std::set<Timestamp>* out) const {
+  if ((ForeignKinds(0) & BitOf(kNodeWrite)) == 0) return true;
+  size_t budget = tests_max;
+  bool found = false;
+  GRAPHDB_RETURN_IF_ERROR(
+      VisitPrepared(reader_, shard_, [&](const v1::PreparedRecord& record) -> absl::Status {
+        if (found || (KindsOf(record) & BitOf(kNodeWrite)) == 0 || !concerns(record)) {
+          return absl::OkStatus();
+        }
+        GRAPHDB_ASSIGN_OR_RETURN(found, AnyNodePasses(record, filters, test, &budget));
+        if (found) out->insert(Timestamp(record.txn().start_ts()));
+        return absl::OkStatus();
+      }));
+  return budget > 0;
 }
 
 // Uses the prepared records instead of the intents, of which a range may hold very many.

@@ -14,6 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "core/shard/node_filter.h"
 #include "core/shard/validation.h"
 
 namespace graphdb::shard {
@@ -28,15 +29,19 @@ enum IntentKind : uint8_t {
   kRelationshipRead,
   kWideRange,
   kEdgeRange,  // within the edges of one node
+  kUniqueWrite,
+  kUniqueRead,
   kIntentKinds,
 };
+// Those of cluster version 3, which every summary lists.
+inline constexpr uint32_t kFirstKinds = (uint32_t{1} << kUniqueWrite) - 1;
 IntentKind WriteKind(absl::string_view logical_key);
 IntentKind ReadKind(absl::string_view logical_key);
 inline uint32_t BitOf(IntentKind kind) { return uint32_t{1} << kind; }
 inline constexpr uint32_t kKindsKnown = uint32_t{1} << 15;  // also if it has no intent
 // A record that was written before cluster version 3 may have intents of any kind.
 inline uint32_t KindsOf(const v1::PreparedRecord& record) {
-  return (record.kinds() & kKindsKnown) != 0 ? record.kinds() : BitOf(kIntentKinds) - 1;
+  return (record.kinds() & kKindsKnown) != 0 ? record.kinds() : kFirstKinds;
 }
 // Adds `step` to the holders of each of `kinds`.
 void CountHolders(uint32_t kinds, int step, v1::PreparedSummary* summary);
@@ -57,6 +62,9 @@ absl::Status VisitPrepared(const env::KvReader& reader, ShardId shard, PreparedV
 // Whether a large commit that a read at `read_ts` has to see is still being written.
 bool AnyResolving(const env::KvReader& reader, ShardId shard, Timestamp read_ts);
 
+// A read tests this many intents against its search, and then waits.
+inline constexpr size_t kIntentsTestedMax = 1'000;
+
 // Selects transactions by their prepared records.
 using Concerns = absl::FunctionRef<bool(const v1::PreparedRecord&)>;
 // Tests a write intent on a logical key.
@@ -65,10 +73,11 @@ using IntentTest =
 
 class IntentFinder {
  public:
-  // `summary` is null below cluster version 3. The arguments outlive the object.
+  // `summary` is null below cluster version 3, and `indexes` below 7. The arguments outlive the
+  // object.
   IntentFinder(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,
-               const v1::PreparedSummary* summary)
-      : reader_(reader), shard_(shard), slots_(slots), summary_(summary) {}
+               const v1::PreparedSummary* summary, const v1::IndexState* indexes = nullptr)
+      : reader_(reader), shard_(shard), slots_(slots), summary_(summary), indexes_(indexes) {}
 
   // Transactions other than `self` that conflict with what is touched. If one of them has pieces,
   // others may be missing. `own_kinds` are those of the earlier pieces of `self`.
@@ -83,6 +92,13 @@ class IntentFinder {
   absl::Status AddFirstWriter(storage::Tag tag, Concerns concerns, IntentTest test,
                               std::set<Timestamp>* out) const;
 
+  // The same for nodes that `filters` may match, from cluster version 7. Returns false if it has
+  // taken a transaction because `tests_max` tests could not tell.
+  absl::StatusOr<bool> AddFirstNodeWriter(const NodeFilters& filters, size_t tests_max,
+                                          Concerns concerns, IntentTest test,
+                                          std::set<Timestamp>* out) const;
+
+  bool knows_values() const { return indexes_ != nullptr; }
   const env::KvReader& reader() const { return reader_; }
   ShardId shard() const { return shard_; }
 
@@ -94,6 +110,8 @@ class IntentFinder {
                                        IntentTest test, size_t* budget) const;
   absl::StatusOr<bool> AnyStoredPasses(Timestamp start_ts, storage::Tag tag, IntentTest test,
                                        size_t* budget) const;
+  absl::StatusOr<bool> AnyNodePasses(const v1::PreparedRecord& record, const NodeFilters& filters,
+                                     IntentTest test, size_t* budget) const;
   bool HasPieces(Timestamp start_ts) const;
   absl::Status AddWriterOf(absl::string_view key, std::set<Timestamp>* out) const;
   absl::Status AddWritersIn(const storage::KeyRange& range, std::set<Timestamp>* out) const;
@@ -109,6 +127,7 @@ class IntentFinder {
   const ShardId shard_;
   const storage::SlotSet& slots_;
   const v1::PreparedSummary* const summary_;
+  const v1::IndexState* const indexes_;
 };
 
 }  // namespace graphdb::shard

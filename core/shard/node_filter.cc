@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/hash128.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/index_key.h"
@@ -22,7 +24,22 @@ absl::Status CheckFilter(const v1::NodeFilter& filter) {
     }
     end = range.end();
   }
+  if (!std::is_sorted(filter.hashes().begin(), filter.hashes().end())) {
+    return absl::InvalidArgumentError("the hashes of a search are not sorted");
+  }
   return absl::OkStatus();
+}
+
+uint64_t HashOfIndexKey(absl::string_view key) { return KeyedHash128(Hash128(), key).low; }
+
+bool MatchesKey(const v1::NodeFilter& filter, absl::string_view index_key) {
+  const auto range =
+      std::partition_point(filter.ranges().begin(), filter.ranges().end(),
+                           [&](const v1::KeyRange& one) { return one.end() <= index_key; });
+  if (range != filter.ranges().end() && range->begin() <= index_key) return true;
+  return !filter.hashes().empty() && !GRAPHDB_MUTANT("rule-X3.hashed-values") &&
+         std::binary_search(filter.hashes().begin(), filter.hashes().end(),
+                            HashOfIndexKey(index_key));
 }
 
 bool Matches(const v1::NodeFilter& filter, const graph::Node& node) {
@@ -30,11 +47,7 @@ bool Matches(const v1::NodeFilter& filter, const graph::Node& node) {
   if (filter.properties().empty()) return true;
   const std::optional<graph::IndexKey> key =
       graph::IndexKeyOf(node.properties, NamesOf(filter.properties()));
-  if (!key.has_value()) return false;
-  const auto range =
-      std::partition_point(filter.ranges().begin(), filter.ranges().end(),
-                           [&](const v1::KeyRange& one) { return one.end() <= key->bytes; });
-  return range != filter.ranges().end() && range->begin() <= key->bytes;
+  return key.has_value() && MatchesKey(filter, key->bytes);
 }
 
 absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view record) {

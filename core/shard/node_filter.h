@@ -16,9 +16,14 @@ namespace graphdb::shard {
 
 using NodeFilters = google::protobuf::RepeatedPtrField<v1::NodeFilter>;
 
-// kInvalidArgument unless the names are valid and the ranges are sorted and disjoint.
+// kInvalidArgument unless the names are valid, the ranges are sorted and disjoint, and the
+// hashes are sorted.
 absl::Status CheckFilter(const v1::NodeFilter& filter);
 
+// As in NodeFilter.hashes.
+uint64_t HashOfIndexKey(absl::string_view key);
+
+bool MatchesKey(const v1::NodeFilter& filter, absl::string_view index_key);
 bool Matches(const v1::NodeFilter& filter, const graph::Node& node);
 // `record` is an encoded node; kDataLoss if it is not.
 absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view record);

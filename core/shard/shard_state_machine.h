@@ -39,6 +39,7 @@
 #include "core/shard/shard_pages.h"
 #include "core/storage/node_cache.h"
 #include "core/storage/slots.h"
+#include "proto/records.pb.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::shard {
@@ -115,6 +116,7 @@ struct ShardStateView {
   bool needs_build_step = false;
   bool journal_begun = false;
   std::optional<v1::PreparedSummary> prepared;  // from cluster version 3
+  std::optional<v1::IndexState> indexes;        // from cluster version 7
 };
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/index/counts.h"
@@ -10,6 +11,7 @@
 #include "core/shard/index/search.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
+#include "core/shard/unique_keys.h"
 #include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
@@ -20,6 +22,12 @@ namespace graphdb::shard {
 namespace {
 
 constexpr size_t kTypicalEntryBytes = 160;
+constexpr size_t kKeysWithHoldersMax = 16;
+constexpr size_t kHolderBytesMax = 64u << 10;
+
+bool IsVoid(const StoredRead& read, absl::string_view key) {
+  return storage::IsUniqueKey(key) && absl::c_linear_search(read.void_sets, GenerationOfKey(key));
+}
 
 absl::StatusOr<storage::PackedPage> ScanRange(const env::KvReader& reader, const StoredRead& read,
                                               size_t i, const storage::ScanOptions& scan,
@@ -44,6 +52,7 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
                                const ReadOptions& options, v1::ReadResponse* out) {
   storage::NodeReader nodes(reader, options.nodes);
   storage::NodeReader others(reader, nullptr);
+  const storage::Versioned blank{ts, false, {}};
   size_t bytes = 0;
   if (read.packed_found && read.keys.size() > 1) {
     out->mutable_packed_found()->reserve(read.keys.size() * kTypicalEntryBytes);
@@ -51,8 +60,9 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
   for (const std::string& key : read.keys) {
     if (bytes >= options.bytes_max || (options.shortest && out->keys_read() > 0)) break;
     const bool is_node = storage::TagOfKey(key) == storage::Tag::kNode;
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const version,
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* version,
                              (is_node ? nodes : others).At(key, ts));
+    if (IsVoid(read, key)) version = &blank;
     out->set_keys_read(out->keys_read() + 1);
     if (version->tombstone) continue;
     bytes += key.size() + version->value.size();
@@ -62,6 +72,11 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
     } else {
       SetEntry(found, out->add_found());
     }
+  }
+  for (const std::string& key : read.holders) {
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const node, nodes.At(key, ts));
+    if (node->tombstone || node->value.size() > kHolderBytesMax) continue;
+    storage::PackVersion({key, node->ts, false, node->value}, out->mutable_packed_holders());
   }
   return bytes;
 }
@@ -128,10 +143,31 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
   return out;
 }
 
+absl::StatusOr<std::vector<std::string>> LocalHolders(const env::KvReader& reader,
+                                                      const storage::SlotSet& slots,
+                                                      const StoredRead& read, Timestamp ts) {
+  std::vector<std::string> holders;
+  if (read.keys.size() > kKeysWithHoldersMax) return holders;
+  storage::NodeReader keys(reader, nullptr);
+  for (const std::string& key : read.keys) {
+    if (!storage::IsUniqueKey(key) || IsVoid(read, key)) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const version, keys.At(key, ts));
+    const std::optional<ElementId> node = DecodeHolder(version->value);
+    if (version->tombstone || !node.has_value() || !slots.Contains(storage::SlotOf(*node)))
+      continue;
+    holders.push_back(storage::NodeKey(*node));
+  }
+  return holders;
+}
+
 absl::StatusOr<std::set<Timestamp>> BlockersOf(const IntentFinder& intents, const StoredRead& read,
                                                Timestamp ts) {
   GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> blockers,
                            intents.Before(ts, read.keys, read.ranges));
+  if (!read.holders.empty() && !GRAPHDB_MUTANT("rule-X7.holder-waits")) {
+    GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> more, intents.Before(ts, read.holders, {}));
+    blockers.merge(more);
+  }
   const auto earlier = [ts](const v1::PreparedRecord& record) { return ConcernsRead(record, ts); };
   if (read.search.has_value() && !GRAPHDB_MUTANT("rule-X2.search-waits")) {
     NodeFilters filters;

@@ -34,6 +34,8 @@ struct StoredRead {
   bool packed_found = false;  // the keys are answered with ReadResponse.packed_found
   std::optional<v1::SearchNodes> search;
   std::vector<v1::CountElements> counts;
+  std::vector<uint64_t> void_sets;   // the unique keys of these generations are answered as blank
+  std::vector<std::string> holders;  // further nodes, for ReadResponse.packed_holders
 };
 
 struct ReadOptions {
@@ -49,6 +51,12 @@ struct ReadOptions {
 
 absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const StoredRead& read,
                                             Timestamp ts, const ReadOptions& options);
+
+// The keys of the nodes in `slots` that the unique keys of a small read name at `ts`. Reading them
+// along with it saves the gateway a round trip.
+absl::StatusOr<std::vector<std::string>> LocalHolders(const env::KvReader& reader,
+                                                      const storage::SlotSet& slots,
+                                                      const StoredRead& read, Timestamp ts);
 
 // Transactions that are undecided and may commit something at or below `ts` that `read` would see.
 // If there are any, it returns at least one, but not necessarily all.

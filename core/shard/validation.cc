@@ -156,6 +156,7 @@ MaybeText RelationshipLeft(const Overlay& overlay, const KeyRange& edges) {
 // `live_node` is the edge prefix of the last node that was found to exist.
 MaybeText ViolationOf(const v1::TxnWrite& write, bool was_live, const Overlay& overlay,
                       absl::string_view* live_node) {
+  if (storage::IsUniqueKey(write.key())) return std::nullopt;
   if (write.create() && was_live && !GRAPHDB_MUTANT("rule-T8.new-id-unused")) {
     GRAPHDB_ASSIGN_OR_RETURN(const LogicalKey key, storage::ParseLogicalKey(write.key()));
     if (key.tag == Tag::kNode) return absl::StrCat("node ", key.node.value(), " exists already");

@@ -48,7 +48,11 @@ class Sweep {
     ++visited_;
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, IsTombstone(key, value));
     step_.after.assign(key.data(), key.size());
-    Judge(ts, tombstone);
+    if (options_.is_obsolete != nullptr && options_.is_obsolete(logical)) {
+      Collect(step_.after);
+    } else {
+      Judge(ts, tombstone);
+    }
     newer_ = ts;
     return true;
   }

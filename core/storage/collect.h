@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,8 @@ namespace graphdb::storage {
 struct CollectOptions {
   Timestamp floor;
   size_t entries_max = 0;  // versions that a step looks at; > 0
+  // If set, selects logical keys that nobody reads any more. All their versions go.
+  std::function<bool(absl::string_view)> is_obsolete = nullptr;
 };
 
 struct CollectStep {

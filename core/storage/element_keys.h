@@ -14,6 +14,11 @@ inline Tag TagOfKey(absl::string_view logical_key) {
   return static_cast<Tag>(logical_key[kKeyHeadBytes - 1]);
 }
 
+// Requires a valid logical key. Unique keys are derived data, which no copy of a graph carries.
+inline bool IsUniqueKey(absl::string_view logical_key) {
+  return TagOfKey(logical_key) == Tag::kUniqueKey;
+}
+
 // Requires a valid logical key.
 inline bool IsElementKey(absl::string_view logical_key) {
   constexpr size_t kDirectionOffset = kKeyHeadBytes + 2 + 8;  // after the slot and the node

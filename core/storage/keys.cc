@@ -18,14 +18,14 @@ constexpr size_t kTypeBytesMax = 0xffff;
 constexpr size_t kIdBytes = 8;
 constexpr size_t kSlotBytes = 2;
 
-constexpr Tag kLogicalTags[] = {Tag::kEdge, Tag::kNode, Tag::kRelationship};
+constexpr Tag kLogicalTags[] = {Tag::kEdge, Tag::kNode, Tag::kRelationship, Tag::kUniqueKey};
 constexpr Tag kWrappedTags[] = {Tag::kReadIntent, Tag::kWriteIntent};
 constexpr Tag kSlotTags[] = {Tag::kDedupe, Tag::kRangeIntent, Tag::kTxnRecord, Tag::kSlotMeta};
 constexpr Tag kShardTags[] = {Tag::kChangeLog, Tag::kFilterIntent, Tag::kPropertyIndex,
                               Tag::kJournal,   Tag::kCount,        Tag::kLabelIndex,
                               Tag::kShardMeta};
 // Without keys of their own yet; laid out as slot-keyed, so they are owned and moved.
-constexpr Tag kReservedTags[] = {Tag::kDegree, Tag::kUniqueIndex};
+constexpr Tag kReservedTags[] = {Tag::kDegree};
 
 template <size_t kCount>
 bool IsOneOf(Tag tag, const Tag (&tags)[kCount]) {
@@ -129,6 +129,11 @@ absl::StatusOr<LogicalKey> ReadLogicalKey(absl::string_view key, ByteReader* in)
     out.relationship = RelationshipId(id);
     return out;
   }
+  if (out.tag == Tag::kUniqueKey) {
+    out.value.high = id;
+    if (in->Big64(&out.value.low) && in->Big64(&out.generation)) return out;
+    return NotAKey(key, "a unique key is cut short");
+  }
   out.node = ElementId(id);
   if (out.tag == Tag::kEdge && !ReadEdgeRest(in, &out)) return NotAKey(key, "an edge cut short");
   return out;
@@ -140,6 +145,8 @@ std::string DescribeLogical(const LogicalKey& key) {
       return absl::StrCat("node ", key.node.value());
     case Tag::kRelationship:
       return absl::StrCat("relationship ", key.relationship.value());
+    case Tag::kUniqueKey:
+      return absl::StrCat("unique key ", key.value.ToHex(), " of set ", key.generation);
     default:
       return absl::StrCat(key.outgoing ? "out " : "in ", key.node.value(),
                           key.outgoing ? " -" : " <-", absl::Utf8SafeCEscape(key.type),
@@ -175,6 +182,12 @@ std::string InKey(const graph::Relationship& r) {
 std::string RelationshipKey(RelationshipId id) {
   std::string key = Head(Tag::kRelationship, SlotOf(id));
   PutBig64(&key, id.value());
+  return key;
+}
+
+std::string UniqueKey(const Hash128& value, uint64_t generation) {
+  std::string key = Head(Tag::kUniqueKey, SlotOfRaw(value.high));
+  for (const uint64_t number : {value.high, value.low, generation}) PutBig64(&key, number);
   return key;
 }
 
@@ -228,6 +241,8 @@ std::string LogicalKey::Encode() const {
       return NodeKey(node);
     case Tag::kRelationship:
       return RelationshipKey(relationship);
+    case Tag::kUniqueKey:
+      return UniqueKey(value, generation);
     default:
       GRAPHDB_CHECK(tag == Tag::kEdge);
       return EdgeKey(node, outgoing ? kOut : kIn, type, other, relationship);
@@ -316,6 +331,14 @@ std::vector<KeyRange> OwnedRanges(ShardId shard, const SlotSet& slots) {
   std::sort(out.begin(), out.end(),
             [](const KeyRange& a, const KeyRange& b) { return a.begin < b.begin; });
   return out;
+}
+
+std::string DescribeForUsers(absl::string_view logical_key) {
+  const LogicalKey key = ParseLogicalKey(logical_key).value_or(LogicalKey());
+  if (key.tag == Tag::kUniqueKey) return "a unique value";
+  if (key.tag == Tag::kNode) return absl::StrCat("node ", key.node.value());
+  if (key.tag == Tag::kEdge) return absl::StrCat("relationships of node ", key.node.value());
+  return absl::StrCat("relationship ", key.relationship.value());
 }
 
 std::string DescribeKey(absl::string_view key) {

@@ -9,6 +9,7 @@
 //     out edge      0 'E' slot start 0 type end   relationship
 //     in edge       0 'E' slot end   1 type start relationship
 //     by id         0 'R' slot relationship
+//     unique key    0 'U' slot hash generation
 //   slot-keyed      0 tag slot suffix       what moves with a slot, suffix by its owner
 //   wrapped         0 tag <logical key from its tag on> suffix    intents on a key
 //   shard-keyed     0 tag shard suffix      what belongs to a group
@@ -30,6 +31,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/hash128.h"
 #include "core/base/ids.h"
 #include "core/graph/element.h"
 #include "core/storage/slots.h"
@@ -53,7 +55,7 @@ enum class Tag : char {
   kRangeIntent = 'Q',    // slot-keyed
   kRelationship = 'R',   // logical
   kTxnRecord = 'T',      // slot-keyed, by the slot of the home key (rule T6)
-  kUniqueIndex = 'U',    // reserved
+  kUniqueKey = 'U',      // logical
   kWriteIntent = 'W',    // wrapped
   kSlotMeta = 'X',       // slot-keyed: floors and whatever else moves with a slot
   kNodeLocal = 'Z',      // node-keyed
@@ -78,9 +80,10 @@ std::string NodeKey(ElementId id);
 std::string OutKey(const graph::Relationship& r);  // at the start node's slot
 std::string InKey(const graph::Relationship& r);   // at the end node's slot
 std::string RelationshipKey(RelationshipId id);
+std::string UniqueKey(const Hash128& value, uint64_t generation);  // at the slot of `value.high`
 
 // Ranges of logical keys. kBoth: out edges first, then in edges.
-KeyRange LogicalRange(Tag tag, SlotRange slots);  // kNode, kEdge or kRelationship
+KeyRange LogicalRange(Tag tag, SlotRange slots);  // of a logical tag
 inline KeyRange NodeRange(SlotRange slots) { return LogicalRange(Tag::kNode, slots); }
 KeyRange EdgeRange(ElementId node, graph::Direction direction);
 // CHECKs direction != kBoth: of one type they are two ranges.
@@ -96,13 +99,15 @@ struct EdgeLists {
 absl::StatusOr<EdgeLists> EdgeListsOf(absl::string_view edge_key);
 
 struct LogicalKey {
-  Tag tag = Tag::kNode;  // kNode, kEdge or kRelationship
+  Tag tag = Tag::kNode;  // a logical one
   Slot slot;
   ElementId node;               // kNode, kEdge: whose slot it is
   bool outgoing = false;        // kEdge
   std::string type;             // kEdge
   ElementId other;              // kEdge: the far end
   RelationshipId relationship;  // kEdge, kRelationship
+  Hash128 value;                // kUniqueKey
+  uint64_t generation = 0;      // kUniqueKey
 
   std::string Encode() const;
   friend bool operator==(const LogicalKey&, const LogicalKey&) = default;
@@ -136,5 +141,7 @@ std::vector<KeyRange> OwnedRanges(ShardId shard, const SlotSet& slots);
 
 // For traces and error messages; never fails.
 std::string DescribeKey(absl::string_view key);
+// Names the element that a logical key belongs to, such as "relationships of node 7".
+std::string DescribeForUsers(absl::string_view logical_key);
 
 }  // namespace graphdb::storage

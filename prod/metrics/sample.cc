@@ -57,6 +57,15 @@ void AddWork(const Sample& sample, Families* out) {
   out->Counter("graphdb_slow_statements_total",
                "Statements that took at least query.slow_threshold",
                static_cast<double>(sample.slow_statements));
+  out->Counter("graphdb_transaction_conflicts_total", "Attempts to commit that lost a conflict",
+               static_cast<double>(sample.conflicts));
+  out->Counter("graphdb_transaction_reservations_total",
+               "Requests that reserved their data after a conflict",
+               static_cast<double>(sample.reservations));
+  out->Gauge("graphdb_requests_waiting_for_turn", "Requests that wait after a conflict",
+             static_cast<double>(sample.requests_waiting_for_turn));
+  out->Counter("graphdb_turn_wait_seconds_total", "Time that requests have waited after conflicts",
+               static_cast<double>(sample.waited_for_turn_ns) / 1e9);
   out->Gauge("graphdb_worker_jobs_queued", "Jobs that wait for a worker thread",
              static_cast<double>(sample.worker_jobs_queued));
   out->Gauge("graphdb_storage_write_stall", "1 while applying waits for flushes or compactions",

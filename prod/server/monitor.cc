@@ -45,6 +45,10 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->memory_refusals = work.memory_refusals_total;
   sample->statements_stopped = work.stopped_total;
   sample->slow_statements = work.slow_total;
+  sample->conflicts = work.conflicts_total;
+  sample->reservations = work.reservations_total;
+  sample->requests_waiting_for_turn = work.waiting_for_turn;
+  sample->waited_for_turn_ns = work.waited_for_turn_ns_total;
 }
 
 // Empty if the node is ready.

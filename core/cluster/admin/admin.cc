@@ -12,6 +12,7 @@
 #include "core/cluster/live/side.h"
 #include "core/cluster/replica/replica_scan.h"
 #include "core/cluster/schema/advance.h"
+#include "core/cluster/schema/key_sets.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -72,6 +73,11 @@ void Admin::TickAsMetaLeader() {
       !GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
     advancing_schema_ = true;
     Spawn(schema::AdvanceAll(context_), [this](const absl::Status&) { advancing_schema_ = false; });
+  }
+  if (!advancing_keys_ && schema::HasKeyWork(context_.host.Meta()) &&
+      !GRAPHDB_MUTANT("rule-X7.leader-builds")) {
+    advancing_keys_ = true;
+    Spawn(schema::AdvanceKeySets(context_), [this](bool) { advancing_keys_ = false; });
   }
   if (ending_import_ || context_.host.Meta().copy().phase() != v1::COPY_ENDING) return;
   ending_import_ = true;

@@ -47,6 +47,7 @@ class Admin {
   // The running scans, by their encoded request, with the repeated requests that wait for them.
   std::map<std::string, std::vector<Completion<control::NodeAnswer>>> scans_;
   bool advancing_schema_ = false;
+  bool advancing_keys_ = false;
   bool ending_import_ = false;
 };
 

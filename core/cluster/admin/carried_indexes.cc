@@ -75,7 +75,7 @@ Definitions IndexesAfterImport(const v1::MetaStateView& meta) {
 }
 
 Task<absl::Status> AdoptImportedIndexes(const control::Context& context, v1::CopyState copy) {
-  if (!copy.has_next_indexes() || copy.aborted()) co_return absl::OkStatus();
+  if (!copy.has_next_indexes() || copy.aborted()) co_return co_await schema::RetireKeySets(context);
   for (;;) {  // repeats only after a change of the schema
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
     if (meta.copy().revision() != copy.revision()) co_return absl::OkStatus();

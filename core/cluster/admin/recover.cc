@@ -14,6 +14,7 @@
 #include "core/cluster/admin/history.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
+#include "core/cluster/control/schema_store.h"
 #include "core/cluster/members/edits.h"
 #include "core/cluster/topology/placement.h"
 #include "core/shard/meta_state_machine.h"
@@ -258,6 +259,8 @@ control::JobResult Recover(control::JobRef job) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Force(context, of_meta));
   // Before any shard serves again, so that a lost node that returns is turned away.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await RetireLost(context, lost));
+  // A shard may lose a node whose unique key another shard keeps, or the reverse.
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await schema::RetireKeySets(context));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForceInNewHistory(context, of_shards, plan));
   plan->set_applied(true);
   co_return response;

@@ -51,6 +51,11 @@ struct WorkStats {
   uint64_t memory_refusals_total = 0;
   uint64_t stopped_total = 0;  // by a timeout, a disconnect or TERMINATE TRANSACTION
   uint64_t slow_total = 0;
+  // As in txn::ContentionStats.
+  uint64_t conflicts_total = 0;
+  uint64_t reservations_total = 0;
+  uint64_t waiting_for_turn = 0;
+  uint64_t waited_for_turn_ns_total = 0;
 };
 
 }  // namespace graphdb::cluster

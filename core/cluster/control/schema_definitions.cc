@@ -27,7 +27,7 @@ bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema*
     index->set_created(next->revision());
     if (definition.unique) next->set_enforced_since(next->revision());
   }
-  return changed;
+  return RetireKeySets(next) || changed;
 }
 
 absl::Status CheckDefinition(const v1::IndexDefinition& definition) {

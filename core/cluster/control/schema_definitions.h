@@ -26,7 +26,8 @@ v1::IndexDefinitions InForce(const v1::Schema& schema);
 std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta);
 
 // Makes `definitions`, which are sorted by name, those of `next`, and returns whether that changes
-// it. The constraints are trusted to hold. `next` already has its new revision.
+// it. The constraints are trusted to hold, and their unique keys are retired. `next` already has
+// its new revision.
 bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next);
 
 }  // namespace graphdb::cluster::schema

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+
 namespace graphdb::cluster::schema {
 namespace {
 
@@ -73,10 +75,36 @@ const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view nam
 }
 
 void RemoveIndex(const std::string& name, v1::Schema* schema) {
+  const v1::SchemaIndex* const index = FindIndex(*schema, name);
+  for (v1::KeySet& set : *schema->mutable_key_sets()) {
+    if (index != nullptr && index->definition().unique() &&
+        index->definition().label() == set.label() &&
+        absl::c_equal(index->definition().properties(), set.properties())) {
+      set.set_retired(true);
+    }
+  }
   auto& indexes = *schema->mutable_indexes();
   indexes.erase(std::remove_if(indexes.begin(), indexes.end(),
                                [&](const auto& one) { return one.definition().name() == name; }),
                 indexes.end());
+}
+
+bool RetireKeySets(v1::Schema* schema) {
+  bool changed = false;
+  for (v1::KeySet& set : *schema->mutable_key_sets()) {
+    changed = changed || !set.retired();
+    set.set_retired(true);
+  }
+  for (v1::SchemaIndex& index : *schema->mutable_indexes()) {
+    changed = changed || index.has_duplicates();
+    index.clear_has_duplicates();
+  }
+  return changed;
+}
+
+Task<absl::Status> RetireKeySets(const control::Context& context) {
+  const Edit retire = [](v1::Schema* next) { return RetireKeySets(next); };
+  co_return (co_await Update(context, retire)).status();
 }
 
 }  // namespace graphdb::cluster::schema

@@ -33,6 +33,12 @@ Task<absl::StatusOr<control::ControlReplies>> Publish(const control::Context& co
 
 // Null if there is none.
 const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view name);
+// Also retires the unique keys of a constraint.
 void RemoveIndex(const std::string& name, v1::Schema* schema);
+
+// For a graph that changes without its unique keys, which are then built again (rule X7). Returns
+// whether that changes `schema`.
+bool RetireKeySets(v1::Schema* schema);
+Task<absl::Status> RetireKeySets(const control::Context& context);
 
 }  // namespace graphdb::cluster::schema

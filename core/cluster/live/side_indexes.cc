@@ -149,6 +149,7 @@ Task<absl::Status> RevalidateConstraints(const Context& context, v1::LiveRole ro
   const schema::Edit revalidate = [&left](v1::Schema* next) {
     if (Equal(next->origin(), left)) return false;
     *next->mutable_origin() = left;
+    schema::RetireKeySets(next);
     for (v1::SchemaIndex& index : *next->mutable_indexes()) {
       if (!index.definition().unique()) continue;
       index.set_phase(v1::INDEX_VALIDATING);

@@ -11,7 +11,6 @@
 #include "core/base/hash128.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/applied_record.h"
-#include "core/cypher/co_status.h"
 #include "core/env/workers.h"
 #include "core/graph/element_digest.h"
 #include "core/shard/intents.h"

@@ -10,6 +10,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_store.h"
+#include "core/cluster/schema/key_sets.h"
 #include "core/shard/node_filter.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/uniqueness.h"
@@ -98,6 +99,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
       } else if (now.definition().unique() && now.phase() == v1::INDEX_BUILDING) {
         now.set_phase(v1::INDEX_VALIDATING);
         next->set_enforced_since(next->revision());
+        if (meta.cluster_version() >= shard::kKeysClusterVersion) AddKeySets(next);
       } else {
         now.set_phase(v1::INDEX_ONLINE);
       }

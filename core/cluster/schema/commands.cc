@@ -19,6 +19,7 @@
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
 #include "core/txn/client/moved.h"
+#include "core/txn/client/uniqueness.h"
 #include "core/txn/client/writes_disabled.h"
 
 namespace graphdb::cluster::schema {
@@ -85,6 +86,15 @@ absl::Status AcceptsWrites(const control::ControlReplies& replies) {
     }
   }
   return absl::OkStatus();
+}
+
+cypher::KeyState KeyStateOf(const v1::MetaStateView& meta, const v1::SchemaIndex& index) {
+  if (meta.cluster_version() < shard::kKeysClusterVersion || index.has_duplicates()) {
+    return cypher::KeyState::kUnavailable;
+  }
+  const v1::KeySet* const set = txn::FindKeySet(meta.schema(), index.definition());
+  return set != nullptr && set->complete_from() != 0 ? cypher::KeyState::kOnline
+                                                     : cypher::KeyState::kPopulating;
 }
 
 class Commands final : public cypher::SchemaCommands {
@@ -158,7 +168,7 @@ class Commands final : public cypher::SchemaCommands {
     std::vector<cypher::IndexInfo> all = {{{kLabelIndexName, "", {}}, 0, labels == 100, labels}};
     for (const v1::SchemaIndex& index : meta.schema().indexes()) {
       all.push_back({FromProto(index.definition()), all.size(), index.phase() == v1::INDEX_ONLINE,
-                     PercentBuilt(replies, index.definition().name())});
+                     PercentBuilt(replies, index.definition().name()), KeyStateOf(meta, index)});
     }
     std::sort(all.begin(), all.end(),
               [](const auto& a, const auto& b) { return a.definition.name < b.definition.name; });

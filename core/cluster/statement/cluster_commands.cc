@@ -27,7 +27,7 @@ class Commands final : public cypher::TransactionCommands {
       for (const v1::RunningStatement& running : answer->statements().statements()) {
         all.push_back({running.id(), context_.NodeName(NodeId(node)), running.text(),
                        running.status(), running.started_unix_ms(), running.elapsed_ms(),
-                       running.memory_bytes()});
+                       running.memory_bytes(), running.conflicts(), running.waiting_for()});
       }
     }
     co_return all;

@@ -82,7 +82,16 @@ PlanOr Gateway::PlanOf(const v1::QueryRequest& query) {
 }
 
 size_t Gateway::running() const { return registry_->running(); }
-WorkStats Gateway::work() const { return registry_->Stats(); }
+
+WorkStats Gateway::work() const {
+  WorkStats stats = registry_->Stats();
+  const txn::ContentionStats& contention = transactions_.contention();
+  stats.conflicts_total = contention.conflicts_total;
+  stats.reservations_total = contention.reservations_total;
+  stats.waiting_for_turn = contention.waiting;
+  stats.waited_for_turn_ns_total = contention.waited_ns_total;
+  return stats;
+}
 
 v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
   v1::NodeResponse response;

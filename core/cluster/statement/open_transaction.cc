@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/cluster/api/client_call.h"
-#include "core/cypher/co_status.h"
 #include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster::statement {

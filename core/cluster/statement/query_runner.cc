@@ -4,14 +4,15 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "core/base/status_macros.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/result_stream.h"
 #include "core/cluster/statement/worker_transaction.h"
-#include "core/cypher/co_status.h"
 #include "core/cypher/datum_proto.h"
 #include "core/cypher/error.h"
 #include "core/cypher/query.h"
@@ -88,8 +89,9 @@ class QueryRun {
   txn::AsyncOr<std::string> Attempt(txn::GraphTransaction& transaction);
   // May end on a worker.
   txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction);
-  // One transaction of CALL { } IN TRANSACTIONS.
-  Task<absl::Status> RunInner(cypher::InnerBody body);
+  // Transactions of CALL { } IN TRANSACTIONS that run at the same time.
+  Task<std::vector<absl::Status>> RunInners(std::vector<cypher::InnerBody> bodies);
+  Task<absl::Status> RunInner(cypher::InnerBody body, uint64_t session);
   txn::AsyncOr<std::string> AttemptInner(const cypher::InnerBody& body,
                                          txn::GraphTransaction& transaction);
   txn::AsyncOr<txn::RunOutcome> RunStep();
@@ -108,6 +110,7 @@ class QueryRun {
   bool discarded_ = false;  // execution was ended early, because the client wants no more rows
   bool plan_as_profile_ = false;
   bool on_system_database_ = false;
+  statement::Baton baton_;
   absl::Status last_error_;  // of the attempt before
 };
 
@@ -155,7 +158,9 @@ cypher::ExecuteOptions QueryRun::Options() {
   options.server = hooks_.server.get();
   options.on_system_database = on_system_database_;
   if (hooks_.open == nullptr) {
-    options.run_transaction = [this](cypher::InnerBody body) { return RunInner(std::move(body)); };
+    options.run_transactions = [this](std::vector<cypher::InnerBody> bodies) {
+      return RunInners(std::move(bodies));
+    };
   }
   options.yield = [this] { return Yield(); };
   options.yield_now = [this] { return MustSend() || statement_.SliceIsOver(); };
@@ -212,21 +217,44 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
 
 txn::AsyncOr<std::string> QueryRun::AttemptInner(const cypher::InnerBody& body,
                                                  txn::GraphTransaction& transaction) {
-  const auto graph = statement::Adapt(statement_, transaction, LargeRead());
-  const absl::Status status = co_await body(*graph);
+  co_await baton_.Take();
+  auto graph = statement::Adapt(statement_, transaction, LargeRead(), &baton_);
+  absl::Status status = co_await body(*graph);
   co_await statement_.ToLoop();
+  graph.reset();
+  if (status.ok()) {
+    (void)statement_.Unread();
+    status = statement_.stopped();
+  }
+  if (status.ok() && transaction.has_writes()) statement_.NotePartialEffect();
+  baton_.Pass();
   GRAPHDB_CO_RETURN_IF_ERROR(status);
-  (void)statement_.Unread();
-  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
-  if (transaction.has_writes()) statement_.NotePartialEffect();
   co_return std::string();
 }
 
-Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body) {
+Task<std::vector<absl::Status>> QueryRun::RunInners(std::vector<cypher::InnerBody> bodies) {
   co_await statement_.ToLoop();
+  // A body that has begun may use the random numbers on a worker.
+  std::vector<uint64_t> sessions(bodies.size());
+  for (uint64_t& session : sessions) session = hooks_.random.Next() | 1;
+  std::vector<Completion<absl::Status>> ends(bodies.size());
+  for (size_t i = 0; i < bodies.size(); ++i) {
+    Spawn(RunInner(std::move(bodies[i]), sessions[i]),
+          [end = ends[i]](absl::Status status) mutable { end.Resolve(std::move(status)); });
+  }
+  std::vector<absl::Status> statuses;
+  for (Completion<absl::Status>& end : ends) {
+    absl::Status status = co_await end;
+    statuses.push_back(std::move(status));
+  }
+  (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
+  co_return statuses;
+}
+
+Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body, uint64_t session) {
   GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
   txn::RunRequest how;
-  how.session = hooks_.random.Next() | 1;
+  how.session = session;
   how.sequence = 1;
   how.control = statement_.control();
   const txn::TransactionManager::Body attempt = [&](txn::GraphTransaction& transaction) {
@@ -238,7 +266,6 @@ Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body) {
     (void)co_await statement_.Pause(kSettlePause);
     status = (co_await manager_->Run(how, attempt)).status();
   }
-  (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
   co_return statement_.stopped().ok() ? status : statement_.stopped();
 }
 

@@ -23,8 +23,10 @@ std::string Shortened(const std::string& text) {
   return absl::StrCat(absl::string_view(text).substr(0, end), "...");
 }
 
-const char* StatusOf(const Statement& statement) {
+std::string StatusOf(const Statement& statement) {
   if (!statement.stopped().ok() && !statement.may_commit()) return "Stopping";
+  const std::string& blocker = statement.control()->contention.blocked_by;
+  if (!blocker.empty()) return absl::StrCat("Blocked by: [", blocker, "]");
   switch (statement.phase()) {
     case Statement::Phase::kWaitingForMemory:
       return "Waiting for memory";
@@ -59,6 +61,7 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
       entry->default_timeout ? default_ms : std::min(request.timeout_ms(), kTimeoutMsMax);
   const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
   entry->statement.control()->deadline = entry->started + timeout;
+  if (entry->statement.may_write()) entry->statement.control()->contention.name = IdOf(*entry);
   entry->timer =
       env_.scheduler.After(timeout, "client.timeout", [this, entry] { OnTimeout(entry); });
   entry->request_bytes = request.ByteSizeLong() * kMemoryPerRequestByte;
@@ -192,6 +195,9 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
     shown->set_started_unix_ms(now_unix_ms - elapsed_ms);
     shown->set_elapsed_ms(static_cast<uint64_t>(elapsed_ms));
     shown->set_memory_bytes(entry->statement.memory_bytes());
+    const txn::Contention& contention = entry->statement.control()->contention;
+    shown->set_conflicts(contention.conflicts);
+    if (!contention.blocked_by.empty()) shown->set_waiting_for(contention.resource);
   }
   return list;
 }

@@ -5,7 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/cover.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/datum_proto.h"
 
 namespace graphdb::cluster::statement {

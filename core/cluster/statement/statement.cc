@@ -66,8 +66,18 @@ void Statement::TimeOut(uint32_t timeout_ms) {
       phase_ == Phase::kWaitingForMemory   ? " while it waited for room in query.memory_budget"
       : phase_ == Phase::kWaitingForClient ? " while it waited for the client to read the result"
                                            : "";
-  Stop(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT,
-       absl::StrCat("timed out after ", timeout_ms, " ms", why));
+  std::string what = absl::StrCat("timed out after ", timeout_ms, " ms", why);
+  const txn::Contention& contention = control_->contention;
+  if (!contention.blocked_by.empty()) {
+    absl::StrAppend(&what, " while it waited for ", contention.blocked_by, " (",
+                    contention.resource, ")");
+  }
+  if (contention.conflicts > 0) {
+    absl::StrAppend(&what, ", having lost ", contention.conflicts,
+                    contention.conflicts == 1 ? " conflict" : " conflicts",
+                    " with other transactions");
+  }
+  Stop(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT, what);
 }
 
 void Statement::Terminate() {

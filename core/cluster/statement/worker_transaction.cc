@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -33,33 +33,38 @@ size_t ElementsOf(const txn::ReducedPage& page) {
 
 class WorkerTransaction final : public txn::GraphTransaction {
  public:
-  WorkerTransaction(Statement& statement, GraphTransaction& inner, size_t large_read)
-      : statement_(statement), inner_(inner), large_read_(large_read) {}
+  WorkerTransaction(Statement& statement, GraphTransaction& inner, size_t large_read, Baton* baton)
+      : statement_(statement), inner_(inner), large_read_(large_read), baton_(baton) {}
+  ~WorkerTransaction() override {
+    if (baton_ != nullptr) baton_->transaction_bytes() -= held_bytes_;
+  }
 
   AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override {
-    return Call(&GraphTransaction::GetNodes, std::move(ids));
+    return Call</*kPasses=*/true>(&GraphTransaction::GetNodes, std::move(ids));
   }
   AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids) override {
-    return Call(&GraphTransaction::GetNodeRecords, std::move(ids));
+    return Call</*kPasses=*/true>(&GraphTransaction::GetNodeRecords, std::move(ids));
   }
   AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override {
-    return Call(&GraphTransaction::GetRelationships, std::move(ids));
+    return Call</*kPasses=*/true>(&GraphTransaction::GetRelationships, std::move(ids));
   }
   AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch search,
                                    std::optional<std::string> cursor) override {
-    return Call(&GraphTransaction::FindNodes, std::move(search), std::move(cursor));
+    return Call</*kPasses=*/true>(&GraphTransaction::FindNodes, std::move(search),
+                                  std::move(cursor));
   }
   AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch search, std::string program,
                                         std::optional<std::string> cursor) override {
-    return Call(&GraphTransaction::ReduceNodes, std::move(search), std::move(program),
-                std::move(cursor));
+    return Call</*kPasses=*/true>(&GraphTransaction::ReduceNodes, std::move(search),
+                                  std::move(program), std::move(cursor));
   }
   AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec spec) override {
     return Call(&GraphTransaction::Count, std::move(spec));
   }
   AsyncOr<txn::NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) override {
-    return Call(&GraphTransaction::ScanNodes, std::move(label), std::move(cursor));
+    return Call</*kPasses=*/true>(&GraphTransaction::ScanNodes, std::move(label),
+                                  std::move(cursor));
   }
   AsyncOr<bool> Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) override {
     txn::RelationshipSink counted = [this, sink = std::move(sink)](size_t i,
@@ -92,21 +97,33 @@ class WorkerTransaction final : public txn::GraphTransaction {
 
   // Only the calls above change these, so the statement's thread may read them.
   size_t MemoryBytes() const override { return inner_.MemoryBytes(); }
+  bool validates_reads() const override { return inner_.validates_reads(); }
   bool has_writes() const override { return inner_.has_writes(); }
   Timestamp start_ts() const override { return inner_.start_ts(); }
 
  private:
-  template <typename T, typename... Args>
+  absl::Status HoldMemory() {
+    uint64_t bytes = inner_.MemoryBytes();
+    if (baton_ != nullptr) {
+      baton_->transaction_bytes() += bytes - std::exchange(held_bytes_, bytes);
+      bytes = baton_->transaction_bytes();
+    }
+    return statement_.memory().Hold(Reservation::Part::kTransaction, bytes);
+  }
+
+  // Expand keeps the baton, because its sink is part of an operator.
+  template <bool kPasses = false, typename T, typename... Args>
   AsyncOr<T> Call(AsyncOr<T> (GraphTransaction::*method)(Args...), Args... args) {
     co_await statement_.ToLoop();
     absl::Status status = statement_.stopped();
     if (status.ok()) {
       AsyncOr<T> call = (inner_.*method)(std::move(args)...);
+      const bool passes = kPasses && baton_ != nullptr;
+      if (passes) baton_->Pass();
       absl::StatusOr<T> result = co_await call;
+      if (passes) co_await baton_->Take();
       const size_t expanded = std::exchange(expanded_, 0);
-      status = result.ok()
-                   ? statement_.memory().Hold(Reservation::Part::kTransaction, inner_.MemoryBytes())
-                   : result.status();
+      status = result.ok() ? HoldMemory() : result.status();
       if (status.ok()) {
         if (expanded + ElementsOf(*result) >= large_read_) co_await statement_.ToWorker();
         co_return result;
@@ -119,7 +136,9 @@ class WorkerTransaction final : public txn::GraphTransaction {
   Statement& statement_;
   GraphTransaction& inner_;
   const size_t large_read_;
-  size_t expanded_ = 0;  // by the call under way
+  Baton* const baton_;
+  uint64_t held_bytes_ = 0;  // its share of the baton's
+  size_t expanded_ = 0;      // by the call under way
 };
 
 class WorkerSchema final : public cypher::SchemaCommands {
@@ -177,8 +196,8 @@ class WorkerTransactionCommands final : public cypher::TransactionCommands {
 }  // namespace
 
 std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
-                                             size_t large_read) {
-  return std::make_unique<WorkerTransaction>(statement, inner, large_read);
+                                             size_t large_read, Baton* baton) {
+  return std::make_unique<WorkerTransaction>(statement, inner, large_read, baton);
 }
 
 std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner) {

@@ -10,6 +10,7 @@
 
 #include <memory>
 
+#include "core/cluster/statement/baton.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/system_commands.h"
 #include "core/txn/client/graph_transaction.h"
@@ -18,8 +19,9 @@ namespace graphdb::cluster::statement {
 
 // It also charges the transaction's buffers to the statement. After a read that returns at least
 // `large_read` elements, the statement continues on a worker.
+// The caller holds `baton`, if there is one. Reads pass it on while they wait.
 std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
-                                             size_t large_read);
+                                             size_t large_read, Baton* baton = nullptr);
 
 // These return null if `inner` is null.
 std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner);

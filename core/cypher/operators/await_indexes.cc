@@ -8,8 +8,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/builtin_procedures.h"
-#include "core/cypher/co_status.h"
 #include "core/cypher/error.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"

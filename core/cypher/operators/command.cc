@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/civil_time.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
@@ -170,8 +170,10 @@ class Command : public Operator {
     const Datum properties = ListOrNull(index.properties);
     if (command_.kind == Kind::kShowConstraints) {
       if (!index.unique) return;
+      static constexpr const char* kKeyStates[] = {"ONLINE", "POPULATING", "UNAVAILABLE"};
       return Add({Number(info.id), name, Datum::String("UNIQUENESS"), node, labels, properties,
-                  name, CreateStatement(index)});
+                  name, CreateStatement(index),
+                  Datum::String(kKeyStates[static_cast<size_t>(info.keys)])});
     }
     const std::string type = index.properties.empty() ? "LOOKUP" : "RANGE";
     if (!command_.type.empty() && command_.type != type) return;
@@ -192,7 +194,8 @@ class Command : public Operator {
     if (!named && !command_.arguments.empty()) return;
     Add({Datum::String(info.id), Datum::String(info.node), Datum::String(info.text),
          Datum::String(info.status), TimeText(info.started_unix_ms), Number(info.elapsed_ms),
-         Number(info.memory_bytes)});
+         Number(info.memory_bytes), Number(info.conflicts),
+         info.waiting_for.empty() ? Datum() : Datum::String(info.waiting_for)});
   }
 
   Task<absl::Status> Terminate() {

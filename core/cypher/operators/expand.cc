@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/operators/hops.h"
 #include "core/cypher/operators/nodes.h"

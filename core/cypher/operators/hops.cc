@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -14,6 +14,8 @@ constexpr size_t kListBytes = 64;
 constexpr size_t kChargeStepBytes = 16u << 10;
 // Above it, a LIMIT is served by reading page by page.
 constexpr uint64_t kReadAtOnceMax = 16'384;
+// A join with more pairs is cheaper by whole lists, which it uses many times.
+constexpr size_t kPairsMax = 200'000;
 
 bool ByOther(const Edge& a, const Edge& b) { return a.other < b.other; }
 
@@ -45,7 +47,8 @@ Adjacency::Adjacency(ExecutionContext& context, graph::Direction direction,
       direction_(direction),
       types_(types),
       use_(use),
-      window_(kBatchesPerRead * context.limits().batch_rows) {}
+      window_(kBatchesPerRead * context.limits().batch_rows),
+      pairs_left_(context.validates_reads() ? kPairsMax : 0) {}
 
 void Adjacency::ReadAtMost(uint64_t relationships) {
   if (relationships <= kReadAtOnceMax) enough_ = relationships;
@@ -64,9 +67,11 @@ std::vector<ElementId> Adjacency::Missing(const std::vector<ElementId>& from, si
   return ids;
 }
 
-txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block) {
+txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block,
+                                   std::vector<ElementId> to) {
   txn::ExpandSpec spec;
   spec.from = ids;
+  spec.to = std::move(to);
   spec.direction = direction_;
   spec.types = types_;
   spec.enough = enough_;
@@ -132,6 +137,35 @@ txn::AsyncOr<EdgeList> Adjacency::Load(const std::vector<ElementId>& from, size_
   }
 }
 
+const EdgeList* Adjacency::FindPair(ElementId from, ElementId to) const {
+  return pairs_.Find(std::pair(from, to));
+}
+
+txn::AsyncOr<bool> Adjacency::LoadPairs(const std::vector<ElementId>& from,
+                                        const std::vector<ElementId>& to, size_t first) {
+  pairs_.Clear();
+  std::vector<ElementId> starts;
+  std::vector<ElementId> ends;
+  LookupMap<std::pair<ElementId, ElementId>, bool> taken;
+  for (size_t i = first; i < from.size() && starts.size() < window_; ++i) {
+    if (!taken.Insert({from[i], to[i]}, true)) continue;
+    starts.push_back(from[i]);
+    ends.push_back(to[i]);
+  }
+  const auto block = std::make_shared<Block>(context_, starts.size());
+  const auto cursor = std::make_shared<txn::ExpandCursor>();
+  bool fits = true;
+  do {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(fits, co_await Read(starts, cursor, *block, ends));
+    fits = fits && block->charge.bytes() <= context_.buffer_bytes();
+  } while (fits && cursor->more);
+  pairs_left_ -= fits ? std::min(pairs_left_, starts.size()) : pairs_left_;
+  for (size_t i = 0; fits && i < starts.size(); ++i) {
+    pairs_.Insert({starts[i], ends[i]}, Block::Share(block, i, sorted_));
+  }
+  co_return fits;
+}
+
 txn::AsyncOr<EdgeList> Adjacency::ReadOn(ElementId id, Cursor* rest) {
   const std::vector<ElementId> ids(1, id);
   const auto block = std::make_shared<Block>(context_, 1);
@@ -159,6 +193,7 @@ bool EdgeWalk::NextList() {
   while (edge_ == end_) {
     if (rest_ != nullptr || next_ == from_.size() || paused()) return false;
     const EdgeList* list = adjacency_.cache_.Find(from_[next_]);
+    if (list == nullptr && !to_.empty()) list = adjacency_.FindPair(from_[next_], to_[next_]);
     if (list == nullptr) return false;
     ++next_;
     Enter(*list);
@@ -171,6 +206,11 @@ txn::AsyncOr<bool> EdgeWalk::Fill() {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await adjacency_.context_.Work(std::exchange(work_, 0)));
   if (was_paused || NextList() || paused()) co_return true;
   list_.reset();
+  if (rest_ == nullptr && next_ < to_.size() && adjacency_.pairs_left_ > 0 &&
+      !adjacency_.types_.empty()) {
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await adjacency_.LoadPairs(from_, to_, next_)).status());
+    co_return true;
+  }
   EdgeList list;
   if (rest_ != nullptr) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(list, co_await adjacency_.ReadOn(from_[index()], &rest_));

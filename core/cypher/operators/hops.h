@@ -53,9 +53,14 @@ class Adjacency {
   txn::AsyncOr<EdgeList> Load(const std::vector<ElementId>& from, size_t first, Cursor* rest);
   // The next page of a long list. It resets `rest` after the last one.
   txn::AsyncOr<EdgeList> ReadOn(ElementId id, Cursor* rest);
+  // Reads the relationships between the pairs from `first` on, as far as one call takes them.
+  txn::AsyncOr<bool> LoadPairs(const std::vector<ElementId>& from, const std::vector<ElementId>& to,
+                               size_t first);
+  const EdgeList* FindPair(ElementId from, ElementId to) const;
   std::vector<ElementId> Missing(const std::vector<ElementId>& from, size_t first) const;
   // One call. False if the lists of several nodes do not fit into the buffer.
-  txn::AsyncOr<bool> Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block);
+  txn::AsyncOr<bool> Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block,
+                          std::vector<ElementId> to = {});
 
   ExecutionContext& context_;
   const graph::Direction direction_;
@@ -67,6 +72,9 @@ class Adjacency {
   LookupMap<ElementId, EdgeList> cache_;
   size_t cached_bytes_ = 0;
   LookupMap<ElementId, bool> streamed_;
+  // A transaction that validates its reads asks for this many pairs before it reads whole lists.
+  size_t pairs_left_ = 0;
+  LookupMap<std::pair<ElementId, ElementId>, EdgeList> pairs_;  // of the last call
 };
 
 class EdgeWalk {

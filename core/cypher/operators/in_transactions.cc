@@ -1,11 +1,13 @@
 // CALL { } IN TRANSACTIONS. The clauses before it read the statement's snapshot. Each group of
 // their rows runs in a transaction and an ExecutionContext of its own, in which the elements of the
-// rows are read again.
+// rows are read again. With CONCURRENT, several groups begin together, and the next ones when all
+// of them have ended.
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"
@@ -14,6 +16,8 @@ namespace graphdb::cypher {
 namespace {
 
 constexpr uint64_t kRowsPerTransactionDefault = 1000;
+constexpr int64_t kConcurrencyDefault = 4;
+constexpr int64_t kConcurrencyMax = 64;  // query.concurrent_transactions_max
 
 // Replaces the elements in values by the records of another context.
 class Rebinder {
@@ -86,27 +90,53 @@ class InTransactionsOperator : public Operator {
     while (sent_ == results_.size()) {
       results_.clear();
       sent_ = 0;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeGroup());
-      if (group_.empty()) co_return false;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await RunGroup());
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeGroups());
+      if (groups_.empty()) co_return false;
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await RunGroups());
     }
     *out = std::move(results_[sent_++]);
     co_return true;
   }
 
  private:
+  struct Group {
+    Batch rows;
+    std::vector<Batch> results = {};  // these three are of the last attempt
+    Counters counters = {};
+    size_t memory_bytes = 0;
+  };
+
+  txn::AsyncOr<Datum> ValueOf(const Expr& constant) {
+    DatumList scratch(plan_.width);
+    Writer writer(context_);
+    co_return co_await writer.Value(constant, scratch.data());
+  }
+
+  Task<absl::Status> ChooseConcurrency() {
+    int64_t count = kConcurrencyDefault;
+    if (const Expr* const expr = plan_.batches->concurrency.get()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await ValueOf(*expr));
+      if (!value.is_integer() || value.integer() == 0) {
+        co_return RuntimeError("ArgumentError", "NumberOutOfRange",
+                               "CONCURRENT takes an integer other than 0", expr->begin);
+      }
+      count = value.integer() > 0 ? value.integer() : count + value.integer();
+    }
+    concurrency_ = static_cast<size_t>(std::clamp<int64_t>(count, 1, kConcurrencyMax));
+    co_return absl::OkStatus();
+  }
+
   Task<absl::Status> Start() {
-    if (!context_.options().run_transaction) {
+    if (!context_.options().run_transactions) {
       co_return RuntimeError("SemanticError", "InvalidClauseComposition",
                              "CALL { } IN TRANSACTIONS cannot run inside an explicit transaction",
                              plan_.query->begin);
     }
+    if (plan_.batches->concurrent) GRAPHDB_CO_RETURN_IF_ERROR(co_await ChooseConcurrency());
     group_rows_ = kRowsPerTransactionDefault;
     const Expr* const rows = plan_.batches->rows.get();
     if (rows == nullptr) co_return absl::OkStatus();
-    DatumList scratch(plan_.width);
-    Writer writer(context_);
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await writer.Value(*rows, scratch.data()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await ValueOf(*rows));
     if (!value.is_integer() || value.integer() < 1) {
       co_return RuntimeError("ArgumentError", "NumberOutOfRange",
                              "OF ... ROWS takes a positive integer", rows->begin);
@@ -115,12 +145,14 @@ class InTransactionsOperator : public Operator {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> TakeGroup() {
-    group_.Reset(plan_.width);
+  Task<absl::Status> TakeGroups() {
+    groups_.clear();
     charge_.Clear();
-    while (more_ && group_.rows() < group_rows_) {
+    const auto is_full = [this] { return groups_.back().rows.rows() == group_rows_; };
+    while (more_ && (groups_.size() < concurrency_ || !is_full())) {
       if (row_ < rows_.rows()) {
-        group_.Add(rows_.row(row_++));
+        if (groups_.empty() || is_full()) groups_.push_back({Batch(plan_.width)});
+        groups_.back().rows.Add(rows_.row(row_++));
         continue;
       }
       row_ = 0;
@@ -130,29 +162,43 @@ class InTransactionsOperator : public Operator {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> RunGroup() {
+  Task<absl::Status> RunGroups() {
     const bool started = !broken_;
-    absl::Status status;
+    std::vector<absl::Status> statuses(groups_.size());
     if (started) {
-      InnerBody body = [this](txn::GraphTransaction& transaction) { return Attempt(transaction); };
-      status = co_await context_.options().run_transaction(std::move(body));
+      std::vector<InnerBody> bodies;
+      bodies.reserve(groups_.size());
+      for (Group& group : groups_) {
+        bodies.emplace_back([this, &group](txn::GraphTransaction& transaction) {
+          return Attempt(transaction, group);
+        });
+      }
+      statuses = co_await context_.options().run_transactions(std::move(bodies));
     }
+    for (size_t i = 0; i < groups_.size(); ++i) {
+      GRAPHDB_CO_RETURN_IF_ERROR(Report(started, statuses[i], groups_[i]));
+    }
+    // This also ends a statement that has been stopped, whatever ON ERROR says.
+    co_return co_await context_.Work(context_.limits().yield_rows);
+  }
+
+  absl::Status Report(bool started, const absl::Status& status, Group& group) {
     const bool committed = started && status.ok();
-    if (committed) context_.counters += counters_;
-    if (!status.ok() && plan_.batches->on_error == InTransactions::OnError::kFail) co_return status;
+    if (committed) context_.counters += group.counters;
+    if (!status.ok() && plan_.batches->on_error == InTransactions::OnError::kFail) return status;
     if (!status.ok()) broken_ = plan_.batches->on_error == InTransactions::OnError::kBreak;
-    if (!committed) results_ = {group_};
+    if (!committed) group.results = {std::move(group.rows)};
     const Datum report = Datum::Map(
         {{"started", Datum::Boolean(started)},
          {"committed", Datum::Boolean(committed)},
          {"transactionId", Datum()},
          {"errorMessage", status.ok() ? Datum() : Datum::String(std::string(status.message()))}});
     const int slot = plan_.batches->status_slot;
-    for (Batch& batch : results_) {
+    for (Batch& batch : group.results) {
       for (size_t i = 0; slot != kNoSlot && i < batch.rows(); ++i) batch.row(i)[slot] = report;
+      results_.push_back(std::move(batch));
     }
-    // This also ends a statement that has been stopped, whatever ON ERROR says.
-    co_return co_await context_.Work(context_.limits().yield_rows);
+    return absl::OkStatus();
   }
 
   void RebindImports(Rebinder& rebinder, Batch& rows) const {
@@ -164,33 +210,36 @@ class InTransactionsOperator : public Operator {
   }
 
   // Runs again after a conflict.
-  Task<absl::Status> Attempt(txn::GraphTransaction& transaction) {
+  Task<absl::Status> Attempt(txn::GraphTransaction& transaction, Group& group) {
     ExecuteOptions options = context_.options();
     if (options.hold_memory) {
-      options.hold_memory = [this](size_t bytes) {
-        return context_.options().hold_memory(context_.memory_used() + bytes);
+      options.hold_memory = [this, &group](size_t bytes) {
+        group.memory_bytes = bytes;
+        size_t all = context_.memory_used();
+        for (const Group& one : groups_) all += one.memory_bytes;
+        return context_.options().hold_memory(all);
       };
     }
     ExecutionContext inner(transaction, *context_.eval().parameters, true, std::move(options));
-    Batch rows = group_;
+    Batch rows = group.rows;
     Rebinder rebinder(inner);
     RebindImports(rebinder, rows);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await rebinder.Read());
     if (rebinder.found_elements()) RebindImports(rebinder, rows);
     MemoryCharge charge(inner);
-    results_.clear();
+    group.results.clear();
     for (size_t i = 0; i < rows.rows(); ++i) {
       SubqueryRun run(inner, plan_, rows.row(i));
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await run.AddAll(charge, &results_));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await run.AddAll(charge, &group.results));
     }
     // The statement's snapshot may be older than the nodes that are returned.
-    for (const Batch& batch : results_) {
+    for (const Batch& batch : group.results) {
       for (size_t i = 0; i < batch.rows(); ++i) {
         for (const auto& [column, slot] : plan_.outputs) inner.WantAll(batch.row(i)[slot]);
       }
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await inner.FetchWanted());
-    counters_ = inner.counters;
+    group.counters = inner.counters;
     co_return inner.CheckDangling();
   }
 
@@ -201,10 +250,10 @@ class InTransactionsOperator : public Operator {
   Batch rows_;
   size_t row_ = 0;
   bool more_ = true;
-  Batch group_;
+  size_t concurrency_ = 1;
+  std::vector<Group> groups_;
   std::vector<Batch> results_;
   size_t sent_ = 0;
-  Counters counters_;  // of the last attempt
   bool broken_ = false;
 };
 

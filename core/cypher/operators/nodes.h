@@ -269,7 +269,8 @@ struct MergeNode : PlanNode {
   Patterns on_match;
   int argument = 0;
   const MergeClause* merge = nullptr;
-  bool batched = false;  // the pattern is one node with properties: a batch is searched at once
+  bool batched = false;   // the pattern is one node with properties: a batch is searched at once
+  bool by_pairs = false;  // likewise for one relationship between two bound nodes
   GRAPHDB_PLAN_NODE_METHODS;
 };
 

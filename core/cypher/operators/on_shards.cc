@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/datum_proto.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/fragment_format.h"
@@ -81,6 +81,7 @@ class OnShards : public Operator {
     search_.properties = plan_.search->properties;
     search_.ranges = std::move(terms->ranges);
     if (!search_.properties.empty() && search_.ranges.empty()) return false;
+    if (AsksForValues(*plan_.search)) txn::SetValues(std::move(terms->values), &search_);
     v1::QueryRequest request;
     request.set_text(plan_.program);
     for (size_t i = 0; i < plan_.values.size(); ++i) {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/compare.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
@@ -173,6 +173,25 @@ class NodeSearch : public Operator {
     co_return true;
   }
 
+  void JoinTerms() {
+    search_.values = nullptr;
+    if (!std::all_of(terms_.begin(), terms_.end(), [](const auto& terms) { return terms.ok(); })) {
+      search_.ranges = {graph::EqualRange({})};
+      return;
+    }
+    std::vector<graph::IndexRange> ranges;
+    std::vector<graph::ExactValue> values;
+    for (absl::StatusOr<SearchTerms>& terms : terms_) {
+      if (terms->values.empty())
+        ranges.insert(ranges.end(), terms->ranges.begin(), terms->ranges.end());
+      for (graph::ExactValue& value : std::exchange(terms->values, {})) {
+        values.push_back(std::move(value));
+      }
+    }
+    if (AsksForValues(plan_)) return txn::SetValues(std::move(values), &search_);
+    search_.ranges = graph::Normalize(std::move(ranges));
+  }
+
   Task<absl::Status> BeginSearch() {
     terms_.clear();
     terms_.resize(plan_.correlated ? rows_.rows() : 1);
@@ -182,17 +201,9 @@ class NodeSearch : public Operator {
       if (terms_[i].ok()) return terms_charge_.Add(terms_[i]->ranges.size() * kRangeBytes);
       return IsNeedsFetch(terms_[i].status()) ? terms_[i].status() : absl::OkStatus();
     }));
-    std::vector<graph::IndexRange> ranges;
-    for (const absl::StatusOr<SearchTerms>& terms : terms_) {
-      if (!terms.ok()) {
-        ranges.push_back(graph::EqualRange({}));
-        continue;
-      }
-      ranges.insert(ranges.end(), terms->ranges.begin(), terms->ranges.end());
-    }
     search_.label = plan_.label;
     search_.properties = plan_.properties;
-    search_.ranges = graph::Normalize(std::move(ranges));
+    JoinTerms();
     search_.ordered = plan_.ordered;
     complete_ = !plan_.properties.empty() && search_.ranges.empty();
     parts_ = 0;
@@ -348,8 +359,12 @@ absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, Eval
   }
   GRAPHDB_ASSIGN_OR_RETURN(const Tail tail, TailOf(plan, row, context));
   if (tail.impossible) return terms;
+  const auto add = [&] {
+    if (!AsksForValues(plan)) return terms.ranges.push_back(tail.After(equal));
+    terms.ranges.push_back(terms.values.emplace_back(graph::ExactValueOf(equal)).range);
+  };
   if (!plan.list_at.has_value()) {
-    terms.ranges.push_back(tail.After(equal));
+    add();
   } else if (list.is_list()) {
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.MemoryBytes() / sizeof(Datum)));
     for (const Datum& item : list.list()) {
@@ -359,7 +374,7 @@ absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, Eval
       AppendGroupKey(item, key);
       if (!terms.items.Insert(key, true)) continue;
       equal[*plan.list_at] = *std::move(value);
-      terms.ranges.push_back(tail.After(equal));
+      add();
     }
   } else if (!list.is_null()) {
     return RuntimeError("TypeError", "InvalidArgumentType",

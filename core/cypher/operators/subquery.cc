@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/operators/writer.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/compare.h"
 #include "core/cypher/evaluate.h"
 

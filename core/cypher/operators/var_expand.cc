@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/compare.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/trails.h"

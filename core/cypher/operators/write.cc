@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/compare.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
@@ -249,6 +249,7 @@ class Merge : public EagerOperator {
     std::vector<Batch> results;
     for (Batch& batch : batches) {
       if (plan_.batched) GRAPHDB_CO_RETURN_IF_ERROR(co_await SearchFor(batch));
+      if (plan_.by_pairs) GRAPHDB_CO_RETURN_IF_ERROR(co_await MatchPairs(batch));
       for (size_t i = 0; i < batch.rows(); ++i) {
         GRAPHDB_CO_RETURN_IF_ERROR(co_await MergeRow(batch.row(i), results));
         GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1));
@@ -259,6 +260,35 @@ class Merge : public EagerOperator {
   }
 
  private:
+  using Pair = std::pair<ElementId, ElementId>;
+
+  // The two ends in either order; unset unless both are nodes.
+  std::optional<Pair> PairOf(const Datum* row) const {
+    const Datum& left = row[node_.slot];
+    const Datum& right = row[plan_.merge->path.nodes[1].slot];
+    if (!left.is_node() || !right.is_node()) return std::nullopt;
+    return std::minmax(left.node()->node.id, right.node()->node.id);
+  }
+
+  // Matches the first row of each pair at once. What the other rows create cannot concern it.
+  Task<absl::Status> MatchPairs(Batch& batch) {
+    Batch asking(plan_.width);
+    for (size_t i = 0; i < batch.rows(); ++i) {
+      const std::optional<Pair> pair = PairOf(batch.row(i));
+      if (pair.has_value() && pairs_.try_emplace(*pair, plan_.width).second)
+        asking.Add(batch.row(i));
+    }
+    if (asking.empty()) co_return absl::OkStatus();
+    std::vector<Batch> found;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Match(asking, charge_, found));
+    for (const Batch& rows : found) {
+      for (size_t i = 0; i < rows.rows(); ++i) {
+        pairs_[PairOf(rows.row(i)).value_or(Pair())].Add(rows.row(i));
+      }
+    }
+    co_return absl::OkStatus();
+  }
+
   Task<absl::Status> SearchFor(Batch& batch) {
     matches_.Clear();
     Batch asking(plan_.width);
@@ -284,6 +314,12 @@ class Merge : public EagerOperator {
   }
 
   Task<absl::Status> MatchRow(Writer& writer, Batch& one, std::vector<Batch>& found) {
+    if (!pairs_.empty()) {
+      auto matched = pairs_.extract(PairOf(one.row(0)).value_or(Pair()));
+      if (!matched.empty() && !matched.mapped().empty())
+        found.push_back(std::move(matched.mapped()));
+      if (!matched.empty()) co_return absl::OkStatus();
+    }
     std::optional<std::vector<NodeRef>> nodes;
     if (plan_.batched) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum values,
@@ -363,6 +399,7 @@ class Merge : public EagerOperator {
   const NodePattern& node_;
   MemoryCharge charge_;
   MergeMatches matches_;
+  std::map<Pair, Batch> pairs_;  // the matches of the rows that MatchPairs has asked for
 };
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/cypher/co_status.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 

@@ -35,6 +35,15 @@ size_t WidthOf(const std::string& text) {
   }));
 }
 
+Task<std::vector<absl::Status>> RunInTurn(MemoryGraph& graph, std::vector<InnerBody> bodies) {
+  std::vector<absl::Status> statuses;
+  for (InnerBody& body : bodies) {
+    absl::Status status = co_await RunAndCommit(graph, std::move(body));
+    statuses.push_back(std::move(status));
+  }
+  co_return statuses;
+}
+
 }  // namespace
 
 absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
@@ -46,8 +55,8 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
   MemorySchema schema(graph);
   ExecuteOptions execute = options.execute;
   execute.schema = &schema;
-  execute.run_transaction = [&graph](InnerBody body) {
-    return RunAndCommit(graph, std::move(body));
+  execute.run_transactions = [&graph](std::vector<InnerBody> bodies) {
+    return RunInTurn(graph, std::move(bodies));
   };
   MemoryTransaction transaction(graph);
   CollectRows sink;

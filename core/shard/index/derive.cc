@@ -11,6 +11,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 
@@ -25,7 +26,10 @@ using storage::Tag;
 class CommitSummary {
  public:
   CommitSummary(const DeriveContext& context, const v1::IndexState& state)
-      : state_(state), nodes_(context.reader, context.nodes), edges_(context.reader, nullptr) {}
+      : state_(state),
+        lists_values_(context.journals_values && state.indexes_size() > 1),
+        nodes_(context.reader, context.nodes),
+        edges_(context.reader, nullptr) {}
 
   absl::Status Add(const Op& version, bool is_addition) {
     absl::string_view key;
@@ -46,11 +50,11 @@ class CommitSummary {
     if (!is_addition) {
       GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const before,
                                (is_node ? nodes_ : edges_).At(key, kMaxTimestamp));
-      if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(CountElement(key, before->value, -1, deltas));
+      if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(AddImage(key, before->value, -1, deltas));
     }
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, version.value));
     if (tombstone) return absl::OkStatus();
-    return CountElement(key, absl::string_view(version.value).substr(1), 1, deltas);
+    return AddImage(key, absl::string_view(version.value).substr(1), 1, deltas);
   }
 
   absl::Status Store(const env::KvReader& reader, ShardId shard, env::KvBatch* batch) {
@@ -70,7 +74,17 @@ class CommitSummary {
   }
 
  private:
+  absl::Status AddImage(absl::string_view key, absl::string_view record, int64_t step,
+                        CountMap* deltas) {
+    if (lists_values_ && storage::TagOfKey(key) == Tag::kNode &&
+        (step > 0 || !GRAPHDB_MUTANT("rule-X3.journals-old-values"))) {
+      GRAPHDB_RETURN_IF_ERROR(AddIndexKeys(state_, record, record_.mutable_values()));
+    }
+    return CountElement(key, record, step, deltas);
+  }
+
   const v1::IndexState& state_;
+  const bool lists_values_;
   storage::NodeReader nodes_;
   storage::NodeReader edges_;
   v1::JournalRecord record_;
@@ -104,7 +118,7 @@ absl::Status FollowNode(const env::KvReader& reader, ShardId shard, const Indexe
 
 absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
                             env::KvBatch* batch) {
-  const auto& [reader, nodes, shard, origin, additions] = context;
+  const auto& [reader, nodes, shard, origin, additions, journals_values] = context;
   env::KvBatch derived;
   CommitSummary summary(context, *state);
   auto addition = additions.begin();

@@ -28,6 +28,7 @@ struct DeriveContext {
   Origin origin;
   // The positions in the batch, ascending, of versions whose keys had no live version before.
   const std::vector<size_t>& additions;
+  bool journals_values = false;  // from cluster version 7
 };
 
 // Returns whether it has changed `state`.

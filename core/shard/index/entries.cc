@@ -33,20 +33,14 @@ ElementId NodeAt(absl::string_view position) {
   return ElementId(LoadBig64(position.data() + position.size() - sizeof(uint64_t)));
 }
 
-absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_view key,
-                          absl::string_view value, absl::FunctionRef<void(std::string)> take) {
-  GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, value));
-  if (tombstone) return absl::OkStatus();
-  const absl::string_view record = value.substr(1);
-  const absl::string_view node_and_timestamp = PositionOfNode(key);
+absl::Status ForEachIndexKey(const Indexes& indexes, absl::string_view record,
+                             absl::FunctionRef<void(uint32_t, absl::string_view)> take) {
   ByteReader in(record.substr(std::min<size_t>(record.size(), 1)));
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> labels, graph::DecodeLabels(&in));
   std::optional<graph::PropertyMap> properties;
   for (const v1::ShardIndex& index : indexes) {
     if (index.number() == kLabelIndexNumber) {
-      for (const std::string& label : labels) {
-        take(absl::StrCat(LabelPrefix(shard, label), node_and_timestamp));
-      }
+      for (const std::string& label : labels) take(kLabelIndexNumber, label);
       continue;
     }
     const bool applies = index.label().empty() ||
@@ -57,10 +51,21 @@ absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_vi
     }
     const std::optional<graph::IndexKey> values =
         graph::IndexKeyOf(*properties, NamesOf(index.properties()));
-    if (!values.has_value()) continue;
-    take(absl::StrCat(PropertyPrefix(shard, index.number()), values->bytes, node_and_timestamp));
+    if (values.has_value()) take(index.number(), values->bytes);
   }
   return absl::OkStatus();
+}
+
+absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_view key,
+                          absl::string_view value, absl::FunctionRef<void(std::string)> take) {
+  GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, value));
+  if (tombstone) return absl::OkStatus();
+  const absl::string_view node_and_timestamp = PositionOfNode(key);
+  return ForEachIndexKey(indexes, value.substr(1), [&](uint32_t number, absl::string_view bytes) {
+    take(number == kLabelIndexNumber
+             ? absl::StrCat(LabelPrefix(shard, bytes), node_and_timestamp)
+             : absl::StrCat(PropertyPrefix(shard, number), bytes, node_and_timestamp));
+  });
 }
 
 }  // namespace graphdb::shard

@@ -35,6 +35,10 @@ ElementId NodeAt(absl::string_view position);
 
 using Indexes = google::protobuf::RepeatedPtrField<v1::ShardIndex>;
 
+// Gives `take` the number of each index that applies to an encoded node, with the node's index key
+// or, for the label index, with each of its labels.
+absl::Status ForEachIndexKey(const Indexes& indexes, absl::string_view record,
+                             absl::FunctionRef<void(uint32_t, absl::string_view)> take);
 // Gives `take` the engine key of each entry. `key` and `value` are those of a node's version in the
 // engine; kDataLoss if they are malformed.
 absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_view key,

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/index/version_reader.h"
+#include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -84,15 +85,25 @@ absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp 
   return absl::OkStatus();
 }
 
-}  // namespace
-
-absl::Status AddMatchingWriter(const IntentFinder& intents, const NodeFilters& filters,
-                               Concerns concerns, std::set<Timestamp>* out) {
+absl::StatusOr<bool> AddWriterWithin(size_t tests_max, const IntentFinder& intents,
+                                     const NodeFilters& filters, Concerns concerns,
+                                     std::set<Timestamp>* out) {
   VersionReader nodes(intents.reader(), Tag::kNode);
   const auto test = [&](const std::string& key, const v1::WriteIntentRecord& intent) {
     return WriteMatches(filters, key, intent, nodes);
   };
-  return intents.AddFirstWriter(Tag::kNode, concerns, test, out);
+  if (intents.knows_values()) {
+    return intents.AddFirstNodeWriter(filters, tests_max, concerns, test, out);
+  }
+  GRAPHDB_RETURN_IF_ERROR(intents.AddFirstWriter(Tag::kNode, concerns, test, out));
+  return true;
+}
+
+}  // namespace
+
+absl::Status AddMatchingWriter(const IntentFinder& intents, const NodeFilters& filters,
+                               Concerns concerns, std::set<Timestamp>* out) {
+  return AddWriterWithin(kIntentsTestedMax, intents, filters, concerns, out).status();
 }
 
 absl::Status AddAnyWriter(const IntentFinder& intents, Tag tag, Concerns concerns,
@@ -103,27 +114,35 @@ absl::Status AddAnyWriter(const IntentFinder& intents, Tag tag, Concerns concern
   return intents.AddFirstWriter(tag, concerns, any, out);
 }
 
-absl::Status AddFilterConflicts(const IntentFinder& intents, Timestamp self,
-                                const v1::TxnPart& part, std::set<Timestamp>* out) {
+absl::StatusOr<bool> AddFilterConflicts(const IntentFinder& intents, Timestamp self,
+                                        const v1::TxnPart& part, std::set<Timestamp>* out) {
+  bool exact = true;
   if (!part.read_filters().empty() && !GRAPHDB_MUTANT("rule-X2.foreign-write-intent")) {
     const auto foreign = [self](const v1::PreparedRecord& record) {
       return record.txn().start_ts() != self.value();
     };
-    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(intents, part.read_filters(), foreign, out));
+    GRAPHDB_ASSIGN_OR_RETURN(
+        exact, AddWriterWithin(kValidatedNodesMax, intents, part.read_filters(), foreign, out));
   }
-  if (GRAPHDB_MUTANT("rule-X2.foreign-filter-intent")) return absl::OkStatus();
-  return AddReadersOf(intents.reader(), intents.shard(), self, part, out);
+  if (GRAPHDB_MUTANT("rule-X2.foreign-filter-intent")) return exact;
+  GRAPHDB_RETURN_IF_ERROR(AddReadersOf(intents.reader(), intents.shard(), self, part, out));
+  return exact;
 }
 
 absl::Status PutFilterIntent(const env::KvReader& reader, ShardId shard, Timestamp start_ts,
                              const NodeFilters& filters, env::KvBatch* batch) {
   if (filters.empty()) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> list, LoadList(reader, shard));
-  list.insert(start_ts);
-  StoreList(shard, list, batch);
   v1::FilterIntentRecord intent;
+  if (!list.insert(start_ts).second && !GRAPHDB_MUTANT("rule-X2.filters-of-all-pieces")) {
+    GRAPHDB_ASSIGN_OR_RETURN(
+        auto earlier,
+        GetRecord<v1::FilterIntentRecord>(reader, "filter intent", IntentKey(shard, start_ts)));
+    if (earlier.has_value()) intent = *std::move(earlier);
+  }
+  StoreList(shard, list, batch);
   intent.set_start_ts(start_ts.value());
-  *intent.mutable_filters() = filters;
+  intent.mutable_filters()->MergeFrom(filters);
   batch->Put(IntentKey(shard, start_ts), EncodeRecord(intent));
   return absl::OkStatus();
 }

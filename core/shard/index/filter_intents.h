@@ -25,11 +25,12 @@ absl::Status AddAnyWriter(const IntentFinder& intents, storage::Tag tag, Concern
                           std::set<Timestamp>* out);
 
 // Adds transactions other than `self` whose writes meet the filters of `part`, or whose filters
-// meet its writes. If there are any, it adds at least one.
-absl::Status AddFilterConflicts(const IntentFinder& intents, Timestamp self,
-                                const v1::TxnPart& part, std::set<Timestamp>* out);
+// meet its writes. If there are any, it adds at least one. From cluster version 7, it returns false
+// if it has added one only because of txn.validated_nodes_max.
+absl::StatusOr<bool> AddFilterConflicts(const IntentFinder& intents, Timestamp self,
+                                        const v1::TxnPart& part, std::set<Timestamp>* out);
 
-// A log entry calls at most one of these two, once.
+// A log entry calls at most one of these two, once. The filters of several pieces add up.
 absl::Status PutFilterIntent(const env::KvReader& reader, ShardId shard, Timestamp start_ts,
                              const NodeFilters& filters, env::KvBatch* batch);
 absl::Status DropFilterIntents(const env::KvReader& reader, ShardId shard,

@@ -9,6 +9,8 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/index/written_values.h"
+#include "core/shard/planted.h"
 #include "core/shard/stored_read.h"
 #include "core/shard/testing/machine.h"
 
@@ -74,9 +76,9 @@ class CountingReader final : public env::KvReader {
 
 class IndexTest : public testing::Test {
  protected:
-  void SwitchVersion() {
+  void SwitchVersion(uint32_t version = kIndexClusterVersion) {
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kIndexClusterVersion);
+    command.mutable_cluster_version()->set_version(version);
     m_.Run(command);
   }
   void SetSchema(uint64_t revision, bool with_index, uint64_t enforced_since = 0) {
@@ -260,6 +262,56 @@ TEST_F(IndexTest, ValidationOfTooManyNodesReportsAConflict) {
   m_.Commit(22, 23, Put(50'001, "P", 1));
   EXPECT_EQ(m_.Commit(12, 24, Searched(2, 60'002)), v1::VERDICT_CONFLICT);
   EXPECT_EQ(m_.Commit(25, 26, Searched(2, 60'002)), v1::VERDICT_DONE);
+}
+
+v1::TxnPart SearchedByHash(int64_t age, v1::TxnPart part = {}) {
+  v1::NodeFilter filter = AgeIs(age);
+  filter.add_hashes(HashOfIndexKey(filter.ranges(0).begin()));
+  filter.clear_ranges();
+  *part.add_read_filters() = filter;
+  return part;
+}
+
+TEST_F(IndexTest, AnIndexedSearchIsValidatedAgainstAnyNumberOfNodes) {
+  Begin();
+  SwitchVersion(kKeysClusterVersion);
+  v1::TxnPart many;
+  for (uint64_t id = 1; id <= kValidatedNodesMax + 1; ++id) many = Put(id, "P", 1, std::move(many));
+  v1::TxnPart scan = Searched(2, 900'000);
+  scan.mutable_read_filters(0)->set_properties(0, "unindexed");
+  ASSERT_EQ(m_.Prepare(100, many), v1::VERDICT_DONE);
+  uint64_t start = 10;
+  for (const bool committed : {false, true}) {
+    if (committed) m_.Resolve(100, v1::TXN_COMMITTED, 101);
+    for (const int64_t age : {1, 2}) {
+      ++start;
+      const v1::Verdict verdict =
+          m_.Commit(start, 200 + start, SearchedByHash(age, Put(800'000 + start, "Other", 0)));
+      EXPECT_EQ(verdict == v1::VERDICT_DONE, age == 2) << committed;
+    }
+    ++start;
+    EXPECT_EQ(m_.Commit(start, 200 + start, scan), v1::VERDICT_LIMIT) << committed;
+  }
+}
+
+TEST_F(IndexTest, TheFiltersOfAllPiecesAreIntents) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X2.filters-of-all-pieces", [] {
+    Machine machine;
+    v1::ShardCommand command;
+    command.mutable_cluster_version()->set_version(kKeysClusterVersion);
+    machine.Run(command);
+    for (uint32_t piece = 0; piece < 2; ++piece) {
+      v1::Prepare* const prepare = command.mutable_prepare();
+      *prepare->mutable_txn() = Machine::Id(10, 0);
+      *prepare->mutable_part() = SearchedByHash(piece);
+      prepare->set_piece(piece);
+      prepare->set_pieces(2);
+      EXPECT_EQ(machine.Run(command).verdict, v1::VERDICT_DONE);
+    }
+    return machine.Commit(11, 12, Put(1, "P", 0)) == v1::VERDICT_CONFLICT &&
+           machine.Commit(13, 14, Put(2, "P", 1)) == v1::VERDICT_CONFLICT &&
+           machine.Commit(15, 16, Put(3, "P", 2)) == v1::VERDICT_DONE;
+  }));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/graph/index_key.h"
 #include "core/shard/index/version_reader.h"
+#include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 
@@ -18,10 +19,6 @@ namespace graphdb::shard {
 namespace {
 
 using storage::Tag;
-
-// txn.validated_nodes_max. Validation runs on the loop of every replica, so beyond this many nodes
-// it reports a conflict.
-constexpr size_t kValidatedNodesMax = 50'000;
 
 std::string FirstKeyAbove(ShardId shard, Timestamp ts) {
   return JournalKey(shard, Timestamp(ts.value() + 1), {});
@@ -43,13 +40,6 @@ bool WritesInto(const v1::JournalRecord& record, const std::vector<graph::IndexR
   };
   return std::any_of(record.nodes().begin(), record.nodes().end(), node) ||
          std::any_of(record.edge_nodes().begin(), record.edge_nodes().end(), edges);
-}
-
-bool HasLabelOf(const v1::JournalRecord& record, const NodeFilters& filters) {
-  return std::any_of(filters.begin(), filters.end(), [&](const v1::NodeFilter& filter) {
-    return filter.label().empty() ||
-           std::binary_search(record.labels().begin(), record.labels().end(), filter.label());
-  });
 }
 
 absl::StatusOr<bool> MatchesAt(VersionReader& nodes, const std::string& key, Timestamp ts,
@@ -123,8 +113,8 @@ absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>
   });
 }
 
-absl::StatusOr<bool> ChangeFinder::InFilters(const NodeFilters& filters) const {
-  if (filters.empty()) return false;
+absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) const {
+  if (filters.empty()) return Finding::kUnchanged;
   if (!JournalCovers(state_.indexes(), start_ts_)) {
     const storage::ScanOptions options{
         .ts = kMaxTimestamp, .entries_max = kValidatedNodesMax, .visits_max = kValidatedNodesMax};
@@ -133,9 +123,10 @@ absl::StatusOr<bool> ChangeFinder::InFilters(const NodeFilters& filters) const {
           {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))});
       GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
                                storage::ScanAt(reader_, nodes, options));
-      if (page.newest > start_ts_ || page.next.has_value()) return true;
+      if (page.newest > start_ts_) return Finding::kChanged;
+      if (page.next.has_value()) return Finding::kTooManyNodes;
     }
-    return false;
+    return Finding::kUnchanged;
   }
   // A version in between is of no concern: the transaction commits after the newest one.
   std::vector<Timestamp> images;
@@ -143,20 +134,22 @@ absl::StatusOr<bool> ChangeFinder::InFilters(const NodeFilters& filters) const {
   if (!GRAPHDB_MUTANT("rule-X3.node-leaves")) images.push_back(start_ts_);
   VersionReader nodes(reader_, Tag::kNode);
   size_t tested = 0;
-  return AnyCommitAfter(
-      reader_, shard_, start_ts_, [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
-        if (!HasLabelOf(record, filters)) return false;
-        tested += static_cast<size_t>(record.nodes_size());
-        if (tested > kValidatedNodesMax) return true;
-        for (const uint64_t id : record.nodes()) {
-          const std::string key = storage::NodeKey(ElementId(id));
-          for (const Timestamp ts : images) {
-            GRAPHDB_ASSIGN_OR_RETURN(const bool matches, MatchesAt(nodes, key, ts, filters));
-            if (matches) return true;
-          }
-        }
-        return false;
-      });
+  const auto matches = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
+    if (RulesOut(record.values(), record.labels(), state_.indexes(), filters)) return false;
+    tested += static_cast<size_t>(record.nodes_size());
+    if (tested > kValidatedNodesMax) return true;
+    for (const uint64_t id : record.nodes()) {
+      const std::string key = storage::NodeKey(ElementId(id));
+      for (const Timestamp ts : images) {
+        GRAPHDB_ASSIGN_OR_RETURN(const bool found, MatchesAt(nodes, key, ts, filters));
+        if (found) return true;
+      }
+    }
+    return false;
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const bool found, AnyCommitAfter(reader_, shard_, start_ts_, matches));
+  if (tested > kValidatedNodesMax) return Finding::kTooManyNodes;
+  return found ? Finding::kChanged : Finding::kUnchanged;
 }
 
 }  // namespace graphdb::shard

@@ -37,6 +37,12 @@ absl::StatusOr<bool> AnyCommitAfter(
 absl::StatusOr<bool> TrimJournal(const env::KvReader& reader, ShardId shard, Timestamp floor,
                                  uint32_t records_max, v1::IndexState* state, env::KvBatch* batch);
 
+enum class Finding : uint8_t {
+  kUnchanged,
+  kChanged,
+  kTooManyNodes,  // to tell within txn.validated_nodes_max
+};
+
 // Finds out whether what a transaction read has changed since its start. An answer may be true
 // without a change if a long list of edges has changed elsewhere, or if the journal is too short.
 class ChangeFinder {
@@ -51,7 +57,7 @@ class ChangeFinder {
         range_entries_(range_entries) {}
 
   absl::StatusOr<bool> InRanges(const std::vector<storage::KeyRange>& ranges) const;
-  absl::StatusOr<bool> InFilters(const NodeFilters& filters) const;
+  absl::StatusOr<Finding> InFilters(const NodeFilters& filters) const;
 
  private:
   const env::KvReader& reader_;

@@ -143,6 +143,9 @@ absl::Status CheckSearch(const v1::SearchNodes& search) {
   if (!from.empty() && from[0] != kByIndex && (from[0] != kByNode || search.ordered())) {
     return absl::InvalidArgumentError("the cursor of a search is malformed");
   }
+  if (!search.filter().hashes().empty()) {
+    return absl::InvalidArgumentError("a search names its values by hashes");
+  }
   return CheckFilter(search.filter());
 }
 

@@ -1,6 +1,7 @@
 #include "core/txn/client/conflict_queue.h"
 
 #include "core/base/cover.h"
+#include "core/storage/keys.h"
 
 namespace graphdb::txn {
 namespace {
@@ -13,15 +14,22 @@ void Wake(Completion<bool> woken) {
 
 }  // namespace
 
-Task<bool> ConflictQueue::Enter(std::string key, std::function<bool()> gives_up) {
+Task<bool> ConflictQueue::Enter(std::string key, Contention& contention,
+                                std::function<bool()> gives_up) {
   const auto [queue, fresh] = queues_.try_emplace(key);
-  if (fresh) co_return true;
+  if (fresh) {
+    queue->second.holder = contention.name;
+    co_return true;
+  }
   GRAPHDB_COVER("txn.waits_for_turn");
   Waiter waiter;
-  const auto place = queue->second.insert(queue->second.end(), &waiter);
+  std::list<Waiter*>& waiters = queue->second.waiters;
+  const auto place = waiters.insert(waiters.end(), &waiter);
+  contention.resource = storage::DescribeForUsers(key);
   while (!waiter.has_turn) {
+    contention.blocked_by = queue->second.holder;
     if (gives_up()) {
-      queue->second.erase(place);
+      waiters.erase(place);
       co_return false;
     }
     Completion<bool> woken;
@@ -29,17 +37,18 @@ Task<bool> ConflictQueue::Enter(std::string key, std::function<bool()> gives_up)
     Spawn(client_.Sleep(kPollPeriod), [woken](bool) { Wake(woken); });
     co_await woken;
   }
+  queue->second.holder = contention.name;
   co_return true;
 }
 
 void ConflictQueue::Leave(const std::string& key) {
   const auto queue = queues_.find(key);
-  if (queue->second.empty()) {
+  if (queue->second.waiters.empty()) {
     queues_.erase(queue);
     return;
   }
-  Waiter* const next = queue->second.front();
-  queue->second.pop_front();
+  Waiter* const next = queue->second.waiters.front();
+  queue->second.waiters.pop_front();
   next->has_turn = true;
   Wake(next->woken);
 }

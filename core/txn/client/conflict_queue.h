@@ -14,6 +14,7 @@
 #include <string>
 
 #include "core/env/task.h"
+#include "core/txn/client/contention.h"
 #include "core/txn/client/shard_client.h"
 
 namespace graphdb::txn {
@@ -23,7 +24,8 @@ class ConflictQueue {
   explicit ConflictQueue(ShardClient& client) : client_(client) {}
 
   // Waits for the turn. Returns false without it once `gives_up`, which is polled, returns true.
-  Task<bool> Enter(std::string key, std::function<bool()> gives_up);
+  // Meanwhile `contention` names the request that has the turn.
+  Task<bool> Enter(std::string key, Contention& contention, std::function<bool()> gives_up);
   // Ends a turn that Enter has given.
   void Leave(const std::string& key);
   bool Taken(const std::string& key) const { return queues_.contains(key); }
@@ -34,8 +36,13 @@ class ConflictQueue {
     bool has_turn = false;
   };
 
+  struct Queue {
+    std::string holder;  // the name of the request that has the turn
+    std::list<Waiter*> waiters;
+  };
+
   ShardClient& client_;
-  std::map<std::string, std::list<Waiter*>> queues_;  // an entry exists while a turn lasts
+  std::map<std::string, Queue> queues_;  // an entry exists while a turn lasts
 };
 
 }  // namespace graphdb::txn

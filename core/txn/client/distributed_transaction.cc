@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/storage/packed_versions.h"
+#include "core/txn/client/node_searcher.h"
 #include "core/txn/client/read_status.h"
 
 namespace graphdb::txn {
@@ -83,11 +84,30 @@ DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::
 
 // ---- what is touched ----
 
+// The commit copies the buffer and the read set, so they count twice.
+size_t DistributedTransaction::MemoryBytes() const {
+  constexpr size_t kEntryBytes = 128;
+  const size_t entries = writes_.size() + read_keys_.size() + read_ranges_.size();
+  const size_t hashes = searcher_ != nullptr ? searcher_->hash_bytes() : 0;
+  return 2 * (write_bytes_ + entries * kEntryBytes + hashes);
+}
+
+Footprints DistributedTransaction::TakeFootprints() {
+  if (!footprints_.empty()) return std::move(footprints_);
+  const shard::ShardMap& map = manager_.client().map();
+  footprints_.AddFilters(map, ReadFilters());
+  for (const auto& [begin, end] : read_ranges_) footprints_.AddRange(map, begin, end);
+  for (const std::string& key : read_keys_) footprints_.AddRead(map, key);
+  for (const auto& [key, write] : writes_) footprints_.AddWrite(map, key, !write.value.has_value());
+  return std::move(footprints_);
+}
+
 absl::Status DistributedTransaction::NoteRead(std::string key) {
   if (read_only_) return absl::OkStatus();
   read_keys_.insert(std::move(key));
   const size_t limit = LimitOf(manager_.limits().read_keys_max, kOneEntryReadKeys);
-  return read_keys_.size() <= limit ? absl::OkStatus() : Limit("txn.read_keys_max", limit);
+  if (read_keys_.size() - unique_reads_ > limit) return Limit("txn.read_keys_max", limit);
+  return absl::OkStatus();
 }
 
 absl::Status DistributedTransaction::NoteRange(KeyRange range) {
@@ -214,6 +234,12 @@ AsyncOr<bool> DistributedTransaction::ReadKeys(const std::vector<std::string>& k
     if (!taken.ok()) co_return taken;
     while (place != answered) sink(*place++, nullptr);
     open->insert(open->end(), answered, wanted.end());
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        storage::ForEachVersion(read.packed_holders(), [this](const storage::VersionView& node) {
+          const std::string record(node.value);
+          cache_.AddKey(std::string(node.key), &record);
+          return absl::OkStatus();
+        }));
   }
   co_return true;
 }
@@ -235,7 +261,7 @@ void DistributedTransaction::Overlay(const KeyRange& range, Found* found) const 
 absl::Status DistributedTransaction::Advance(const v1::ReadRangeResult& result, EdgeJob* job) {
   job->done = result.resume().empty();
   const std::string& read_to = job->done ? job->range.end : result.resume();
-  if (job->rest < read_to) {  // else the answer had no room for it
+  if (job->rest < read_to && !job->unstored) {  // else the answer had no room for it
     GRAPHDB_RETURN_IF_ERROR(NoteRange({job->range.begin, read_to}));
   }
   const auto own = writes_.lower_bound(job->rest);
@@ -263,7 +289,9 @@ AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size
   for (EdgeJob& job : *jobs) {
     job.page.clear();
     if (job.done) continue;
-    if (const v1::ReadRangeResult* known = cache_.FindPage({job.rest, job.range.end, limit})) {
+    if (const v1::ReadRangeResult* known =
+            job.unstored ? &v1::ReadRangeResult::default_instance()
+                         : cache_.FindPage({job.rest, job.range.end, limit})) {
       const absl::Status advanced = Advance(*known, &job);
       if (!advanced.ok()) co_return advanced;
       continue;

@@ -33,6 +33,7 @@
 #include "core/storage/keys.h"
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/read_cache.h"
+#include "core/txn/client/reservation.h"
 #include "core/txn/client/shard_client.h"
 #include "core/txn/client/transaction_manager.h"
 #include "core/txn/commit/commit_coordinator.h"
@@ -41,6 +42,7 @@ namespace graphdb::txn {
 
 class NodeSearcher;
 class PieceCutter;
+struct NodeChange;
 
 // When a transaction may no longer decide to commit.
 struct CommitGuard {
@@ -59,6 +61,16 @@ struct StoredPart {
 struct Repaired {
   StoredPart part;
   bool kept = false;  // otherwise deleted
+};
+
+struct KeyBuildStep {
+  enum class Outcome : uint8_t {
+    kDone,
+    kDuplicate,  // two nodes have the same value
+    kVoid,       // a shard does not vouch for the set
+  };
+  Outcome outcome = Outcome::kDone;
+  std::optional<std::string> next;  // unset after the last page
 };
 
 class DistributedTransaction final : public GraphTransaction {
@@ -92,12 +104,11 @@ class DistributedTransaction final : public GraphTransaction {
   // a caller who passes every key is told of each relationship once.
   AsyncOr<std::vector<Repaired>> Repair(std::vector<StoredPart> parts);
 
-  // The commit copies the buffer and the read set, so they count twice.
-  size_t MemoryBytes() const override {
-    constexpr size_t kEntryBytes = 128;
-    return 2 * (write_bytes_ +
-                (writes_.size() + read_keys_.size() + read_ranges_.size()) * kEntryBytes);
-  }
+  // Writes the missing unique keys of one page of nodes (rule X7).
+  AsyncOr<KeyBuildStep> BuildKeys(v1::KeySet set, std::optional<std::string> cursor);
+
+  size_t MemoryBytes() const override;
+  bool validates_reads() const override { return !read_only_; }
   bool has_writes() const override { return last_write_ != 0; }
   AsyncOr<CommitOutcome> Commit() override;
   Timestamp start_ts() const override { return Timestamp(identity_.start_ts()); }
@@ -108,6 +119,10 @@ class DistributedTransaction final : public GraphTransaction {
   // This many timestamps after start_ts are its own. It gives them to the first shard whose keys it
   // reads.
   void SetSpareTimestamps(uint32_t spares) { spare_timestamps_ = spares; }
+  // Rule T10. After this call it keeps what TakeFootprints needs. 0 stands for its start_ts.
+  void SetPriority(uint64_t priority) { priority_ = priority; }
+  // What it has touched. Call it once, before Discard.
+  Footprints TakeFootprints();
   // Before Commit, if it has writes.
   const std::string& first_written_key() const { return writes_.begin()->first; }
   bool in_pieces() const { return in_pieces_; }
@@ -129,7 +144,8 @@ class DistributedTransaction final : public GraphTransaction {
     size_t from = 0;   // the place of its element in ExpandSpec::from
     std::string rest;  // where to go on
     bool done = false;
-    std::string page;  // packed: what the last round found, buffer included
+    bool unstored = false;  // only the buffer can have such edges
+    std::string page;       // packed: what the last round found, buffer included
   };
   struct FoundEdge {
     size_t from = 0;
@@ -175,17 +191,46 @@ class DistributedTransaction final : public GraphTransaction {
   NodeSearcher& Searcher();
   bool ShardsCanSearch();
   void NoteWriteForSearches(absl::string_view key);
-  // Rule X5; kFailedPrecondition for a violation. Sets `schema_revision_`.
-  AsyncOr<bool> CheckConstraints();
-  AsyncOr<bool> CheckConstraint(v1::IndexDefinition constraint);
-  AsyncOr<bool> DropUnchanged(v1::IndexDefinition constraint, std::vector<graph::Node>* nodes);
   // Every shard has to validate each of them.
   std::vector<v1::NodeFilter> ReadFilters() const;
+
+  // distributed_transaction_keys.cc
+  AsyncOr<bool> LoadSchema();
+  bool ReliesOn(const v1::KeySet& set) const;
+  // What the snapshot has. It notes no read.
+  AsyncOr<std::vector<std::optional<std::string>>> ReadUniqueKeys(std::vector<std::string> keys,
+                                                                  bool use_cache = true);
+  // The generation of the set that can answer the search.
+  AsyncOr<std::optional<uint64_t>> KeySetFor(const NodeSearch& search);
+  static bool IsKeyCursor(const std::string& cursor);
+  AsyncOr<NodePage> FindByKeys(std::optional<uint64_t> generation, NodeSearch search,
+                               std::optional<std::string> cursor);
+  // False, without a change, if a key is blank.
+  AsyncOr<bool> AddHolders(uint64_t generation, const NodeSearch& search, NodePage* page);
+  // An id on the shard of the node's first unique key, if it has one.
+  AsyncOr<uint64_t> ChooseNodeId(const graph::Node& node);
+  // Rules X5 and X7; kFailedPrecondition for a violation. Adds the writes of unique keys.
+  AsyncOr<bool> CheckConstraints();
+  AsyncOr<std::vector<NodeChange>> NextChanges(storage::KeyRange* rest);
+  AsyncOr<bool> CheckChanges(const std::vector<NodeChange>& changes,
+                             const std::set<uint64_t>& relied_on);
+  AsyncOr<bool> MaintainKeys(const v1::KeySet& set, bool relies,
+                             const std::vector<NodeChange>& changes);
+  void ReleaseKey(std::string key, ElementId node, std::optional<std::string> stored);
+  absl::Status ClaimKey(const v1::KeySet& set, std::string key, const graph::Node& node,
+                        bool relies);
+  void PutUniqueKey(std::string key, std::optional<std::string> value, bool create);
+  // After VERDICT_KEY_TAKEN: the violation, or a conflict if there is none.
+  Task<absl::Status> ExplainTakenKey();
+  Task<absl::Status> DescribeHolder(std::string key, ElementId claimant, ElementId holder);
 
   absl::Status NoteRead(std::string key);
   absl::Status NoteRange(storage::KeyRange range);
   absl::Status Put(std::string key, std::optional<std::string> value, bool create);
+  v1::TxnPart CommonFields() const;
   std::vector<CommitPart> Parts(size_t* home);
+  // Whether the transaction has created it, so that the snapshot has none of its relationships.
+  bool IsNew(ElementId node) const;
 
   // distributed_transaction_pieces.cc
   bool MayCut() const;
@@ -214,7 +259,12 @@ class DistributedTransaction final : public GraphTransaction {
   ReadCache cache_;
   std::shared_ptr<NodeSearcher> searcher_;  // null until the first search
   std::optional<bool> shards_can_search_;
-  uint64_t schema_revision_ = 0;
+  std::shared_ptr<const v1::Schema> schema_;  // at least as new as start_ts; null until needed
+  size_t unique_reads_ = 0;                   // in read_keys_
+  std::vector<std::string> used_keys_;        // unique keys that it writes, except blank ones
+  LookupMap<std::string, ElementId> claims_;  // those of them that must be free, and their nodes
+  std::optional<uint64_t> priority_;
+  Footprints footprints_;  // of what the pieces have taken out of the buffers
   std::string result_;
   CommitDecision decision_;
   CommitGuard guard_;

@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/coding.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/storage/packed_versions.h"
@@ -24,13 +26,16 @@ constexpr size_t kRequestsPerGroup = 8;  // of the nodes that are expanded toget
 AsyncOr<bool> ExpandInGroups(GraphTransaction& txn, ExpandSpec spec, size_t group,
                              RelationshipSink sink) {
   const std::vector<ElementId> from = std::exchange(spec.from, {});
+  const std::vector<ElementId> to = std::exchange(spec.to, {});
   size_t first = 0;
   const RelationshipSink take = [&](size_t i, graph::Relationship relationship) {
     if (spec.enough > 0 && spec.enough != SIZE_MAX) --spec.enough;
     return sink(first + i, std::move(relationship));
   };
   for (; first < from.size() && spec.enough > 0; first += group) {
-    spec.from.assign(from.data() + first, from.data() + std::min(from.size(), first + group));
+    const size_t end = std::min(from.size(), first + group);
+    spec.from.assign(from.data() + first, from.data() + end);
+    if (!to.empty()) spec.to.assign(to.data() + first, to.data() + end);
     const absl::StatusOr<bool> done = co_await txn.Expand(spec, take);
     if (!done.ok()) co_return done;
   }
@@ -82,6 +87,12 @@ void SaveJobs(std::vector<Job> jobs, bool open, ExpandCursor* cursor) {
 
 }  // namespace
 
+bool DistributedTransaction::IsNew(ElementId node) const {
+  if (writes_.empty()) return false;
+  const auto own = writes_.find(storage::NodeKey(node));
+  return own != writes_.end() && (own->second.create || GRAPHDB_MUTANT("rule-T1.only-new-nodes"));
+}
+
 AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink sink) {
   const size_t group = kRequestsPerGroup * manager_.limits().ranges_per_read;
   if (spec.cursor == nullptr && spec.from.size() > group) {
@@ -91,6 +102,9 @@ AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink s
   std::sort(spec.types.begin(), spec.types.end());
   spec.types.erase(std::unique(spec.types.begin(), spec.types.end()), spec.types.end());
   for (size_t i = 0; i < spec.from.size(); ++i) {
+    const bool to_one = !spec.to.empty() && !spec.types.empty();
+    // With `to`, the other relationships of an old node may be left out.
+    const bool unstored = IsNew(spec.from[i]) || (!spec.to.empty() && IsNew(spec.to[i]));
     for (const Direction direction : {Direction::kOutgoing, Direction::kIncoming}) {
       if (spec.direction != Direction::kBoth && spec.direction != direction) continue;
       std::vector<KeyRange> ranges;
@@ -99,12 +113,16 @@ AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink s
         // No relationship has such a type, and no key has room for it.
         if (type.size() > graph::kNameBytesMax) continue;
         ranges.push_back(storage::EdgeRange(spec.from[i], direction, type));
+        if (!to_one) continue;
+        PutBig64(&ranges.back().begin, spec.to[i].value());
+        ranges.back() = storage::PrefixRange(std::move(ranges.back().begin));
       }
       for (KeyRange& range : ranges) {
         EdgeJob job;
         job.rest = range.begin;
         job.range = std::move(range);
         job.from = i;
+        job.unstored = unstored;
         jobs.push_back(std::move(job));
       }
     }

@@ -5,6 +5,7 @@
 #include "core/base/cover.h"
 #include "core/shard/index/version_reader.h"
 #include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/node_searcher.h"
 #include "core/txn/commit/commit_coordinator.h"
 #include "core/txn/commit/piece_cutter.h"
 
@@ -48,13 +49,14 @@ bool DistributedTransaction::NeedsPieces() const {
   if (!MayCut()) return false;
   const TransactionLimits& limits = manager_.limits();
   const size_t items = writes_.size() + read_keys_.size() + read_ranges_.size();
-  if (write_bytes_ > limits.piece_bytes) return true;
+  const size_t hashes = searcher_ != nullptr ? searcher_->hash_bytes() : 0;
+  if (write_bytes_ + hashes > limits.piece_bytes) return true;
   if (items <= limits.piece_keys) return false;
   if (items > limits.one_shard_keys) return true;
   // A commit on one shard leaves no intents, so one entry can hold more of it.
   const shard::ShardMap& map = manager_.client().map();
   if (map.shards().size() == 1) return false;
-  if (!ReadFilters().empty()) return true;
+  if (searcher_ != nullptr && searcher_->has_filters()) return true;
   const ShardId home = map.ShardOf(storage::SlotOfKey(first_written_key()));
   const auto elsewhere = [&](const std::string& key) {
     return map.ShardOf(storage::SlotOfKey(key)) != home;
@@ -73,15 +75,20 @@ bool DistributedTransaction::DeletesNodeOf(const std::string& begin, const std::
 }
 
 Task<bool> DistributedTransaction::CutReads(PieceCutter* cutter) {
+  const shard::ShardMap map = manager_.client().map();
   while (!read_ranges_.empty()) {
     const auto range = read_ranges_.extract(read_ranges_.begin());
+    if (priority_.has_value()) footprints_.AddRange(map, range.key(), range.mapped());
     // The deletion of a node touches all of its edges anyway.
     if (!DeletesNodeOf(range.key(), range.mapped())) cutter->AddRange(range.key(), range.mapped());
     if (StepIsOver()) co_await Yield();
   }
   while (!read_keys_.empty()) {
     auto key = read_keys_.extract(read_keys_.begin());
-    if (!writes_.contains(key.value())) cutter->AddRead(std::move(key.value()));
+    if (!writes_.contains(key.value())) {
+      if (priority_.has_value()) footprints_.AddRead(map, key.value());
+      cutter->AddRead(std::move(key.value()));
+    }
     if (StepIsOver()) co_await Yield();
   }
   co_return true;
@@ -102,6 +109,9 @@ Task<bool> DistributedTransaction::CutWrites(Tag tag, PieceCutter* cutter) {
       const auto edge = writes_.lower_bound(edges);
       write.set_vacates(edge != writes_.end() && edge->first.starts_with(edges));
     }
+    if (priority_.has_value()) {
+      footprints_.AddWrite(manager_.client().map(), entry.key(), write.tombstone());
+    }
     write.set_key(std::move(entry.key()));
     cutter->AddWrite(std::move(write));
     if (StepIsOver()) co_await Yield();
@@ -117,10 +127,12 @@ Task<std::vector<CommitPart>> DistributedTransaction::PartsInPieces(size_t* home
   const shard::ShardMap& map = manager_.client().map();
   const size_t items = writes_.size() + read_keys_.size() + read_ranges_.size();
   PieceCutter cutter(map, KeysPerPiece(limits, items, map.shards().size()), limits.piece_bytes,
-                     schema_revision_);
-  cutter.AddFilters(ReadFilters());
+                     CommonFields());
+  const std::vector<v1::NodeFilter> filters = ReadFilters();
+  cutter.AddFilters(filters);
+  if (priority_.has_value()) footprints_.AddFilters(map, filters);
   co_await CutReads(&cutter);
-  for (const Tag tag : {Tag::kNode, Tag::kEdge, Tag::kRelationship}) {
+  for (const Tag tag : {Tag::kNode, Tag::kEdge, Tag::kRelationship, Tag::kUniqueKey}) {
     co_await CutWrites(tag, &cutter);
   }
   co_return std::move(cutter).Finish(home_slot, home);

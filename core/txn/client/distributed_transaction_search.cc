@@ -1,10 +1,8 @@
-// Searches, counts and constraints of DistributedTransaction.
+// Searches and counts of DistributedTransaction.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -14,22 +12,12 @@
 #include "core/storage/element_keys.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/node_searcher.h"
-#include "core/txn/client/uniqueness.h"
 
 namespace graphdb::txn {
 namespace {
 
-constexpr size_t kNodesPerCheck = 2'000;
-
 // No node has a name that is too long to be stored.
 bool CanMatch(const NodeSearch& search) { return search.label.size() <= graph::kNameBytesMax; }
-
-// Of the values that a constraint applies to; unset if it does not apply to the node.
-std::optional<std::string> ConstrainedKey(const v1::IndexDefinition& constraint,
-                                          const graph::Node& node) {
-  if (!constraint.label().empty() && !node.HasLabel(constraint.label())) return std::nullopt;
-  return graph::ExactKeyOf(node.properties, shard::NamesOf(constraint.properties()));
-}
 
 }  // namespace
 
@@ -40,6 +28,11 @@ NodeSearcher& DistributedTransaction::Searcher() {
   options.read.set_copied(copied_);
   options.page_nodes_max = manager_.limits().page_nodes_max;
   options.remembers = !read_only_;
+  if (manager_.client().ClusterVersion() >= shard::kKeysClusterVersion) {
+    constexpr size_t kFiltersPerPiece = 4;
+    options.hashes_max =
+        std::max<size_t>(1, manager_.limits().piece_bytes / kFiltersPerPiece / sizeof(uint64_t));
+  }
   options.buffer = [this](ElementId id) -> std::optional<const std::string*> {
     const auto own = writes_.find(storage::NodeKey(id));
     if (own == writes_.end()) return std::nullopt;
@@ -73,6 +66,12 @@ bool DistributedTransaction::ShardsCanSearch() {
 AsyncOr<NodePage> DistributedTransaction::FindNodes(NodeSearch search,
                                                     std::optional<std::string> cursor) {
   if (!CanMatch(search)) co_return NodePage();
+  if (search.values != nullptr && (!cursor.has_value() || IsKeyCursor(*cursor))) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> set, co_await KeySetFor(search));
+    if (set.has_value() || cursor.has_value()) {
+      co_return co_await FindByKeys(set, std::move(search), std::move(cursor));
+    }
+  }
   if (ShardsCanSearch()) co_return co_await Searcher().Find(std::move(search), std::move(cursor));
   if (search.ordered) co_return absl::AbortedError("the shards have no indexes yet");
   absl::StatusOr<NodePage> page = co_await ScanNodes(search.label, std::move(cursor));
@@ -86,7 +85,9 @@ AsyncOr<NodePage> DistributedTransaction::FindNodes(NodeSearch search,
 AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(NodeSearch search, std::string program,
                                                          std::optional<std::string> cursor) {
   GRAPHDB_CHECK(!has_writes() && !search.ordered);
-  if (CanMatch(search) && ShardsCanSearch()) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> set, co_await KeySetFor(search));
+  const bool by_keys = cursor.has_value() ? IsKeyCursor(*cursor) : set.has_value();
+  if (CanMatch(search) && ShardsCanSearch() && !by_keys) {
     co_return co_await Searcher().Reduce(std::move(search), std::move(program), std::move(cursor));
   }
   absl::StatusOr<NodePage> page = co_await FindNodes(std::move(search), std::move(cursor));
@@ -104,80 +105,6 @@ AsyncOr<std::optional<uint64_t>> DistributedTransaction::Count(CountSpec spec) {
   // A count cannot be validated, and the follower of a migration maintains none.
   if (!read_only_ || copied_ || !ShardsCanSearch()) co_return std::nullopt;
   co_return co_await Searcher().Count(std::move(spec));
-}
-
-// A node that keeps its value needs no search: whoever else takes that value finds the node.
-AsyncOr<bool> DistributedTransaction::DropUnchanged(v1::IndexDefinition constraint,
-                                                    std::vector<graph::Node>* nodes) {
-  KeyValues before;
-  std::vector<std::string> unknown;
-  for (const graph::Node& node : *nodes) {
-    std::string key = storage::NodeKey(node.id);
-    if (writes_.at(key).create) continue;
-    const std::optional<std::string>* const known = cache_.FindKey(key);
-    if (known == nullptr) {
-      unknown.push_back(std::move(key));
-    } else if (known->has_value()) {
-      before[key] = **known;
-    }
-  }
-  while (!unknown.empty()) {
-    const absl::StatusOr<bool> fetched = co_await FetchRound(&unknown, &before);
-    if (!fetched.ok()) co_return fetched.status();
-  }
-  std::erase_if(*nodes, [&](const graph::Node& node) {
-    const std::string* const record = before.Find(storage::NodeKey(node.id));
-    if (record == nullptr) return false;
-    const absl::StatusOr<graph::Node> old = graph::DecodeNode(node.id, *record);
-    return old.ok() && ConstrainedKey(constraint, *old) == ConstrainedKey(constraint, node);
-  });
-  co_return true;
-}
-
-AsyncOr<bool> DistributedTransaction::CheckConstraint(v1::IndexDefinition constraint) {
-  storage::KeyRange rest = storage::NodeRange({Slot(0), Slot(kSlotCount - 1)});
-  for (bool more = true; more;) {  // each round takes the next written nodes
-    std::vector<graph::Node> nodes;
-    auto it = writes_.lower_bound(rest.begin);
-    for (size_t seen = 0; it != writes_.end() && it->first < rest.end && seen < kNodesPerCheck;
-         ++it, ++seen) {
-      if (!it->second.value.has_value()) continue;
-      absl::StatusOr<graph::Node> node =
-          graph::DecodeNode(shard::NodeAt(it->first), *it->second.value);
-      if (!node.ok()) co_return node.status();
-      if (ConstrainedKey(constraint, *node).has_value()) nodes.push_back(*std::move(node));
-    }
-    more = it != writes_.end() && it->first < rest.end;
-    if (more) rest.begin = it->first;
-    const absl::StatusOr<bool> dropped = co_await DropUnchanged(constraint, &nodes);
-    if (!dropped.ok()) co_return dropped.status();
-    if (nodes.empty() && more) co_await manager_.client().Sleep(Duration());
-    const absl::StatusOr<std::optional<std::string>> duplicate =
-        co_await FindDuplicate(*this, constraint, std::move(nodes));
-    if (!duplicate.ok()) co_return duplicate.status();
-    if (duplicate->has_value()) {
-      co_return absl::FailedPreconditionError(absl::StrCat(
-          "uniqueness constraint `", constraint.name(), "` would be violated: ", **duplicate));
-    }
-  }
-  co_return true;
-}
-
-AsyncOr<bool> DistributedTransaction::CheckConstraints() {
-  const absl::StatusOr<std::shared_ptr<const v1::Schema>> schema =
-      co_await manager_.client().Schema();
-  if (!schema.ok()) co_return absl::UnavailableError(schema.status().message());
-  schema_revision_ = (*schema)->revision();
-  for (const v1::SchemaIndex& index : (*schema)->indexes()) {
-    if (!IsEnforced(index) || GRAPHDB_MUTANT("rule-X5.checks-writes")) continue;
-    const absl::StatusOr<bool> holds = co_await CheckConstraint(index.definition());
-    if (!holds.ok()) co_return holds;
-  }
-  // The schema and the results of searches may change before the commit arrives.
-  if (searcher_ != nullptr && GRAPHDB_BUGGIFY("txn.search_commits_late")) {
-    co_await manager_.client().Sleep(Duration::Milliseconds(100));
-  }
-  co_return true;
 }
 
 std::vector<v1::NodeFilter> DistributedTransaction::ReadFilters() const {

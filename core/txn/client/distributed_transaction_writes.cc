@@ -43,7 +43,7 @@ absl::Status Validate(const graph::Relationship& relationship, ShardClient& clie
 
 AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
   if (node.id.value() == 0) {
-    const absl::StatusOr<uint64_t> id = co_await manager_.NextIdCounter();
+    const absl::StatusOr<uint64_t> id = co_await ChooseNodeId(node);
     if (!id.ok()) co_return id.status();
     node.id = ElementId(*id);
     chosen_keys_.push_back(storage::NodeKey(node.id));
@@ -67,7 +67,7 @@ AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
   const Slot slot = storage::SlotOf(relationship.start);
   // About every second counter gives an id that may be used (core/storage/slots.h).
   while (relationship.id.value() == 0) {
-    const absl::StatusOr<uint64_t> counter = co_await manager_.NextIdCounter();
+    const absl::StatusOr<uint64_t> counter = co_await manager_.ids().Next();
     if (!counter.ok()) co_return counter.status();
     const uint64_t id = storage::UnmixToId(slot, *counter);
     if (storage::IsPlacedId(id)) relationship.id = RelationshipId(id);
@@ -148,6 +148,13 @@ AsyncOr<bool> DistributedTransaction::DeleteRelationship(graph::Relationship rel
   co_return true;
 }
 
+v1::TxnPart DistributedTransaction::CommonFields() const {
+  v1::TxnPart part;
+  part.set_schema_revision(schema_->revision());
+  part.set_priority(priority_.value_or(0));
+  return part;
+}
+
 std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
   const shard::ShardMap& map = manager_.client().map();
   std::map<ShardId, CommitPart> parts;
@@ -182,8 +189,9 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
     }
   }
   std::vector<CommitPart> out;
+  const v1::TxnPart common = CommonFields();
   for (auto& [shard, part] : parts) {
-    part.part.set_schema_revision(schema_revision_);
+    part.part.MergeFrom(common);
     if (shard == map.ShardOf(home_slot)) *home = out.size();
     out.push_back(std::move(part));
   }
@@ -268,17 +276,21 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
     case CommitState::kRefused:
     case CommitState::kConflict:
       co_return absl::AbortedError(absl::StrCat("conflict: ", decision_.message));
+    case CommitState::kKeyTaken:
     case CommitState::kConstraint: {
       const absl::StatusOr<bool> taken = co_await ChosenIdTaken();
       // Nothing was committed: where nobody tells, another run finds out.
       if (!taken.ok()) co_return absl::AbortedError(taken.status().message());
       if (*taken) {
         GRAPHDB_COVER("txn.chosen_id_taken");
-        manager_.DropIdBlock();
+        manager_.ids().DropBlock();
         co_return absl::AbortedError("an id that the cluster chose is in use by name");
       }
+      if (decision_.state == CommitState::kKeyTaken) co_return co_await ExplainTakenKey();
       co_return absl::FailedPreconditionError(decision_.message);
     }
+    case CommitState::kLimit:
+      co_return absl::ResourceExhaustedError(decision_.message);
     case CommitState::kReadOnly:
       co_return WritesDisabledError(decision_.message);
     case CommitState::kMoved:

@@ -54,7 +54,12 @@ struct NodeSearch {
   // order only within a page. If the index is gone: kNotFound at the first page, else kUnavailable.
   bool ordered = false;
   size_t enough = SIZE_MAX;  // a hint for the size of a page
+  // Set by SetValues if the search is for these values only, which is validated exactly and may
+  // use unique keys.
+  std::shared_ptr<const std::vector<graph::ExactValue>> values = nullptr;
 };
+// Sets `values` and `ranges`. Repeated values are dropped.
+void SetValues(std::vector<graph::ExactValue> values, NodeSearch* search);
 
 // What the shards' program made of their pages of a search.
 struct ReducedPage {
@@ -81,6 +86,8 @@ struct ExpandSpec {
   bool properties = true;          // false: they may be left out, which saves reads
   // If set, a call gives the next pages only, and `enough` is a hint for the size of a page.
   std::shared_ptr<ExpandCursor> cursor = nullptr;
+  // If not empty, the relationships of from[i] that do not lead to to[i] may be left out.
+  std::vector<ElementId> to = {};
 };
 
 // Takes one relationship of spec.from[i]; an error ends the call with it.
@@ -130,6 +137,8 @@ class GraphTransaction {
 
   // An estimate of the memory that its buffered writes and remembered reads take.
   virtual size_t MemoryBytes() const { return 0; }
+  // Whether a change of what it reads can make it conflict.
+  virtual bool validates_reads() const { return false; }
   virtual bool has_writes() const = 0;
   virtual AsyncOr<CommitOutcome> Commit() = 0;
   virtual Timestamp start_ts() const = 0;

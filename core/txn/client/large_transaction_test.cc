@@ -326,5 +326,60 @@ TEST(ContentionTest, OverloadIsRefusedByNameBeforeTheDeadline) {
             std::to_string(committed + 1));
 }
 
+ToyOptions WithReservations() {
+  ToyOptions options = Options();
+  options.version = shard::kKeysClusterVersion;
+  return options;
+}
+
+AsyncOr<std::string> IncrementSlowly(GraphTransaction& txn, ShardClient& client, Duration time) {
+  absl::StatusOr<std::string> result = co_await Increment(txn);
+  co_await client.Sleep(time);
+  co_return result;
+}
+
+// Starts a request whose attempts take `time`, and lets it lose its first one.
+Cluster::Outcome StartSlowLoser(Cluster& cluster, ToyGateway& on, Duration time) {
+  EXPECT_EQ(cluster.Run(Nodes(kHub.value(), 1)), absl::OkStatus());
+  RunRequest request = cluster.Within(Duration::Seconds(60));
+  request.control->contention.name = "the-slow-one";
+  Cluster::Outcome outcome = Cluster::Start(
+      on, [&on, time](GraphTransaction& txn) { return IncrementSlowly(txn, on, time); }, request);
+  cluster.RunFor(time / 2);
+  EXPECT_EQ(cluster.Run(Increment), absl::OkStatus());
+  cluster.RunFor(time);
+  return outcome;
+}
+
+TEST(ContentionTest, ASlowRequestKeepsItsReservationUntilItCommits) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-T10.renews", [] {
+    Cluster cluster(WithReservations());
+    const Cluster::Outcome slow =
+        StartSlowLoser(cluster, cluster.AddGateway(), Duration::Seconds(8));
+    EXPECT_EQ(cluster.Run(Increment, cluster.Within(Duration::Seconds(30))), absl::OkStatus());
+    return cluster.Await(slow).value_or(RunOutcome()).result == "2";
+  }));
+}
+
+TEST(ContentionTest, ATimeoutNamesTheRequestThatItWaitedFor) {
+  PlantMutant("");
+  Cluster cluster(WithReservations());
+  const Cluster::Outcome slow = StartSlowLoser(cluster, cluster.AddGateway(), Duration::Seconds(8));
+  EXPECT_THAT(cluster.Run(Increment, cluster.Within(Duration::Seconds(2))).ToString(),
+              HasSubstr("it waited for the-slow-one (node 1 on shard "));
+  EXPECT_EQ(cluster.Await(slow).status(), absl::OkStatus());
+  EXPECT_EQ(cluster.gateway.manager().contention().waiting, 0u);
+}
+
+TEST(ContentionTest, TheReservationOfADeadGatewayEnds) {
+  PlantMutant("");
+  Cluster cluster(WithReservations());
+  ToyGateway& dying = cluster.AddGateway();
+  const Cluster::Outcome slow = StartSlowLoser(cluster, dying, Duration::Seconds(8));
+  dying.Kill();
+  EXPECT_EQ(cluster.Run(Increment, cluster.Within(Duration::Seconds(3))), absl::OkStatus());
+  EXPECT_FALSE(cluster.Await(slow).ok());
+}
+
 }  // namespace
 }  // namespace graphdb::txn

@@ -104,15 +104,23 @@ v1::NodeFilter FilterOf(const NodeSearch& search) {
   return filter;
 }
 
-v1::SearchNodes NodeSearcher::Begin(const NodeSearch& search, bool first_page) {
-  if (first_page && options_.remembers) {
-    Searched& searched = searched_[{search.label, search.properties}];
-    searched.ranges.insert(searched.ranges.end(), search.ranges.begin(), search.ranges.end());
-    if (searched.ranges.size() > 2 * searched.normalized + kFilterBytesMax / 16) {
-      searched.ranges = Coarsen(std::move(searched.ranges), kFilterBytesMax);
-      searched.normalized = searched.ranges.size();
+void NodeSearcher::Remember(const NodeSearch& search) {
+  Searched& searched = searched_[{search.label, search.properties}];
+  if (search.values != nullptr && options_.hashes_max > 0) {
+    for (const graph::ExactValue& value : *search.values) {
+      hashes_ += searched.hashes.insert(shard::HashOfIndexKey(value.range.begin)).second ? 1 : 0;
     }
+    return;
   }
+  searched.ranges.insert(searched.ranges.end(), search.ranges.begin(), search.ranges.end());
+  if (searched.ranges.size() > 2 * searched.normalized + kFilterBytesMax / 16) {
+    searched.ranges = Coarsen(std::move(searched.ranges), kFilterBytesMax);
+    searched.normalized = searched.ranges.size();
+  }
+}
+
+v1::SearchNodes NodeSearcher::Begin(const NodeSearch& search, bool first_page) {
+  if (first_page && options_.remembers) Remember(search);
   v1::SearchNodes request;
   *request.mutable_filter() = FilterOf(search);
   request.set_ordered(search.ordered);
@@ -130,8 +138,14 @@ std::vector<v1::NodeFilter> NodeSearcher::Filters() const {
     const size_t bytes_max = GRAPHDB_BUGGIFY("txn.coarse_filters")
                                  ? kTinyFilterBytes
                                  : kFilterBytesMax / searched_.size();
+    const v1::NodeFilter bare = FilterOf(all);
     all.ranges = Coarsen(searched.ranges, bytes_max);
-    filters.push_back(FilterOf(all));
+    if (searched.hashes.empty() || !all.ranges.empty()) filters.push_back(FilterOf(all));
+    size_t taken = 0;
+    for (const uint64_t hash : searched.hashes) {
+      if (taken++ % options_.hashes_max == 0) filters.push_back(bare);
+      filters.back().add_hashes(hash);
+    }
   }
   return filters;
 }
@@ -196,18 +210,29 @@ absl::Status NodeSearcher::AddOwn(const v1::NodeFilter& filter, OwnNodes::Wanted
   return absl::OkStatus();
 }
 
+AsyncOr<bool> NodeSearcher::IndexOwn(const v1::NodeFilter& filter) {
+  const auto lookup = [this](ElementId id) { return options_.buffer(id).value_or(nullptr); };
+  for (bool indexed = false; !indexed;) {
+    const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(indexed, own_.CatchUp(filter, lookup, nodes_max));
+    if (!indexed) co_await client_.Sleep(Duration());
+  }
+  co_return true;
+}
+
+AsyncOr<bool> NodeSearcher::FindOwn(const NodeSearch& search, std::vector<graph::Node>* nodes) {
+  const v1::NodeFilter filter = FilterOf(search);
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
+  const auto any = [](absl::string_view) { return true; };
+  GRAPHDB_CO_RETURN_IF_ERROR(AddOwn(filter, any, nodes));
+  co_return true;
+}
+
 AsyncOr<NodePage> NodeSearcher::Find(NodeSearch search, std::optional<std::string> cursor) {
   v1::SearchNodes request = Begin(search, !cursor.has_value());
   NodePage page;
   if (!search.properties.empty() && request.filter().ranges().empty()) co_return page;
-  const auto lookup = [this](ElementId id) { return options_.buffer(id).value_or(nullptr); };
-  for (bool indexed = false; !indexed;) {
-    const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep;
-    const absl::StatusOr<bool> step = own_.CatchUp(request.filter(), lookup, nodes_max);
-    if (!step.ok()) co_return step.status();
-    indexed = *step;
-    if (!indexed) co_await client_.Sleep(Duration());
-  }
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(request.filter())).status());
   if (search.ordered) {
     std::string from = cursor.value_or(std::string(1, shard::kByIndex));
     co_return co_await FindInOrder(std::move(request), std::move(from));

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/own_nodes.h"
 #include "core/txn/client/shard_client.h"
@@ -31,6 +32,8 @@ class NodeSearcher {
     v1::ReadRequest read;  // the fields that every request has
     uint32_t page_nodes_max = 0;
     bool remembers = false;  // the transaction may write
+    // Of one filter; 0 below cluster version 7, where values are remembered as ranges.
+    size_t hashes_max = 0;
     Buffer buffer;
     Seen seen;
   };
@@ -41,12 +44,16 @@ class NodeSearcher {
   OwnNodes& own() { return own_; }
 
   AsyncOr<NodePage> Find(NodeSearch search, std::optional<std::string> cursor);
+  // Appends the nodes that the transaction has written and that match. It asks no shard.
+  AsyncOr<bool> FindOwn(const NodeSearch& search, std::vector<graph::Node>* nodes);
   AsyncOr<ReducedPage> Reduce(NodeSearch search, std::string program,
                               std::optional<std::string> cursor);
   AsyncOr<std::optional<uint64_t>> Count(CountSpec spec);
 
-  // What has been searched, or somewhat more if it is very much.
+  // What has been searched. Very many ranges are widened, but values never are.
   std::vector<v1::NodeFilter> Filters() const;
+  bool has_filters() const { return !searched_.empty(); }
+  size_t hash_bytes() const { return hashes_ * sizeof(uint64_t); }
 
  private:
   using Cursors = std::map<ShardId, std::string>;  // of the shards that have more
@@ -54,8 +61,11 @@ class NodeSearcher {
   struct Searched {
     std::vector<graph::IndexRange> ranges;
     size_t normalized = 0;  // the size of `ranges` when they were last joined
+    absl::btree_set<uint64_t> hashes;
   };
 
+  void Remember(const NodeSearch& search);
+  AsyncOr<bool> IndexOwn(const v1::NodeFilter& filter);
   v1::SearchNodes Begin(const NodeSearch& search, bool first_page);
   Cursors Everywhere(const std::string& from) const;
   AsyncOr<Results> Ask(const v1::SearchNodes& request, Cursors cursors);
@@ -68,6 +78,7 @@ class NodeSearcher {
   const Options options_;
   OwnNodes own_;
   std::map<std::pair<std::string, std::vector<std::string>>, Searched> searched_;
+  size_t hashes_ = 0;  // in searched_
 };
 
 }  // namespace graphdb::txn

@@ -11,6 +11,7 @@
 #include "core/txn/client/conflict_queue.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/moved.h"
+#include "core/txn/client/reservation.h"
 
 namespace graphdb::txn {
 namespace {
@@ -38,10 +39,17 @@ struct TransactionManager::Attempts {
   bool read_only = false;
   Body body;
   CommitGuard guard;
-  bool queues = false;   // conflicts are retried in turns until the deadline
-  std::string key = {};  // the first that the last attempt wrote
-  bool has_turn = false;
+  bool queues = false;                   // conflicts are retried in turns until the deadline
+  std::string key = {};                  // the first that the last attempt wrote
+  std::optional<std::string> turn = {};  // the key for which it has the gateway's turn
   bool kept_alive = false;
+  bool repeats = false;
+  uint64_t priority = 0;       // the start_ts of the first attempt
+  Footprints footprints = {};  // of the last attempt, if it has lost a conflict
+  std::unique_ptr<Reservation> reservation = {};
+  Contention unwatched = {};  // of a request without a control
+
+  Contention& contention() { return guard.control ? guard.control->contention : unwatched; }
 };
 
 struct TransactionManager::Running {
@@ -72,6 +80,7 @@ TransactionManager::TransactionManager(ShardClient& client, Random random, Trans
       limits_(limits),
       commit_(commit),
       own_session_(DrawSession(&random_)),
+      ids_(client, limits.id_block),
       running_(std::make_unique<Running>(client)) {}
 
 // Holding the floors down for the oldest transaction protects the younger ones too.
@@ -91,17 +100,6 @@ void TransactionManager::Tick() {
   for (const shard::ShardEntry& entry : client_.map().shards()) {
     Spawn(client_.Send(entry.shard, request), [](const absl::StatusOr<v1::ShardResponse>&) {});
   }
-}
-
-AsyncOr<uint64_t> TransactionManager::NextIdCounter() {
-  while (ids_.count == 0 || ids_.first <= client_.IdFloor()) {  // a new block is above the floor
-    const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(limits_.id_block);
-    if (!block.ok()) co_return absl::UnavailableError(block.status().message());
-    // Two may have asked at once: the later block wins, the other's rest is lost.
-    ids_ = *block;
-  }
-  --ids_.count;
-  co_return ids_.first++;
 }
 
 AsyncOr<std::unique_ptr<DistributedTransaction>> TransactionManager::Begin() {
@@ -210,42 +208,80 @@ AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunReque
   if (attempts.queues) {
     attempts.guard.commit_by = running_->CommitBy(client_.Now(), *request.control->deadline);
   }
-  const std::function<bool()> over = [&] { return !attempts.guard.Check(client_.Now()).ok(); };
+  attempts.repeats = true;
+  absl::StatusOr<RunOutcome> outcome = co_await RunUntilCommitted(std::move(identity), &attempts);
+  if (attempts.reservation != nullptr) attempts.reservation->Release();
+  LeaveQueue(&attempts);
+  co_return outcome;
+}
+
+void TransactionManager::LeaveQueue(Attempts* attempts) {
+  const std::optional<std::string> turn = std::exchange(attempts->turn, std::nullopt);
+  if (turn.has_value()) running_->queue.Leave(*turn);
+}
+
+AsyncOr<RunOutcome> TransactionManager::RunUntilCommitted(v1::TxnId identity, Attempts* attempts) {
+  const auto over = [&] { return !attempts->guard.Check(client_.Now()).ok(); };
+  Contention& contention = attempts->contention();
   absl::Status last;
-  std::string turn;  // the key for which it has the turn
   for (uint32_t attempt = 1;; ++attempt) {
     const Instant begun = client_.Now();
-    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, &attempts);
+    absl::StatusOr<RunOutcome> outcome = co_await RunOnce(identity, attempts);
     const bool again = absl::IsAborted(outcome.status());
-    if (attempts.has_turn && (!again || attempt % kAttemptsPerTurn == 0)) {
-      attempts.has_turn = false;
-      running_->queue.Leave(turn);
-    }
     const bool late = absl::IsDeadlineExceeded(outcome.status()) && !last.ok() && over();
     if (!again && !late) co_return outcome;
     GRAPHDB_COVER("txn.conflict_retried");
     if (again) last = outcome.status();
-    if (!attempts.queues && attempt >= limits_.conflict_attempts_max) {
+    if (!attempts->queues && attempt >= limits_.conflict_attempts_max) {
       co_return absl::AbortedError(
           absl::StrCat("txn.conflict_attempts_max reached; last: ", last.message()));
     }
-    Duration pause = Backoff(attempts.queues ? attempt / kAttemptsPerTurn : attempt - 1);
-    if (attempts.queues && !attempts.has_turn && !attempts.key.empty()) {
-      // A pause as long as an attempt leaves a gap for the transactions of other gateways.
-      pause = std::max(pause, std::min(client_.Now() - begun, kBackoffMax));
-      pause = random_.UniformDuration(pause);
-      turn = attempts.key;
-      attempts.has_turn = co_await running_->queue.Enter(turn, over);
-    }
-    co_await client_.Sleep(pause);
+    co_await AwaitTurn(attempt, client_.Now() - begun, attempts);
+    const std::string blocker = std::exchange(contention.blocked_by, {});
+    const std::string resource = std::exchange(contention.resource, {});
     if (!over()) continue;
-    if (attempts.has_turn) running_->queue.Leave(turn);
-    if (!request.control->stop.ok()) co_return request.control->stop;
+    if (!attempts->guard.control->stop.ok()) co_return attempts->guard.control->stop;
+    const std::string waited =
+        blocker.empty() ? "" : absl::StrCat("; it waited for ", blocker, " (", resource, ")");
     co_return absl::AbortedError(absl::StrCat(
         "conflicts lasted until the request's timeout (txn.commit_reserve); nothing was written "
         "in ",
-        attempt, " attempts; last: ", last.message()));
+        attempt, " attempts", waited, "; last: ", last.message()));
   }
+}
+
+// A request first gets the turn among those of its gateway, so that few of them wait at the shards.
+// Once it has reserved, it no longer queues here, where it could wait for a request that it blocks.
+Task<bool> TransactionManager::AwaitTurn(uint32_t attempt, Duration took, Attempts* attempts) {
+  const std::function<bool()> over = [&] { return !attempts->guard.Check(client_.Now()).ok(); };
+  const bool reserved = attempts->reservation != nullptr;
+  if (!reserved && attempt % kAttemptsPerTurn == 0) LeaveQueue(attempts);
+  const Instant begun = client_.Now();
+  ++contention_.waiting;
+  Duration pause = Backoff(attempts->queues ? attempt / kAttemptsPerTurn : attempt - 1);
+  bool admitted = true;
+  if (attempts->queues && !reserved && !attempts->turn.has_value() && !attempts->key.empty()) {
+    // Without reservations, a pause as long as an attempt leaves a gap for other gateways.
+    pause = random_.UniformDuration(std::max(pause, std::min(took, kBackoffMax)));
+    admitted = co_await running_->queue.Enter(attempts->key, attempts->contention(), over);
+    if (admitted) attempts->turn = attempts->key;
+  }
+  if (admitted && !attempts->footprints.empty() && !over()) {
+    if (!reserved) {
+      attempts->reservation =
+          std::make_unique<Reservation>(client_, attempts->priority, attempts->contention());
+      ++contention_.reservations_total;
+      pause = Duration();
+    }
+    // The pause comes first, because others wait once it is this request's turn.
+    if (reserved) co_await client_.Sleep(std::exchange(pause, Duration()));
+    admitted = co_await attempts->reservation->Take(std::exchange(attempts->footprints, {}), over);
+  }
+  if (admitted) attempts->contention().blocked_by.clear();
+  if (admitted && pause > Duration()) co_await client_.Sleep(pause);
+  --contention_.waiting;
+  contention_.waited_ns_total += static_cast<uint64_t>((client_.Now() - begun).nanoseconds());
+  co_return admitted;
 }
 
 AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) {
@@ -272,6 +308,11 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   }
   DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
   txn.SetGuard(attempts->guard);
+  const bool reserves = attempts->repeats && !attempts->read_only &&
+                        client_.ClusterVersion() >= shard::kKeysClusterVersion &&
+                        !GRAPHDB_MUTANT("rule-T10.reserves");
+  if (reserves) txn.SetPriority(attempts->priority);
+  if (attempts->priority == 0) attempts->priority = start;
   txn.SetSpareTimestamps(block->spares);
   if (attempts->kept_alive) running_->writers.emplace(start, client_.Now());
   // What others commit meanwhile is newer than all that it may see.
@@ -284,7 +325,8 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
       status = absl::ResourceExhaustedError(
           absl::StrCat("limit txn.result_bytes_max (", limits_.result_bytes_max,
                        ") is exceeded by the results of a request that writes"));
-    } else if (attempts->queues && !attempts->has_turn && running_->queue.Taken(attempts->key)) {
+    } else if (attempts->queues && !attempts->turn.has_value() &&
+               attempts->reservation == nullptr && running_->queue.Taken(attempts->key)) {
       status = absl::AbortedError("conflict: earlier requests are waiting to write the same key");
     }
   }
@@ -295,12 +337,21 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
     const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();
     if (txn.has_writes() && !txn.in_pieces()) running_->NoteCommit(client_.Now() - begun);
     status = committed.status();
+    // With a reservation, there will be nothing to validate.
+    if (attempts->repeats && txn.decision().state == CommitState::kLimit) {
+      status = absl::AbortedError(status.message());
+    }
     if (committed.ok()) outcome.commit_ts = committed->commit_ts;
     outcome.duplicate = txn.decision().duplicate;
     outcome.result = outcome.duplicate ? txn.decision().result : *std::move(result);
   }
   if (attempts->guard.control != nullptr) {
     attempts->guard.control->may_commit = status.ok() ? txn.has_writes() : absl::IsUnknown(status);
+  }
+  if (absl::IsAborted(status) && txn.has_writes()) {
+    ++contention_.conflicts_total;
+    ++attempts->contention().conflicts;
+    if (reserves) attempts->footprints = txn.TakeFootprints();
   }
   running_->writers.erase(start);
   if (!attempts->read_only) co_await txn.Discard();

@@ -22,12 +22,15 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
+#include "core/txn/client/contention.h"
 #include "core/txn/client/graph_transaction.h"
+#include "core/txn/client/id_allocator.h"
 #include "core/txn/client/shard_client.h"
 #include "core/txn/commit/commit_options.h"
 
@@ -74,6 +77,7 @@ struct RunControl {
   absl::Status stop;
   // Set by the manager while this or an earlier attempt may have committed or may still commit.
   bool may_commit = false;
+  Contention contention;
 };
 
 struct RunRequest {
@@ -113,10 +117,10 @@ class TransactionManager {
   // Keeps long transactions alive at the shards. Call it every life / 4 while requests run.
   void Tick();
 
-  // Fresh numbers for new elements; never 0.
-  AsyncOr<uint64_t> NextIdCounter();
-  // The rest of the block at hand is not used: names that clients chose lie in it.
-  void DropIdBlock() { ids_ = IdBlock(); }
+  IdAllocator& ids() { return ids_; }
+  // The generations of unique keys for which a shard has answered with a blank (rule X7).
+  std::set<uint64_t>& void_key_sets() { return void_key_sets_; }
+  const ContentionStats& contention() const { return contention_; }
 
   ShardClient& client() { return client_; }
   const TransactionLimits& limits() const { return limits_; }
@@ -128,6 +132,10 @@ class TransactionManager {
   struct Attempts;  // of one request
   struct Running;   // of all requests
   AsyncOr<RunOutcome> RunAttempts(v1::TxnId identity, RunRequest request, Body body);
+  AsyncOr<RunOutcome> RunUntilCommitted(v1::TxnId identity, Attempts* attempts);
+  // Waits until the next attempt may begin. The last one has taken `took`.
+  Task<bool> AwaitTurn(uint32_t attempt, Duration took, Attempts* attempts);
+  void LeaveQueue(Attempts* attempts);
   AsyncOr<RunOutcome> RunOnce(v1::TxnId identity, Attempts* attempts);
   AsyncOr<RunOutcome> ReadCopy(v1::TxnId identity, Body body);
   Duration Backoff(uint32_t attempt);
@@ -138,7 +146,9 @@ class TransactionManager {
   const CommitOptions commit_;
   const uint64_t own_session_;  // of requests that bring none
   uint64_t own_sequence_ = 0;
-  IdBlock ids_;
+  IdAllocator ids_;
+  std::set<uint64_t> void_key_sets_;
+  ContentionStats contention_;
   std::unique_ptr<Running> running_;
 };
 

@@ -4,7 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/shard/node_filter.h"
 
@@ -32,7 +34,60 @@ std::string Describe(const v1::IndexDefinition& constraint, ElementId other,
   return text;
 }
 
+absl::Status Violated(const v1::IndexDefinition& constraint, const std::string& duplicate) {
+  return absl::FailedPreconditionError(absl::StrCat("uniqueness constraint `", constraint.name(),
+                                                    "` would be violated: ", duplicate));
+}
+
 }  // namespace
+
+const v1::KeySet* FindKeySet(const v1::Schema& schema, const std::string& label,
+                             const std::vector<std::string>& properties) {
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (!set.retired() && set.label() == label && absl::c_equal(set.properties(), properties)) {
+      return &set;
+    }
+  }
+  return nullptr;
+}
+
+const v1::SchemaIndex* FindConstraint(const v1::Schema& schema, const v1::KeySet& set) {
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (IsEnforced(index) && index.definition().label() == set.label() &&
+        absl::c_equal(index.definition().properties(), set.properties())) {
+      return &index;
+    }
+  }
+  return nullptr;
+}
+
+bool IsConstrained(const v1::Schema& schema, const std::optional<graph::Node>& node) {
+  return node.has_value() && absl::c_any_of(schema.indexes(), [&](const v1::SchemaIndex& index) {
+           return IsEnforced(index) && ConstrainedValue(index.definition(), *node).has_value();
+         });
+}
+
+absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, ElementId other,
+                         const graph::Node& node) {
+  const v1::SchemaIndex* const index = FindConstraint(schema, set);
+  if (index == nullptr) return absl::InternalError("a set of unique keys has no constraint");
+  return Violated(index->definition(), Describe(index->definition(), other, node));
+}
+
+// A node that keeps its value needs no search: whoever else takes that value finds the node.
+Task<absl::Status> CheckBySearch(GraphTransaction& transaction,
+                                 const v1::IndexDefinition& constraint,
+                                 const std::vector<NodeChange>& changes) {
+  std::vector<graph::Node> nodes;
+  for (const NodeChange& change : changes) {
+    if (change.after.has_value() && ChangedValues(constraint, change).second.has_value()) {
+      nodes.push_back(*change.after);
+    }
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<std::string> duplicate,
+                              co_await FindDuplicate(transaction, constraint, std::move(nodes)));
+  co_return duplicate.has_value() ? Violated(constraint, *duplicate) : absl::OkStatus();
+}
 
 AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
                                                   v1::IndexDefinition constraint,
@@ -41,14 +96,16 @@ AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
   search.label = constraint.label();
   search.properties = shard::NamesOf(constraint.properties());
   std::map<std::string, std::optional<ElementId>> owners;  // by exact key
+  std::vector<graph::ExactValue> wanted;
   for (const graph::Node& node : nodes) {
     std::optional<std::string> key = graph::ExactKeyOf(node.properties, search.properties);
     if (!key.has_value()) continue;
     owners.emplace(*std::move(key), std::nullopt);
     graph::ValueList values;
     for (const std::string& name : search.properties) values.push_back(node.properties.at(name));
-    search.ranges.push_back(graph::EqualRange(values));
+    wanted.push_back(graph::ExactValueOf(values));
   }
+  SetValues(std::move(wanted), &search);
   std::optional<std::string> cursor;
   for (bool open = !owners.empty(); open; open = cursor.has_value()) {
     absl::StatusOr<NodePage> page = co_await transaction.FindNodes(search, std::move(cursor));

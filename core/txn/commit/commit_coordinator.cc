@@ -22,6 +22,10 @@ CommitState StateOf(v1::Verdict verdict) {
       return CommitState::kMoved;
     case v1::VERDICT_CONSTRAINT:
       return CommitState::kConstraint;
+    case v1::VERDICT_KEY_TAKEN:
+      return CommitState::kKeyTaken;
+    case v1::VERDICT_LIMIT:
+      return CommitState::kLimit;
     case v1::VERDICT_REFUSED:
       return CommitState::kRefused;
     case v1::VERDICT_TOO_OLD:

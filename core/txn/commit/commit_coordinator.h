@@ -45,6 +45,8 @@ enum class CommitState : uint8_t {
   kReadOnly,     // no effect; the shard is fenced, or an import is running
   kMoved,        // no effect; this side of a live migration does not serve clients
   kConstraint,   // no effect; rule T8
+  kKeyTaken,     // no effect; rule X7
+  kLimit,        // no effect; txn.validated_nodes_max
   kRefused,      // no effect; aborted by another
   kTooOld,       // no effect; it has lived longer than its shards allow
   kFenced,       // no effect; a newer attempt of the request has taken over

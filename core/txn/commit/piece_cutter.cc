@@ -21,19 +21,26 @@ bool AppendRange(const std::string& begin, const std::string& end, v1::TxnPart* 
 }
 
 PieceCutter::PieceCutter(shard::ShardMap map, size_t piece_keys, size_t piece_bytes,
-                         uint64_t schema_revision)
+                         v1::TxnPart common)
     : map_(std::move(map)),
       piece_keys_(piece_keys),
       piece_bytes_(piece_bytes),
-      schema_revision_(schema_revision) {}
+      common_(std::move(common)) {}
 
 void PieceCutter::AddFilters(const std::vector<v1::NodeFilter>& filters) {
   if (filters.empty()) return;
   for (const shard::ShardEntry& entry : map_.shards()) {
     const Slot first = entry.slots.front().first;
     Shard& shard = ShardOf(storage::NodeRange({first, first}).begin);
-    shard.out.part.mutable_read_filters()->Assign(filters.begin(), filters.end());
-    Reserve(shard.out.part.ByteSizeLong(), &shard);
+    for (const v1::NodeFilter& filter : filters) {
+      if (filter.hashes().empty()) *shard.out.part.add_read_filters() = filter;
+    }
+    if (!shard.out.part.read_filters().empty()) Reserve(shard.out.part.ByteSizeLong(), &shard);
+    for (const v1::NodeFilter& filter : filters) {
+      if (filter.hashes().empty()) continue;
+      Reserve(filter.ByteSizeLong(), &shard);
+      *shard.out.part.add_read_filters() = filter;
+    }
   }
 }
 
@@ -58,7 +65,7 @@ void PieceCutter::Reserve(size_t bytes, Shard* shard) const {
 }
 
 void PieceCutter::Cut(Shard* shard) const {
-  shard->out.part.set_schema_revision(schema_revision_);
+  shard->out.part.MergeFrom(common_);
   shard->out.pieces.push_back(shard->out.part.SerializeAsString());
   shard->out.part.Clear();
   shard->keys = 0;
@@ -116,7 +123,7 @@ std::vector<CommitPart> PieceCutter::Finish(Slot home_slot, size_t* home) && {
   for (auto& [id, shard] : shards_) {
     const bool is_home = id == map_.ShardOf(home_slot);
     if (is_home) *home = parts.size();
-    shard.out.part.set_schema_revision(schema_revision_);
+    shard.out.part.MergeFrom(common_);
     if (cut) {
       Cut(&shard);
       // The last pieces are sent at the end, but the home needs its record from the start.

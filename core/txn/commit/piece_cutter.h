@@ -1,9 +1,9 @@
 // PieceCutter: sorts what a large transaction touched by shard and cuts it into pieces, each of
 // which becomes one log entry (rule T8).
 //
-// The caller adds filters, ranges, then keys that were read, then nodes, edges and relationship
-// records, each kind in key order. A shard therefore knows the transaction's nodes when it checks
-// an edge.
+// The caller adds filters, ranges, then keys that were read, then nodes, edges, relationship
+// records and unique keys, each kind in key order. A shard therefore knows the transaction's nodes
+// when it checks an edge.
 //
 // Invariants:
 //   1. A piece has at most piece_keys items. It exceeds piece_bytes only if it has a single item.
@@ -32,9 +32,11 @@ bool AppendRange(const std::string& begin, const std::string& end, v1::TxnPart* 
 
 class PieceCutter {
  public:
-  PieceCutter(shard::ShardMap map, size_t piece_keys, size_t piece_bytes, uint64_t schema_revision);
+  // Every piece has the fields of `common`.
+  PieceCutter(shard::ShardMap map, size_t piece_keys, size_t piece_bytes, v1::TxnPart common);
 
-  // They go into the first piece of every shard.
+  // They go into the first piece of every shard. Further pieces take those with hashes that do not
+  // fit.
   void AddFilters(const std::vector<v1::NodeFilter>& filters);
   void AddRange(const std::string& begin, const std::string& end);
   void AddRead(std::string key);
@@ -62,7 +64,7 @@ class PieceCutter {
   const shard::ShardMap map_;
   const size_t piece_keys_;
   const size_t piece_bytes_;
-  const uint64_t schema_revision_;
+  const v1::TxnPart common_;
   std::map<ShardId, Shard> shards_;
 };
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
+#include "core/storage/element_keys.h"
 #include "core/txn/leader/control_requests.h"
 
 namespace graphdb::txn {
@@ -13,6 +15,18 @@ namespace {
 // A program below cluster version 3 would ignore the fields that these requests depend on.
 bool NeedsPieces(const v1::ShardRequest& request) {
   return request.prepare().pieces() > 0 || !PartOf(request).vacated().empty();
+}
+
+// Likewise below cluster version 7.
+bool NeedsKeysVersion(const v1::ShardRequest& request) {
+  const v1::TxnPart& part = PartOf(request);
+  const auto is_unique = [](const std::string& key) {
+    return key.size() >= storage::kKeyHeadBytes && storage::IsUniqueKey(key);
+  };
+  return request.has_reserve() || absl::c_any_of(request.read().keys(), is_unique) ||
+         absl::c_any_of(part.read_keys(), is_unique) ||
+         absl::c_any_of(part.writes(), [&](const auto& write) { return is_unique(write.key()); }) ||
+         absl::c_any_of(part.read_filters(), [](const auto& one) { return one.hashes_size() > 0; });
 }
 
 // The transaction a request names; null where it names none.
@@ -69,6 +83,7 @@ void Leadership::Begin() {
 void Leadership::End() {
   reads_.RefuseAll();
   writes_.RefuseAll();
+  reservations_.RefuseAll();
   proposals_.RefuseAll();
 }
 
@@ -91,7 +106,7 @@ std::optional<v1::ShardResponse> Leadership::Precheck(const v1::ShardRequest& re
   const size_t waiting = reads_.size() + writes_.size() + proposals_.size();
   // What settles transactions sets those free that wait in the queue.
   const bool settles = request.has_question() || request.has_decide() || request.has_resolve() ||
-                       request.has_finish() || request.has_keep_alive();
+                       request.has_finish() || request.has_keep_alive() || request.has_reserve();
   if ((waiting >= replica_.options().queue_max && !settles) || GRAPHDB_BUGGIFY("txn.busy")) {
     GRAPHDB_COVER("txn.queue_full");
     response.set_status(v1::SHARD_BUSY);
@@ -104,6 +119,9 @@ std::optional<v1::ShardResponse> Leadership::Precheck(const v1::ShardRequest& re
   } else if (NeedsPieces(request) && !replica_.state().prepared.has_value()) {
     response.set_status(v1::SHARD_BUSY);
     response.set_message("the shard has not switched to cluster version 3 yet");
+  } else if (!replica_.state().indexes.has_value() && NeedsKeysVersion(request)) {
+    response.set_status(v1::SHARD_BUSY);
+    response.set_message("the shard has not switched to cluster version 7 yet");
   } else if (!SoundBody(request)) {
     response.set_status(v1::SHARD_INVALID);
     response.set_message("malformed request");
@@ -152,6 +170,9 @@ void Leadership::On(shard_event::Request& event) {
       return ServeChanges(replica_, event.id, event.request.changes());
     case v1::ShardRequest::kKeepAlive:
       return KeepAlive(event.id, event.request.keep_alive());
+    case v1::ShardRequest::kReserve:
+      reservations_.Serve(event.id, std::move(*event.request.mutable_reserve()));
+      return writes_.ContinueYielding();
     case v1::ShardRequest::BODY_NOT_SET:
       return outbox_.Reply(event.id, v1::SHARD_INVALID, "empty request");
   }
@@ -199,6 +220,7 @@ void Leadership::On(const shard_event::Applied& event) {
     writes_.Release(released);
     reads_.Release(released);
   }
+  reservations_.OnApplied(result);
   steps_.Continue();
   reads_.TryReads();
 }
@@ -238,6 +260,8 @@ void Leadership::On(const shard_event::Timer& event) {
   if (event.id == janitor_timer_) {
     janitor_timer_ = 0;
     OnJanitor();
+  } else if (reservations_.OnTimer(event.id)) {
+    writes_.ContinueYielding();
   } else if (!floor_.TakeTimer(event.id)) {
     watches_.OnTimer(event.id);
   } else if (replica_.state().epoch.value() == 0) {

@@ -15,6 +15,7 @@
 #include "core/txn/leader/pending_writes.h"
 #include "core/txn/leader/proposals.h"
 #include "core/txn/leader/read_floor.h"
+#include "core/txn/leader/reservations.h"
 #include "core/txn/leader/resolution_steps.h"
 #include "core/txn/leader/retention.h"
 #include "core/txn/leader/watches.h"
@@ -56,7 +57,8 @@ class Leadership {
   Proposals proposals_;
   ReadFloor floor_{replica_};
   Watches watches_{replica_, proposals_, floor_};
-  PendingWrites writes_{replica_, proposals_, floor_, watches_};
+  Reservations reservations_{replica_, proposals_};
+  PendingWrites writes_{replica_, proposals_, floor_, watches_, reservations_};
   PendingReads reads_{replica_, proposals_, floor_, watches_, writes_};
   OpenTransactions open_{replica_, proposals_, watches_};
   ResolutionSteps steps_{replica_, proposals_};

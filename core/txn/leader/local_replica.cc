@@ -19,7 +19,8 @@ absl::Status LocalReplica::LoadState() {
 
 shard::IntentFinder LocalReplica::Intents() const {
   return {engine_, options_.shard, state_.slots,
-          state_.prepared.has_value() ? &*state_.prepared : nullptr};
+          state_.prepared.has_value() ? &*state_.prepared : nullptr,
+          state_.indexes.has_value() ? &*state_.indexes : nullptr};
 }
 
 std::optional<v1::PreparedRecord> LocalReplica::InPieces(Timestamp start_ts) const {

@@ -4,12 +4,16 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/shard/index/search.h"
+#include "core/shard/unique_keys.h"
 #include "core/shard/validation.h"
+#include "core/storage/element_keys.h"
 #include "core/txn/leader/read_answer.h"
 
 namespace graphdb::txn {
@@ -42,6 +46,7 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
     const absl::Status sound = shard::CheckKey(key);
     if (!sound.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
     owned = owned && shard::OwnsKey(replica_.state().slots, key);
+    read.names_holders = read.names_holders || storage::IsUniqueKey(key);
   }
   for (const v1::ReadRange& range : request.ranges()) {
     absl::StatusOr<storage::KeyRange> sound = shard::CheckRange(range.range());
@@ -152,10 +157,29 @@ void PendingReads::TryReads() {
   for (const uint64_t id : ready) TryRead(id);
 }
 
+// The node that a unique key names is known only when no intent is in the way of the key.
+absl::StatusOr<std::set<Timestamp>> PendingReads::FindBlockers(Read& read) const {
+  const std::optional<v1::IndexState>& indexes = replica_.state().indexes;
+  for (const std::string& key : read.keys) {
+    if (!storage::IsUniqueKey(key) || !indexes.has_value()) continue;
+    const uint64_t set = shard::GenerationOfKey(key);
+    if (shard::VouchesFor(*indexes, set) || absl::c_linear_search(read.void_sets, set)) continue;
+    GRAPHDB_COVER("txn.key_set_is_void");
+    read.void_sets.push_back(set);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> blockers,
+                           shard::BlockersOf(replica_.Intents(), read, read.ts));
+  if (!blockers.empty() || !std::exchange(read.names_holders, false)) return blockers;
+  GRAPHDB_ASSIGN_OR_RETURN(
+      read.holders, shard::LocalHolders(replica_.engine(), replica_.state().slots, read, read.ts));
+  if (read.holders.empty()) return blockers;
+  return shard::BlockersOf(replica_.Intents(), read, read.ts);
+}
+
 void PendingReads::TryRead(uint64_t id) {
   const auto found = reads_.find(id);
   if (found == reads_.end()) return;
-  const Read& read = found->second;
+  Read& read = found->second;
   if (!read.confirmed || read.index > replica_.applied() || !read.blockers.empty()) return;
   if (read.copied) return ServeCopiedRead(id);
   if (RefusedByRole(id, read)) {
@@ -166,8 +190,7 @@ void PendingReads::TryRead(uint64_t id) {
     GRAPHDB_COVER("txn.read_waits_for_pipeline");
     return;
   }
-  absl::StatusOr<std::set<Timestamp>> blockers =
-      shard::BlockersOf(replica_.Intents(), read, read.ts);
+  absl::StatusOr<std::set<Timestamp>> blockers = FindBlockers(read);
   if (blockers.ok() && !blockers->empty() && !GRAPHDB_MUTANT("rule-T2.reader-waits")) {
     GRAPHDB_COVER("txn.read_waits_for_intent");
     BlockRead(id, *blockers);

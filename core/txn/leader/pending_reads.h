@@ -63,6 +63,7 @@ class PendingReads {
     Timestamp ts;
     bool copied = false;           // As in ReadRequest.
     uint32_t spares = 0;           // As in ReadRequest.
+    bool names_holders = false;    // It has unique keys, and `holders` is not filled in yet.
     bool confirmed = false;        // Its ReadIndex round is done.
     LogIndex index;                // The log must be applied up to here.
     uint64_t after_proposal = 0;   // The last proposed commit that it must see.
@@ -81,6 +82,7 @@ class PendingReads {
   void RefuseTooOld(uint64_t id);
   void ConfirmRead(uint64_t id, std::optional<LogIndex> read_index = {});
   void TryRead(uint64_t id);
+  absl::StatusOr<std::set<Timestamp>> FindBlockers(Read& read) const;
   void BlockRead(uint64_t id, const std::set<Timestamp>& blockers);
   // Answers the read if this side of a live migration may not serve it.
   bool RefusedByRole(uint64_t id, const Read& read);

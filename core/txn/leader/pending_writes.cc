@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
@@ -32,7 +33,8 @@ void PendingWrites::Start(uint64_t id, v1::ShardRequest request) {
       start_ts, earlier.has_value() ? earlier->kinds() : 0, *touched);
   if (blockers.ok()) {
     const absl::Status added =
-        shard::AddFilterConflicts(replica_.Intents(), start_ts, PartOf(request), &*blockers);
+        shard::AddFilterConflicts(replica_.Intents(), start_ts, PartOf(request), &*blockers)
+            .status();
     if (!added.ok()) blockers = added;
   }
   if (!blockers.ok()) {
@@ -68,9 +70,49 @@ bool PendingWrites::HoldsBack(Timestamp read_ts) const {
          });
 }
 
+// A prepare does not wait, because its intents on other shards could be in the way of the older
+// transaction. The refusal goes through the log, so that it also stops a late copy of the request.
+bool PendingWrites::Yields(uint64_t id, Write& write) {
+  if (reservations_.empty() || GRAPHDB_MUTANT("rule-T10.younger-yields")) return false;
+  const bool commits = write.body.has_commit();
+  v1::TxnPart& part = commits ? *write.body.mutable_commit()->mutable_part()
+                              : *write.body.mutable_prepare()->mutable_part();
+  const uint64_t priority = part.priority() != 0 ? part.priority() : TxnOf(write.body).start_ts();
+  const absl::StatusOr<shard::Touched> touched = shard::Touch(part);
+  GRAPHDB_CHECK_OK(touched.status());
+  const std::optional<Reservations::Obstacle> obstacle =
+      reservations_.FindObstacle(priority, {*touched, part.read_filters(), !commits});
+  if (!obstacle.has_value()) return false;
+  const uint64_t since = write.yields_since.value_or(reservations_.ticks());
+  write.yields_since = since;
+  if (commits && reservations_.ticks() - since < Reservations::kWaitTicksMax) {
+    GRAPHDB_COVER("txn.commit_yields");
+    yielding_[id] = obstacle->priority;
+    return true;
+  }
+  GRAPHDB_COVER("txn.refused_by_reservation");
+  part.set_reserved_by(absl::StrCat(obstacle->owner, " (", obstacle->resource, ")"));
+  return false;
+}
+
+void PendingWrites::ContinueYielding() {
+  std::vector<uint64_t> due;
+  for (const auto& [id, priority] : yielding_) {
+    const uint64_t waited = reservations_.ticks() - writes_.at(id).yields_since.value_or(0);
+    if (!reservations_.Contains(priority) || waited >= Reservations::kWaitTicksMax) {
+      due.push_back(id);
+    }
+  }
+  for (const uint64_t id : due) {
+    yielding_.erase(id);
+    Proceed(id);
+  }
+}
+
 void PendingWrites::Proceed(uint64_t id) {
   const auto write = writes_.find(id);
   GRAPHDB_CHECK(write != writes_.end()) << "write " << id;
+  if (Yields(id, write->second)) return;
   if (write->second.body.has_commit()) {
     wants_timestamp_.push_back(id);
     AskTimestamps();

@@ -1,5 +1,6 @@
 // PendingWrites: commits and prepares on their way to the log. Each first waits until decided
-// intents are cleared (rule T4). A one-shard commit then waits for a timestamp.
+// intents are cleared (rule T4). A one-shard commit then waits a short time for older reservations
+// (rule T10), and for a timestamp.
 //
 // Invariant: no one-shard commit is proposed at or below the read floor (rule T3).
 //
@@ -8,12 +9,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
 #include "core/txn/leader/local_replica.h"
 #include "core/txn/leader/proposals.h"
 #include "core/txn/leader/read_floor.h"
+#include "core/txn/leader/reservations.h"
 #include "core/txn/leader/watches.h"
 
 namespace graphdb::txn {
@@ -25,15 +28,19 @@ inline const v1::TxnPart& PartOf(const v1::ShardRequest& request) {
 
 class PendingWrites {
  public:
-  PendingWrites(LocalReplica& replica, Proposals& proposals, ReadFloor& floor, Watches& watches)
+  PendingWrites(LocalReplica& replica, Proposals& proposals, ReadFloor& floor, Watches& watches,
+                const Reservations& reservations)
       : replica_(replica),
         outbox_(replica.outbox()),
         proposals_(proposals),
         floor_(floor),
-        watches_(watches) {}
+        watches_(watches),
+        reservations_(reservations) {}
 
   void Start(uint64_t id, v1::ShardRequest request);
   void Release(const Watches::Released& released);
+  // Continues the commits whose reservation has ended, or that have waited long enough for it.
+  void ContinueYielding();
   void AskTimestamps();
   bool AwaitsOracle(uint64_t ask) const { return timestamp_ask_ != 0 && ask == timestamp_ask_; }
   // Commits that got too low a timestamp wait for the next call of AskTimestamps.
@@ -53,9 +60,12 @@ class PendingWrites {
     v1::ShardRequest body;
     std::set<Timestamp> blockers;
     uint32_t timestamps_taken = 0;
+    std::optional<uint64_t> yields_since;  // In ticks of the reservations.
   };
 
   void Proceed(uint64_t id);
+  // Returns whether the write has to wait. One that may not wait is marked to be refused.
+  bool Yields(uint64_t id, Write& write);
   bool ProposeAtSpareTimestamp(uint64_t id);
   void ProposeCommit(uint64_t id, Timestamp commit_ts);
 
@@ -64,6 +74,8 @@ class PendingWrites {
   Proposals& proposals_;
   ReadFloor& floor_;
   Watches& watches_;
+  const Reservations& reservations_;
+  std::map<uint64_t, uint64_t> yielding_;  // The priority that each request waits for.
   std::map<uint64_t, Write> writes_;       // By request.
   std::vector<uint64_t> wants_timestamp_;  // Requests, in order.
   std::vector<uint64_t> asked_timestamp_;  // The requests that `timestamp_ask_` is for.

@@ -38,6 +38,11 @@ class Proposals {
 
   bool Contains(uint64_t number) const { return proposals_.contains(number); }
   size_t size() const { return proposals_.size(); }
+  // The number of the newest proposal, or 0.
+  uint64_t last() const { return proposals_.empty() ? 0 : proposals_.rbegin()->first; }
+  bool HasAnyUpTo(uint64_t number) const {
+    return !proposals_.empty() && proposals_.begin()->first <= number;
+  }
   // Returns the number of the last commit in the pipeline at or below `ts`, or 0.
   uint64_t LastCommitThrough(Timestamp ts) const;
   bool HasCommitUpTo(uint64_t number) const {

@@ -1,0 +1,232 @@
+#include "core/cluster/schema/key_sets.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/cluster/control/schema_store.h"
+#include "core/shard/import_target.h"
+#include "core/shard/live_side.h"
+#include "core/shard/unique_keys.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/uniqueness.h"
+
+namespace graphdb::cluster::schema {
+namespace {
+
+using control::Context;
+using Outcome = txn::KeyBuildStep::Outcome;
+
+constexpr Duration kIdlePause = Duration::Seconds(1);
+constexpr Duration kPoll = Duration::Milliseconds(100);
+constexpr int kPollsMax = 20;
+constexpr int kPageAttemptsMax = 30;
+constexpr uint32_t kPagesPerStep = 2;  // of tuning.scan_page_nodes, from all shards together
+
+bool LacksKeySet(const v1::Schema& schema, const v1::SchemaIndex& index) {
+  return txn::IsEnforced(index) && !index.has_duplicates() &&
+         txn::FindKeySet(schema, index.definition()) == nullptr;
+}
+
+const v1::KeySet* FindLive(const v1::Schema& schema, uint64_t generation) {
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (set.generation() == generation && !set.retired()) return &set;
+  }
+  return nullptr;
+}
+
+bool AcceptsWrites(const v1::ShardControlReply& shard) {
+  return shard::ServesClients(shard.live().role().mode()) && !shard::BlocksWrites(shard.import()) &&
+         !shard.write_fence().enabled();
+}
+
+// Returns a timestamp below which no transaction is prepared any more. Those that come later meet
+// the schema that the shards had before the call.
+Task<absl::StatusOr<Timestamp>> AwaitEarlierTransactions(const Context& context) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
+  const auto is_settled = [&](const v1::ShardControlReply& shard) {
+    return shard.prepared() == 0 || shard.oldest_prepared() > now.value();
+  };
+  const v1::ShardControl nothing;
+  for (int poll = 0; poll < kPollsMax; ++poll) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                                co_await control::ControlAll(context, nothing));
+    if (absl::c_all_of(shards, is_settled)) co_return now;
+    (void)co_await context.router.Sleep(kPoll);
+  }
+  co_return absl::UnavailableError("earlier transactions are still being committed");
+}
+
+// Every shard has a revision in which `generations` are retired.
+Task<absl::Status> RemoveSets(const Context& context, std::set<uint64_t> generations) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp settled, co_await AwaitEarlierTransactions(context));
+  const Edit remove = [&](v1::Schema* next) {
+    auto& sets = *next->mutable_key_sets();
+    const auto gone = std::remove_if(sets.begin(), sets.end(), [&](const v1::KeySet& set) {
+      return generations.contains(set.generation());
+    });
+    if (gone == sets.end()) return false;
+    sets.erase(gone, sets.end());
+    next->set_keys_removed_at(std::max(next->keys_removed_at(), settled.value()));
+    return true;
+  };
+  GRAPHDB_COVER("schema.key_set_removed");
+  co_return (co_await Update(context, remove)).status();
+}
+
+// `timestamp` is above every commit of the build.
+Task<absl::Status> EndBuild(const Context& context, uint64_t generation, Outcome outcome,
+                            Timestamp timestamp) {
+  const Edit end = [&](v1::Schema* next) {
+    for (v1::KeySet& set : *next->mutable_key_sets()) {
+      if (set.generation() != generation || set.retired()) continue;
+      if (outcome == Outcome::kDone && set.complete_from() != 0) return false;
+      if (outcome == Outcome::kDone) set.set_complete_from(timestamp.value());
+      set.set_retired(outcome != Outcome::kDone);
+      const v1::SchemaIndex* const constraint = txn::FindConstraint(*next, set);
+      for (v1::SchemaIndex& index : *next->mutable_indexes()) {
+        if (&index == constraint && outcome == Outcome::kDuplicate) index.set_has_duplicates(true);
+      }
+      return true;
+    }
+    return false;
+  };
+  co_return (co_await Update(context, end)).status();
+}
+
+txn::AsyncOr<txn::KeyBuildStep> BuildPage(txn::TransactionManager& manager, const v1::KeySet& set,
+                                          std::optional<std::string> cursor) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(txn::KeyBuildStep step,
+                              co_await transaction->BuildKeys(set, std::move(cursor)));
+  if (step.outcome == Outcome::kDone) {
+    transaction->SetResult("unique keys");  // tells its retry record from those of clients
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->Commit()).status());
+  }
+  co_return step;
+}
+
+// Each page is followed by a pause of its own length, so that clients keep half of the cluster.
+Task<absl::Status> Build(const Context& context, v1::KeySet set) {
+  txn::AsyncOr<Timestamp> barrier = GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")
+                                        ? context.router.GetTimestamp()
+                                        : AwaitEarlierTransactions(context);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp begun, co_await barrier);
+  txn::TransactionLimits limits;
+  limits.page_nodes_max = std::max<uint32_t>(
+      1, kPagesPerStep * context.options.tuning.scan_page_nodes / context.options.num_shards);
+  limits.piece_keys = context.options.tuning.piece_keys;
+  limits.piece_bytes = context.options.tuning.piece_bytes;
+  limits.one_shard_keys = context.options.tuning.one_shard_keys;
+  txn::TransactionManager manager(context.router,
+                                  context.env.random.Stream("schema.keys", begun.value()), limits);
+  txn::KeyBuildStep step;
+  for (int failures = 0;;) {  // each round reads a page, or fails
+    const Instant before = context.router.Now();
+    absl::StatusOr<txn::KeyBuildStep> made = co_await BuildPage(manager, set, step.next);
+    failures = made.ok() ? 0 : failures + 1;
+    if (failures == kPageAttemptsMax || absl::IsFailedPrecondition(made.status())) {
+      co_return made.status();
+    }
+    if (made.ok()) step = *std::move(made);
+    if (failures == 0 && (!step.next.has_value() || step.outcome != Outcome::kDone)) break;
+    const Duration pause = failures > 0 ? kPoll : context.router.Now() - before;
+    (void)co_await context.router.Sleep(pause);
+    const v1::Schema& known = context.host.Meta().schema();
+    if (FindLive(known, set.generation()) == nullptr) co_return absl::CancelledError("");
+  }
+  if (GRAPHDB_BUGGIFY("schema.keys_complete_late")) {
+    (void)co_await context.router.Sleep(Duration::Milliseconds(300));
+  }
+  if (step.outcome == Outcome::kDuplicate) {
+    context.env.log.Log(
+        env::LogLevel::kWarning, "schema",
+        absl::StrCat(
+            "two nodes with label `", set.label(),
+            "` violate a uniqueness constraint, so its values are searched on every shard; "
+            "remove the duplicates, then drop the constraint and create it again"));
+  }
+  GRAPHDB_COVER("schema.key_set_built");
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp ended, co_await context.router.GetTimestamp());
+  co_return co_await EndBuild(context, set.generation(), step.outcome, ended);
+}
+
+// Fails if there is nothing that it can do now.
+Task<absl::Status> Step(const Context& context, v1::Schema schema) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                              co_await Publish(context, schema));
+  const auto is_ready = [](const v1::ShardControlReply& shard) {
+    return shard.cluster_version() >= shard::kKeysClusterVersion;
+  };
+  if (!absl::c_all_of(shards, is_ready)) co_return absl::UnavailableError("a shard is behind");
+  std::set<uint64_t> retired;
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (set.retired()) retired.insert(set.generation());
+  }
+  if (!retired.empty()) co_return co_await RemoveSets(context, std::move(retired));
+  if (!absl::c_all_of(shards, AcceptsWrites)) co_return absl::UnavailableError("writes are off");
+  const auto lacks = [&](const v1::SchemaIndex& index) { return LacksKeySet(schema, index); };
+  if (absl::c_any_of(schema.indexes(), lacks)) {
+    const Edit add = AddKeySets;
+    co_return (co_await Update(context, add)).status();
+  }
+  for (const v1::KeySet& set : schema.key_sets()) {
+    const auto vouches = [&](const v1::ShardControlReply& shard) {
+      return absl::c_linear_search(shard.key_generations(), set.generation());
+    };
+    if (!absl::c_all_of(shards, vouches)) {
+      co_return co_await EndBuild(context, set.generation(), Outcome::kVoid, Timestamp());
+    }
+    const v1::SchemaIndex* const index = txn::FindConstraint(schema, set);
+    if (set.complete_from() == 0 && index != nullptr && index->phase() == v1::INDEX_ONLINE) {
+      co_return co_await Build(context, set);
+    }
+  }
+  co_return absl::UnavailableError("no constraint is online yet");
+}
+
+}  // namespace
+
+bool AddKeySets(v1::Schema* next) {
+  uint32_t added = 0;
+  for (const v1::SchemaIndex& index : next->indexes()) {
+    if (!LacksKeySet(*next, index)) continue;
+    v1::KeySet* const set = next->add_key_sets();
+    set->set_generation(shard::KeyGeneration(next->revision(), added++));
+    set->set_label(index.definition().label());
+    *set->mutable_properties() = index.definition().properties();
+    if (!GRAPHDB_MUTANT("rule-X7.writers-know-the-set")) next->set_enforced_since(next->revision());
+  }
+  return added > 0;
+}
+
+bool HasKeyWork(const v1::MetaStateView& meta) {
+  const v1::Schema& schema = meta.schema();
+  const auto is_due = [&](const v1::KeySet& set) {
+    const v1::SchemaIndex* const index = txn::FindConstraint(schema, set);
+    const bool online = index != nullptr && index->phase() == v1::INDEX_ONLINE;
+    return set.retired() || (set.complete_from() == 0 && online);
+  };
+  const auto lacks = [&](const v1::SchemaIndex& index) { return LacksKeySet(schema, index); };
+  return meta.cluster_version() >= shard::kKeysClusterVersion &&
+         (absl::c_any_of(schema.key_sets(), is_due) || absl::c_any_of(schema.indexes(), lacks));
+}
+
+Task<bool> AdvanceKeySets(const Context& context) {
+  for (;;) {  // each round changes the schema
+    const absl::StatusOr<v1::MetaStateView> meta = co_await context.MetaState();
+    if (meta.ok() && !HasKeyWork(*meta)) co_return true;
+    absl::Status status = meta.status();
+    if (status.ok()) status = co_await Step(context, meta->schema());
+    if (!status.ok()) co_return co_await context.router.Sleep(kIdlePause);
+  }
+}
+
+}  // namespace graphdb::cluster::schema

@@ -1,0 +1,52 @@
+#include "core/shard/unique_keys.h"
+
+#include "absl/algorithm/container.h"
+#include "core/base/coding.h"
+#include "core/base/hash128.h"
+#include "core/graph/schema.h"
+#include "core/storage/keys.h"
+
+namespace graphdb::shard {
+namespace {
+
+constexpr Hash128 kUniqueHashKey{0x6772617068646220, 0x756e697175652031};
+constexpr uint64_t kSetsPerRevision = 256;
+static_assert(graph::kIndexesMax <= kSetsPerRevision);
+
+}  // namespace
+
+uint64_t KeyGeneration(uint64_t revision, uint32_t n) { return revision * kSetsPerRevision + n; }
+
+uint64_t GenerationOfKey(absl::string_view unique_key) {
+  return LoadBig64(unique_key.data() + unique_key.size() - sizeof(uint64_t));
+}
+
+std::string UniqueKeyOf(absl::string_view exact, uint64_t generation) {
+  return storage::UniqueKey(KeyedHash128(kUniqueHashKey, exact), generation);
+}
+
+std::string EncodeHolder(ElementId node) {
+  std::string value;
+  PutBig64(&value, node.value());
+  return value;
+}
+
+std::optional<ElementId> DecodeHolder(absl::string_view value) {
+  if (value.size() != sizeof(uint64_t)) return std::nullopt;
+  return ElementId(LoadBig64(value.data()));
+}
+
+bool VouchesFor(const v1::IndexState& state, uint64_t generation) {
+  return generation / kSetsPerRevision > state.schema_revision() ||
+         absl::c_linear_search(state.key_generations(), generation);
+}
+
+void FollowKeySets(const v1::Schema& schema, v1::IndexState* state) {
+  google::protobuf::RepeatedField<uint64_t> kept;
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (!set.retired() && VouchesFor(*state, set.generation())) kept.Add(set.generation());
+  }
+  state->mutable_key_generations()->Swap(&kept);
+}
+
+}  // namespace graphdb::shard

@@ -1,0 +1,37 @@
+// Unique keys: one versioned key for each value of a uniqueness constraint, in the slot of the
+// value's hash (rule X7, docs/internals/unique-keys.md).
+//
+// A key is absent if no node has the value. Otherwise it holds the id of that node, or it is blank,
+// which tells the reader to search. A shard answers with a blank for every key of a set that it
+// cannot vouch for.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "core/base/ids.h"
+#include "proto/records.pb.h"
+
+namespace graphdb::shard {
+
+// Of the key set number `n` that a revision of the schema adds.
+uint64_t KeyGeneration(uint64_t revision, uint32_t n);
+uint64_t GenerationOfKey(absl::string_view unique_key);
+
+// `exact` is a result of graph::ExactKeyOf. The slot does not depend on the generation.
+std::string UniqueKeyOf(absl::string_view exact, uint64_t generation);
+
+std::string EncodeHolder(ElementId node);
+// Unset for a blank.
+std::optional<ElementId> DecodeHolder(absl::string_view value);
+
+// A set that is newer than the shard's schema is still being built, so nobody relies on it yet.
+bool VouchesFor(const v1::IndexState& state, uint64_t generation);
+// Call it before `state` takes the revision of `schema`.
+void FollowKeySets(const v1::Schema& schema, v1::IndexState* state);
+
+}  // namespace graphdb::shard

@@ -1,0 +1,95 @@
+// Directed tests of rule X7 on one shard.
+#include "core/shard/unique_keys.h"
+
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "core/graph/index_key.h"
+#include "core/shard/control_reply.h"
+#include "core/shard/testing/machine.h"
+
+namespace graphdb::shard {
+namespace {
+
+const uint64_t kFirstSet = KeyGeneration(1, 0);
+
+std::string KeyOfNumber(int64_t number) {
+  return UniqueKeyOf(graph::ExactValueOf({graph::Value::Integer(number)}).exact, kFirstSet);
+}
+
+v1::TxnPart Claim(int64_t number) {
+  v1::TxnPart part;
+  v1::TxnWrite* const write = part.add_writes();
+  write->set_key(KeyOfNumber(number));
+  write->set_value(EncodeHolder(ElementId(3)));
+  write->set_create(true);
+  return part;
+}
+
+class UniqueKeysTest : public testing::Test {
+ protected:
+  UniqueKeysTest() {
+    v1::ShardCommand command;
+    command.mutable_cluster_version()->set_version(kKeysClusterVersion);
+    m_.Run(command);
+    Publish(1, /*retired=*/false);
+  }
+
+  void Publish(uint64_t revision, bool retired) {
+    v1::ShardCommand command;
+    v1::Schema* const schema = command.mutable_control()->mutable_schema();
+    schema->set_revision(revision);
+    schema->add_key_sets()->set_generation(kFirstSet);
+    schema->mutable_key_sets(0)->set_retired(retired);
+    m_.Run(command);
+  }
+
+  bool Vouches() const {
+    return VouchesFor(m_.State().indexes.value_or(v1::IndexState()), kFirstSet);
+  }
+
+  Machine m_;
+};
+
+TEST_F(UniqueKeysTest, GoldenBytes) {
+  EXPECT_EQ(absl::BytesToHexString(KeyOfNumber(1)), "GOLDEN");
+  EXPECT_EQ(absl::BytesToHexString(EncodeHolder(ElementId(258))), "0000000000000102");
+  EXPECT_EQ(UniqueKeyOf(graph::ExactValueOf({graph::Value::Float(1)}).exact, kFirstSet),
+            KeyOfNumber(1));
+}
+
+TEST_F(UniqueKeysTest, AKeyIsCreatedOnceAndIsNoWriteOfAClient) {
+  EXPECT_EQ(m_.Commit(10, 11, Claim(1)), v1::VERDICT_DONE);
+  EXPECT_EQ(m_.Commit(9, 12, Claim(1)), v1::VERDICT_CONFLICT);
+  EXPECT_EQ(m_.Commit(13, 14, Claim(1)), v1::VERDICT_KEY_TAKEN);
+  EXPECT_EQ(m_.Prepare(15, Claim(2)), v1::VERDICT_DONE);
+  EXPECT_EQ(m_.Commit(16, 17, Claim(2)), v1::VERDICT_CONFLICT);
+  EXPECT_FALSE(ReadControlReply(kShard, m_.engine())->written());
+}
+
+TEST_F(UniqueKeysTest, ARetiredSetIsRefusedAndCollected) {
+  ASSERT_EQ(m_.Commit(10, 11, Claim(1)), v1::VERDICT_DONE);
+  EXPECT_EQ(m_.Collect(100), 0u);
+  Publish(2, /*retired=*/true);
+  EXPECT_EQ(m_.Commit(12, 13, Claim(2)), v1::VERDICT_KEY_TAKEN);
+  v1::TxnPart lookup;
+  lookup.add_read_keys(KeyOfNumber(3));
+  EXPECT_EQ(m_.Prepare(14, lookup), v1::VERDICT_CONFLICT);
+  EXPECT_NE(m_.State().collect_due, Timestamp());
+  EXPECT_EQ(m_.Collect(100), 1u);
+}
+
+TEST_F(UniqueKeysTest, AnImportVoidsTheSetForGood) {
+  EXPECT_TRUE(Vouches());
+  for (const v1::ImportStep step : {v1::IMPORT_COPY, v1::IMPORT_END}) {
+    v1::ShardCommand command;
+    command.mutable_control()->mutable_import_step()->set_token(1);
+    command.mutable_control()->mutable_import_step()->set_step(step);
+    m_.Run(command);
+  }
+  Publish(2, /*retired=*/false);
+  EXPECT_FALSE(Vouches());
+}
+
+}  // namespace
+}  // namespace graphdb::shard

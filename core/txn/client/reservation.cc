@@ -1,0 +1,128 @@
+#include "core/txn/client/reservation.h"
+
+#include <utility>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/storage/keys.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/commit/piece_cutter.h"
+
+namespace graphdb::txn {
+namespace {
+
+constexpr size_t kFootprintBytesMax = 512u << 10;  // for one shard
+constexpr size_t kItemBytes = 12;                  // beside its key
+constexpr Duration kRenewPeriod = Duration::Milliseconds(500);
+// A request that has lost this often with a part of its data reserved takes those shards whole.
+constexpr uint32_t kPartialTakesMax = 2;
+
+v1::ShardRequest RequestOf(uint64_t priority, v1::Reserve::Action action) {
+  v1::ShardRequest request;
+  request.mutable_reserve()->set_priority(priority);
+  request.mutable_reserve()->set_action(action);
+  return request;
+}
+
+ShardId ShardOfKey(const shard::ShardMap& map, const std::string& key) {
+  return map.ShardOf(storage::SlotOfKey(key));
+}
+
+}  // namespace
+
+v1::TxnPart* Footprints::PartWithRoom(ShardId shard, size_t bytes) {
+  OfShard& own = shards_[shard];
+  if (own.bytes + bytes + kItemBytes > kFootprintBytesMax) {
+    own.truncated = true;
+    return nullptr;
+  }
+  own.bytes += bytes + kItemBytes;
+  return &own.part;
+}
+
+void Footprints::AddFilters(const shard::ShardMap& map,
+                            const std::vector<v1::NodeFilter>& filters) {
+  for (const v1::NodeFilter& filter : filters) {
+    const size_t bytes = filter.ByteSizeLong();
+    for (const shard::ShardEntry& entry : map.shards()) {
+      if (v1::TxnPart* const part = PartWithRoom(entry.shard, bytes)) {
+        *part->add_read_filters() = filter;
+      }
+    }
+  }
+}
+
+void Footprints::AddRange(const shard::ShardMap& map, const std::string& begin,
+                          const std::string& end) {
+  v1::TxnPart* const part = PartWithRoom(ShardOfKey(map, begin), begin.size() + end.size());
+  if (part != nullptr) AppendRange(begin, end, part);
+}
+
+void Footprints::AddRead(const shard::ShardMap& map, const std::string& key) {
+  v1::TxnPart* const part = PartWithRoom(ShardOfKey(map, key), key.size());
+  if (part != nullptr) part->add_read_keys(key);
+}
+
+void Footprints::AddWrite(const shard::ShardMap& map, const std::string& key, bool tombstone) {
+  v1::TxnPart* const part = PartWithRoom(ShardOfKey(map, key), key.size());
+  if (part == nullptr) return;
+  v1::TxnWrite* const write = part->add_writes();
+  write->set_key(key);
+  write->set_tombstone(tombstone);
+}
+
+Reservation::Reservation(ShardClient& client, uint64_t priority, Contention& contention)
+    : client_(client), contention_(contention), lease_(std::make_shared<Lease>()) {
+  lease_->priority = priority;
+}
+
+void Reservation::Tell(ShardClient& client, const Lease& lease, v1::Reserve::Action action) {
+  for (const ShardId shard : lease.shards) {
+    Spawn(client.Send(shard, RequestOf(lease.priority, action)),
+          [](const absl::StatusOr<v1::ShardResponse>&) {});
+  }
+}
+
+Task<bool> Reservation::KeepRenewing(ShardClient& client, std::shared_ptr<const Lease> lease) {
+  for (co_await client.Sleep(kRenewPeriod); !lease->ended; co_await client.Sleep(kRenewPeriod)) {
+    if (!GRAPHDB_MUTANT("rule-T10.renews")) Tell(client, *lease, v1::Reserve::RENEW);
+  }
+  co_return true;
+}
+
+Task<bool> Reservation::Take(Footprints footprints, std::function<bool()> gives_up) {
+  GRAPHDB_COVER("txn.reserves");
+  if (++takes_ == 1) Spawn(KeepRenewing(client_, lease_), [](bool) {});
+  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  std::vector<ShardId> asked;
+  for (auto& [shard, footprint] : footprints.shards()) {
+    v1::ShardRequest request = RequestOf(lease_->priority, v1::Reserve::TAKE);
+    v1::Reserve* const reserve = request.mutable_reserve();
+    reserve->set_owner(contention_.name.empty() ? "an internal transaction" : contention_.name);
+    reserve->set_everything(footprint.truncated && takes_ > kPartialTakesMax);
+    *reserve->mutable_footprint() = std::move(footprint.part);
+    requests.emplace_back(shard, std::move(request));
+    asked.push_back(shard);
+    lease_->shards.insert(shard);
+  }
+  while (!asked.empty() && !gives_up()) {
+    const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
+        co_await SendAll(client_, std::exchange(requests, {}));
+    const std::vector<ShardId> shards = std::exchange(asked, {});
+    for (size_t i = 0; i < shards.size(); ++i) {
+      if (!answers[i].ok() || answers[i]->reserve().blocked_by().empty()) continue;
+      contention_.blocked_by = answers[i]->reserve().blocked_by();
+      contention_.resource = answers[i]->reserve().resource();
+      requests.emplace_back(shards[i], RequestOf(lease_->priority, v1::Reserve::WAIT));
+      asked.push_back(shards[i]);
+    }
+  }
+  co_return asked.empty();
+}
+
+void Reservation::Release() {
+  lease_->ended = true;
+  if (!GRAPHDB_MUTANT("rule-T10.releases")) Tell(client_, *lease_, v1::Reserve::RELEASE);
+}
+
+}  // namespace graphdb::txn

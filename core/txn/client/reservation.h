@@ -1,0 +1,77 @@
+// Reservation: the gateway's side of rule T10. After a request has lost a conflict, it reserves
+// what its last attempt touched at the shard leaders, waits for its turn there, and keeps the
+// reservations until it ends.
+//
+// No result depends on it, so a shard that does not answer is skipped.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/env/task.h"
+#include "core/txn/client/contention.h"
+#include "core/txn/client/shard_client.h"
+
+namespace graphdb::txn {
+
+// What an attempt touched, without values. It keeps a bounded amount for each shard.
+class Footprints {
+ public:
+  struct OfShard {
+    v1::TxnPart part;
+    size_t bytes = 0;
+    bool truncated = false;
+  };
+
+  void AddFilters(const shard::ShardMap& map, const std::vector<v1::NodeFilter>& filters);
+  void AddRange(const shard::ShardMap& map, const std::string& begin, const std::string& end);
+  void AddRead(const shard::ShardMap& map, const std::string& key);
+  void AddWrite(const shard::ShardMap& map, const std::string& key, bool tombstone);
+
+  bool empty() const { return shards_.empty(); }
+  std::map<ShardId, OfShard>& shards() { return shards_; }
+
+ private:
+  // Null if the shard has no room for `bytes` more.
+  v1::TxnPart* PartWithRoom(ShardId shard, size_t bytes);
+
+  std::map<ShardId, OfShard> shards_;
+};
+
+class Reservation {
+ public:
+  // `contention` is that of the request, and outlives the object.
+  Reservation(ShardClient& client, uint64_t priority, Contention& contention);
+  ~Reservation() { lease_->ended = true; }
+  Reservation(const Reservation&) = delete;
+  Reservation& operator=(const Reservation&) = delete;
+
+  // Returns true when it is the request's turn, or false once `gives_up`, which is polled, says so.
+  Task<bool> Take(Footprints footprints, std::function<bool()> gives_up);
+  void Release();
+
+ private:
+  struct Lease {
+    uint64_t priority = 0;
+    std::set<ShardId> shards;
+    bool ended = false;
+  };
+
+  static void Tell(ShardClient& client, const Lease& lease, v1::Reserve::Action action);
+  static Task<bool> KeepRenewing(ShardClient& client, std::shared_ptr<const Lease> lease);
+
+  ShardClient& client_;
+  Contention& contention_;
+  const std::shared_ptr<Lease> lease_;
+  uint32_t takes_ = 0;
+};
+
+}  // namespace graphdb::txn

@@ -1,0 +1,88 @@
+// Reservations: the data that transactions have reserved after they lost a conflict, and their
+// turns (rule T10). A reservation holds back every younger transaction that could make its owner
+// conflict again, whether or not it is the owner's turn yet.
+//
+// Invariants:
+//   1. A transaction waits only for older ones, so no waits form a cycle.
+//   2. A reservation ends unless it is renewed, and no request waits here for more than
+//      kWaitTicksMax ticks.
+//   3. No result depends on it: the log validates every commit.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/txn/leader/footprint.h"
+#include "core/txn/leader/local_replica.h"
+#include "core/txn/leader/proposals.h"
+
+namespace graphdb::txn {
+
+class Reservations {
+ public:
+  static constexpr Duration kTick = Duration::Milliseconds(100);
+  static constexpr uint64_t kWaitTicksMax = 3;
+
+  struct Obstacle {
+    uint64_t priority = 0;
+    std::string owner;
+    std::string resource;
+  };
+
+  Reservations(LocalReplica& replica, const Proposals& proposals)
+      : replica_(replica), outbox_(replica.outbox()), proposals_(proposals) {}
+
+  void Serve(uint64_t id, v1::Reserve request);
+  void OnApplied(const shard::ApplyResult& result);
+  // Returns whether the timer was its own.
+  bool OnTimer(uint64_t id);
+  // Answers every waiting request with SHARD_NOT_LEADER.
+  void RefuseAll();
+
+  // The youngest reservation that is older than `priority` and that `contender` meets.
+  std::optional<Obstacle> FindObstacle(uint64_t priority, const Contender& contender) const;
+  bool Contains(uint64_t priority) const { return held_.contains(priority); }
+  bool empty() const { return held_.empty(); }
+  uint64_t ticks() const { return ticks_; }
+
+ private:
+  static constexpr uint64_t kLeaseTicks = 20;
+
+  // A request that waits for its turn, and then for the writes that were under way at that time.
+  struct Waiter {
+    uint64_t request = 0;
+    uint64_t since = 0;  // in ticks
+    std::optional<Obstacle> obstacle = {};
+    uint64_t last_proposal = 0;
+    std::optional<std::set<Timestamp>> prepared = {};  // unset until that proposal is applied
+  };
+  struct Held {
+    std::string owner;
+    Footprint footprint;
+    uint64_t renewed = 0;  // in ticks
+    std::optional<Waiter> waiter = {};
+  };
+
+  absl::Status Take(v1::Reserve request);
+  void Remove(uint64_t priority);
+  void LookAhead(uint64_t priority, Held& held);
+  void AnswerIfReady(Held& held);
+  void Answer(Held& held);
+  void ArmTimer();
+
+  LocalReplica& replica_;
+  Outbox& outbox_;
+  const Proposals& proposals_;
+  std::map<uint64_t, Held> held_;  // by priority
+  // When each was released, so that a delayed copy of its request does not bring it back.
+  std::map<uint64_t, uint64_t> released_;
+  uint64_t ticks_ = 0;
+  uint64_t timer_ = 0;
+};
+
+}  // namespace graphdb::txn
