@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
+#include "core/shard/unique_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/run/key_elements.h"
@@ -20,7 +21,7 @@ namespace {
 using KvOp = env::KvBatch::Op;
 
 constexpr storage::Tag kVersioned[] = {storage::Tag::kEdge, storage::Tag::kNode,
-                                       storage::Tag::kRelationship};
+                                       storage::Tag::kRelationship, storage::Tag::kUniqueKey};
 
 bool TakesAVersion(const KvOp& op) {
   if (op.kind != env::KvBatch::Kind::kDelete || op.key.size() < storage::kKeyHeadBytes) {
@@ -50,6 +51,14 @@ bool IsUndoneCopy(const env::KvReader& engine, ShardId shard, const std::string&
   Timestamp ts;
   return live.role().abandoned() && live.role().mode() == v1::LIVE_FOLLOWER &&
          storage::SplitVersionedKey(key, &logical, &ts) && ts.value() > live.through();
+}
+
+// A shard answers for such a key with a blank, whatever it has stored.
+bool IsOfVoidKeySet(const shard::ShardStateView& state, const std::string& key) {
+  const absl::StatusOr<storage::LogicalKey> logical =
+      storage::ParseLogicalKey(absl::string_view(key).substr(0, key.size() - sizeof(Timestamp)));
+  return logical.ok() && logical->tag == storage::Tag::kUniqueKey && state.indexes.has_value() &&
+         !shard::VouchesFor(*state.indexes, logical->generation);
 }
 
 // Whether the batch leaves a version older than that of `key`.
@@ -132,6 +141,7 @@ void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& befo
     const bool there = value.ok() && value->has_value();
     // The replicas are held against each other elsewhere: the first one is judged.
     if (!versions_.emplace(op.key, there ? **value : "").second || violation_) continue;
+    if (IsOfVoidKeySet(*state, op.key)) continue;
     const std::string loss = Loss(before, batch, op.key, state->read_floor);
     if (loss.empty()) continue;
     violation_ = Violation{"collection",

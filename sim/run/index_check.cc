@@ -15,6 +15,7 @@
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/run/key_check.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -212,7 +213,7 @@ absl::StatusOr<Faults> FindIndexFaults(const env::KvReader& engine, uint32_t sha
 MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards) {
   const absl::StatusOr<Faults> faults = FindIndexFaults(engine, shards, /*mid_commit=*/false);
   if (!faults.ok()) return Violation{"indexes", std::string(faults.status().message())};
-  if (faults->empty()) return std::nullopt;
+  if (faults->empty()) return CheckUniqueKeys(engine, shards);
   return faults->front().violation;
 }
 

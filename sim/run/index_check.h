@@ -35,7 +35,7 @@ struct IndexFault {
 absl::StatusOr<std::vector<IndexFault>> FindIndexFaults(const env::KvReader& engine,
                                                         uint32_t shards, bool mid_commit);
 
-// The first of the faults.
+// The first of the faults, or else what the oracle `unique-keys` finds.
 MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards);
 
 }  // namespace graphdb::sim

@@ -60,6 +60,10 @@ absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, Expected* e
   GRAPHDB_RETURN_IF_ERROR(shard::VisitPrepared(engine, shard, add));
   GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::GetRecord<v1::ShardStateRecord>(
                                                  engine, "shard state", shard::StateKey(shard)));
+  // A summary keeps the places of the kinds that it has once had.
+  if (state.has_value() && state->prepared().holders_size() > summary.holders_size()) {
+    summary.mutable_holders()->Resize(state->prepared().holders_size(), 0);
+  }
   if (state.has_value() && state->has_prepared() &&
       state->prepared().SerializeAsString() != summary.SerializeAsString()) {
     return absl::DataLossError(

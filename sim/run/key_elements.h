@@ -16,7 +16,7 @@ inline std::vector<uint64_t> ElementsOfKey(absl::string_view key) {
   const absl::StatusOr<size_t> length = storage::LogicalKeyLength(key);
   if (!length.ok()) return {};
   const auto logical = storage::ParseLogicalKey(key.substr(0, *length));
-  if (!logical.ok()) return {};
+  if (!logical.ok() || logical->tag == storage::Tag::kUniqueKey) return {};
   if (logical->tag == storage::Tag::kNode) return {logical->node.value()};
   if (logical->tag == storage::Tag::kRelationship) return {logical->relationship.value()};
   return {logical->relationship.value(), logical->node.value(), logical->other.value()};

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/shard/node_filter.h"
+#include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/run/key_elements.h"
@@ -42,8 +43,8 @@ class TxnWatch::Versions {
  public:
   absl::Status Read(const env::KvReader& engine, const CollectWatch::Versions& collected) {
     for (const auto& [key, value] : collected) GRAPHDB_RETURN_IF_ERROR(Add(key, value));
-    for (const storage::Tag tag :
-         {storage::Tag::kNode, storage::Tag::kEdge, storage::Tag::kRelationship}) {
+    for (const storage::Tag tag : {storage::Tag::kNode, storage::Tag::kEdge,
+                                   storage::Tag::kRelationship, storage::Tag::kUniqueKey}) {
       const storage::KeyRange all =
           storage::LogicalRange(tag, storage::SlotSet::All().ranges().front());
       const auto it = engine.Iterate(all.begin, all.end);
@@ -218,11 +219,12 @@ std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* 
 std::string TxnWatch::CheckLimit(const Txn& txn) const {
   size_t keys = 0, bytes = 0, keys_read = 0, ranges = 0, of_a_shard = 0;
   for (const v1::TxnWrite& write : WritesOf(txn)) {
+    if (storage::IsUniqueKey(write.key())) continue;  // the limits do not count them
     ++keys;
     bytes += write.key().size() + write.value().size();
   }
   for (const auto& [shard, part] : txn.parts) {
-    keys_read += static_cast<size_t>(part->read_keys_size());
+    for (const std::string& key : part->read_keys()) keys_read += storage::IsUniqueKey(key) ? 0 : 1;
     ranges += static_cast<size_t>(part->read_ranges_size());
     of_a_shard = std::max(of_a_shard, part->ByteSizeLong());
   }
@@ -289,7 +291,10 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
   std::string wrong;
   for (const auto& [shard, part] : txn.parts) {
     for (const v1::TxnWrite& write : part->writes()) {
-      if (wrong.empty()) wrong = key_changed(write.key());
+      // The versions of a retired set may be removed at once, and a blank relies on none.
+      const bool blank =
+          storage::IsUniqueKey(write.key()) && !write.tombstone() && write.value().empty();
+      if (wrong.empty() && !blank) wrong = key_changed(write.key());
     }
     for (const std::string& key : part->read_keys()) {
       if (wrong.empty()) wrong = key_changed(key);

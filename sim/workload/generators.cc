@@ -10,9 +10,11 @@
 #include "sim/check/register.h"
 #include "sim/workload/batches.h"
 #include "sim/workload/bulk.h"
+#include "sim/workload/contention.h"
 #include "sim/workload/edges.h"
 #include "sim/workload/elements.h"
 #include "sim/workload/indexes.h"
+#include "sim/workload/keys.h"
 #include "sim/workload/leaves.h"
 #include "sim/workload/operator.h"
 #include "sim/workload/pace.h"
@@ -261,6 +263,7 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "register") return std::make_unique<RegisterWorkload>(index);
   if (name == "skew") return std::make_unique<SkewWorkload>(FirstIdOf(index));
   if (name == "bulk") return std::make_unique<BulkWorkload>(FirstIdOf(index));
+  if (name == "contention") return MakeContentionWorkload(FirstIdOf(index));
   if (name == "cypher") {
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kWide);
   }
@@ -268,6 +271,7 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "elements")
     return std::make_unique<ElementsWorkload>(FirstIdOf(index), write_keys_max);
   if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
+  if (name == "keys") return MakeKeysWorkload(FirstIdOf(index));
   if (name == "leaves") return std::make_unique<LeavesWorkload>(FirstIdOf(index));
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));
   if (name == "pace") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/false);

@@ -262,7 +262,8 @@ void DrawCrowd(uint64_t seed, RunOptions* options) {
   }
 }
 
-constexpr const char* kStatementKinds[] = {"cypher", "ring", "unique", "indexes", "phantoms"};
+constexpr const char* kStatementKinds[] = {"cypher",  "ring",     "unique",
+                                           "indexes", "phantoms", "keys"};
 
 // Statements cost more than batches, so a run has few kinds of them.
 void DrawStatements(uint64_t seed, RunOptions* options) {
@@ -275,6 +276,8 @@ void DrawStatements(uint64_t seed, RunOptions* options) {
   if (kind == 7) options->workloads.push_back({kStatementKinds[3], clients + 2});
   Random phantoms(StreamSeed(seed, "swarm.phantoms", 0));
   if (phantoms.Chance(1, 5)) options->workloads.push_back({kStatementKinds[4], clients + 2});
+  Random keys(StreamSeed(seed, "swarm.keys", 0));
+  if (keys.Chance(1, 5)) options->workloads.push_back({kStatementKinds[5], clients + 2});
 }
 
 // Limits that whole transactions of one client lie beyond, and now and then a DETACH

@@ -3,6 +3,7 @@
 // in a thousand has a chance to show.
 #include <algorithm>
 
+#include "core/shard/cluster_version.h"
 #include "sim/world/swarm_draw.h"
 #include "sim/world/swarm_engine.h"
 
@@ -85,12 +86,45 @@ void DrawPace(Random& rng, RunOptions* options) {
   }
 }
 
+void DrawContention(Random& rng, RunOptions* options) {
+  options->nodes = 3;
+  options->shards = static_cast<uint32_t>(rng.Between(1, 4));
+  options->duration = Duration::Milliseconds(4'500);
+  options->think_mean = Milliseconds(rng, 10, 30);
+  // With small pages and pieces, a statement on all nodes takes many round trips.
+  options->knobs.scan_page_nodes = static_cast<uint32_t>(rng.Between(1, 4));
+  if (rng.Chance(1, 2)) {
+    options->knobs.piece_keys = static_cast<uint32_t>(rng.Between(4, 8));
+    options->knobs.one_shard_keys = options->knobs.piece_keys;
+  }
+  options->workloads.push_back({"contention", static_cast<uint32_t>(rng.Between(6, 9))});
+}
+
+// Constraints that exist before cluster version 7 get their keys while clients write.
+void DrawKeyConversion(Random& rng, RunOptions* options) {
+  options->version = static_cast<uint32_t>(
+      rng.Between(shard::kTemporalClusterVersion, shard::kKeysClusterVersion - 1));
+  options->duration = Milliseconds(rng, 7'000, 9'000);
+  options->think_mean = Milliseconds(rng, 60, 160);
+  options->plan.clear();
+  for (uint32_t node = 0; node < options->nodes; ++node) {
+    FaultAction upgrade = ActionAt(Milliseconds(rng, 2'000, 3'500), FaultKind::kUpgrade);
+    upgrade.target.node = NodeId(node);
+    options->plan.push_back(upgrade);
+  }
+  SortPlan(&options->plan);
+}
+
 }  // namespace
 
 bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.statements_only", 0));
   const uint64_t dice = rng.Below(24);
-  if (dice > 5) return false;
+  if (dice > 7) return false;
+  if (dice == 7 && rng.Chance(1, 2)) {
+    DrawContention(rng, options);
+    return true;
+  }
   if (dice == 5) {
     DrawPace(rng, options);
     return true;
@@ -101,7 +135,10 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   options->think_mean = Milliseconds(rng, 5, 25);
   options->knobs.adjacency_cache_lists = rng.Chance(1, 2) ? rng.Below(4) : 1000;
   if (rng.Chance(3, 4)) DrawTuning(seed, &options->knobs);
-  if (dice >= 3) {
+  if (dice >= 6) {
+    DrawSearches("keys", rng, options);
+    if (dice == 7) DrawKeyConversion(rng, options);
+  } else if (dice >= 3) {
     DrawSearches(dice == 3 ? "indexes" : "phantoms", rng, options);
   } else {
     (dice == 0 ? DrawFirstNodes : DrawQuestions)(rng, options);

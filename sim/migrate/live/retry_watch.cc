@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/shard/records.h"
+#include "sim/migrate/live/committed_state.h"
 
 namespace graphdb::sim {
 namespace {
@@ -51,6 +52,13 @@ Violation About(Request request, absl::string_view what) {
                                                  request.first, " ", what)};
 }
 
+// Such a transaction belongs to no client. It may write nothing of the graph.
+bool BuildsUniqueKeys(const v1::DedupeRecord& record, const env::KvBatch& batch) {
+  return record.result() == "unique keys" &&
+         std::none_of(batch.ops().begin(), batch.ops().end(),
+                      [](const env::KvBatch::Op& op) { return IsVersionKey(op.key); });
+}
+
 }  // namespace
 
 MaybeViolation RetryWatch::OnBatch(ShardId shard, v1::LiveMode mode, const env::KvBatch& batch,
@@ -58,6 +66,7 @@ MaybeViolation RetryWatch::OnBatch(ShardId shard, v1::LiveMode mode, const env::
   for (const auto& [ts, session, sequence] : RequestsPutIn(shard::DedupeAgeRange(shard), batch)) {
     v1::DedupeRecord record = FindResult(batch, shard::DedupeKey(shard, session, sequence));
     if (record.start_ts() == 0) continue;  // it was copied from the other side
+    if (BuildsUniqueKeys(record, batch)) continue;
     committed_.emplace(session, sequence);
     commits->push_back({session, sequence, std::move(record)});
   }
