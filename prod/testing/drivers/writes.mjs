@@ -1,0 +1,115 @@
+// The clients of writes_test.py. Each URL is that of one node.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { connect, eventually, fails, run, urls, valueOf } from './application.mjs';
+
+const nodes = urls.map((url) => connect(url));
+const on = (i) => nodes[i % nodes.length];
+const one = (text, parameters) => valueOf(on(0), text, parameters);
+const times = (count, make) => Array.from({ length: count }, (_, i) => make(i));
+const together = (count, client) => Promise.all(times(count, client));
+
+async function constrain(label) {
+  await one(`CREATE CONSTRAINT IF NOT EXISTS FOR (n:${label}) REQUIRE n.key IS UNIQUE`);
+  await eventually(async () => await one(
+    "SHOW CONSTRAINTS YIELD keyState WHERE keyState <> 'ONLINE' RETURN count(*)") === 0n);
+}
+
+// All transactions run their statement before any commits. None is repeated.
+async function commitOverlapping(count, text, parametersOf) {
+  const sessions = times(count, (i) => on(i).session());
+  const transactions = sessions.map((session) => session.beginTransaction());
+  await together(count, (i) => transactions[i].run(text, parametersOf(i)));
+  const outcomes = await Promise.allSettled(transactions.map((each) => each.commit()));
+  await together(count, (i) => sessions[i].close());
+  return outcomes.filter(({ status }) => status === 'rejected').map(({ reason }) => reason.message);
+}
+
+await run({
+  async keys() {
+    await one('UNWIND range(1, 3000) AS key CREATE (:User {key: key})');
+    await constrain('User');
+    await fails(one('CREATE (:User {key: 7.0})'), 'ClientError.Schema.ConstraintValidationFailed');
+    await together(8, async (client) => {
+      for (let key = 2991n; key <= 3010n; ++key) {
+        await valueOf(on(client), 'MERGE (u:User {key: $key}) SET u.n = coalesce(u.n, 0) + 1', { key });
+      }
+    });
+    assert.deepEqual(await one('MATCH (u:User) RETURN [count(u), sum(u.n)]'), [3010n, 160n]);
+    assert.ok(await one('MATCH (u:User) RETURN max(id(u))') < 2n ** 53n);
+    await one('MATCH (a:User {key: 1}), (b:User {key: 2}) SET a.key = 2, b.key = 1, a.moved = true');
+    assert.equal(await one('MATCH (u:User {key: 2}) RETURN u.moved'), true);
+    await one('MATCH (u:User) WHERE u.key > 100 DELETE u');
+    await one('CREATE (:User {key: 500})');
+    assert.equal(await one('UNWIND range(1, 3010) AS k MATCH (u:User {key: k}) RETURN count(u)'), 101n);
+  },
+
+  async disjointWriters() {
+    await constrain('Unique');
+    await one('CREATE INDEX FOR (n:Indexed) ON (n.key)');
+    for (const label of ['Unique', 'Indexed']) {
+      const load = `UNWIND $keys AS key MERGE (:${label} {key: key})`;
+      assert.deepEqual(
+        await commitOverlapping(3, load, () => ({ keys: times(5000, () => randomUUID()) })), []);
+      assert.equal((await commitOverlapping(2, load, () => ({ keys: ['same'] }))).length > 0, true);
+    }
+    await one("CREATE (:Unique {key: 'hub'})");
+    for (const merge of ['MERGE (h)-[:R]->(:Unique {key: $key})',
+                         'MERGE (l:Unique {key: $key}) MERGE (h)-[:R]->(l)']) {
+      const text = `MATCH (h:Unique {key: 'hub'}) ${merge}`;
+      assert.deepEqual(await commitOverlapping(8, text, () => ({ key: randomUUID() })), []);
+    }
+    const pair = "MATCH (h:Unique {key: 'hub'})-[:R]->(l) RETURN collect(l.key)";
+    const leaves = await one(pair);
+    assert.equal(leaves.length, 16);
+    const link = "MATCH (h:Unique {key: 'hub'}), (l:Unique {key: $key}) MERGE (h)-[:S]->(l)";
+    assert.deepEqual(await commitOverlapping(8, link, (i) => ({ key: leaves[i] })), []);
+    assert.equal((await commitOverlapping(2, link, () => ({ key: leaves[9] }))).length > 0, true);
+  },
+
+  async largeBesideSmall() {
+    await one('CREATE INDEX FOR (n:Item) ON (n.id)');
+    await one(`UNWIND range(0, 9999) AS id CALL (id) { CREATE (:Item {id: id, hits: 0}) }
+               IN 4 CONCURRENT TRANSACTIONS OF 700 ROWS`);
+    let [running, hits] = [true, 0n];
+    const small = together(4, async (client) => {
+      for (; running; ++hits) {
+        const id = BigInt(Math.floor(Math.random() * 10000));
+        await valueOf(on(client), 'MATCH (n:Item {id: $id}) SET n.hits = n.hits + 1', { id });
+      }
+    });
+    await eventually(() => hits > 20n);
+    await valueOf(on(1), 'MATCH (n:Item) SET n.flag = true');
+    running = false;
+    await small;
+    assert.deepEqual(await one('MATCH (n:Item) RETURN [count(n.flag), sum(n.hits)]'), [10000n, hits]);
+  },
+
+  // The slow statement loses its first attempt to the counter, and then has the node reserved.
+  async waitsAreShown() {
+    await one('CREATE (:Counter {n: 0})');
+    const increment = 'MATCH (c:Counter) SET c.n = c.n + 1';
+    let running = true;
+    const slow = valueOf(on(0), `MATCH (c:Counter) UNWIND range(1, 4000) AS a UNWIND range(1, 5000) AS b
+                                 WITH c, sum(a + b) AS total SET c.total = total`)
+      .finally(() => { running = false; });
+    const timeouts = [];
+    const counter = (async () => {
+      while (running) {
+        const session = on(1).session();
+        await session.run(increment, {}, { timeout: 700 }).catch((e) => timeouts.push(e.message));
+        await session.close();
+      }
+    })();
+    let shown;
+    while (running && !shown) {
+      shown = await one(`SHOW TRANSACTIONS YIELD status, conflicts, waitingFor
+                         WHERE status STARTS WITH 'Blocked' RETURN [status, conflicts, waitingFor]`);
+    }
+    await Promise.all([slow, counter]);
+    assert.match(shown[0], /^Blocked by: \[node\d-transaction-\d+\]$/);
+    assert.ok(shown[1] >= 1n);
+    assert.match(shown[2], /^node \d+ on shard \d+$/);
+    for (const message of timeouts) assert.match(message, /conflict|waited for/);
+  },
+});
