@@ -179,8 +179,9 @@ class DistributedTransaction final : public GraphTransaction {
 
   // `made`: the number of the write that made the relationship.
   AsyncOr<bool> OwnEndsExisted(graph::Relationship relationship, uint64_t made);
-  // A client named the id of a node that the cluster chose for this transaction.
-  AsyncOr<bool> ChosenIdTaken();
+  // kAborted if a client had named the id that the cluster chose for a new node. The transaction
+  // has then mistaken one node for the other, so a violated constraint means nothing.
+  Task<absl::Status> CheckChosenIds();
   // Of one that its shards have refused as too old.
   absl::Status TooOld() const;
 

@@ -198,7 +198,7 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
   return out;
 }
 
-AsyncOr<bool> DistributedTransaction::ChosenIdTaken() {
+Task<absl::Status> DistributedTransaction::CheckChosenIds() {
   constexpr size_t kChosenKeysPerRound = 4'000;
   KeyValues found;
   std::vector<std::string> keys;
@@ -208,9 +208,13 @@ AsyncOr<bool> DistributedTransaction::ChosenIdTaken() {
       chosen_keys_.pop_back();
     }
     const absl::StatusOr<bool> done = co_await FetchRound(&keys, &found);
-    if (!done.ok()) co_return done.status();
+    // Nothing was committed, so another attempt can find out.
+    if (!done.ok()) co_return absl::AbortedError(done.status().message());
   }
-  co_return !found.empty();
+  if (found.empty()) co_return absl::OkStatus();
+  GRAPHDB_COVER("txn.chosen_id_taken");
+  manager_.ids().DropBlock();
+  co_return absl::AbortedError("an id that the cluster chose is in use by name");
 }
 
 // Another run would take as long, but where the start timestamp was late in coming.
@@ -252,6 +256,9 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
     co_return CommitOutcome{start_ts()};
   }
   const absl::StatusOr<bool> allowed = co_await CheckConstraints();
+  if (absl::IsFailedPrecondition(allowed.status())) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckChosenIds());
+  }
   if (!allowed.ok()) co_return allowed.status();
   size_t home = 0;
   std::vector<CommitPart> parts;
@@ -277,18 +284,10 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
     case CommitState::kConflict:
       co_return absl::AbortedError(absl::StrCat("conflict: ", decision_.message));
     case CommitState::kKeyTaken:
-    case CommitState::kConstraint: {
-      const absl::StatusOr<bool> taken = co_await ChosenIdTaken();
-      // Nothing was committed: where nobody tells, another run finds out.
-      if (!taken.ok()) co_return absl::AbortedError(taken.status().message());
-      if (*taken) {
-        GRAPHDB_COVER("txn.chosen_id_taken");
-        manager_.ids().DropBlock();
-        co_return absl::AbortedError("an id that the cluster chose is in use by name");
-      }
+    case CommitState::kConstraint:
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckChosenIds());
       if (decision_.state == CommitState::kKeyTaken) co_return co_await ExplainTakenKey();
       co_return absl::FailedPreconditionError(decision_.message);
-    }
     case CommitState::kLimit:
       co_return absl::ResourceExhaustedError(decision_.message);
     case CommitState::kReadOnly:
