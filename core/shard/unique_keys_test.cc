@@ -4,8 +4,12 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
+#include "core/graph/codec.h"
 #include "core/graph/index_key.h"
 #include "core/shard/control_reply.h"
+#include "core/shard/intents.h"
+#include "core/shard/planted.h"
+#include "core/shard/stored_read.h"
 #include "core/shard/testing/machine.h"
 
 namespace graphdb::shard {
@@ -52,7 +56,8 @@ class UniqueKeysTest : public testing::Test {
 };
 
 TEST_F(UniqueKeysTest, GoldenBytes) {
-  EXPECT_EQ(absl::BytesToHexString(KeyOfNumber(1)), "GOLDEN");
+  EXPECT_EQ(absl::BytesToHexString(KeyOfNumber(1)),
+            "00005522599d5fd334f59086f25ba9631e43c972f40000000000000100");
   EXPECT_EQ(absl::BytesToHexString(EncodeHolder(ElementId(258))), "0000000000000102");
   EXPECT_EQ(UniqueKeyOf(graph::ExactValueOf({graph::Value::Float(1)}).exact, kFirstSet),
             KeyOfNumber(1));
@@ -65,6 +70,24 @@ TEST_F(UniqueKeysTest, AKeyIsCreatedOnceAndIsNoWriteOfAClient) {
   EXPECT_EQ(m_.Prepare(15, Claim(2)), v1::VERDICT_DONE);
   EXPECT_EQ(m_.Commit(16, 17, Claim(2)), v1::VERDICT_CONFLICT);
   EXPECT_FALSE(ReadControlReply(kShard, m_.engine())->written());
+}
+
+TEST_F(UniqueKeysTest, AReadOfAKeyWaitsForAWriterOfItsHolder) {
+  ASSERT_EQ(m_.Commit(10, 11, Claim(1)), v1::VERDICT_DONE);
+  v1::TxnPart update;
+  v1::TxnWrite* const write = update.add_writes();
+  write->set_key(storage::NodeKey(ElementId(3)));
+  write->set_value(graph::EncodeNode({ElementId(3), {"U"}, {}}));
+  ASSERT_EQ(m_.Prepare(12, update), v1::VERDICT_DONE);
+  const ShardStateView state = m_.State();
+  StoredRead read;
+  read.keys.push_back(KeyOfNumber(1));
+  read.holders = LocalHolders(m_.engine(), state.slots, read, Timestamp(20)).value();
+  const v1::PreparedSummary prepared = state.prepared.value_or(v1::PreparedSummary());
+  const IntentFinder intents(m_.engine(), kShard, state.slots, &prepared);
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X7.holder-waits", [&] {
+    return BlockersOf(intents, read, Timestamp(20)).value().contains(Timestamp(12));
+  }));
 }
 
 TEST_F(UniqueKeysTest, ARetiredSetIsRefusedAndCollected) {

@@ -18,7 +18,7 @@ namespace graphdb::sim {
 
 // Of that many runs in a hundred of a cluster under faults. In a few more a sequence of faults
 // ends with a node lost (swarm_sequences.cc).
-inline constexpr uint64_t kForeverPercent = 23;
+inline constexpr uint64_t kForeverPercent = 26;
 
 void DrawForever(uint64_t seed, RunOptions* options);
 

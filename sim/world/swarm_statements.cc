@@ -137,6 +137,11 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   if (rng.Chance(3, 4)) DrawTuning(seed, &options->knobs);
   if (dice >= 6) {
     DrawSearches("keys", rng, options);
+    if (rng.Chance(2, 3)) {
+      // Unique keys take part in every commit, so most runs have the usual mix of sites.
+      options->buggify.clear();
+      DrawBuggify(seed, options);
+    }
     if (dice == 7) DrawKeyConversion(rng, options);
   } else if (dice >= 3) {
     DrawSearches(dice == 3 ? "indexes" : "phantoms", rng, options);

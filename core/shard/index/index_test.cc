@@ -240,7 +240,7 @@ TEST_F(IndexTest, SearchAndValidationDoNotGrowWithTheGraph) {
   v1::ShardStateRecord state;
   state.mutable_indexes()->set_journal_from(1);
   const ChangeFinder changes(reader, kShard, state, Timestamp(5001), 32);
-  EXPECT_FALSE(changes.InFilters(Searched(1234, 1).read_filters()).value());
+  EXPECT_EQ(changes.InFilters(Searched(1234, 1).read_filters()).value(), Finding::kUnchanged);
   EXPECT_TRUE(changes.InRanges({storage::NodeRange({Slot(0), Slot(kSlotCount - 1)})}).value());
   EXPECT_LT(reader.steps, 60u);
 }
@@ -292,6 +292,25 @@ TEST_F(IndexTest, AnIndexedSearchIsValidatedAgainstAnyNumberOfNodes) {
     ++start;
     EXPECT_EQ(m_.Commit(start, 200 + start, scan), v1::VERDICT_LIMIT) << committed;
   }
+}
+
+TEST_F(IndexTest, ASearchConflictsWithANodeThatLosesItsValue) {
+  Begin();
+  SwitchVersion(kKeysClusterVersion);
+  uint64_t now = 100;
+  const auto conflicts = [&](bool committed) {
+    now += 100;
+    const auto age = static_cast<int64_t>(now);
+    EXPECT_EQ(m_.Commit(now, now + 1, Put(now, "P", age)), v1::VERDICT_DONE);
+    v1::TxnPart many = Put(now, "P", 0);  // only a large transaction lists its values
+    for (uint64_t i = 0; i < 500; ++i) many = Put(now * 1'000 + i, "P", 0, std::move(many));
+    EXPECT_EQ(m_.Prepare(now + 3, many), v1::VERDICT_DONE);
+    if (committed) m_.Resolve(now + 3, v1::TXN_COMMITTED, now + 4);
+    return m_.Commit(now + 2, now + 5, SearchedByHash(age, Put(now + 1, "Other", 0))) ==
+           v1::VERDICT_CONFLICT;
+  };
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X2.lists-old-values", [&] { return conflicts(false); }));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X3.journals-old-values", [&] { return conflicts(true); }));
 }
 
 TEST_F(IndexTest, TheFiltersOfAllPiecesAreIntents) {

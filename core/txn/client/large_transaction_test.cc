@@ -5,8 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/graph/index_key.h"
 #include "core/shard/planted.h"
 #include "core/shard/records.h"
+#include "core/shard/unique_keys.h"
 #include "core/txn/client/batch_executor.h"
 #include "core/txn/testing/toy_cluster.h"
 #include "gmock/gmock.h"
@@ -379,6 +381,52 @@ TEST(ContentionTest, TheReservationOfADeadGatewayEnds) {
   dying.Kill();
   EXPECT_EQ(cluster.Run(Increment, cluster.Within(Duration::Seconds(3))), absl::OkStatus());
   EXPECT_FALSE(cluster.Await(slow).ok());
+}
+
+AsyncOr<std::string> CreateKeyed(GraphTransaction& txn) {
+  graph::Node node;
+  node.labels.insert(node.labels.end(), "U");
+  node.properties["key"] = graph::Value::Integer(1);
+  const absl::StatusOr<ElementId> made = co_await txn.CreateNode(std::move(node));
+  if (!made.ok()) co_return made.status();
+  co_return std::string();
+}
+
+AsyncOr<std::string> CountKeyed(GraphTransaction& txn) {
+  NodeSearch search;
+  search.label = "U";
+  search.properties.emplace_back("key");
+  const std::vector<graph::Value> key(1, graph::Value::Integer(1));
+  SetValues(std::vector<graph::ExactValue>(1, graph::ExactValueOf(key)), &search);
+  size_t count = 0;
+  std::optional<std::string> cursor;
+  do {
+    const absl::StatusOr<NodePage> page = co_await txn.FindNodes(search, cursor);
+    if (!page.ok()) co_return page.status();
+    count += page->nodes.size();
+    cursor = page->next;
+  } while (cursor.has_value());
+  co_return std::to_string(count);
+}
+
+TEST(RetiredKeysTest, AReaderWithAnOlderSchemaFindsANewNode) {
+  for (const char* mutant : {"rule-X7.blanks-retired-keys", "rule-X7.blank-means-search"}) {
+    EXPECT_TRUE(HoldsAndIsGuarded(mutant, [] {
+      Cluster cluster(WithReservations());
+      v1::Schema schema;
+      v1::KeySet* const set = schema.add_key_sets();
+      set->set_generation(shard::KeyGeneration(1, 0));
+      set->set_label("U");
+      set->add_properties("key");
+      set->set_complete_from(1);
+      ToyGateway& reader = cluster.AddGateway();
+      reader.SetSchema(schema);
+      set->set_retired(true);
+      cluster.gateway.SetSchema(schema);
+      EXPECT_EQ(cluster.Run(CreateKeyed), absl::OkStatus());
+      return cluster.Await(Cluster::Start(reader, CountKeyed)).value_or(RunOutcome()).result == "1";
+    })) << mutant;
+  }
 }
 
 }  // namespace

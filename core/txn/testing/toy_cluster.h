@@ -57,8 +57,11 @@ class ToyGateway final : public ShardClient {
   Instant Now() const override;
   uint32_t ClusterVersion() const override;
   const shard::ShardMap& map() const override;
+  Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override { co_return schema_; }
 
   TransactionManager& manager() { return manager_; }
+  // The shards do not learn of it.
+  void SetSchema(const v1::Schema& schema) { schema_ = std::make_shared<const v1::Schema>(schema); }
   // Nothing leaves it any more; what runs on it fails.
   void Kill() { alive_ = false; }
   bool alive() const { return alive_; }
@@ -66,6 +69,7 @@ class ToyGateway final : public ShardClient {
  private:
   ToyCluster& cluster_;
   bool alive_ = true;
+  std::shared_ptr<const v1::Schema> schema_ = std::make_shared<const v1::Schema>();
   TransactionManager manager_;
 };
 
