@@ -171,6 +171,9 @@ bool PassesLabels(const Expr& test, const F& has) {
 
 Result EvaluateHasLabels(const Expr& expr, const Datum& element, EvalContext& context) {
   if (element.is_null()) return element;
+  // The test of a pattern's bound variable has its error text as its name.
+  if (!expr.name.empty() && !element.is_node()) return WrongType(expr.name, element);
+  if (expr.names.empty() && expr.args.size() == 1) return Datum::Boolean(true);
   if (element.is_relationship()) {
     const std::string& type = element.relationship()->relationship.type;
     return Datum::Boolean(

@@ -123,6 +123,7 @@ class Printer {
         }
         return text;
       case ExprKind::kHasLabels:
+        if (expr.names.empty() && expr.args.size() == 1) return text + " IS NOT NULL";
         for (const std::string& label : expr.names) absl::StrAppend(&text, ":", Name(label));
         return args.size() == 1 ? text : Refuse();
       case ExprKind::kCountStar:

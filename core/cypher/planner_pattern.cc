@@ -47,6 +47,7 @@ ExprPtr OfVariable(ExprKind kind, int slot, uint32_t begin) {
 ExprPtr LabelTest(const NodePattern& node) {
   ExprPtr expr = OfVariable(ExprKind::kHasLabels, node.slot, node.begin);
   expr->names = node.labels;
+  if (node.bound) expr->name = "a pattern takes a node here";
   for (const ExprPtr& test : node.label_tests) expr->args.push_back(Clone(*test));
   return expr;
 }
@@ -104,12 +105,10 @@ class Collector {
         Add(PropertyTest(slot, *map, i));
       }
     };
-    // Null matches no pattern; a hop or a label sees to that, a node alone does not.
-    if (path.relationships.empty() && path.nodes[0].bound && path.nodes[0].labels.empty()) {
-      Add(OfVariable(ExprKind::kIsNotNull, path.nodes[0].slot, path.nodes[0].begin));
-    }
     for (const NodePattern& node : path.nodes) {
-      if (!node.labels.empty() || !node.label_tests.empty()) Add(LabelTest(node));
+      // A bound variable may hold null or something that is no node. A hop checks that itself.
+      const bool unchecked = path.relationships.empty() && node.bound;
+      if (unchecked || !node.labels.empty() || !node.label_tests.empty()) Add(LabelTest(node));
       add_properties(node.slot, node.properties.get());
       AppendAnd(node.where.get(), terms);
     }

@@ -236,7 +236,9 @@ check_deb() {
   check_units "$target" /usr
   expect 0 "graphdb-cli" "$target/usr/bin/graphdb-cli" --version
   expect 0 "graphdb-write-proxy" "$target/usr/bin/graphdb-write-proxy" --version
-  # The simulator is run in the bare root folder too.
+  # The simulator is run in the bare root folder too, with the tzdata that the package depends on.
+  mkdir -p "$root/usr/share"
+  cp -a /usr/share/zoneinfo "$root/usr/share/"
   cp "$target/usr/bin/graphdb-sim" "$root/usr/local/bin/"
   expect 0 "trace=" run "" graphdb-sim run --swarm --seed 1
   echo kept | tee "$target/var/lib/graphdb/data/file" >"$target/etc/graphdb/config.yaml"
