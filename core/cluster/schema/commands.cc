@@ -28,6 +28,8 @@ namespace {
 constexpr int kRequestsKept = 64;
 constexpr Duration kPauseFirst = Duration::Milliseconds(2);
 constexpr Duration kPauseMax = Duration::Milliseconds(200);
+constexpr Duration kKeysPauseMax = Duration::Milliseconds(25);
+constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
 
 using cypher::SchemaError;
 using graph::kLabelIndexName;
@@ -130,6 +132,8 @@ class Commands final : public cypher::SchemaCommands {
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
     const bool created = OwnRequest(schema) != nullptr;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOnline(std::move(schema), name, wanted.unique()));
+    if (wanted.unique() && created && !GRAPHDB_MUTANT("rule-X7.statement-awaits-keys"))
+      co_await AwaitKeys(name);
     co_return created;
   }
 
@@ -289,6 +293,27 @@ class Commands final : public cypher::SchemaCommands {
       if (next.ok()) schema = *std::move(next);
       if (!stepped) (void)co_await context_.router.Sleep(pause);
     }
+  }
+
+  // The client's next transaction could otherwise conflict with the build of the keys. The
+  // constraint is in force already, so a build that takes too long is no error.
+  Task<bool> AwaitKeys(std::string name) {
+    const Instant now = context_.router.Now();
+    Instant end = now + kKeysAwaitedFor;
+    if (request_.control != nullptr && request_.control->deadline.has_value()) {
+      end = std::min(end, now + (*request_.control->deadline - now) / 2);
+    }
+    for (Duration pause = kPauseFirst; Stopped().ok() && context_.router.Now() < end;
+         pause = std::min(pause * 2, kKeysPauseMax)) {
+      const absl::StatusOr<v1::MetaStateView> meta = co_await context_.MetaState();
+      if (!meta.ok()) break;
+      const v1::SchemaIndex* const index = FindIndex(meta->schema(), name);
+      if (index == nullptr || KeyStateOf(*meta, *index) != cypher::KeyState::kPopulating) {
+        co_return true;
+      }
+      (void)co_await context_.router.Sleep(pause);
+    }
+    co_return false;
   }
 
   const control::Context& context_;
