@@ -76,6 +76,7 @@ std::string EdgePrefix(ElementId node) {
 std::string EdgeKey(ElementId node, char direction, absl::string_view type, ElementId other,
                     RelationshipId relationship) {
   std::string key = EdgePrefix(node);
+  key.reserve(key.size() + 3 + type.size() + 2 * sizeof(uint64_t));
   key.push_back(direction);
   AppendType(&key, type);
   PutBig64(&key, other.value());

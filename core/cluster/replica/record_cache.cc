@@ -49,7 +49,23 @@ bool IsCached(absl::string_view key) {
   }
 }
 
+class EmptyIterator final : public env::KvIterator {
+ public:
+  void Seek(absl::string_view) override {}
+  bool Valid() const override { return false; }
+  void Next() override {}
+  absl::string_view key() const override { return {}; }
+  absl::string_view value() const override { return {}; }
+  absl::Status status() const override { return absl::OkStatus(); }
+};
+
 }  // namespace
+
+std::unique_ptr<env::KvIterator> RecordCache::Iterate(absl::string_view lower,
+                                                      absl::string_view upper) const {
+  if (relationships_.IsAbsent(engine_, lower, upper)) return std::make_unique<EmptyIterator>();
+  return engine_.Iterate(lower, upper);
+}
 
 absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view key) const {
   if (IsOfSeries(key)) return GetOfSeries(key);
@@ -91,10 +107,12 @@ void RecordCache::NoteInSeries(absl::string_view key) {
 void RecordCache::Clear() {
   records_.Clear();
   absent_from_.Clear();
+  relationships_.Clear();
 }
 
 absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind == env::KvBatch::Kind::kPut) relationships_.NotePut(op.key);
     if (op.kind == env::KvBatch::Kind::kDeleteRange) {
       if (!GRAPHDB_MUTANT("storage.records-survive-range")) records_.Clear();
     } else if (IsOfSeries(op.key)) {

@@ -4,12 +4,13 @@
 // Every commit also looks for records that seldom exist: the retry records of its session and
 // sequence, and the record of its transaction. The keys of such a *series* differ in a number at
 // their end, and the cache remembers from which number on the series has no record.
+// RelationshipBounds does the same for the ids of new relationships.
 //
 // Invariants:
-//   1. Get returns what the engine would. Every write of the node passes through here.
+//   1. Get and Iterate return what the engine would. Every write of the node passes through here.
 //   2. It holds at most kRecordsMax records and kSeriesMax series.
 //
-// Deterministic thread only. Snapshots and iterators are the engine's own.
+// Deterministic thread only. Snapshots are the engine's own.
 #pragma once
 
 #include <memory>
@@ -18,6 +19,7 @@
 #include <utility>
 
 #include "core/base/lookup_map.h"
+#include "core/cluster/replica/relationship_bounds.h"
 #include "core/env/kv_engine.h"
 
 namespace graphdb::cluster {
@@ -33,9 +35,7 @@ class RecordCache final : public env::KvEngine {
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
 
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
-                                           absl::string_view upper) const override {
-    return engine_.Iterate(lower, upper);
-  }
+                                           absl::string_view upper) const override;
   std::unique_ptr<env::KvReader> Snapshot() override { return engine_.Snapshot(); }
   void RequestFlush(Done done) override { engine_.RequestFlush(std::move(done)); }
   void SetDurableListener(DurableListener listener) override {
@@ -61,6 +61,7 @@ class RecordCache final : public env::KvEngine {
   mutable LookupMap<std::string, std::optional<std::string>> records_;
   // By key without its number. Unset until a search has found the end of the series.
   mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
+  mutable RelationshipBounds relationships_;
 };
 
 }  // namespace graphdb::cluster

@@ -9,6 +9,8 @@
 #include "core/env/random.h"
 #include "core/shard/records.h"
 #include "core/storage/memory_kv.h"
+#include "core/storage/mvcc.h"
+#include "core/storage/slots.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -55,6 +57,49 @@ TEST(RecordCacheTest, RecordsOfASeriesEqualThoseOfTheEngineInAnyOrder) {
       ASSERT_TRUE(cache.Write(ShardId(1), LogIndex(step), std::move(batch)).ok());
     }
   }
+}
+
+std::string RelationshipAt(uint16_t slot, uint64_t counter) {
+  return storage::RelationshipKey(RelationshipId(storage::UnmixToId(Slot(slot), counter)));
+}
+
+void PutRelationship(const std::string& key, uint64_t step, env::KvEngine* engine) {
+  env::KvBatch batch;
+  storage::PutVersion(&batch, key, Timestamp(step), "x");
+  ASSERT_TRUE(engine->Write(ShardId(1), LogIndex(step), std::move(batch)).ok());
+}
+
+bool Exists(const env::KvReader& reader, const std::string& key) {
+  return storage::NewestVersion(reader, key)->has_value();
+}
+
+TEST(RecordCacheTest, RelationshipsEqualThoseOfTheEngineHoweverManyItBeganWith) {
+  for (const uint64_t before : {0u, 5u, 1000u}) {
+    storage::MemoryKv engine;
+    RecordCache cache(engine);
+    Random random(before);
+    for (uint64_t step = 1; step <= before + 500; ++step) {
+      const auto any_key = [&] {
+        const auto slot = static_cast<uint16_t>(random.Below(2));
+        return RelationshipAt(slot, step + random.Below(6));
+      };
+      if (step <= before) {
+        PutRelationship(any_key(), step, &engine);
+        continue;
+      }
+      const std::string read = any_key();
+      ASSERT_EQ(Exists(cache, read), Exists(engine, read)) << before << " " << step;
+      PutRelationship(any_key(), step, &cache);
+    }
+  }
+}
+
+TEST(RecordCacheTest, NewRelationshipsAreNotLookedUp) {
+  storage::MemoryKv engine;
+  RecordCache cache(engine);
+  EXPECT_FALSE(Exists(cache, RelationshipAt(1, 7)));
+  PutRelationship(RelationshipAt(1, 8), 1, &engine);
+  EXPECT_FALSE(Exists(cache, RelationshipAt(1, 8)));
 }
 
 TEST(RecordCacheTest, NewRequestsOfAKnownSessionAreNotLookedUp) {

@@ -30,6 +30,7 @@
 
 #include "core/base/lookup_map.h"
 #include "core/env/task.h"
+#include "core/storage/key_less.h"
 #include "core/storage/keys.h"
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/read_cache.h"
@@ -117,7 +118,7 @@ class DistributedTransaction final : public GraphTransaction {
   void SetResult(std::string result) { result_ = std::move(result); }
   void SetGuard(CommitGuard guard) { guard_ = std::move(guard); }
   // This many timestamps after start_ts are its own. It gives them to the first shard whose keys it
-  // reads.
+  // reads, or else to the only shard of its commit.
   void SetSpareTimestamps(uint32_t spares) { spare_timestamps_ = spares; }
   // Rule T10. After this call it keeps what TakeFootprints needs. 0 stands for its start_ts.
   void SetPriority(uint64_t priority) { priority_ = priority; }
@@ -251,7 +252,7 @@ class DistributedTransaction final : public GraphTransaction {
   v1::TxnId identity_;
   const bool read_only_;
   const Instant begun_;
-  std::map<std::string, Buffered, std::less<>> writes_;
+  std::map<std::string, Buffered, storage::KeyLess> writes_;
   size_t write_bytes_ = 0;  // of what is in writes_
   uint64_t last_write_ = 0;
   std::vector<std::string> chosen_keys_;  // of nodes whose ids the cluster chose

@@ -1,16 +1,25 @@
 #include "core/txn/client/id_allocator.h"
 
+#include <algorithm>
+
 #include "core/base/status_macros.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::txn {
 
+// Each block costs a commit of the meta group, which a bulk load would wait for again and again.
+uint32_t IdAllocator::NextBlockSize() {
+  growth_ = client_.Now() < quick_until_ ? std::min(growth_ * 2, kGrowthMax) : 1;
+  return block_size_ * growth_;
+}
+
 AsyncOr<uint64_t> IdAllocator::Next() {
   while (block_.count == 0 || block_.first <= client_.IdFloor()) {  // a new block is above it
-    const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(block_size_);
+    const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(NextBlockSize());
     if (!block.ok()) co_return absl::UnavailableError(block.status().message());
     // Two may have asked at once: the later block wins, and the rest of the other is lost.
     block_ = *block;
+    quick_until_ = client_.Now() + kQuickId * int64_t{block->count};
   }
   --block_.count;
   co_return block_.first++;

@@ -26,10 +26,17 @@ class IdAllocator {
 
  private:
   static constexpr size_t kKeptPerShardMax = 64;
+  static constexpr uint32_t kGrowthMax = 64;
+  // While ids are used faster than this, each block is twice as large as the one before.
+  static constexpr Duration kQuickId = Duration::Microseconds(100);
+
+  uint32_t NextBlockSize();
 
   ShardClient& client_;
   const uint32_t block_size_;
   IdBlock block_;
+  uint32_t growth_ = 1;
+  Instant quick_until_;  // of the current block
   std::map<ShardId, std::deque<uint64_t>> kept_;
 };
 
