@@ -35,10 +35,7 @@ class Cluster {
     }
   }
 
-  // For checks, which are not measured. The driver retries a read that finds a shard unavailable.
-  async value(text, parameters) {
-    return (await this.drivers[0].executeQuery(text, parameters)).records[0].get(0);
-  }
+  async value(text, parameters) { return (await this.run(text, parameters))[0].get(0); }
 
   // One explicit transaction without a retry. Returns false after a conflict.
   async attempt(text, parameters, node) {

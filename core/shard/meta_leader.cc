@@ -72,7 +72,9 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
       const uint32_t count = request.get_timestamps().count();
       if (!CountSound(count)) return reply(Answer(v1::SHARD_INVALID, "timestamps: count"));
       return StepOracle(
-          oracle_event::Request{event.id, count, oracle_.last_round(), event.witnessed}, effects);
+          oracle_event::Request{event.id, count, oracle_.last_round(), event.witnessed,
+                                request.get_timestamps().for_new_leader()},
+          effects);
     }
     case Body::kAllocateIds: {
       if (!CountSound(request.allocate_ids().count())) {
@@ -209,6 +211,7 @@ void MetaLeader::StepOracle(const OracleEvent& event, Effects* effects) {
       v1::MetaResponse response = Answer(v1::SHARD_OK);
       response.mutable_timestamps()->set_first(release->first.value());
       response.mutable_timestamps()->set_count(release->count);
+      response.mutable_timestamps()->set_election_mark(release->election_mark.value());
       effects->push_back(meta_effect::Reply{release->id, std::move(response)});
     } else if (const auto* refuse = std::get_if<oracle_effect::Refuse>(&effect)) {
       effects->push_back(meta_effect::Reply{

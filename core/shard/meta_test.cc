@@ -167,6 +167,23 @@ TEST(TimestampOracleTest, AWitnessedRequestWaitsForTheBoundButNotForARound) {
   EXPECT_EQ(released[0].id, 1u);
 }
 
+TEST(TimestampOracleTest, TheElectionMarkFollowsNewLeadersOfShardsAndOfTheOracle) {
+  for (const char* mutant : {"rule-T3.mark-of-new-leader", "rule-T3.mark-of-new-oracle"}) {
+    EXPECT_TRUE(HoldsAndIsGuarded(mutant, [] {
+      OracleDriver oracle;
+      oracle.Step(oracle_event::BecameLeader{Timestamp(100)});
+      oracle.Step(oracle_event::BoundApplied{Timestamp(1'000'000)});
+      std::vector<uint64_t> marks;
+      for (const bool elected : {false, true, false}) {
+        const auto effects = oracle.Step(oracle_event::Request{
+            .id = marks.size() + 1, .count = 10, .witnessed = true, .for_new_leader = elected});
+        marks.push_back(Of<oracle_effect::Release>(effects).at(0).election_mark.value());
+      }
+      return marks == std::vector<uint64_t>{101, 111, 111};
+    }));
+  }
+}
+
 TEST(TimestampOracleTest, IssuesNothingAboveThePersistedBound) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-oracle.bound-first", [] {
     OracleDriver oracle;

@@ -19,6 +19,8 @@ void TimestampOracle::On(const oracle_event::BecameLeader& event, Effects* effec
   // Everything up to the bound may have been issued by an earlier leader.
   bound_ = event.bound.value();
   next_ = bound_ + 1;
+  // What earlier leaders were asked for is not known here.
+  election_mark_ = Timestamp(GRAPHDB_MUTANT("rule-T3.mark-of-new-oracle") ? 1 : next_);
   proposing_ = false;
   round_ = 0;
   confirmed_round_ = 0;
@@ -85,7 +87,11 @@ void TimestampOracle::ReleaseConfirmed(Effects* effects) {
   for (const oracle_event::Request& request : confirmed_) {
     const bool fits = next_ + request.count - 1 <= bound_;
     if (!fits && !GRAPHDB_MUTANT("rule-oracle.bound-first")) break;
-    effects->push_back(oracle_effect::Release{request.id, Timestamp(next_), request.count});
+    if (request.for_new_leader && !GRAPHDB_MUTANT("rule-T3.mark-of-new-leader")) {
+      election_mark_ = Timestamp(next_);
+    }
+    effects->push_back(
+        oracle_effect::Release{request.id, Timestamp(next_), request.count, election_mark_});
     next_ += request.count;
     if (request.witnessed) {
       ++released_witnessed_;

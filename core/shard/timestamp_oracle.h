@@ -10,6 +10,8 @@
 //      after it arrived. So a deposed leader never answers a request that was sent after its
 //      successor had issued a timestamp.
 //   3. After LostLeadership nothing of the old stock is ever handed out.
+//   4. Every release names the election mark. No request for a new shard leader was released with
+//      a first timestamp above the mark and within or before that release.
 //
 // The host steps BecameLeader once the term's first own entry is applied, with
 // the bound in the applied state, and answers every effect: a ReadIndex with
@@ -40,6 +42,7 @@ struct Request {
   uint64_t came_after = 0;
   // A quorum was in this leader's term when the request was sent (ADR 0071).
   bool witnessed = false;
+  bool for_new_leader = false;  // as in v1::GetTimestamps
 };
 struct ReadIndexDone {
   uint64_t id = 0;
@@ -66,6 +69,7 @@ struct Release {  // [first, first + count)
   uint64_t id = 0;
   Timestamp first;
   uint32_t count = 0;
+  Timestamp election_mark = {};
 };
 struct Refuse {  // not leader, or the queue is full
   uint64_t id = 0;
@@ -124,6 +128,7 @@ class TimestampOracle {
   bool leading_ = false;
   uint64_t next_ = 0;   // the next timestamp to issue
   uint64_t bound_ = 0;  // issued timestamps are <= bound_, which the log holds
+  Timestamp election_mark_;
   bool proposing_ = false;
   uint64_t round_ = 0;  // id of the round in flight, 0: none; never reused
   uint64_t last_round_ = 0;

@@ -15,6 +15,7 @@ constexpr const char* kSites[] = {
     "cluster.leader_forgotten",
     "cluster.needless_detour",
     "cluster.proposal_refused",
+    "cluster.read_without_mark",
     "cluster.request_without_term",
     "cluster.snapshot_dawdles",
     "cluster.snapshot_piece_again",

@@ -182,7 +182,9 @@ TEST(LivenessTest, OthersTakeRequestsToALeaderThatIsOutOfReach) {
     const FaultPlan plan = {CutForever(kThird, other, kThird)};
     EXPECT_EQ(JudgeWith(plan, ""), "");
     const std::string text = JudgeWith(plan, "cluster.no-detour");
-    EXPECT_TRUE(absl::StrContains(text, "shard=2 through node2: no excuse")) << text;
+    const char* const expected =
+        other == kFirst ? "shard=2 through node1: no excuse" : "shard=2 through node2: no excuse";
+    EXPECT_TRUE(absl::StrContains(text, expected)) << text;
   }
 }
 

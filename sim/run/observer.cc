@@ -113,6 +113,7 @@ void Observer::NoteIssuer(NodeId node, const ReplicaView& view) {
   if (view.issues && view.term >= issuer_.term) {
     issuer_ = {true, node, world_.incarnation(node), view.term};
     reads_.NoteIssued(view.issued);
+    reads_.NoteOracle(view.term, view.issued);
   } else if (issuer_.known && !view.issues && issuer_.node == node) {
     ForgetIssuer();
   }

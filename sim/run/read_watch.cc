@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/shard/cluster_version.h"
 
 namespace graphdb::sim {
 namespace {
@@ -28,12 +29,14 @@ MaybeViolation ReadWatch::LookAtConfirmed(NodeId node, const ReplicaView& view, 
     // What it was asked for meanwhile it may have been asked for before.
     seen->term = view.term;
     seen->asked = view.reads_asked;
+    const bool marks = groups_[view.group].marks_from.has_value() && !view.commit_floor.has_value();
+    seen->elected_after = marks && issued_ != kMaxTimestamp ? std::optional(issued_) : std::nullopt;
     seen->due.clear();
     while (seen->due.size() < view.reads_waiting) seen->due.push_back(LogIndex(0));
-    seen->covered = CoveredNow(view);
+    NoteConfirmed(view, seen);
   }
   for (; seen->asked < view.reads_asked; ++seen->asked) seen->due.push_back(committed);
-  if (seen->due.size() > view.reads_waiting) seen->covered = CoveredNow(view);
+  if (seen->due.size() > view.reads_waiting) NoteConfirmed(view, seen);
   for (; seen->due.size() > view.reads_waiting; seen->due.pop_front()) {
     if (view.reads_index >= seen->due.front()) continue;
     return Violation{
@@ -58,7 +61,7 @@ MaybeViolation ReadWatch::LookAtWitnessed(NodeId node, const ReplicaView& view, 
   } else if (read.index >= view.first && view.term_at(read.index) != view.term) {
     why = "it has not committed an entry of that term";
   } else {
-    seen->covered = CoveredNow(view);
+    NoteConfirmed(view, seen);
     return std::nullopt;
   }
   return Violation{
@@ -71,6 +74,8 @@ MaybeViolation ReadWatch::LookAtWitnessed(NodeId node, const ReplicaView& view, 
 MaybeViolation ReadWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& decision) {
   Group& of = groups_[group];
   of.committed = std::max(of.committed, index);
+  if (decision.version == shard::kKeysClusterVersion && group != kMetaGroup && !of.marks_from)
+    of.marks_from = index;
   if (!decision.one_shard) return std::nullopt;
   of.alone.emplace_back(index, decision.commit_ts);
   if (of.alone.size() > kAloneMax) of.alone.pop_front();
@@ -82,6 +87,9 @@ MaybeViolation ReadWatch::OnCommitted(ShardId group, LogIndex index, const Decis
 MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Replica* seen) {
   seen->has_floor = view.commit_floor.has_value();
   if (!seen->has_floor) return std::nullopt;
+  if (const auto after = std::exchange(seen->elected_after, std::nullopt)) {
+    elections_.emplace_back(*after, issued_);
+  }
   groups_[view.group].floors.emplace(view.term, *view.commit_floor);
   for (const auto& [term, read] : groups_[view.group].newest_reads) {
     if (term >= view.term) break;
@@ -96,9 +104,37 @@ MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Repl
   return std::nullopt;
 }
 
+MaybeViolation ReadWatch::LookAtEarlyProposal(NodeId node, const ReplicaView& view) {
+  const std::optional<LogIndex> from = groups_[view.group].marks_from;
+  const bool inherited = from.has_value() && *from <= view.last &&
+                         (*from < view.first || view.term_at(*from) < view.term);
+  if (!inherited || view.last < view.first || view.term_at(view.last) != view.term ||
+      view.decision(view.last).part == nullptr) {
+    return std::nullopt;
+  }
+  return Violation{
+      "read-floor",
+      absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ", view.term.value(),
+                   " and proposed a transaction at index ", view.last.value(),
+                   " before it had a read floor"),
+      {.nodes = {node}, .groups = {view.group}, .index = view.last, .term = view.term}};
+}
+
+bool ReadWatch::MayBeMarked(const ReplicaView& view, const Replica& seen) {
+  const std::optional<LogIndex> from = groups_[view.group].marks_from;
+  if (!from.has_value() || view.applied < *from) return false;
+  const auto intervenes = [&](const std::pair<Timestamp, Timestamp>& election) {
+    return election.first >= seen.covered && view.newest_read > election.second;
+  };
+  if (std::any_of(elections_.begin(), elections_.end(), intervenes)) return false;
+  return std::none_of(oracles_.begin(), oracles_.end(), [&](const auto& oracle) {
+    return oracle.first > seen.covered_under && view.newest_read > oracle.second;
+  });
+}
+
 MaybeViolation ReadWatch::LookAtNewestRead(NodeId node, const ReplicaView& view, Replica* seen) {
   seen->newest_read = view.newest_read;
-  if (view.is_leader && view.newest_read > seen->covered) {
+  if (view.is_leader && view.newest_read > seen->covered && !MayBeMarked(view, *seen)) {
     return Violation{"read-floor",
                      absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
                                   view.term.value(), " and answered a read at timestamp ",

@@ -196,7 +196,7 @@ void ShardHost::Carry(txn::shard_effect::ReadIndex&& effect) {
 }
 
 void ShardHost::Carry(txn::shard_effect::AskOracle&& effect) {
-  Spawn(router_.GetTimestamps(effect.count),
+  Spawn(router_.GetTimestamps(effect.count, effect.for_new_leader),
         [this, id = effect.id](const absl::StatusOr<Timestamp>& first) {
           Step(txn::shard_event::OracleReply{id, first.ok(), first.ok() ? *first : Timestamp()});
         });

@@ -79,9 +79,9 @@ std::vector<NodeId> Router::Helpers(NodeId leader) const {
 }
 
 Completion<CallResult> Router::CallOnce(NodeId leader, NodeId helper, ShardId group,
-                                        std::string body) {
+                                        std::string body, Duration timeout) {
   const bool for_ever = GRAPHDB_MUTANT("cluster.waits-for-leader");
-  const Duration call_for = for_ever ? Duration::Seconds(100'000) : kCallFor;
+  const Duration call_for = for_ever ? Duration::Seconds(100'000) : timeout;
   if (helper != kNoNode) {
     return link_.Call(helper, {.group = group, .body = std::move(body), .pass_on = true}, call_for);
   }
@@ -127,19 +127,25 @@ Task<RpcResponse> Router::Relay(NodeId to, RpcRequest request, Duration timeout)
   co_return RpcResponse{.status = answer.status()};
 }
 
-Task<absl::StatusOr<std::string>> Router::CallLeader(
-    ShardId group, std::string body, std::function<bool(const std::string&)> again) {
-  const Instant deadline = env_.clock.Monotonic() + kSendFor;
+Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string body,
+                                                     std::function<bool(const std::string&)> again,
+                                                     Patience patience) {
+  Instant deadline = env_.clock.Monotonic() + kSendFor;
   absl::Status last;
   Duration pause = kPause;
+  Duration slow_call_for = kSlowCallFor;
   while (env_.clock.Monotonic() < deadline) {
     const bool forgotten = GRAPHDB_BUGGIFY("cluster.leader_forgotten");
     const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
     const bool here = leader == options_.self;
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
-    Completion<CallResult> call = CallOnce(leader, helper, group, body);
+    const bool alive = here || (leader != kNoNode && helper == kNoNode && host_.Hears(leader));
+    const bool patient = alive && patience == Patience::kAtOnce;
+    const Instant begun = env_.clock.Monotonic();
+    Completion<CallResult> call =
+        CallOnce(leader, helper, group, body, patient ? slow_call_for : kCallFor);
     // An election is likely, and a dead leader is not worth the whole wait.
-    if (leader != kNoNode && !here && (!last.ok() || !host_.Hears(leader))) {
+    if (leader != kNoNode && !here && (patient || !last.ok() || !host_.Hears(leader))) {
       call = Abandonable(std::move(call));
       FailIfLeaderChanges(&env_.scheduler, &host_, group, leader, call);
     }
@@ -148,6 +154,11 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(
     // A link is whole that brings any answer, a helper is good for the leader's.
     if (!here) detours_.Note(leader, helper, helper == kNoNode ? answer.ok() : done);
     if (done) co_return std::move(answer->body);
+    const Duration took = env_.clock.Monotonic() - begun;
+    if (patient && took > kCallFor) deadline = deadline + (took - kCallFor);
+    // The leader may still be working on the abandoned copies, and the next one queues behind them.
+    if (patient && took >= slow_call_for) slow_call_for = slow_call_for * 2;
+    if (patience == Patience::kAfterTimeout && took >= kCallFor) patience = Patience::kAtOnce;
     if (!answer.ok()) {
       last = answer.status();
     } else if (!answer->status.ok()) {
@@ -193,13 +204,19 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
   }
   request.set_shard(shard.value());
   request.set_epoch(map.Entry(shard).epoch.value());
+  if (request.has_read() && request.read().read_ts() <= marked_through_ &&
+      !GRAPHDB_BUGGIFY("cluster.read_without_mark")) {
+    request.mutable_read()->set_election_mark(election_mark_);
+  }
   const auto again = [response](const std::string& bytes) {
     return !ParseReusing(bytes, response) || response->status() == v1::SHARD_NOT_LEADER ||
            response->status() == v1::SHARD_BUSY;
   };
   absl::StatusOr<std::string> body;
+  Patience patience = request.has_read() ? Patience::kAfterTimeout : Patience::kNone;
   do {  // ends with the resolution, which depends on this shard alone
-    body = co_await CallLeader(shard, request.SerializeAsString(), again);
+    body = co_await CallLeader(shard, request.SerializeAsString(), again, patience);
+    patience = Patience::kAtOnce;
   } while (body.ok() && response->status() == v1::SHARD_RESOLVING);
   if (!body.ok() && response->status() == v1::SHARD_BUSY && !response->message().empty()) {
     co_return absl::UnavailableError(absl::StrCat(GroupText(shard), ": ", response->message()));
@@ -227,8 +244,8 @@ Task<absl::StatusOr<txn::TimestampBlock>> Router::GetTimestampBlock(uint32_t spa
   co_return txn::TimestampBlock{*first, spares};
 }
 
-Task<absl::StatusOr<Timestamp>> Router::GetTimestamps(uint32_t count) {
-  Waiter waiter{count, {}};
+Task<absl::StatusOr<Timestamp>> Router::GetTimestamps(uint32_t count, bool for_new_leader) {
+  Waiter waiter{count, for_new_leader, {}};
   Completion<absl::StatusOr<Timestamp>> completion = waiter.completion;
   waiting_.push_back(std::move(waiter));
   if (!fetching_) {
@@ -244,12 +261,17 @@ Task<bool> Router::FetchTimestamps() {
     std::vector<Waiter> batch;
     batch.swap(waiting_);
     uint32_t total = 0;
-    for (const Waiter& waiter : batch) total += waiter.count;
     v1::MetaRequest request;
+    for (const Waiter& waiter : batch) {
+      total += waiter.count;
+      if (waiter.for_new_leader) request.mutable_get_timestamps()->set_for_new_leader(true);
+    }
     request.mutable_get_timestamps()->set_count(total);
     const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
     uint64_t next = response.ok() ? response->timestamps().first() : 0;
     if (response.ok()) {
+      election_mark_ = response->timestamps().election_mark();
+      marked_through_ = next + total - 1;
       id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
       cluster_version_ = std::max(cluster_version_, response->timestamps().cluster_version());
       schema_revision_ = std::max(schema_revision_, response->timestamps().schema_revision());

@@ -54,6 +54,9 @@ class Router final : public txn::ShardClient {
  public:
   static constexpr Duration kSendFor = Duration::Milliseconds(2000);
   static constexpr Duration kCallFor = Duration::Milliseconds(600);
+  // For a read that its leader, although it is heard, did not answer at once. The time beyond
+  // kCallFor does not count against kSendFor.
+  static constexpr Duration kSlowCallFor = Duration::Milliseconds(1500);
   // The scan of a large replica may take hours. The caller gives up sooner if the node is silent.
   static constexpr Duration kAskNodeForMax = Duration::Seconds(int64_t{48} * 3600);
   // Between two attempts: doubled each time, up to the longest.
@@ -83,7 +86,7 @@ class Router final : public txn::ShardClient {
   // would otherwise spend much of its time allocating entries.
   Task<absl::Status> SendInto(ShardId shard, v1::ShardRequest request, v1::ShardResponse* response);
   // The first of `count` timestamps in a row, all issued after the call.
-  Task<absl::StatusOr<Timestamp>> GetTimestamps(uint32_t count);
+  Task<absl::StatusOr<Timestamp>> GetTimestamps(uint32_t count, bool for_new_leader = false);
   Task<absl::StatusOr<v1::MetaResponse>> AskMeta(v1::MetaRequest request);
   // A request to the node itself, by way of another one where it is silent.
   Task<CallResult> ReachNode(NodeId node, std::string body, Duration timeout);
@@ -98,15 +101,19 @@ class Router final : public txn::ShardClient {
   // Those that may know the leader, and a way to it.
   std::vector<NodeId> Helpers(NodeId leader) const;
   // One call of the leader, by the helper where there is one.
-  Completion<CallResult> CallOnce(NodeId leader, NodeId helper, ShardId group, std::string body);
+  Completion<CallResult> CallOnce(NodeId leader, NodeId helper, ShardId group, std::string body,
+                                  Duration timeout);
 
+  enum class Patience : uint8_t { kNone, kAfterTimeout, kAtOnce };  // when kSlowCallFor applies
   // Calls the leader of `group` until `again(body)` says that the answer is final.
   Task<absl::StatusOr<std::string>> CallLeader(ShardId group, std::string body,
-                                               std::function<bool(const std::string&)> again);
+                                               std::function<bool(const std::string&)> again,
+                                               Patience patience = Patience::kNone);
   Task<bool> FetchTimestamps();
 
   struct Waiter {
     uint32_t count = 1;
+    bool for_new_leader = false;
     Completion<absl::StatusOr<Timestamp>> completion;
   };
 
@@ -117,6 +124,9 @@ class Router final : public txn::ShardClient {
   Detours detours_;
   std::vector<Waiter> waiting_;
   bool fetching_ = false;
+  // Of the newest block of timestamps: its election mark, and its last timestamp.
+  uint64_t election_mark_ = 0;
+  uint64_t marked_through_ = 0;
   // The highest that came with a timestamp.
   uint64_t id_floor_ = 0;
   uint32_t cluster_version_ = 0;

@@ -272,8 +272,10 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
   if (!sized.ok()) co_return sized;
   const absl::Status wanted = guard_.Check(manager_.client().Now());
   if (!wanted.ok()) co_return wanted;
+  CommitOptions options = manager_.commit_options();
+  options.spare_timestamps = spare_timestamps_;
   CommitDecision decided = co_await RunCommit(manager_.client(), identity_, std::move(parts), home,
-                                              result_, manager_.commit_options(), guard_);
+                                              result_, options, guard_);
   decision_ = std::move(decided);
   switch (decision_.state) {
     case CommitState::kCommitted:

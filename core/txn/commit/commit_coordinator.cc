@@ -125,6 +125,7 @@ v1::ShardRequest CommitCoordinator::Build(const Sent& what) const {
       *commit->mutable_txn() = txn_;
       *commit->mutable_part() = parts_[what.part].part;
       commit->set_result(result_);
+      request.set_spare_timestamps(options_.spare_timestamps);
       break;
     }
     case Kind::kPrepare: {

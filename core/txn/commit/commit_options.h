@@ -13,6 +13,7 @@ struct CommitOptions {
   uint32_t attempts_max = 6;  // of one request, and of settling, each
   Duration retry_after = Duration::Milliseconds(50);
   uint32_t pieces_in_flight_max = 3;  // of one transaction, before its last pieces
+  uint32_t spare_timestamps = 0;      // after start_ts, which the transaction has given to no shard
 };
 
 }  // namespace graphdb::txn

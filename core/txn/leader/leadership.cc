@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/storage/element_keys.h"
 #include "core/txn/leader/control_requests.h"
 
@@ -27,6 +28,14 @@ bool NeedsKeysVersion(const v1::ShardRequest& request) {
          absl::c_any_of(part.read_keys(), is_unique) ||
          absl::c_any_of(part.writes(), [&](const auto& write) { return is_unique(write.key()); }) ||
          absl::c_any_of(part.read_filters(), [](const auto& one) { return one.hashes_size() > 0; });
+}
+
+// An earlier leader may answer reads until this one has told the oracle of itself (ADR 0084), and
+// would miss the effect of these requests. A commit waits for the floor in any case.
+bool WaitsForFloor(const v1::ShardRequest& request, const shard::ShardStateView& state) {
+  return (request.has_prepare() || request.has_control()) &&
+         state.cluster_version >= shard::kKeysClusterVersion &&
+         !GRAPHDB_MUTANT("rule-T3.prepares-after-floor");
 }
 
 // The transaction a request names; null where it names none.
@@ -122,6 +131,10 @@ std::optional<v1::ShardResponse> Leadership::Precheck(const v1::ShardRequest& re
   } else if (!replica_.state().indexes.has_value() && NeedsKeysVersion(request)) {
     response.set_status(v1::SHARD_BUSY);
     response.set_message("the shard has not switched to cluster version 7 yet");
+  } else if (!floor_.ready() && WaitsForFloor(request, replica_.state())) {
+    GRAPHDB_COVER("txn.busy_without_floor");
+    response.set_status(v1::SHARD_BUSY);
+    response.set_message("the shard's new leader has no timestamp yet");
   } else if (!SoundBody(request)) {
     response.set_status(v1::SHARD_INVALID);
     response.set_message("malformed request");

@@ -34,7 +34,11 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
   read.ts = Timestamp(request.read_ts());
   if (request.read_ts() == 0) return outbox_.Reply(id, v1::SHARD_INVALID, "read_ts: 0");
   read.copied = request.copied();
-  read.spares = std::min(request.spare_timestamps(), kSparesMax);
+  read.spares = request.spare_timestamps();
+  // Below cluster version 7, a later leader might not announce itself to the oracle.
+  if (replica_.state().cluster_version >= shard::kKeysClusterVersion) {
+    read.election_mark = Timestamp(request.election_mark());
+  }
   // The floor of a follower is not comparable with the timestamps of its own oracle.
   const bool own_floor =
       request.import_token() == 0 && replica_.state().live_mode != v1::LIVE_FOLLOWER;
@@ -73,8 +77,7 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
     outbox_.Emit(shard_effect::ReadIndex{round});
     return;
   }
-  const bool plausible = request.read_ts() <= replica_.newest_issued().value() + kReadAhead &&
-                         !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
+  const bool plausible = floor_.IsPlausible(read.ts) && !GRAPHDB_BUGGIFY("txn.read_ts_asked_for");
   reads_.insert_or_assign(id, std::move(read));
   if (plausible) return ConfirmRead(id, read_index);
   if (GRAPHDB_MUTANT("rule-T3.floor-never-beyond")) return ConfirmRead(id);
@@ -136,6 +139,13 @@ void PendingReads::ConfirmRead(uint64_t id, std::optional<LogIndex> read_index) 
     read.after_proposal = proposals_.LastCommitThrough(read.ts);
   }
   if (read_index.has_value() && read.ts > covered_.ts) covered_ = {read.ts, *read_index};
+  // The first floor of a later leader is above covered_.ts. If it were not above the read too, the
+  // mark would be (ADR 0084).
+  if (read.ts > covered_.ts && read.election_mark != Timestamp() &&
+      read.election_mark <= covered_.ts) {
+    GRAPHDB_COVER("txn.read_covered_by_mark");
+    covered_.ts = read.ts;
+  }
   const bool covered =
       read.ts <= covered_.ts || (GRAPHDB_MUTANT("rule-T3.covered") && covered_.ts.value() != 0);
   if (covered) {

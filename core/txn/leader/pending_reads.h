@@ -52,10 +52,6 @@ class PendingReads {
   Timestamp newest_answered() const { return newest_read_; }
 
  private:
-  // A read may be this far above every known timestamp before the oracle is asked whether it has
-  // issued it.
-  static constexpr uint64_t kReadAhead = 1u << 20;
-  static constexpr uint32_t kSparesMax = 1024;  // Spare timestamps that one read may bring.
   static constexpr uint32_t kBlockedPeriodsMax =
       2;  // Janitor periods that a read waits for intents.
 
@@ -63,6 +59,7 @@ class PendingReads {
     Timestamp ts;
     bool copied = false;           // As in ReadRequest.
     uint32_t spares = 0;           // As in ReadRequest.
+    Timestamp election_mark;       // As in ReadRequest.
     bool names_holders = false;    // It has unique keys, and `holders` is not filled in yet.
     bool confirmed = false;        // Its ReadIndex round is done.
     LogIndex index;                // The log must be applied up to here.
@@ -70,8 +67,8 @@ class PendingReads {
     std::set<Timestamp> blockers;  // The transactions whose intents it waits for.
     uint32_t periods = 0;          // Janitor periods that it has waited for them.
   };
-  // The newest read timestamp that a ReadIndex round begun after it has covered. No later
-  // leader commits at or below it: its floor starts above (T3). So reads there need no round.
+  // The newest read timestamp that a ReadIndex round, a witness or an election mark has covered.
+  // The floor of any later leader starts above it (T3), so reads at or below it need no round.
   struct Covered {
     Timestamp ts;
     LogIndex index;  // The result of that round.

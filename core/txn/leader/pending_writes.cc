@@ -40,6 +40,9 @@ void PendingWrites::Start(uint64_t id, v1::ShardRequest request) {
   if (!blockers.ok()) {
     return outbox_.Reply(id, v1::SHARD_INVALID, std::string(blockers.status().message()));
   }
+  if (request.has_commit() && floor_.IsPlausible(start_ts)) {
+    floor_.OfferSpares(start_ts, request.spare_timestamps());
+  }
   writes_[id].body = std::move(request);
   if (blockers->empty() || GRAPHDB_MUTANT("rule-T4.clears-decided")) return Proceed(id);
   for (const Timestamp blocker : *blockers) {

@@ -19,7 +19,7 @@ void ReadFloor::RaiseResolved(Timestamp ts) {
 void ReadFloor::Ask() {
   ready_ = false;
   ask_ = outbox_.NextId();
-  outbox_.Emit(shard_effect::AskOracle{ask_, 1});
+  outbox_.Emit(shard_effect::AskOracle{ask_, 1, /*for_new_leader=*/true});
 }
 
 void ReadFloor::ArmTimer() {
@@ -39,7 +39,14 @@ bool ReadFloor::TakeTimer(uint64_t id) {
   return true;
 }
 
+bool ReadFloor::IsPlausible(Timestamp ts) const {
+  constexpr uint64_t kAheadMax = 1u << 20;
+  return ts.value() <= replica_.newest_issued().value() + kAheadMax;
+}
+
 void ReadFloor::OfferSpares(Timestamp read_ts, uint32_t count) {
+  constexpr uint32_t kSparesMax = 1024;
+  count = std::min(count, kSparesMax);
   if (count > 0 && read_ts > spares_.after) spares_ = {read_ts, Timestamp(read_ts.value() + count)};
 }
 

@@ -34,6 +34,8 @@ class ReadFloor {
   bool TakeAsk(uint64_t id);
   bool TakeTimer(uint64_t id);
 
+  // Whether the timestamp is near enough to a known one to be trusted without asking the oracle.
+  bool IsPlausible(Timestamp ts) const;
   // The `count` timestamps after `read_ts` have been issued, and nobody else commits at them.
   void OfferSpares(Timestamp read_ts, uint32_t count);
   // Uses up the next spare timestamp above the floor and `start_ts`, if there is one.

@@ -159,6 +159,7 @@ struct ReadIndex {
 struct AskOracle {
   uint64_t id = 0;
   uint32_t count = 1;
+  bool for_new_leader = false;  // as in v1::GetTimestamps
 };
 // To the leader of the shard that owns `slot`, which may be this one; the host
 // fills in shard and epoch, finds the leader, and gives up after about a second.

@@ -164,6 +164,63 @@ TEST(ShardLeaderTest, T3OneRoundCoversTheReadsAtOrBelowItsTimestamp) {
   PlantMutant("");
 }
 
+TEST(ShardLeaderTest, T3ACommitBringsSparesThatServeOnlyAboveTheFloor) {
+  Leader l;
+  const auto commit = [&l](uint64_t start) {
+    v1::ShardRequest request = Leader::Writing(start, start % 2 + 1, false);
+    request.set_spare_timestamps(15);
+    l.Request(start, std::move(request));
+  };
+  commit(1100);
+  EXPECT_EQ(l.Asks(), 0u);
+  EXPECT_EQ(l.LastCommand().commit().commit_ts(), 1101u);
+  l.Read(1, 1300, 1);
+  commit(1201);
+  EXPECT_EQ(l.Asks(), 1u);
+}
+
+void SwitchTo(uint32_t version, Leader* l) {
+  for (uint32_t i = 0; i < version; ++i) {
+    l->Step(shard_event::ClusterVersion{version});
+    l->ApplyAll();
+  }
+}
+
+TEST(ShardLeaderTest, T3AnElectionMarkSparesTheRoundUntilItPassesWhatIsCovered) {
+  for (const uint32_t version : {6u, 7u}) {
+    Leader l;
+    SwitchTo(version, &l);
+    const auto answered_at_once = [&l](uint64_t read_ts, uint64_t mark) {
+      v1::ShardRequest request;
+      request.mutable_read()->set_read_ts(read_ts);
+      request.mutable_read()->set_election_mark(mark);
+      request.mutable_read()->add_keys(Key(1));
+      l.Request(read_ts, std::move(request));
+      const bool answered = l.ReplyTo(read_ts) != nullptr;
+      if (!answered) l.AnswerRound();
+      return answered;
+    };
+    EXPECT_FALSE(answered_at_once(2000, 1000));
+    EXPECT_EQ(answered_at_once(2100, 1000), version == 7);
+    EXPECT_FALSE(answered_at_once(2200, 2101));
+    EXPECT_EQ(answered_at_once(2300, 2101), version == 7);
+    EXPECT_FALSE(answered_at_once(2400, 0));
+  }
+}
+
+TEST(ShardLeaderTest, T3ANewLeaderPreparesNothingBeforeItHasItsFloor) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-T3.prepares-after-floor", [] {
+    Leader l;
+    SwitchTo(7, &l);
+    l.Lead(0);
+    l.Prepare(1, 2000, 1);
+    l.AnswerOracle(3000);
+    l.Prepare(2, 2000, 1);
+    return l.ReplyTo(1)->status() == v1::SHARD_BUSY &&
+           l.ReplyTo(2)->verdict().verdict() == v1::VERDICT_DONE;
+  }));
+}
+
 TEST(ShardLeaderTest, T3ANewTermCoversNothing) {
   Leader l;
   l.Read(1, 2000, 1);
