@@ -399,8 +399,8 @@ LogIndex Group::HandOutLimit() const {
 void Group::FillCommitted(Ready* ready) {
   const LogIndex limit = HandOutLimit();
   if (limit <= handed_out_) return;
-  ready->committed = log_.Slice(handed_out_.Next(), limit, std::numeric_limits<size_t>::max(),
-                                options_.max_apply_bytes);
+  ready->committed =
+      log_.Slice(handed_out_.Next(), limit, options_.max_apply_entries, options_.max_apply_bytes);
   for (const Entry& entry : ready->committed) {
     if (entry.kind != EntryKind::kConfig) continue;
     absl::StatusOr<Config> config = DecodeConfig(entry.data);

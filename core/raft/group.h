@@ -76,11 +76,15 @@ struct Options {
   size_t max_uncommitted_bytes = 64u << 20;
   // Committed entries per Ready.
   size_t max_apply_bytes = 4u << 20;
+  size_t max_apply_entries = SIZE_MAX;
   size_t max_pending_reads = 65536;
   // Whether followers are told of a commit by an append of its own. Else they hear
   // of it with the next append or beat, and each entry costs a message and its
   // answer less per follower.
   bool announce_commits = true;
+  // Whether a read's round leaves out learners and, of more than three voters, those that a quorum
+  // does not need. If one that was asked is silent, the read waits for the next regular round.
+  bool thrifty_reads = false;
   // The longest proposal; has to fit a network message.
   size_t max_proposal_bytes = 8u << 20;
 };
@@ -331,6 +335,7 @@ class Group {
   bool LeadsAndHearsAll() const;
   bool ReadRoundDue() const;
   void StartRound(bool urgent);
+  bool AsksForRead(ReplicaId id, const Progress& progress) const;
   bool WantsAppend(const Progress& progress) const;
   void SendAppends();
   void SendAppend(ReplicaId to, Progress* progress);
@@ -407,6 +412,7 @@ class Group {
   FlatMap<ReplicaId, Progress> progress_;
   Fifo<std::pair<Round, Instant>> rounds_;  // begun lately, for check-quorum
   Round round_;
+  uint64_t answers_ = 0;  // numbers the answers to rounds as they arrive
   Instant next_beat_;
   LogIndex first_own_;       // index of this term's no-op
   LogIndex pending_config_;  // no config proposal before this is applied

@@ -69,7 +69,9 @@ void Group::StartRound(bool urgent) {
   if (hard_.commit >= first_own_ || GRAPHDB_MUTANT("raft.read-before-own-commit")) {
     reads_.BeginRound(round_, hard_.commit);
   }
+  const bool thrifty = urgent && options_.thrifty_reads;
   for (const auto& [id, progress] : progress_) {
+    if (thrifty && !AsksForRead(id, progress)) continue;
     Message beat = To(id, MessageType::kHeartbeat);
     // Never more than the follower is known to have.
     beat.commit = std::min(hard_.commit, progress.match());
@@ -77,8 +79,26 @@ void Group::StartRound(bool urgent) {
     GRAPHDB_CHECK(TermIsDurable());
     if (!liveness_->Beat(config_.NodeOf(id), beat, urgent)) out_.push_back(std::move(beat));
   }
-  next_beat_ = now_ + options_.heartbeat_interval;
+  if (!thrifty) next_beat_ = now_ + options_.heartbeat_interval;
   ServeReads();
+}
+
+// Chooses the voters that have answered the newest round, and of those the quickest. Every regular
+// round ranks them anew.
+bool Group::AsksForRead(ReplicaId id, const Progress& progress) const {
+  constexpr size_t kAllAskedMax = 3;  // so that one slow node never delays the usual cluster
+  if (config_.joint() || config_.voters.size() <= kAllAskedMax) return config_.IsVoter(id);
+  if (!config_.IsVoter(id)) return false;
+  size_t better = 0;
+  for (const auto& [other_id, other] : progress_) {
+    const bool ahead = other.round_answered == progress.round_answered
+                           ? other.answer_number < progress.answer_number
+                           : other.round_answered > progress.round_answered;
+    if (ahead && config_.IsVoter(other_id)) ++better;
+  }
+  if (better < config_.voters.size() / 2) return true;
+  GRAPHDB_COVER("raft.voter_spared_a_round");
+  return false;
 }
 
 void Group::NoteAnswer(Progress* progress, Round round) {
@@ -95,6 +115,7 @@ void Group::NoteAnswer(Progress* progress, Round round) {
     progress->heard = std::max(progress->heard, begun->second);
   }
   progress->round_answered = round;
+  progress->answer_number = ++answers_;
   ServeReads();
 }
 

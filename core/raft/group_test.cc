@@ -205,6 +205,42 @@ TEST(RaftGroupTest, AWitnessConfirmsAReadOnlyInItsTermAndAsPartOfAQuorum) {
   }
 }
 
+TEST(RaftGroupTest, AThriftyReadAsksTheQuickestVotersAndOutlivesTheirSilence) {
+  Config config;
+  for (uint32_t i = 1; i <= 5; ++i) config.voters[ReplicaId(i)] = NodeId(i - 1);
+  config.learners[ReplicaId(6)] = NodeId(5);
+  ClusterOptions options;
+  options.group.thrifty_reads = true;
+  Cluster cluster(options);
+  for (uint64_t i = 1; i <= 6; ++i) cluster.Add(ReplicaId(i), config, LogIndex(0));
+  ASSERT_TRUE(cluster.group(ReplicaId(1)).Campaign());
+  cluster.Stabilize();
+  Group& leader = cluster.group(ReplicaId(1));
+  const auto regular_round = [&](const std::vector<uint64_t>& answering) {
+    leader.BeginRound();
+    const Ready ready = leader.TakeReady();
+    EXPECT_EQ(ready.messages.size(), 5u);
+    for (const uint64_t replica : answering) {
+      Message reply = FromTwo(MessageType::kHeartbeatReply, leader.term().value());
+      reply.shard = ready.messages.at(0).shard;
+      reply.from = ReplicaId(replica);
+      reply.round = ready.messages.at(0).round;
+      leader.Step(reply);
+    }
+    return leader.TakeReady().reads.size();
+  };
+  const auto asked_by_read = [&](uint64_t id) {
+    EXPECT_TRUE(leader.ReadIndex(ReadId(id)).ok());
+    std::vector<uint64_t> asked;
+    for (const Message& message : leader.TakeReady().messages) asked.push_back(message.to.value());
+    return asked;
+  };
+  regular_round({6, 5, 3, 2, 4});
+  EXPECT_EQ(asked_by_read(1), (std::vector<uint64_t>{3, 5}));
+  EXPECT_EQ(regular_round({4, 2}), 1u);
+  EXPECT_EQ(asked_by_read(2), (std::vector<uint64_t>{2, 4}));
+}
+
 TEST(RaftGroupTest, RefusesProposalsBeyondItsLimits) {
   ClusterOptions options;
   options.group.max_uncommitted_bytes = 100;

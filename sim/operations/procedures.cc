@@ -55,11 +55,16 @@ bool IsHealthy(const v1::ClusterStatus& status, const v1::MembershipState& state
     return node.name() == member.name() && node.health() == v1::HEALTHY && node.note().empty() &&
            node.store_id() == member.store_id() &&
            node.client_address() == member.client_address() &&
-           node.groups_voting() == member.replicas() + 1 &&
+           node.groups_voting() - member.replicas() <= 1 &&
            node.groups_expected() == node.groups_voting() &&
            static_cast<uint32_t>(node.shards_led_size()) == member.preferred_leaders() &&
            node.transfers().empty();
   };
+  const uint32_t factor = state.replication_factor();
+  uint32_t meta_voters = 0;
+  for (const v1::NodeStatus& node : status.nodes()) meta_voters += node.groups_voting();
+  for (const v1::MemberInfo& member : state.nodes()) meta_voters -= member.replicas();
+  if (meta_voters != (factor == 0 ? nodes : std::min(nodes, std::max(factor, 5u)))) return false;
   return status.voters() == nodes && status.configured() == nodes && status.preferred_leaders() &&
          absl::c_equal(status.nodes(), state.nodes(), matches);
 }

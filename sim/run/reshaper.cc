@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kPoll = Duration::Milliseconds(200);
 // Long enough for every node to have told the others about its disk and its log.
 constexpr Duration kNewsSpread = Duration::Seconds(3);
+constexpr uint32_t kMetaVotersMin = 5;  // of a cluster with more nodes
 constexpr uint32_t kCopiesMin = 3;
 constexpr char kForged[] = "this refusal is forged";
 
@@ -445,7 +446,7 @@ bool Reshaper::CanLoseADisk() const {
     });
   }
   return groups.size() == world_.options().shards + 1 &&
-         groups[kMetaGroup].voters == world_.options().nodes &&
+         groups[kMetaGroup].voters >= std::min(world_.options().nodes, kMetaVotersMin) &&
          absl::c_all_of(groups, [](const auto& group) {
            return group.second.voters >= kCopiesMin && group.second.agreeing == group.second.voters;
          });

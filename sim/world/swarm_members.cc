@@ -33,6 +33,10 @@ void DrawReshaping(uint64_t seed, RunOptions* options) {
   options->duration = std::max(options->duration, Duration::Seconds(rng.Between(8, 20)));
   options->nodes = std::max(options->nodes, static_cast<uint32_t>(rng.Between(3, 5)));
   if (rng.Chance(1, 2)) options->replication_factor = 3;
+  // Some of seven nodes have no vote in the meta group.
+  if (options->replication_factor == 3 && Random(StreamSeed(seed, "swarm.seven", 0)).Chance(1, 2)) {
+    options->nodes = 7;
+  }
   options->reshapes_founder = Random(StreamSeed(seed, "swarm.founder", 0)).Chance(2, 3);
 }
 

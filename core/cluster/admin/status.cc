@@ -152,7 +152,10 @@ control::JobResult ClusterStatus(control::JobRef job) {
   const GroupHost* meta = context.host.Group(kMetaGroup);
   const size_t voters =
       meta != nullptr && meta->running() ? meta->raft()->config().voters.size() : 0;
-  status->set_voters(static_cast<uint32_t>(voters));
+  // Clients take a cluster to be complete when this number equals that of its nodes.
+  const size_t standbys =
+      voters > 0 ? CountStandbys(meta->raft()->config(), context.host.Meta()) : 0;
+  status->set_voters(static_cast<uint32_t>(voters + standbys));
   const bool forming =
       voters < VotersToServe(kMetaGroup, context.host.Meta(), options.peers.size());
   std::map<uint32_t, NodeId> leaders;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/cluster/testing/leading_node.h"
+#include "core/cluster/topology/placement.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::cluster {
@@ -49,6 +50,47 @@ TEST_F(MembershipTest, AnUnfitLeaderThatNobodyRelievesTakesInMembers) {
   disk_.Pump();
   HaveAll();
   EXPECT_TRUE(host_.raft()->config().Contains(ReplicaId(14)));
+}
+
+v1::MetaStateView NineNodes() {
+  v1::MetaStateView meta;
+  meta.set_formed(true);
+  meta.set_cluster_version(7);
+  meta.mutable_topology()->set_revision(1);
+  meta.mutable_topology()->set_replication_factor(3);
+  for (uint32_t node = 0; node < 9; ++node) {
+    meta.mutable_topology()->add_members();
+    meta.add_members()->set_node(node);
+    meta.mutable_members()->rbegin()->set_store_id(10 + node);
+  }
+  return meta;
+}
+
+TEST(MetaVotersTest, AreFiveUnlessShardsHaveMoreOrTheClusterIsNotReady) {
+  const auto voters = [](auto edit) {
+    v1::MetaStateView meta = NineNodes();
+    edit(meta);
+    const WantedReplicas wanted = Wanted(kMetaGroup, meta);
+    EXPECT_EQ(wanted.voters.size() + wanted.learners.size(), 9u);
+    return wanted.voters.size();
+  };
+  EXPECT_EQ(voters([](auto&) {}), 5u);
+  EXPECT_EQ(voters([](auto& meta) { meta.mutable_topology()->set_replication_factor(7); }), 7u);
+  EXPECT_EQ(voters([](auto& meta) { meta.mutable_topology()->set_replication_factor(0); }), 9u);
+  EXPECT_EQ(voters([](auto& meta) { meta.set_cluster_version(6); }), 9u);
+  EXPECT_EQ(voters([](auto& meta) { meta.set_formed(false); }), 9u);
+}
+
+TEST(MetaVotersTest, AStandbyTakesTheVoteOfADrainedNode) {
+  v1::MetaStateView meta = NineNodes();
+  meta.mutable_topology()->mutable_members(1)->set_standing(v1::Member::DRAINING);
+  const WantedReplicas wanted = Wanted(kMetaGroup, meta);
+  EXPECT_EQ(wanted.voters.count(ReplicaId(11)), 0u);
+  EXPECT_EQ(wanted.voters.count(ReplicaId(15)), 1u);
+  raft::Config config;
+  config.voters = wanted.voters;
+  config.learners = wanted.learners;
+  EXPECT_EQ(CountStandbys(config, meta), 3u);
 }
 
 }  // namespace

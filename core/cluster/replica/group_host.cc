@@ -17,6 +17,8 @@ namespace graphdb::cluster {
 namespace {
 
 constexpr Duration kStallPoll = Duration::Milliseconds(10);
+// A small entry can cause much work, so the work is counted after every few of them.
+constexpr size_t kEntriesPerReady = 2;
 // After a snapshot, its receiver needs the entries that were written meanwhile.
 constexpr Duration kCatchUpFor = Duration::Seconds(60);
 
@@ -52,6 +54,8 @@ raft::Options GroupHost::RaftOptions() const {
   options.max_append_bytes = options_.tuning.append_bytes_max;
   options.max_inflight_messages = options_.tuning.inflight_messages_max;
   options.max_apply_bytes = options_.tuning.apply_bytes_max;
+  if (group_ != kMetaGroup) options.max_apply_entries = kEntriesPerReady;
+  options.thrifty_reads = true;
   return options;
 }
 
@@ -259,6 +263,7 @@ void GroupHost::Pump() {
   NoteStep();
   if (pumping_) return;
   pumping_ = true;
+  applied_ops_ = 0;
   for (FollowEngineStall(); !halted_ && raft_->HasReady(); FollowEngineStall()) {
     raft::Ready ready = raft_->TakeReady();
     NoticeRole();
@@ -281,7 +286,7 @@ void GroupHost::Pump() {
 void GroupHost::FollowEngineStall() {
   const bool stalled = group_ != kMetaGroup && env_.kv.Stalled();
   raft_->PauseApplying((stalled && !GRAPHDB_MUTANT("cluster.stall-pauses-apply")) ||
-                       GathersEntries());
+                       YieldsToOtherEvents() || GathersEntries());
   if (!stalled || std::exchange(polling_stall_, true)) return;
   GRAPHDB_COVER("cluster.apply_paused");
   env_.scheduler.After(kStallPoll, "group.stall_poll", [this] {
@@ -290,6 +295,30 @@ void GroupHost::FollowEngineStall() {
     raft_->Tick(env_.clock.Monotonic());
     Pump();
   });
+}
+
+// A replica that lags would otherwise apply its whole backlog while heartbeats and reads wait.
+bool GroupHost::YieldsToOtherEvents() {
+  if (yielding_) return true;
+  if (group_ == kMetaGroup || applied_ops_ <= options_.tuning.piece_keys / 2 ||
+      raft_->commit() <= applied_.index) {
+    return false;
+  }
+  GRAPHDB_COVER("cluster.apply_yields");
+  yielding_ = true;
+  env_.scheduler.After(Duration(), "group.apply_more", [this] {
+    yielding_ = false;
+    RunBurst();
+  });
+  return true;
+}
+
+void GroupHost::RunBurst() {
+  if (!running()) return;
+  const Burst before = std::exchange(burst_, Burst::kRunning);
+  raft_->Tick(env_.clock.Monotonic());
+  Pump();
+  burst_ = before;
 }
 
 // No client waits for a follower to apply. Many entries in a row take less time than the same
@@ -305,11 +334,7 @@ bool GroupHost::GathersEntries() {
   const int64_t wait = period - env_.clock.Monotonic().nanoseconds() % period;
   env_.scheduler.After(Duration::Nanoseconds(wait), "group.apply", [this] {
     burst_ = Burst::kNone;
-    if (!running()) return;
-    burst_ = Burst::kRunning;
-    raft_->Tick(env_.clock.Monotonic());
-    Pump();
-    burst_ = Burst::kNone;
+    RunBurst();
   });
   return true;
 }
@@ -432,6 +457,7 @@ void GroupHost::ApplyEntries(const std::vector<raft::Entry>& entries) {
     }
     applied_.index = entry.index;
     applied_.term = entry.term;
+    applied_ops_ += batch.ops().size();
     if (GRAPHDB_MUTANT("rule-L5.applied-with-data")) {
       env::KvBatch applied_only;
       PutApplied(&applied_only, group_, applied_);

@@ -130,6 +130,10 @@ class GroupHost {
   void ReleaseReads();
   // Pauses applying while the engine is stalled, and polls until it has recovered.
   void FollowEngineStall();
+  // Whether this event has applied enough. Another event then continues.
+  bool YieldsToOtherEvents();
+  // Applies committed entries in an event of its own.
+  void RunBurst();
   // Whether a follower leaves its committed entries for the next burst.
   bool GathersEntries();
   void NoticeRole();
@@ -166,6 +170,8 @@ class GroupHost {
   bool polling_stall_ = false;
   enum class Burst : uint8_t { kNone, kAwaited, kRunning };
   Burst burst_ = Burst::kNone;
+  size_t applied_ops_ = 0;  // of the engine's batches, in this call of Pump
+  bool yielding_ = false;
 
   bool led_ = false;
   bool announced_ = false;  // to the machine

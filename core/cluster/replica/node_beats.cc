@@ -68,6 +68,21 @@ void NodeBeats::AddPeers(const raft::MemberSet& members) {
   }
 }
 
+// Most pairs of a large cluster only need to know that the other is alive.
+bool NodeBeats::SkipsBeat(ReplicaId replica, const Peer& peer) {
+  constexpr size_t kPeersOfSmallCluster = 4;
+  constexpr uint64_t kIntervalsBeforeSkipping = 20;
+  constexpr uint64_t kIntervalsPerBeat = 3;
+  uint64_t& intervals = intervals_unnamed_[replica];
+  intervals = peer.claims.empty() ? intervals + 1 : 0;
+  if (peers_.size() <= kPeersOfSmallCluster || intervals < kIntervalsBeforeSkipping ||
+      intervals % kIntervalsPerBeat == 0) {
+    return false;
+  }
+  GRAPHDB_COVER("cluster.beat_skipped");
+  return true;
+}
+
 void NodeBeats::BeatAll() {
   round_ = round_.Next();
   peers_.clear();
@@ -82,6 +97,7 @@ void NodeBeats::BeatAll() {
   }
   beating_ = false;
   for (auto& [replica, peer] : peers_) {
+    if (SkipsBeat(replica, peer)) continue;
     raft::Beat beat{raft::Beat::Kind::kAll, self_, replica, round_, {}};
     if (GRAPHDB_MUTANT("rule-L2.per-pair")) {
       beat.kind = raft::Beat::Kind::kSome;

@@ -17,7 +17,8 @@
 //      they name, and an answer meant for another group, term or incarnation
 //      meets no round of its number.
 //   2. A peer gets one kAll beat per heartbeat interval, even when it is named
-//      nothing: that is how it hears that nothing is claimed.
+//      nothing: that is how it hears that nothing is claimed. In a cluster of more than five
+//      nodes, a peer that has been named nothing for a while gets only every third.
 //   3. An answer that waits for a write isn't in the reply; it comes later as a
 //      message of its own.
 //
@@ -67,6 +68,7 @@ class NodeBeats final : public raft::Liveness {
   };
 
   void AddPeers(const raft::MemberSet& members);
+  bool SkipsBeat(ReplicaId replica, const Peer& peer);
   // The periodic beats and their replies are urgent; those of reads travel with the appends.
   void Send(NodeId to, raft::Beat beat, bool urgent = false);
   void OnClaims(NodeId from, const raft::Beat& beat);
@@ -82,6 +84,7 @@ class NodeBeats final : public raft::Liveness {
   // While all groups begin a round together.
   bool beating_ = false;
   FlatMap<ReplicaId, Peer> peers_;
+  FlatMap<ReplicaId, uint64_t> intervals_unnamed_;  // since each peer was last named a group
   // While the claims of one beat are stepped.
   std::vector<raft::Beat::Group>* answers_ = nullptr;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -122,6 +123,15 @@ bool IsActive(const v1::MetaStateView& meta, uint32_t node) {
   return meta.topology().members(static_cast<int>(node)).standing() == v1::Member::ACTIVE;
 }
 
+// A program below cluster version 7 would promote the others again.
+size_t MetaVotersMax(const v1::MetaStateView& meta) {
+  const uint32_t factor = meta.topology().replication_factor();
+  if (factor == 0 || !meta.formed() || meta.cluster_version() < shard::kKeysClusterVersion) {
+    return SIZE_MAX;
+  }
+  return std::max<size_t>(kMetaVoters, factor);
+}
+
 }  // namespace
 
 v1::Topology FirstTopology(const NodeOptions& options, uint32_t replication_factor) {
@@ -159,7 +169,9 @@ WantedReplicas Wanted(ShardId group, const v1::MetaStateView& meta) {
   WantedReplicas wanted;
   if (group == kMetaGroup) {
     for (const v1::MetaMember& member : meta.members()) {
-      raft::MemberSet& set = IsActive(meta, member.node()) ? wanted.voters : wanted.learners;
+      const bool votes =
+          IsActive(meta, member.node()) && wanted.voters.size() < MetaVotersMax(meta);
+      raft::MemberSet& set = votes ? wanted.voters : wanted.learners;
       set[ReplicaId(member.store_id())] = NodeId(member.node());
     }
     return wanted;
@@ -183,6 +195,15 @@ WantedReplicas Wanted(ShardId group, const v1::MetaStateView& meta) {
     }
   }
   return wanted;
+}
+
+size_t CountStandbys(const raft::Config& config, const v1::MetaStateView& meta) {
+  if (!HasTopology(meta)) return 0;
+  return static_cast<size_t>(
+      absl::c_count_if(Wanted(kMetaGroup, meta).learners, [&](const auto& one) {
+        return IsActive(meta, one.second.value()) && config.learners.count(one.first) > 0 &&
+               !config.IsVoter(one.first);
+      }));
 }
 
 NodeId PreferredLeader(ShardId group, const v1::MetaStateView& meta, size_t peers) {

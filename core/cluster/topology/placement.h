@@ -42,6 +42,12 @@ struct WantedReplicas {
 // Requires a topology.
 WantedReplicas Wanted(ShardId group, const v1::MetaStateView& meta);
 
+// The active members that joined first vote in the meta group: this many, or as many as the
+// replication factor if that is higher. The other active members stand by as learners.
+inline constexpr size_t kMetaVoters = 5;
+// The number of those that `config` has as learners.
+size_t CountStandbys(const raft::Config& config, const v1::MetaStateView& meta);
+
 // `peers` is the number of configured peers, which applies while there is no topology.
 NodeId PreferredLeader(ShardId group, const v1::MetaStateView& meta, size_t peers);
 // The voters that a group needs before it serves clients (rule I1).
