@@ -1,8 +1,8 @@
 #include "prod/rpc/corked_socket.h"
 
+#include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <filesystem>
@@ -70,7 +70,19 @@ CorkedSocket::CorkedSocket(const std::string& peer, int local_port)
 
 CorkedSocket::~CorkedSocket() { SetOption(descriptor_, TCP_CORK, 0); }
 
-// Setting TCP_NODELAY sends the pending output even if the socket is corked (tcp(7)).
-void CorkedSocket::Flush() const { SetOption(descriptor_, TCP_NODELAY, 1); }
+// The kernel's count includes a large message that is only partly there and waits for more window.
+bool CorkedSocket::FlushIfBusy() {
+  constexpr uint64_t kBusyBytes = 16u << 10;
+  if (descriptor_ < 0) return false;
+  tcp_info info{};
+  socklen_t bytes = sizeof(info);
+  const bool counted = getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
+                       info.tcpi_bytes_received > 0;
+  if (counted && info.tcpi_bytes_received - received_at_flush_ < kBusyBytes) return false;
+  received_at_flush_ = info.tcpi_bytes_received;
+  // Setting TCP_NODELAY sends the pending output even if the socket is corked (tcp(7)).
+  SetOption(descriptor_, TCP_NODELAY, 1);
+  return true;
+}
 
 }  // namespace graphdb::prod

@@ -2,11 +2,12 @@
 //
 // gRPC 1.51 answers every message of a stream with an HTTP/2 window update. That doubles the
 // packets between nodes and wakes the sender for nothing. The receiver of a peer stream sends only
-// such frames, and the sender's window is megabytes wide, so they can wait until the next Flush.
+// such frames, and the sender's window is megabytes wide, so they can wait.
 //
 // If the socket cannot be found, nothing is held back. The connection must outlive the object.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 namespace graphdb::prod {
@@ -19,11 +20,13 @@ class CorkedSocket {
   CorkedSocket(const CorkedSocket&) = delete;
   CorkedSocket& operator=(const CorkedSocket&) = delete;
 
-  // Sends what is held. The kernel also does that after 200 ms.
-  void Flush() const;
+  // Sends what is held if much has arrived since the last time, and returns whether it did. The
+  // kernel sends it in any case after 200 ms.
+  bool FlushIfBusy();
 
  private:
   const int descriptor_;
+  uint64_t received_at_flush_ = 0;
 };
 
 }  // namespace graphdb::prod

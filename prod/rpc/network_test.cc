@@ -165,7 +165,7 @@ TEST(GrpcNetworkTest, MessagesArriveWholeAndInOrderAndReconnect) {
   EXPECT_TRUE(absl::StrContains(a.log().text(), "lost the connection to b"));
 }
 
-// Only the receiving end of the main stream may be corked, and only while the stream lasts.
+// Only the receiving end of a stream that carries messages may be corked, and only while it lasts.
 TEST(GrpcNetworkTest, TheReceiverHoldsBackItsWindowUpdates) {
   const auto corked_sockets = [] {
     int count = 0;

@@ -54,7 +54,8 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   // After a failed write, the read ends the attempt.
   void Written(bool ok) {
     if (closed_) return Close();
-    if (ok && (proof_due_ || !link_->queue_.empty())) link_->FlushAtEndOfTurn();
+    if (!ok || (!proof_due_ && link_->queue_.empty())) return;
+    link_->options_.urgent ? link_->Flush() : link_->FlushAtEndOfTurn();
   }
 
   void Read(bool ok) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -23,17 +24,21 @@ namespace graphdb::prod {
 namespace {
 
 constexpr Duration kTickEvery = Duration::Milliseconds(20);
+constexpr Duration kQuietTickEvery = Duration::Milliseconds(100);
+constexpr int kTicksUntilQuiet = 5;
 constexpr Duration kHelloWithin = Duration::Seconds(5);
 // Twice what the largest cluster needs before it has a key.
 constexpr size_t kStrangerStreamsMax = 256;
 // A node that asks to be admitted reaches this after many attempts, and then connects again.
 constexpr uint64_t kStrangerBytesMax = 256u << 10;
 constexpr size_t kChallengeBytes = 32;
+constexpr size_t kMessageOverheadBytes = 64;
+constexpr std::chrono::milliseconds kDeliverFor{5};
 
 }  // namespace
 
-// One stream that a peer opened. It has at most one operation pending. That operation, or a batch
-// that waits for the loop, keeps it alive.
+// One stream that a peer opened. It has at most one operation pending. That operation, or a
+// delivery that waits for the loop, keeps it alive.
 class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> {
  public:
   explicit Incoming(PeerServiceImpl* service) : service_(service), stream_(&context_) {
@@ -53,6 +58,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
  private:
   void Accepted(bool ok) {
     if (!ok) return;
+    service_->quiet_ticks_ = 0;
     std::make_shared<Incoming>(service_)->Wait();
     if (service_->strangers_ >= kStrangerStreamsMax) {
       return Finish({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many unauthenticated streams"});
@@ -110,7 +116,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     }
     if (in_.has_proof()) return ReadNext();
     if (!in_.has_batch()) return Finish({grpc::StatusCode::INVALID_ARGUMENT, "expected a batch"});
-    if (!urgent_ && !socket_.has_value()) {
+    if (!socket_.has_value()) {
       service_->corked_.insert(&socket_.emplace(context_.peer(), service_->listener_->port()));
     }
     Deliver();
@@ -155,25 +161,38 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
 
   void Deliver() {
-    constexpr size_t kEventBytes = 256;
-    const PeerServiceOptions& options = service_->options_;
-    const size_t bytes = kEventBytes + in_.batch().ByteSizeLong();
-    waiting_bytes_ += bytes;
-    options.counters->received.fetch_add(static_cast<uint64_t>(in_.batch().messages_size()));
-    auto deliver = [self = shared_from_this(), bytes,
-                    batch = std::move(*in_.mutable_batch())]() mutable {
-      const PeerServiceOptions& ends = self->service_->options_;
-      for (std::string& message : *batch.mutable_messages()) {
-        self->Identify();
-        env::Network::Receiver& receiver =
-            self->has_key_ || !*ends.strangers ? *ends.receiver : *ends.strangers;
-        if (receiver && self->from_ != kNoNode) receiver(self->from_, std::move(message));
-      }
-      self->waiting_bytes_ -= bytes;
-      self->ReadNext();
-    };
-    if (urgent_) return options.loop->PostUrgent("net.receive_urgent", std::move(deliver));
-    options.loop->Post("net.receive", std::move(deliver));
+    const bool posted = !waiting_.empty();
+    service_->options_.counters->received.fetch_add(
+        static_cast<uint64_t>(in_.batch().messages_size()));
+    for (std::string& message : *in_.mutable_batch()->mutable_messages()) {
+      waiting_bytes_ += kMessageOverheadBytes + message.size();
+      waiting_.push_back(std::move(message));
+    }
+    if (!posted && !waiting_.empty()) PostDelivery();
+  }
+
+  void PostDelivery() {
+    auto deliver = [self = shared_from_this()] { self->DeliverSome(); };
+    if (urgent_)
+      return service_->options_.loop->PostUrgent("net.receive_urgent", std::move(deliver));
+    service_->options_.loop->Post("net.receive", std::move(deliver));
+  }
+
+  // Each message may make a replica apply entries, and heartbeats must not wait for all of them.
+  void DeliverSome() {
+    const PeerServiceOptions& ends = service_->options_;
+    const auto end = std::chrono::steady_clock::now() + kDeliverFor;
+    do {
+      std::string message = std::move(waiting_.front());
+      waiting_.pop_front();
+      waiting_bytes_ -= kMessageOverheadBytes + message.size();
+      Identify();
+      env::Network::Receiver& receiver =
+          has_key_ || !*ends.strangers ? *ends.receiver : *ends.strangers;
+      if (receiver && from_ != kNoNode) receiver(from_, std::move(message));
+    } while (!waiting_.empty() && std::chrono::steady_clock::now() < end);
+    if (!waiting_.empty()) PostDelivery();
+    ReadNext();
   }
 
   PeerServiceImpl* const service_;
@@ -189,6 +208,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   bool counted_ = false;
   bool urgent_ = false;
   bool closed_ = false;
+  std::deque<std::string> waiting_;  // while there are any, one delivery is posted
   size_t waiting_bytes_ = 0;
   std::optional<CorkedSocket> socket_;  // from the first batch on
   v1::PeerFrame in_;
@@ -235,8 +255,12 @@ void PeerServiceImpl::Review(ReadMeter& meter) {
 
 void PeerServiceImpl::Tick() {
   TakeNewStreams();
-  for (const CorkedSocket* const socket : corked_) socket->Flush();
-  options_.loop->After(kTickEvery, "rpc.tick", [this] { Tick(); });
+  quiet_ticks_ = std::min(quiet_ticks_ + 1, kTicksUntilQuiet);
+  for (CorkedSocket* const socket : corked_) {
+    if (socket->FlushIfBusy()) quiet_ticks_ = 0;
+  }
+  options_.loop->After(quiet_ticks_ < kTicksUntilQuiet ? kTickEvery : kQuietTickEvery, "rpc.tick",
+                       [this] { Tick(); });
 }
 
 PeerServiceImpl::~PeerServiceImpl() {

@@ -57,8 +57,9 @@ class PeerServiceImpl {
   std::unique_ptr<GrpcListener> listener_;
   std::string last_refusal_;
   size_t strangers_ = 0;  // open streams that have not proved the cluster key
-  std::set<const CorkedSocket*> corked_;
-  size_t streams_ = 0;  // objects, also the one that waits for a peer
+  std::set<CorkedSocket*> corked_;
+  int quiet_ticks_ = 0;  // since a stream arrived or was busy
+  size_t streams_ = 0;   // objects, also the one that waits for a peer
 };
 
 }  // namespace graphdb::prod
