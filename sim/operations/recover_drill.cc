@@ -159,9 +159,11 @@ class RecoverDrill {
       right = right && listed == (left.size() <= voters.size() / 2);
       if (!listed) continue;
       const auto is_source = [&](NodeId node) { return is_named(node, entry->source()); };
+      // Every node has a replica of the meta group, and one that stands by may have the best log.
+      const std::vector<NodeId>& sources = group == kMetaGroup ? survivors_ : left;
       right = right && entry->voters() == voters.size() &&
               entry->surviving_voters() == left.size() && entry->last_index() > 0 &&
-              absl::c_any_of(left, is_source);
+              absl::c_any_of(sources, is_source);
     }
     console_.ExpectAnswer(right, "the plan does not list exactly the groups without a majority",
                           result);

@@ -88,7 +88,8 @@ MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Repl
   seen->has_floor = view.commit_floor.has_value();
   if (!seen->has_floor) return std::nullopt;
   if (const auto after = std::exchange(seen->elected_after, std::nullopt)) {
-    elections_.emplace_back(*after, issued_);
+    // The oracle may have issued the floor in this very event, which is not noted yet.
+    elections_.emplace_back(*after, std::max(issued_, *view.commit_floor));
   }
   groups_[view.group].floors.emplace(view.term, *view.commit_floor);
   for (const auto& [term, read] : groups_[view.group].newest_reads) {
