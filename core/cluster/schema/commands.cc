@@ -131,9 +131,10 @@ class Commands final : public cypher::SchemaCommands {
     };
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
     const bool created = OwnRequest(schema) != nullptr;
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOnline(std::move(schema), name, wanted.unique()));
+    const absl::Status online = co_await AwaitOnline(std::move(schema), name, wanted.unique());
     if (wanted.unique() && created && !GRAPHDB_MUTANT("rule-X7.statement-awaits-keys"))
       co_await AwaitKeys(name);
+    GRAPHDB_CO_RETURN_IF_ERROR(online);
     co_return created;
   }
 
@@ -159,6 +160,7 @@ class Commands final : public cypher::SchemaCommands {
     };
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(remove));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema, name, /*exists=*/false));
+    if (constraint && OwnRequest(schema) != nullptr) co_await AwaitKeys(name);
     co_return OwnRequest(schema) != nullptr;
   }
 
@@ -295,8 +297,8 @@ class Commands final : public cypher::SchemaCommands {
     }
   }
 
-  // The client's next transaction could otherwise conflict with the build of the keys. The
-  // constraint is in force already, so a build that takes too long is no error.
+  // The client's next transaction could otherwise conflict with the build or removal of keys. The
+  // constraint has taken effect already, so a wait that takes too long is no error.
   Task<bool> AwaitKeys(std::string name) {
     const Instant now = context_.router.Now();
     Instant end = now + kKeysAwaitedFor;
@@ -308,9 +310,13 @@ class Commands final : public cypher::SchemaCommands {
       const absl::StatusOr<v1::MetaStateView> meta = co_await context_.MetaState();
       if (!meta.ok()) break;
       const v1::SchemaIndex* const index = FindIndex(meta->schema(), name);
-      if (index == nullptr || KeyStateOf(*meta, *index) != cypher::KeyState::kPopulating) {
-        co_return true;
-      }
+      const auto is_retired = [](const v1::KeySet& set) { return set.retired(); };
+      const auto& sets = meta->schema().key_sets();
+      const bool is_busy = index != nullptr
+                               ? KeyStateOf(*meta, *index) == cypher::KeyState::kPopulating
+                               : std::any_of(sets.begin(), sets.end(), is_retired) &&
+                                     !GRAPHDB_MUTANT("rule-X7.statement-awaits-removal");
+      if (!is_busy) co_return true;
       (void)co_await context_.router.Sleep(pause);
     }
     co_return false;
