@@ -26,6 +26,19 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kStatements, .oracle = "statements", .run = &DrillStatements},
 };
 
+// A link that was clogged may still hold a greeting, or a shard's report of its voters.
+void AwaitHeldMessages(Console& console) {
+  constexpr int kSecondsMax = 30;
+  const SimFabric& fabric = console.world().fabric();
+  for (const NodeId from : console.nodes()) {
+    for (const NodeId to : console.nodes()) {
+      for (int i = 0; i < kSecondsMax && fabric.HoldsBack(from, to); ++i) {
+        console.RunFor(Duration::Seconds(1));
+      }
+    }
+  }
+}
+
 // Returns false if a fault remains that an operator cannot mend in this way.
 bool ReplaceDamagedNodes(Console& console) {
   World& world = console.world();
@@ -50,6 +63,7 @@ bool ReplaceDamagedNodes(Console& console) {
         std::max({network.tail_max, network.stale_ppm != 0 ? network.stale_max : Duration(),
                   network.copy_ppm != 0 ? network.copy_max : Duration()}));
   }
+  if (!damaged.empty()) AwaitHeldMessages(console);
   for (const NodeId node : damaged) {
     GRAPHDB_COVER("drill.damaged_node_replaced");
     RetireStoreOf(console, node);
