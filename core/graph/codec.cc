@@ -352,15 +352,46 @@ absl::StatusOr<bool> NodeHasLabel(absl::string_view bytes, absl::string_view lab
   return found;
 }
 
-absl::StatusOr<Value> DecodeNodeProperty(absl::string_view bytes, absl::string_view key) {
+absl::StatusOr<EncodedNode> SplitNode(absl::string_view bytes) {
   ByteReader in(bytes);
   GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
+  const absl::string_view both = in.rest();
   uint64_t count = 0;
-  absl::string_view name;
+  absl::string_view label;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
   for (uint64_t i = 0; i < count; ++i) {
-    if (!in.Bytes(&name)) return Damaged("a text is longer than its record");
+    if (!in.Bytes(&label)) return Damaged("a text is longer than its record");
   }
+  return EncodedNode{both.substr(0, both.size() - in.rest().size()), in.rest()};
+}
+
+absl::StatusOr<absl::string_view> SplitRelationshipProperties(absl::string_view bytes) {
+  ByteReader in(bytes);
+  GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
+  return in.rest();
+}
+
+absl::Status ForEachEncodedProperty(
+    absl::string_view properties,
+    absl::FunctionRef<void(absl::string_view key, absl::string_view value)> visit) {
+  ByteReader in(properties);
+  uint64_t count = 0;
+  absl::string_view key;
+  GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
+  for (uint64_t i = 0; i < count; ++i) {
+    if (!in.Bytes(&key)) return Damaged("a text is longer than its record");
+    const absl::string_view value = in.rest();
+    if (!SkipValue(&in)) return Damaged("a value cannot be read");
+    visit(key, value.substr(0, value.size() - in.rest().size()));
+  }
+  return ReadEnd(in);
+}
+
+absl::StatusOr<Value> DecodeNodeProperty(absl::string_view bytes, absl::string_view key) {
+  GRAPHDB_ASSIGN_OR_RETURN(const EncodedNode parts, SplitNode(bytes));
+  ByteReader in(parts.properties);
+  uint64_t count = 0;
+  absl::string_view name;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
   for (uint64_t i = 0; i < count; ++i) {
     if (!in.Bytes(&name)) return Damaged("a text is longer than its record");

@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -53,6 +54,19 @@ absl::StatusOr<Node> DecodeNode(ElementId id, absl::string_view bytes);
 absl::StatusOr<bool> NodeHasLabel(absl::string_view bytes, absl::string_view label);
 // Decodes one property and skips those before it. Returns null if the node lacks the property.
 absl::StatusOr<Value> DecodeNodeProperty(absl::string_view bytes, absl::string_view key);
+
+// The two parts of a node's record, as EncodeLabels and EncodeProperties write them.
+struct EncodedNode {
+  absl::string_view labels;
+  absl::string_view properties;
+};
+absl::StatusOr<EncodedNode> SplitNode(absl::string_view bytes);
+// The same part of a record that EncodeRelationshipProperties has written.
+absl::StatusOr<absl::string_view> SplitRelationshipProperties(absl::string_view bytes);
+// Gives `visit` each key with its value as EncodeValue writes it.
+absl::Status ForEachEncodedProperty(
+    absl::string_view properties,
+    absl::FunctionRef<void(absl::string_view key, absl::string_view value)> visit);
 
 // Version byte, properties. Id, type and ends stand in the key.
 std::string EncodeRelationshipProperties(const PropertyMap& properties);

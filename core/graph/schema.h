@@ -6,10 +6,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace graphdb::graph {
+
+struct GraphStatistics;
 
 inline constexpr size_t kIndexesMax = 256;         // schema.indexes_max, with constraints
 inline constexpr size_t kIndexPropertiesMax = 16;  // schema.index_properties_max
@@ -33,6 +36,8 @@ struct Catalog {
   uint64_t relationships = 0;
   std::map<std::string, uint64_t, std::less<>> labels;
   std::map<std::string, uint64_t, std::less<>> types;
+  // If set, the plan is for an image of the graph with these statistics, which replace the counts.
+  std::shared_ptr<const GraphStatistics> of_image;
 };
 
 }  // namespace graphdb::graph
