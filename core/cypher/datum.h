@@ -34,6 +34,7 @@ struct NodeRecord {
   // otherwise the stored record, from which those are read.
   bool wanted_whole = false;
   std::string stored = {};
+  uint32_t number = UINT32_MAX;  // in the statement's image of the graph, if it is known
 };
 
 struct RelationshipRecord {

@@ -1,5 +1,5 @@
 // Random statements on random graphs give the same rows with every catalog, and the same as a plan
-// of plain scans and expansions.
+// of plain scans and expansions. So they do on an image of the graph.
 #include <algorithm>
 #include <initializer_list>
 #include <map>
@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
 #include "core/env/random.h"
 #include "gtest/gtest.h"
@@ -86,6 +87,54 @@ const std::map<std::string, std::vector<std::string>>& Grammar() {
         "@ends;MATCH p = allShortestPaths((a)@short;(b))@on_path; RETURN @of_path;",
         "@ends;OPTIONAL MATCH p = shortestPath((a)@short;(b))@on_path; RETURN a.i, b.i, length(p)",
         "MATCH ()-[r@type;]->() RETURN count(r)", "@input;@write; RETURN count(*)"}},
+      // For images: what counts, intersects, joins, combines and runs in parallel.
+      {"step", {"-[@type;]->", "<-[@type;]-", "-[@type;]-"}},
+      {"shape",
+       {"(a@label;)@step;(b@label;)@step;(c@label;)",
+        "(a@label;)@step;(b@label;)@step;(c)@step;(a)",
+        "(a@node;)@step;(@label;)@step;(b)@step;(@label;)@step;(c@label;)",
+        "(a)@step;(b@label;), (a)@step;(c@label;), (a)@step;(@label;)",
+        "(a@label;)@step;(b) MATCH (b)@step;(c@node;) MATCH (c)@step;(a)",
+        "(a@label;)@hop;(b)@step;(c@label;)", "(a@label;)@step;(b)@hop;(c@label;)",
+        "(a@label;)@step;(b) OPTIONAL MATCH (b)@step;(c@label;)",
+        "(a)@step;(@label;) OPTIONAL MATCH (a)@step;(b@label;) OPTIONAL MATCH (a)@step;()@step;(c)",
+        "(a)-[r@type;]->(b) MATCH (c)-[r]-()", "(a@label;), (b@label;)@step;(c)",
+        "(a@label;)@step;()@step;(b) WITH a, b MATCH (b)@step;(c@label;)",
+        "(a@label;)@step;(b), (c {@key;: b.@key;})"}},
+      {"among",
+       {"", "", "", " WHERE a <> c", " WHERE NOT (a)@step;(c)", " WHERE a.@key; = c.@key;",
+        " WHERE (a.i = 1 AND c.i = 2) OR (a.i = 3 AND c.i = 1)", " WHERE @v;@test;",
+        " WHERE count { (b)@step;(@label;) } > 1", " WHERE @truth;"}},
+      {"number",
+       {"a.i", "c.i", "@small;", "2.5", "null", "(@number; + b.i)", "(a.i * @number;)", "-a.i",
+        "c.i / 2", "a.i % (c.i + 1)", "coalesce(c.i, a.i, 7)", "abs(a.i - c.i)", "id(b)",
+        "CASE WHEN @truth; THEN a.i ELSE 0.5 END", "CASE a.p WHEN 1 THEN 2 WHEN 'a' THEN c.i END"}},
+      {"truth",
+       {"a.@key; @op; c.@key;", "@number; @op; @number;", "a.@key; @op; @stored;", "NOT c:A",
+        "(a.p < 2 XOR c.q = 1)", "(c.i > 2 AND a.q <> 1)", "(b:B OR a.p > 0)", "c IS NULL",
+        "a.p ENDS WITH c.q", "c.p CONTAINS 'b'", "c.@key; IN [1, 'a', 2.5, @stored;]",
+        "c IN [a, b]", "1 <= a.i < c.i"}},
+      {"total",
+       {"RETURN count(*)", "RETURN count(*)", "RETURN count(c), count(b)", "RETURN a.i, count(c)",
+        "RETURN c.i, count(*), sum(a.i), avg(a.i), min(a.i), max(toString(a.i))",
+        "RETURN count(DISTINCT c), count(*), sum(DISTINCT a.i)", "RETURN DISTINCT a.i, c.i",
+        "RETURN b.i, size(collect(c)), percentileDisc(a.i, 0.5), round(stDev(a.i) * 1000)",
+        "RETURN sum(@number;), max(@number;) * 1.0", "RETURN @truth;, count(*)",
+        "RETURN a.i, b.i, c.i, @number; AS n, @truth; AS t",
+        "RETURN a.i, c.i ORDER BY c.i @down;, a.i LIMIT @small;",
+        "RETURN labels(c), keys(a), count(*)", "WITH a, count(*) AS n RETURN a, n",
+        "WITH collect(DISTINCT c) AS cs MATCH (d)@step;(e) WHERE e IN cs RETURN d.i, count(*)",
+        "CALL (a) { MATCH (a)@step;(d) RETURN count(d) AS n } RETURN sum(n), count(*)"}},
+      {"analysis",
+       {"@no_x;MATCH @shape;@among; @total;", "@no_x;MATCH @shape;@among; @total;",
+        "@no_x;MATCH @shape;@among; @total;", "@statement;",
+        "@no_x;MATCH (a@label;)-[r@type;]-(c) RETURN type(r), startNode(r).i, sum(r.w), count(r)"}},
+      {"change",
+       {"MATCH (a {i: @small;}) SET a:B, a.p = @stored;", "MATCH (a {i: @small;}) REMOVE a:A, a.q",
+        "MATCH (a {i: @small;}), (b@label;) CREATE (a)-[:R {w: 1}]->(b)",
+        "MATCH (a {i: @small;})-[r]-(@label;) DELETE r", "MATCH ()-[r:S]->() SET r.w = @small;",
+        "MATCH (a {i: @small;}) WITH a, a.i AS i DETACH DELETE a CREATE (:A {i: i})-[:S]->(:B {i: "
+        "9})"}},
       {"of_path", {"p", "length(p)", "[n IN nodes(p) | n.i]", "[e IN relationships(p) | e.w]"}},
   };
   return kRules;
@@ -97,9 +146,9 @@ class Generator {
 
   size_t Below(size_t count) { return random_.Next() % count; }
 
-  std::string Statement() {
+  std::string Statement(const std::string& rule = "@statement;") {
     has_x_ = true;
-    return Expand("@statement;");
+    return Expand(rule);
   }
 
   std::string Expand(const std::string& text) {
@@ -171,8 +220,10 @@ graph::Catalog RandomCatalog(Generator& generator) {
 }
 
 // The rows, and then the graph, each as sorted lines.
-std::string Outcome(MemoryGraph graph, const std::string& text, const RunOptions& options) {
+std::string Outcome(MemoryGraph graph, const std::string& text, RunOptions options,
+                    std::string* plan_on_image = nullptr) {
   std::string outcome;
+  const uint64_t commits = graph.commits;
   for (const std::string& statement :
        {text, std::string("MATCH (n) RETURN n, count { (n)--() }")}) {
     const absl::StatusOr<QueryResult> result = RunQuery(graph, statement, options);
@@ -181,7 +232,9 @@ std::string Outcome(MemoryGraph graph, const std::string& text, const RunOptions
     for (const DatumList& row : result->rows) lines.push_back(Datum::List(row).ToString());
     std::sort(lines.begin(), lines.end());
     absl::StrAppend(&outcome, absl::StrJoin(lines, "\n"), "\n--\n");
-    if (graph.commits == 1) break;  // it has not written
+    if (plan_on_image != nullptr) *plan_on_image += result->plan_on_image;
+    if (graph.commits == commits) break;  // it has not written
+    options.image = nullptr;
   }
   return outcome;
 }
@@ -225,6 +278,81 @@ TEST(EquivalenceTest, ResultsDoNotDependOnThePlan) {
         "AllShortestPaths", "by increasing length"}) {
     EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
   }
+}
+
+// They are wrong on purpose, so that every kind of plan is chosen for a small graph.
+std::shared_ptr<const graph::GraphStatistics> RandomStatistics(Generator& generator) {
+  auto statistics = std::make_shared<graph::GraphStatistics>();
+  const auto draw = [&](size_t bits) { return static_cast<double>(1 << generator.Below(bits)); };
+  for (const char* start : {"", "A", "B"}) {
+    statistics->nodes[start] = draw(18);
+    for (const char* end : {"", "A", "B"}) {
+      for (const char* type : {"", "R", "S"})
+        statistics->relationships[{start, type, end}] = draw(22);
+    }
+  }
+  return statistics;
+}
+
+TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
+  constexpr uint64_t kGraphs = 200;
+  constexpr int kStatements = 60;
+  constexpr int kStatementsPerChange = 10;
+  std::string plans;
+  int tasks = 0;
+  int incomplete_images = 0;
+  for (uint64_t seed = 1; seed <= kGraphs; ++seed) {
+    Generator generator(seed);
+    MemoryGraph graph = RandomGraph(generator);
+    const int block_bits = 1 + static_cast<int>(generator.Below(3));
+    image::ImageRef image = *ImageOf(graph.state, block_bits);
+    for (int i = 1; i <= kStatements; ++i) {
+      if (i % kStatementsPerChange == 0) {
+        const GraphState before = graph.state;
+        ASSERT_TRUE(RunQuery(graph, generator.Statement("@change;")).ok());
+        const size_t bytes_max = generator.Below(8) == 0 ? image->bytes() - 400 : SIZE_MAX;
+        image = EditImage(image, before, graph.state, bytes_max)
+                    .value_or(*ImageOf(graph.state, block_bits));
+        incomplete_images += image->node_properties.complete() ? 0 : 1;
+      }
+      const std::string text = generator.Statement("@analysis;");
+      RunOptions plain;
+      plain.parameters["two"] = Datum::Integer(2);
+      RunOptions options = plain;
+      plain.prepare.optimize = false;
+      // The changes can make the graph dense.
+      plain.execute.yield = [left = 20]() mutable {
+        return [](bool ends) -> Task<absl::Status> {
+          co_return ends ? absl::CancelledError("too long") : absl::OkStatus();
+        }(--left < 0);
+      };
+      const std::string expected = Outcome(graph, text, plain);
+      if (expected == "error: too long") continue;
+      ASSERT_FALSE(absl::StartsWith(expected, "error")) << text << "\n" << expected;
+
+      const graph::Catalog catalog = RandomCatalog(generator);
+      graph.indexes = catalog.indexes;
+      options.prepare.catalog = &catalog;
+      options.image = image;
+      if (generator.Below(2) == 0) options.statistics = RandomStatistics(generator);
+      options.execute.limits.batch_rows = generator.Below(2) == 0 ? 1 + generator.Below(4) : 1024;
+      options.execute.limits.adjacency_bytes_max = uint64_t{1} << (8 + generator.Below(12));
+      options.prepare.limits.task_rows = options.execute.limits.task_rows = 1;
+      if (generator.Below(2) == 0) RunTasksInTurn(seed, &tasks, &options.execute);
+      std::string plan;
+      const std::string outcome = Outcome(graph, text, options, &plan);
+      ASSERT_EQ(outcome, expected) << "seed " << seed << ": " << text << "\n" << plan;
+      plans += plan;
+    }
+  }
+  for (const char* feature :
+       {"CachedScan", "CachedExpandInto", " counted", " any", " intersecting", " distinct ends",
+        "HashJoin", "CartesianProduct", "Combine ~", "Combine by hash", "IndexSeek", "VarExpand",
+        "calls) in parallel", "Distinct in parallel", "Sort (2) in parallel"}) {
+    EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
+  }
+  EXPECT_GT(tasks, 1000);
+  EXPECT_GT(incomplete_images, 10);
 }
 
 }  // namespace

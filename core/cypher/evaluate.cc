@@ -16,6 +16,7 @@
 #include "core/cypher/value_size.h"
 #include "core/graph/codec.h"
 #include "core/graph/duration.h"
+#include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -70,23 +71,6 @@ Result EvaluateXor(const Expr& expr, Datum* row, EvalContext& context) {
     }
   }
   return ToDatum(result);
-}
-
-Ternary CompareWith(Op op, const Datum& left, const Datum& right) {
-  switch (op) {
-    case Op::kEqual:
-      return Equals(left, right);
-    case Op::kNotEqual:
-      return Not(Equals(left, right));
-    case Op::kLess:
-      return Compare(Comparison::kLess, left, right);
-    case Op::kLessEqual:
-      return Compare(Comparison::kLessEqual, left, right);
-    case Op::kGreater:
-      return Compare(Comparison::kGreater, left, right);
-    default:
-      return Compare(Comparison::kGreaterEqual, left, right);
-  }
 }
 
 // a < b < c is a < b AND b < c.
@@ -184,6 +168,10 @@ Result EvaluateHasLabels(const Expr& expr, const Datum& element, EvalContext& co
     return RuntimeError("EntityNotFound", "DeletedEntityAccess",
                         "this node was deleted by this statement");
   }
+  if (const std::optional<uint32_t> number = NumberInImage(context, *element.node())) {
+    const image::NodeTable& nodes = context.image->nodes;
+    return Datum::Boolean(PassesLabelTest(expr, nodes.set(nodes.SetOf(*number)).labels));
+  }
   if (!element.node()->fetched) {
     const std::string& stored = element.node()->stored;
     if (stored.empty()) return NeedsRecord(context, element.node());
@@ -196,10 +184,7 @@ Result EvaluateHasLabels(const Expr& expr, const Datum& element, EvalContext& co
     if (damaged) return NeedsFetch(context, element.node());
     return Datum::Boolean(passes);
   }
-  const std::vector<std::string>& labels = element.node()->node.labels;
-  return Datum::Boolean(PassesLabels(expr, [&](const std::string& name) {
-    return std::binary_search(labels.begin(), labels.end(), name);
-  }));
+  return Datum::Boolean(PassesLabelTest(expr, element.node()->node.labels));
 }
 
 // From the end where it is below zero; none: the list is shorter.
@@ -232,7 +217,9 @@ Result EvaluatePropertyIndex(const Expr& expr, Datum* row, EvalContext& context)
   const Expr& property = *expr.args[0];
   GRAPHDB_ASSIGN_OR_RETURN(const Datum base, Evaluate(*property.args[0], row, context));
   GRAPHDB_ASSIGN_OR_RETURN(const Datum index, Evaluate(*expr.args[1], row, context));
-  if ((base.is_node() || base.is_relationship()) && index.is_integer()) {
+  // A node of the image is fetched only where records may be, and decoded otherwise.
+  const bool whole = base.is_node() && (base.node()->fetched || context.wanted != nullptr);
+  if ((whole || base.is_relationship()) && index.is_integer()) {
     GRAPHDB_ASSIGN_OR_RETURN(const graph::Value* stored,
                              StoredProperty(base, property.name, context));
     if (stored != nullptr && stored->is_list()) {
@@ -559,6 +546,29 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
 }
 
 }  // namespace
+
+Ternary CompareWith(Op op, const Datum& left, const Datum& right) {
+  switch (op) {
+    case Op::kEqual:
+      return Equals(left, right);
+    case Op::kNotEqual:
+      return Not(Equals(left, right));
+    case Op::kLess:
+      return Compare(Comparison::kLess, left, right);
+    case Op::kLessEqual:
+      return Compare(Comparison::kLessEqual, left, right);
+    case Op::kGreater:
+      return Compare(Comparison::kGreater, left, right);
+    default:
+      return Compare(Comparison::kGreaterEqual, left, right);
+  }
+}
+
+bool PassesLabelTest(const Expr& test, const std::vector<std::string>& labels) {
+  return PassesLabels(test, [&](const std::string& name) {
+    return std::binary_search(labels.begin(), labels.end(), name);
+  });
+}
 
 Result Evaluate(const Expr& expr, Datum* row, EvalContext& context) {
   const size_t before = context.building;

@@ -21,6 +21,9 @@ absl::StatusOr<Datum> Evaluate(const Expr& expr, Datum* row, EvalContext& contex
 // Of a predicate: null is unknown, anything but a boolean a TypeError.
 absl::StatusOr<Ternary> EvaluatePredicate(const Expr& expr, Datum* row, EvalContext& context);
 
+Ternary CompareWith(Op op, const Datum& left, const Datum& right);
+// Whether a node with these labels, which are sorted, passes an expression of kind kHasLabels.
+bool PassesLabelTest(const Expr& test, const std::vector<std::string>& labels);
 // left op right; IntegerOverflow and type errors as Cypher wants them.
 absl::StatusOr<Datum> Arithmetic(Op op, const Datum& left, const Datum& right,
                                  EvalContext& context);

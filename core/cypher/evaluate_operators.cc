@@ -13,6 +13,7 @@
 #include "core/graph/codec.h"
 #include "core/graph/duration.h"
 #include "core/graph/temporal_math.h"
+#include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -185,6 +186,12 @@ Result PropertyOf(const Datum& base, absl::string_view key, EvalContext& context
                         absl::StrCat("", WithArticle(base.kind()), " has no property '", key, "'"));
   }
   if (base.is_node() && !base.node()->fetched && !base.node()->deleted) {
+    if (const std::optional<uint32_t> number = NumberInImage(context, *base.node())) {
+      const image::Properties& properties = context.image->node_properties;
+      if (const image::PropertyColumn* const column = properties.Find(key)) {
+        return CopyOf(context, image::ValueOf(properties.At(*column, *number)));
+      }
+    }
     if (base.node()->stored.empty()) return NeedsRecord(context, base.node());
     // The fetch below reports a damaged record.
     const absl::StatusOr<graph::Value> value = graph::DecodeNodeProperty(base.node()->stored, key);

@@ -6,7 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/columns/list_sets.h"
 #include "core/cypher/error.h"
+#include "core/cypher/operators/operator.h"
 #include "core/graph/codec.h"
 
 namespace graphdb::cypher {
@@ -61,6 +63,7 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.limits = &options_.limits;
   eval_.random = options_.random;
   eval_.unix_ms = options_.unix_ms;
+  eval_.image = options_.image.get();
   eval_.wanted = &wanted_;
   eval_.owner = this;
   eval_.unfetched = [](void* owner, ElementId id) {
@@ -69,6 +72,30 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.hold = [](void* owner, size_t bytes) {
     return static_cast<ExecutionContext*>(owner)->HoldBuilding(bytes);
   };
+}
+
+ExecutionContext::ExecutionContext(const ExecutionContext& statement, ExecuteOptions options)
+    : ExecutionContext(statement.transaction_, statement.parameters_, false, std::move(options)) {
+  eval_.wanted = nullptr;
+  eval_.outer_rows = statement.eval_.outer_rows;
+  join_tables = statement.join_tables;
+  profile.resize(statement.profile.size());
+  running_ = statement.running_;
+}
+
+ExecutionContext::~ExecutionContext() = default;
+
+ListSets& ExecutionContext::list_sets() {
+  if (list_sets_ == nullptr) list_sets_ = std::make_unique<ListSets>(*this);
+  return *list_sets_;
+}
+
+void ExecutionContext::AddProfile(const ExecutionContext& task) {
+  for (size_t i = 0; i < profile.size(); ++i) {
+    profile[i].rows += task.profile[i].rows;
+    profile[i].time_ns += task.profile[i].time_ns;
+  }
+  switched_at_.reset();
 }
 
 void ExecutionContext::Keep(size_t bytes) {
@@ -131,7 +158,14 @@ size_t ExecutionContext::BytesOf(const RelationshipRef& record) const {
 }
 
 Task<absl::Status> ExecutionContext::FetchWanted() {
+  if (eval_.wanted == nullptr) co_return absl::UnimplementedError("a task cannot fetch nodes");
   const std::vector<NodeRef> wanted = std::exchange(wanted_, {});
+  for (const NodeRef& node : wanted) {
+    const std::optional<uint32_t> number = NumberInImage(eval_, *node);
+    if (!number.has_value() || !image()->node_properties.complete()) continue;
+    node->node = image()->NodeAt(*number);
+    node->fetched = true;
+  }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await FetchRecords(wanted));
   for (const NodeRef& node : wanted) {
     const bool decodes = writes_ || node->wanted_whole || node->stored.size() > kUndecodedBytesMax;

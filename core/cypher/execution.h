@@ -22,10 +22,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/check.h"
 #include "core/base/lookup_map.h"
 #include "core/cypher/datum.h"
 #include "core/cypher/functions.h"
@@ -54,6 +57,7 @@ class Batch {
   // A new row of nulls, or a copy of `from` (as wide as this batch).
   Datum* Add();
   Datum* Add(const Datum* from);
+  void AddNulls(size_t rows) { cells_.resize((rows_ += rows) * width_); }
   // Keeps the rows whose flag is set.
   void Keep(const std::vector<bool>& flags);
   size_t MemoryBytes() const;
@@ -65,15 +69,34 @@ class Batch {
   DatumList cells_;
 };
 
+struct Columns;
+struct JoinTable;
+class ListSets;
+class Operator;
+class PlanNode;
+
 class ExecutionContext {
  public:
+  // The rows that an operator gives to the leaf of its inner plan, in one form or the other.
+  struct Argument {
+    const Batch* rows = nullptr;
+    const Columns* columns = nullptr;
+  };
+
   ExecutionContext(txn::GraphTransaction& transaction, const DatumMap& parameters, bool writes,
                    ExecuteOptions options);
+  // For a parallel task, which reads nothing but the image and changes no record. `statement` does
+  // nothing but AddProfile and Charge meanwhile.
+  ExecutionContext(const ExecutionContext& statement, ExecuteOptions options);
+  ~ExecutionContext();
   ExecutionContext(const ExecutionContext&) = delete;
   ExecutionContext& operator=(const ExecutionContext&) = delete;
 
+  // Null if the plan reads the graph from the shards.
+  const image::GraphImage* image() const { return options_.image.get(); }
   // For one call, which PROFILE counts.
   txn::GraphTransaction& transaction() {
+    GRAPHDB_CHECK(eval_.wanted != nullptr) << "a parallel task has no transaction";
     if (!profile.empty()) ++profile[running_].calls;
     return transaction_;
   }
@@ -124,13 +147,21 @@ class ExecutionContext {
   size_t memory_used() const { return memory_used_; }
   size_t memory_peak() const { return memory_peak_; }
 
-  // The rows an Apply gives to the leaf of its inner plan.
-  void SetArgument(int id, const Batch* batch) { arguments_[id] = batch; }
-  const Batch* argument(int id) const { return arguments_.at(id); }
+  void SetArgument(int id, const Batch* rows) { arguments_[id] = {rows, nullptr}; }
+  void SetArgument(int id, const Columns* columns) { arguments_[id] = {nullptr, columns}; }
+  const Argument& argument(int id) const { return arguments_.at(id); }
+  ListSets& list_sets();
 
   // Charges the time since the last call to the operator that ran, and returns that operator.
   size_t SwitchTo(size_t profiled);
 
+  // Adds what a task has measured. The time since the last switch was the task's.
+  void AddProfile(const ExecutionContext& task);
+
+  // If set, it is opened once in place of that plan node.
+  std::pair<const PlanNode*, std::unique_ptr<Operator>> substitute;
+  // By HashJoinNode::id. A table is built once and kept until the statement ends.
+  std::map<int, std::shared_ptr<const JoinTable>> join_tables;
   std::vector<OperatorProfile> profile;  // by PlanNode::number; empty without PROFILE
   // If set, the next search that is opened takes these nodes and does not read the graph.
   std::optional<std::vector<graph::Node>> given_nodes;
@@ -164,12 +195,13 @@ class ExecutionContext {
   LookupMap<uint64_t, NodeRef> nodes_;
   LookupMap<uint64_t, NodeRef> ends_;  // that expressions of this batch asked for
   LookupMap<uint64_t, RelationshipRef> relationships_;
-  std::map<int, const Batch*> arguments_;
+  std::map<int, Argument> arguments_;
   size_t memory_used_ = 0;
   size_t memory_peak_ = 0;
   size_t work_ = 0;
   size_t running_ = 0;
   std::optional<int64_t> switched_at_;
+  std::unique_ptr<ListSets> list_sets_;  // last, because it releases memory when it goes
 };
 
 // Memory that is given back when the holder goes.
@@ -183,6 +215,10 @@ class MemoryCharge {
     absl::Status status = context_.Charge(bytes);
     if (status.ok()) bytes_ += bytes;
     return status;
+  }
+  // Raises the charge to `bytes`.
+  absl::Status Reach(size_t bytes) {
+    return bytes > bytes_ ? Add(bytes - bytes_) : absl::OkStatus();
   }
   size_t bytes() const { return bytes_; }
   void Clear() {

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
+#include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -150,13 +151,20 @@ absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property)
 }
 
 absl::Status NeedsFetch(EvalContext& context, const NodeRef& node) {
-  node->wanted_whole = true;
+  if (context.wanted != nullptr) node->wanted_whole = true;
   return NeedsRecord(context, node);
 }
 
 absl::Status NeedsRecord(EvalContext& context, const NodeRef& node) {
-  context.wanted->push_back(node);
+  if (context.wanted != nullptr) context.wanted->push_back(node);
   return absl::Status(absl::StatusCode::kDataLoss, "");  // without text nothing is allocated
+}
+
+std::optional<uint32_t> NumberInImage(const EvalContext& context, const NodeRecord& node) {
+  if (context.image == nullptr || node.fetched) return std::nullopt;
+  const image::Number number =
+      node.number != image::kNoNumber ? node.number : context.image->Find(node.node.id);
+  return number == image::kNoNumber ? std::nullopt : std::optional(number);
 }
 
 bool IsNeedsFetch(const absl::Status& status) {

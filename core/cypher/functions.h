@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -17,6 +18,10 @@
 #include "core/cypher/limits.h"
 #include "core/cypher/static_type.h"
 #include "core/env/random.h"
+
+namespace graphdb::image {
+struct GraphImage;
+}
 
 namespace graphdb::cypher {
 
@@ -31,7 +36,10 @@ struct EvalContext {
   // Above it the evaluation is postponed as by NeedsFetch, so that it can move to a worker.
   uint64_t work_allowed = UINT64_MAX;
   bool postponed = false;
-  // Records that were asked for something nobody has fetched yet.
+  // If set, it answers for the nodes that are not fetched.
+  const image::GraphImage* image = nullptr;
+  // Records that were asked for something nobody has fetched yet. Null if records are shared with
+  // other threads, so that none may be fetched.
   std::vector<NodeRef>* wanted = nullptr;
   // The record of a node of which only the id is known.
   NodeRef (*unfetched)(void* owner, ElementId id) = nullptr;
@@ -74,6 +82,8 @@ absl::Status NeedsFetch(EvalContext& context, const NodeRef& node);
 // Likewise for a caller that can also use NodeRecord::stored.
 absl::Status NeedsRecord(EvalContext& context, const NodeRef& node);
 bool IsNeedsFetch(const absl::Status& status);
+// The number of a node that is not fetched in EvalContext::image. Unset without an image.
+std::optional<uint32_t> NumberInImage(const EvalContext& context, const NodeRecord& node);
 
 using FunctionBody = absl::StatusOr<Datum> (*)(EvalContext& context, const Datum* args,
                                                size_t count);

@@ -6,15 +6,24 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/functions.h"
+#include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
 
 using Result = absl::StatusOr<Datum>;
 
-absl::Status CheckNode(EvalContext& context, const NodeRef& node) {
+// `room` receives a node that is read from the image.
+absl::StatusOr<const graph::Node*> WholeNode(EvalContext& context, const NodeRef& node,
+                                             graph::Node* room) {
   if (node->deleted) return DeletedError("node");
-  return node->fetched ? absl::OkStatus() : NeedsFetch(context, node);
+  if (node->fetched) return &node->node;
+  const std::optional<uint32_t> number = NumberInImage(context, *node);
+  if (!number.has_value() || !context.image->node_properties.complete()) {
+    return NeedsFetch(context, node);
+  }
+  *room = context.image->NodeAt(*number);
+  return room;
 }
 
 Result Id(EvalContext&, const Datum* args, size_t) {
@@ -35,11 +44,15 @@ Result ElementIdText(EvalContext& context, const Datum* args, size_t count) {
 
 Result Labels(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_node()) return BadArgument("labels()", args[0]);
-  GRAPHDB_RETURN_IF_ERROR(CheckNode(context, args[0].node()));
+  const NodeRef& node = args[0].node();
+  const std::optional<uint32_t> number = NumberInImage(context, *node);
+  if (node->deleted) return DeletedError("node");
+  if (!node->fetched && !number.has_value()) return NeedsFetch(context, node);
+  const std::vector<std::string>& names =
+      node->fetched ? node->node.labels
+                    : context.image->nodes.set(context.image->nodes.SetOf(*number)).labels;
   DatumList labels;
-  for (const std::string& label : args[0].node()->node.labels) {
-    labels.push_back(Datum::String(label));
-  }
+  for (const std::string& label : names) labels.push_back(Datum::String(label));
   return Datum::List(std::move(labels));
 }
 
@@ -48,10 +61,11 @@ Result Type(EvalContext&, const Datum* args, size_t) {
   return Datum::String(args[0].relationship()->relationship.type);
 }
 
-absl::StatusOr<const graph::PropertyMap*> PropertiesOf(EvalContext& context, const Datum& element) {
+absl::StatusOr<const graph::PropertyMap*> PropertiesOf(EvalContext& context, const Datum& element,
+                                                       graph::Node* room) {
   if (element.is_node()) {
-    GRAPHDB_RETURN_IF_ERROR(CheckNode(context, element.node()));
-    return &element.node()->node.properties;
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Node* node, WholeNode(context, element.node(), room));
+    return &node->properties;
   }
   if (element.relationship()->deleted) return DeletedError("relationship");
   return &element.relationship()->relationship.properties;
@@ -62,7 +76,9 @@ Result Properties(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_node() && !args[0].is_relationship()) {
     return BadArgument("properties()", args[0]);
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap* properties, PropertiesOf(context, args[0]));
+  graph::Node room;
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap* properties,
+                           PropertiesOf(context, args[0], &room));
   DatumMap map;
   for (const auto& [key, value] : *properties) {
     GRAPHDB_ASSIGN_OR_RETURN(map[key], CopyOf(context, value));
@@ -75,7 +91,9 @@ Result Keys(EvalContext& context, const Datum* args, size_t) {
   if (args[0].is_map()) {
     for (const auto& [key, value] : args[0].map()) keys.push_back(Datum::String(key));
   } else if (args[0].is_node() || args[0].is_relationship()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap* properties, PropertiesOf(context, args[0]));
+    graph::Node room;
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap* properties,
+                             PropertiesOf(context, args[0], &room));
     for (const auto& [key, value] : *properties) keys.push_back(Datum::String(key));
   } else {
     return BadArgument("keys()", args[0]);

@@ -28,6 +28,7 @@ struct Limits {
   uint64_t adjacency_bytes_max = 16u << 20;
   uint32_t batch_rows = 1024;
   uint32_t yield_rows = 4096;  // rows between two calls of the yield hook
+  uint32_t task_rows = 8192;   // rows of work that are worth a parallel task
 };
 
 }  // namespace graphdb::cypher

@@ -235,6 +235,30 @@ TEST(CommandTest, PlansTellWhetherTheirRowsAreRepeatable) {
   }
 }
 
+TEST(CommandTest, PlansTellWhetherTheyReadAllThatAResultDependsOn) {
+  graph::Catalog catalog;
+  catalog.indexes = {{"by_age", "P", {"age"}}};
+  catalog.nodes = catalog.labels["P"] = 1'000;
+  PrepareOptions options;
+  options.catalog = &catalog;
+  const auto covers = [&](const std::string& rest) {
+    return (*Prepare("MATCH (p:P) " + rest, options))->covers_other_plans();
+  };
+  for (const std::string rest :
+       {"RETURN p", "RETURN avg(p.x), collect(p)", "RETURN p ORDER BY p.x LIMIT 3",
+        "RETURN p.x, count(*) LIMIT 3", "WITH p, count(*) AS c MATCH (p)--(q) RETURN q"}) {
+    EXPECT_TRUE(covers(rest)) << rest;
+  }
+  for (const std::string rest :
+       {"RETURN p LIMIT 3", "RETURN collect(p)[0].x", "WHERE rand() < 0.5 RETURN p",
+        "WITH p ORDER BY p.x LIMIT 1 MATCH (p)--(q) RETURN q",
+        "CALL { MATCH (q) RETURN q ORDER BY q.x LIMIT 1 } RETURN q",
+        "CALL { MATCH (q) RETURN collect(q) AS qs } RETURN qs[0].x",
+        "WHERE p.age > 1 RETURN p ORDER BY p.age LIMIT 3"}) {
+    EXPECT_FALSE(covers(rest)) << rest;
+  }
+}
+
 TEST_F(OperatorsTest, AnOrderedPlanOutlivesItsIndex) {
   MakePeople();
   Run("CREATE INDEX age FOR (n:P) ON (n.age)");

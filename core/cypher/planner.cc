@@ -53,8 +53,10 @@ absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& ana
   PlanPtr plan = planner.PlanQuery(statement.query, -1);
   if (!planner.status().ok()) return RenderError(planner.status(), statement.text);
   if (!options.optimize) return plan;
-  RewriteStart(plan, Statistics(options.catalog), analysis.writes);
-  NarrowHops(*plan, analysis.writes);
+  const Statistics statistics(options.catalog);
+  if (!statistics.of_image()) RewriteStart(plan, statistics, analysis.writes);
+  NarrowHops(*plan, analysis.writes, statistics.of_image());
+  if (statistics.of_image()) ChooseSplits(*plan, options.limits);
   return plan;
 }
 
@@ -91,7 +93,14 @@ PlanPtr Planner::PlanSingle(const SingleQuery& query, int argument) {
     leaf->id = argument;
     plan = std::move(leaf);
   }
-  for (const Clause& clause : query.clauses) plan = PlanClause(std::move(plan), clause);
+  for (absl::Span<const Clause> rest = query.clauses; !rest.empty();) {
+    if (statistics_.of_image() && std::holds_alternative<MatchClause>(rest.front().body)) {
+      plan = PlanMatches(std::move(plan), &rest);
+    } else {
+      plan = PlanClause(std::move(plan), rest.front());
+      rest.remove_prefix(1);
+    }
+  }
   const auto* call = std::get_if<CallClause>(&query.clauses.back().body);
   if (call == nullptr || !call->stands_alone) return plan;
   auto columns = std::make_unique<ProjectNode>();
@@ -120,13 +129,13 @@ void Planner::BindPath(const PathPattern& path) {
 PlanPtr Planner::Plan(PlanPtr plan, const MatchClause& match) {
   std::vector<const PathPattern*> paths;
   for (const PathPattern& path : match.paths) paths.push_back(&path);
-  if (!match.optional) return PlanPattern(std::move(plan), paths, match.where.get());
+  if (!match.optional) return PlanPattern(std::move(plan), {{paths, match.where.get()}});
   auto apply = Make<ApplyNode>(std::move(plan));
   apply->mode = ApplyNode::Mode::kOptional;
   apply->row_slot = match.row_slot;
   PlanPtr inner = ArgumentPlan(&apply->argument);
   const double rows = rows_;
-  apply->children.push_back(PlanPattern(std::move(inner), paths, match.where.get()));
+  apply->children.push_back(PlanPattern(std::move(inner), {{paths, match.where.get()}}));
   rows_ = std::max(rows_, rows);
   if (statistics_.known()) apply->estimate = rows_;
   return apply;
@@ -165,12 +174,16 @@ PlanPtr Planner::PlanSubquery(PlanPtr plan, const Expr& expr) {
     apply->argument = arguments_++;
     apply->query = expr.subquery.get();
     apply->row_by_row = HasProjection(*expr.subquery);
+    if (!apply->row_by_row && expr.subquery->parts[0].clauses.size() == 1) {
+      counted_except_.emplace();
+    }
     inner = PlanQuery(*expr.subquery, apply->argument);
   } else {
     inner = ArgumentPlan(&apply->argument);
     const bool comprehension = expr.kind == ExprKind::kPatternComprehension;
-    inner = PlanPattern(std::move(inner), {expr.pattern.get()},
-                        comprehension ? expr.args[0].get() : nullptr);
+    if (!comprehension) counted_except_.emplace();
+    inner = PlanPattern(std::move(inner),
+                        {{{expr.pattern.get()}, comprehension ? expr.args[0].get() : nullptr}});
     if (comprehension) {
       apply->mode = ApplyNode::Mode::kCollect;
       apply->item = expr.args[1].get();
@@ -274,7 +287,7 @@ PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {
   const double rows = rows_;
   PlanPtr inner = ArgumentPlan(&node->argument);
   node->children.push_back(
-      PlanPattern(std::move(inner), {&merge.path}, nullptr, /*keys_first=*/true));
+      PlanPattern(std::move(inner), {{{&merge.path}, nullptr}}, /*keys_first=*/true));
   rows_ = rows;
   BindPath(merge.path);
   node->on_create = PlanMergeItems(*node, merge.on_create);

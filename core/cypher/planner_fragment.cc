@@ -162,13 +162,13 @@ bool IsValid(const std::string& program) {
   return statement.ok() && Analyze(**statement, limits, nullptr).ok();
 }
 
-struct Columns {
+struct Outputs {
   std::vector<const Expr*> exprs;
   std::vector<int> slots;
 };
 
-Columns ColumnsOf(PlanNode* plan) {
-  Columns columns;
+Outputs OutputsOf(PlanNode* plan) {
+  Outputs columns;
   if (const auto* project = As<ProjectNode>(plan)) return {project->exprs, project->slots};
   const auto* aggregate = As<AggregateNode>(plan);
   if (aggregate == nullptr) return columns;
@@ -199,7 +199,7 @@ std::string PrintTop(const FragmentContext& context, Printer& printer, FragmentN
   return absl::StrCat(text, " LIMIT $", kFragmentLimit);
 }
 
-std::string PrintColumns(const Columns& columns, const FragmentContext& context, Printer& printer,
+std::string PrintColumns(const Outputs& columns, const FragmentContext& context, Printer& printer,
                          FragmentNode& fragment) {
   std::vector<std::string> items;
   std::vector<std::string> names;
@@ -238,7 +238,7 @@ bool MoveToShards(PlanPtr& plan, const FragmentContext& context) {
     absl::StrAppend(&fragment->program, i == 0 ? "" : " WITH n", " WHERE ",
                     printer.Whole(*filter->predicates[i]));
   }
-  const Columns columns = ColumnsOf(plan.get());
+  const Outputs columns = OutputsOf(plan.get());
   if (filter == plan.get()) {
     fragment->program += " RETURN n";
     fragment->slots.push_back(fragment->search->slot);

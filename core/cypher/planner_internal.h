@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -68,20 +69,29 @@ class Planner {
   PlanPtr PlanComprehension(ApplyNode& apply, const Expr& expr);
 
   // Patterns (planner_match.cc).
-  struct Match;
-  PlanPtr PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>& paths, const Expr* where,
-                      bool keys_first = false);
+  struct Match {
+    Pattern pattern;
+    std::vector<const PatternHop*> walked;
+  };
+  PlanPtr PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first = false);
   PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
   PlanPtr TestReady(PlanPtr plan, Match& match, bool all);
   PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStart(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanEndpoints(PlanPtr plan, Match& match, const PatternHop& hop);
-  PlanPtr PlanHop(PlanPtr plan, Match& match, const PatternHop& hop, bool from_left);
+  PlanPtr PlanHop(PlanPtr plan, Match& match, const Step& step);
   std::vector<int> Walk(Match& match, const PatternHop& hop);
   PlanPtr PlanPathValue(PlanPtr plan, const PathPattern& path);
   PlanPtr PlanShortest(PlanPtr plan, Match& match, absl::Span<const PathPattern* const> paths);
   static bool SearchAnswers(ShortestPathNode& node, const PathPattern& path,
                             const std::vector<Conjunct*>& conditions);
+  // For an image (planner_image.cc).
+  // Plans the first of `clauses`, which is a MATCH, together with as many further ones as it may.
+  PlanPtr PlanMatches(PlanPtr plan, absl::Span<const Clause>* clauses);
+  PlanPtr PlanImageStart(PlanPtr plan, Match& match, const Step& step);
+  void AddImageTests(Match& match, const Step& step, ImageExpandNode& node);
+  PlanPtr PlanCombine(PlanPtr plan, const Step& step);
+
   void RefuseCircle(const RelationshipPattern& relationship);
   bool AreBound(const std::set<int>& slots) const;
   bool IsBound(int slot) const { return bound_.count(slot) > 0; }
@@ -93,6 +103,10 @@ class Planner {
   double rows_ = 1;  // estimated, of the plan so far
   int layout_ = 0;
   int arguments_ = 0;
+  int joins_ = 0;
+  size_t order_budget_ = 4000;  // see ChooseImageOrder
+  // For the next pattern, as Pattern::counted_except. It may have further slots.
+  std::optional<std::set<int>> counted_except_;
   bool after_batches_ = false;  // CALL { } IN TRANSACTIONS has been planned
   std::set<int> bound_;         // slots of the current layout
   absl::Status status_;

@@ -9,18 +9,6 @@
 namespace graphdb::cypher {
 namespace {
 
-graph::Direction DirectionFrom(const RelationshipPattern& relationship, bool from_left) {
-  if (relationship.direction == PatternDirection::kBoth) return graph::Direction::kBoth;
-  const bool out = (relationship.direction == PatternDirection::kRight) == from_left;
-  return out ? graph::Direction::kOutgoing : graph::Direction::kIncoming;
-}
-
-bool MayBeTheSame(const RelationshipPattern& a, const RelationshipPattern& b) {
-  return a.types.empty() || b.types.empty() ||
-         std::find_first_of(a.types.begin(), a.types.end(), b.types.begin(), b.types.end()) !=
-             a.types.end();
-}
-
 bool ReadsVariable(const Expr& expr) {
   return IsVariable(expr) ||
          std::any_of(expr.args.begin(), expr.args.end(),
@@ -31,6 +19,7 @@ void DescribeSearch(const Access& access, NodeSearchNode& node) {
   node.label = access.label;
   node.properties = access.properties;
   node.indexed = access.indexed;
+  node.scanned = access.scanned;
   const auto value_of = [&node](const NodeTest* test) -> const Expr* {
     if (test == nullptr) return nullptr;
     node.correlated = node.correlated || ReadsVariable(*test->value);
@@ -90,11 +79,6 @@ std::optional<std::pair<Op, const Expr*>> LengthTestOf(const Expr& test, const P
 
 }  // namespace
 
-struct Planner::Match {
-  Pattern pattern;
-  std::vector<const RelationshipPattern*> walked;  // no two are the same relationship
-};
-
 bool Planner::AreBound(const std::set<int>& slots) const {
   return std::all_of(slots.begin(), slots.end(), [this](int slot) { return IsBound(slot); });
 }
@@ -126,12 +110,11 @@ PlanPtr Planner::TestReady(PlanPtr plan, Match& match, bool all) {
 // Notes the hop as walked, and returns the slots of the earlier ones that it must differ from.
 std::vector<int> Planner::Walk(Match& match, const PatternHop& hop) {
   std::vector<int> unlike;
-  for (const RelationshipPattern* before : match.walked) {
-    if (!options_.optimize || MayBeTheSame(*before, *hop.relationship)) {
-      unlike.push_back(before->slot);
-    }
+  for (const PatternHop* before : match.walked) {
+    if (!options_.optimize || MayCollide(*before, hop))
+      unlike.push_back(before->relationship->slot);
   }
-  match.walked.push_back(hop.relationship);
+  match.walked.push_back(&hop);
   bound_.insert(match.pattern.nodes[hop.left].slot);
   bound_.insert(match.pattern.nodes[hop.right].slot);
   bound_.insert(hop.relationship->slot);
@@ -152,7 +135,9 @@ PlanPtr Planner::PlanEndpoints(PlanPtr plan, Match& match, const PatternHop& hop
   return node;
 }
 
-PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const PatternHop& hop, bool from_left) {
+PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const Step& step) {
+  const PatternHop& hop = match.pattern.hops[step.index];
+  const bool from_left = step.from_left;
   const RelationshipPattern& relationship = *hop.relationship;
   const auto fill = [&](auto& node) {
     node.from_slot = match.pattern.nodes[from_left ? hop.left : hop.right].slot;
@@ -162,6 +147,13 @@ PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const PatternHop& hop, bool
     node.into = IsBound(node.to_slot);
     node.unlike = Walk(match, hop);
   };
+  if (!relationship.variable_length && statistics_.of_image()) {
+    auto node = Make<ImageExpandNode>(std::move(plan));
+    node->relationship_slot = relationship.slot;
+    fill(*node);
+    AddImageTests(match, step, *node);
+    return node;
+  }
   if (!relationship.variable_length) {
     auto node = Make<ExpandNode>(std::move(plan));
     node->relationship_slot = relationship.slot;
@@ -181,6 +173,7 @@ PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const PatternHop& hop, bool
 }
 
 PlanPtr Planner::PlanStart(PlanPtr plan, Match& match, const Step& step) {
+  if (step.access.of_image) return PlanImageStart(std::move(plan), match, step);
   const PatternNode& start = match.pattern.nodes[step.index];
   std::vector<Conjunct>& conjuncts = match.pattern.conjuncts;
   if (const NodeTest* test = step.access.id) {
@@ -212,7 +205,7 @@ PlanPtr Planner::PlanStep(PlanPtr plan, Match& match, const Step& step) {
   if (step.kind == Step::Kind::kStart) return PlanStart(std::move(plan), match, step);
   const PatternHop& hop = match.pattern.hops[step.index];
   if (step.kind == Step::Kind::kEndpoints) return PlanEndpoints(std::move(plan), match, hop);
-  if (step.kind == Step::Kind::kHop) return PlanHop(std::move(plan), match, hop, step.from_left);
+  if (step.kind == Step::Kind::kHop) return PlanHop(std::move(plan), match, step);
   RefuseCircle(*hop.relationship);
   return plan;
 }
@@ -292,16 +285,24 @@ bool Planner::SearchAnswers(ShortestPathNode& node, const PathPattern& path,
   return answers;
 }
 
-PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<const PathPattern*>& paths,
-                             const Expr* where, bool keys_first) {
-  Match match{DescribePattern(paths, where), {}};
+PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first) {
+  const bool of_image = statistics_.of_image();
+  Match match{DescribePattern(parts, /*derives=*/of_image), {}};
   match.pattern.keys_first = keys_first;
+  match.pattern.counted_except = std::exchange(counted_except_, std::nullopt);
   plan = TestReady(std::move(plan), match, false);
-  for (const Step& step :
-       ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize)) {
+  const std::vector<Step> steps =
+      of_image ? ChooseImageOrder(match.pattern, bound_, rows_, statistics_, &order_budget_)
+               : ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize);
+  for (const Step& step : steps) {
     plan = PlanStep(std::move(plan), match, step);
     rows_ = step.rows;
     plan = TestReady(std::move(plan), match, false);
+    if (&step != &steps.back()) plan = PlanCombine(std::move(plan), step);
+  }
+  std::vector<const PathPattern*> paths;
+  for (const PatternPart& part : parts) {
+    paths.insert(paths.end(), part.paths.begin(), part.paths.end());
   }
   std::vector<const PathPattern*> shortest;
   for (const PathPattern* path : paths) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/cypher/functions.h"
+#include "core/cypher/operators/aggregator.h"
 #include "core/cypher/operators/writer.h"
 #include "core/cypher/planner_passes.h"
 
@@ -13,7 +14,8 @@ namespace {
 // What the operators after a point of the plan need of its rows.
 struct Demand {
   std::map<int, Use> slots;
-  bool counts = true;  // false: it does not matter how often a row occurs
+  bool counts = true;    // false: it does not matter how often a row occurs
+  bool weights = false;  // equal rows may come as one with a weight
 
   void Add(int slot, Use use) {
     if (slot != kNoSlot && use != Use::kNone) slots[slot] = std::max(slots[slot], use);
@@ -51,16 +53,19 @@ bool IgnoresRepeats(const Expr* call) {
 
 class Narrower {
  public:
-  explicit Narrower(bool writes) : writes_(writes) {}
+  Narrower(bool writes, bool of_image) : writes_(writes), of_image_(of_image) {}
 
   void Walk(PlanNode* node, Demand demand) {
     while (true) {
+      // An operator takes weights only if it says so below.
+      weights_ = std::exchange(demand.weights, false) && !draws_;
+      if (of_image_) NoteReadLater(*node, demand);
       if (auto* all = As<UnionNode>(node)) {
         for (const PlanPtr& part : all->children) Walk(part.get(), demand);
         return;
       }
-      if (!VisitRows(node, demand) && !VisitHop(node, demand) && !VisitWrite(node, demand) &&
-          !VisitInner(node, demand)) {
+      if (!VisitImage(node, demand) && !VisitRows(node, demand) && !VisitHop(node, demand) &&
+          !VisitWrite(node, demand) && !VisitInner(node, demand)) {
         VisitSource(node, demand);
       }
       if (node->children.empty()) return;
@@ -69,12 +74,22 @@ class Narrower {
   }
 
  private:
+  static void NoteReadLater(PlanNode& node, const Demand& demand) {
+    node.read_later.emplace();
+    for (const auto& [slot, use] : demand.slots) {
+      if (static_cast<size_t>(slot) < node.width) node.read_later->push_back(slot);
+    }
+  }
+
   // `use` is what is read of the value of the expression.
   void Read(const Expr* expr, Demand& demand, Use use = Use::kFull) {
     if (expr == nullptr) return;
     if (IsVariable(*expr)) return demand.Add(expr->slot, use);
     // The Apply that computes it reads what it needs.
-    if (expr->pattern != nullptr || expr->subquery != nullptr) return;
+    if (expr->pattern != nullptr || expr->subquery != nullptr) {
+      return demand.Add(expr->slot, Use::kFull);
+    }
+    if (expr->planned) demand.Add(expr->result_slot, Use::kFull);
     draws_ = draws_ || (expr->kind == ExprKind::kFunction && FunctionAt(expr->function).random);
     const Use of_arguments = ReadsOnlyShape(*expr) ? Use::kShape : Use::kFull;
     for (const ExprPtr& arg : expr->args) Read(arg.get(), demand, of_arguments);
@@ -92,22 +107,62 @@ class Narrower {
     }
   }
 
+  bool VisitImage(PlanNode* node, Demand& demand) {
+    const bool weights = weights_;
+    const bool counts = demand.counts || draws_;
+    if (auto* expand = As<ImageExpandNode>(node)) {
+      const auto is_unread = [&demand](int slot) {
+        const auto use = demand.slots.find(slot);
+        return use == demand.slots.end() || use->second == Use::kPresence;
+      };
+      expand->counted = (weights || !counts) && is_unread(expand->relationship_slot) &&
+                        (expand->into || is_unread(expand->to_slot));
+      expand->weighs = counts;
+      VisitHop(node, demand);
+      if (expand->meeting.has_value()) demand.Add(expand->meeting->slot, Use::kShape);
+    } else if (auto* combine = As<CombineNode>(node)) {
+      combine->hidden = counts && !weights;
+      combine->weighs = counts;
+    } else if (auto* join = As<HashJoinNode>(node)) {
+      Demand nodes;
+      nodes.Add(join->slot, Use::kShape);
+      Walk(join->children[1].get(), std::move(nodes));
+      demand.Take(join->slot);
+      ReadAll(join->row_keys, demand);
+    } else {
+      return false;
+    }
+    demand.weights = weights;
+    return true;
+  }
+
+  void VisitAggregate(const AggregateNode& aggregate, Demand& demand) {
+    Demand after = std::exchange(demand, {});
+    demand.counts = !std::all_of(aggregate.calls.begin(), aggregate.calls.end(), IgnoresRepeats);
+    demand.weights = of_image_;
+    for (size_t i = 0; i < aggregate.keys.size(); ++i) {
+      Read(aggregate.keys[i], demand, std::max(Use::kShape, after.Take(static_cast<int>(i))));
+    }
+    for (const Expr* call : aggregate.calls) {
+      demand.weights = demand.weights && TakesWeights(*call);
+      const bool counts_variable = of_image_ && call->kind == ExprKind::kFunction &&
+                                   !call->distinct && FunctionAt(call->function).name == "count" &&
+                                   IsVariable(*call->args[0]);
+      counts_variable ? demand.Add(call->args[0]->slot, Use::kPresence) : Read(call, demand);
+    }
+  }
+
   bool VisitRows(PlanNode* node, Demand& demand) {
     if (const auto* filter = As<FilterNode>(node)) {
       ReadAll(filter->predicates, demand);
+      demand.weights = weights_;
     } else if (const auto* project = As<ProjectNode>(node)) {
-      Demand after = std::exchange(demand, {{}, demand.counts});
+      Demand after = std::exchange(demand, {{}, demand.counts, weights_});
       for (size_t i = 0; i < project->exprs.size(); ++i) {
         Read(project->exprs[i], demand, after.Take(project->slots[i]));
       }
     } else if (const auto* aggregate = As<AggregateNode>(node)) {
-      Demand after = std::exchange(demand, {});
-      demand.counts =
-          !std::all_of(aggregate->calls.begin(), aggregate->calls.end(), IgnoresRepeats);
-      for (size_t i = 0; i < aggregate->keys.size(); ++i) {
-        Read(aggregate->keys[i], demand, std::max(Use::kShape, after.Take(static_cast<int>(i))));
-      }
-      ReadAll(aggregate->calls, demand);
+      VisitAggregate(*aggregate, demand);
     } else if (const auto* distinct = As<DistinctNode>(node)) {
       demand.AddFirst(distinct->columns, Use::kShape);
       demand.counts = false;
@@ -127,8 +182,14 @@ class Narrower {
   }
 
   void VisitApply(ApplyNode& apply, Demand& demand) {
+    const bool weights = weights_ && !apply.row_by_row;
+    const bool optional = apply.mode == ApplyNode::Mode::kOptional;
     Demand inner;
-    if (apply.mode == ApplyNode::Mode::kOptional) inner = demand;
+    if (optional) inner = demand;
+    if (!optional) demand.Take(apply.result_slot);
+    inner.weights = optional
+                        ? weights
+                        : of_image_ && !apply.row_by_row && apply.mode == ApplyNode::Mode::kCount;
     if (apply.mode == ApplyNode::Mode::kExists) inner.counts = false;
     if (!apply.row_by_row) inner.Add(apply.row_slot, Use::kFull);
     if (apply.row_by_row) demand.AddAll(apply.query->imports, Use::kFull);
@@ -137,6 +198,7 @@ class Narrower {
     Read(apply.list, demand);
     WalkInner(apply, apply.argument, std::move(inner), demand);
     demand.Take(apply.row_slot);
+    demand.weights = weights;
   }
 
   bool VisitInner(PlanNode* node, Demand& demand) {
@@ -152,6 +214,7 @@ class Narrower {
     } else if (auto* fold = As<ReduceNode>(node)) {
       Read(fold->reduce, inner);
       WalkInner(*fold, fold->argument, inner, demand);
+      demand.Take(fold->reduce->result_slot);
     } else if (const auto* load = As<LoadCsvNode>(node)) {
       Read(load->load->url.get(), demand);
     } else {
@@ -162,7 +225,10 @@ class Narrower {
   }
 
   // A statement that writes shares one record of a relationship, which must be complete.
-  Use OfRelationships(Use use) const { return writes_ && use == Use::kShape ? Use::kFull : use; }
+  Use OfRelationships(Use use) const {
+    if (use == Use::kPresence) return Use::kShape;
+    return writes_ && use == Use::kShape ? Use::kFull : use;
+  }
 
   template <typename Hop>
   void VisitEnds(Hop& hop, Demand& demand) {
@@ -192,7 +258,8 @@ class Narrower {
       demand.AddAll({ends->relationship_slot, ends->left_slot, ends->right_slot}, Use::kShape);
       demand.AddAll(ends->unlike, Use::kIdentity);
     } else if (auto* path = As<PathBuildNode>(node)) {
-      const Use use = demand.Take(path->slot);
+      const Use read = demand.Take(path->slot);
+      const Use use = read == Use::kPresence ? Use::kShape : read;
       path->unused = use == Use::kNone;
       demand.AddAll(path->nodes, use);
       demand.AddAll(path->relationships, use);
@@ -261,18 +328,51 @@ class Narrower {
   }
 
   const bool writes_;
-  bool draws_ = false;  // a later operator draws a random number for each row
+  const bool of_image_;
+  bool weights_ = false;  // the operator that is being visited may give weights
+  bool draws_ = false;    // a later operator draws a random number for each row
   std::map<int, Demand> arguments_;
 };
 
 }  // namespace
 
-void NarrowHops(PlanNode& root, bool writes) {
+void NarrowHops(PlanNode& root, bool writes, bool of_image) {
   Demand result;
   const bool ends_with_write = As<CreateNode>(&root) != nullptr || As<SetNode>(&root) != nullptr ||
                                As<DeleteNode>(&root) != nullptr || As<MergeNode>(&root) != nullptr;
   if (!ends_with_write) result.AddFirst(root.width, Use::kFull);
-  Narrower(writes).Walk(&root, std::move(result));
+  Narrower(writes, of_image).Walk(&root, std::move(result));
+}
+
+GraphNeeds NeedsOf(const PlanNode& root) {
+  GraphNeeds needs;
+  bool scans_all = false;
+  // Each node, and whether an operator above it may stop asking for rows.
+  for (std::vector<std::pair<const PlanNode*, bool>> open = {{&root, false}}; !open.empty();) {
+    auto [node, may_stop] = open.back();
+    open.pop_back();
+    const auto* page = dynamic_cast<const PaginateNode*>(node);
+    if (page != nullptr && page->limit != nullptr) may_stop = true;
+    if (dynamic_cast<const AggregateNode*>(node) || dynamic_cast<const SortNode*>(node)) {
+      may_stop = false;
+    }
+    for (const PlanPtr& child : node->children) open.emplace_back(child.get(), may_stop);
+    if (const auto* fragment = dynamic_cast<const FragmentNode*>(node)) node = fragment->search;
+    const auto* search = dynamic_cast<const NodeSearchNode*>(node);
+    const auto* hop = dynamic_cast<const ExpandNode*>(node);
+    const auto* trails = dynamic_cast<const VarExpandNode*>(node);
+    if (search != nullptr && search->ordered) needs.ordered_search = true;
+    if (search != nullptr && !search->indexed) {
+      needs.scanned_nodes = std::max(needs.scanned_nodes, search->scanned);
+      scans_all = scans_all || !may_stop;
+    }
+    if ((hop != nullptr && hop->use == Use::kFull) ||
+        (trails != nullptr && (trails->use == Use::kFull || trails->properties != nullptr))) {
+      needs.relationship_properties = true;
+    }
+  }
+  needs.may_end_early = needs.scanned_nodes > 0 && !scans_all;
+  return needs;
 }
 
 }  // namespace graphdb::cypher

@@ -13,11 +13,6 @@ namespace {
 
 using Kind = NodeTest::Kind;
 
-constexpr double kDefaultNodes = 1000;
-constexpr double kDefaultLabelNodes = 100;
-constexpr double kDefaultRelationships = 5000;
-constexpr double kDefaultTypeRelationships = 1000;
-
 constexpr double kEqualRows = 10;  // that have one value of a property
 constexpr double kEqualShare = 0.1;
 constexpr double kListItems = 10;
@@ -26,7 +21,6 @@ constexpr double kPrefixShare = 0.05;
 constexpr double kScanCost = 0.25;  // of a node that a shard reads and rejects
 constexpr double kRowsPerSearch = 1024;
 constexpr double kSkew = 4;  // paths pass through nodes of more than average degree
-constexpr double kAvoidedCost = kRowsMax * kRowsMax;
 constexpr uint64_t kLengthsEstimated = 6;
 
 // They bound the time of planning.
@@ -34,12 +28,6 @@ constexpr size_t kFirstStepsMax = 16;
 constexpr size_t kStartsComparedMax = 32;
 
 double EqualShare(double nodes) { return std::clamp(nodes * kEqualShare, 1.0, kEqualRows) / nodes; }
-
-double ItemsOf(const NodeTest& test) {
-  if (test.kind != Kind::kIn) return 1;
-  return test.value->kind == ExprKind::kList ? static_cast<double>(test.value->args.size())
-                                             : kListItems;
-}
 
 double ShareOf(const NodeTest* test, double nodes) {
   if (test == nullptr || test->kind == Kind::kExists) return 1;
@@ -54,72 +42,18 @@ struct Estimates {
     std::string label;  // the rarest
     double count = 1;   // of that label
     double share = 1;   // of those nodes, that pass the other conditions
-    bool avoids_scan = false;
   };
   std::vector<Node> nodes;
+  std::vector<bool> avoids_scan;      // of each node
   std::vector<double> relationships;  // of each hop
 };
-
-bool IsOperand(const Expr& expr) {
-  return IsVariable(expr) || expr.kind == ExprKind::kLiteral || expr.kind == ExprKind::kParameter ||
-         (expr.kind == ExprKind::kProperty && IsVariable(*expr.args[0]));
-}
-
-// False only if the condition accepts properties of every type.
-bool MayFail(const Expr& test) {
-  const auto any = [&test](auto holds) {
-    return std::any_of(test.args.begin(), test.args.end(),
-                       [&](const ExprPtr& arg) { return holds(*arg); });
-  };
-  switch (test.kind) {
-    case ExprKind::kHasLabels:
-      return false;
-    case ExprKind::kAnd:
-    case ExprKind::kOr:
-    case ExprKind::kNot:
-      return any(MayFail);
-    case ExprKind::kComparison:
-    case ExprKind::kStartsWith:
-    case ExprKind::kEndsWith:
-    case ExprKind::kContains:
-    case ExprKind::kIsNull:
-    case ExprKind::kIsNotNull:
-      return any([](const Expr& arg) { return !IsOperand(arg); });
-    default:
-      return true;
-  }
-}
-
-// A scan of all nodes would test the conditions on parts of the graph that the pattern excludes,
-// where a property of the same name may have another type.
-void AvoidScans(const Pattern& pattern, const std::set<int>& bound,
-                std::vector<Estimates::Node>& nodes) {
-  if (std::none_of(pattern.conjuncts.begin(), pattern.conjuncts.end(),
-                   [](const Conjunct& conjunct) { return MayFail(*conjunct.expr); })) {
-    return;
-  }
-  const auto spread = [&](const PatternHop& hop) {
-    for (const auto& [from, to] : {std::pair(hop.left, hop.right), {hop.right, hop.left}}) {
-      const bool restricted = !nodes[from].label.empty() || nodes[from].avoids_scan ||
-                              bound.contains(pattern.nodes[from].slot) ||
-                              !pattern.nodes[from].ids.empty();
-      if (restricted && nodes[to].label.empty()) nodes[to].avoids_scan = true;
-    }
-  };
-  std::for_each(pattern.hops.begin(), pattern.hops.end(), spread);
-  std::for_each(pattern.hops.rbegin(), pattern.hops.rend(), spread);
-}
 
 Estimates Estimate(const Pattern& pattern, const std::set<int>& bound,
                    const Statistics& statistics) {
   Estimates estimates;
   for (const PatternNode& node : pattern.nodes) {
     Estimates::Node& estimate = estimates.nodes.emplace_back();
-    for (const std::string& label : node.labels) {
-      if (estimate.label.empty() || statistics.Nodes(label) < statistics.Nodes(estimate.label)) {
-        estimate.label = label;
-      }
-    }
+    estimate.label = RarestLabel(node, statistics);
     estimate.count = statistics.Nodes(estimate.label);
     for (const NodeTest& test : node.tests) estimate.share *= ShareOf(&test, estimate.count);
     for (const NodeTest& test : node.ids) estimate.share *= ItemsOf(test) / estimate.count;
@@ -129,9 +63,139 @@ Estimates Estimate(const Pattern& pattern, const std::set<int>& bound,
     const double ways = hop.relationship->direction == PatternDirection::kBoth ? 2 : 1;
     estimates.relationships.push_back(ways * statistics.Relationships(hop.relationship->types));
   }
-  AvoidScans(pattern, bound, estimates.nodes);
+  estimates.avoids_scan = ScansToAvoid(pattern, bound);
   return estimates;
 }
+
+double CostOf(const Access& access, double rows) {
+  return access.scanned * kScanCost * std::ceil(rows / kRowsPerSearch) + rows * access.found;
+}
+
+// Compares the ways to find a node on the shards.
+class AccessChooser {
+ public:
+  AccessChooser(double rows, SlotTest are_bound, const Statistics& statistics, bool optimize)
+      : rows_(rows), are_bound_(are_bound), statistics_(statistics), optimize_(optimize) {}
+
+  Access Best(const PatternNode& node, const std::string& label) const {
+    for (const NodeTest& test : node.ids) {
+      if (!are_bound_(test.needs)) continue;
+      Access access;
+      access.id = &test;
+      access.found = std::min(ItemsOf(test), kListItems) * 0.99;
+      return access;
+    }
+    Access best = Scan(node, label);
+    if (!optimize_ || node.tests.empty()) return best;
+    for (const graph::IndexDefinition& index : statistics_.indexes()) {
+      std::optional<Access> seek = Seek(node, index);
+      if (seek.has_value() &&
+          (CostOf(*seek, rows_) < CostOf(best, rows_) || IsKeyBeside(*seek, best)))
+        best = *std::move(seek);
+    }
+    return best;
+  }
+
+ private:
+  // A unique key is on one shard, whereas every other search visits all of them.
+  bool IsKeyBeside(const Access& seek, const Access& best) const {
+    return seek.unique && !best.unique && CostOf(seek, rows_) <= CostOf(best, rows_);
+  }
+
+  const NodeTest* Find(const PatternNode& node, const std::string& property, Kind kind) const {
+    for (const NodeTest& test : node.tests) {
+      if (test.kind == kind && test.property == property && are_bound_(test.needs)) return &test;
+    }
+    return nullptr;
+  }
+
+  // Returns false if the property has no equality that the access can take.
+  bool AddEqual(const PatternNode& node, const std::string& property, Access& access) const {
+    const bool has_list = std::any_of(access.equal.begin(), access.equal.end(),
+                                      [](const NodeTest* test) { return test->kind == Kind::kIn; });
+    const NodeTest* test = Find(node, property, Kind::kEqual);
+    if (test == nullptr && !has_list) test = Find(node, property, Kind::kIn);
+    if (test != nullptr) access.equal.push_back(test);
+    return test != nullptr;
+  }
+
+  bool AddRange(const PatternNode& node, const std::string& property, Access& access) const {
+    access.prefix = Find(node, property, Kind::kPrefix);
+    if (access.prefix != nullptr) return true;
+    access.lower = Find(node, property, Kind::kLower);
+    access.upper = Find(node, property, Kind::kUpper);
+    return access.lower != nullptr || access.upper != nullptr;
+  }
+
+  static double Found(const Access& access, double nodes) {
+    double found = nodes;
+    for (const NodeTest* test : access.equal) found *= ShareOf(test, nodes);
+    for (const NodeTest* test : {access.lower, access.upper, access.prefix}) {
+      found *= ShareOf(test, nodes);
+    }
+    return std::max(found, 1.0);
+  }
+
+  // Without an index, the shards still test the conditions while they scan.
+  Access Scan(const PatternNode& node, const std::string& label) const {
+    Access access;
+    access.label = label;
+    std::vector<std::string>& taken = access.properties;
+    const auto is_new = [&](const NodeTest& test) {
+      return optimize_ && taken.size() < graph::kIndexPropertiesMax &&
+             std::find(taken.begin(), taken.end(), test.property) == taken.end();
+    };
+    for (const NodeTest& test : node.tests) {
+      const bool equal = test.kind == Kind::kEqual || test.kind == Kind::kIn;
+      if (equal && is_new(test) && AddEqual(node, test.property, access)) {
+        taken.push_back(test.property);
+      }
+    }
+    for (const NodeTest& test : node.tests) {
+      if (test.value == nullptr || !is_new(test) || !are_bound_(test.needs)) continue;
+      if (!AddRange(node, test.property, access)) continue;
+      taken.push_back(test.property);
+      break;
+    }
+    access.scanned = statistics_.Nodes(label);
+    access.found = Found(access, access.scanned);
+    return access;
+  }
+
+  std::optional<Access> Seek(const PatternNode& node, const graph::IndexDefinition& index) const {
+    const bool has_label =
+        std::find(node.labels.begin(), node.labels.end(), index.label) != node.labels.end();
+    if (index.properties.empty() || (!has_label && !index.label.empty())) return std::nullopt;
+    // An index has only the nodes with all of its properties.
+    for (const std::string& property : index.properties) {
+      if (std::none_of(node.tests.begin(), node.tests.end(),
+                       [&](const NodeTest& test) { return test.property == property; })) {
+        return std::nullopt;
+      }
+    }
+    Access access;
+    access.label = index.label;
+    access.properties = index.properties;
+    access.indexed = true;
+    for (const std::string& property : index.properties) {
+      if (AddEqual(node, property, access)) continue;
+      AddRange(node, property, access);
+      break;
+    }
+    access.found = Found(access, statistics_.Nodes(index.label));
+    if (index.unique && access.equal.size() == index.properties.size()) {
+      access.unique = true;
+      access.found = 1;
+      for (const NodeTest* test : access.equal) access.found *= ItemsOf(*test);
+    }
+    return access;
+  }
+
+  const double rows_;
+  const SlotTest are_bound_;
+  const Statistics& statistics_;
+  const bool optimize_;
+};
 
 // One order, step by step.
 class Order {
@@ -163,7 +227,7 @@ class Order {
 
   void StartAtKeys() {
     for (size_t node = 0; node < reached_.size(); ++node) {
-      if (!reached_[node] && BestAccess(node).unique) Take(Start(node));
+      if (!reached_[node] && AccessOf(node).unique) Take(Start(node));
     }
   }
 
@@ -249,7 +313,7 @@ class Order {
     const bool typed = !hop.relationship->types.empty();
     const double all = statistics_.Nodes("");
     double fan = estimates_.relationships[i] / (typed ? from.count : all);
-    if (hop.relationship->variable_length) fan = Paths(*hop.relationship, fan);
+    if (hop.relationship->variable_length) fan = PathsOf(*hop.relationship, fan, fan);
     Step step;
     step.kind = Step::Kind::kHop;
     step.index = i;
@@ -263,15 +327,6 @@ class Order {
       step.cost = rows_ * (meets ? 2 * std::sqrt(fan) : 1 + fan) / 2;
     }
     return step;
-  }
-
-  static double Paths(const RelationshipPattern& relationship, double degree) {
-    const uint64_t last = std::min(relationship.max.value_or(kLengthsEstimated), kLengthsEstimated);
-    double paths = 0;
-    for (uint64_t length = std::min(relationship.min.value_or(1), last); length <= last; ++length) {
-      paths += std::pow(degree, static_cast<double>(length));
-    }
-    return std::min(paths, kRowsMax);
   }
 
   std::optional<Step> BestStart() const {
@@ -290,131 +345,19 @@ class Order {
     Step step;
     step.kind = Step::Kind::kStart;
     step.index = i;
-    step.access = BestAccess(i);
+    step.access = AccessOf(i);
     step.made = rows_ * step.access.found;
     step.rows =
         rows_ * std::min(step.access.found, estimates_.nodes[i].count * estimates_.nodes[i].share);
-    step.cost = CostOf(step.access);
-    if (step.access.id == nullptr && estimates_.nodes[i].avoids_scan) step.cost += kAvoidedCost;
+    step.cost = CostOf(step.access, rows_);
+    if (step.access.id == nullptr && estimates_.avoids_scan[i]) step.cost += kAvoidedCost;
     return step;
   }
 
-  double CostOf(const Access& access) const {
-    return access.scanned * kScanCost * std::ceil(rows_ / kRowsPerSearch) + rows_ * access.found;
-  }
-
-  // A unique key is on one shard, whereas every other search visits all of them.
-  bool IsKeyBeside(const Access& seek, const Access& best) const {
-    return seek.unique && !best.unique && CostOf(seek) <= CostOf(best);
-  }
-
-  Access BestAccess(size_t i) const {
-    const PatternNode& node = pattern_.nodes[i];
-    for (const NodeTest& test : node.ids) {
-      if (!AreBound(test.needs)) continue;
-      Access access;
-      access.id = &test;
-      access.found = std::min(ItemsOf(test), kListItems) * 0.99;
-      return access;
-    }
-    Access best = Scan(i);
-    if (!optimize_ || node.tests.empty()) return best;
-    for (const graph::IndexDefinition& index : statistics_.indexes()) {
-      std::optional<Access> seek = Seek(node, index);
-      if (seek.has_value() && (CostOf(*seek) < CostOf(best) || IsKeyBeside(*seek, best)))
-        best = *std::move(seek);
-    }
-    return best;
-  }
-
-  const NodeTest* Find(const PatternNode& node, const std::string& property, Kind kind) const {
-    for (const NodeTest& test : node.tests) {
-      if (test.kind == kind && test.property == property && AreBound(test.needs)) return &test;
-    }
-    return nullptr;
-  }
-
-  // Returns false if the property has no equality that the access can take.
-  bool AddEqual(const PatternNode& node, const std::string& property, Access& access) const {
-    const bool has_list = std::any_of(access.equal.begin(), access.equal.end(),
-                                      [](const NodeTest* test) { return test->kind == Kind::kIn; });
-    const NodeTest* test = Find(node, property, Kind::kEqual);
-    if (test == nullptr && !has_list) test = Find(node, property, Kind::kIn);
-    if (test != nullptr) access.equal.push_back(test);
-    return test != nullptr;
-  }
-
-  bool AddRange(const PatternNode& node, const std::string& property, Access& access) const {
-    access.prefix = Find(node, property, Kind::kPrefix);
-    if (access.prefix != nullptr) return true;
-    access.lower = Find(node, property, Kind::kLower);
-    access.upper = Find(node, property, Kind::kUpper);
-    return access.lower != nullptr || access.upper != nullptr;
-  }
-
-  static double Found(const Access& access, double nodes) {
-    double found = nodes;
-    for (const NodeTest* test : access.equal) found *= ShareOf(test, nodes);
-    for (const NodeTest* test : {access.lower, access.upper, access.prefix}) {
-      found *= ShareOf(test, nodes);
-    }
-    return std::max(found, 1.0);
-  }
-
-  // Without an index, the shards still test the conditions while they scan.
-  Access Scan(size_t i) const {
-    const PatternNode& node = pattern_.nodes[i];
-    Access access;
-    access.label = estimates_.nodes[i].label;
-    std::vector<std::string>& taken = access.properties;
-    const auto is_new = [&](const NodeTest& test) {
-      return optimize_ && taken.size() < graph::kIndexPropertiesMax &&
-             std::find(taken.begin(), taken.end(), test.property) == taken.end();
-    };
-    for (const NodeTest& test : node.tests) {
-      const bool equal = test.kind == Kind::kEqual || test.kind == Kind::kIn;
-      if (equal && is_new(test) && AddEqual(node, test.property, access)) {
-        taken.push_back(test.property);
-      }
-    }
-    for (const NodeTest& test : node.tests) {
-      if (test.value == nullptr || !is_new(test) || !AreBound(test.needs)) continue;
-      if (!AddRange(node, test.property, access)) continue;
-      taken.push_back(test.property);
-      break;
-    }
-    access.scanned = estimates_.nodes[i].count;
-    access.found = Found(access, access.scanned);
-    return access;
-  }
-
-  std::optional<Access> Seek(const PatternNode& node, const graph::IndexDefinition& index) const {
-    const bool has_label =
-        std::find(node.labels.begin(), node.labels.end(), index.label) != node.labels.end();
-    if (index.properties.empty() || (!has_label && !index.label.empty())) return std::nullopt;
-    // An index has only the nodes with all of its properties.
-    for (const std::string& property : index.properties) {
-      if (std::none_of(node.tests.begin(), node.tests.end(),
-                       [&](const NodeTest& test) { return test.property == property; })) {
-        return std::nullopt;
-      }
-    }
-    Access access;
-    access.label = index.label;
-    access.properties = index.properties;
-    access.indexed = true;
-    for (const std::string& property : index.properties) {
-      if (AddEqual(node, property, access)) continue;
-      AddRange(node, property, access);
-      break;
-    }
-    access.found = Found(access, statistics_.Nodes(index.label));
-    if (index.unique && access.equal.size() == index.properties.size()) {
-      access.unique = true;
-      access.found = 1;
-      for (const NodeTest* test : access.equal) access.found *= ItemsOf(*test);
-    }
-    return access;
+  Access AccessOf(size_t i) const {
+    const auto are_bound = [this](const std::set<int>& slots) { return AreBound(slots); };
+    return BestAccess(pattern_.nodes[i], estimates_.nodes[i].label, rows_, are_bound, statistics_,
+                      optimize_);
   }
 
   const Pattern& pattern_;
@@ -432,29 +375,53 @@ class Order {
 
 }  // namespace
 
-double Statistics::Nodes(const std::string& label) const {
-  if (!known()) return label.empty() ? kDefaultNodes : kDefaultLabelNodes;
-  if (label.empty()) return static_cast<double>(catalog_->nodes);
-  const auto count = catalog_->labels.find(label);
-  return count == catalog_->labels.end() ? 1 : std::max(1.0, static_cast<double>(count->second));
+double ItemsOf(const NodeTest& test) {
+  if (test.kind != Kind::kIn) return 1;
+  return test.value->kind == ExprKind::kList ? static_cast<double>(test.value->args.size())
+                                             : kListItems;
 }
 
-double Statistics::Relationships(const std::vector<std::string>& types) const {
-  if (!known()) {
-    return types.empty() ? kDefaultRelationships
-                         : kDefaultTypeRelationships * static_cast<double>(types.size());
-  }
-  double total = types.empty() ? static_cast<double>(catalog_->relationships) : 0;
-  for (const std::string& type : types) {
-    const auto count = catalog_->types.find(type);
-    if (count != catalog_->types.end()) total += static_cast<double>(count->second);
-  }
-  return std::max(total, 1.0);
+Access BestAccess(const PatternNode& node, const std::string& label, double rows,
+                  SlotTest are_bound, const Statistics& statistics, bool optimize) {
+  return AccessChooser(rows, are_bound, statistics, optimize).Best(node, label);
 }
 
-absl::Span<const graph::IndexDefinition> Statistics::indexes() const {
-  if (catalog_ == nullptr) return {};
-  return catalog_->indexes;
+std::string RarestLabel(const PatternNode& node, const Statistics& statistics) {
+  std::string rarest;
+  for (const std::string& label : node.labels) {
+    if (rarest.empty() || statistics.Nodes(label) < statistics.Nodes(rarest)) rarest = label;
+  }
+  return rarest;
+}
+
+// A scan of all nodes would test the conditions on parts of the graph that the pattern excludes,
+// where a property of the same name may have another type.
+std::vector<bool> ScansToAvoid(const Pattern& pattern, const std::set<int>& bound) {
+  std::vector<bool> avoided(pattern.nodes.size());
+  if (std::none_of(pattern.conjuncts.begin(), pattern.conjuncts.end(),
+                   [](const Conjunct& conjunct) { return MayFail(*conjunct.expr); })) {
+    return avoided;
+  }
+  const auto spread = [&](const PatternHop& hop) {
+    for (const auto& [from, to] : {std::pair(hop.left, hop.right), {hop.right, hop.left}}) {
+      const PatternNode& node = pattern.nodes[from];
+      const bool restricted =
+          !node.labels.empty() || avoided[from] || bound.contains(node.slot) || !node.ids.empty();
+      if (restricted && pattern.nodes[to].labels.empty()) avoided[to] = true;
+    }
+  };
+  std::for_each(pattern.hops.begin(), pattern.hops.end(), spread);
+  std::for_each(pattern.hops.rbegin(), pattern.hops.rend(), spread);
+  return avoided;
+}
+
+double PathsOf(const RelationshipPattern& relationship, double first_degree, double degree) {
+  const uint64_t last = std::min(relationship.max.value_or(kLengthsEstimated), kLengthsEstimated);
+  double paths = 0;
+  for (uint64_t length = std::min(relationship.min.value_or(1), last); length <= last; ++length) {
+    paths += length == 0 ? 1 : first_degree * std::pow(degree, static_cast<double>(length - 1));
+  }
+  return std::min(paths, kRowsMax);
 }
 
 std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound, double rows,

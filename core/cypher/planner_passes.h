@@ -26,7 +26,21 @@ bool MoveToShards(PlanPtr& plan, const FragmentContext& context);
 bool RunsOnShards(const Expr& expr, int slot);
 
 // Tells each hop what the later operators read of it, and whether they count equal rows.
-void NarrowHops(PlanNode& root, bool writes);
+// In a plan for an image, it also tells every operator which slots it must give, and lets hops and
+// combinations give weights where all later operators take them.
+void NarrowHops(PlanNode& root, bool writes, bool of_image);
+
+// Sets ConsumerNode::split in a plan for an image (planner_parallel.cc).
+void ChooseSplits(PlanNode& root, const Limits& limits);
+
+// What a plan reads of the graph.
+struct GraphNeeds {
+  double scanned_nodes = 0;    // as Plan::scanned_nodes
+  bool may_end_early = false;  // as Plan::may_end_early
+  bool relationship_properties = false;
+  bool ordered_search = false;
+};
+GraphNeeds NeedsOf(const PlanNode& root);
 
 // Null if it is of another kind.
 template <typename Node>

@@ -68,19 +68,77 @@ bool CanBeStored(const std::string& name) {
   return !name.empty() && name.size() <= graph::kNameBytesMax;
 }
 
+bool IsOperand(const Expr& expr) {
+  return IsVariable(expr) || expr.kind == ExprKind::kLiteral || expr.kind == ExprKind::kParameter ||
+         (expr.kind == ExprKind::kProperty && IsVariable(*expr.args[0]));
+}
+
 class Collector {
  public:
-  Pattern Collect(const std::vector<const PathPattern*>& paths, const Expr* where) {
-    for (const PathPattern* path : paths) AddElements(*path);
-    std::vector<const Expr*> terms;
-    for (const PathPattern* path : paths) AddConditions(*path, terms);
-    AppendAnd(where, terms);
-    for (const Expr* term : terms) Add(nullptr, term);
+  Pattern Collect(const std::vector<PatternPart>& parts, bool derives) {
+    for (size_t i = 0; i < parts.size(); ++i) {
+      for (const PathPattern* path : parts[i].paths) AddElements(*path, i);
+    }
+    for (const PatternPart& part : parts) {
+      std::vector<const Expr*> terms;
+      for (const PathPattern* path : part.paths) AddConditions(*path, terms);
+      AppendAnd(part.where, terms);
+      for (const Expr* term : terms) {
+        Add(nullptr, term);
+        if (derives && term->kind == ExprKind::kOr && !Draws(*term)) Derive(*term);
+      }
+    }
     return std::move(pattern_);
   }
 
  private:
-  void AddElements(const PathPattern& path) {
+  // The node whose property the test equates with a value that needs no node of the pattern.
+  const PatternNode* NodeOfEquality(const Expr& test) {
+    if (test.kind != ExprKind::kComparison || test.ops != std::vector{Op::kEqual}) return nullptr;
+    for (const size_t side : {size_t{0}, size_t{1}}) {
+      const Expr& property = *test.args[side];
+      const Expr& value = *test.args[1 - side];
+      const auto is_read = [&](const PatternNode& node) { return MayRead(value, node.slot); };
+      if (property.kind != ExprKind::kProperty || NeedsPlan(value) ||
+          std::any_of(pattern_.nodes.begin(), pattern_.nodes.end(), is_read)) {
+        continue;
+      }
+      if (const PatternNode* node = NodeOf(*property.args[0])) return node;
+    }
+    return nullptr;
+  }
+
+  // (a.x = 1 AND b.x = 2) OR (a.x = 2 AND b.x = 1) implies a.x = 1 OR a.x = 2, which can be tested
+  // before b is bound.
+  void Derive(const Expr& disjunction) {
+    constexpr size_t kNodesMax = 16;
+    std::map<int, std::vector<const Expr*>> equalities;  // by slot, one of each branch
+    for (size_t i = 0; i < disjunction.args.size() && pattern_.nodes.size() <= kNodesMax; ++i) {
+      std::vector<const Expr*> terms;
+      AppendAnd(disjunction.args[i].get(), terms);
+      for (const Expr* term : terms) {
+        const PatternNode* node = NodeOfEquality(*term);
+        if (node != nullptr && equalities[node->slot].size() == i) {
+          equalities[node->slot].push_back(term);
+        }
+      }
+    }
+    const size_t original = pattern_.conjuncts.size() - 1;
+    for (const auto& [slot, terms] : equalities) {
+      if (terms.size() < disjunction.args.size()) continue;
+      auto derived = std::make_unique<Expr>();
+      derived->kind = ExprKind::kOr;
+      derived->begin = disjunction.begin;
+      for (const Expr* term : terms) derived->args.push_back(Clone(*term));
+      Add(std::move(derived));
+      pattern_.conjuncts.back().alternatives = terms.size();
+      if (pattern_.conjuncts.back().needs != pattern_.conjuncts[original].needs) continue;
+      pattern_.conjuncts[original].alternatives = terms.size();
+      pattern_.conjuncts.pop_back();
+    }
+  }
+
+  void AddElements(const PathPattern& path, size_t part) {
     for (const NodePattern& node : path.nodes) {
       if (places_.emplace(node.slot, pattern_.nodes.size()).second) {
         pattern_.nodes.emplace_back().slot = node.slot;
@@ -89,6 +147,7 @@ class Collector {
     for (size_t i = 0; i < path.relationships.size() && path.shortest == Shortest::kNo; ++i) {
       PatternHop& hop = pattern_.hops.emplace_back();
       hop.relationship = &path.relationships[i];
+      hop.part = part;
       hop.left = places_[path.nodes[i].slot];
       hop.right = places_[path.nodes[i + 1].slot];
       // A hop of variable length compares the properties with each relationship that it meets;
@@ -280,8 +339,46 @@ bool AppendNeeds(const Expr& expr, std::set<int>& needs) {
   return known;
 }
 
-Pattern DescribePattern(const std::vector<const PathPattern*>& paths, const Expr* where) {
-  return Collector().Collect(paths, where);
+graph::Direction DirectionFrom(const RelationshipPattern& relationship, bool from_left) {
+  if (relationship.direction == PatternDirection::kBoth) return graph::Direction::kBoth;
+  const bool out = (relationship.direction == PatternDirection::kRight) == from_left;
+  return out ? graph::Direction::kOutgoing : graph::Direction::kIncoming;
+}
+
+bool MayFail(const Expr& test) {
+  const auto any = [&test](auto holds) {
+    return std::any_of(test.args.begin(), test.args.end(),
+                       [&](const ExprPtr& arg) { return holds(*arg); });
+  };
+  switch (test.kind) {
+    case ExprKind::kHasLabels:
+      return false;
+    case ExprKind::kAnd:
+    case ExprKind::kOr:
+    case ExprKind::kNot:
+      return any(MayFail);
+    case ExprKind::kComparison:
+    case ExprKind::kStartsWith:
+    case ExprKind::kEndsWith:
+    case ExprKind::kContains:
+    case ExprKind::kIsNull:
+    case ExprKind::kIsNotNull:
+      return any([](const Expr& arg) { return !IsOperand(arg); });
+    default:
+      return true;
+  }
+}
+
+bool MayCollide(const PatternHop& a, const PatternHop& b) {
+  const std::vector<std::string>& x = a.relationship->types;
+  const std::vector<std::string>& y = b.relationship->types;
+  return a.part == b.part &&
+         (x.empty() || y.empty() ||
+          std::find_first_of(x.begin(), x.end(), y.begin(), y.end()) != x.end());
+}
+
+Pattern DescribePattern(const std::vector<PatternPart>& parts, bool derives) {
+  return Collector().Collect(parts, derives);
 }
 
 }  // namespace graphdb::cypher

@@ -5,13 +5,15 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "core/cypher/ast.h"
-#include "core/graph/schema.h"
+#include "core/cypher/planner_statistics.h"
 
 namespace graphdb::cypher {
 
@@ -22,6 +24,7 @@ struct Conjunct {
   std::set<int> needs;     // slots
   bool needs_all = false;  // tested last
   bool done = false;
+  size_t alternatives = 0;  // if it is derived: the values of one node that it allows
 };
 
 // A condition on the id or on one property of a node, in a form that a search can use.
@@ -48,6 +51,7 @@ struct PatternHop {
   const RelationshipPattern* relationship = nullptr;
   size_t left = 0;  // in Pattern::nodes
   size_t right = 0;
+  size_t part = 0;
   bool known = true;    // whether `needs` is complete
   std::set<int> needs;  // slots that must be bound before it is walked
 };
@@ -59,9 +63,22 @@ struct Pattern {
   // The nodes with a unique key are found first. A MERGE then reads only the relationships between
   // its ends, and does not conflict with others that add to the same node.
   bool keys_first = false;
+  // Set if what follows only counts equal rows: the slots of the pattern that it may read.
+  std::optional<std::set<int>> counted_except;
 };
 
-Pattern DescribePattern(const std::vector<const PathPattern*>& paths, const Expr* where);
+// The pattern of one MATCH clause. Relationships must differ only within a clause.
+struct PatternPart {
+  std::vector<const PathPattern*> paths;
+  const Expr* where = nullptr;
+};
+
+// With `derives`, it adds what a disjunction implies for a single node as a further condition.
+Pattern DescribePattern(const std::vector<PatternPart>& parts, bool derives);
+// Whether one relationship could match both hops, although it must not.
+bool MayCollide(const PatternHop& a, const PatternHop& b);
+// False only if the condition accepts properties of every type.
+bool MayFail(const Expr& test);
 
 // The slots an expression reads; false where only the planner of a subquery
 // would know them.
@@ -73,22 +90,10 @@ bool Draws(const Expr& expr);
 // Whether it holds a pattern or a subquery, which a plan has to compute first.
 bool NeedsPlan(const Expr& expr);
 bool IsVariable(const Expr& expr);
+// The direction of a hop as seen from one of its ends.
+graph::Direction DirectionFrom(const RelationshipPattern& relationship, bool from_left);
 
 inline constexpr double kRowsMax = 1e15;  // of an estimate
-
-// Estimates from a catalog. Without statistics they describe a small graph with equal labels.
-class Statistics {
- public:
-  explicit Statistics(const graph::Catalog* catalog) : catalog_(catalog) {}
-
-  bool known() const { return catalog_ != nullptr && catalog_->nodes > 0; }
-  double Nodes(const std::string& label) const;  // at least 1
-  double Relationships(const std::vector<std::string>& types) const;
-  absl::Span<const graph::IndexDefinition> indexes() const;
-
- private:
-  const graph::Catalog* catalog_;
-};
 
 // How the nodes of a start point are found.
 struct Access {
@@ -100,9 +105,10 @@ struct Access {
   const NodeTest* upper = nullptr;
   const NodeTest* prefix = nullptr;
   bool indexed = false;
-  bool unique = false;  // by an equality on each property of a uniqueness constraint
-  double scanned = 0;   // nodes that one search reads in vain
-  double found = 0;     // for each input row
+  bool unique = false;    // by an equality on each property of a uniqueness constraint
+  bool of_image = false;  // the image is scanned instead, and only `found` is set
+  double scanned = 0;     // nodes that one search reads in vain
+  double found = 0;       // for each input row
 };
 
 struct Step {
@@ -111,6 +117,11 @@ struct Step {
   size_t index = 0;  // of the node or the hop
   bool from_left = true;
   Access access;
+  // In a plan for an image: a later hop to the same node, and whether equal rows are combined.
+  enum class Combine : uint8_t { kNo, kNeighbors, kByHash };
+  std::optional<size_t> meets;
+  Combine combine = Combine::kNo;
+  double flow = 0;  // the rows that it passes on, each of which may stand for several
   double made = 0;  // rows before the conditions are tested
   double rows = 0;  // and after
   double cost = 0;
@@ -120,5 +131,24 @@ struct Step {
 // ends with kStuck if the properties of hops depend on each other.
 std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
                               const Statistics& statistics, bool optimize);
+// The same for an image, by dynamic programming over the sets of hops. `budget` counts down the
+// steps that a statement may compare; the order is greedy once it is used up.
+std::vector<Step> ChooseImageOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
+                                   const Statistics& statistics, size_t* budget);
+
+// Both orders use these.
+inline constexpr double kAvoidedCost = kRowsMax * kRowsMax;
+using SlotTest = absl::FunctionRef<bool(const std::set<int>& slots)>;  // whether all are bound
+// The cheapest way to find a node on the shards, for `rows` rows.
+Access BestAccess(const PatternNode& node, const std::string& label, double rows,
+                  SlotTest are_bound, const Statistics& statistics, bool optimize);
+// The label of the node that the fewest nodes have.
+std::string RarestLabel(const PatternNode& node, const Statistics& statistics);
+// For each node, whether the pattern must not begin with a scan for it.
+std::vector<bool> ScansToAvoid(const Pattern& pattern, const std::set<int>& bound);
+// The expected paths of a variable-length hop from one node.
+double PathsOf(const RelationshipPattern& relationship, double first_degree, double degree);
+// The values that an equality or IN allows.
+double ItemsOf(const NodeTest& test);
 
 }  // namespace graphdb::cypher

@@ -14,7 +14,7 @@ PlanPtr Planner::PlanInner(const Query& query, int argument) {
   const int layout = layout_;
   const double rows = std::exchange(rows_, 1);
   PlanPtr inner = PlanQuery(query, argument);
-  if (argument == kNoArgument && options_.optimize) {
+  if (argument == kNoArgument && options_.optimize && !statistics_.of_image()) {
     RewriteStart(inner, statistics_, analysis_.writes);
   }
   bound_ = bound;

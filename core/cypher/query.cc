@@ -13,6 +13,7 @@
 #include "core/cypher/operators/operator.h"
 #include "core/cypher/parser.h"
 #include "core/cypher/planner.h"
+#include "core/cypher/planner_passes.h"
 #include "core/cypher/semantics.h"
 
 namespace graphdb::cypher {
@@ -79,6 +80,10 @@ const std::string& Plan::text() const { return statement_->text; }
 bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 
+bool Plan::Exceeds(const image::GraphImage& image) const {
+  return reads_relationship_properties_ && !image.relationship_properties.complete();
+}
+
 std::string Plan::Describe() const {
   std::string out;
   DescribeInto(*root_, 0, out);
@@ -93,7 +98,18 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
                            Analyze(*plan->statement_, options.limits, options.procedures));
   PrepareOptions planning = options;
   if (absl::StartsWith(text, kPlainPlanHint)) planning.optimize = false;
+  plan->may_use_image_ = planning.optimize && analysis.uses_graph && !analysis.writes &&
+                         !analysis.is_system && !analysis.inner_transactions &&
+                         !analysis.reads_files;
+  if (options.catalog != nullptr && options.catalog->of_image != nullptr && !plan->may_use_image_) {
+    return absl::InternalError("the statement cannot use the read cache");
+  }
   GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, analysis, planning));
+  const GraphNeeds needs = NeedsOf(*plan->root_);
+  plan->scanned_nodes_ = static_cast<uint64_t>(needs.scanned_nodes);
+  plan->covers_other_plans_ = analysis.reads_repeat && !needs.ordered_search;
+  plan->may_end_early_ = needs.may_end_early;
+  plan->reads_relationship_properties_ = needs.relationship_properties;
   int lines = 0;
   Number(*plan->root_, &lines);
   plan->columns_ = analysis.columns;

@@ -44,6 +44,10 @@ namespace graphdb::env {
 class CsvFiles;
 }
 
+namespace graphdb::image {
+struct GraphImage;
+}
+
 namespace graphdb::cypher {
 
 class PlanNode;
@@ -88,6 +92,16 @@ class Plan {
   // The graph and the parameters determine its rows, apart from their order. Chance, the time, the
   // plan and the number of shards do not matter.
   bool is_repeatable() const { return is_repeatable_; }
+  // It only reads the graph, and may instead be planned for an image (graph::Catalog::of_image).
+  bool may_use_image() const { return may_use_image_; }
+  // An execution of it reads everything that the result of any other plan for the statement depends
+  // on, except for the nodes in that result if it is not repeatable.
+  bool covers_other_plans() const { return covers_other_plans_; }
+  // An estimate of the nodes that its largest search without an index reads. 0: it has none.
+  uint64_t scanned_nodes() const { return scanned_nodes_; }
+  bool may_end_early() const { return may_end_early_; }  // a LIMIT may stop each such search
+  // Whether this plan for an image needs more than `image` holds.
+  bool Exceeds(const image::GraphImage& image) const;
   bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   // One line per operator, the result first, inputs indented.
@@ -109,6 +123,11 @@ class Plan {
   bool needs_admin_ = false;
   bool uses_graph_ = false;
   bool is_repeatable_ = false;
+  bool may_use_image_ = false;
+  bool covers_other_plans_ = false;
+  bool may_end_early_ = false;
+  bool reads_relationship_properties_ = false;
+  uint64_t scanned_nodes_ = 0;
 };
 
 struct PrepareOptions {
@@ -149,8 +168,24 @@ struct Notification {
 
 using InnerBody = std::function<Task<absl::Status>(txn::GraphTransaction&)>;
 
+// A part of a statement's work that may run at the same time as others.
+class ParallelTask {
+ public:
+  virtual ~ParallelTask() = default;
+  // Works until ExecuteOptions::slice_is_over, on any thread. Returns true when the task is done.
+  virtual bool Step() = 0;
+  // Called after each step, for one task at a time. An error ends all of the tasks.
+  virtual absl::Status AfterStep() = 0;
+};
+
 struct ExecuteOptions {
   Limits limits;
+  // The graph as of the transaction's timestamp. Required exactly if the plan is for an image.
+  std::shared_ptr<const image::GraphImage> image;
+  // If set, it runs the tasks and returns when no step is running any more. Its error is that of
+  // AfterStep, or kCancelled if the statement has been stopped.
+  std::function<Task<absl::Status>(std::vector<ParallelTask*> tasks)> run_parallel;
+  std::function<bool()> slice_is_over;  // called inside a step
   // Called every Limits::yield_rows rows of work; may suspend, and ends the
   // statement with the error it returns (killed, timed out).
   std::function<Task<absl::Status>()> yield;

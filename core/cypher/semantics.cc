@@ -32,7 +32,8 @@ absl::StatusOr<Analysis> Analyzer::Run() {
                        "this procedure cannot be called by a statement that writes");
   }
   if (analysis_.writes || analysis_.reads_files) analysis_.uses_graph = true;
-  if (analysis_.is_system || statement_.explain) analysis_.is_repeatable = false;
+  if (analysis_.is_system || statement_.explain)
+    analysis_.is_repeatable = analysis_.reads_repeat = false;
   return std::move(analysis_);
 }
 
@@ -290,7 +291,7 @@ absl::Status Analyzer::Visit(CallClause& call) {
                        "inside a query CALL needs its arguments in brackets");
   }
   if (builtin != nullptr) return VisitBuiltin(call, *builtin);
-  analysis_.is_repeatable = false;
+  analysis_.is_repeatable = analysis_.reads_repeat = false;
   GRAPHDB_RETURN_IF_ERROR(CheckArguments(call, *procedure, !call.has_arguments));
   return DeclareYields(call, procedure->results());
 }

@@ -92,7 +92,10 @@ Analyzer::TypeOr Analyzer::Check(Expr& expr) {
     case ExprKind::kAnd:
     case ExprKind::kOr:
     case ExprKind::kXor:
-    case ExprKind::kNot:
+    case ExprKind::kNot: {
+      const Restore operands(predicate_position_, true);
+      return CheckDispatch(expr);
+    }
     case ExprKind::kPatternPredicate:
       return CheckDispatch(expr);
     case ExprKind::kFunction: {
@@ -334,7 +337,8 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
         "InvalidArgumentType", expr.args[i]->begin,
         absl::StrCat("argument ", i + 1, " of ", expr.name, "() is of another type"));
   }
-  if (spec.random || MayReadClock(expr, last)) analysis_.is_repeatable = false;
+  if (spec.random || MayReadClock(expr, last))
+    analysis_.is_repeatable = analysis_.reads_repeat = false;
   StaticType result = spec.result;
   result.mask |= kNullBit;
   if (spec.name == "tail" || spec.name == "reverse") result.element = first.element;
@@ -381,6 +385,10 @@ Analyzer::TypeOr Analyzer::CheckAggregate(Expr& expr) {
       spec.name == "sum" && (argument.mask | kNullBit) == (kIntegerBit | kNullBit);
   if (spec.name != "count" && spec.name != "min" && spec.name != "max" && !sums_integers) {
     analysis_.is_repeatable = false;
+    const auto is_it = [&expr](const ReturnItem& item) { return item.expr.get() == &expr; };
+    if (result_ == nullptr || std::none_of(result_->items.begin(), result_->items.end(), is_it)) {
+      analysis_.reads_repeat = false;
+    }
   }
   StaticType result = spec.result;
   if (spec.name == "collect") result.element = argument.mask;

@@ -168,6 +168,7 @@ class Analyzer {
   size_t local_barrier_ = 0;           // local symbols below can't be used (see CheckSubquery)
   // While ORDER BY and WHERE of a projection are checked.
   ProjectionClause* carrying_ = nullptr;
+  const ProjectionClause* result_ = nullptr;  // the last RETURN outside any subquery
 };
 
 // Does it hold an aggregating call outside of subqueries?

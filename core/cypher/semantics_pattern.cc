@@ -37,7 +37,7 @@ absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   if (!in_builtin_) analysis_.uses_graph = true;
   // One of several shortest paths, and a list of matches, depend on the order of the search.
   if (path.shortest == Shortest::kOne || mode == PatternMode::kComprehension) {
-    analysis_.is_repeatable = false;
+    analysis_.is_repeatable = analysis_.reads_repeat = false;
   }
   if (analysis_.inner_transactions && !in_batches_ && !Writes(mode)) {
     return SyntaxError("InvalidClauseComposition", path.begin,

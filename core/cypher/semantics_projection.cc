@@ -359,6 +359,7 @@ absl::Status Analyzer::CheckPagination(Expr* expr, absl::string_view word) {
 }
 
 absl::Status Analyzer::Visit(ProjectionClause& projection) {
+  if (projection.is_return && nesting_ == 0) result_ = &projection;
   GRAPHDB_RETURN_IF_ERROR(ExpandStar(projection));
   GRAPHDB_RETURN_IF_ERROR(CheckAliases(projection));
   std::vector<StaticType> types;
@@ -400,7 +401,12 @@ absl::Status Analyzer::Visit(ProjectionClause& projection) {
   carrying_ = nullptr;
   scope_ = std::move(columns);
   // Rows that ORDER BY does not tell apart come in no defined order.
-  if (projection.skip != nullptr || projection.limit != nullptr) analysis_.is_repeatable = false;
+  if (projection.skip != nullptr || projection.limit != nullptr) {
+    analysis_.is_repeatable = false;
+    // A sort or an aggregation has read all rows before the window takes any.
+    const bool reads_all = projection.aggregates || !projection.order_by.empty();
+    if (&projection != result_ || !reads_all) analysis_.reads_repeat = false;
+  }
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(projection.skip.get(), "SKIP"));
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(projection.limit.get(), "LIMIT"));
   if (projection.is_return) {

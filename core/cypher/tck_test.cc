@@ -83,6 +83,14 @@ TEST(TckTest, ListedCasesPass) {
   }
 }
 
+TEST(TckTest, EveryCasePassesOnAnImage) {
+  MemoryBackend backend(/*on_image=*/true);
+  const TckOutcome outcome = RunTck(backend, {.only = flags.only});
+  if (!outcome.found) GTEST_SKIP() << "no TCK";
+  for (const std::string& failure : outcome.failures) ADD_FAILURE() << failure;
+  EXPECT_GT(outcome.passed, 0);
+}
+
 }  // namespace
 
 void ParseFlags(int argc, char** argv) {

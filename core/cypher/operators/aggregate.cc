@@ -1,298 +1,327 @@
-// Grouping, DISTINCT and sorting: what has to see all rows.
+// Grouping and DISTINCT.
 #include <algorithm>
-#include <numeric>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/lookup_map.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
+#include "core/cypher/columns/evaluate_columns.h"
+#include "core/cypher/columns/group_table.h"
 #include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
 #include "core/cypher/operators/aggregator.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/operators/parallel.h"
 
 namespace graphdb::cypher {
 namespace {
 
-class Aggregate : public Operator {
+Columns PickedColumns(KeyColumns columns, const Picks& picks) {
+  Columns picked;
+  picked.Reset(columns.size());
+  picked.rows = picks.size();
+  for (size_t i = 0; i < columns.size(); ++i) picked.slots[i].Append(0, *columns[i], picks);
+  return picked;
+}
+
+std::vector<const Column*> FirstColumns(const Columns& rows, size_t count) {
+  std::vector<const Column*> columns;
+  for (size_t i = 0; i < count; ++i) columns.push_back(&rows.slots[i]);
+  return columns;
+}
+
+// One aggregating call for all groups.
+class AggregatingCall {
  public:
-  Aggregate(ExecutionContext& context, const AggregateNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
-
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    if (!started_) {
-      started_ = true;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadAll());
-    }
-    out->Reset(plan_.width);
-    for (; at_ < groups_.size() && out->rows() < context_.limits().batch_rows; ++at_) {
-      Datum* row = out->Add();
-      Group& group = groups_[at_];
-      std::move(group.keys.begin(), group.keys.end(), row);
-      for (size_t i = 0; i < plan_.calls.size(); ++i) {
-        GRAPHDB_CO_ASSIGN_OR_RETURN(row[plan_.calls[i]->slot], group.calls[i]->Finish());
-      }
-    }
-    co_return !out->empty();
+  // A part leaves the values of a DISTINCT call to the whole, which alone knows the new ones.
+  AggregatingCall(ExecutionContext& context, const Expr& call, bool merges, bool is_part)
+      : context_(context),
+        call_(call),
+        defers_(is_part && call.distinct && !GRAPHDB_MUTANT("query.distinct-across-tasks")),
+        aggregator_(merges ? NewMerger(call) : NewAggregator(call)),
+        seen_charge_(context),
+        charge_(context) {
+    if (call.distinct) seen_.emplace(2, context.image());
   }
 
- private:
-  struct Group {
-    DatumList keys;
-    std::vector<std::unique_ptr<Aggregator>> calls;
-  };
+  absl::Status Grow(size_t groups) { return charge_.Add(aggregator_->Grow(groups)); }
 
-  Task<absl::Status> ReadAll() {
-    // Without keys there is one group, even of no rows.
-    if (plan_.keys.empty()) NewGroup({});
-    Batch rows;
-    std::vector<DatumList> values;
-    while (true) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&rows));
-      if (!more) co_return absl::OkStatus();
-      // All values first, then the groups: a row that has to wait for a fetch
-      // must not change the order in which values arrive.
-      MemoryCharge batch_charge(context_);
-      if (values.size() < rows.rows()) values.resize(rows.rows());
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, rows.rows(), [&](size_t i) {
-        absl::Status status = Values(rows.row(i), values[i], batch_charge);
-        if (!status.ok()) values[i].clear();
-        return status;
-      }));
-      for (size_t i = 0; i < rows.rows(); ++i) {
-        GRAPHDB_CO_RETURN_IF_ERROR(AddRow(values[i]));
-        values[i].clear();
-      }
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(rows.rows()));
-    }
+  absl::Status Add(const AggregatedRows& rows) {
+    if (!seen_.has_value()) return AtCall(aggregator_->Add(rows, charge_));
+    const Picks first_rows = Unseen(rows);
+    GRAPHDB_RETURN_IF_ERROR(seen_charge_.Reach(seen_->bytes()));
+    if (first_rows.empty()) return absl::OkStatus();
+    Fresh fresh{{}, PickedColumns(rows.args, first_rows)};
+    for (const uint32_t row : first_rows) fresh.groups.push_back(rows.groups[row]);
+    if (defers_) return charge_.Add(deferred_.emplace_back(std::move(fresh)).args.MemoryBytes());
+    const std::vector<const Column*> args = FirstColumns(fresh.args, rows.args.size());
+    return AtCall(aggregator_->Add({fresh.groups, args, {}}, charge_));
   }
 
-  // Keys, then the arguments of each call.
-  absl::Status Values(Datum* row, DatumList& values, MemoryCharge& charge) {
-    values.clear();
-    for (const Expr* key : plan_.keys) {
-      GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*key, row, context_.eval()));
-      values.push_back(std::move(value));
-    }
-    for (const Expr* call : plan_.calls) {
-      for (const ExprPtr& arg : call->args) {
-        GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*arg, row, context_.eval()));
-        values.push_back(std::move(value));
-      }
-    }
-    size_t bytes = 0;
-    for (const Datum& value : values) bytes += value.MemoryBytes();
-    return bytes == 0 ? absl::OkStatus() : charge.Add(bytes);
+  absl::Status JoinStates(AggregatingCall& part, size_t first, const Picks& groups) {
+    return AtCall(aggregator_->Join(*part.aggregator_, first, groups, charge_));
   }
 
-  absl::Status AddRow(DatumList& values) {
-    size_t group = 0;
-    if (!plan_.keys.empty()) {
-      key_.clear();
-      for (size_t i = 0; i < plan_.keys.size(); ++i) AppendGroupKey(values[i], key_);
-      if (const size_t* known = index_.Find(key_)) {
-        group = *known;
-      } else {
-        group = groups_.size();
-        GRAPHDB_RETURN_IF_ERROR(charge_.Add(key_.size() + 64 + values.size() * 96));
-        index_.Insert(key_, group);
-        NewGroup(
-            DatumList(values.begin(), values.begin() + static_cast<int64_t>(plan_.keys.size())));
-      }
-    }
-    size_t at = plan_.keys.size();
-    for (size_t i = 0; i < plan_.calls.size(); ++i) {
-      const Expr& call = *plan_.calls[i];
-      absl::Status status = groups_[group].calls[i]->Add(values.data() + at, charge_);
-      if (!status.ok()) return WithOffset(status, call.begin);
-      at += call.args.size();
-    }
-    return absl::OkStatus();
-  }
-
-  void NewGroup(DatumList keys) {
-    Group group;
-    group.keys = std::move(keys);
-    for (const Expr* call : plan_.calls) {
-      group.calls.push_back(plan_.merges ? NewMerger(*call) : NewAggregator(*call));
-    }
-    groups_.push_back(std::move(group));
-  }
-
-  const AggregateNode& plan_;
-  const std::unique_ptr<Operator> input_;
-  MemoryCharge charge_;
-  LookupMap<std::string, size_t> index_;
-  std::vector<Group> groups_;  // in the order of their first row
-  std::string key_;
-  size_t at_ = 0;
-  bool started_ = false;
-};
-
-class Distinct : public Operator {
- public:
-  Distinct(ExecutionContext& context, const DistinctNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
-
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    while (true) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(out));
-      if (!more) co_return false;
-      std::vector<bool> keep(out->rows());
-      for (size_t i = 0; i < out->rows(); ++i) {
-        std::string key;
-        for (size_t k = 0; k < plan_.columns; ++k) AppendGroupKey(out->row(i)[k], key);
-        keep[i] = seen_.Insert(key, true);
-        if (keep[i]) GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(key.size() + kKeyEntryBytes));
-      }
-      out->Keep(keep);
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(keep.size()));
-      if (!out->empty()) co_return true;
-    }
-  }
-
- private:
-  const DistinctNode& plan_;
-  const std::unique_ptr<Operator> input_;
-  MemoryCharge charge_;
-  LookupMap<std::string, bool> seen_;
-};
-
-// Every batch becomes a run of sorted rows, and Next merges them: however many rows
-// there are, one event works on few.
-class Sort : public Operator {
- public:
-  Sort(ExecutionContext& context, const SortNode& plan)
-      : Operator(context), plan_(plan), charge_(context) {
-    if (plan.after_ordered_search) context.order_settled = &settled_;
-    input_ = plan.OpenChild(context);
-  }
-
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    if (runs_.empty() && !ended_) GRAPHDB_CO_RETURN_IF_ERROR(co_await Read());
-    out->Reset(plan_.width);
-    while (!runs_.empty() && out->rows() < context_.limits().batch_rows) {
-      Run run = TakeFirst();
-      out->Add(rows_.row(order_[run.at]));
-      if (++run.at < run.end) Put(run);
-    }
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(out->rows()));
-    co_return !out->empty();
-  }
-
-  void TakeAtMost(uint64_t rows) override {
-    wanted_ = rows;
-    if (plan_.after_ordered_search) input_->Expect(rows);
-  }
-
- private:
-  // A part of order_, the rest of a batch.
-  struct Run {
-    size_t at = 0;
-    size_t end = 0;
-  };
-
-  // Reads until no later row can sort before those that it has read.
-  Task<absl::Status> Read() {
-    rows_.Reset(plan_.width);
-    keys_.clear();
-    order_.clear();
-    charge_.Clear();
-    Batch batch;
-    for (settled_ = false; !settled_;) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&batch));
-      ended_ = !more;
-      if (ended_) break;
-      GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(batch.MemoryBytes()));
-      const Run run = {rows_.rows(), rows_.rows() + batch.rows()};
-      for (size_t i = 0; i < batch.rows(); ++i) rows_.Add(batch.row(i));
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadKeys(run));
-      for (size_t i = run.at; i < run.end; ++i) order_.push_back(i);
-      std::sort(order_.begin() + static_cast<int64_t>(run.at), order_.end(),
-                [&](size_t a, size_t b) { return Before(a, b); });
-      Put(run);
-      if (rows_.rows() / 2 > wanted_) GRAPHDB_CO_RETURN_IF_ERROR(co_await KeepFirst());
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
+  // `groups` has the group here of each group of the part.
+  Task<absl::Status> JoinDeferred(AggregatingCall& part, const Picks& groups) {
+    for (Fresh& fresh : part.deferred_) {
+      for (uint32_t& group : fresh.groups) group = groups[group];
+      const std::vector<const Column*> args = FirstColumns(fresh.args, fresh.args.slots.size());
+      GRAPHDB_CO_RETURN_IF_ERROR(Add({fresh.groups, args, {}}));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(fresh.groups.size()));
     }
     co_return absl::OkStatus();
   }
 
-  // Drops all but the first wanted_ rows, which become one run.
-  Task<absl::Status> KeepFirst() {
-    Batch rows(plan_.width);
-    DatumList keys;
-    size_t key_bytes = 0;
-    while (rows.rows() < wanted_) {
-      Run run = TakeFirst();
-      rows.Add(rows_.row(order_[run.at]));
-      for (size_t k = 0; k < plan_.keys.size(); ++k) {
-        keys.push_back(keys_[order_[run.at] * plan_.keys.size() + k]);
-        key_bytes += sizeof(Datum) + keys.back().MemoryBytes();
-      }
-      if (++run.at < run.end) Put(run);
-      if (rows.rows() % context_.limits().batch_rows != 0) continue;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(context_.limits().batch_rows));
+  absl::Status Finish(size_t begin, size_t end, Columns* out) {
+    Column& results = (*out)[call_.slot] = Column::Of(Column::Type::kDatum, end - begin);
+    for (size_t group = begin; group < end; ++group) {
+      absl::StatusOr<Datum> result = aggregator_->Finish(group);
+      if (!result.ok()) return AtCall(result.status());
+      results.datums[group - begin] = *std::move(result);
     }
-    rows_ = std::move(rows);
-    keys_ = std::move(keys);
-    order_.resize(rows_.rows());
-    std::iota(order_.begin(), order_.end(), size_t{0});
-    runs_.clear();
-    if (!rows_.empty()) Put({0, rows_.rows()});
-    charge_.Clear();
-    co_return charge_.Add(rows_.MemoryBytes() + key_bytes);
+    results.Pack(context_.image());
+    return absl::OkStatus();
   }
 
-  Task<absl::Status> ReadKeys(Run run) {
-    const size_t count = plan_.keys.size();
-    keys_.resize(run.end * count);
-    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add((run.end - run.at) * count * sizeof(Datum)));
-    co_return co_await ForEachRow(context_, run.end - run.at, [&](size_t i) -> absl::Status {
-      const size_t row = run.at + i;
-      for (size_t k = 0; k < count; ++k) {
-        Datum& key = keys_[row * count + k];
-        if (!key.is_null()) continue;  // computed before the row waited for a fetch
-        GRAPHDB_ASSIGN_OR_RETURN(key, Evaluate(*plan_.keys[k], rows_.row(row), context_.eval()));
-        const size_t bytes = key.MemoryBytes();
-        if (bytes > 0) GRAPHDB_RETURN_IF_ERROR(charge_.Add(bytes));
-      }
-      return absl::OkStatus();
-    });
-  }
+ private:
+  struct Fresh {
+    Picks groups;
+    Columns args;
+  };
 
-  bool Before(size_t a, size_t b) const {
-    const size_t count = plan_.keys.size();
-    for (size_t k = 0; k < count; ++k) {
-      const int order = OrderCompare(keys_[a * count + k], keys_[b * count + k]);
-      if (order != 0) return plan_.descending[k] ? order > 0 : order < 0;
+  Picks Unseen(const AggregatedRows& rows) {
+    // The whole looks again, so a part that finds few repeats does not look any further.
+    if (defers_ && tested_ >= 2 * context_.limits().batch_rows && 4 * seen_->size() > 3 * tested_) {
+      return RowRange(0, rows.groups.size());
     }
-    return a < b;  // as they came
+    Column groups = Column::Of(Column::Type::kInteger, 0);
+    groups.words.assign(rows.groups.begin(), rows.groups.end());
+    Picks pairs;
+    Picks first_rows;
+    seen_->Insert({&groups, rows.args[0]}, rows.groups.size(), &pairs, &first_rows);
+    tested_ += rows.groups.size();
+    return first_rows;
   }
 
-  // The runs are a heap, the one with the first row on top.
-  void Put(Run run) {
-    runs_.push_back(run);
-    std::push_heap(runs_.begin(), runs_.end(), [&](Run a, Run b) { return Later(a, b); });
+  absl::Status AtCall(const absl::Status& status) const {
+    return status.ok() ? status : WithOffset(status, call_.begin);
   }
-  Run TakeFirst() {
-    std::pop_heap(runs_.begin(), runs_.end(), [&](Run a, Run b) { return Later(a, b); });
-    const Run first = runs_.back();
-    runs_.pop_back();
-    return first;
-  }
-  bool Later(Run a, Run b) const { return Before(order_[b.at], order_[a.at]); }
 
-  const SortNode& plan_;
-  std::unique_ptr<Operator> input_;
+  ExecutionContext& context_;
+  const Expr& call_;
+  const bool defers_;
+  const std::unique_ptr<Aggregator> aggregator_;
+  std::optional<GroupTable> seen_;  // pairs of a group and a value
+  size_t tested_ = 0;
+  std::vector<Fresh> deferred_;
+  MemoryCharge seen_charge_;
   MemoryCharge charge_;
-  Batch rows_;
-  DatumList keys_;
-  std::vector<size_t> order_;
-  std::vector<Run> runs_;
-  uint64_t wanted_ = UINT64_MAX;
-  bool settled_ = false;  // set by the search of SortNode::after_ordered_search
-  bool ended_ = false;
+};
+
+// The groups are in the order of their first rows.
+class Grouping : public RowConsumer {
+ public:
+  Grouping(ExecutionContext& context, const AggregateNode& plan, bool is_part)
+      : context_(context),
+        plan_(plan),
+        exprs_(plan.keys),
+        table_(plan.keys.size(), context.image()),
+        charge_(context) {
+    keys_.Reset(plan.keys.size());
+    for (const Expr* call : plan.calls) {
+      for (const ExprPtr& arg : call->args) exprs_.push_back(arg.get());
+      calls_.push_back(std::make_unique<AggregatingCall>(context, *call, plan.merges, is_part));
+    }
+  }
+
+  Task<absl::Status> Add(Columns& rows) override {
+    ComputedColumns values(context_);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await values.Compute(exprs_, rows));
+    size_t at = plan_.keys.size();
+    GRAPHDB_CO_RETURN_IF_ERROR(FindGroups(values.all().first(at), rows.rows));
+    for (size_t i = 0; i < calls_.size(); ++i) {
+      const KeyColumns args = values.all().subspan(at, plan_.calls[i]->args.size());
+      GRAPHDB_CO_RETURN_IF_ERROR(calls_[i]->Add({groups_, args, rows.weights}));
+      at += args.size();
+    }
+    co_return co_await context_.Work(rows.rows);
+  }
+
+  std::unique_ptr<RowConsumer> NewPart(ExecutionContext& task) const override {
+    return std::make_unique<Grouping>(task, plan_, /*is_part=*/true);
+  }
+
+  Task<absl::Status> Join(RowConsumer& consumer) override {
+    Grouping& part = static_cast<Grouping&>(consumer);
+    Picks all_groups;
+    for (size_t first = 0; first < part.size(); first = all_groups.size()) {
+      const Columns keys = part.Keys(first);
+      GRAPHDB_CO_RETURN_IF_ERROR(FindGroups(FirstColumns(keys, plan_.keys.size()), keys.rows));
+      for (size_t i = 0; i < calls_.size(); ++i) {
+        GRAPHDB_CO_RETURN_IF_ERROR(calls_[i]->JoinStates(*part.calls_[i], first, groups_));
+      }
+      all_groups.insert(all_groups.end(), groups_.begin(), groups_.end());
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(keys.rows));
+    }
+    for (size_t i = 0; i < calls_.size(); ++i) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await calls_[i]->JoinDeferred(*part.calls_[i], all_groups));
+    }
+    co_return absl::OkStatus();
+  }
+
+  // Without keys there is one group, even of no rows.
+  absl::Status Complete() { return FindGroups({}, 0); }
+  size_t size() const { return keys_.rows; }
+
+  // A batch of groups from `first` on.
+  absl::Status Give(size_t first, Columns* out) {
+    *out = Keys(first);
+    out->slots.resize(plan_.width);
+    for (const auto& call : calls_) {
+      GRAPHDB_RETURN_IF_ERROR(call->Finish(first, first + out->rows, out));
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  Columns Keys(size_t first) const {
+    const size_t end = std::min<size_t>(size(), first + context_.limits().batch_rows);
+    return PickedColumns(FirstColumns(keys_, plan_.keys.size()), RowRange(first, end));
+  }
+
+  absl::Status FindGroups(KeyColumns keys, size_t rows) {
+    const size_t before = size();
+    if (plan_.keys.empty()) {
+      groups_.resize(rows);
+      keys_.rows = 1;
+    } else if (rows > 0) {
+      table_.Insert(keys, rows, &groups_, &first_rows_);
+      if (first_rows_.empty()) return absl::OkStatus();
+      const Columns fresh = PickedColumns(keys, first_rows_);
+      keys_.Append(fresh, RowRange(0, fresh.rows));
+      for (const Column& key : fresh.slots) value_bytes_ += key.ValueBytes();
+      GRAPHDB_RETURN_IF_ERROR(charge_.Reach(table_.bytes() + keys_.CellBytes() + value_bytes_));
+    }
+    if (size() == before) return absl::OkStatus();
+    for (const auto& call : calls_) GRAPHDB_RETURN_IF_ERROR(call->Grow(size()));
+    return absl::OkStatus();
+  }
+
+  ExecutionContext& context_;
+  const AggregateNode& plan_;
+  std::vector<const Expr*> exprs_;  // the keys, then the arguments of each call
+  GroupTable table_;
+  Columns keys_;  // of each group
+  size_t value_bytes_ = 0;
+  MemoryCharge charge_;
+  std::vector<std::unique_ptr<AggregatingCall>> calls_;
+  Picks groups_;  // of the last batch
+  Picks first_rows_;
+};
+
+class Aggregate : public ColumnOperator {
+ public:
+  Aggregate(ExecutionContext& context, const AggregateNode& plan)
+      : ColumnOperator(context), plan_(plan), groups_(context, plan, /*is_part=*/false) {
+    // A search that is opened later would miss ExecutionContext::given_nodes.
+    if (plan.split == nullptr) input_ = plan.OpenChild(context);
+  }
+
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    if (!std::exchange(started_, true)) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Consume(context_, plan_, std::move(input_), groups_));
+      GRAPHDB_CO_RETURN_IF_ERROR(groups_.Complete());
+    }
+    if (given_ == groups_.size()) co_return false;
+    GRAPHDB_CO_RETURN_IF_ERROR(groups_.Give(given_, out));
+    given_ += out->rows;
+    co_return true;
+  }
+
+ private:
+  const AggregateNode& plan_;
+  std::unique_ptr<Operator> input_;
+  Grouping groups_;
+  size_t given_ = 0;
+  bool started_ = false;
+};
+
+// The first of each set of equal rows.
+class DistinctRows : public RowConsumer {
+ public:
+  DistinctRows(ExecutionContext& context, const DistinctNode& plan)
+      : context_(context),
+        plan_(plan),
+        seen_(plan.columns, context.image()),
+        seen_charge_(context),
+        charge_(context) {}
+
+  // Leaves the rows that it has not seen before.
+  Task<absl::Status> DropSeen(Columns& rows) {
+    seen_.Insert(FirstColumns(rows, plan_.columns), rows.rows, &groups_, &first_rows_);
+    GRAPHDB_CO_RETURN_IF_ERROR(seen_charge_.Reach(seen_.bytes()));
+    if (first_rows_.size() < rows.rows) rows.Keep(first_rows_);
+    co_return co_await context_.Work(groups_.size());
+  }
+
+  Task<absl::Status> Add(Columns& rows) override {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await DropSeen(rows));
+    if (rows.rows == 0) co_return absl::OkStatus();
+    co_return charge_.Add(kept_.emplace_back(std::move(rows)).MemoryBytes());
+  }
+
+  std::unique_ptr<RowConsumer> NewPart(ExecutionContext& task) const override {
+    return std::make_unique<DistinctRows>(task, plan_);
+  }
+
+  Task<absl::Status> Join(RowConsumer& part) override {
+    for (Columns& rows : static_cast<DistinctRows&>(part).kept_) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Add(rows));
+    }
+    co_return absl::OkStatus();
+  }
+
+  std::vector<Columns>& kept() { return kept_; }
+
+ private:
+  ExecutionContext& context_;
+  const DistinctNode& plan_;
+  GroupTable seen_;
+  MemoryCharge seen_charge_;
+  MemoryCharge charge_;
+  std::vector<Columns> kept_;
+  Picks groups_;
+  Picks first_rows_;
+};
+
+// Without a split, it gives rows as they come.
+class Distinct : public ColumnOperator {
+ public:
+  Distinct(ExecutionContext& context, const DistinctNode& plan)
+      : ColumnOperator(context), plan_(plan), rows_(context, plan) {
+    if (plan.split == nullptr) input_ = plan.OpenChild(context);
+  }
+
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    while (input_ != nullptr) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->NextColumns(out));
+      if (!more) co_return false;
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await rows_.DropSeen(*out));
+      if (out->rows > 0) co_return true;
+    }
+    if (given_ == 0) GRAPHDB_CO_RETURN_IF_ERROR(co_await Consume(context_, plan_, nullptr, rows_));
+    if (given_ == rows_.kept().size()) co_return false;
+    *out = std::move(rows_.kept()[given_++]);
+    co_return true;
+  }
+
+ private:
+  const DistinctNode& plan_;
+  std::unique_ptr<Operator> input_;
+  DistinctRows rows_;
+  size_t given_ = 0;
 };
 
 }  // namespace
@@ -302,17 +331,14 @@ std::unique_ptr<Operator> AggregateNode::Open(ExecutionContext& context) const {
 }
 std::string AggregateNode::Describe() const {
   return absl::StrCat(merges ? "MergeAggregates (" : "Aggregate (", keys.size(), " keys, ",
-                      calls.size(), " calls)");
+                      calls.size(), " calls)", split != nullptr ? " in parallel" : "");
 }
 
 std::unique_ptr<Operator> DistinctNode::Open(ExecutionContext& context) const {
   return std::make_unique<Distinct>(context, *this);
 }
-std::string DistinctNode::Describe() const { return "Distinct"; }
-
-std::unique_ptr<Operator> SortNode::Open(ExecutionContext& context) const {
-  return std::make_unique<Sort>(context, *this);
+std::string DistinctNode::Describe() const {
+  return split != nullptr ? "Distinct in parallel" : "Distinct";
 }
-std::string SortNode::Describe() const { return absl::StrCat("Sort (", keys.size(), ")"); }
 
 }  // namespace graphdb::cypher

@@ -1,31 +1,46 @@
-// Aggregator: the running state of count, sum, collect, ... over one group.
+// Aggregator: the running state of count, sum, collect, ... for all groups of an aggregation.
 //
-// Nulls never reach a value; DISTINCT is handled here for all of them.
+// Nulls never reach a value. DISTINCT is the caller's business.
 //
-// Deterministic thread only.
+// One thread at a time.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "core/cypher/ast.h"
+#include "core/cypher/columns/group_table.h"
 #include "core/cypher/execution.h"
 
 namespace graphdb::cypher {
 
-// What a key takes in a hash set beyond its bytes: its allocation, and a slot in a table that may
-// be half empty.
-inline constexpr size_t kKeyEntryBytes = 96;
+// The rows of a batch as one aggregating call sees them.
+struct AggregatedRows {
+  const Picks& groups;
+  KeyColumns args;
+  absl::Span<const int64_t> weights;  // empty: one each
 
+  int64_t WeightOf(size_t row) const { return weights.empty() ? 1 : weights[row]; }
+};
+
+// What it keeps goes on `charge`.
 class Aggregator {
  public:
   virtual ~Aggregator() = default;
-  // The arguments of one row. What it keeps goes on `charge`.
-  virtual absl::Status Add(const Datum* args, MemoryCharge& charge) = 0;
-  virtual absl::StatusOr<Datum> Finish() = 0;
+  // Returns the bytes of the states that it has added.
+  virtual size_t Grow(size_t groups) = 0;
+  virtual absl::Status Add(const AggregatedRows& rows, MemoryCharge& charge) = 0;
+  // Adds the states of `part`, which is of the same call, from its group `first` on to `groups`.
+  virtual absl::Status Join(Aggregator& part, size_t first, const Picks& groups,
+                            MemoryCharge& charge) = 0;
+  virtual absl::StatusOr<Datum> Finish(size_t group) = 0;
 };
 
+// Whether its aggregator takes weights.
+bool TakesWeights(const Expr& call);
 std::unique_ptr<Aggregator> NewAggregator(const Expr& call);
 // Combines partial results of count, sum, min, max or avg. Those of avg are a sum and a count.
 std::unique_ptr<Aggregator> NewMerger(const Expr& call);

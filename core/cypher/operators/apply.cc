@@ -1,9 +1,13 @@
 // Plans inside plans: OPTIONAL MATCH, pattern predicates, exists { }, count { },
 // pattern comprehensions; and UNION and CALL.
+#include <algorithm>
+#include <numeric>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/columns/evaluate_columns.h"
 #include "core/cypher/compare.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
@@ -14,179 +18,242 @@
 namespace graphdb::cypher {
 namespace {
 
-class Apply : public Operator {
+// The inner plan of an ApplyNode, on all rows of a batch at once.
+class InnerRun {
+ public:
+  // `outer` outlives it and is without its weights meanwhile.
+  InnerRun(ExecutionContext& context, const ApplyNode& plan, Columns& outer)
+      : plan_(plan),
+        outer_(outer),
+        weights_(std::exchange(outer.weights, {})),
+        counts_(outer.rows) {
+    Column& numbers = outer[plan.row_slot] = Column::Of(Column::Type::kInteger, outer.rows);
+    std::iota(numbers.words.begin(), numbers.words.end(), uint64_t{0});
+    context.SetArgument(plan.argument, &outer);
+    inner_ = plan.OpenChild(context, 1);
+  }
+
+  // Afterwards RowOf gives the outer row of each inner one.
+  txn::AsyncOr<bool> Next(Columns* found) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await inner_->NextColumns(found));
+    if (!more) co_return false;
+    (*found)[plan_.row_slot].Pack(nullptr);
+    for (size_t i = 0; i < found->rows; ++i) {
+      int64_t& count = counts_[RowOf(*found, i)];
+      matched_ += count == 0 ? 1 : 0;
+      if (__builtin_add_overflow(count, found->WeightOf(i), &count)) co_return TooManyRows();
+    }
+    co_return true;
+  }
+
+  size_t RowOf(const Columns& found, size_t i) const { return found[plan_.row_slot].words[i]; }
+  const std::vector<int64_t>& counts() const { return counts_; }
+  const std::vector<int64_t>& outer_weights() const { return weights_; }
+  bool matched_all() const { return matched_ == outer_.rows; }
+  void GiveBackWeights() { outer_.weights = std::move(weights_); }
+
+ private:
+  const ApplyNode& plan_;
+  Columns& outer_;
+  std::vector<int64_t> weights_;
+  std::vector<int64_t> counts_;  // of the inner rows of each outer row
+  size_t matched_ = 0;           // outer rows with at least one
+  std::unique_ptr<Operator> inner_;
+};
+
+// Adds to each row whether the inner plan has rows for it, how many, or a list of their items.
+class Apply : public ColumnOperator {
  public:
   Apply(ExecutionContext& context, const ApplyNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
+      : ColumnOperator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
 
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    while (true) {
-      while (at_ < results_.size()) {
-        Batch& ready = results_[at_++];
-        if (ready.empty()) continue;
-        *out = std::move(ready);
-        co_return true;
-      }
-      results_.clear();
-      at_ = 0;
-      charge_.Clear();
-      if (inner_ == nullptr) {
-        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&outer_));
-        if (!more) co_return false;
-      }
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await Run());
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    charge_.Clear();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->NextColumns(out));
+    if (!more) co_return false;
+    InnerRun run(context_, plan_, *out);
+    std::vector<DatumList> lists(plan_.mode == ApplyNode::Mode::kCollect ? out->rows : 0);
+    Columns found;
+    while (plan_.mode != ApplyNode::Mode::kExists || !run.matched_all()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool goes_on, co_await run.Next(&found));
+      if (!goes_on) break;
+      if (plan_.item != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await Collect(run, found, lists));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(found.rows));
     }
+    run.GiveBackWeights();
+    (*out)[plan_.row_slot] = Column();
+    if (plan_.mode == ApplyNode::Mode::kCollect) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await SetLists(std::move(lists), out));
+      co_return true;
+    }
+    const bool counts = plan_.mode == ApplyNode::Mode::kCount;
+    Column& result = (*out)[plan_.result_slot] =
+        Column::Of(counts ? Column::Type::kInteger : Column::Type::kBoolean, out->rows);
+    for (size_t i = 0; i < out->rows; ++i) {
+      result.words[i] = counts ? static_cast<uint64_t>(run.counts()[i]) : run.counts()[i] > 0;
+    }
+    co_return true;
   }
 
  private:
-  Task<absl::Status> Run() {
-    if (plan_.row_by_row) return RunRows(outer_);
-    if (inner_ == nullptr) {
-      for (size_t i = 0; i < outer_.rows(); ++i) {
-        outer_.row(i)[plan_.row_slot] = Datum::Integer(static_cast<int64_t>(i));
-      }
-      context_.SetArgument(plan_.argument, &outer_);
-      inner_ = plan_.OpenChild(context_, 1);
-      counts_.assign(outer_.rows(), 0);
-      matched_ = 0;
+  Task<absl::Status> Collect(const InnerRun& run, const Columns& found,
+                             std::vector<DatumList>& lists) {
+    MemoryCharge transient(context_);
+    Column items;
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        co_await EvaluateColumn(context_, *plan_.item, found, transient, &items));
+    transient.Clear();
+    size_t bytes = found.rows * sizeof(Datum);
+    for (size_t i = 0; i < found.rows; ++i) {
+      bytes += lists[run.RowOf(found, i)].emplace_back(items.At(i)).MemoryBytes();
     }
-    return plan_.mode == ApplyNode::Mode::kOptional ? RunOptional() : RunToResults();
+    co_return charge_.Add(bytes);
   }
 
-  // Takes as many inner rows as fit into the buffer.
-  Task<absl::Status> RunOptional() {
-    std::vector<Batch> found;
-    while (inner_ != nullptr && charge_.bytes() <= context_.buffer_bytes()) {
-      Batch batch;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await inner_->Next(&batch));
-      if (!more) {
-        inner_.reset();
-        break;
-      }
-      GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(batch.MemoryBytes()));
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
-      found.push_back(std::move(batch));
+  Task<absl::Status> SetLists(std::vector<DatumList> lists, Columns* outer) {
+    Column result = Column::Of(Column::Type::kDatum, outer->rows);
+    for (size_t i = 0; i < outer->rows; ++i) {
+      result.datums[i] = Datum::List(std::move(lists[i]));
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckValue(result.datums[i], context_.eval()));
     }
-    JoinOptional(found);
-    co_return absl::OkStatus();
-  }
-
-  Task<absl::Status> RunToResults() {
-    std::vector<DatumList> lists(outer_.rows());
-    Batch batch;
-    while (plan_.mode != ApplyNode::Mode::kExists || matched_ < outer_.rows()) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await inner_->Next(&batch));
-      if (!more) break;
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await Collect(batch, lists));
-    }
-    inner_.reset();
-    for (size_t i = 0; i < outer_.rows(); ++i) {
-      Datum& result = outer_.row(i)[plan_.result_slot];
-      result = plan_.mode == ApplyNode::Mode::kCollect ? Datum::List(std::move(lists[i]))
-                                                       : ResultOf(counts_[i]);
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckValue(result, context_.eval()));
-    }
-    if (plan_.list != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckLists(outer_));
-    results_.push_back(std::move(outer_));
-    co_return absl::OkStatus();
-  }
-
-  Datum ResultOf(int64_t rows) const {
-    return plan_.mode == ApplyNode::Mode::kCount ? Datum::Integer(rows) : Datum::Boolean(rows > 0);
-  }
-
-  Task<absl::Status> CheckLists(Batch& outer) {
-    co_return co_await ForEachRow(context_, outer.rows(), [&](size_t i) -> absl::Status {
-      GRAPHDB_ASSIGN_OR_RETURN(const Datum list,
-                               Evaluate(*plan_.list, outer.row(i), context_.eval()));
-      if (list.is_null()) outer.row(i)[plan_.result_slot] = Datum();
-      if (list.is_null() || list.is_list()) return absl::OkStatus();
-      return RuntimeError("TypeError", "InvalidArgumentType", "expected a list", plan_.list->begin);
-    });
-  }
-
-  Task<absl::Status> Collect(Batch& batch, std::vector<DatumList>& lists) {
-    DatumList items(batch.rows());
-    if (plan_.item != nullptr) {
+    if (plan_.list != nullptr) {
+      MemoryCharge transient(context_);
+      Column given;
       GRAPHDB_CO_RETURN_IF_ERROR(
-          co_await ForEachRow(context_, batch.rows(), [&](size_t i) -> absl::Status {
-            GRAPHDB_ASSIGN_OR_RETURN(items[i],
-                                     Evaluate(*plan_.item, batch.row(i), context_.eval()));
-            return charge_.Add(sizeof(Datum) + items[i].MemoryBytes());
-          }));
-    }
-    for (size_t i = 0; i < batch.rows(); ++i) {
-      const size_t row = NoteMatch(batch.row(i));
-      if (plan_.item != nullptr) lists[row].push_back(std::move(items[i]));
-    }
-    co_return co_await context_.Work(batch.rows());
-  }
-
-  // Returns the number of its outer row.
-  size_t NoteMatch(const Datum* inner_row) {
-    const auto row = static_cast<size_t>(inner_row[plan_.row_slot].integer());
-    if (counts_[row]++ == 0) ++matched_;
-    return row;
-  }
-
-  // The matches in the order of their outer rows. Once the inner plan has ended, a row without any
-  // match stands for itself.
-  void JoinOptional(const std::vector<Batch>& found) {
-    std::vector<std::vector<const Datum*>> matches(outer_.rows());
-    for (const Batch& batch : found) {
-      for (size_t i = 0; i < batch.rows(); ++i) {
-        matches[NoteMatch(batch.row(i))].push_back(batch.row(i));
+          co_await EvaluateColumn(context_, *plan_.list, *outer, transient, &given));
+      for (size_t i = 0; i < outer->rows; ++i) {
+        if (given.IsNull(i)) result.datums[i] = Datum();
+        if (given.IsNull(i) || given.At(i).is_list()) continue;
+        co_return RuntimeError("TypeError", "InvalidArgumentType", "expected a list",
+                               plan_.list->begin);
       }
     }
-    const size_t most = context_.limits().batch_rows;
-    for (size_t i = 0; i < outer_.rows(); ++i) {
-      if (inner_ == nullptr && counts_[i] == 0) matches[i].push_back(outer_.row(i));
-      for (const Datum* row : matches[i]) {
-        if (results_.empty() || results_.back().rows() >= most) {
-          results_.emplace_back(plan_.width);
-        }
-        results_.back().Add(row);
-      }
-    }
-  }
-
-  // With projections inside: one run per row, of exists { } until its first row.
-  Task<absl::Status> RunRows(Batch& outer) {
-    const bool collects = plan_.mode == ApplyNode::Mode::kCollect;
-    for (size_t i = 0; i < outer.rows(); ++i) {
-      Batch one(outer.width());
-      context_.eval().outer_rows[plan_.query->number] = one.Add(outer.row(i));
-      context_.SetArgument(plan_.argument, &one);
-      const std::unique_ptr<Operator> inner = plan_.OpenChild(context_, 1);
-      int64_t rows = 0;
-      bool more = true;
-      DatumList items;
-      while (more && (rows == 0 || plan_.mode != ApplyNode::Mode::kExists)) {
-        Batch batch;
-        GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await inner->Next(&batch));
-        if (more) rows += static_cast<int64_t>(batch.rows());
-        for (size_t k = 0; more && collects && k < batch.rows(); ++k) {
-          const Datum& item = items.emplace_back(std::move(batch.row(k)[0]));
-          GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(sizeof(Datum) + item.MemoryBytes()));
-        }
-      }
-      Datum& result = outer.row(i)[plan_.result_slot];
-      result = collects ? Datum::List(std::move(items)) : ResultOf(rows);
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckValue(result, context_.eval()));
-    }
-    results_.push_back(std::move(outer));
+    (*outer)[plan_.result_slot] = std::move(result);
     co_return absl::OkStatus();
   }
 
   const ApplyNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge charge_;
-  Batch outer_;
-  std::unique_ptr<Operator> inner_;  // while it has further rows for outer_
-  std::vector<int64_t> counts_;      // of the inner rows of each outer row
-  size_t matched_ = 0;               // outer rows with at least one
-  std::vector<Batch> results_;
+};
+
+// The matches in the order of their outer rows, as far as they fit into the buffer together. Once
+// the inner plan has ended, a row without any match stands for itself.
+class OptionalApply : public ColumnOperator {
+ public:
+  OptionalApply(ExecutionContext& context, const ApplyNode& plan)
+      : ColumnOperator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
+
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    while (at_ == order_.size()) {
+      if (!run_.has_value()) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->NextColumns(&outer_));
+        if (!more) co_return false;
+        run_.emplace(context_, plan_, outer_);
+      }
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Fill());
+    }
+    const size_t end = std::min<size_t>(order_.size(), at_ + context_.limits().batch_rows);
+    out->Reset(plan_.width);
+    out->Append(found_, Picks(order_.data() + std::exchange(at_, end), order_.data() + end),
+                plan_.kept());
+    co_return true;
+  }
+
+ private:
+  Task<absl::Status> Fill() {
+    found_.Reset(plan_.width);
+    charge_.Clear();
+    bool more = true;
+    for (Columns batch; charge_.bytes() <= context_.buffer_bytes();) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await run_->Next(&batch));
+      if (!more) break;
+      GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(batch.MemoryBytes()));
+      found_.Append(batch, RowRange(0, batch.rows));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows));
+    }
+    Picks unmatched;
+    for (uint32_t i = 0; i < outer_.rows && !more; ++i) {
+      if (run_->counts()[i] == 0) unmatched.push_back(i);
+    }
+    found_.Append(outer_, unmatched);
+    GRAPHDB_CO_RETURN_IF_ERROR(Arrange());
+    if (!more) run_.reset();
+    co_return absl::OkStatus();
+  }
+
+  absl::Status Arrange() {
+    Picks places(outer_.rows + 1);
+    for (size_t i = 0; i < found_.rows; ++i) ++places[run_->RowOf(found_, i) + 1];
+    std::partial_sum(places.begin(), places.end(), places.begin());
+    order_.resize(found_.rows);
+    for (uint32_t i = 0; i < found_.rows; ++i) order_[places[run_->RowOf(found_, i)]++] = i;
+    at_ = 0;
+    if (run_->outer_weights().empty()) return absl::OkStatus();
+    found_.weights.resize(found_.rows, 1);
+    for (size_t i = 0; i < found_.rows; ++i) {
+      const int64_t factor = run_->outer_weights()[run_->RowOf(found_, i)];
+      if (__builtin_mul_overflow(found_.weights[i], factor, &found_.weights[i])) {
+        return TooManyRows();
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  const ApplyNode& plan_;
+  const std::unique_ptr<Operator> input_;
+  MemoryCharge charge_;
+  Columns outer_;
+  std::optional<InnerRun> run_;  // while it has further rows for outer_
+  Columns found_;
+  Picks order_;  // of found_
   size_t at_ = 0;
+};
+
+// With projections inside: one run per row, of exists { } until its first row.
+class ApplyRowByRow : public Operator {
+ public:
+  ApplyRowByRow(ExecutionContext& context, const ApplyNode& plan)
+      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
+
+  txn::AsyncOr<bool> Next(Batch* out) override {
+    charge_.Clear();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(out));
+    for (size_t i = 0; more && i < out->rows(); ++i) {
+      Datum& result = out->row(i)[plan_.result_slot];
+      GRAPHDB_CO_ASSIGN_OR_RETURN(result, co_await Run(out->row(i)));
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckValue(result, context_.eval()));
+    }
+    co_return more;
+  }
+
+ private:
+  txn::AsyncOr<Datum> Run(const Datum* row) {
+    const bool collects = plan_.mode == ApplyNode::Mode::kCollect;
+    Batch one(plan_.width);
+    context_.eval().outer_rows[plan_.query->number] = one.Add(row);
+    context_.SetArgument(plan_.argument, &one);
+    const std::unique_ptr<Operator> inner = plan_.OpenChild(context_, 1);
+    int64_t rows = 0;
+    bool more = true;
+    DatumList items;
+    while (more && (rows == 0 || plan_.mode != ApplyNode::Mode::kExists)) {
+      Batch batch;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await inner->Next(&batch));
+      if (more) rows += static_cast<int64_t>(batch.rows());
+      for (size_t k = 0; more && collects && k < batch.rows(); ++k) {
+        const Datum& item = items.emplace_back(std::move(batch.row(k)[0]));
+        GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(sizeof(Datum) + item.MemoryBytes()));
+      }
+    }
+    if (collects) co_return Datum::List(std::move(items));
+    co_return plan_.mode == ApplyNode::Mode::kCount ? Datum::Integer(rows)
+                                                    : Datum::Boolean(rows > 0);
+  }
+
+  const ApplyNode& plan_;
+  const std::unique_ptr<Operator> input_;
+  MemoryCharge charge_;
 };
 
 class Union : public Operator {
@@ -275,6 +342,8 @@ class Call : public Operator {
 }  // namespace
 
 std::unique_ptr<Operator> ApplyNode::Open(ExecutionContext& context) const {
+  if (row_by_row) return std::make_unique<ApplyRowByRow>(context, *this);
+  if (mode == Mode::kOptional) return std::make_unique<OptionalApply>(context, *this);
   return std::make_unique<Apply>(context, *this);
 }
 std::string ApplyNode::Describe() const {

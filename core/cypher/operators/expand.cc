@@ -107,7 +107,7 @@ class Expand : public Operator {
     if (UsedBefore(row, plan_.unlike, edge.id)) return;
     if (plan_.distinct_ends && !seen_.Insert(edge.other, true)) return;
     Datum* made = out->Add(row);
-    made[plan_.relationship_slot] = ValueOf(edge, plan_.use);
+    made[plan_.relationship_slot] = ValueOf(context_, edge, plan_.use);
     if (!plan_.into && plan_.binds_end) {
       made[plan_.to_slot] = Datum::Node(context_.NodeById(edge.other));
     }

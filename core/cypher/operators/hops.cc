@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "core/cypher/operators/image_hop.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -48,7 +49,7 @@ Adjacency::Adjacency(ExecutionContext& context, graph::Direction direction,
       types_(types),
       use_(use),
       window_(kBatchesPerRead * context.limits().batch_rows),
-      pairs_left_(context.validates_reads() ? kPairsMax : 0) {}
+      pairs_left_(context.image() == nullptr && context.validates_reads() ? kPairsMax : 0) {}
 
 void Adjacency::ReadAtMost(uint64_t relationships) {
   if (relationships <= kReadAtOnceMax) enough_ = relationships;
@@ -69,6 +70,12 @@ std::vector<ElementId> Adjacency::Missing(const std::vector<ElementId>& from, si
 
 txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block,
                                    std::vector<ElementId> to) {
+  if (context_.image() != nullptr) {
+    size_t read = 0;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool fit, ReadImage(ids, *cursor, block, &read));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(read));
+    co_return fit;
+  }
   txn::ExpandSpec spec;
   spec.from = ids;
   spec.to = std::move(to);
@@ -102,6 +109,44 @@ txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cur
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(total));
   co_return fits;
+}
+
+absl::StatusOr<bool> Adjacency::ReadImage(const std::vector<ElementId>& ids,
+                                          txn::ExpandCursor& cursor, Block& block, size_t* total) {
+  const image::GraphImage& image = *context_.image();
+  const ImageHop hop(image, direction_, types_, {});
+  const size_t page_end = cursor.given + kBatchesPerRead * context_.limits().batch_rows;
+  size_t bytes = block.charge.bytes() == 0 ? ids.size() * kListBytes : 0;
+  cursor.more = false;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const image::Number from = image.Find(ids[i]);
+    size_t before = 0;  // entries in the node's earlier lists
+    for (size_t k = 0; k < hop.lists().size() && from != image::kNoNumber; ++k) {
+      const image::Neighbors list = hop.lists()[k].adjacency->Of(from);
+      const size_t begin = std::max(cursor.given, before) - before;
+      const size_t end =
+          ids.size() > 1 ? list.size : std::min(list.size, std::max(page_end, before) - before);
+      cursor.more = cursor.more || end < list.size;
+      before += list.size;
+      if (begin < end) block.lists[i].reserve(block.lists[i].size() + end - begin);
+      for (size_t at = begin; at < end; ++at, ++*total) {
+        if (!hop.Admits(hop.lists()[k], from, list.nodes[at])) continue;
+        Edge& edge = block.lists[i].emplace_back();
+        edge.id = image.relationships.IdOf(list.relationships[at]);
+        edge.other = image.nodes.IdOf(list.nodes[at]);
+        bytes += sizeof(Edge);
+        edge.number = list.relationships[at];
+        if (use_ == Use::kFull) {
+          edge.record = context_.Adopt(image.RelationshipAt(edge.number, /*with_properties=*/true));
+          bytes += context_.BytesOf(edge.record);
+        }
+        if (ids.size() > 1 && bytes > context_.buffer_bytes()) return false;
+      }
+    }
+  }
+  cursor.given = page_end;
+  GRAPHDB_RETURN_IF_ERROR(block.charge.Add(bytes));
+  return true;
 }
 
 txn::AsyncOr<EdgeList> Adjacency::Load(const std::vector<ElementId>& from, size_t first,

@@ -31,7 +31,8 @@ namespace graphdb::cypher {
 struct Edge {
   RelationshipId id;
   ElementId other;
-  RelationshipRef record;  // null below Use::kShape
+  RelationshipRef record;  // null below Use::kShape; from an image, below Use::kFull
+  image::Number number = image::kNoNumber;
 };
 using EdgeList = std::shared_ptr<std::vector<Edge>>;
 
@@ -61,6 +62,9 @@ class Adjacency {
   // One call. False if the lists of several nodes do not fit into the buffer.
   txn::AsyncOr<bool> Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block,
                           std::vector<ElementId> to = {});
+  // The same from the image. Only the list of a single node is read in pages.
+  absl::StatusOr<bool> ReadImage(const std::vector<ElementId>& ids, txn::ExpandCursor& cursor,
+                                 Block& block, size_t* total);
 
   ExecutionContext& context_;
   const graph::Direction direction_;
@@ -118,10 +122,12 @@ class EdgeWalk {
 };
 
 // What a slot holds of a relationship.
-inline Datum ValueOf(const Edge& edge, Use use) {
+inline Datum ValueOf(ExecutionContext& context, const Edge& edge, Use use) {
   if (use == Use::kNone) return Datum();
   if (use == Use::kIdentity) return Datum::Integer(static_cast<int64_t>(edge.id.value()));
-  return Datum::Relationship(edge.record);
+  if (edge.record != nullptr) return Datum::Relationship(edge.record);
+  return Datum::Relationship(
+      context.Adopt(context.image()->RelationshipAt(edge.number, /*with_properties=*/false)));
 }
 
 graph::Direction Opposite(graph::Direction direction);

@@ -20,15 +20,20 @@ namespace graphdb::cypher {
   std::unique_ptr<Operator> Open(ExecutionContext& context) const override; \
   std::string Describe() const override
 
+#define GRAPHDB_PARALLELISM(value) \
+  Parallelism parallelism() const override { return Parallelism::value; }
+
 // One row of nulls: where a query begins.
 struct SingleRowNode : PlanNode {
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
 // The rows that the Apply with this id gives to its inner plan.
 struct ArgumentNode : PlanNode {
   int id = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
 // For each input row, the nodes (with `label`, unless it is empty) in `slot`. With `properties`,
@@ -50,6 +55,7 @@ struct NodeSearchNode : PlanNode {
   bool correlated = false;    // the values depend on the row
   bool indexed = false;       // the catalog has an index on the label and the properties
   bool ordered = false;       // ascending by the properties; the input is a single row
+  double scanned = 0;         // the estimated nodes that it reads, unless it is indexed
   bool then_missing = false;  // the nodes without the property follow, as null does in ORDER BY
   GRAPHDB_PLAN_NODE_METHODS;
 };
@@ -80,6 +86,7 @@ struct FragmentNode : PlanNode {
 // How much of a relationship, a list of relationships or a path the later operators read.
 enum class Use : uint8_t {
   kNone,      // the slot stays null
+  kPresence,  // only whether it is null: the slot may hold true instead
   kIdentity,  // only to exclude it from other hops: the slot holds ids as integers
   kShape,     // everything but the properties of relationships
   kFull,
@@ -94,6 +101,7 @@ struct NodeByIdNode : PlanNode {
   bool list = false;
   bool text = false;  // it is elementId() that is equal
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // One hop. Where `into` is set, `to_slot` is bound and the hop has to end there.
@@ -109,6 +117,52 @@ struct ExpandNode : PlanNode {
   bool binds_end = true;
   bool distinct_ends = false;  // only the set of end nodes matters
   GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// The nodes of the image that have all of `labels`. It has no input.
+struct ImageScanNode : PlanNode {
+  int slot = 0;
+  std::vector<std::string> labels;
+  GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
+};
+
+// One hop through the adjacency lists of the image.
+struct ImageExpandNode : ExpandNode {
+  // A later hop from the bound node in `slot`, which has to end at the same node.
+  struct Meeting {
+    int slot = 0;
+    graph::Direction direction = graph::Direction::kBoth;
+    std::vector<std::string> types;
+  };
+  std::vector<std::string> end_labels;
+  std::optional<Meeting> meeting;  // most nodes that it does not reach are left out
+  // It gives one row for all the matches of an input row. If `weighs`, their number is its weight.
+  bool counted = false;
+  bool weighs = false;
+  GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
+};
+
+// Each row of the first child with each node of the second, which does not depend on it, for which
+// the keys are the same and not null. A filter behind it tests the equalities.
+struct HashJoinNode : PlanNode {
+  int id = 0;
+  int slot = 0;
+  std::vector<const Expr*> row_keys;
+  std::vector<const Expr*> node_keys;
+  std::vector<ExprPtr> owned;
+  GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
+};
+
+// Replaces rows that are equal in the slots that are read later by one, whose weight is their sum
+// if `weighs`. It may leave equal rows. While it is hidden, it does nothing.
+struct CombineNode : PlanNode {
+  bool hashes = false;  // otherwise it looks at neighboring rows only
+  bool weighs = false;
+  GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // `min` to `max` hops, relationships not repeated; binds the list of them.
@@ -130,6 +184,7 @@ struct VarExpandNode : PlanNode {
   bool both_ends = false;   // with `into`: prunes by the distances from the far end
   bool reach_only = false;  // each end node once per row is enough
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // The shortest paths between two bound nodes. If there is a second child, it filters the
@@ -159,6 +214,7 @@ struct EndpointsNode : PlanNode {
   std::vector<std::string> types;
   std::vector<int> unlike;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // A path value from the elements of its pattern.
@@ -168,12 +224,14 @@ struct PathBuildNode : PlanNode {
   std::vector<int> relationships;
   bool unused = false;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 struct FilterNode : PlanNode {
   std::vector<const Expr*> predicates;
   std::vector<ExprPtr> owned;  // those the planner made
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // Rows of a new layout; `exprs` are evaluated on the rows before.
@@ -182,28 +240,38 @@ struct ProjectNode : PlanNode {
   std::vector<int> slots;
   std::vector<ExprPtr> owned;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
+};
+
+// An operator that reads all of its input, which parallel tasks may compute (parallel.h).
+struct ConsumerNode : PlanNode {
+  const PlanNode* split = nullptr;  // the node whose rows are divided among the tasks
+  double work_per_row = 1;          // estimated rows of work for each of those rows
 };
 
 // One row per group: keys in slots 0.., aggregations in theirs.
-struct AggregateNode : PlanNode {
+struct AggregateNode : ConsumerNode {
   std::vector<const Expr*> keys;
   std::vector<const Expr*> calls;  // Expr::slot is where the result goes
   bool merges = false;             // the arguments are partial results (NewMerger)
   std::vector<ExprPtr> owned;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
 // Rows that differ in the first `columns` slots.
-struct DistinctNode : PlanNode {
+struct DistinctNode : ConsumerNode {
   size_t columns = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
-struct SortNode : PlanNode {
+struct SortNode : ConsumerNode {
   std::vector<const Expr*> keys;
   std::vector<bool> descending;
   bool after_ordered_search = false;  // it holds only the rows whose order the index leaves open
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
 struct PaginateNode : PlanNode {
@@ -211,12 +279,14 @@ struct PaginateNode : PlanNode {
   const Expr* limit = nullptr;
   bool drains = false;  // it reads all of its input, which has effects
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
 struct UnwindNode : PlanNode {
   const Expr* list = nullptr;
   int slot = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // Runs the second child on the rows of the first, all rows of a batch at once:
@@ -238,6 +308,7 @@ struct ApplyNode : PlanNode {
   bool row_by_row = false;       // the inner plan has projections: it loses row_slot
   const Query* query = nullptr;  // of exists { }, count { } and collect { }
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 struct CreateNode : PlanNode {
@@ -277,6 +348,7 @@ struct MergeNode : PlanNode {
 struct UnionNode : PlanNode {
   size_t columns = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kWhole)
 };
 
 struct CallNode : PlanNode {
@@ -296,6 +368,7 @@ struct SubqueryNode : PlanNode {
   bool of_graph = false;  // as BuiltinProcedure::of_graph
   const InTransactions* batches = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 // Runs the second child once for each item of each row.
@@ -310,6 +383,7 @@ struct ReduceNode : PlanNode {
   const Expr* reduce = nullptr;
   int argument = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PARALLELISM(kByRows)
 };
 
 struct LoadCsvNode : PlanNode {
@@ -322,6 +396,7 @@ struct CommandNode : PlanNode {
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
+#undef GRAPHDB_PARALLELISM
 #undef GRAPHDB_PLAN_NODE_METHODS
 
 }  // namespace graphdb::cypher

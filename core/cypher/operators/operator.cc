@@ -19,6 +19,15 @@ class Measured : public Operator {
     if (more.ok() && *more) context_.profile[number_].rows += out->rows();
     co_return more;
   }
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    const size_t caller = context_.SwitchTo(number_);
+    const absl::StatusOr<bool> more = co_await inner_->NextColumns(out);
+    context_.SwitchTo(caller);
+    for (size_t i = 0; more.ok() && *more && i < out->rows; ++i) {
+      context_.profile[number_].rows += static_cast<uint64_t>(out->WeightOf(i));
+    }
+    co_return more;
+  }
   void TakeAtMost(uint64_t rows) override { inner_->TakeAtMost(rows); }
   void Expect(uint64_t rows) override { inner_->Expect(rows); }
 
@@ -29,7 +38,22 @@ class Measured : public Operator {
 
 }  // namespace
 
+txn::AsyncOr<bool> Operator::NextColumns(Columns* out) {
+  Batch rows;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Next(&rows));
+  if (more) MoveToColumns(rows, context_.image(), out);
+  co_return more;
+}
+
+txn::AsyncOr<bool> ColumnOperator::Next(Batch* out) {
+  Columns columns;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextColumns(&columns));
+  if (more) MoveToRows(columns, out);
+  co_return more;
+}
+
 std::unique_ptr<Operator> PlanNode::OpenMeasured(ExecutionContext& context) const {
+  if (context.substitute.first == this) return std::exchange(context.substitute, {}).second;
   if (context.profile.empty() || number < 0) return Open(context);
   return std::make_unique<Measured>(context, Open(context), static_cast<size_t>(number));
 }
@@ -60,6 +84,13 @@ Task<absl::Status> PassThrough(ExecutionContext& context, const PlanNode& node, 
 txn::AsyncOr<bool> NextHeld(Operator& from, MemoryCharge& charge, Batch* rows) {
   charge.Clear();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await from.Next(rows));
+  GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(more ? rows->CellBytes() : 0));
+  co_return more;
+}
+
+txn::AsyncOr<bool> NextHeld(Operator& from, MemoryCharge& charge, Columns* rows) {
+  charge.Clear();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await from.NextColumns(rows));
   GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(more ? rows->CellBytes() : 0));
   co_return more;
 }

@@ -5,8 +5,9 @@
 // a PlanNode in nodes.h, its body in a file of its own, a place in the planner.
 //
 // Invariants:
-//   1. Next fills `out` with at least one row and returns true, or returns
-//      false and is not called again.
+//   1. Next and NextColumns fill `out` with at least one row and return true,
+//      or return false and are not called again. An operator works on rows or
+//      on columns, and a caller that asks for the other form gets it converted.
 //   2. Rows out of an operator are as wide as its plan node says.
 //   3. An operator asks the graph once per batch, not once per row.
 //
@@ -14,9 +15,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/cypher/columns/columns.h"
 #include "core/cypher/execution.h"
 #include "core/env/task.h"
 #include "core/txn/client/graph_transaction.h"
@@ -28,6 +31,7 @@ class Operator {
   explicit Operator(ExecutionContext& context) : context_(context) {}
   virtual ~Operator() = default;
   virtual txn::AsyncOr<bool> Next(Batch* out) = 0;
+  virtual txn::AsyncOr<bool> NextColumns(Columns* out);
   // Said before the first Next: rows behind the first `rows` are not wanted, and
   // may be wrong or missing.
   virtual void TakeAtMost(uint64_t rows) {}
@@ -38,17 +42,35 @@ class Operator {
   ExecutionContext& context_;
 };
 
+class ColumnOperator : public Operator {
+ public:
+  using Operator::Operator;
+  txn::AsyncOr<bool> Next(Batch* out) final;
+  txn::AsyncOr<bool> NextColumns(Columns* out) override = 0;
+};
+
+// Whether an operator may run in a parallel task (parallel.h), given an image.
+enum class Parallelism : uint8_t {
+  kNone,
+  kWhole,   // only in an inner plan, because it needs all of its input
+  kByRows,  // also on a part of its input
+};
+
 class PlanNode {
  public:
   virtual ~PlanNode() = default;
   virtual std::unique_ptr<Operator> Open(ExecutionContext& context) const = 0;
   virtual std::string Describe() const = 0;
+  virtual Parallelism parallelism() const { return Parallelism::kNone; }
 
   size_t width = 0;                                 // of the rows it gives
   std::vector<std::unique_ptr<PlanNode>> children;  // the first gives the input rows
   double estimate = -1;                             // of its rows; negative without statistics
   int number = -1;                                  // its line in Plan::Describe, if it has one
   bool hidden = false;                              // its only child is described in its place
+  std::optional<std::vector<int>> read_later;       // the slots that it must give; unset: all
+
+  KeptSlots kept() const { return read_later.has_value() ? &*read_later : nullptr; }
 
   // Open, with the measurements of PROFILE if the statement asks for them.
   std::unique_ptr<Operator> OpenMeasured(ExecutionContext& context) const;
@@ -70,6 +92,7 @@ Task<absl::Status> PassThrough(ExecutionContext& context, const PlanNode& node, 
 // Reads the next batch, which the caller holds while it gives rows for it: its cells are what
 // `charge` holds from here on.
 txn::AsyncOr<bool> NextHeld(Operator& from, MemoryCharge& charge, Batch* rows);
+txn::AsyncOr<bool> NextHeld(Operator& from, MemoryCharge& charge, Columns* rows);
 
 // An operator that reads all its input before it gives the first row: writes,
 // so that a clause doesn't see its own effects.

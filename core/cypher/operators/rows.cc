@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/lookup_map.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/columns/evaluate_columns.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/operators/nodes.h"
@@ -12,21 +13,24 @@
 namespace graphdb::cypher {
 namespace {
 
-class Filter : public Operator {
+class Filter : public ColumnOperator {
  public:
   Filter(ExecutionContext& context, const FilterNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)) {}
+      : ColumnOperator(context), plan_(plan), input_(plan.OpenChild(context)) {}
 
-  txn::AsyncOr<bool> Next(Batch* out) override {
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
     while (true) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(out));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->NextColumns(out));
       if (!more) co_return false;
-      keep_.assign(out->rows(), false);
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(
-          context_, out->rows(), [&](size_t i) { return Test(out->row(i), i); }));
-      out->Keep(keep_);
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(keep_.size()));
-      if (!out->empty()) co_return true;
+      const size_t tested = out->rows;
+      for (size_t i = 0; i < plan_.predicates.size() && out->rows > 0; ++i) {
+        GRAPHDB_CO_RETURN_IF_ERROR(
+            co_await SelectRows(context_, *plan_.predicates[i], *out, &passed_));
+        if (passed_.size() == out->rows) continue;
+        out->Keep(passed_, i + 1 == plan_.predicates.size() ? plan_.kept() : nullptr);
+      }
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(tested));
+      if (out->rows > 0) co_return true;
     }
   }
 
@@ -34,41 +38,30 @@ class Filter : public Operator {
   void Expect(uint64_t rows) override { input_->Expect(rows); }
 
  private:
-  absl::Status Test(Datum* row, size_t i) {
-    for (const Expr* predicate : plan_.predicates) {
-      GRAPHDB_ASSIGN_OR_RETURN(const Ternary truth,
-                               EvaluatePredicate(*predicate, row, context_.eval()));
-      if (truth != Ternary::kTrue) return absl::OkStatus();
-    }
-    keep_[i] = true;
-    return absl::OkStatus();
-  }
-
   const FilterNode& plan_;
   const std::unique_ptr<Operator> input_;
-  std::vector<bool> keep_;
+  Picks passed_;
 };
 
-class Project : public Operator {
+class Project : public ColumnOperator {
  public:
   Project(ExecutionContext& context, const ProjectNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
+      : ColumnOperator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
 
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    Batch rows;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&rows));
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    Columns rows;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->NextColumns(&rows));
     if (!more) co_return false;
     // Values of the batch before are the next operator's now.
     charge_.Clear();
     out->Reset(plan_.width);
-    for (size_t i = 0; i < rows.rows(); ++i) out->Add();
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, rows.rows(), [&](size_t i) {
-      absl::Status status = Fill(rows.row(i), out->row(i));
-      // A row that waits for a fetch must not keep values that are not charged.
-      if (!status.ok()) std::fill_n(out->row(i), plan_.width, Datum());
-      return status;
-    }));
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(rows.rows()));
+    for (size_t k = 0; k < plan_.exprs.size(); ++k) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await EvaluateColumn(context_, *plan_.exprs[k], rows, charge_,
+                                                         &(*out)[plan_.slots[k]]));
+    }
+    out->rows = rows.rows;
+    out->weights = std::move(rows.weights);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(rows.rows));
     co_return true;
   }
 
@@ -76,18 +69,6 @@ class Project : public Operator {
   void Expect(uint64_t rows) override { input_->Expect(rows); }
 
  private:
-  absl::Status Fill(Datum* from, Datum* to) {
-    size_t bytes = 0;
-    for (size_t k = 0; k < plan_.exprs.size(); ++k) {
-      GRAPHDB_ASSIGN_OR_RETURN(to[plan_.slots[k]],
-                               Evaluate(*plan_.exprs[k], from, context_.eval()));
-      bytes += to[plan_.slots[k]].MemoryBytes();
-      // Before the next column is made as well.
-      if (bytes > context_.limits().memory_bytes_max) break;
-    }
-    return charge_.Add(bytes);
-  }
-
   const ProjectNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge charge_;

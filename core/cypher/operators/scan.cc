@@ -29,15 +29,38 @@ class SingleRow : public Operator {
 
 class Argument : public Operator {
  public:
-  Argument(ExecutionContext& context, int id) : Operator(context), id_(id) {}
+  Argument(ExecutionContext& context, const ArgumentNode& plan) : Operator(context), plan_(plan) {}
+
   txn::AsyncOr<bool> Next(Batch* out) override {
-    if (std::exchange(done_, true) || context_.argument(id_)->empty()) co_return false;
-    *out = *context_.argument(id_);
-    co_return true;
+    if (std::exchange(done_, true)) co_return false;
+    if (const Batch* const rows = context_.argument(plan_.id).rows) {
+      *out = *rows;
+    } else {
+      Columns columns = CopyColumns();
+      MoveToRows(columns, out);
+    }
+    co_return !out->empty();
+  }
+
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    if (context_.argument(plan_.id).rows != nullptr) co_return co_await Operator::NextColumns(out);
+    if (std::exchange(done_, true)) co_return false;
+    *out = CopyColumns();
+    co_return out->rows > 0;
   }
 
  private:
-  const int id_;
+  Columns CopyColumns() const {
+    const Columns& given = *context_.argument(plan_.id).columns;
+    if (plan_.kept() == nullptr) return given;
+    Columns copy;
+    copy.Reset(given.slots.size());
+    copy.rows = given.rows;
+    for (const int slot : *plan_.kept()) copy[slot] = given[slot];
+    return copy;
+  }
+
+  const ArgumentNode& plan_;
   bool done_ = false;
 };
 
@@ -121,7 +144,11 @@ class NodeById : public Operator {
       ids.push_back(ids_[row_][at_++]);
       rows.push_back(row_);
     }
-    if (ids.empty()) co_return absl::OkStatus();
+    for (size_t i = 0; i < ids.size() && context_.image() != nullptr; ++i) {
+      if (context_.image()->Find(ids[i]) == image::kNoNumber) continue;
+      out->Add(rows_.row(rows[i]))[plan_.slot] = Datum::Node(context_.NodeById(ids[i]));
+    }
+    if (ids.empty() || context_.image() != nullptr) co_return absl::OkStatus();
     GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::optional<graph::Node>> nodes,
                                 co_await context_.transaction().GetNodes(ids));
     if (nodes.size() != ids.size()) co_return absl::InternalError("GetNodes: one answer per id");
@@ -151,7 +178,7 @@ std::unique_ptr<Operator> SingleRowNode::Open(ExecutionContext& context) const {
 std::string SingleRowNode::Describe() const { return "SingleRow"; }
 
 std::unique_ptr<Operator> ArgumentNode::Open(ExecutionContext& context) const {
-  return std::make_unique<Argument>(context, id);
+  return std::make_unique<Argument>(context, *this);
 }
 std::string ArgumentNode::Describe() const { return "Argument"; }
 

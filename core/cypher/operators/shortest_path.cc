@@ -320,10 +320,10 @@ class ShortestPath : public Operator {
     PathData path;
     path.nodes.push_back(row[plan_.from_slot].node());
     for (const Edge* edge : edges) {
-      const graph::Relationship& step = edge->record->relationship;
+      const Datum& value = relationships.emplace_back(ValueOf(context_, *edge, plan_.use));
+      const graph::Relationship& step = value.relationship()->relationship;
       const ElementId next = step.start == path.nodes.back()->node.id ? step.end : step.start;
-      relationships.push_back(Datum::Relationship(edge->record));
-      path.relationships.push_back(edge->record);
+      path.relationships.push_back(value.relationship());
       path.nodes.push_back(next == start_[0].to ? row[plan_.to_slot].node()
                                                 : context_.NodeById(next));
     }

@@ -82,7 +82,7 @@ class VarExpand : public VarHop {
       DatumList relationships;
       relationships.reserve(search_->length());
       for (const Edge* edge : search_->edges(trail)) {
-        relationships.push_back(ValueOf(*edge, plan_.use));
+        relationships.push_back(ValueOf(context_, *edge, plan_.use));
       }
       if (plan_.reversed) std::reverse(relationships.begin(), relationships.end());
       list = Datum::List(std::move(relationships));

@@ -74,7 +74,7 @@ class FeatureParser {
   }
 
  private:
-  std::vector<Step>& steps() { return in_background_ ? background_ : current_.steps; }
+  std::vector<ScenarioStep>& steps() { return in_background_ ? background_ : current_.steps; }
 
   void StartScenario(absl::string_view title) {
     in_background_ = false;
@@ -106,7 +106,7 @@ class FeatureParser {
       }
       Scenario expanded = current_;
       expanded.example = static_cast<int>(i);
-      for (Step& step : expanded.steps) {
+      for (ScenarioStep& step : expanded.steps) {
         step.text = absl::StrReplaceAll(step.text, values);
         step.doc = absl::StrReplaceAll(step.doc, values);
         for (auto& row : step.table) {
@@ -119,7 +119,7 @@ class FeatureParser {
 
   void AddStep(absl::string_view line) {
     const size_t space = line.find(' ');
-    Step step;
+    ScenarioStep step;
     step.text = std::string(absl::StripAsciiWhitespace(
         space == absl::string_view::npos ? line : line.substr(space + 1)));
     steps().push_back(std::move(step));
@@ -144,7 +144,7 @@ class FeatureParser {
   const std::vector<std::string> lines_;
   size_t at_ = 0;
   std::vector<Scenario> scenarios_;
-  std::vector<Step> background_;
+  std::vector<ScenarioStep> background_;
   Scenario current_;
   std::vector<std::string> tags_;
   std::vector<std::vector<std::string>> examples_;

@@ -13,7 +13,7 @@
 
 namespace graphdb::cypher {
 
-struct Step {
+struct ScenarioStep {
   std::string text;  // without Given, When, ...
   std::string doc;
   std::vector<std::vector<std::string>> table;
@@ -24,7 +24,7 @@ struct Scenario {
   int number = 0;   // of "[12] Name"
   int example = 0;  // 1-based line of an outline's examples, 0 of a plain scenario
   std::vector<std::string> tags;
-  std::vector<Step> steps;  // the background's first
+  std::vector<ScenarioStep> steps;  // the background's first
 };
 
 absl::StatusOr<std::vector<Scenario>> ParseFeature(absl::string_view text);

@@ -51,9 +51,19 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
   PrepareOptions prepare = options.prepare;
   const graph::Catalog catalog = graph.indexes.empty() ? graph::Catalog() : graph.Catalog();
   if (prepare.catalog == nullptr) prepare.catalog = &catalog;
-  GRAPHDB_ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan, Prepare(text, prepare));
+  GRAPHDB_ASSIGN_OR_RETURN(std::shared_ptr<const Plan> plan, Prepare(text, prepare));
   MemorySchema schema(graph);
   ExecuteOptions execute = options.execute;
+  if (options.image != nullptr && plan->may_use_image()) {
+    graph::Catalog of_image = *prepare.catalog;
+    of_image.of_image = options.statistics ? options.statistics : options.image->statistics;
+    prepare.catalog = &of_image;
+    GRAPHDB_ASSIGN_OR_RETURN(std::shared_ptr<const Plan> on_image, Prepare(text, prepare));
+    if (!on_image->Exceeds(*options.image)) {
+      plan = std::move(on_image);
+      execute.image = options.image;
+    }
+  }
   execute.schema = &schema;
   execute.run_transactions = [&graph](std::vector<InnerBody> bodies) {
     return RunInTurn(graph, std::move(bodies));
@@ -71,6 +81,7 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
   result.rows = std::move(sink.rows);
   result.summary = **summary;
   result.calls = transaction.counts;
+  if (execute.image != nullptr) result.plan_on_image = plan->Describe();
   return result;
 }
 

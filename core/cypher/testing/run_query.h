@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "core/cypher/query.h"
 #include "core/cypher/testing/memory_graph.h"
+#include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 
@@ -18,12 +19,15 @@ struct QueryResult {
   std::vector<DatumList> rows;
   QuerySummary summary;
   CallCounts calls;
+  std::string plan_on_image = {};  // empty if the statement has not used the image
 };
 
 struct RunOptions {
   PrepareOptions prepare;
   ExecuteOptions execute;
   DatumMap parameters;
+  image::ImageRef image;  // of the graph; if set, a statement that may use it does
+  std::shared_ptr<const graph::GraphStatistics> statistics;  // if set, in place of the image's
 };
 
 // Commits where the statement wrote; on an error the graph is as before. Unless the options

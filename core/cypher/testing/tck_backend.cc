@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/datum_proto.h"
+#include "core/cypher/testing/memory_image.h"
 #include "core/graph/proto_convert.h"
 
 namespace graphdb::cypher {
@@ -62,6 +63,11 @@ absl::Status MemoryBackend::Reset(const ProcedureRegistry* procedures) {
 absl::StatusOr<QueryResult> MemoryBackend::Run(const std::string& text,
                                                const DatumMap& parameters) {
   options_.parameters = parameters;
+  if (on_image_) {
+    GRAPHDB_ASSIGN_OR_RETURN(options_.image, ImageOf(graph_.state));
+    options_.prepare.limits.task_rows = options_.execute.limits.task_rows = 1;
+    RunTasksInTurn(1, &tasks_, &options_.execute);
+  }
   return RunQuery(graph_, text, options_);
 }
 

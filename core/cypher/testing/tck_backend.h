@@ -24,11 +24,15 @@ class TckBackend {
 
 class MemoryBackend final : public TckBackend {
  public:
+  // With `on_image`, a statement that may use an image does, and runs in tasks.
+  explicit MemoryBackend(bool on_image = false) : on_image_(on_image) {}
   absl::Status Reset(const ProcedureRegistry* procedures) override;
   absl::StatusOr<QueryResult> Run(const std::string& text, const DatumMap& parameters) override;
   absl::StatusOr<GraphState> State() override { return graph_.state; }
 
  private:
+  const bool on_image_;
+  int tasks_ = 0;
   MemoryGraph graph_;
   Random random_{1};
   RunOptions options_;

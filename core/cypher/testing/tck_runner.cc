@@ -131,7 +131,7 @@ class Runner {
 
   absl::Status Start() { return backend_.Reset(&procedures_); }
 
-  absl::Status Do(const Step& step) {
+  absl::Status Do(const ScenarioStep& step) {
     const std::string& text = step.text;
     if (text == "an empty graph" || text == "any graph") return absl::OkStatus();
     if (absl::StartsWith(text, "the ") && absl::EndsWith(text, " graph")) return NamedGraph(text);
@@ -162,14 +162,14 @@ class Runner {
     return backend_.Run(graphs_(name), parameters_).status();
   }
 
-  absl::Status Parameters(const Step& step) {
+  absl::Status Parameters(const ScenarioStep& step) {
     for (const auto& row : step.table) {
       GRAPHDB_ASSIGN_OR_RETURN(parameters_[row[0]], ParseTckValue(row[1]));
     }
     return absl::OkStatus();
   }
 
-  absl::Status DefineProcedure(const Step& step) {
+  absl::Status DefineProcedure(const ScenarioStep& step) {
     const std::string text = step.text.substr(25);
     const size_t open = text.find('(');
     const size_t arrow = text.find(") :: (");
@@ -222,7 +222,7 @@ class Runner {
         absl::StrCat("effects: ", absl::StrJoin(effects_, ", ", absl::PairFormatter(" "))));
   }
 
-  absl::Status CheckRows(const Step& step) {
+  absl::Status CheckRows(const ScenarioStep& step) {
     const bool sort_lists = absl::StrContains(step.text, "ignoring element order for lists");
     const bool ordered = absl::StrContains(step.text, "in order");
     if (step.table.empty() || step.table[0] != result_->columns) {
@@ -267,7 +267,7 @@ class Runner {
 absl::Status RunScenario(const Scenario& scenario, const NamedGraphs& graphs, TckBackend& backend) {
   Runner runner(graphs, backend);
   GRAPHDB_RETURN_IF_ERROR(runner.Start());
-  for (const Step& step : scenario.steps) {
+  for (const ScenarioStep& step : scenario.steps) {
     absl::Status status = runner.Do(step);
     if (!status.ok()) {
       return absl::Status(status.code(), absl::StrCat("[", step.text, "] ", status.message(),

@@ -76,6 +76,7 @@ struct CountSpec {
 struct ExpandCursor {
   bool more = false;              // set by each call
   std::vector<std::string> rest;  // private to the transaction
+  size_t given = 0;               // private to a reader that counts instead
 };
 
 struct ExpandSpec {

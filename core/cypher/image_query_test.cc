@@ -1,0 +1,211 @@
+// Statements on an image: their plans, their tasks, and images that lack something.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/cypher/testing/memory_image.h"
+#include "core/cypher/testing/run_query.h"
+
+namespace graphdb::cypher {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class ImageQueryTest : public testing::Test {
+ protected:
+  void Make(const std::string& text, size_t bytes_max = SIZE_MAX) {
+    ASSERT_TRUE(RunQuery(graph_, text).ok());
+    options_.image = *ImageOf(graph_.state, 6, bytes_max);
+  }
+  // The only row, or the error.
+  std::string Ask(const std::string& text) {
+    const absl::StatusOr<QueryResult> result = RunQuery(graph_, text, options_);
+    if (!result.ok()) return std::string(result.status().message());
+    last_ = *result;
+    return result->rows.size() == 1 ? Datum::List(result->rows[0]).ToString() : "not one row";
+  }
+  void UseTasks(uint64_t seed) {
+    options_.prepare.limits.task_rows = options_.execute.limits.task_rows = 4;
+    RunTasksInTurn(seed, &tasks_, &options_.execute);
+  }
+
+  MemoryGraph graph_;
+  RunOptions options_;
+  QueryResult last_;
+  int tasks_ = 0;
+};
+
+constexpr char kHub[] =
+    "CREATE (h:Hub) WITH h UNWIND range(1, 1000) AS i CREATE (h)-[:R]->(:Leaf {i: i})";
+
+TEST_F(ImageQueryTest, PathsAreCountedWithoutBeingListed) {
+  Make(kHub);
+  int yields = 0;
+  options_.execute.yield = [&yields]() -> Task<absl::Status> {
+    ++yields;
+    co_return absl::OkStatus();
+  };
+  EXPECT_EQ(Ask("MATCH (h:Hub)-->() MATCH (h)-->() MATCH (h)-->() MATCH (h)-->() RETURN count(*)"),
+            "[1000000000000]");
+  EXPECT_EQ(Ask("MATCH (:Leaf)<-[:R]-()-[:R]->(:Leaf) RETURN count(*)"), "[999000]");
+  EXPECT_LT(yields, 5);
+}
+
+TEST_F(ImageQueryTest, ACountThatOverflowsIsAnError) {
+  Make(kHub);
+  std::string text = "MATCH (h:Hub)";
+  for (int i = 0; i < 7; ++i) text += " MATCH (h)-->()";
+  EXPECT_THAT(Ask(text + " RETURN count(*)"), HasSubstr("more than 64 bits"));
+}
+
+TEST_F(ImageQueryTest, ASumOfFloatsDoesNotDependOnTheOrderOfTheTasks) {
+  Make("UNWIND range(1, 2000) AS i CREATE (:N {x: (1 - i % 2 * 2) * 1.1 ^ (i % 300) / 3})");
+  std::set<std::string> answers;
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    UseTasks(seed);
+    answers.insert(Ask("MATCH (n:N) RETURN sum(n.x), stDev(n.x), collect(n.x)[700]"));
+  }
+  EXPECT_EQ(answers.size(), 1u);
+  EXPECT_GT(tasks_, 100);
+}
+
+TEST_F(ImageQueryTest, AnErrorInATaskIsThatOfTheFirstRow) {
+  Make(
+      "UNWIND range(1, 2000) AS i CREATE (:N {x: CASE i WHEN 100 THEN 'a' WHEN 1900 THEN 0 ELSE 1 "
+      "END})");
+  const std::string text = "MATCH (n:N) RETURN sum(1 / n.x)";
+  const std::string expected = Ask(text);
+  EXPECT_THAT(expected, HasSubstr("a string"));
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    UseTasks(seed);
+    EXPECT_EQ(Ask(text), expected);
+  }
+  EXPECT_GT(tasks_, 0);
+}
+
+TEST_F(ImageQueryTest, TasksStayWithinTheMemoryOfTheStatement) {
+  Make(kHub);
+  UseTasks(1);
+  options_.execute.limits.memory_bytes_max = 1u << 20;
+  EXPECT_THAT(Ask("MATCH (a:Leaf), (b:Leaf) RETURN size(collect(a.i + b.i))"),
+              HasSubstr("memory_bytes_max"));
+  // Each task alone has nearly all of the groups.
+  EXPECT_EQ(Ask("MATCH (a:Leaf), (b:Leaf) WITH b.i AS i, count(*) AS n RETURN sum(n)"),
+            "[1000000]");
+  EXPECT_LE(last_.summary.memory_bytes_peak, 1u << 20);
+}
+
+TEST_F(ImageQueryTest, ADroppedColumnIsReadFromTheShards) {
+  Make(absl::StrCat("UNWIND range(1, 200) AS i CREATE (:N {i: i, text: '", std::string(1000, 'x'),
+                    "' + i})"),
+       /*bytes_max=*/20'000);
+  EXPECT_LE(options_.image->bytes(), 20'000u);
+  UseTasks(1);
+  EXPECT_EQ(Ask("MATCH (n:N) RETURN sum(n.i)"), "[20100]");
+  EXPECT_EQ(last_.calls.get_nodes, 0);
+  EXPECT_EQ(Ask("MATCH (n:N) WHERE n.text ENDS WITH 'x7' RETURN sum(n.i), max(size(keys(n)))"),
+            "[7, 2]");
+  EXPECT_GT(last_.calls.get_nodes, 0);
+}
+
+TEST_F(ImageQueryTest, AValueAboveTheLimitIsReadFromTheShards) {
+  options_.parameters["longest"] = Datum::String(std::string(image::kValueBytesMax, 'x'));
+  Make("CREATE ()");
+  ASSERT_TRUE(RunQuery(graph_,
+                       "CREATE (:N {fits: $longest, long: $longest + 'x'})"
+                       "-[:R {long: $longest + 'x'}]->()",
+                       options_)
+                  .ok());
+  options_.image = *ImageOf(graph_.state);
+  EXPECT_EQ(Ask("MATCH (n:N) RETURN n.fits = $longest"), "[true]");
+  EXPECT_EQ(last_.calls.get_nodes, 0);
+  EXPECT_EQ(Ask("MATCH (n:N)-[:R]->() RETURN size(n.long)"), "[65536]");
+  EXPECT_THAT(last_.plan_on_image, HasSubstr("CachedExpand"));
+  EXPECT_EQ(Ask("MATCH ()-[r:R]->() RETURN size(r.long)"), "[65536]");
+  EXPECT_EQ(last_.plan_on_image, "");
+}
+
+TEST_F(ImageQueryTest, KeysAboveTheLimitAreReadFromTheShards) {
+  graph::Node& node = graph_.state.nodes[ElementId(1)];
+  node.id = ElementId(1);
+  for (size_t i = 0; i <= image::kColumnsMax; ++i) {
+    node.properties[absl::StrCat("k", 10'000 + i)] = graph::Value::Integer(1);
+  }
+  options_.image = *ImageOf(graph_.state);
+  EXPECT_EQ(Ask("MATCH (n) RETURN n.k10000"), "[1]");
+  EXPECT_EQ(last_.calls.get_nodes, 0);
+  EXPECT_EQ(Ask("MATCH (n) RETURN n.k14096, size(keys(n))"), "[1, 4097]");
+}
+
+TEST_F(ImageQueryTest, AGraphAboveALimitHasNoImage) {
+  Make(kHub);
+  EXPECT_THAT(ImageOf(graph_.state, 6, 10'000).status().message(), HasSubstr("query.read_cache"));
+  GraphState labels;
+  GraphState types = graph_.state;
+  const ElementId hub = types.nodes.begin()->first;
+  for (uint64_t id = 10'000; id <= 10'000 + image::kLabelSetsMax; ++id) {
+    labels.nodes[ElementId(id)] = {ElementId(id), {absl::StrCat("L", id)}, {}};
+    types.relationships[RelationshipId(id)] = {
+        RelationshipId(id), absl::StrCat("T", id), hub, hub, {}};
+  }
+  EXPECT_THAT(ImageOf(labels).status().message(), HasSubstr("read_cache.label_sets_max"));
+  EXPECT_THAT(ImageOf(types).status().message(), HasSubstr("read_cache.types_max"));
+  graph_.state.nodes.erase(hub);
+  EXPECT_THAT(ImageOf(graph_.state).status().message(), HasSubstr("shard repair"));
+}
+
+TEST_F(ImageQueryTest, AnEditLeavesTheImageBeforeItAsItWas) {
+  Make(kHub);
+  const GraphState before = graph_.state;
+  ASSERT_TRUE(
+      RunQuery(graph_, "MATCH (n:Leaf) WHERE n.i <= 2 SET n.i = 0 WITH n LIMIT 1 DETACH DELETE n")
+          .ok());
+  const image::ImageRef after = *EditImage(options_.image, before, graph_.state);
+  const std::string text = "MATCH (:Hub)-->(n) RETURN count(*), min(n.i)";
+  EXPECT_EQ(Ask(text), "[1000, 1]");
+  EXPECT_EQ(&after->nodes.blocks()[5], &options_.image->nodes.blocks()[5]);
+  options_.image = after;
+  EXPECT_EQ(Ask(text), "[999, 0]");
+}
+
+TEST_F(ImageQueryTest, TheOrderOfHopsFollowsDegreesAndValues) {
+  Make(
+      "UNWIND range(0, 999) AS i CREATE (:A {kind: i % 2, name: i})-[:R]->"
+      "(:B {kind: i % 2, name: i})");
+  Ask("MATCH (a:A {kind: 1})-[:R]->(b:B {name: 7}) RETURN a.name");
+  EXPECT_THAT(last_.plan_on_image, HasSubstr("CachedScan :B"));
+  Ask("PROFILE MATCH (a:A {name: 7})-[:R]->(b:B {kind: 1}) RETURN a.name");
+  EXPECT_THAT(last_.plan_on_image, HasSubstr("CachedScan :A"));
+  Ask("PROFILE MATCH (a:A)-[:R]->(b:B) WHERE a.name < 250 RETURN count(*)");
+  for (const OperatorProfile& step : last_.summary.profile) {
+    EXPECT_NEAR(step.estimated_rows, step.rows, 1) << step.name;
+  }
+}
+
+TEST_F(ImageQueryTest, AnEqualityBetweenPatternsIsAHashJoin) {
+  Make(kHub);
+  EXPECT_EQ(Ask("MATCH (a:Leaf), (b:Leaf) WHERE a.i * 2.0 = b.i RETURN count(*)"), "[500]");
+  EXPECT_THAT(last_.plan_on_image, HasSubstr("HashJoin"));
+}
+
+TEST_F(ImageQueryTest, ALimitOrARandomNumberSeesEveryRow) {
+  Make(kHub);
+  Random random(1);
+  options_.execute.random = &random;
+  EXPECT_EQ(Ask("MATCH (h:Hub)-->() WITH h LIMIT 10 RETURN count(*)"), "[10]");
+  EXPECT_THAT(last_.plan_on_image, Not(HasSubstr("counted")));
+  EXPECT_EQ(Ask("MATCH (h:Hub)-->() WITH rand() AS r RETURN count(DISTINCT r)"), "[1000]");
+}
+
+TEST_F(ImageQueryTest, APatternMayBeTheOperandOfNotInAProjection) {
+  Make(kHub);
+  EXPECT_EQ(Ask("MATCH (h:Hub) RETURN NOT (h)-->(), not((h)<--()), false OR (h)--()"),
+            "[false, true, true]");
+}
+
+}  // namespace
+}  // namespace graphdb::cypher

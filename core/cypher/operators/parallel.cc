@@ -1,0 +1,223 @@
+#include "core/cypher/operators/parallel.h"
+
+#include <algorithm>
+#include <cmath>
+#include <coroutine>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/operators/hash_join.h"
+
+namespace graphdb::cypher {
+namespace {
+
+constexpr size_t kTasksMax = 64;
+// A task's memory is reserved after each step, so a step ends when it has taken this much.
+constexpr size_t kStepBytesMax = 4u << 20;
+
+using Wave = std::vector<Columns>;
+
+// Gives a range of the rows of a wave.
+class Replay : public ColumnOperator {
+ public:
+  Replay(ExecutionContext& context, const Wave& wave, size_t begin, size_t end)
+      : ColumnOperator(context), wave_(wave), row_(begin), left_(end - begin) {}
+
+  txn::AsyncOr<bool> NextColumns(Columns* out) override {
+    if (left_ == 0) co_return false;
+    while (row_ >= wave_[batch_].rows) row_ -= wave_[batch_++].rows;
+    const Columns& from = wave_[batch_];
+    const size_t count = std::min(left_, from.rows - row_);
+    if (count == from.rows) {
+      *out = from;
+    } else {
+      out->Reset(from.slots.size());
+      out->Append(from, RowRange(row_, row_ + count));
+    }
+    row_ += count;
+    left_ -= count;
+    co_return true;
+  }
+
+ private:
+  const Wave& wave_;
+  size_t batch_ = 0;
+  size_t row_;  // from the beginning of that batch
+  size_t left_;
+};
+
+Task<absl::Status> AddAll(std::unique_ptr<Operator> input, RowConsumer& consumer) {
+  for (Columns rows;;) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input->NextColumns(&rows));
+    if (!more) co_return absl::OkStatus();
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await consumer.Add(rows));
+  }
+}
+
+std::unique_ptr<Operator> OpenOnRange(ExecutionContext& context, const ConsumerNode& plan,
+                                      const Wave& wave, size_t begin, size_t end) {
+  context.substitute = {plan.split, std::make_unique<Replay>(context, wave, begin, end)};
+  return plan.OpenChild(context);
+}
+
+// A coroutine that its owner resumes, and that suspends when its time slice is over.
+class RangeTask : public ParallelTask {
+ public:
+  RangeTask(ExecutionContext& statement, const ConsumerNode& plan, const RowConsumer& whole,
+            const Wave& wave, size_t begin, size_t end)
+      : statement_(statement),
+        reserved_(statement),
+        context_(statement, Options()),
+        part_(whole.NewPart(context_)),
+        run_(Run(OpenOnRange(context_, plan, wave, begin, end))),
+        suspended_(run_.await_suspend(std::noop_coroutine())) {}
+
+  bool Step() override {
+    std::exchange(suspended_, nullptr).resume();
+    return status_.has_value();
+  }
+
+  absl::Status AfterStep() override {
+    GRAPHDB_RETURN_IF_ERROR(status_.value_or(absl::OkStatus()));
+    reserved_.Clear();
+    return reserved_.Add(context_.memory_used());
+  }
+
+  // The memory of the part passes to `whole`, which charges for it.
+  Task<absl::Status> JoinInto(RowConsumer& whole) {
+    statement_.AddProfile(context_);
+    reserved_.Clear();
+    return whole.Join(*part_);
+  }
+
+ private:
+  struct Suspension {
+    bool await_ready() const { return false; }
+    void await_suspend(std::coroutine_handle<> coroutine) const { *handle = coroutine; }
+    void await_resume() const {}
+
+    std::coroutine_handle<>* handle;
+  };
+
+  ExecuteOptions Options() {
+    const ExecuteOptions& given = statement_.options();
+    ExecuteOptions options;
+    options.limits = given.limits;
+    options.limits.yield_rows = UINT32_MAX;
+    options.building_bytes_max = kStepBytesMax;
+    options.image = given.image;
+    options.clock = given.clock;
+    options.unix_ms = given.unix_ms;
+    options.hold_memory = [this](size_t bytes) {
+      return bytes <= reserved_.bytes() + 4 * kStepBytesMax
+                 ? absl::OkStatus()
+                 : absl::ResourceExhaustedError("a task has taken too much memory at once");
+    };
+    options.yield_now = [this, &given] {
+      return context_.memory_used() > reserved_.bytes() + kStepBytesMax || given.slice_is_over();
+    };
+    options.yield = [this] { return Suspend(); };
+    return options;
+  }
+
+  Task<absl::Status> Suspend() {
+    const Suspension suspension{&suspended_};
+    co_await suspension;
+    co_return absl::OkStatus();
+  }
+
+  Task<bool> Run(std::unique_ptr<Operator> input) {
+    status_ = co_await AddAll(std::move(input), *part_);
+    co_return true;
+  }
+
+  ExecutionContext& statement_;
+  MemoryCharge reserved_;  // at the statement
+  ExecutionContext context_;
+  const std::unique_ptr<RowConsumer> part_;
+  std::optional<absl::Status> status_;
+  Task<bool> run_;
+  std::coroutine_handle<> suspended_;
+};
+
+// Builds the tables of the hash joins above the split, so that the tasks share them.
+Task<absl::Status> BuildJoinTables(ExecutionContext& context, const ConsumerNode& plan) {
+  for (std::vector<const PlanNode*> open = {plan.children[0].get()}; !open.empty();) {
+    const PlanNode* const node = open.back();
+    open.pop_back();
+    if (node == plan.split) continue;
+    if (const auto* const join = dynamic_cast<const HashJoinNode*>(node)) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await BuildJoinTable(context, *join));
+    }
+    for (const PlanPtr& child : node->children) open.push_back(child.get());
+  }
+  co_return absl::OkStatus();
+}
+
+// Joining takes time for each task, so their number grows more slowly than the work.
+size_t TasksFor(const ExecutionContext& context, const ConsumerNode& plan, size_t rows) {
+  const double work = static_cast<double>(rows) * plan.work_per_row;
+  const double tasks = std::min<double>(std::sqrt(work / context.limits().task_rows), kTasksMax);
+  return std::min(rows, static_cast<size_t>(tasks) / 2 * 2);
+}
+
+// Returns false if it has added nothing, because a task has failed.
+txn::AsyncOr<bool> AddInParallel(ExecutionContext& context, const ConsumerNode& plan,
+                                 RowConsumer& consumer, const Wave& wave, size_t rows) {
+  const size_t count = TasksFor(context, plan, rows);
+  if (count < 2) co_return false;
+  absl::Status status = co_await BuildJoinTables(context, plan);
+  std::vector<std::unique_ptr<RangeTask>> tasks;
+  std::vector<ParallelTask*> steps;
+  for (size_t i = 0; i < count && status.ok(); ++i) {
+    tasks.push_back(std::make_unique<RangeTask>(context, plan, consumer, wave, rows * i / count,
+                                                rows * (i + 1) / count));
+    steps.push_back(tasks.back().get());
+  }
+  if (status.ok()) status = co_await context.options().run_parallel(std::move(steps));
+  if (!status.ok() && !GRAPHDB_MUTANT("query.failed-task-is-repeated")) {
+    GRAPHDB_COVER("query.tasks_failed");
+    // This leaves the event loop before the tasks are freed, and ends a stopped statement.
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await context.Work(context.limits().yield_rows));
+    co_return false;
+  }
+  GRAPHDB_COVER("query.ran_in_parallel");
+  for (std::unique_ptr<RangeTask>& task : tasks) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await task->JoinInto(consumer));
+    task.reset();
+  }
+  co_return true;
+}
+
+}  // namespace
+
+Task<absl::Status> Consume(ExecutionContext& context, const ConsumerNode& plan,
+                           std::unique_ptr<Operator> input, RowConsumer& consumer) {
+  if (input == nullptr && !context.options().run_parallel) input = plan.OpenChild(context);
+  if (input != nullptr) co_return co_await AddAll(std::move(input), consumer);
+  const std::unique_ptr<Operator> source = plan.split->OpenMeasured(context);
+  for (bool more = true; more;) {
+    MemoryCharge charge(context);
+    Wave wave;
+    size_t rows = 0;
+    while (charge.bytes() <= context.buffer_bytes()) {
+      Columns batch;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await source->NextColumns(&batch));
+      if (!more) break;
+      GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(batch.MemoryBytes()));
+      rows += wave.emplace_back(std::move(batch)).rows;
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool added,
+                                co_await AddInParallel(context, plan, consumer, wave, rows));
+    if (added) continue;
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        co_await AddAll(OpenOnRange(context, plan, wave, 0, rows), consumer));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,466 @@
+// The join order of a pattern on an image. The unit of cost is one row through one hop.
+//
+// Where equal rows are only counted, a step passes on fewer rows than it has matches, because the
+// nodes that nothing reads any more no longer tell rows apart. The cost follows the rows that flow.
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "core/cypher/planner_pattern.h"
+
+namespace graphdb::cypher {
+namespace {
+
+constexpr double kListCost = 2;  // of finding a node's list
+constexpr double kMissCost = 4;  // of reading memory that is not in the processor's cache
+constexpr double kCachedNodes = 20'000;
+constexpr double kProbeCost = 4;
+constexpr double kMarkTestCost = 0.3;
+constexpr double kScanCost = 0.3;
+constexpr double kTestCost = 1;
+constexpr double kPatternTestCost = 8;
+constexpr double kHashCost = 4;
+constexpr double kTrailCost = 50;
+constexpr double kShardCallCost = 20'000;
+constexpr double kShardNodeCost = 600;
+
+constexpr double kUnknownValues = 100;  // that a property without statistics has
+constexpr double kBoundShare = 0.3;
+constexpr double kPrefixShare = 0.05;
+constexpr double kFewNodes = 10;
+constexpr double kHashedRowsMax = 50'000;
+constexpr double kRowsLeast = 1e-3;  // so that the orders of an empty result still differ
+constexpr size_t kOrdersKept = 24;   // of each length
+constexpr size_t kNodesMax = 24;     // of a pattern for which more than one order is kept
+constexpr size_t kStartsComparedMax = 32;
+
+using Kind = NodeTest::Kind;
+
+// What does not depend on the order.
+struct Facts {
+  Facts(const Pattern& of, const std::set<int>& bound_before, const Statistics& known)
+      : pattern(of), outer(bound_before), statistics(known), avoids_scan(ScansToAvoid(of, outer)) {
+    for (const PatternNode& node : pattern.nodes) labels.push_back(RarestLabel(node, statistics));
+    likely = labels;
+    hops_of.resize(labels.size());
+    for (size_t i = 0; i < pattern.hops.size(); ++i) {
+      const PatternHop& hop = pattern.hops[i];
+      for (const bool left : {true, false}) {
+        const size_t node = left ? hop.left : hop.right;
+        hops_of[node].push_back(i);
+        if (!labels[node].empty() || hop.relationship->min == 0 || labels.size() > kNodesMax) {
+          continue;
+        }
+        std::string label =
+            statistics.LikelyLabel(hop.relationship->types, DirectionFrom(*hop.relationship, left));
+        if (statistics.Nodes(label) < Count(node)) likely[node] = std::move(label);
+      }
+    }
+    for (size_t i = 0; i < pattern.conjuncts.size(); ++i) {
+      for (const int slot : pattern.conjuncts[i].needs) conjuncts_of[slot].push_back(i);
+    }
+  }
+
+  double Count(size_t node) const { return statistics.Nodes(likely[node]); }
+
+  double ShareOf(size_t node, const NodeTest& test) const {
+    const graph::ValueStatistics* const values = statistics.Values(likely[node], test.property);
+    const double present = values != nullptr ? std::min(1.0, values->nodes / Count(node)) : 1;
+    if (test.kind == Kind::kExists) return present;
+    if (test.kind == Kind::kPrefix) return present * kPrefixShare;
+    if (test.kind == Kind::kEqual || test.kind == Kind::kIn) {
+      const double distinct = values != nullptr ? values->distinct : kUnknownValues;
+      return present * std::min(1.0, ItemsOf(test) / distinct);
+    }
+    if (values == nullptr || !values->range.has_value() || !test.value->literal.is_number()) {
+      return present * kBoundShare;
+    }
+    const auto [low, high] = *values->range;
+    const double below = (test.value->literal.number() - low) / (high - low);
+    if (!std::isfinite(below)) return present * kBoundShare;
+    return present * std::clamp(test.kind == Kind::kUpper ? below : 1 - below, 0.01, 1.0);
+  }
+
+  const Pattern& pattern;
+  const std::set<int>& outer;
+  const Statistics& statistics;
+  const std::vector<bool> avoids_scan;
+  std::vector<std::string> labels;  // the rarest one that each node is tested for
+  std::vector<std::string> likely;  // or else the one that its hops suggest
+  std::vector<std::vector<size_t>> hops_of;
+  std::map<int, std::vector<size_t>> conjuncts_of;  // by the slots that they need
+};
+
+// The beginning of an order.
+class ImageOrder {
+ public:
+  using Progress = std::vector<bool>;  // the nodes that are reached, then the hops that are walked
+
+  ImageOrder(const Facts& facts, double rows)
+      : facts_(&facts), walked_(pattern().hops.size()), met_(walked_), rows_(rows), flows_{rows} {}
+
+  double rank() const { return cost_ + flows_.back(); }
+  std::vector<Step>& steps() { return steps_; }
+  Progress progress() const {
+    Progress done;
+    for (size_t node = 0; node < pattern().nodes.size(); ++node) done.push_back(IsReached(node));
+    done.insert(done.end(), walked_.begin(), walked_.end());
+    return done;
+  }
+  std::optional<size_t> FirstUnwalked() const {
+    const auto hop = std::find(walked_.begin(), walked_.end(), false);
+    return hop == walked_.end() ? std::nullopt : std::optional<size_t>(hop - walked_.begin());
+  }
+
+  // The steps that may come next, with their estimates before any combination.
+  std::vector<Step> Candidates() const {
+    std::vector<Step> steps;
+    for (size_t i = 0; i < walked_.size(); ++i) {
+      const PatternHop& hop = pattern().hops[i];
+      if (walked_[i]) continue;
+      if (!hop.relationship->variable_length && IsBound(hop.relationship->slot)) {
+        return {Unchanged(Step::Kind::kEndpoints, i)};
+      }
+      if (!hop.known || !AreBound(hop.needs)) continue;
+      if (IsReached(hop.left)) steps.push_back(Hop(i, true));
+      if (IsReached(hop.right) && !IsReached(hop.left)) steps.push_back(Hop(i, false));
+    }
+    const bool must_start = steps.empty();
+    size_t compared = 0;
+    for (size_t node = 0; node < pattern().nodes.size(); ++node) {
+      const PatternNode& start = pattern().nodes[node];
+      if (IsReached(node) || (!must_start && !IsTested(start))) continue;
+      if (++compared > kStartsComparedMax && start.ids.empty()) continue;
+      Step step = Start(node);
+      // Beside bound nodes it is a cartesian product, which is too risky with many nodes.
+      if (must_start || step.rows <= rows_ * kFewNodes) steps.push_back(std::move(step));
+    }
+    return steps;
+  }
+
+  void Take(Step step) {
+    const double flow_before = flows_.back();
+    const size_t number = flows_.size();
+    std::vector<int> slots;
+    if (step.kind == Step::Kind::kStart) {
+      slots = {pattern().nodes[step.index].slot};
+    } else {
+      const PatternHop& hop = pattern().hops[step.index];
+      walked_[step.index] = true;
+      slots = {hop.relationship->slot, pattern().nodes[hop.left].slot,
+               pattern().nodes[hop.right].slot};
+    }
+    if (step.meets.has_value()) met_[*step.meets] = true;
+    std::erase_if(slots, [this](int slot) { return IsBound(slot); });
+    for (const int slot : slots) bound_at_[slot] = number;
+    const double tests = CostOfTests(slots);
+    step.cost += tests * step.flow * std::clamp(step.made / step.rows, 1.0, kRowsMax);
+    if (pattern().counted_except.has_value() && pattern().nodes.size() <= kNodesMax) {
+      Collapse(flow_before, tests > 0, &step);
+    }
+    step.made = std::min(step.made, kRowsMax);
+    rows_ = std::clamp(step.rows, kRowsLeast, kRowsMax);
+    step.rows = std::max(rows_, 1.0);
+    flows_.push_back(std::clamp(step.flow, kRowsLeast, kRowsMax));
+    cost_ += step.cost;
+    steps_.push_back(std::move(step));
+  }
+
+ private:
+  const Pattern& pattern() const { return facts_->pattern; }
+  const Statistics& statistics() const { return facts_->statistics; }
+  bool IsBound(int slot) const { return facts_->outer.contains(slot) || bound_at_.contains(slot); }
+  bool IsReached(size_t node) const { return IsBound(pattern().nodes[node].slot); }
+  bool AreBound(const std::set<int>& slots) const {
+    return std::all_of(slots.begin(), slots.end(), [this](int slot) { return IsBound(slot); });
+  }
+  absl::Span<const size_t> ConjunctsOf(int slot) const {
+    const auto known = facts_->conjuncts_of.find(slot);
+    return known == facts_->conjuncts_of.end() ? absl::Span<const size_t>() : known->second;
+  }
+  bool IsTested(const PatternNode& node) const {
+    return ConjunctsOf(node.slot).size() > node.label_conjuncts.size();
+  }
+
+  Step Unchanged(Step::Kind kind, size_t index) const {
+    Step step;
+    step.kind = kind;
+    step.index = index;
+    step.made = step.rows = rows_;
+    step.flow = step.cost = flows_.back();
+    return step;
+  }
+
+  // Of the nodes with its label, once the node is bound too.
+  double ShareOf(size_t node) const {
+    const PatternNode& own = pattern().nodes[node];
+    const double count = facts_->Count(node);
+    double share = 1;
+    for (const NodeTest& test : own.tests) {
+      if (AreBound(test.needs)) share *= facts_->ShareOf(node, test);
+    }
+    for (const NodeTest& test : own.ids) share *= AreBound(test.needs) ? ItemsOf(test) / count : 1;
+    for (const size_t i : ConjunctsOf(own.slot)) {
+      const Conjunct& conjunct = pattern().conjuncts[i];
+      const bool ready = std::all_of(conjunct.needs.begin(), conjunct.needs.end(),
+                                     [&](int slot) { return slot == own.slot || IsBound(slot); });
+      if (conjunct.alternatives == 0 || !ready) continue;
+      share *= std::min(1.0, static_cast<double>(conjunct.alternatives) /
+                                 std::min(count, kUnknownValues * kFewNodes));
+    }
+    return std::clamp(share, 1 / count, 1.0);
+  }
+
+  Step Start(size_t node) const {
+    const PatternNode& own = pattern().nodes[node];
+    const double flow = flows_.back();
+    const double scanned = statistics().Nodes(facts_->labels[node]);
+    const double found = facts_->Count(node) * ShareOf(node);
+    const auto are_bound = [this](const std::set<int>& slots) { return AreBound(slots); };
+    Step step = Unchanged(Step::Kind::kStart, node);
+    step.access = BestAccess(own, facts_->labels[node], flow, are_bound, statistics(), true);
+    step.made = rows_ * found;
+    step.rows = step.made;
+    step.flow = flow * found;
+    if (step.access.id != nullptr) {
+      step.cost = step.flow * kTrailCost;
+      return step;
+    }
+    // Only an equality is joined by hash. Any other condition is tested on each pair.
+    bool is_joined = false;
+    double constant_share = 1;
+    for (const NodeTest& test : own.tests) {
+      is_joined = is_joined || (test.kind == Kind::kEqual && AreBound(test.needs));
+      if (test.needs.empty()) constant_share *= facts_->ShareOf(node, test);
+    }
+    const double pairs = is_joined ? step.flow : flow * scanned * constant_share;
+    step.cost = scanned * (kScanCost + (own.tests.empty() ? 0 : kTestCost)) + pairs * kTestCost +
+                (flow > 1 ? (scanned * constant_share + flow) * kHashCost : 0);
+    const double by_index = kShardCallCost + (flow + step.flow) * kShardNodeCost;
+    if (step.access.indexed && by_index < step.cost) {
+      step.cost = by_index;
+      return step;
+    }
+    step.access = Access();
+    step.access.of_image = true;
+    step.access.found = found;
+    if (facts_->avoids_scan[node]) step.cost += kAvoidedCost;
+    return step;
+  }
+
+  // The expected relationships of a bound node, to any node or to one with the label of `to`.
+  double Degree(size_t hop, bool from_left, bool to_label) const {
+    const PatternHop& own = pattern().hops[hop];
+    const size_t from = from_left ? own.left : own.right;
+    const std::vector<std::string>& types = own.relationship->types;
+    const graph::Direction direction = DirectionFrom(*own.relationship, from_left);
+    const std::string to = to_label ? facts_->likely[from_left ? own.right : own.left] : "";
+    const double degree =
+        statistics().Hops(facts_->likely[from], types, direction, to) / facts_->Count(from);
+    for (const size_t i : facts_->hops_of[from]) {
+      const PatternHop& before = pattern().hops[i];
+      if (walked_[i] && before.relationship->types == types &&
+          DirectionFrom(*before.relationship, before.left == from) == direction) {
+        return degree * statistics().Skew(facts_->likely[from], types, direction);
+      }
+    }
+    return degree;
+  }
+
+  Step Hop(size_t i, bool from_left) const {
+    const PatternHop& hop = pattern().hops[i];
+    const size_t far = from_left ? hop.right : hop.left;
+    const double flow = flows_.back();
+    double listed = Degree(i, from_left, false);
+    double fan = Degree(i, from_left, true);
+    Step step = Unchanged(Step::Kind::kHop, i);
+    step.from_left = from_left;
+    step.cost = flow * (IsReached(far) ? kProbeCost : kListCost + listed);
+    if (!IsReached(far)) step.cost += flow * Misses(hop, from_left, fan) * kMissCost;
+    if (hop.relationship->variable_length) {
+      const std::vector<std::string>& types = hop.relationship->types;
+      const graph::Direction direction = DirectionFrom(*hop.relationship, from_left);
+      const std::string label = statistics().LikelyLabel(types, direction);
+      const double onward =
+          statistics().Hops(label, types, direction, label) / statistics().Nodes(label);
+      fan = listed = PathsOf(*hop.relationship, listed, onward);
+      step.cost = flow * kTrailCost * (1 + (IsReached(far) ? 2 * std::sqrt(listed) : listed));
+    }
+    if (IsReached(far)) fan /= facts_->Count(far);
+    const double share = IsReached(far) ? 1 : ShareOf(far);
+    step.made = rows_ * fan;
+    step.rows = std::max(step.made * share, kRowsLeast);
+    step.flow = met_[i] ? flow : flow * fan * share;
+    if (!IsReached(far) && !hop.relationship->variable_length) Meet(far, listed, &step);
+    return step;
+  }
+
+  // A scan reads lists in their order, and relationships are numbered by their start nodes.
+  double Misses(const PatternHop& hop, bool from_left, double fan) const {
+    const size_t from = from_left ? hop.left : hop.right;
+    const bool in_order =
+        !steps_.empty() && steps_[0].kind == Step::Kind::kStart && steps_[0].index == from;
+    const int slot = hop.relationship->slot;
+    const bool reads_values =
+        !ConjunctsOf(slot).empty() ||
+        (pattern().counted_except.has_value() && pattern().counted_except->contains(slot));
+    const bool outgoing =
+        DirectionFrom(*hop.relationship, from_left) == graph::Direction::kOutgoing;
+    return (in_order || facts_->Count(from) < kCachedNodes ? 0 : 1) +
+           (reads_values && !outgoing ? fan : 0);
+  }
+
+  // Intersects with the shortest list of a later hop from a bound node to `far`.
+  void Meet(size_t far, double listed, Step* step) const {
+    double shortest = kRowsMax;
+    for (const size_t i : facts_->hops_of[far]) {
+      const PatternHop& hop = pattern().hops[i];
+      const bool from_left = hop.right == far;
+      if (i == step->index || walked_[i] || hop.relationship->variable_length ||
+          !IsReached(from_left ? hop.left : hop.right) || Degree(i, from_left, true) >= shortest) {
+        continue;
+      }
+      shortest = Degree(i, from_left, true);
+      step->meets = i;
+    }
+    if (!step->meets.has_value()) return;
+    step->flow *= std::min(1.0, shortest / facts_->Count(far));
+    step->cost = step->flow + flows_.back() * (2 * kListCost + std::min(listed * kMarkTestCost,
+                                                                        shortest * kProbeCost));
+  }
+
+  // For each row, of the conditions that binding `slots` has made ready.
+  double CostOfTests(const std::vector<int>& slots) const {
+    double cost = 0;
+    for (const int slot : slots) {
+      for (const size_t i : ConjunctsOf(slot)) {
+        const Conjunct& conjunct = pattern().conjuncts[i];
+        if (conjunct.expr->kind == ExprKind::kHasLabels || !AreBound(conjunct.needs)) continue;
+        cost += NeedsPlan(*conjunct.expr) ? kPatternTestCost : kTestCost;
+      }
+    }
+    return cost;
+  }
+
+  bool IsReadLater(int slot) const {
+    const absl::Span<const size_t> own = ConjunctsOf(slot);
+    return pattern().counted_except->contains(slot) ||
+           std::any_of(own.begin(), own.end(), [this](size_t i) {
+             return pattern().conjuncts[i].needs_all || !AreBound(pattern().conjuncts[i].needs);
+           });
+  }
+
+  // Lowers the flow of a step that has just been taken to the rows that still differ.
+  void Collapse(double flow_before, bool has_tests, Step* step) const {
+    size_t newest = 0;          // the last step that has bound something that is still read
+    double values = flows_[0];  // that those can have together
+    const auto note = [&](int slot, double count) {
+      const auto at = bound_at_.find(slot);
+      if (at == bound_at_.end()) return;
+      newest = std::max(newest, at->second);
+      values *= count;
+    };
+    for (size_t node = 0; node < pattern().nodes.size(); ++node) {
+      const std::vector<size_t>& hops = facts_->hops_of[node];
+      if (IsReadLater(pattern().nodes[node].slot) ||
+          std::any_of(hops.begin(), hops.end(), [this](size_t i) { return !walked_[i]; })) {
+        note(pattern().nodes[node].slot, facts_->Count(node));
+      }
+    }
+    for (const PatternHop& hop : pattern().hops) {
+      bool is_read = IsReadLater(hop.relationship->slot);
+      for (size_t i = 0; i < walked_.size(); ++i) {
+        is_read = is_read || (!walked_[i] && MayCollide(hop, pattern().hops[i]));
+      }
+      if (is_read) note(hop.relationship->slot, kRowsMax);
+    }
+    const bool is_hop = step->kind == Step::Kind::kHop &&
+                        !pattern().hops[step->index].relationship->variable_length;
+    if (newest < flows_.size() && is_hop && !has_tests) {
+      step->cost = std::min(step->cost, flow_before * kProbeCost);
+      step->flow = std::min(step->flow, flow_before);
+    }
+    const double by_neighbors = newest < flows_.size() ? flows_[newest] : step->flow;
+    if (values < kHashedRowsMax && 4 * values < std::min(step->flow, by_neighbors)) {
+      step->combine = Step::Combine::kByHash;
+      step->cost += step->flow * kHashCost;
+      step->flow = values;
+    } else if (2 * by_neighbors < step->flow) {
+      step->combine = Step::Combine::kNeighbors;
+      step->cost += step->flow;
+      step->flow = by_neighbors;
+    }
+  }
+
+  const Facts* facts_;
+  std::map<int, size_t> bound_at_;  // the number of the step that has bound a slot, from 1 on
+  std::vector<bool> walked_;
+  std::vector<bool> met_;  // an intersection has dropped the rows that this hop would
+  double rows_;
+  double cost_ = 0;
+  std::vector<double> flows_;  // before the first step, and after each
+  std::vector<Step> steps_;
+};
+
+void CompleteGreedily(ImageOrder& order) {
+  for (std::vector<Step> steps; !(steps = order.Candidates()).empty();) {
+    order.Take(*std::min_element(steps.begin(), steps.end(), [](const Step& a, const Step& b) {
+      return a.cost + a.flow < b.cost + b.flow;
+    }));
+  }
+}
+
+// Keeps the cheapest order for each set of nodes and hops, and the cheapest few of each size.
+ImageOrder Search(ImageOrder empty, size_t* budget) {
+  std::map<size_t, std::map<ImageOrder::Progress, ImageOrder>> by_size;
+  std::optional<ImageOrder> best;
+  const auto offer = [&](ImageOrder order) {
+    ImageOrder::Progress progress = order.progress();
+    auto& orders = by_size[static_cast<size_t>(std::count(progress.begin(), progress.end(), true))];
+    const auto known = orders.find(progress);
+    if (known != orders.end() && known->second.rank() <= order.rank()) return;
+    orders.insert_or_assign(std::move(progress), std::move(order));
+  };
+  for (offer(std::move(empty)); !by_size.empty(); by_size.erase(by_size.begin())) {
+    std::vector<ImageOrder*> orders;
+    for (auto& [progress, order] : by_size.begin()->second) orders.push_back(&order);
+    std::stable_sort(orders.begin(), orders.end(), [](const ImageOrder* a, const ImageOrder* b) {
+      return a->rank() < b->rank();
+    });
+    orders.resize(std::min(orders.size(), kOrdersKept));
+    for (ImageOrder* order : orders) {
+      if (*budget == 0) CompleteGreedily(*order);
+      std::vector<Step> steps = order->Candidates();
+      if (steps.empty() && (!best.has_value() || order->rank() < best->rank())) best = *order;
+      if (*budget == 0) return *std::move(best);
+      *budget -= std::min(*budget, steps.size());
+      for (Step& step : steps) {
+        ImageOrder longer = *order;
+        longer.Take(std::move(step));
+        offer(std::move(longer));
+      }
+    }
+  }
+  return *std::move(best);
+}
+
+}  // namespace
+
+std::vector<Step> ChooseImageOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
+                                   const Statistics& statistics, size_t* budget) {
+  const Facts facts(pattern, bound, statistics);
+  ImageOrder order(facts, rows);
+  if (pattern.nodes.size() <= kNodesMax && pattern.hops.size() <= 2 * kNodesMax) {
+    order = Search(std::move(order), budget);
+  } else {
+    CompleteGreedily(order);
+  }
+  if (const std::optional<size_t> hop = order.FirstUnwalked()) {
+    order.steps().emplace_back().index = *hop;  // kStuck
+  }
+  return std::move(order.steps());
+}
+
+}  // namespace graphdb::cypher

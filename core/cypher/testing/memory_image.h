@@ -1,0 +1,27 @@
+// Images of a MemoryGraph, and parallel tasks without threads.
+//
+// Tests only; one thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/cypher/query.h"
+#include "core/cypher/testing/memory_graph.h"
+#include "core/storage/image/graph_image.h"
+
+namespace graphdb::cypher {
+
+// Applies the differences between two states to an image of the first.
+absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphState& from,
+                                          const GraphState& to, size_t bytes_max = SIZE_MAX);
+absl::StatusOr<image::ImageRef> ImageOf(const GraphState& state, int block_bits = 1,
+                                        size_t bytes_max = SIZE_MAX);
+
+// Makes a statement run its tasks in an order that `seed` determines, in the shortest steps.
+// `tasks_run` counts them.
+void RunTasksInTurn(uint64_t seed, int* tasks_run, ExecuteOptions* options);
+
+}  // namespace graphdb::cypher
