@@ -17,6 +17,7 @@
 // jobs.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -39,6 +40,8 @@ class Workers {
 
   // Called on the deterministic thread. `kind` names the job in traces and is a literal.
   virtual void Run(Lane lane, const char* kind, Job work, Job done) = 0;
+  // How many jobs may run at the same time.
+  virtual size_t threads() const = 0;
   // Called inside `work`. Returns true once the job has used up its time slice.
   virtual bool SliceIsOver() = 0;
   // Atomically adds to the node's count of reserved memory and returns the sum. Any thread.

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/image_read.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/search.h"
@@ -91,6 +92,11 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
   GRAPHDB_ASSIGN_OR_RETURN(const auto state, GetRecord<v1::ShardStateRecord>(
                                                  reader, "shard state", StateKey(options.shard)));
   if (!state.has_value()) return absl::DataLossError("the shard has no state record");
+  if (read.image.has_value()) {
+    const ImageLimits limits{EntriesMax(0, options), options.bytes_max};
+    GRAPHDB_ASSIGN_OR_RETURN(*out->mutable_image(),
+                             ReadImagePage(reader, options.shard, *state, *read.image, ts, limits));
+  }
   if (read.search.has_value()) {
     const SearchLimits limits{EntriesMax(read.search->limit(), options), options.bytes_max};
     GRAPHDB_ASSIGN_OR_RETURN(*out->mutable_search(),
@@ -137,7 +143,7 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
           return absl::OkStatus();
         }));
   }
-  if (read.search.has_value() || !read.counts.empty()) {
+  if (read.search.has_value() || !read.counts.empty() || read.image.has_value()) {
     GRAPHDB_RETURN_IF_ERROR(AddDerived(reader, read, ts, options, &out));
   }
   return out;
@@ -173,6 +179,10 @@ absl::StatusOr<std::set<Timestamp>> BlockersOf(const IntentFinder& intents, cons
     NodeFilters filters;
     *filters.Add() = read.search->filter();
     GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(intents, filters, earlier, &blockers));
+  }
+  if (read.image.has_value() && !GRAPHDB_MUTANT("rule-R1.waits-for-writers")) {
+    GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(intents, storage::Tag::kNode, earlier, &blockers));
+    GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(intents, storage::Tag::kEdge, earlier, &blockers));
   }
   for (const v1::CountElements& count : read.counts) {
     if (GRAPHDB_MUTANT("rule-X4.count-waits")) break;

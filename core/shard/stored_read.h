@@ -34,6 +34,7 @@ struct StoredRead {
   bool packed_found = false;  // the keys are answered with ReadResponse.packed_found
   std::optional<v1::SearchNodes> search;
   std::vector<v1::CountElements> counts;
+  std::optional<v1::ImageRead> image;
   std::vector<uint64_t> void_sets;   // the unique keys of these generations are answered as blank
   std::vector<std::string> holders;  // further nodes, for ReadResponse.packed_holders
 };

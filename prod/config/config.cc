@@ -105,6 +105,7 @@ ResourcesConfig ReadResources(const YamlSection& storage, const YamlSection& que
   storage.Bytes("node_cache", 0, kBytesMax, &out.node_cache_bytes);
   storage.Bytes("write_buffer", kMiB, 4096 * kMiB, &out.write_buffer_bytes);
   query.Bytes("memory_budget", 16 * kMiB, kBytesMax, &out.memory_budget_bytes);
+  query.Bytes("read_cache", 0, kBytesMax, &out.read_cache_bytes);
   uint64_t threads = out.worker_threads;
   query.Integer("worker_threads", 1, kWorkerThreadsMax, &threads);
   out.worker_threads = static_cast<uint32_t>(threads);
@@ -398,7 +399,8 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "memory    block cache ", FormatBytes(resources.block_cache_bytes),
                   ", node cache ", FormatBytes(resources.node_cache_bytes), ", write buffer ",
                   FormatBytes(resources.write_buffer_bytes), ", query budget ",
-                  FormatBytes(resources.memory_budget_bytes), "\n");
+                  FormatBytes(resources.memory_budget_bytes), ", read cache ",
+                  FormatBytes(resources.read_cache_bytes), "\n");
   absl::StrAppend(&out, "workers   ", resources.worker_threads, "\n");
   absl::StrAppend(&out, "holds     retention ", FormatSeconds(config.holds.retention_seconds),
                   ", lease ", FormatSeconds(config.holds.lease_seconds), ", budget ",

@@ -128,6 +128,7 @@ struct ResourcesConfig {
   uint64_t node_cache_bytes = 0;      // storage.node_cache
   uint64_t write_buffer_bytes = 0;    // storage.write_buffer
   uint64_t memory_budget_bytes = 0;   // query.memory_budget
+  uint64_t read_cache_bytes = 0;      // query.read_cache
   uint32_t worker_threads = 0;        // query.worker_threads
   uint64_t slow_statement_ms = 1000;  // query.slow_threshold; 0: no statement is logged
 };

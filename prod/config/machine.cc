@@ -91,6 +91,7 @@ ResourcesConfig DefaultResources(const Machine& machine) {
   resources.node_cache_bytes = Share(machine, 32, 8, 16 << 10);
   resources.write_buffer_bytes = Share(machine, 64, 8, 64);
   resources.memory_budget_bytes = Share(machine, 4, 64, 64 << 10);
+  resources.read_cache_bytes = Share(machine, 8, 16, 64 << 10);
   resources.worker_threads = std::clamp<uint32_t>(machine.processors, 2, kWorkerThreadsMax);
   return resources;
 }

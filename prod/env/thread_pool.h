@@ -27,6 +27,7 @@ class ThreadPool final : public env::Workers {
   ~ThreadPool() override { Stop(); }
 
   void Run(Lane lane, const char* kind, Job work, Job done) override;
+  size_t threads() const override { return threads_.size(); }
   bool SliceIsOver() override;
   int64_t AddReservedBytes(int64_t bytes) override {
     return reserved_bytes_.fetch_add(bytes, std::memory_order_relaxed) + bytes;

@@ -66,6 +66,12 @@ void AddWork(const Sample& sample, Families* out) {
              static_cast<double>(sample.requests_waiting_for_turn));
   out->Counter("graphdb_turn_wait_seconds_total", "Time that requests have waited after conflicts",
                static_cast<double>(sample.waited_for_turn_ns) / 1e9);
+  out->Gauge("graphdb_read_cache_bytes", "Size of the read cache; 0 while it is empty",
+             static_cast<double>(sample.read_cache_bytes));
+  out->Counter("graphdb_read_cache_loads_total", "Times that the read cache has read the graph",
+               static_cast<double>(sample.read_cache_loads));
+  out->Counter("graphdb_read_cache_statements_total", "Statements that used the read cache",
+               static_cast<double>(sample.read_cache_statements));
   out->Gauge("graphdb_worker_jobs_queued", "Jobs that wait for a worker thread",
              static_cast<double>(sample.worker_jobs_queued));
   out->Gauge("graphdb_storage_write_stall", "1 while applying waits for flushes or compactions",

@@ -40,6 +40,9 @@ struct Sample {
   uint64_t reservations = 0;
   uint64_t requests_waiting_for_turn = 0;
   uint64_t waited_for_turn_ns = 0;
+  uint64_t read_cache_bytes = 0;
+  uint64_t read_cache_loads = 0;
+  uint64_t read_cache_statements = 0;
   uint64_t worker_jobs_queued = 0;
   bool write_stall = false;
   std::string ailment;  // why clients should prefer another node; may be empty

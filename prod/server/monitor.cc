@@ -49,6 +49,9 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->reservations = work.reservations_total;
   sample->requests_waiting_for_turn = work.waiting_for_turn;
   sample->waited_for_turn_ns = work.waited_for_turn_ns_total;
+  sample->read_cache_bytes = work.read_cache_bytes;
+  sample->read_cache_loads = work.read_cache_loads_total;
+  sample->read_cache_statements = work.read_cache_statements_total;
 }
 
 // Empty if the node is ready.

@@ -30,6 +30,7 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.tuning.id_block = kIdBlock;
   options.node_cache_bytes = config.resources.node_cache_bytes;
   options.memory_budget_bytes = config.resources.memory_budget_bytes;
+  options.read_cache_bytes = config.resources.read_cache_bytes;
   options.slow_statement =
       Duration::Milliseconds(static_cast<int64_t>(config.resources.slow_statement_ms));
   options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));

@@ -20,6 +20,7 @@ constexpr const char* kSites[] = {
     "cluster.snapshot_dawdles",
     "cluster.snapshot_piece_again",
     "cluster.snapshot_resent_soon",
+    "image.evicted",
     "live.tiny_parts",
     "raft.append_again",
     "raft.read_waits_a_round",

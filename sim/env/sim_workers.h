@@ -28,6 +28,7 @@ class SimWorkers final : public env::Workers {
               [work = std::move(work), done = std::move(done)]() mutable { done(); });
         });
   }
+  size_t threads() const override { return 1 + delay_max_.nanoseconds() % 3; }
   bool SliceIsOver() override { return random_.Chance(1, 4); }
   int64_t AddReservedBytes(int64_t bytes) override { return reserved_bytes_ += bytes; }
 

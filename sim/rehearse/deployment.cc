@@ -42,6 +42,7 @@ void Configure(Side side, const Layout& layout, cluster::NodeOptions* node) {
   node->adjacency_cache_lists = given.adjacency_cache_lists.value_or(server.adjacency_cache_lists);
   node->node_cache_bytes = given.node_cache_bytes.value_or(server.node_cache_bytes);
   node->memory_budget_bytes = given.memory_budget_bytes.value_or(server.memory_budget_bytes);
+  node->read_cache_bytes = server.read_cache_bytes;
   node->holds.retention = given.hold_retention.value_or(server.holds.retention);
   node->holds.lease = given.hold_lease.value_or(server.holds.lease);
   node->holds.budget_bytes = given.hold_budget_bytes.value_or(server.holds.budget_bytes);

@@ -32,6 +32,7 @@ void UseServerLimits(cluster::NodeOptions* node) {
   node->max_append_entries = server.max_append_entries;
   node->adjacency_cache_lists = server.adjacency_cache_lists;
   node->node_cache_bytes = server.node_cache_bytes;
+  node->read_cache_bytes = server.read_cache_bytes;
   node->log_segment_bytes = server.log_segment_bytes;
   node->log_bytes_max = server.log_bytes_max;
   node->log_entries_kept = server.log_entries_kept;

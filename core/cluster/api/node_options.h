@@ -110,6 +110,7 @@ struct NodeOptions {
   // The newest cluster version that this program knows: more in the simulator alone.
   uint32_t newest_version = shard::kNewestClusterVersion;
   uint64_t memory_budget_bytes = uint64_t{1} << 30;  // query.memory_budget
+  uint64_t read_cache_bytes = uint64_t{1} << 30;     // query.read_cache; 0: there is none
   Duration slow_statement = Duration::Seconds(1);    // query.slow_threshold; 0: none is logged
   HoldOptions holds;
   LiveOptions live;

@@ -56,6 +56,9 @@ struct WorkStats {
   uint64_t reservations_total = 0;
   uint64_t waiting_for_turn = 0;
   uint64_t waited_for_turn_ns_total = 0;
+  uint64_t read_cache_bytes = 0;
+  uint64_t read_cache_loads_total = 0;
+  uint64_t read_cache_statements_total = 0;
 };
 
 }  // namespace graphdb::cluster

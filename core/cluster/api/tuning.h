@@ -39,6 +39,11 @@ struct Tuning {
   uint64_t inline_expression_work = 100'000;  // of one batch, before it moves to a worker
   uint32_t batch_rows = 1024;
   uint32_t yield_rows = 4096;
+  uint32_t task_rows = 8192;
+  // The read cache: a block has 2 to the power of so many rows, and a statement takes an image
+  // after it has read this many elements for each shard and for 8 more.
+  uint32_t image_block_bits = 10;
+  uint32_t image_reads_per_shard = 8;
   uint32_t rows_per_response = 256;
   uint32_t plans_kept = 1'000;
   // Transactions.

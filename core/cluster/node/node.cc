@@ -292,7 +292,7 @@ void Node::Impl::Tick() {
 void Node::Impl::SlowTick() {
   env_.scheduler.After(Membership::kPeriod, "node.slow_tick", [this] { SlowTick(); });
   groups_.log().Tick();
-  gateway_.transactions().Tick();
+  gateway_.Tick();
   fitness_.LookAtLog(groups_.log());
   disk_.Look();
   // Readiness follows the disk at once, so the check of writes must not wait for the next tick.

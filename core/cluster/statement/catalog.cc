@@ -49,6 +49,15 @@ const graph::Catalog& CatalogCache::Get() {
   return catalog_;
 }
 
+const graph::Catalog& CatalogCache::For(std::shared_ptr<const graph::GraphStatistics> statistics) {
+  if (of_image_.of_image != statistics || of_image_.indexes != Get().indexes) {
+    ++of_image_.version;
+    of_image_.indexes = Get().indexes;
+    of_image_.of_image = std::move(statistics);
+  }
+  return of_image_;
+}
+
 void CatalogCache::ReadCounts() {
   shard::CountMap counts;
   int64_t held = 0;

@@ -17,12 +17,15 @@ class CatalogCache {
 
   // Valid until the next call.
   const graph::Catalog& Get();
+  // The same for the plans on an image with these statistics.
+  const graph::Catalog& For(std::shared_ptr<const graph::GraphStatistics> statistics);
 
  private:
   void ReadCounts();
 
   const control::Context& context_;
   graph::Catalog catalog_;  // its counts are those at the last change of its version
+  graph::Catalog of_image_;
   uint64_t revision_ = 0;
   std::optional<Instant> counted_at_;
 };

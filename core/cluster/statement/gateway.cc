@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/statement/catalog.h"
+#include "core/cluster/statement/image_cache.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
@@ -58,6 +59,7 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
       transactions_(shards, env.random.Stream("txn.gateway", 0), LimitsOf(options),
                     txn::CommitOptions{.attempts_max = options.tuning.commit_attempts_max}),
       plans_(options.tuning.plans_kept),
+      image_plans_(options.tuning.plans_kept),
       registry_(std::make_unique<statement::Registry>(options, env)),
       open_(std::make_unique<statement::OpenTransactions>(env, transactions_)) {}
 
@@ -67,6 +69,20 @@ void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_sc
   cluster_ = &cluster;
   make_schema_commands_ = make_schema_commands;
   catalog_ = std::make_unique<statement::CatalogCache>(cluster);
+  images_ = std::make_unique<statement::ImageCache>(cluster, transactions_, *catalog_);
+}
+
+void Gateway::Tick() {
+  transactions_.Tick();
+  if (images_ != nullptr) images_->Tick();
+}
+
+PlanOr Gateway::PlanFor(absl::string_view text, const image::GraphImage& image) {
+  cypher::PrepareOptions options;
+  options.procedures = options_.procedures;
+  options.limits.task_rows = options_.tuning.task_rows;
+  options.catalog = &catalog_->For(image.statistics);
+  return image_plans_.Get(text, options);
 }
 
 PlanOr Gateway::PlanOf(const v1::QueryRequest& query) {
@@ -90,6 +106,7 @@ WorkStats Gateway::work() const {
   stats.reservations_total = contention.reservations_total;
   stats.waiting_for_turn = contention.waiting;
   stats.waited_for_turn_ns_total = contention.waited_ns_total;
+  if (images_ != nullptr) images_->AddStats(&stats);
   return stats;
 }
 
@@ -172,7 +189,7 @@ void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) 
   auto run = [this](statement::Statement& statement, v1::ClientRequest admitted) {
     if (admitted.has_transaction()) {
       auto step = [this, batch = std::move(*admitted.mutable_batch())](
-                      txn::GraphTransaction& transaction) mutable {
+                      txn::GraphTransaction& transaction, statement::DeferredReads&) mutable {
         return txn::ExecuteBatchStep(transaction, transactions_.limits(), std::move(batch));
       };
       return open_->RunStep(statement, admitted.transaction(), std::move(step));
@@ -196,6 +213,12 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
     hooks.csv_files = env_.csv_files;
     hooks.unix_ms = env_.clock.WallUnixMilliseconds();
+    if (plan.ok() && (*plan)->may_use_image() && options_.read_cache_bytes > 0) {
+      hooks.images = images_.get();
+      hooks.plan_for_image = [this, text = &(*plan)->text()](const image::GraphImage& image) {
+        return PlanFor(*text, image);
+      };
+    }
     if (cluster_ != nullptr && plan.ok() && (*plan)->is_system()) {
       txn::RunRequest identity = RunRequestOf(admitted, statement);
       // The schema recognizes a request by its session, so one that has none gets its own.
@@ -211,8 +234,10 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
     }
     v1::TransactionRef ref = admitted.transaction();
     auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
-                 hooks = std::move(hooks)](txn::GraphTransaction& transaction) mutable {
+                 hooks = std::move(hooks)](txn::GraphTransaction& transaction,
+                                           statement::DeferredReads& deferred) mutable {
       hooks.open = &transaction;
+      hooks.deferred = &deferred;
       return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
                       std::move(hooks));
     };

@@ -35,6 +35,7 @@ struct Context;
 }
 namespace statement {
 class CatalogCache;
+class ImageCache;
 class OpenTransactions;
 class Registry;
 }  // namespace statement
@@ -60,12 +61,16 @@ class Gateway {
   // Of such a read: whether the other database must give the same rows.
   bool IsRepeatable(const v1::ClientRequest& request);
   v1::Role RequiredRole(const v1::QueryRequest& query);
+  // Keeps long transactions alive and the read cache up to date. Call it several times a second.
+  void Tick();
   size_t running() const;
   WorkStats work() const;
   txn::TransactionManager& transactions() { return transactions_; }
 
  private:
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const v1::QueryRequest& query);
+  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanFor(absl::string_view text,
+                                                              const image::GraphImage& image);
   void RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog);
   void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
   void Begin(v1::ClientRequest request, Reply reply, Backlog backlog);
@@ -75,11 +80,13 @@ class Gateway {
   env::Env& env_;
   txn::TransactionManager transactions_;
   cypher::PlanCache plans_;
+  cypher::PlanCache image_plans_;
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
   const control::Context* cluster_ = nullptr;
   MakeSchemaCommands make_schema_commands_ = nullptr;
   std::unique_ptr<statement::CatalogCache> catalog_;
+  std::unique_ptr<statement::ImageCache> images_;
   uint64_t statements_ = 0;
 };
 

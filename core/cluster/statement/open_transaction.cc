@@ -36,6 +36,7 @@ struct OpenTransactions::Open {
   Statement& holder;
   std::string id;
   txn::GraphTransaction* transaction = nullptr;
+  DeferredReads deferred;
   uint64_t steps = 0;
   Statement* running_step = nullptr;
   std::optional<absl::Status> end;
@@ -124,11 +125,16 @@ Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::Tra
   Reservation& memory = open->holder.memory();
   (void)memory.Hold(Reservation::Part::kTransaction, 0);
   open->running_step = &statement;
-  v1::ClientResponse response = co_await step(*open->transaction);
+  v1::ClientResponse response;
+  if (statement.may_write()) {
+    response = co_await open->deferred.RepeatAll(statement, *open->transaction);
+  }
+  if (response.error().code() == 0) response = co_await step(*open->transaction, open->deferred);
   open->running_step = nullptr;
   (void)statement.memory().Hold(Reservation::Part::kTransaction, 0);
   const absl::Status held =
-      memory.Hold(Reservation::Part::kTransaction, open->transaction->MemoryBytes());
+      memory.Hold(Reservation::Part::kTransaction,
+                  open->transaction->MemoryBytes() + open->deferred.MemoryBytes());
   if (response.error().code() == 0 && !held.ok()) response = ResponseOf(held);
   const bool failed = response.error().code() != 0 || !statement.stopped().ok();
   if (open->end.has_value()) {

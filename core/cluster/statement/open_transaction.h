@@ -18,6 +18,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "core/cluster/statement/deferred_reads.h"
 #include "core/cluster/statement/statement.h"
 #include "core/txn/client/transaction_manager.h"
 #include "proto/client.pb.h"
@@ -28,7 +29,7 @@ inline constexpr size_t kOpenTransactionsMax = 2'000;  // txn.open_max
 
 class OpenTransactions {
  public:
-  using Step = absl::AnyInvocable<Task<v1::ClientResponse>(txn::GraphTransaction&)>;
+  using Step = absl::AnyInvocable<Task<v1::ClientResponse>(txn::GraphTransaction&, DeferredReads&)>;
 
   OpenTransactions(env::Env& env, txn::TransactionManager& manager)
       : env_(env), manager_(manager) {}

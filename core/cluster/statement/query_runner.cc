@@ -8,9 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/notifications.h"
+#include "core/cluster/statement/parallel_tasks.h"
 #include "core/cluster/statement/result_stream.h"
 #include "core/cluster/statement/worker_transaction.h"
 #include "core/cypher/datum_proto.h"
@@ -71,6 +73,12 @@ v1::ClientResponse PartiallyApplied(v1::ClientResponse response) {
   return response;
 }
 
+class DropRows final : public cypher::RowSink {
+ public:
+  absl::Status OnRow(cypher::DatumList) override { return absl::OkStatus(); }
+  bool accounts_for_rows() const override { return true; }
+};
+
 class QueryRun {
  public:
   QueryRun(statement::Statement& statement, std::shared_ptr<const cypher::Plan> plan,
@@ -84,11 +92,19 @@ class QueryRun {
                                        v1::ClientRequest* request);
 
  private:
+  // Whether its reads can be left until the open transaction writes.
+  bool MayDefer(const txn::GraphTransaction& transaction) const;
+  void Defer();
+  static Task<v1::ClientResponse> Repeat(std::unique_ptr<QueryRun> run,
+                                         txn::GraphTransaction& transaction);
   Task<absl::Status> TakeParameters(v1::QueryRequest* query);
   // One attempt. Returns what is stored with the commit.
   txn::AsyncOr<std::string> Attempt(txn::GraphTransaction& transaction);
-  // May end on a worker.
-  txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction);
+  // Both may end on a worker. `choice` is null if the statement cannot use an image.
+  txn::AsyncOr<std::string> ChooseAndExecute(txn::GraphTransaction& transaction);
+  txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction,
+                                    statement::ImageChoice* choice);
+  Task<absl::Status> RunTasks(std::vector<cypher::ParallelTask*> tasks);
   // Transactions of CALL { } IN TRANSACTIONS that run at the same time.
   Task<std::vector<absl::Status>> RunInners(std::vector<cypher::InnerBody> bodies);
   Task<absl::Status> RunInner(cypher::InnerBody body, uint64_t session);
@@ -105,9 +121,11 @@ class QueryRun {
   QueryHooks hooks_;
   statement::ResultStream results_;
   cypher::DatumMap parameters_;
+  size_t request_bytes_ = 0;  // of the text and the parameters, in an open transaction
   txn::TransactionManager* manager_ = nullptr;  // set by Run
   bool streams_ = false;
-  bool discarded_ = false;  // execution was ended early, because the client wants no more rows
+  bool reads_copy_ = false;  // at a timestamp of the other side of a live migration
+  bool discarded_ = false;   // execution was ended early, because the client wants no more rows
   bool plan_as_profile_ = false;
   bool on_system_database_ = false;
   statement::Baton baton_;
@@ -118,6 +136,7 @@ Task<absl::Status> QueryRun::TakeParameters(v1::QueryRequest* query) {
   if (statement_.memory().bytes() > kInlineRequestBytesMax) co_await statement_.ToWorker();
   absl::StatusOr<cypher::DatumMap> parameters =
       cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
+  if (hooks_.deferred != nullptr && plan_->may_use_image()) request_bytes_ = query->ByteSizeLong();
   query->clear_parameters();
   co_await statement_.ToLoop();
   if (!parameters.ok()) co_return parameters.status();
@@ -150,6 +169,7 @@ cypher::ExecuteOptions QueryRun::Options() {
   options.random = &hooks_.random;
   options.limits.batch_rows = hooks_.tuning.batch_rows;
   options.limits.yield_rows = hooks_.tuning.yield_rows;
+  options.limits.task_rows = hooks_.tuning.task_rows;
   // PROFILE also calls it on a worker; reading the monotonic clock changes nothing.
   options.clock = [this] { return manager_->client().Now().nanoseconds(); };
   options.unix_ms = hooks_.unix_ms;
@@ -168,6 +188,10 @@ cypher::ExecuteOptions QueryRun::Options() {
     return statement_.memory().Hold(statement::Reservation::Part::kOperators, bytes);
   };
   if (statement_.has_workers()) {
+    options.run_parallel = [this](std::vector<cypher::ParallelTask*> tasks) {
+      return RunTasks(std::move(tasks));
+    };
+    options.slice_is_over = [workers = statement_.workers()] { return workers->SliceIsOver(); };
     options.work_allowance = [this] {
       return statement_.on_worker() ? UINT64_MAX : hooks_.tuning.inline_expression_work;
     };
@@ -175,11 +199,75 @@ cypher::ExecuteOptions QueryRun::Options() {
   return options;
 }
 
-txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) {
-  const auto graph = statement::Adapt(statement_, transaction, LargeRead());
+Task<absl::Status> QueryRun::RunTasks(std::vector<cypher::ParallelTask*> tasks) {
+  co_await statement_.ToLoop();
+  co_return co_await statement::RunTasks(*statement_.workers(), statement_, std::move(tasks));
+}
+
+bool QueryRun::MayDefer(const txn::GraphTransaction& transaction) const {
+  return hooks_.deferred != nullptr && hooks_.deferred->HasRoomFor(request_bytes_) &&
+         plan_->covers_other_plans() &&
+         (!transaction.has_writes() || GRAPHDB_MUTANT("rule-R3.own-writes"));
+}
+
+void QueryRun::Defer() {
+  auto read = [plan = plan_, parameters = std::move(parameters_), manager = manager_,
+               random = hooks_.random, &tuning = hooks_.tuning](
+                  statement::Statement& step, txn::GraphTransaction& transaction) mutable {
+    auto run = std::make_unique<QueryRun>(step, plan, QueryHooks{random, tuning, {}, {}});
+    run->parameters_ = std::move(parameters);
+    run->manager_ = manager;
+    return Repeat(std::move(run), transaction);
+  };
+  hooks_.deferred->Add(std::move(read), request_bytes_);
+}
+
+Task<v1::ClientResponse> QueryRun::Repeat(std::unique_ptr<QueryRun> run,
+                                          txn::GraphTransaction& transaction) {
+  statement::Statement& step = run->statement_;
+  const auto graph = statement::Adapt(step, transaction, run->LargeRead());
+  DropRows rows;
+  const absl::Status status =
+      (co_await cypher::Execute(run->plan_, run->parameters_, *graph, rows, run->Options()))
+          .status();
+  co_await step.ToLoop();
+  (void)step.memory().Hold(statement::Reservation::Part::kOperators, 0);
+  co_return status.ok() ? v1::ClientResponse() : QueryError(status, run->plan_->text());
+}
+
+txn::AsyncOr<std::string> QueryRun::ChooseAndExecute(txn::GraphTransaction& transaction) {
+  // What is read from an image cannot be validated, and lacks the transaction's own writes.
+  const bool defers = transaction.validates_reads();
+  if (hooks_.images == nullptr || reads_copy_ || (defers && !MayDefer(transaction))) {
+    co_return co_await Execute(transaction, nullptr);
+  }
+  statement::ImageChoice choice(*hooks_.images, hooks_.plan_for_image, *plan_,
+                                transaction.start_ts());
+  const bool began_on_image = co_await choice.Begin();
+  absl::StatusOr<std::string> stored = co_await Execute(transaction, &choice);
+  co_await statement_.ToLoop();
+  if (!began_on_image && choice.image() != nullptr) stored = co_await Execute(transaction, &choice);
+  co_await statement_.ToLoop();
+  choice.End();
+  if (defers && choice.image() != nullptr) Defer();
+  co_return stored;
+}
+
+txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
+                                            statement::ImageChoice* choice) {
+  const bool on_image = choice != nullptr && choice->image() != nullptr;
+  statement::AfterReads after_reads;
+  if (choice != nullptr && !on_image) {
+    after_reads = [this, choice](size_t elements) {
+      return choice->AfterReads(elements, !results_.sent_any());
+    };
+  }
+  const auto graph =
+      statement::Adapt(statement_, transaction, LargeRead(), nullptr, std::move(after_reads));
   const auto schema = statement::Adapt(statement_, hooks_.schema.get());
   const auto transactions = statement::Adapt(statement_, hooks_.transactions.get());
   cypher::ExecuteOptions options = Options();
+  if (on_image) options.image = choice->image();
   options.schema = schema.get();
   options.transactions = transactions.get();
   statement::Notifications notifications;
@@ -187,8 +275,13 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction) 
     notifications.Add(std::move(one));
   };
   results_.Restart(plan_as_profile_ ? std::vector<std::string>() : plan_->columns());
+  const std::shared_ptr<const cypher::Plan>& plan = on_image ? choice->plan() : plan_;
+  statement::ReturnedNodes returned(results_);
+  const bool lists_nodes = on_image && transaction.validates_reads() && !plan_->is_repeatable();
+  cypher::RowSink& sink = lists_nodes ? static_cast<cypher::RowSink&>(returned) : results_;
   const absl::StatusOr<cypher::QuerySummary> summary =
-      co_await cypher::Execute(plan_, parameters_, *graph, results_, std::move(options));
+      co_await cypher::Execute(plan, parameters_, *graph, sink, std::move(options));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await returned.ReadFrom(*graph));
   notifications.AppendTo(&results_.tail());  // a read whose rows are discarded has them, too
   GRAPHDB_CO_RETURN_IF_ERROR(summary.status());
   cypher::ToProto(summary->counters, results_.tail().mutable_counters());
@@ -206,7 +299,7 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
         absl::StrCat("the read failed after a part of its result was sent; run it again (",
                      last_error_.message(), ")"));
   }
-  absl::StatusOr<std::string> stored = co_await Execute(transaction);
+  absl::StatusOr<std::string> stored = co_await ChooseAndExecute(transaction);
   co_await statement_.ToLoop();
   (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
   last_error_ = stored.status();
@@ -286,6 +379,7 @@ txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
     how.read_only = how.once = true;
     how.control = nullptr;  // it is that of the inner transactions
   }
+  reads_copy_ = how.read_at != Timestamp();
   // If a shifted read fails, the primary answers it instead; so it must not have sent anything.
   streams_ = hooks_.open != nullptr || (how.read_only && how.read_at == Timestamp());
   if (!plan_->is_write() && !plan_->is_system() && !plan_->profile()) results_.MarkAsRead();

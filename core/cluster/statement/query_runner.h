@@ -15,6 +15,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/cluster/api/tuning.h"
+#include "core/cluster/statement/deferred_reads.h"
+#include "core/cluster/statement/image_choice.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/query.h"
 #include "core/env/random.h"
@@ -35,6 +37,10 @@ struct QueryHooks {
   // If set, the statement is a step of this transaction and commits nothing.
   txn::GraphTransaction* open = nullptr;
   std::unique_ptr<const cypher::ServerInfo> server = nullptr;  // may be null
+  // Set if the statement may read an image of the graph instead of the shards.
+  statement::ImageCache* images = nullptr;
+  statement::PlanForImage plan_for_image = nullptr;
+  statement::DeferredReads* deferred = nullptr;  // of `open`
 };
 
 // The plan of the request's text, or why there is none.

@@ -60,6 +60,7 @@ class TimedWorkers final : public env::Workers {
       done();
     });
   }
+  size_t threads() const override { return 2; }
   bool SliceIsOver() override { return true; }
   int64_t AddReservedBytes(int64_t bytes) override { return reserved_ += bytes; }
 

@@ -56,6 +56,7 @@ class Statement {
   Hop ToWorker() { return {*this, true}; }
   Hop ToLoop() { return {*this, false}; }
   bool on_worker() const { return on_worker_; }
+  env::Workers* workers() const { return env_.workers; }  // may be null
   bool has_workers() const { return env_.workers != nullptr; }
   // Whether it runs on a worker and has used up its time slice.
   bool SliceIsOver() const { return on_worker_ && env_.workers->SliceIsOver(); }

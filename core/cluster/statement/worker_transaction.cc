@@ -31,10 +31,25 @@ size_t ElementsOf(const txn::ReducedPage& page) {
   return bytes / kBytesPerElement;
 }
 
+// A page of a program that is not the last has had many nodes, however short its output.
+template <typename T>
+size_t UnseenReads(const T&) {
+  return 0;
+}
+size_t UnseenReads(const txn::ReducedPage& page) {
+  constexpr size_t kNodesPerPage = 10'000;
+  return page.next.has_value() ? kNodesPerPage : 0;
+}
+
 class WorkerTransaction final : public txn::GraphTransaction {
  public:
-  WorkerTransaction(Statement& statement, GraphTransaction& inner, size_t large_read, Baton* baton)
-      : statement_(statement), inner_(inner), large_read_(large_read), baton_(baton) {}
+  WorkerTransaction(Statement& statement, GraphTransaction& inner, size_t large_read, Baton* baton,
+                    AfterReads after_reads)
+      : statement_(statement),
+        inner_(inner),
+        large_read_(large_read),
+        baton_(baton),
+        after_reads_(std::move(after_reads)) {}
   ~WorkerTransaction() override {
     if (baton_ != nullptr) baton_->transaction_bytes() -= held_bytes_;
   }
@@ -122,10 +137,14 @@ class WorkerTransaction final : public txn::GraphTransaction {
       if (passes) baton_->Pass();
       absl::StatusOr<T> result = co_await call;
       if (passes) co_await baton_->Take();
-      const size_t expanded = std::exchange(expanded_, 0);
+      const size_t elements = std::exchange(expanded_, 0) + (result.ok() ? ElementsOf(*result) : 0);
       status = result.ok() ? HoldMemory() : result.status();
+      if (status.ok() && after_reads_ != nullptr) {
+        const bool ends = co_await after_reads_(1 + elements + UnseenReads(*result));
+        if (ends) status = absl::CancelledError("the statement begins again");
+      }
       if (status.ok()) {
-        if (expanded + ElementsOf(*result) >= large_read_) co_await statement_.ToWorker();
+        if (elements >= large_read_) co_await statement_.ToWorker();
         co_return result;
       }
     }
@@ -137,6 +156,7 @@ class WorkerTransaction final : public txn::GraphTransaction {
   GraphTransaction& inner_;
   const size_t large_read_;
   Baton* const baton_;
+  const AfterReads after_reads_;
   uint64_t held_bytes_ = 0;  // its share of the baton's
   size_t expanded_ = 0;      // by the call under way
 };
@@ -196,8 +216,10 @@ class WorkerTransactionCommands final : public cypher::TransactionCommands {
 }  // namespace
 
 std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
-                                             size_t large_read, Baton* baton) {
-  return std::make_unique<WorkerTransaction>(statement, inner, large_read, baton);
+                                             size_t large_read, Baton* baton,
+                                             AfterReads after_reads) {
+  return std::make_unique<WorkerTransaction>(statement, inner, large_read, baton,
+                                             std::move(after_reads));
 }
 
 std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner) {

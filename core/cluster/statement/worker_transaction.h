@@ -8,6 +8,7 @@
 // Called on the statement's own thread.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "core/cluster/statement/baton.h"
@@ -17,11 +18,15 @@
 
 namespace graphdb::cluster::statement {
 
+// Called on the loop with the elements that a call has read. If it returns true, the call fails.
+using AfterReads = std::function<Task<bool>(size_t elements)>;
+
 // It also charges the transaction's buffers to the statement. After a read that returns at least
 // `large_read` elements, the statement continues on a worker.
 // The caller holds `baton`, if there is one. Reads pass it on while they wait.
 std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
-                                             size_t large_read, Baton* baton = nullptr);
+                                             size_t large_read, Baton* baton = nullptr,
+                                             AfterReads after_reads = nullptr);
 
 // These return null if `inner` is null.
 std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner);

@@ -67,6 +67,7 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
     if (!sound.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
     read.search = request.search();
   }
+  if (request.has_image()) read.image = request.image();
   read.counts.assign(request.counts().begin(), request.counts().end());
   read.keys.assign(request.keys().begin(), request.keys().end());
   if (request.import_token() != 0) return ServeImportRead(id, read, request.import_token());

@@ -67,6 +67,7 @@ class MeteredReader final : public env::KvReader {
 bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOptions& options,
                 uint32_t steps_max) {
   if (read.search.has_value() && !read.search->program().empty()) return false;
+  if (read.image.has_value() && read.image->part() != v1::ImageRead::CHANGES) return false;
   size_t steps = read.keys.size();
   if (steps > 1 && options.nodes != nullptr) {
     std::vector<ElementId> ids;

@@ -1,0 +1,59 @@
+// DeferredReads: the statements of an open transaction that have read an image instead of the
+// shards (rule R3).
+//
+// Most such transactions never write, and then nothing needs to be validated. Before the first step
+// that may write, each statement is repeated on the shards, which records what it depends on.
+//
+// Deterministic thread only, except where noted.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "core/cluster/statement/statement.h"
+#include "core/cypher/query.h"
+#include "core/txn/client/graph_transaction.h"
+#include "proto/client.pb.h"
+
+namespace graphdb::cluster::statement {
+
+// txn.deferred_bytes_max: of the texts and encoded parameters of one transaction's statements.
+inline constexpr size_t kDeferredBytesMax = 64u << 10;
+
+class DeferredReads {
+ public:
+  // Repeats one statement as a part of the given step. The response has at most an error.
+  using Read = absl::AnyInvocable<Task<v1::ClientResponse>(Statement&, txn::GraphTransaction&)>;
+
+  bool HasRoomFor(size_t bytes) const { return bytes_ + bytes <= kDeferredBytesMax; }
+  void Add(Read read, size_t bytes);
+  Task<v1::ClientResponse> RepeatAll(Statement& step, txn::GraphTransaction& transaction);
+  size_t MemoryBytes() const;
+
+ private:
+  std::vector<Read> reads_;
+  size_t bytes_ = 0;
+};
+
+// Passes rows on, and lists the nodes in them. Among equal sort keys, a LIMIT may keep other rows
+// on the shards than on an image, so the repetition need not read these nodes.
+//
+// Called on the statement's own thread.
+class ReturnedNodes final : public cypher::RowSink {
+ public:
+  explicit ReturnedNodes(cypher::RowSink& next) : next_(next) {}
+
+  absl::Status OnRow(cypher::DatumList row) override;
+  bool accounts_for_rows() const override { return next_.accounts_for_rows(); }
+  Task<absl::Status> ReadFrom(txn::GraphTransaction& transaction);
+
+ private:
+  void Note(const cypher::Datum& value);
+
+  cypher::RowSink& next_;
+  std::vector<ElementId> ids_;
+};
+
+}  // namespace graphdb::cluster::statement

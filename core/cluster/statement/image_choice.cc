@@ -1,0 +1,53 @@
+#include "core/cluster/statement/image_choice.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+
+namespace graphdb::cluster::statement {
+
+Task<bool> ImageChoice::Begin() {
+  const uint64_t expected =
+      std::max(for_shards_.scanned_nodes(), cache_.ExpectedReads(for_shards_.text()));
+  if (expected == 0) co_return false;
+  // A scan that a LIMIT may end early is no reason to load the whole graph.
+  co_return co_await Take(for_shards_.may_end_early() ? 0 : expected);
+}
+
+Task<bool> ImageChoice::AfterReads(uint64_t elements, bool may_begin_again) {
+  if (image_ != nullptr) co_return false;
+  reads_ += elements;
+  if (!may_begin_again || reads_ < std::max(cache_.ReadsWorthAnImage(), 2 * reads_at_last_try_)) {
+    co_return false;
+  }
+  reads_at_last_try_ = reads_;
+  const bool taken = co_await Take(reads_);
+  if (taken) GRAPHDB_COVER("statement.begun_again_on_image");
+  co_return taken;
+}
+
+void ImageChoice::End() {
+  if (for_shards_.explain()) return;
+  const bool has_scanned = image_ == nullptr && !for_shards_.may_end_early();
+  cache_.NoteReads(for_shards_.text(),
+                   std::max(reads_, has_scanned ? for_shards_.scanned_nodes() : 0));
+}
+
+Task<bool> ImageChoice::Take(uint64_t reads) {
+  // EXPLAIN reads nothing, so it needs only the statistics.
+  image::ImageRef image = cache_.newest();
+  if (!for_shards_.explain()) image = co_await cache_.Open(ts_, reads);
+  if (image == nullptr) co_return false;
+  absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan = plan_for_image_(*image);
+  if (!plan.ok() || ((*plan)->Exceeds(*image) && !GRAPHDB_MUTANT("rule-R3.relationship-values"))) {
+    GRAPHDB_COVER("statement.exceeds_image");
+    co_return false;
+  }
+  image_ = std::move(image);
+  plan_ = *std::move(plan);
+  co_return true;
+}
+
+}  // namespace graphdb::cluster::statement

@@ -1,0 +1,55 @@
+// ImageChoice: whether one attempt of a statement reads the shards or an image of the graph.
+//
+// A statement takes an image at once if it scans without an index, or has read much when it ran
+// before. Any other begins on the shards. If it turns out to read much, it is begun again on an
+// image, which it may be until it has sent rows.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "core/cluster/statement/image_cache.h"
+#include "core/cypher/query.h"
+#include "core/env/task.h"
+
+namespace graphdb::cluster::statement {
+
+// Returns the plan of the statement for an image.
+using PlanForImage =
+    std::function<absl::StatusOr<std::shared_ptr<const cypher::Plan>>(const image::GraphImage&)>;
+
+class ImageChoice {
+ public:
+  // The arguments outlive it. `plan` is the one for the shards, and may use an image.
+  ImageChoice(ImageCache& cache, const PlanForImage& plan_for_image, const cypher::Plan& plan,
+              Timestamp ts)
+      : cache_(cache), plan_for_image_(plan_for_image), for_shards_(plan), ts_(ts) {}
+
+  // Each returns true if it has taken an image.
+  Task<bool> Begin();
+  Task<bool> AfterReads(uint64_t elements, bool may_begin_again);
+  // Tells the cache what was read from the shards.
+  void End();
+
+  // Both are null without an image.
+  const image::ImageRef& image() const { return image_; }
+  const std::shared_ptr<const cypher::Plan>& plan() const { return plan_; }
+
+ private:
+  Task<bool> Take(uint64_t reads);
+
+  ImageCache& cache_;
+  const PlanForImage& plan_for_image_;
+  const cypher::Plan& for_shards_;
+  const Timestamp ts_;
+  uint64_t reads_ = 0;
+  uint64_t reads_at_last_try_ = 0;
+  image::ImageRef image_;
+  std::shared_ptr<const cypher::Plan> plan_;
+};
+
+}  // namespace graphdb::cluster::statement

@@ -1,0 +1,20 @@
+// Runs the parallel tasks of a statement on the workers, one time slice after the other.
+//
+// It is called on the deterministic thread, and ends there.
+#pragma once
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/cluster/statement/statement.h"
+#include "core/cypher/query.h"
+#include "core/env/task.h"
+#include "core/env/workers.h"
+
+namespace graphdb::cluster::statement {
+
+// As cypher::ExecuteOptions::run_parallel.
+Task<absl::Status> RunTasks(env::Workers& workers, const Statement& statement,
+                            std::vector<cypher::ParallelTask*> tasks);
+
+}  // namespace graphdb::cluster::statement
