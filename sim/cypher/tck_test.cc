@@ -1,6 +1,6 @@
 // openCypher's TCK on one shard, and on nine with three replicas each, without faults and with
 // them. Under faults a statement is repeated after a retryable error, so every case must still
-// pass.
+// pass. Nine shards without faults run without the read cache.
 #include <gtest/gtest.h>
 
 #include <optional>
@@ -98,8 +98,14 @@ class SimulatedBackend final : public cypher::ClientBackend {
   uint64_t retries_ = 0;
 };
 
-void ExpectEveryCasePasses(ClusterShape shape) {
-  SimulatedBackend backend({}, /*crashes=*/false, shape);
+RunOptions WithReadCache() {
+  RunOptions options;
+  options.knobs.read_cache_bytes = 1u << 30;
+  return options;
+}
+
+void ExpectEveryCasePasses(ClusterShape shape, RunOptions options = {}) {
+  SimulatedBackend backend(std::move(options), /*crashes=*/false, shape);
   const cypher::TckOutcome outcome = RunTck(backend, {});
   if (!outcome.found) GTEST_SKIP() << "no TCK";
   for (const std::string& failure : outcome.failures) ADD_FAILURE() << failure;
@@ -107,13 +113,13 @@ void ExpectEveryCasePasses(ClusterShape shape) {
 }
 
 TEST(SimulatedTckTest, EveryCasePassesOnOneShard) {
-  ExpectEveryCasePasses({.nodes = 1, .shards = 1});
+  ExpectEveryCasePasses({.nodes = 1, .shards = 1}, WithReadCache());
 }
 
 TEST(SimulatedTckTest, EveryCasePassesOnNineShards) { ExpectEveryCasePasses({}); }
 
 TEST(SimulatedTckTest, EveryCasePassesUnderFaults) {
-  RunOptions options;
+  RunOptions options = WithReadCache();
   options.seed = 31;
   options.network.drop_ppm = 5'000;
   options.network.duplicate_ppm = 5'000;

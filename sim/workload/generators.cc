@@ -278,6 +278,9 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "pace-handover") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/true);
   if (name == "phantoms") return MakePhantomsWorkload(FirstIdOf(index));
   if (name == "queries") return std::make_unique<QueriesWorkload>(FirstIdOf(index));
+  if (name == "reports") {
+    return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kReports);
+  }
   if (name == "ring") return std::make_unique<RingWorkload>(FirstIdOf(index));
   if (name == "unique") return std::make_unique<UniqueWorkload>(FirstIdOf(index));
   return nullptr;

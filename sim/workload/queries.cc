@@ -9,6 +9,7 @@
 #include "sim/workload/index_values.h"
 #include "sim/workload/judge_answer.h"
 #include "sim/workload/search_draw.h"
+#include "sim/workload/statement_draw.h"
 
 namespace graphdb::sim {
 namespace {
@@ -16,6 +17,7 @@ namespace {
 constexpr size_t kPossibleMax = 60;
 constexpr size_t kUnsettledMax = 3;
 constexpr uint32_t kQuestions = 40;  // of each client, in the end
+constexpr int64_t kReportEdges = 8;  // created before the first report
 
 // A refusal because of what the statement says or of what it does to the graph.
 bool IsOfContent(v1::ErrorReason reason) {
@@ -80,12 +82,20 @@ void QueriesWorkload::DrawNext(Region* region, bool only_reads, Random& rng) con
   Statement& asked = region->asked;
   const bool has_other_plan = !asked.query.parts.empty() && !asked.writes && !asked.explained &&
                               !asked.needs_optimizer && !asked.plain_plan;
-  asked.plain_plan = wide_ && has_other_plan && rng.Chance(1, 6);
+  asked.plain_plan = (wide_ || reports_) && has_other_plan && rng.Chance(1, 6);
   if (asked.plain_plan) {
     GRAPHDB_COVER("queries.plain_plan");
     return;
   }
   if (AskOtherwise(&asked, rng)) return;
+  if (reports_ && region->place.next_e <= kReportEdges && !only_reads) {
+    asked = StatementDraw(region->place, rng).WriteGraph();
+    return;
+  }
+  if (reports_ && rng.Chance(only_reads ? 4 : 3, 5)) {
+    asked = StatementDraw(region->place, rng).Report();
+    return;
+  }
   if (!wide_) {
     asked = only_reads ? DrawQuestion(region->place, rng) : DrawStatement(region->place, rng);
     return;

@@ -11,6 +11,9 @@
 // draws the statements of sim/workload/search_draw.h, and repeats some reads with a plain plan.
 // Both plans must give the answer of the model.
 //
+// The workload `reports` mostly reads with joins that are counted or grouped, which exercise the
+// operators of the read cache. It also repeats some of them with a plain plan.
+//
 // What it does not see: races between clients (the other workloads are for
 // that); what the naive query doesn't know (sim/check/naive_query.h); ids.
 //
@@ -31,12 +34,14 @@ namespace graphdb::sim {
 
 class QueriesWorkload final : public Workload {
  public:
-  enum class Variant : uint8_t { kBasic, kWide };
+  enum class Variant : uint8_t { kBasic, kWide, kReports };
 
   explicit QueriesWorkload(uint64_t first_id, Variant variant = Variant::kBasic)
-      : first_(first_id), wide_(variant == Variant::kWide) {}
+      : first_(first_id),
+        wide_(variant == Variant::kWide),
+        reports_(variant == Variant::kReports) {}
 
-  const char* name() const override { return wide_ ? "cypher" : "queries"; }
+  const char* name() const override { return wide_ ? "cypher" : reports_ ? "reports" : "queries"; }
   std::vector<v1::BatchRequest> Setup() override { return {}; }
   PlannedOp Plan(const PlanContext& context, Random& rng) override;
   void Done(const PlannedOp& op, const OpOutcome& outcome) override;
@@ -73,6 +78,7 @@ class QueriesWorkload final : public Workload {
 
   const uint64_t first_;
   const bool wide_;
+  const bool reports_;
   // Whether a write of a temporal value or a point has succeeded, and whether one has been refused
   // as by an older cluster version. After such a refusal, some node may always lag behind.
   bool temporals_stored_ = false;

@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "core/cypher/datum_proto.h"
+#include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
 #include "sim/workload/queries.h"
 #include "sim/workload/spelling.h"
@@ -27,7 +28,14 @@ void AddRows(const cypher::QueryResult& result, v1::QueryRows* rows) {
   cypher::ToProto(result.summary.counters, rows->mutable_counters());
 }
 
-OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::MemoryGraph* graph) {
+// The operators that the plans on an image have used.
+struct ImageUse {
+  std::string plans;
+  int tasks = 0;
+};
+
+OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::MemoryGraph* graph,
+              ImageUse* image = nullptr) {
   OpOutcome outcome;
   // The graph in memory does not enforce constraints, so they stay in doubt.
   if (absl::StartsWith(query.text(), "CREATE CONSTRAINT")) return outcome;
@@ -40,8 +48,13 @@ OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::Memory
   cypher::RunOptions options;
   options.execute.limits.batch_rows = batch_rows;
   options.parameters = *cypher::ParametersFromProto(query.parameters(), 100);
+  if (image != nullptr) {
+    options.image = *cypher::ImageOf(graph->state);
+    cypher::RunTasksInTurn(batch_rows, &image->tasks, &options.execute);
+  }
   const auto result = cypher::RunQuery(*graph, query.text(), options);
   if (result.ok()) {
+    if (image != nullptr) image->plans += result->plan_on_image;
     outcome.outcome = Outcome::kOk;
     AddRows(*result, &outcome.rows);
   } else {
@@ -50,7 +63,7 @@ OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::Memory
   return outcome;
 }
 
-void Compare(QueriesWorkload::Variant variant, uint64_t graphs) {
+void Compare(QueriesWorkload::Variant variant, uint64_t graphs, ImageUse* image = nullptr) {
   for (uint64_t seed = 1; seed <= graphs; ++seed) {
     SCOPED_TRACE(seed);
     QueriesWorkload workload(seed, variant);
@@ -61,7 +74,7 @@ void Compare(QueriesWorkload::Variant variant, uint64_t graphs) {
       PlanContext context;
       context.number = static_cast<uint64_t>(i);
       const PlannedOp op = workload.Plan(context, rng);
-      workload.Done(op, Ask(op.query, batch_rows, &graph));
+      workload.Done(op, Ask(op.query, batch_rows, &graph, image));
       const MaybeViolation violation = workload.Check().violation;
       ASSERT_FALSE(violation) << "statement " << i << ": " << violation->message;
     }
@@ -77,6 +90,16 @@ TEST(QueriesEngineTest, EngineAndNaiveGraphAgree) {
 
 TEST(QueriesEngineTest, EngineAndNaiveGraphAgreeOnSearchesPathsAndSubqueries) {
   Compare(QueriesWorkload::Variant::kWide, kWideGraphs);
+}
+
+TEST(QueriesEngineTest, EngineOnAnImageAndNaiveGraphAgree) {
+  ImageUse image;
+  Compare(QueriesWorkload::Variant::kReports, kWideGraphs, &image);
+  Compare(QueriesWorkload::Variant::kWide, kWideGraphs / 2, &image);
+  EXPECT_GT(image.tasks, 1000);
+  for (const char* name : {"CachedScan", "counted", "intersecting", "HashJoin", "Combine"}) {
+    EXPECT_TRUE(absl::StrContains(image.plans, name)) << name;
+  }
 }
 
 TEST(QueriesEngineTest, PlainHintTurnsOffIndexesAndFragments) {

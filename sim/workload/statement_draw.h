@@ -35,6 +35,8 @@ class StatementDraw {
   // With CALL { }, FOREACH, shortest paths or reachability, which Read and Write do not draw.
   Statement ReadNested();
   Statement WriteNested();
+  // A join of which mostly counts are returned.
+  Statement Report();
 
  private:
   using Clauses = std::vector<NaiveClause>;
@@ -78,6 +80,11 @@ class StatementDraw {
   void ReadUnion();
   void DrawRead();
   void AskHowMany();
+
+  // Reports.
+  NaiveClause MatchJoin();
+  NaiveClause MatchByValue();
+  NaiveClause ReturnCounts();
 
   // Writing.
   NaiveMap Values();

@@ -41,6 +41,9 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.adjacency_list_edges_max = knobs.adjacency_list_edges_max;
   tuning.batch_rows = knobs.batch_rows;
   tuning.yield_rows = knobs.yield_rows;
+  tuning.task_rows = knobs.task_rows;
+  tuning.image_block_bits = knobs.image_block_bits;
+  tuning.image_reads_per_shard = knobs.image_reads_per_shard;
   tuning.rows_per_response = knobs.rows_per_response;
   tuning.commit_attempts_max = knobs.commit_attempts_max;
   tuning.dedupe_retention_periods = knobs.dedupe_retention_periods;
@@ -100,6 +103,7 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   node.max_append_entries = options.knobs.append_entries_max;
   node.adjacency_cache_lists = options.knobs.adjacency_cache_lists;
   node.node_cache_bytes = options.knobs.adjacency_cache_lists << 10;
+  node.read_cache_bytes = options.knobs.read_cache_bytes;
   node.txn_life_periods = options.knobs.txn_life_periods;
   node.tuning = TuningOf(options.knobs);
   return node;

@@ -78,6 +78,10 @@ struct NodeKnobs {
   uint64_t adjacency_list_edges_max = 4096;
   uint32_t batch_rows = 1024;
   uint32_t yield_rows = 4096;
+  uint64_t read_cache_bytes = 0;  // as in cluster::NodeOptions, but off unlike the server's
+  uint32_t task_rows = 8192;
+  uint32_t image_block_bits = 10;
+  uint32_t image_reads_per_shard = 8;
   uint32_t rows_per_response = 256;
   uint32_t commit_attempts_max = 6;
   uint32_t dedupe_retention_periods = 1200;

@@ -156,11 +156,23 @@ void DrawDeviceErrors(uint64_t seed, RunOptions* options) {
   if (rng.Chance(1, 6)) options->kv.flush_latency_max = Milliseconds(rng, 30, 2'000);
 }
 
+// Simulated graphs are small, so blocks and tasks are too. A small budget drops columns.
+void DrawReadCache(uint64_t seed, NodeKnobs* knobs) {
+  Random rng(StreamSeed(seed, "swarm.read_cache", 0));
+  if (rng.Chance(1, 3)) return;
+  knobs->image_block_bits = static_cast<uint32_t>(rng.Between(1, 3));
+  knobs->read_cache_bytes = static_cast<uint64_t>(
+      rng.Chance(1, 3) ? rng.Between(1'000, 4'000) * rng.Between(1, 4) : int64_t{1} << 30);
+  if (rng.Chance(3, 4)) knobs->task_rows = 1;
+  if (rng.Chance(2, 3)) knobs->image_reads_per_shard = 0;
+}
+
 }  // namespace
 
 // Sizes at their extremes: there pages end, windows are full, and what happens
 // once in a million answers happens in each.
 void DrawTuning(uint64_t seed, NodeKnobs* knobs) {
+  DrawReadCache(seed, knobs);
   Random rng(StreamSeed(seed, "swarm.tuning", 0));
   const auto draw = [&rng](auto* knob, uint64_t low, uint64_t high) {
     const bool on = rng.Chance(1, 3);
@@ -262,8 +274,8 @@ void DrawCrowd(uint64_t seed, RunOptions* options) {
   }
 }
 
-constexpr const char* kStatementKinds[] = {"cypher",  "ring",     "unique",
-                                           "indexes", "phantoms", "keys"};
+constexpr const char* kStatementKinds[] = {"cypher",   "ring", "unique", "indexes",
+                                           "phantoms", "keys", "reports"};
 
 // Statements cost more than batches, so a run has few kinds of them.
 void DrawStatements(uint64_t seed, RunOptions* options) {
@@ -278,6 +290,8 @@ void DrawStatements(uint64_t seed, RunOptions* options) {
   if (phantoms.Chance(1, 5)) options->workloads.push_back({kStatementKinds[4], clients + 2});
   Random keys(StreamSeed(seed, "swarm.keys", 0));
   if (keys.Chance(1, 5)) options->workloads.push_back({kStatementKinds[5], clients + 2});
+  Random reports(StreamSeed(seed, "swarm.reports", 0));
+  if (reports.Chance(1, 5)) options->workloads.push_back({kStatementKinds[6], clients});
 }
 
 // Limits that whole transactions of one client lie beyond, and now and then a DETACH
