@@ -26,6 +26,7 @@ BUILT = ROOT / "bazel-bin"
 HOST = "127.0.0.1"
 
 Word = str | Path
+Config = launcher.Sections | Callable[[launcher.Node], launcher.Sections]
 StepFailed = launcher.Failure
 
 
@@ -131,9 +132,9 @@ def make_cluster(options: argparse.Namespace, folder: Path, size: int = 3) -> li
 
 
 @contextlib.contextmanager
-def running_cluster(nodes: list[Node], config: launcher.Sections | None = None) -> Iterator[None]:
+def running_cluster(nodes: list[Node], config: Config | None = None) -> Iterator[None]:
     cluster = nodes[0].cluster
-    cluster.more = lambda node: config or {}
+    cluster.more = config if callable(config) else lambda node: config or {}
     try:
         cluster.launch()
         yield
