@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/buggify.h"
 #include "core/cypher/functions.h"
 #include "core/cypher/operators/aggregator.h"
 #include "core/cypher/planner_internal.h"
@@ -162,9 +163,11 @@ void Planner::AddImageTests(Match& match, const Step& step, ImageExpandNode& nod
 }
 
 PlanPtr Planner::PlanCombine(PlanPtr plan, const Step& step) {
-  if (step.combine == Step::Combine::kNo) return plan;
+  const bool combines = step.combine != Step::Combine::kNo ||
+                        (statistics_.of_image() && GRAPHDB_BUGGIFY("query.needless_combine"));
+  if (!combines) return plan;
   auto combine = Make<CombineNode>(std::move(plan));
-  combine->hashes = step.combine == Step::Combine::kByHash;
+  combine->hashes = step.combine != Step::Combine::kNeighbors;
   combine->hidden = true;  // until NarrowHops allows it
   return combine;
 }

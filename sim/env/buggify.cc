@@ -22,6 +22,7 @@ constexpr const char* kSites[] = {
     "cluster.snapshot_resent_soon",
     "image.evicted",
     "live.tiny_parts",
+    "query.needless_combine",
     "raft.append_again",
     "raft.read_waits_a_round",
     "raft.short_append",

@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kPossibleMax = 60;
 constexpr size_t kUnsettledMax = 3;
 constexpr uint32_t kQuestions = 40;  // of each client, in the end
-constexpr int64_t kReportEdges = 8;  // created before the first report
+constexpr int64_t kReportEdges = 6;  // created before the first report
 
 // A refusal because of what the statement says or of what it does to the graph.
 bool IsOfContent(v1::ErrorReason reason) {
@@ -89,7 +89,7 @@ void QueriesWorkload::DrawNext(Region* region, bool only_reads, Random& rng) con
   }
   if (AskOtherwise(&asked, rng)) return;
   if (reports_ && region->place.next_e <= kReportEdges && !only_reads) {
-    asked = StatementDraw(region->place, rng).WriteGraph();
+    asked = StatementDraw(region->place, rng).WriteGraph(/*dense=*/true);
     return;
   }
   if (reports_ && rng.Chance(only_reads ? 4 : 3, 5)) {

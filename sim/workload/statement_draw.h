@@ -30,8 +30,8 @@ class StatementDraw {
   Statement Write();
   // One that has to be refused, whatever is there.
   Statement Refused();
-  // Creates a few nodes with relationships between them.
-  Statement WriteGraph();
+  // Creates a few nodes with relationships between them; if `dense`, about four at each node.
+  Statement WriteGraph(bool dense = false);
   // With CALL { }, FOREACH, shortest paths or reachability, which Read and Write do not draw.
   Statement ReadNested();
   Statement WriteNested();
@@ -83,6 +83,7 @@ class StatementDraw {
 
   // Reports.
   NaiveClause MatchJoin();
+  Clauses MatchInSteps();
   NaiveClause MatchByValue();
   NaiveClause ReturnCounts();
 
@@ -93,7 +94,7 @@ class StatementDraw {
   Hop NewHop();
   int64_t NextK() { return place_.next_k + s_.nodes++; }
   int64_t NextE() { return place_.next_e + s_.edges++; }
-  Clauses CreateGraph();
+  Clauses CreateGraph(bool dense = false);
   Clauses CreateNodes();
   Clauses CreateRows();
   Clauses CreateTrack();

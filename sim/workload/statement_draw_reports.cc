@@ -20,6 +20,7 @@ NaiveClause StatementDraw::MatchJoin() {
     NaivePlace& place = chain.places.emplace_back();
     place.name = closes && i == hops ? "n0" : absl::StrCat("n", i);
     if (rng_.Chance(1, 6)) place.tests.push_back(LabelTest());
+    if (rng_.Chance(1, 6)) place.labels.push_back(rng_.Chance(1, 2) ? "X" : "Y");
   }
   if (hops < 3 && rng_.Chance(1, 4)) AddFork(&match);
   Bind(match);
@@ -27,6 +28,23 @@ NaiveClause StatementDraw::MatchJoin() {
   const std::vector<std::string> nodes = Names(NaiveType::kNode);
   match.where = rng_.Chance(1, 2) ? draw_.DrawPattern(nodes[rng_.Below(nodes.size())]) : Simple();
   return match;
+}
+
+// One clause for each hop. They may share relationships, so each hop can be counted by itself.
+StatementDraw::Clauses StatementDraw::MatchInSteps() {
+  Clauses clauses(2 + rng_.Below(3));
+  const bool is_chain = rng_.Chance(1, 2);
+  for (size_t i = 0; i < clauses.size(); ++i) {
+    NaivePattern& step = clauses[i].patterns.emplace_back();
+    step.places.resize(2);
+    step.places[0].name = absl::StrCat("n", is_chain ? i : rng_.Below(i + 1));
+    step.places[1].name = absl::StrCat("n", i + 1);
+    if (i == 0) step.places[0].labels.push_back(place_.label);
+    Hop& hop = step.hops.emplace_back(draw_.DrawHop());
+    if (rng_.Chance(1, 2)) hop.types.clear();
+    Bind(clauses[i]);
+  }
+  return clauses;
 }
 
 // Two parts that only equal values connect.
@@ -75,11 +93,11 @@ NaiveClause StatementDraw::ReturnCounts() {
 }
 
 Statement StatementDraw::Report() {
-  Clauses clauses;
-  clauses.push_back(rng_.Chance(1, 6) ? MatchByValue() : MatchJoin());
+  const uint64_t dice = rng_.Below(8);
+  Clauses clauses = dice < 3 ? MatchInSteps() : Clauses{dice == 3 ? MatchByValue() : MatchJoin()};
   stretched_ = true;  // the number of rows stays small enough for the reference model
-  if (rng_.Chance(1, 4)) clauses.push_back(MatchMore());
-  clauses.push_back(rng_.Chance(1, 5) ? Return() : ReturnCounts());
+  if (dice >= 3 && rng_.Chance(1, 4)) clauses.push_back(MatchMore());
+  clauses.push_back(dice >= 3 && rng_.Chance(1, 4) ? Return() : ReturnCounts());
   Finish(std::move(clauses));
   return std::move(s_);
 }

@@ -54,14 +54,14 @@ Hop StatementDraw::NewHop() {
 
 // Dense enough for cycles, several relationships between two nodes and some from a
 // node to itself.
-StatementDraw::Clauses StatementDraw::CreateGraph() {
+StatementDraw::Clauses StatementDraw::CreateGraph(bool dense) {
   NaiveClause create = ClauseOf(Kind::kCreate);
-  const uint64_t nodes = 3 + rng_.Below(5);
+  const uint64_t nodes = 3 + rng_.Below(dense ? 3 : 5);
   const auto name = [](uint64_t i) { return absl::StrCat("g", i); };
   for (uint64_t i = 0; i < nodes; ++i) {
     create.patterns.push_back(Alone(NewBeside(name(i))));
   }
-  const uint64_t edges = 3 + rng_.Below(6);
+  const uint64_t edges = dense ? 2 * nodes : 3 + rng_.Below(6);
   for (uint64_t i = 0; i < edges; ++i) {
     const uint64_t from = rng_.Below(nodes);
     const uint64_t to = rng_.Below(nodes);
@@ -434,9 +434,9 @@ void StatementDraw::AddTail(bool reads, Clauses* clauses) {
   clauses->push_back(Return());
 }
 
-Statement StatementDraw::WriteGraph() {
+Statement StatementDraw::WriteGraph(bool dense) {
   s_.writes = true;
-  Finish(CreateGraph());
+  Finish(CreateGraph(dense));
   return std::move(s_);
 }
 
