@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
+#include "core/shard/planted.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -170,6 +171,18 @@ TEST_F(ImageQueryTest, AnEditLeavesTheImageBeforeItAsItWas) {
   EXPECT_EQ(&after->nodes.blocks()[5], &options_.image->nodes.blocks()[5]);
   options_.image = after;
   EXPECT_EQ(Ask(text), "[999, 0]");
+}
+
+TEST_F(ImageQueryTest, AHopSeesTheNewLabelsOfItsEnds) {
+  Make(kHub);
+  const GraphState before = graph_.state;
+  const image::ImageRef first = options_.image;
+  ASSERT_TRUE(RunQuery(graph_, "MATCH (n:Leaf {i: 7}) SET n:New REMOVE n:Leaf").ok());
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-R2.labels-of-ends", [&] {
+    options_.image = *EditImage(first, before, graph_.state);
+    return Ask("MATCH (h:Hub) RETURN count { (h)-->(:New) }, count { (h)-->(:Leaf) }") ==
+           "[1, 999]";
+  }));
 }
 
 TEST_F(ImageQueryTest, TheOrderOfHopsFollowsDegreesAndValues) {
