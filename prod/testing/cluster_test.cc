@@ -215,10 +215,12 @@ TEST(ClusterTest, ANodeWithADamagedEngineStopsAndReadsGoOn) {
   ASSERT_NO_FATAL_FAILURE(DamageEngine(cluster, 0));
   cluster.Start(0);
 
-  // Node 1 leads the shard again soon, and then its reads meet the damage.
+  // Node 1 leads the shard again soon, and then its reads meet the damage. A plain plan keeps the
+  // read cache from answering them.
   std::optional<int> ended;
   for (int i = 0; i < 600 && !ended.has_value(); ++i) {
-    const auto counted = client.Query("MATCH (n:Thing) RETURN count(n.value)", {}, true);
+    const auto counted =
+        client.Query("/*+ plain */ MATCH (n:Thing) RETURN count(n.value)", {}, true);
     ASSERT_TRUE(counted.ok()) << counted.status() << cluster.log(0);
     ASSERT_EQ(counted->rows[0].values(0).int_value(), 3000);
     ended = cluster.process(0)->Wait(Duration::Milliseconds(50));

@@ -111,9 +111,10 @@ TEST_F(HeavyWorkTest, HeavyStatementsCauseNoElectionWhileWritesContinue) {
   const double resident = PeakResidentBytes();
 
   // These two never end by themselves.
-  for (const std::string text : {kDense,
-                                 "MATCH (h:Hub)-[r]->(), (h)-[s]->(), (h)-[t]->() WHERE id(r) + "
-                                 "id(s) < id(t) % 7 RETURN count(*)"}) {
+  for (const std::string text :
+       {kDense,
+        "MATCH (h:Hub)-[r]->(), (h)-[s]->(), (h)-[t]->() WHERE id(r) % 5 + "
+        "id(s) % 5 < id(t) % 7 RETURN count(*)"}) {
     auto endless = std::async(std::launch::async, [&] { return Run(text).status(); });
     const std::string id = AwaitStatement(text, "Running", 1);
     EXPECT_TRUE(writers.AwaitRounds(3).ok());

@@ -50,6 +50,7 @@ OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::Memory
   options.parameters = *cypher::ParametersFromProto(query.parameters(), 100);
   if (image != nullptr) {
     options.image = *cypher::ImageOf(graph->state);
+    options.prepare.limits.task_rows = options.execute.limits.task_rows = 1;
     cypher::RunTasksInTurn(batch_rows, &image->tasks, &options.execute);
   }
   const auto result = cypher::RunQuery(*graph, query.text(), options);
