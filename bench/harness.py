@@ -134,7 +134,7 @@ def make_cluster(options: argparse.Namespace, folder: Path, size: int = 3) -> li
 @contextlib.contextmanager
 def running_cluster(nodes: list[Node], config: Config | None = None) -> Iterator[None]:
     cluster = nodes[0].cluster
-    cluster.more = config if callable(config) else lambda node: config or {}
+    cluster.more = lambda node: config(node) if callable(config) else config or {}
     try:
         cluster.launch()
         yield

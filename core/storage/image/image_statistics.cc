@@ -111,7 +111,7 @@ void AddValues(const GraphImage& image, graph::GraphStatistics* out) {
       sample.push_back(static_cast<Number>(place << image.block_bits | row));
     }
   }
-  for (SetNumber number = kDeleted + 1; number < nodes.set_count(); ++number) {
+  for (SetNumber number = kDeleted + 1; number < nodes.set_count(); ++number) {  // NOLINT: <= 4,096
     const LabelSet& set = nodes.set(number);
     const std::vector<std::string> labels = NamesOf(set);
     for (const std::string& label : labels) out->nodes[label] += static_cast<double>(set.nodes);
@@ -136,7 +136,7 @@ void AddValues(const GraphImage& image, graph::GraphStatistics* out) {
 graph::GraphStatistics StatisticsOf(const GraphImage& image) {
   graph::GraphStatistics statistics;
   AddValues(image, &statistics);
-  for (TypeNumber type = 0; type < image.relationships.type_count(); ++type) {
+  for (TypeNumber type = 0; type < image.relationships.type_count(); ++type) {  // NOLINT: <= 4,096
     AddType(image, image.relationships.type(type), &statistics);
   }
   return statistics;
