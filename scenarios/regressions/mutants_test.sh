@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Goal: each regression still meets its bug. Method: with the mutant that its
 # head names (`# mutant: ID`) one of the first 40 seeds has to fail, or one of
-# the first N if it also says `# mutant-seeds: N`.
+# the first N if it also says `# mutant-seeds: N`, or one of a range `A..B`.
 set -u
 sim=$1
 shift
@@ -12,7 +12,8 @@ for file in "$@"; do
   [ -n "$mutant" ] || continue
   named=$((named + 1))
   seeds=$(sed -n 's/^# mutant-seeds: //p' "$path")
-  output=$("$sim" run --scenario "$path" --seeds "1..${seeds:-40}" --fail-fast \
+  [[ $seeds == *..* ]] || seeds=1..${seeds:-40}
+  output=$("$sim" run --scenario "$path" --seeds "$seeds" --fail-fast \
     --mutate "$mutant" 2>&1)
   if [ $? -ne 1 ] || ! grep -q 'verdict: FAILED' <<<"$output"; then
     echo "$file: $mutant wasn't found:"
