@@ -73,6 +73,17 @@ class Run final : public PresentRun {
  private:
   using Waited = Stepper::Waited;
 
+  // A cluster raises its version once all members have joined, and then builds unique keys, which
+  // conflicts with open transactions. Examples that run alone expect no conflict.
+  bool AwaitFirstUpgrade() {
+    constexpr Duration kUpgradeTime = Duration::Seconds(3);
+    const std::vector<WorkloadSpec>& workloads = options_.workloads;
+    if (options_.nodes == 1 || workloads.size() != 1 || workloads[0].name != "examples") {
+      return true;
+    }
+    return stepper_.WaitFor(kUpgradeTime, [] { return false; }) == Waited::kTooLong;
+  }
+
   // False where the run ended early, with the verdict set.
   bool Phases() {
     world_.SetReshaping(options_.reshape_mean > Duration());
@@ -98,7 +109,7 @@ class Run final : public PresentRun {
     if (served_while_forming_) {
       return Fail("forming", "requests were served before a majority had ever been up");
     }
-    if (!NoMistakenMember()) return false;
+    if (!NoMistakenMember() || !AwaitFirstUpgrade()) return false;
     stepper_.Say("load starts");
     const uint64_t leaders_before = observer_.leaders_seen();
     if (trace_.moments) {
