@@ -52,7 +52,7 @@ struct Case {
 TEST(SchemaRunTest, APlanIsCleanAndFailsWithItsPlantedBug) {
   constexpr uint64_t kSeedsMax = 60;
   const Case cases[] = {
-      {"rule-M6.file-in-force", "schema_ms=5 load_ms=150 transfer=restore rounds=chained,chained"},
+      {"rule-M6.file-in-force", "schema_ms=5 load_ms=30 transfer=restore rounds=chained,chained"},
       {"rule-M6.restore-delta", "schema_ms=60 load_ms=200 transfer=restore"},
       {"rule-M6.import-drops", "schema_ms=200 load_ms=500 round_ms=500 transfer=import"},
       {"rule-M6.own-constraint", "schema_ms=60 load_ms=100 transfer=import wrong_files=1"},
