@@ -8,21 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/env/empty_iterator.h"
 
 namespace graphdb::prod {
 namespace {
 
 namespace fs = std::filesystem;
-
-class EmptyIterator final : public env::KvIterator {
- public:
-  void Seek(absl::string_view) override {}
-  bool Valid() const override { return false; }
-  void Next() override {}
-  absl::string_view key() const override { return {}; }
-  absl::string_view value() const override { return {}; }
-  absl::Status status() const override { return absl::OkStatus(); }
-};
 
 bool Exists(const std::string& path) {
   std::error_code ignored;
@@ -171,7 +162,7 @@ absl::StatusOr<std::optional<std::string>> RestoreTarget::Get(absl::string_view 
 
 std::unique_ptr<env::KvIterator> RestoreTarget::Iterate(absl::string_view lower,
                                                         absl::string_view upper) const {
-  if (engine_ == nullptr) return std::make_unique<EmptyIterator>();
+  if (engine_ == nullptr) return std::make_unique<env::EmptyIterator>();
   return engine_->Iterate(lower, upper);
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
+#include "core/env/empty_iterator.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::cluster {
@@ -49,21 +50,11 @@ bool IsCached(absl::string_view key) {
   }
 }
 
-class EmptyIterator final : public env::KvIterator {
- public:
-  void Seek(absl::string_view) override {}
-  bool Valid() const override { return false; }
-  void Next() override {}
-  absl::string_view key() const override { return {}; }
-  absl::string_view value() const override { return {}; }
-  absl::Status status() const override { return absl::OkStatus(); }
-};
-
 }  // namespace
 
 std::unique_ptr<env::KvIterator> RecordCache::Iterate(absl::string_view lower,
                                                       absl::string_view upper) const {
-  if (relationships_.IsAbsent(engine_, lower, upper)) return std::make_unique<EmptyIterator>();
+  if (relationships_.IsAbsent(engine_, lower, upper)) return std::make_unique<env::EmptyIterator>();
   return engine_.Iterate(lower, upper);
 }
 

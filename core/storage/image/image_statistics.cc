@@ -111,8 +111,8 @@ void AddValues(const GraphImage& image, graph::GraphStatistics* out) {
       sample.push_back(static_cast<Number>(place << image.block_bits | row));
     }
   }
-  for (SetNumber number = kDeleted + 1; number < nodes.set_count(); ++number) {  // NOLINT: <= 4,096
-    const LabelSet& set = nodes.set(number);
+  for (size_t number = kDeleted + 1; number < nodes.set_count(); ++number) {
+    const LabelSet& set = nodes.set(static_cast<SetNumber>(number));
     const std::vector<std::string> labels = NamesOf(set);
     for (const std::string& label : labels) out->nodes[label] += static_cast<double>(set.nodes);
     for (const uint16_t place : set.columns) {
@@ -136,8 +136,8 @@ void AddValues(const GraphImage& image, graph::GraphStatistics* out) {
 graph::GraphStatistics StatisticsOf(const GraphImage& image) {
   graph::GraphStatistics statistics;
   AddValues(image, &statistics);
-  for (TypeNumber type = 0; type < image.relationships.type_count(); ++type) {  // NOLINT: <= 4,096
-    AddType(image, image.relationships.type(type), &statistics);
+  for (size_t type = 0; type < image.relationships.type_count(); ++type) {
+    AddType(image, image.relationships.type(static_cast<TypeNumber>(type)), &statistics);
   }
   return statistics;
 }
