@@ -19,6 +19,8 @@ constexpr uint64_t kLoadDivisor = 32;
 // seconds. It waits for a longer one only if it reads kWaitDivisor's fraction of the graph.
 constexpr uint64_t kShortLoadElements = 4'000'000;
 constexpr uint64_t kWaitDivisor = 4;
+// No statement waits for a load that, at this speed, ends after half of the statement's time.
+constexpr Duration kLoadPerElement = Duration::Microseconds(2);
 // Applying a change costs about as much as reading this many elements from the shards.
 constexpr uint64_t kReadsPerChange = 16;
 constexpr uint64_t kBytesPerChange = 64;
@@ -35,6 +37,24 @@ constexpr size_t kExpectedTextBytesMax = 8u << 10;
 bool IsLasting(const absl::Status& status) {
   return absl::IsFailedPrecondition(status) || absl::IsResourceExhausted(status) ||
          absl::IsDataLoss(status);
+}
+
+template <typename T>
+void ResolveOnce(Completion<T>& completion, T value) {
+  if (!completion.resolved()) completion.Resolve(std::move(value));
+}
+
+// Returns null or false if `done` is still open after `patience`.
+template <typename T>
+Task<T> AwaitFor(env::Scheduler& scheduler, Completion<T> done, Duration patience) {
+  if (done.resolved()) co_return co_await done;
+  const env::TimerId timer = scheduler.After(patience, "image.patience", [done]() mutable {
+    GRAPHDB_COVER("image.wait_ended");
+    ResolveOnce(done, T());
+  });
+  T value = co_await done;
+  scheduler.Cancel(timer);
+  co_return value;
 }
 
 }  // namespace
@@ -73,41 +93,50 @@ uint64_t ImageCache::ExpectedReads(absl::string_view text) {
   return reads < ReadsWorthAnImage() ? 0 : reads;
 }
 
-Task<image::ImageRef> ImageCache::Open(Timestamp ts, uint64_t reads) {
+Task<image::ImageRef> ImageCache::Open(Timestamp ts, uint64_t reads, TimeLimit limit) {
+  env::Scheduler& scheduler = context_.env.scheduler;
+  const Instant halfway = limit.begun + (limit.deadline - limit.begun) / 2;
   // The second attempt follows an image that has turned out to be too old.
-  for (int attempt = 0; attempt < 2 && IsEnabled(); ++attempt) {
+  for (int attempt = 0; attempt < 2 && IsEnabled() && Now() < limit.deadline; ++attempt) {
     if (!newest_.has_value()) {
-      if (!LoadFor(reads)) break;
-      Completion<bool> loaded = waiting_.emplace_back();
-      if (!co_await loaded || !newest_.has_value()) break;
+      if (!LoadFor(reads, halfway)) break;
+      Task<bool> loaded = AwaitFor(scheduler, waiting_.emplace_back(), halfway - Now());
+      if (!co_await std::move(loaded) || !newest_.has_value()) break;
     }
     used_at_ = Now();
     unused_changes_ = 0;
-    absl::StatusOr<DatedImage> moved = co_await MoveTo(ts);
-    if (moved.ok()) {
+    Completion<image::ImageRef> moved;
+    Spawn(MoveTo(ts), [moved](absl::StatusOr<DatedImage> dated) mutable {
+      ResolveOnce(moved, dated.ok() ? std::move(dated->image) : nullptr);
+    });
+    const Duration patience = std::max({halfway - Now(), (limit.deadline - Now()) / 4, Duration()});
+    image::ImageRef image = co_await AwaitFor(scheduler, moved, patience);
+    if (image != nullptr) {
       ++opened_;
       missed_ = 0;
-      co_return std::move(moved->image);
+      co_return image;
     }
     if (newest_.has_value()) break;
   }
   co_return nullptr;
 }
 
-bool ImageCache::LoadFor(uint64_t reads) {
+bool ImageCache::LoadFor(uint64_t reads, Instant until) {
   const graph::Catalog& counts = catalog_.Get();
   const uint64_t elements = counts.nodes + counts.relationships;
   const bool fits =
       (too_large_ == 0 || elements < too_large_) &&
       image::LeastBytes(counts.nodes, counts.relationships) <= context_.options.read_cache_bytes;
-  if (!loading_ && fits && dropped_.expired() && reads + missed_ >= elements / kLoadDivisor) {
-    loading_ = true;
+  if (!loading_since_ && fits && dropped_.expired() && reads + missed_ >= elements / kLoadDivisor) {
+    loading_since_ = Now();
     Spawn(Load(), [this](bool loaded) {
-      loading_ = false;
-      for (Completion<bool>& waiter : std::exchange(waiting_, {})) waiter.Resolve(loaded);
+      loading_since_.reset();
+      for (Completion<bool>& waiter : std::exchange(waiting_, {})) ResolveOnce(waiter, loaded);
     });
   }
-  return loading_ &&
+  if (!loading_since_.has_value()) return false;
+  const Instant expected_end = *loading_since_ + kLoadPerElement * static_cast<int64_t>(elements);
+  return std::max(expected_end, Now()) < until &&
          reads >= elements / (elements <= kShortLoadElements ? kLoadDivisor : kWaitDivisor);
 }
 

@@ -27,13 +27,21 @@ namespace graphdb::cluster::statement {
 
 class ImageCache {
  public:
+  // Of a statement. It waits for the cache only so long that it can still read the shards.
+  struct TimeLimit {
+    Instant begun;
+    Instant deadline;
+  };
+
   // The arguments outlive it.
   ImageCache(const control::Context& context, txn::TransactionManager& transactions,
              CatalogCache& catalog)
       : context_(context), transactions_(transactions), catalog_(catalog) {}
 
   // For a statement that reads `reads` elements. Null if it had better read the shards.
-  Task<image::ImageRef> Open(Timestamp ts, uint64_t reads);
+  Task<image::ImageRef> Open(Timestamp ts, uint64_t reads, TimeLimit limit);
+  Instant Now() const { return context_.env.clock.Monotonic(); }
+  uint64_t loads() const { return loads_; }
   // The newest image, whatever its timestamp; null if there is none.
   image::ImageRef newest() const { return newest_.has_value() ? newest_->image : nullptr; }
 
@@ -55,10 +63,9 @@ class ImageCache {
   };
 
   ImageSource Source() const;
-  Instant Now() const { return context_.env.clock.Monotonic(); }
   bool IsEnabled() const;
   // Starts a load if statements have read enough for one. Returns whether this one should wait.
-  bool LoadFor(uint64_t reads);
+  bool LoadFor(uint64_t reads, Instant until);
   Task<bool> Load();
   // Also keeps the result if it is newer, and drops an image that can no longer be moved.
   txn::AsyncOr<DatedImage> MoveTo(Timestamp ts);
@@ -79,7 +86,7 @@ class ImageCache {
   uint64_t last_changes_ = 0;    // of the last move
   bool refreshing_ = false;
 
-  bool loading_ = false;
+  std::optional<Instant> loading_since_;
   std::vector<Completion<bool>> waiting_;
   Instant paused_until_;    // after a failure
   uint64_t too_large_ = 0;  // the elements of a graph that did not fit; 0: none

@@ -19,9 +19,8 @@ Task<bool> ImageChoice::Begin() {
 Task<bool> ImageChoice::AfterReads(uint64_t elements, bool may_begin_again) {
   if (image_ != nullptr) co_return false;
   reads_ += elements;
-  if (!may_begin_again || reads_ < std::max(cache_.ReadsWorthAnImage(), 2 * reads_at_last_try_)) {
-    co_return false;
-  }
+  if (!may_begin_again || reads_ < cache_.ReadsWorthAnImage()) co_return false;
+  if (reads_ < 2 * reads_at_last_try_ && cache_.loads() == loads_at_last_try_) co_return false;
   reads_at_last_try_ = reads_;
   const bool taken = co_await Take(reads_);
   if (taken) GRAPHDB_COVER("statement.begun_again_on_image");
@@ -38,7 +37,8 @@ void ImageChoice::End() {
 Task<bool> ImageChoice::Take(uint64_t reads) {
   // EXPLAIN reads nothing, so it needs only the statistics.
   image::ImageRef image = cache_.newest();
-  if (!for_shards_.explain()) image = co_await cache_.Open(ts_, reads);
+  if (!for_shards_.explain()) image = co_await cache_.Open(ts_, reads, limit_);
+  loads_at_last_try_ = cache_.loads();
   if (image == nullptr) co_return false;
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan = plan_for_image_(*image);
   if (!plan.ok() || ((*plan)->Exceeds(*image) && !GRAPHDB_MUTANT("rule-R3.relationship-values"))) {

@@ -26,8 +26,12 @@ class ImageChoice {
  public:
   // The arguments outlive it. `plan` is the one for the shards, and may use an image.
   ImageChoice(ImageCache& cache, const PlanForImage& plan_for_image, const cypher::Plan& plan,
-              Timestamp ts)
-      : cache_(cache), plan_for_image_(plan_for_image), for_shards_(plan), ts_(ts) {}
+              Timestamp ts, Instant deadline)
+      : cache_(cache),
+        plan_for_image_(plan_for_image),
+        for_shards_(plan),
+        ts_(ts),
+        limit_{cache.Now(), deadline} {}
 
   // Each returns true if it has taken an image.
   Task<bool> Begin();
@@ -46,7 +50,9 @@ class ImageChoice {
   const PlanForImage& plan_for_image_;
   const cypher::Plan& for_shards_;
   const Timestamp ts_;
+  const ImageCache::TimeLimit limit_;
   uint64_t reads_ = 0;
+  uint64_t loads_at_last_try_ = 0;
   uint64_t reads_at_last_try_ = 0;
   image::ImageRef image_;
   std::shared_ptr<const cypher::Plan> plan_;

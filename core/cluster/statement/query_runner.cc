@@ -241,8 +241,9 @@ txn::AsyncOr<std::string> QueryRun::ChooseAndExecute(txn::GraphTransaction& tran
   if (hooks_.images == nullptr || reads_copy_ || (defers && !MayDefer(transaction))) {
     co_return co_await Execute(transaction, nullptr);
   }
+  const Instant deadline = statement_.control()->deadline.value_or(hooks_.images->Now());
   statement::ImageChoice choice(*hooks_.images, hooks_.plan_for_image, *plan_,
-                                transaction.start_ts());
+                                transaction.start_ts(), deadline);
   const bool began_on_image = co_await choice.Begin();
   absl::StatusOr<std::string> stored = co_await Execute(transaction, &choice);
   co_await statement_.ToLoop();
