@@ -2,10 +2,13 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/datum_proto.h"
 #include "core/cypher/fragment_format.h"
 #include "core/cypher/query.h"
@@ -18,14 +21,18 @@ constexpr uint64_t kMemoryBytesMax = 64u << 20;
 constexpr size_t kBuildingBytesMax = 1u << 20;
 constexpr uint64_t kExpressionWorkMax = 10'000'000;
 constexpr size_t kRowsOfWorkPerNode = 64;
+constexpr size_t kRowsOfWorkPerRelationship = 8;
 constexpr size_t kSpareYields = 32;
 
 absl::Status Malformed(absl::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat("malformed plan fragment: ", why));
 }
 
-class NoGraph : public txn::GraphTransaction {
+// It has nothing but the relationships of the page's nodes.
+class PageGraph : public txn::GraphTransaction {
  public:
+  explicit PageGraph(const graph::ReadRelationships& read) : read_(read) {}
+
   txn::AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId>) override {
     co_return Refuse();
   }
@@ -44,7 +51,18 @@ class NoGraph : public txn::GraphTransaction {
   txn::AsyncOr<txn::NodePage> ScanNodes(std::string, std::optional<std::string>) override {
     co_return Refuse();
   }
-  txn::AsyncOr<bool> Expand(txn::ExpandSpec, txn::RelationshipSink) override { co_return Refuse(); }
+  txn::AsyncOr<bool> Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) override {
+    if (read_ == nullptr) co_return absl::UnavailableError("the relationships are elsewhere");
+    if (spec.cursor != nullptr) spec.cursor->more = false;
+    std::set<std::string> types(spec.types.begin(), spec.types.end());
+    if (types.empty()) types.emplace();
+    for (size_t i = 0; i < spec.from.size(); ++i) {
+      for (const std::string& type : types) {
+        GRAPHDB_CO_RETURN_IF_ERROR(Give(spec, i, type, sink));
+      }
+    }
+    co_return true;
+  }
   txn::AsyncOr<ElementId> CreateNode(graph::Node) override { co_return Refuse(); }
   txn::AsyncOr<RelationshipId> CreateRelationship(graph::Relationship) override {
     co_return Refuse();
@@ -60,11 +78,28 @@ class NoGraph : public txn::GraphTransaction {
   bool used() const { return used_; }
 
  private:
+  absl::Status Give(const txn::ExpandSpec& spec, size_t i, absl::string_view type,
+                    const txn::RelationshipSink& sink) const {
+    for (const auto direction : {graph::Direction::kOutgoing, graph::Direction::kIncoming}) {
+      const bool both = spec.direction == graph::Direction::kBoth;
+      if (!both && spec.direction != direction) continue;
+      GRAPHDB_ASSIGN_OR_RETURN(auto found, read_(spec.from[i], direction, type));
+      for (graph::Relationship& one : found) {
+        const bool repeats =
+            both && direction == graph::Direction::kIncoming && one.start == one.end;
+        if (repeats && !GRAPHDB_MUTANT("query.shard-hop-loops")) continue;
+        GRAPHDB_RETURN_IF_ERROR(sink(i, std::move(one)));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status Refuse() {
     used_ = true;
     return Malformed("it uses the graph");
   }
 
+  const graph::ReadRelationships& read_;
   bool used_ = false;
 };
 
@@ -89,12 +124,14 @@ class EncodeRows : public RowSink {
 
 Task<absl::Status> Ready(absl::Status status) { co_return status; }
 
-ExecuteOptions OptionsFor(size_t nodes) {
+ExecuteOptions OptionsFor(size_t nodes, bool expands) {
   ExecuteOptions options;
   options.limits.memory_bytes_max = kMemoryBytesMax;
   options.building_bytes_max = kBuildingBytesMax;
   options.limits.expression_work_max = kExpressionWorkMax;
-  const size_t yields = kSpareYields + nodes * kRowsOfWorkPerNode / options.limits.yield_rows;
+  const size_t work = nodes * kRowsOfWorkPerNode +
+                      (expands ? graph::kProgramRelationshipsMax * kRowsOfWorkPerRelationship : 0);
+  const size_t yields = kSpareYields + work / options.limits.yield_rows;
   options.yield = [left = yields]() mutable {
     return Ready(left-- > 0 ? absl::OkStatus() : absl::ResourceExhaustedError("too much work"));
   };
@@ -110,7 +147,8 @@ std::string Unprocessed(const DatumList& nodes) {
 
 }  // namespace
 
-absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<graph::Node> nodes) {
+absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<graph::Node> nodes,
+                                        const graph::ReadRelationships& relationships) {
   v1::QueryRequest request;
   if (program.size() > kFragmentProgramBytesMax ||
       !request.ParseFromArray(program.data(), static_cast<int>(program.size())) ||
@@ -133,13 +171,14 @@ absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<g
   }
   const Datum page = Datum::List(std::move(records));
   (*parameters)[std::string(kFragmentNodes)] = page;
-  NoGraph no_graph;
+  PageGraph page_graph(relationships);
   EncodeRows sink;
   bool succeeded = false;
   // Nothing that it awaits suspends, so it has ended when Spawn returns.
-  Spawn(Execute(*plan, *std::move(parameters), no_graph, sink, OptionsFor(nodes.size())),
+  Spawn(Execute(*plan, *std::move(parameters), page_graph, sink,
+                OptionsFor(nodes.size(), relationships != nullptr)),
         [&succeeded](const absl::StatusOr<QuerySummary>& summary) { succeeded = summary.ok(); });
-  if (no_graph.used()) return Malformed("it uses the graph");
+  if (page_graph.used()) return Malformed("it uses the graph");
   return succeeded ? sink.rows.SerializeAsString() : Unprocessed(page.list());
 }
 

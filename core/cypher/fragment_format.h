@@ -1,7 +1,7 @@
 // What passes between a plan and RunFragment.
 //
 // A program is a v1::QueryRequest. Its text is a statement that begins with kFragmentPrologue and
-// does not use the graph, so the parser and the analyzer validate it.
+// uses at most the relationships of its nodes, so the parser and the analyzer validate it.
 //
 // An output is a v1::QueryRows. If it has no column names, it holds the rows of the program.
 // Otherwise the shard could not compute them within its limits or met an error, and each row holds

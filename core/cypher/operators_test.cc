@@ -92,6 +92,29 @@ TEST_F(OperatorsTest, ShardsFilterProjectAndAggregate) {
   }
 }
 
+TEST_F(OperatorsTest, ShardsAggregateTheRelationshipsOfTheirNodes) {
+  MakeCompleteGraph(5);
+  Run("MATCH (a:K {i: 1}) CREATE (a)-[:T {w: 10}]->(a)");
+  for (const auto& [text, value] :
+       {std::pair("MATCH ()-[r:T]->() RETURN sum(r.w)", "30"),
+        std::pair("MATCH (a:K)-[r]->() WHERE a.i < 3 AND r.w = a.i RETURN count(*)", "4"),
+        std::pair("MATCH (a:K)-[r]-() RETURN [a.i, count(r)] AS x, a.i ORDER BY x", "[1, 9]"),
+        std::pair("MATCH (a:K)<-[r]-(b) WHERE id(a) = id(b) RETURN max(type(r))", "'T'")}) {
+    const QueryResult result = Run(text);
+    EXPECT_EQ(result.rows[0][0].ToString(), value) << text;
+    EXPECT_EQ(result.calls.expands, 0) << text;
+  }
+  // Another shard stores the far node, and the properties of an incoming relationship.
+  for (const auto& [text, value] :
+       {std::pair("MATCH (:K)-[r]-() RETURN sum(r.w)", "50"),
+        std::pair("MATCH (:K)-->(b) RETURN sum(b.i)", "61"),
+        std::pair("MATCH (:K)-[r]->() RETURN size(collect(r))", "21")}) {
+    const QueryResult result = Run(text);
+    EXPECT_EQ(result.rows[0][0].ToString(), value) << text;
+    EXPECT_GT(result.calls.expands, 0) << text;
+  }
+}
+
 TEST_F(OperatorsTest, TheGatewayComputesWhatExceedsAFragment) {
   MakePeople();
   options_.parameters["short"] = Datum::String(std::string(10'000, 'x'));
@@ -113,9 +136,12 @@ TEST(FragmentTest, MalformedProgramsAreRefused) {
   const auto run = [](absl::string_view text) {
     v1::QueryRequest request;
     request.set_text(std::string(text));
-    return RunFragment(request.SerializeAsString(), std::vector<graph::Node>(1)).status().code();
+    return RunFragment(request.SerializeAsString(), std::vector<graph::Node>(1), nullptr)
+        .status()
+        .code();
   };
-  EXPECT_EQ(RunFragment("\xff\xff", {}).status().code(), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(RunFragment("\xff\xff", {}, nullptr).status().code(),
+            absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(run("RETURN 1"), absl::StatusCode::kInvalidArgument);
   const std::string begin = "UNWIND $nodes AS n WITH n ";
   for (const char* rest : {"RETURN", "RETURN m", "CREATE ()", "MATCH (m) RETURN m"}) {

@@ -50,14 +50,34 @@ absl::string_view InfixOf(ExprKind kind) {
 // Every operand is put in parentheses, and every constant becomes a parameter.
 class Printer {
  public:
+  enum class Holds : uint8_t {
+    kValue,
+    kNode,
+    kRelationship,
+    kIdentity,  // the far end of a hop, or a relationship whose properties are on another shard
+  };
   struct Variable {
     std::string name;
-    bool is_node = false;
+    Holds holds = Holds::kValue;
   };
 
-  explicit Printer(int node_slot) { variables[node_slot] = {"n", true}; }
+  explicit Printer(int node_slot) { variables[node_slot] = {"n", Holds::kNode}; }
 
-  std::string Whole(const Expr& expr) { return Print(expr, 0, true); }
+  std::string Whole(const Expr& expr) { return Print(expr, 0, nullptr); }
+
+  // Returns the pattern, and defines its variables.
+  std::string Hop(const ExpandNode& hop) {
+    const bool outgoing = hop.direction == graph::Direction::kOutgoing;
+    variables[hop.relationship_slot] = {"r", outgoing ? Holds::kRelationship : Holds::kIdentity};
+    variables[hop.to_slot] = {"m", Holds::kIdentity};
+    if (hop.into || !hop.unlike.empty()) return Refuse();
+    std::string types;
+    for (const std::string& type : hop.types) {
+      absl::StrAppend(&types, types.empty() ? ":" : "|", Name(type));
+    }
+    return absl::StrCat(hop.direction == graph::Direction::kIncoming ? "(n)<-[r" : "(n)-[r", types,
+                        outgoing ? "]->(m)" : "]-(m)");
+  }
 
   std::map<int, Variable> variables;  // by slot
   std::vector<const Expr*> values;
@@ -74,7 +94,23 @@ class Printer {
     return absl::StrCat("`", absl::StrReplaceAll(name, {{"`", "``"}}), "`");
   }
 
-  std::string Print(const Expr& expr, uint32_t depth, bool may_be_node) {
+  // `parent` is null for a whole column.
+  static bool MayRead(const Expr* parent, Holds holds) {
+    if (holds == Holds::kValue) return true;
+    if (parent == nullptr) return holds == Holds::kNode;
+    if (parent->kind == ExprKind::kProperty || parent->kind == ExprKind::kIndex) {
+      return holds != Holds::kIdentity;
+    }
+    if (parent->kind != ExprKind::kFunction) {
+      return holds == Holds::kNode && parent->kind == ExprKind::kHasLabels;
+    }
+    const FunctionSpec& function = FunctionAt(parent->function);
+    if (holds == Holds::kNode) return TakesNode(function);
+    return function.name == "count" || function.name == "type" || function.name == "id" ||
+           function.name == "elementid";
+  }
+
+  std::string Print(const Expr& expr, uint32_t depth, const Expr* parent) {
     if (depth > kFragmentDepthMax || !ok) return Refuse();
     if (expr.kind == ExprKind::kLiteral || expr.kind == ExprKind::kParameter) {
       values.push_back(&expr);
@@ -82,17 +118,13 @@ class Printer {
     }
     if (IsVariable(expr)) {
       const auto variable = variables.find(expr.slot);
-      if (variable == variables.end() || (variable->second.is_node && !may_be_node))
-        return Refuse();
+      if (variable == variables.end() || !MayRead(parent, variable->second.holds)) return Refuse();
       return variable->second.name;
     }
-    const bool of_node = expr.kind == ExprKind::kProperty || expr.kind == ExprKind::kHasLabels ||
-                         expr.kind == ExprKind::kIndex ||
-                         (expr.kind == ExprKind::kFunction && TakesNode(FunctionAt(expr.function)));
     std::vector<std::string> args;
     for (const ExprPtr& arg : expr.args) {
       if (arg == nullptr) return Refuse();
-      args.push_back(absl::StrCat("(", Print(*arg, depth + 1, of_node), ")"));
+      args.push_back(absl::StrCat("(", Print(*arg, depth + 1, &expr), ")"));
     }
     return Combine(expr, args);
   }
@@ -207,7 +239,9 @@ std::string PrintColumns(const Outputs& columns, const FragmentContext& context,
   for (size_t i = 0; i < columns.exprs.size(); ++i) {
     names.push_back(absl::StrCat("c", i));
     items.push_back(absl::StrCat(printer.Whole(*columns.exprs[i]), " AS ", names.back()));
-    variables[columns.slots[i]] = {names.back(), IsVariable(*columns.exprs[i])};
+    variables[columns.slots[i]] = {names.back(), IsVariable(*columns.exprs[i])
+                                                     ? Printer::Holds::kNode
+                                                     : Printer::Holds::kValue};
   }
   printer.variables = std::move(variables);
   fragment.slots = columns.slots;
@@ -218,25 +252,35 @@ std::string PrintColumns(const Outputs& columns, const FragmentContext& context,
 
 }  // namespace
 
-bool RunsOnShards(const Expr& expr, int slot) {
+bool RunsOnShards(const Expr& expr, int slot, const ExpandNode* hop) {
   Printer printer(slot);
+  if (hop != nullptr) printer.Hop(*hop);
   printer.Whole(expr);
   return printer.ok;
 }
 
 bool MoveToShards(PlanPtr& plan, const FragmentContext& context) {
   auto fragment = std::make_unique<FragmentNode>();
-  const FilterNode* filter = nullptr;
+  std::vector<PlanNode*> steps;
   for (PlanNode* node = plan.get(); fragment->search == nullptr; node = node->children[0].get()) {
-    if (filter == nullptr) filter = As<FilterNode>(node);
+    steps.insert(steps.begin(), node);
     fragment->search = As<NodeSearchNode>(node);
   }
   Printer printer(fragment->search->slot);
   fragment->program = std::string(kFragmentPrologue);
-  // A WITH for each predicate: as in a filter, none is tested after one that is not true.
-  for (size_t i = 0; filter != nullptr && i < filter->predicates.size(); ++i) {
-    absl::StrAppend(&fragment->program, i == 0 ? "" : " WITH n", " WHERE ",
-                    printer.Whole(*filter->predicates[i]));
+  const FilterNode* filter = nullptr;
+  for (PlanNode* step : steps) {
+    if (const auto* hop = As<ExpandNode>(step)) {
+      absl::StrAppend(&fragment->program, " MATCH ", printer.Hop(*hop), " WITH n, r, m");
+      fragment->expands = true;
+    }
+    if (As<FilterNode>(step) == nullptr) continue;
+    filter = As<FilterNode>(step);
+    // A WITH for each predicate: as in a filter, none is tested after one that is not true.
+    for (size_t i = 0; i < filter->predicates.size(); ++i) {
+      if (i > 0) fragment->program += fragment->expands ? " WITH n, r, m" : " WITH n";
+      absl::StrAppend(&fragment->program, " WHERE ", printer.Whole(*filter->predicates[i]));
+    }
   }
   const Outputs columns = OutputsOf(plan.get());
   if (filter == plan.get()) {

@@ -324,6 +324,8 @@ class Narrower {
       for (const auto& [slot, use] : demand.slots) arguments_[argument->id].Add(slot, use);
     } else if (const auto* count = As<CountNode>(node)) {
       Walk(count->fallback.get(), demand);
+    } else if (const auto* fragment = As<FragmentNode>(node)) {
+      Walk(fragment->local.get(), demand);
     }
   }
 

@@ -14,7 +14,8 @@ namespace graphdb::cypher {
 void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes);
 
 // Replaces `plan` by a FragmentNode, if the shards can compute it. It is a search with at most a
-// filter and then a projection or an aggregation; `distinct`, `sort` and `page` are null or follow
+// filter and then a projection or an aggregation, before which there may be a hop and its filter;
+// `distinct`, `sort` and `page` are null or follow
 // it, and stay in the plan. Returns whether it did.
 struct FragmentContext {
   const DistinctNode* distinct = nullptr;
@@ -22,8 +23,8 @@ struct FragmentContext {
   const PaginateNode* page = nullptr;
 };
 bool MoveToShards(PlanPtr& plan, const FragmentContext& context);
-// Whether the shards can compute an expression of the node in `slot`.
-bool RunsOnShards(const Expr& expr, int slot);
+// Whether the shards can compute an expression of the node in `slot`, and of a hop from it.
+bool RunsOnShards(const Expr& expr, int slot, const ExpandNode* hop);
 
 // Tells each hop what the later operators read of it, and whether they count equal rows.
 // In a plan for an image, it also tells every operator which slots it must give, and lets hops and

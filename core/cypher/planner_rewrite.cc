@@ -15,6 +15,7 @@ struct Chain {
   NodeSearchNode* search = nullptr;
   PlanPtr* filter = nullptr;
   ExpandNode* expand = nullptr;
+  PlanPtr* hop_filter = nullptr;
   PlanPtr* aggregate = nullptr;
   PlanPtr* project = nullptr;
   PlanPtr* distinct = nullptr;
@@ -42,6 +43,7 @@ Chain ChainOf(std::vector<PlanPtr*> links) {
   chain.search = At<NodeSearchNode>(TakeLink<NodeSearchNode>(links));
   chain.filter = TakeLink<FilterNode>(links);
   chain.expand = At<ExpandNode>(TakeLink<ExpandNode>(links));
+  if (chain.expand != nullptr) chain.hop_filter = TakeLink<FilterNode>(links);
   chain.aggregate = TakeLink<AggregateNode>(links);
   if (chain.expand != nullptr || chain.aggregate != nullptr) return chain;
   chain.project = TakeLink<ProjectNode>(links);
@@ -118,7 +120,7 @@ bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
 std::vector<txn::CountSpec> CountedBy(const Chain& chain) {
   const AggregateNode* aggregate = At<AggregateNode>(chain.aggregate);
   if (aggregate == nullptr || !aggregate->keys.empty() || chain.filter != nullptr ||
-      !chain.search->properties.empty()) {
+      chain.hop_filter != nullptr || !chain.search->properties.empty()) {
     return {};
   }
   const ExpandNode* expand = chain.expand;
@@ -217,14 +219,26 @@ PlanPtr SplitIntoArguments(AggregateNode& upper) {
   return lower;
 }
 
-bool AggregateOnShards(AggregateNode& aggregate, int slot) {
-  const auto runs = [slot](const Expr* expr) { return RunsOnShards(*expr, slot); };
-  if (!std::all_of(aggregate.keys.begin(), aggregate.keys.end(), runs) ||
-      !std::all_of(aggregate.calls.begin(), aggregate.calls.end(), runs)) {
+bool AllRunOnShards(const std::vector<const Expr*>& exprs, const Chain& chain,
+                    const ExpandNode* hop) {
+  return std::all_of(exprs.begin(), exprs.end(), [&chain, hop](const Expr* expr) {
+    return RunsOnShards(*expr, chain.search->slot, hop);
+  });
+}
+
+bool AggregateOnShards(const Chain& chain) {
+  AggregateNode& aggregate = *At<AggregateNode>(chain.aggregate);
+  const ExpandNode* const hop = chain.expand;
+  const FilterNode* const filter = At<FilterNode>(chain.hop_filter);
+  if (!AllRunOnShards(aggregate.keys, chain, hop) || !AllRunOnShards(aggregate.calls, chain, hop) ||
+      (filter != nullptr && !AllRunOnShards(filter->predicates, chain, hop)) ||
+      (hop != nullptr && hop->into)) {
     return false;
   }
   const bool in_parts = std::none_of(aggregate.calls.begin(), aggregate.calls.end(),
                                      [](const Expr* call) { return PartsOf(*call).empty(); });
+  // A row for each relationship would be larger than the adjacency lists.
+  if (hop != nullptr && !in_parts) return false;
   PlanPtr lower = in_parts ? SplitIntoParts(aggregate) : SplitIntoArguments(aggregate);
   lower->estimate = in_parts ? aggregate.estimate : aggregate.children[0]->estimate;
   lower->children.push_back(std::move(aggregate.children[0]));
@@ -237,21 +251,14 @@ void UseShards(const Chain& chain) {
   const NodeSearchNode& search = *chain.search;
   // A seek by equality finds few nodes, and only the operator itself tests a list.
   if ((search.indexed && !search.equal.empty()) || search.list_at.has_value()) return;
-  if (const FilterNode* filter = At<FilterNode>(chain.filter)) {
-    for (const Expr* predicate : filter->predicates) {
-      if (!RunsOnShards(*predicate, search.slot)) return;
-    }
-  }
-  if (chain.expand == nullptr && chain.aggregate != nullptr &&
-      AggregateOnShards(*At<AggregateNode>(chain.aggregate), search.slot)) {
-    return;
-  }
+  const FilterNode* const filter = At<FilterNode>(chain.filter);
+  if (filter != nullptr && !AllRunOnShards(filter->predicates, chain, nullptr)) return;
+  if (chain.aggregate != nullptr && AggregateOnShards(chain)) return;
   const FragmentContext context{At<DistinctNode>(chain.distinct), At<SortNode>(chain.sort),
                                 At<PaginateNode>(chain.page)};
   if (chain.project != nullptr && MoveToShards(*chain.project, context)) return;
   // It is worth a program only if the filter tests more than the search does.
-  if (chain.filter != nullptr &&
-      At<FilterNode>(chain.filter)->predicates.size() > search.properties.size()) {
+  if (filter != nullptr && filter->predicates.size() > search.properties.size()) {
     MoveToShards(*chain.filter, {});
   }
 }

@@ -9,6 +9,7 @@
 #include "core/shard/image_read.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
+#include "core/shard/index/page_relationships.h"
 #include "core/shard/index/search.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
@@ -102,8 +103,9 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
     GRAPHDB_ASSIGN_OR_RETURN(*out->mutable_search(),
                              Search(reader, options.shard, *state, *read.search, ts, limits));
     if (!read.search->program().empty()) {
-      GRAPHDB_RETURN_IF_ERROR(
-          Reduce(options.run_program, read.search->program(), out->mutable_search()));
+      GRAPHDB_RETURN_IF_ERROR(Reduce(options.run_program, read.search->program(),
+                                     read.search->expands() ? RelationshipsAt(reader, ts) : nullptr,
+                                     out->mutable_search()));
     }
   }
   if (read.counts.empty()) return absl::OkStatus();
@@ -179,6 +181,9 @@ absl::StatusOr<std::set<Timestamp>> BlockersOf(const IntentFinder& intents, cons
     NodeFilters filters;
     *filters.Add() = read.search->filter();
     GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(intents, filters, earlier, &blockers));
+  }
+  if (read.search.has_value() && read.search->expands() && !GRAPHDB_MUTANT("rule-X2.hop-waits")) {
+    GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(intents, storage::Tag::kEdge, earlier, &blockers));
   }
   if (read.image.has_value() && !GRAPHDB_MUTANT("rule-R1.waits-for-writers")) {
     GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(intents, storage::Tag::kNode, earlier, &blockers));

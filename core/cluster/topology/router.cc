@@ -314,7 +314,7 @@ Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
 
 absl::StatusOr<std::string> Router::RunProgram(absl::string_view program,
                                                std::vector<graph::Node> nodes) {
-  return cypher::RunFragment(program, std::move(nodes));
+  return cypher::RunFragment(program, std::move(nodes), nullptr);
 }
 
 Task<absl::StatusOr<txn::IdBlock>> Router::AllocateIds(uint32_t count) {

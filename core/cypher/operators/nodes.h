@@ -80,6 +80,7 @@ struct FragmentNode : PlanNode {
   const Expr* skip = nullptr;
   const Expr* limit = nullptr;
   bool sorts = false;
+  bool expands = false;  // `local` has a hop from the nodes
   GRAPHDB_PLAN_NODE_METHODS;
 };
 

@@ -74,6 +74,9 @@ class OnShards : public Operator {
   // False if the shards cannot run it. The local plan then raises any error.
   bool Start() {
     if (context_.has_buffered_writes()) return false;
+    // The gateway must know which relationships a transaction has read in order to validate it.
+    if (plan_.expands && context_.validates_reads()) return false;
+    search_.expands = plan_.expands;
     DatumList scratch(std::max(plan_.width, plan_.search->width));
     absl::StatusOr<SearchTerms> terms = TermsOf(*plan_.search, scratch.data(), context_.eval());
     if (!terms.ok()) return false;

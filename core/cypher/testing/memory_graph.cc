@@ -167,7 +167,21 @@ txn::AsyncOr<txn::ReducedPage> MemoryTransaction::ReduceNodes(txn::NodeSearch se
   GRAPHDB_CHECK(!has_writes() && !search.ordered);
   ++counts.reduced_pages;
   txn::NodePage page = *Search(search, cursor);
-  absl::StatusOr<std::string> output = RunFragment(program, std::move(page.nodes));
+  const graph::ReadRelationships read = [this](ElementId node, graph::Direction direction,
+                                               absl::string_view type) {
+    txn::ExpandSpec spec;
+    spec.direction = direction;
+    if (!type.empty()) spec.types.emplace_back(type);
+    std::vector<graph::Relationship> found;
+    for (const auto& [id, relationship] : state_.relationships) {
+      if (!Follows(spec, node, relationship)) continue;
+      found.push_back(relationship);
+      if (direction == graph::Direction::kIncoming) found.back().properties.clear();
+    }
+    return found;
+  };
+  absl::StatusOr<std::string> output =
+      RunFragment(program, std::move(page.nodes), search.expands ? read : nullptr);
   if (!output.ok()) co_return output.status();
   txn::ReducedPage reduced;
   reduced.outputs.push_back(*std::move(output));

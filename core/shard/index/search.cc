@@ -184,7 +184,7 @@ absl::StatusOr<v1::SearchResult> Search(const env::KvReader& reader, ShardId sha
 }
 
 absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,
-                    v1::SearchResult* result) {
+                    const graph::ReadRelationships& relationships, v1::SearchResult* result) {
   if (run == nullptr) return absl::UnimplementedError("this shard cannot run programs");
   if (result->nodes().empty()) return absl::OkStatus();
   std::vector<graph::Node> nodes;
@@ -194,7 +194,7 @@ absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program
     nodes.push_back(std::move(node));
   }
   result->clear_nodes();
-  absl::StatusOr<std::string> output = run(program, std::move(nodes));
+  absl::StatusOr<std::string> output = run(program, std::move(nodes), relationships);
   if (output.ok()) {
     result->set_output(*std::move(output));
   } else {

@@ -34,6 +34,6 @@ absl::StatusOr<v1::SearchResult> Search(const env::KvReader& reader, ShardId sha
 
 // Replaces the nodes of `result` with the program's output or failure.
 absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,
-                    v1::SearchResult* result);
+                    const graph::ReadRelationships& relationships, v1::SearchResult* result);
 
 }  // namespace graphdb::shard

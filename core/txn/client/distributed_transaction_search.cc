@@ -84,10 +84,13 @@ AsyncOr<NodePage> DistributedTransaction::FindNodes(NodeSearch search,
 
 AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(NodeSearch search, std::string program,
                                                          std::optional<std::string> cursor) {
-  GRAPHDB_CHECK(!has_writes() && !search.ordered);
+  GRAPHDB_CHECK(!has_writes() && !search.ordered && !(search.expands && validates_reads()));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> set, co_await KeySetFor(search));
   const bool by_keys = cursor.has_value() ? IsKeyCursor(*cursor) : set.has_value();
-  if (CanMatch(search) && ShardsCanSearch() && !by_keys) {
+  // Both ways of searching have the same cursors, so the version may rise between two pages.
+  const bool runs =
+      !search.expands || manager_.client().ClusterVersion() >= shard::kKeysClusterVersion;
+  if (CanMatch(search) && ShardsCanSearch() && !by_keys && runs) {
     co_return co_await Searcher().Reduce(std::move(search), std::move(program), std::move(cursor));
   }
   absl::StatusOr<NodePage> page = co_await FindNodes(std::move(search), std::move(cursor));

@@ -57,6 +57,9 @@ struct NodeSearch {
   // Set by SetValues if the search is for these values only, which is validated exactly and may
   // use unique keys.
   std::shared_ptr<const std::vector<graph::ExactValue>> values = nullptr;
+  // For ReduceNodes: the program also reads relationships of the nodes. Requires
+  // !validates_reads().
+  bool expands = false;
 };
 // Sets `values` and `ranges`. Repeated values are dropped.
 void SetValues(std::vector<graph::ExactValue> values, NodeSearch* search);

@@ -280,8 +280,9 @@ AsyncOr<ReducedPage> NodeSearcher::Reduce(NodeSearch search, std::string program
                                           std::optional<std::string> cursor) {
   v1::SearchNodes request = Begin(search, !cursor.has_value());
   request.set_program(std::move(program));
+  request.set_expands(search.expands);
   // Only the output is sent, so a shard may read as much as it allows for one page.
-  if (search.enough == SIZE_MAX) request.set_limit(0);
+  if (search.enough == SIZE_MAX && !search.expands) request.set_limit(0);
   const absl::StatusOr<Cursors> cursors =
       cursor.has_value() ? ParseCursor(*cursor) : Everywhere("");
   if (!cursors.ok()) co_return cursors.status();
