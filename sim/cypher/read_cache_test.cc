@@ -35,7 +35,7 @@ class SlowLoads {
     return response.rows();
   }
   uint32_t MillisecondsOfScan() {
-    const Instant begun = cluster_.world().now();
+    const Duration begun = cluster_.world().now();
     Run(kScan);
     return static_cast<uint32_t>((cluster_.world().now() - begun).milliseconds());
   }
