@@ -73,6 +73,9 @@ constexpr TypeRow kByType[] = {
     {"ProcedureError",
      "IndexCreationFailed",
      {"DatabaseError.Schema.IndexCreationFailed", {"52N02"}}},
+    {"ProcedureError",
+     "ProcedureCallFailed",
+     {"ClientError.Procedure.ProcedureCallFailed", {"52N37"}}},
     {"ProcedureError", "", {"ClientError.Procedure.ProcedureNotFound", {"42001", "42N08"}}},
 
     {"SchemaError",

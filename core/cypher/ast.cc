@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 
 namespace graphdb::cypher {
@@ -80,6 +81,7 @@ bool SamePattern(const PathPattern& a, const PathPattern& b) {
   for (size_t i = 0; i < a.relationships.size(); ++i) {
     const RelationshipPattern& x = a.relationships[i];
     const RelationshipPattern& y = b.relationships[i];
+    if (x.repeated != nullptr || y.repeated != nullptr) return false;
     if (x.variable != y.variable || x.types != y.types || x.direction != y.direction ||
         x.variable_length != y.variable_length || x.min != y.min || x.max != y.max ||
         !SameOrBothNull(x.properties, y.properties) || !SameOrBothNull(x.where, y.where)) {
@@ -90,6 +92,8 @@ bool SamePattern(const PathPattern& a, const PathPattern& b) {
 }
 
 }  // namespace
+
+std::string HiddenName(absl::string_view name) { return absl::StrCat(kHiddenPrefix, name); }
 
 bool IsUpdate(const Clause& clause) {
   const auto& body = clause.body;
@@ -116,6 +120,7 @@ ExprPtr Clone(const Expr& from) {
   to->name = from.name;
   to->names = from.names;
   to->ops = from.ops;
+  to->type = from.type;
   for (const ExprPtr& arg : from.args) to->args.push_back(CloneOrNull(arg));
   if (from.pattern != nullptr) to->pattern = ClonePattern(*from.pattern);
   return to;

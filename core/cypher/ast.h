@@ -27,8 +27,14 @@ struct Expr;
 using ExprPtr = std::unique_ptr<Expr>;
 struct PathPattern;
 struct Query;
+struct RepeatedPattern;
+struct ValueType;
 
 inline constexpr int kNoSlot = -1;
+
+// Variables that the parser or the analysis introduces begin with this, and `*` leaves them out.
+inline constexpr absl::string_view kHiddenPrefix = "\x01";
+std::string HiddenName(absl::string_view name);
 
 enum class ExprKind : uint8_t {
   kLiteral,
@@ -54,10 +60,13 @@ enum class ExprKind : uint8_t {
   kIn,
   kIsNull,  // args[0]
   kIsNotNull,
+  kIsTyped,    // args[0] is of `type`, whose text is `name`
   kHasLabels,  // args[0] has all of names, and passes the tests args[1], ...: see ParseLabels
   kFunction,   // name(args), distinct
   kCountStar,
-  kCase,                  // args: [subject] {when, then} [else]; has_subject, has_else
+  kCase,          // args: [subject] {when, then} [else]; has_subject, has_else
+  kExtendedCase,  // likewise with a subject, but each WHEN is a predicate on kCaseSubject
+  kCaseSubject,
   kListComprehension,     // name IN args[0] WHERE args[1] | args[2]; 1 and 2 may be null
   kQuantifier,            // name = all, any, none, single; names[0] IN args[0] WHERE args[1]
   kReduce,                // names[0] = args[0], names[1] IN args[1] | args[2]
@@ -108,6 +117,7 @@ struct Expr {
   std::vector<ExprPtr> args;
   std::unique_ptr<PathPattern> pattern;
   std::unique_ptr<Query> subquery;
+  std::shared_ptr<const ValueType> type;
 
   Expr();
   Expr(Expr&& other) noexcept;
@@ -129,6 +139,7 @@ struct NodePattern {
   bool parenthesised_alone = false;
   std::vector<std::string> labels;
   std::vector<ExprPtr> label_tests;  // as those of kHasLabels
+  ExprPtr dynamic_labels;            // only in CREATE and MERGE: a list of the arguments of $()
   ExprPtr properties;                // a map or a parameter
   ExprPtr where;
 };
@@ -141,11 +152,22 @@ struct RelationshipPattern {
   PatternDirection direction = PatternDirection::kBoth;
   bool both_arrows = false;  // <-[]->
   std::vector<std::string> types;
+  ExprPtr dynamic_type;  // as NodePattern::dynamic_labels
   ExprPtr properties;
   ExprPtr where;
   bool variable_length = false;
   std::optional<uint64_t> min;
   std::optional<uint64_t> max;
+  // If set, this hop of variable length stands for `min` to `max` matches of that pattern, and its
+  // slot receives all their relationships. Only a MATCH clause has such a hop.
+  std::unique_ptr<RepeatedPattern> repeated;
+};
+
+// Of the matches between two nodes, the `count` shortest, or all that have one of the `count`
+// smallest lengths.
+struct PathSelector {
+  uint64_t count = 1;
+  bool groups = false;
 };
 
 enum class Shortest : uint8_t { kNo, kOne, kAll };
@@ -157,6 +179,9 @@ struct PathPattern {
   int slot = kNoSlot;
   std::vector<NodePattern> nodes;  // one more than relationships
   std::vector<RelationshipPattern> relationships;
+  // Both only in a MATCH clause. The WHERE of that clause applies after the selector.
+  ExprPtr where;
+  std::optional<PathSelector> selector;
 
   PathPattern();
   ~PathPattern();
@@ -164,15 +189,36 @@ struct PathPattern {
   PathPattern& operator=(PathPattern&&) noexcept;
 };
 
-// Calls f for each expression inside a pattern.
+struct RepeatedPattern {
+  // A variable is one element inside the pattern, and the list of these outside it.
+  struct Variable {
+    std::string name;
+    bool is_node = false;
+    int item_slot = kNoSlot;
+    int list_slot = kNoSlot;
+  };
+  PathPattern path;
+  // Set by Analyze.
+  std::vector<Variable> variables;
+  std::vector<int> needs;  // the slots outside it that its conditions read
+};
+
+// Calls f for each expression inside a pattern that is matched.
 template <typename F>
 void ForEachExpr(const PathPattern& pattern, F f) {
   const auto visit = [&f](const auto& element) {
     if (element.properties != nullptr) f(*element.properties);
     if (element.where != nullptr) f(*element.where);
   };
-  for (const NodePattern& node : pattern.nodes) visit(node);
-  for (const RelationshipPattern& relationship : pattern.relationships) visit(relationship);
+  const auto visit_path = [&f, &visit](const PathPattern& path) {
+    for (const NodePattern& node : path.nodes) visit(node);
+    for (const RelationshipPattern& relationship : path.relationships) visit(relationship);
+    if (path.where != nullptr) f(*path.where);
+  };
+  visit_path(pattern);
+  for (const RelationshipPattern& hop : pattern.relationships) {
+    if (hop.repeated != nullptr) visit_path(hop.repeated->path);
+  }
 }
 
 struct SortItem {
@@ -209,8 +255,9 @@ struct SetItem {
   Kind kind = Kind::kProperty;
   ExprPtr target;  // the element
   std::string property;
+  ExprPtr key;  // if set, it gives the name of the property
   std::vector<std::string> labels;
-  ExprPtr value;
+  ExprPtr value;  // of kLabels: null, or as NodePattern::dynamic_labels
   uint32_t begin = 0;
   bool begins_clause = false;  // MERGE joins the items of its SET clauses
 };
@@ -235,8 +282,8 @@ struct DeleteClause {
   std::vector<ExprPtr> targets;
 };
 
-// WITH and RETURN. After Analyze: `items` and `hidden` are computed from the
-// row before (or from groups) into slots 0..n-1 of a new row layout.
+// WITH, RETURN, and FINISH, which returns no items. After Analyze: `items` and `hidden` are
+// computed from the row before (or from groups) into slots 0..n-1 of a new row layout.
 struct ProjectionClause {
   bool is_return = false;
   bool distinct = false;
@@ -260,6 +307,7 @@ struct ProjectionClause {
 struct CallClause {
   std::string procedure;
   uint32_t begin = 0;
+  bool optional = false;
   bool has_arguments = false;
   std::vector<ExprPtr> arguments;
   bool yield_star = false;
@@ -274,9 +322,7 @@ struct CallClause {
   };
   std::vector<Yield> yields;
   ExprPtr where;
-  // Set by Analyze for a built-in procedure.
-  const BuiltinProcedure* builtin = nullptr;
-  std::unique_ptr<Query> body;  // null if it is not a query
+  const BuiltinProcedure* builtin = nullptr;  // set by Analyze, unless a test has registered it
 };
 
 struct InTransactions {
@@ -334,6 +380,7 @@ struct CommandClause {
     kShowCurrentUser,
     kShowProcedures,
     kShowFunctions,
+    kShowSettings,
   };
   Kind kind = Kind::kCreate;
   bool constraint = false;
@@ -341,7 +388,7 @@ struct CommandClause {
   std::string label;
   std::vector<std::string> properties;
   std::string type;                // of the indexes or functions to show; empty: all
-  std::vector<ExprPtr> arguments;  // the name, or the ids of transactions
+  std::vector<ExprPtr> arguments;  // the name, the names of settings, or the ids of transactions
   std::vector<std::string> columns;
   std::vector<int> slots;  // of the columns
 

@@ -14,6 +14,7 @@
 #include "core/cypher/temporal_fields.h"
 #include "core/cypher/text_search.h"
 #include "core/cypher/value_size.h"
+#include "core/cypher/value_type.h"
 #include "core/graph/codec.h"
 #include "core/graph/duration.h"
 #include "core/storage/image/graph_image.h"
@@ -321,7 +322,7 @@ Result EvaluateFunction(const Expr& expr, Datum* row, EvalContext& context) {
     if (args[i].is_string()) GRAPHDB_RETURN_IF_ERROR(CountCopy(context, args[i]));
   }
   const size_t before = context.building;
-  GRAPHDB_ASSIGN_OR_RETURN(Datum result, spec.body(context, args, expr.args.size()));
+  GRAPHDB_ASSIGN_OR_RETURN(Datum result, CallFunction(spec, context, args, expr.args.size()));
   if (spec.shares) return result;
   GRAPHDB_RETURN_IF_ERROR(CountCopy(context, result));
   GRAPHDB_RETURN_IF_ERROR(ReserveRest(result, before, context));
@@ -337,7 +338,12 @@ Result EvaluateCase(const Expr& expr, Datum* row, EvalContext& context) {
   const size_t end = expr.args.size() - (expr.has_else ? 1 : 0);
   for (; at < end; at += 2) {
     Ternary taken = Ternary::kFalse;
-    if (expr.has_subject) {
+    if (expr.kind == ExprKind::kExtendedCase) {
+      const Datum* const outer = std::exchange(context.case_subject, &subject);
+      const absl::StatusOr<Ternary> passes = EvaluatePredicate(*expr.args[at], row, context);
+      context.case_subject = outer;
+      GRAPHDB_ASSIGN_OR_RETURN(taken, passes);
+    } else if (expr.has_subject) {
       GRAPHDB_ASSIGN_OR_RETURN(const Datum when, Evaluate(*expr.args[at], row, context));
       GRAPHDB_RETURN_IF_ERROR(CountComparison(context, subject, 1, when));
       taken = Equals(subject, when);
@@ -476,6 +482,11 @@ Result EvaluateUnary(const Expr& expr, Datum* row, EvalContext& context) {
       return Datum::Boolean(value.is_null());
     case ExprKind::kIsNotNull:
       return Datum::Boolean(!value.is_null());
+    case ExprKind::kIsTyped: {
+      const size_t items = value.is_list() ? value.MemoryBytes() / sizeof(Datum) : 0;
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context, items * (1 + expr.name.size() / sizeof(Datum))));
+      return Datum::Boolean(expr.type->Matches(value));
+    }
     default:
       return EvaluateHasLabels(expr, value, context);
   }
@@ -521,12 +532,16 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
     case ExprKind::kUnaryPlus:
     case ExprKind::kIsNull:
     case ExprKind::kIsNotNull:
+    case ExprKind::kIsTyped:
     case ExprKind::kHasLabels:
       return EvaluateUnary(expr, row, context);
     case ExprKind::kFunction:
       return EvaluateFunction(expr, row, context);
     case ExprKind::kCase:
+    case ExprKind::kExtendedCase:
       return EvaluateCase(expr, row, context);
+    case ExprKind::kCaseSubject:
+      return *context.case_subject;
     case ExprKind::kListComprehension:
       return EvaluateListComprehension(expr, row, context);
     case ExprKind::kQuantifier:

@@ -85,6 +85,24 @@ ExecutionContext::ExecutionContext(const ExecutionContext& statement, ExecuteOpt
 
 ExecutionContext::~ExecutionContext() = default;
 
+ExecutionContext::Nested::Nested(ExecutionContext& context, const DatumMap& parameters)
+    : context_(context), parameters_(&parameters) {
+  Swap();
+  ++context_.nested_;
+}
+
+ExecutionContext::Nested::~Nested() {
+  Swap();
+  --context_.nested_;
+}
+
+void ExecutionContext::Nested::Swap() {
+  std::swap(parameters_, context_.eval_.parameters);
+  std::swap(arguments_, context_.arguments_);
+  std::swap(outer_rows_, context_.eval_.outer_rows);
+  std::swap(profile_, context_.profile);
+}
+
 ListSets& ExecutionContext::list_sets() {
   if (list_sets_ == nullptr) list_sets_ = std::make_unique<ListSets>(*this);
   return *list_sets_;

@@ -83,6 +83,24 @@ class ExecutionContext {
     const Columns* columns = nullptr;
   };
 
+  // While it lives, the context serves another plan, which shares the records and the memory.
+  class Nested {
+   public:
+    Nested(ExecutionContext& context, const DatumMap& parameters);
+    ~Nested();
+    Nested(const Nested&) = delete;
+    Nested& operator=(const Nested&) = delete;
+
+   private:
+    void Swap();
+
+    ExecutionContext& context_;
+    const DatumMap* parameters_;
+    std::map<int, Argument> arguments_;
+    std::map<int, const Datum*> outer_rows_;
+    std::vector<OperatorProfile> profile_;
+  };
+
   ExecutionContext(txn::GraphTransaction& transaction, const DatumMap& parameters, bool writes,
                    ExecuteOptions options);
   // For a parallel task, which reads nothing but the image and changes no record. `statement` does
@@ -106,6 +124,7 @@ class ExecutionContext {
   const Limits& limits() const { return options_.limits; }
   const ExecuteOptions& options() const { return options_; }
   bool writes() const { return writes_; }
+  uint32_t nesting() const { return options_.nesting + nested_; }
 
   // Records.
   NodeRef NodeById(ElementId id);  // maybe not fetched
@@ -199,6 +218,7 @@ class ExecutionContext {
   size_t memory_used_ = 0;
   size_t memory_peak_ = 0;
   size_t work_ = 0;
+  uint32_t nested_ = 0;
   size_t running_ = 0;
   std::optional<int64_t> switched_at_;
   std::unique_ptr<ListSets> list_sets_;  // last, because it releases memory when it goes

@@ -1,61 +1,74 @@
 #include "core/cypher/functions.h"
 
 #include <algorithm>
+#include <array>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
 #include "core/cypher/error.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/value_size.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
 
-constexpr FunctionSpec Aggregate(absl::string_view name, int args, StaticType result) {
-  FunctionSpec spec;
-  spec.name = name;
-  spec.args_min = args;
-  spec.args_max = args;
-  spec.result = result;
+constexpr FunctionSpec Aggregate(absl::string_view signature, absl::string_view description) {
+  FunctionSpec spec("Aggregating", signature, description, nullptr, kOnShards);
   spec.kind = FunctionKind::kAggregate;
   return spec;
 }
 
 constexpr FunctionSpec kAggregates[] = {
-    Aggregate("count", 1, TypeOf(kIntegerBit)),
-    Aggregate("sum", 1, TypeOf(kAnyBits)),
-    Aggregate("avg", 1, TypeOf(kAnyBits)),
-    Aggregate("min", 1, TypeOf(kAnyBits)),
-    Aggregate("max", 1, TypeOf(kAnyBits)),
-    Aggregate("collect", 1, ListOf(kAnyBits)),
-    Aggregate("stdev", 1, TypeOf(kNumberBits)),
-    Aggregate("stdevp", 1, TypeOf(kNumberBits)),
-    Aggregate("percentilecont", 2, TypeOf(kAnyBits)),
-    Aggregate("percentiledisc", 2, TypeOf(kAnyBits)),
+    Aggregate("count(input :: ANY) :: INTEGER",
+              "The number of values that are not null. count(*) counts rows."),
+    Aggregate("sum(input :: ANY) :: ANY", "The sum of numbers or durations."),
+    Aggregate("avg(input :: ANY) :: ANY", "The mean of numbers or durations."),
+    Aggregate("min(input :: ANY) :: ANY", "The least value."),
+    Aggregate("max(input :: ANY) :: ANY", "The greatest value."),
+    Aggregate("collect(input :: ANY) :: LIST<ANY>", "A list of the values that are not null."),
+    Aggregate("stDev(input :: INTEGER | FLOAT) :: INTEGER | FLOAT",
+              "The standard deviation of a sample."),
+    Aggregate("stDevP(input :: INTEGER | FLOAT) :: INTEGER | FLOAT",
+              "The standard deviation of a population."),
+    Aggregate("percentileCont(input :: INTEGER | FLOAT, percentile :: FLOAT) :: ANY",
+              "A percentile between 0.0 and 1.0, interpolated between two values."),
+    Aggregate("percentileDisc(input :: INTEGER | FLOAT, percentile :: FLOAT) :: ANY",
+              "The value that is nearest to a percentile between 0.0 and 1.0."),
 };
 
-constexpr int kParts = 8;
+absl::Span<const FunctionSpec> Aggregates() { return kAggregates; }
 
-absl::Span<const FunctionSpec> Part(int i) {
-  switch (i) {
-    case 0:
-      return kAggregates;
-    case 1:
-      return GraphFunctions();
-    case 2:
-      return ListFunctions();
-    case 3:
-      return StringFunctions();
-    case 4:
-      return MathFunctions();
-    case 5:
-      return TemporalFunctions();
-    case 6:
-      return SpatialFunctions();
-    default:
-      return ProcedureFunctions();
+using Part = absl::Span<const FunctionSpec> (*)();
+constexpr Part kParts[] = {Aggregates,
+                           GraphFunctions,
+                           ListFunctions,
+                           StringFunctions,
+                           MathFunctions,
+                           TemporalFunctions,
+                           SpatialFunctions,
+                           SyntaxFunctions,
+                           VectorFunctions,
+                           ApocCollFunctions,
+                           ApocMapFunctions,
+                           ApocTextFunctions,
+                           ApocSimilarityFunctions,
+                           ApocConvertFunctions,
+                           ApocDateFunctions,
+                           ApocElementFunctions,
+                           ApocUtilFunctions};
+
+absl::Status CheckResult(const Datum& result, const EvalContext& context) {
+  if (result.is_string() && result.string().size() > context.limits->string_bytes_max) {
+    return LimitError("string_bytes_max", "the result has more bytes than string_bytes_max");
   }
+  if (result.is_list() && result.list().size() > context.limits->list_items_max) {
+    return LimitError("list_items_max", "the result has more items than list_items_max");
+  }
+  return CheckValue(result, context);
 }
 
 }  // namespace
@@ -67,8 +80,8 @@ absl::Status BadArgument(absl::string_view function, const Datum& got) {
 
 int FindFunction(absl::string_view name) {
   int index = 0;
-  for (int part = 0; part < kParts; ++part) {
-    for (const FunctionSpec& spec : Part(part)) {
+  for (const Part part : kParts) {
+    for (const FunctionSpec& spec : part()) {
       if (absl::EqualsIgnoreCase(spec.name, name)) return index;
       ++index;
     }
@@ -78,8 +91,8 @@ int FindFunction(absl::string_view name) {
 
 const FunctionSpec& FunctionAt(int index) {
   auto left = static_cast<size_t>(index);
-  for (int part = 0; part < kParts; ++part) {
-    const absl::Span<const FunctionSpec> specs = Part(part);
+  for (const Part part : kParts) {
+    const absl::Span<const FunctionSpec> specs = part();
     if (left < specs.size()) return specs[left];
     left -= specs.size();
   }
@@ -89,8 +102,49 @@ const FunctionSpec& FunctionAt(int index) {
 
 int FunctionCount() {
   size_t count = 0;
-  for (int part = 0; part < kParts; ++part) count += Part(part).size();
+  for (const Part part : kParts) count += part().size();
   return static_cast<int>(count);
+}
+
+absl::StatusOr<Datum> CallFunction(const FunctionSpec& spec, EvalContext& context,
+                                   const Datum* args, size_t count) {
+  if (!spec.binds) return spec.body(context, args, count);
+  std::array<Datum, Signature::kArgumentsMax> values;
+  std::copy_n(args, count, values.begin());
+  for (size_t i = 0; i < count && !spec.shares; ++i) {
+    if (args[i].depth() == 0) continue;
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, args[i].MemoryBytes() / sizeof(Datum)));
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const bool complete,
+                           BindArguments(spec.signature, context, values.data()));
+  if (!complete) return Datum();
+  GRAPHDB_ASSIGN_OR_RETURN(Datum result, spec.body(context, values.data(), count));
+  GRAPHDB_RETURN_IF_ERROR(CheckResult(result, context));
+  if (!spec.shares) GRAPHDB_RETURN_IF_ERROR(Reserve(context, result.MemoryBytes()));
+  return result;
+}
+
+absl::StatusOr<absl::string_view> FunctionExpansion(absl::string_view name, size_t arguments) {
+  // Only library functions have one, and all of these have a namespace.
+  const int index = absl::StrContains(name, '.') ? FindFunction(name) : -1;
+  if (index < 0 || FunctionAt(index).expansion.empty()) return absl::string_view();
+  GRAPHDB_RETURN_IF_ERROR(CheckArgumentCount(FunctionAt(index).signature, arguments));
+  return FunctionAt(index).expansion;
+}
+
+absl::Status CheckArgumentCount(const Signature& signature, size_t count, bool any_more) {
+  if (count >= signature.required && (any_more || count <= signature.count))
+    return absl::OkStatus();
+  const std::string most = any_more ? " or more" : absl::StrCat(" to ", signature.count);
+  return SyntaxError("InvalidNumberOfArguments", kNoOffset,
+                     absl::StrCat(signature.name, "() takes ", signature.required,
+                                  any_more || signature.count > signature.required ? most : "",
+                                  " arguments, not ", count));
+}
+
+absl::StatusOr<uint64_t> Draw(EvalContext& context) {
+  if (context.random != nullptr) return context.random->Next();
+  return RuntimeError("NotSupported", "NotSupported", "there is no source of chance here");
 }
 
 absl::Status CountWork(EvalContext& context, uint64_t items) {

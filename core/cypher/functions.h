@@ -1,7 +1,8 @@
-// The table of functions: names, arities, kinds of arguments, and bodies.
+// The table of functions. One row has a function's signature, its documentation and its body, and
+// SHOW FUNCTIONS and docs/reference/functions.md come from it.
 //
-// A new scalar function is a row of the table in functions.cc or one of its
-// siblings; an aggregating one is a row here and an Aggregator.
+// A new scalar function is a row in functions_*.cc or library/*.cc. An aggregating one is a row in
+// functions.cc and an Aggregator.
 //
 // Pure; thread-safe.
 #pragma once
@@ -16,7 +17,7 @@
 #include "absl/types/span.h"
 #include "core/cypher/datum.h"
 #include "core/cypher/limits.h"
-#include "core/cypher/static_type.h"
+#include "core/cypher/signature.h"
 #include "core/env/random.h"
 
 namespace graphdb::image {
@@ -53,7 +54,12 @@ struct EvalContext {
   int64_t unix_ms = 0;                     // the present, for the whole statement
   std::map<int, const Datum*> outer_rows;  // of the subqueries that are running, by Query::number
   std::shared_ptr<RegexCache> regexes;
+  const Datum* case_subject = nullptr;  // of the innermost ExprKind::kExtendedCase
+  uint64_t virtual_elements = 0;        // made so far; their ids count down from -1
 };
+
+// 64 random bits.
+absl::StatusOr<uint64_t> Draw(EvalContext& context);
 
 // Counts `items` of work; LimitExceeded above expression_work_max.
 absl::Status CountWork(EvalContext& context, uint64_t items);
@@ -73,6 +79,10 @@ absl::Status Reserve(EvalContext& context, size_t bytes);
 // The value of a property, copied and counted.
 absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property);
 
+// labels(node).
+absl::StatusOr<Datum> LabelsOf(EvalContext& context, const Datum& node);
+// The labels or types that a string names, or a list of strings and of such lists.
+absl::StatusOr<std::vector<std::string>> DynamicNames(const Datum& value);
 // properties(value).
 absl::StatusOr<Datum> AllProperties(EvalContext& context, const Datum& value);
 
@@ -96,28 +106,77 @@ enum class ClockUse : uint8_t {
   kByDefault,  // without its optional arguments, or if the last one is a map with a time zone
 };
 
-struct FunctionSpec {
-  absl::string_view name;  // lower case
-  int args_min = 0;
-  int args_max = 0;
-  KindMask first = kAnyBits;  // kinds of the first argument
-  KindMask others = kAnyBits;
-  StaticType result;
-  FunctionBody body = nullptr;  // of a scalar function
-  FunctionKind kind = FunctionKind::kScalar;
-  bool random = false;       // may differ from call to call
-  bool takes_null = false;   // else null in any argument gives null
-  bool first_value = false;  // its value is that of the first argument that isn't null
-  bool shares = false;       // its value is an argument or a part of one: nothing is copied
-  bool on_shards = true;     // false: it needs the clock or the time zones, or older nodes lack it
-  bool internal = false;     // only built-in procedures may call it
-  ClockUse clock = ClockUse::kNever;
+// Flags for a row of the table.
+enum FunctionTrait : uint16_t {
+  kOnShards = 1 << 0,    // every release has it, and it needs neither the clock nor time zones
+  kRandom = 1 << 1,      // it may differ from call to call
+  kTakesNull = 1 << 2,   // its body is called with null, which otherwise gives null
+  kShares = 1 << 3,      // its value is an argument or a part of one, so nothing is copied
+  kFirstValue = 1 << 4,  // its value is the first that is not null of any number of arguments
+  kReadsClock = 1 << 5,
+  kClockByDefault = 1 << 6,
+  kLateTypes = 1 << 7,      // an argument of the wrong kind is an error only when it is evaluated
+  kUnlisted = 1 << 8,       // the parser or a procedure calls it, and it is not documented
+  kMakesElements = 1 << 9,  // that are not in the graph
+  kGuards = 1 << 10,  // it fails on purpose, so it sees only rows that all other conditions pass
 };
 
-constexpr FunctionSpec TakesNull(FunctionSpec spec) {
-  spec.takes_null = true;
+struct FunctionSpec {
+  constexpr FunctionSpec(absl::string_view group, absl::string_view text, absl::string_view about,
+                         FunctionBody code, unsigned traits = 0)
+      : signature(text),
+        name(signature.name),
+        category(group),
+        description(about),
+        result(signature_internal::KindsOf(signature.result)),
+        body(code),
+        random((traits & (kRandom | kMakesElements)) != 0),
+        takes_null((traits & kTakesNull) != 0),
+        first_value((traits & kFirstValue) != 0),
+        shares((traits & kShares) != 0),
+        on_shards((traits & kOnShards) != 0),
+        late_types((traits & kLateTypes) != 0),
+        unlisted((traits & kUnlisted) != 0),
+        makes_elements((traits & kMakesElements) != 0),
+        guards((traits & kGuards) != 0),
+        clock((traits & kReadsClock) != 0       ? ClockUse::kAlways
+              : (traits & kClockByDefault) != 0 ? ClockUse::kByDefault
+                                                : ClockUse::kNever) {}
+
+  Signature signature;
+  absl::string_view name;
+  absl::string_view category;
+  absl::string_view description;
+  StaticType result;
+  FunctionBody body;  // null if it aggregates, has an expansion or has a syntax of its own
+  bool random;
+  bool takes_null;
+  bool first_value;
+  bool shares;
+  bool on_shards;
+  bool late_types;
+  bool unlisted;
+  bool makes_elements;
+  bool guards;
+  ClockUse clock;
+  FunctionKind kind = FunctionKind::kScalar;
+  bool binds = false;  // see Bound
+  // If set, the parser replaces a call by this expression, in which $0 is the list of arguments.
+  absl::string_view expansion = {};
+};
+
+// A function whose body receives every argument of the signature, as BindArguments leaves them.
+// The result is null if that returns false, and is checked against the limits otherwise.
+constexpr FunctionSpec Bound(absl::string_view category, absl::string_view signature,
+                             absl::string_view description, FunctionBody body,
+                             unsigned traits = 0) {
+  FunctionSpec spec(category, signature, description, body, traits | kTakesNull);
+  spec.binds = true;
   return spec;
 }
+
+absl::StatusOr<Datum> CallFunction(const FunctionSpec& spec, EvalContext& context,
+                                   const Datum* args, size_t count);
 
 // The error of a function for an argument of the wrong kind.
 absl::Status BadArgument(absl::string_view function, const Datum& got);
@@ -127,13 +186,9 @@ int FindFunction(absl::string_view name);
 const FunctionSpec& FunctionAt(int index);
 int FunctionCount();
 
-// The parts of the table (functions_*.cc).
-absl::Span<const FunctionSpec> GraphFunctions();
-absl::Span<const FunctionSpec> ListFunctions();
-absl::Span<const FunctionSpec> StringFunctions();
-absl::Span<const FunctionSpec> MathFunctions();
-absl::Span<const FunctionSpec> TemporalFunctions();
-absl::Span<const FunctionSpec> SpatialFunctions();
-absl::Span<const FunctionSpec> ProcedureFunctions();
+// As ExpansionOf in parser.h.
+absl::StatusOr<absl::string_view> FunctionExpansion(absl::string_view name, size_t arguments);
+// A SyntaxError without a position, unless a call may have so many arguments.
+absl::Status CheckArgumentCount(const Signature& signature, size_t count, bool any_more = false);
 
 }  // namespace graphdb::cypher

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/function_tables.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
@@ -140,35 +140,36 @@ Result Exists(EvalContext&, const Datum* args, size_t) {
   return Datum::Boolean(!args[0].is_null());
 }
 
-constexpr FunctionSpec Spec(absl::string_view name, KindMask first, StaticType result,
-                            FunctionBody body) {
-  FunctionSpec spec;
-  spec.name = name;
-  spec.args_min = 1;
-  spec.args_max = 1;
-  spec.first = first;
-  spec.result = result;
-  spec.body = body;
-  return spec;
-}
-
 constexpr FunctionSpec kSpecs[] = {
-    Spec("id", kNodeBit | kRelationshipBit, TypeOf(kIntegerBit), Id),
-    Spec("elementid", kNodeBit | kRelationshipBit, TypeOf(kStringBit), ElementIdText),
-    Spec("labels", kNodeBit, ListOf(kStringBit), Labels),
-    Spec("type", kRelationshipBit, TypeOf(kStringBit), Type),
-    Spec("properties", kNodeBit | kRelationshipBit | kMapBit, TypeOf(kMapBit), Properties),
-    Spec("keys", kNodeBit | kRelationshipBit | kMapBit, ListOf(kStringBit), Keys),
-    Spec("length", kPathBit, TypeOf(kIntegerBit), Length),
-    Spec("nodes", kPathBit, ListOf(kNodeBit), Nodes),
-    Spec("relationships", kPathBit, ListOf(kRelationshipBit), Relationships),
-    Spec("rels", kPathBit, ListOf(kRelationshipBit), Relationships),
-    Spec("startnode", kRelationshipBit, TypeOf(kNodeBit), StartNode),
-    Spec("endnode", kRelationshipBit, TypeOf(kNodeBit), EndNode),
-    TakesNull(Spec("exists", kAnyBits, TypeOf(kBooleanBit), Exists)),
+    {"Scalar", "id(input :: NODE | RELATIONSHIP) :: INTEGER", "The id of a node or relationship.",
+     Id, kOnShards},
+    {"Scalar", "elementId(input :: NODE | RELATIONSHIP) :: STRING",
+     "The id of a node or relationship, as a string.", ElementIdText, kOnShards},
+    {"List", "labels(input :: NODE) :: LIST<STRING>", "The labels of a node.", Labels, kOnShards},
+    {"Scalar", "type(input :: RELATIONSHIP) :: STRING", "The type of a relationship.", Type,
+     kOnShards},
+    {"Scalar", "properties(input :: NODE | RELATIONSHIP | MAP) :: MAP",
+     "The properties of a node or relationship, as a map.", Properties, kOnShards},
+    {"List", "keys(input :: NODE | RELATIONSHIP | MAP) :: LIST<STRING>",
+     "The keys of a map, node or relationship.", Keys, kOnShards},
+    {"Scalar", "length(input :: PATH) :: INTEGER", "The number of relationships of a path.", Length,
+     kOnShards},
+    {"List", "nodes(input :: PATH) :: LIST<NODE>", "The nodes of a path.", Nodes, kOnShards},
+    {"List", "relationships(input :: PATH) :: LIST<RELATIONSHIP>", "The relationships of a path.",
+     Relationships, kOnShards},
+    {"List", "rels(input :: PATH) :: LIST<RELATIONSHIP>", "The relationships of a path.",
+     Relationships, kOnShards},
+    {"Scalar", "startNode(input :: RELATIONSHIP) :: NODE",
+     "The node at which a relationship starts.", StartNode, kOnShards},
+    {"Scalar", "endNode(input :: RELATIONSHIP) :: NODE", "The node at which a relationship ends.",
+     EndNode, kOnShards},
+    {"Predicate", "exists(input :: ANY) :: BOOLEAN",
+     "Whether a pattern matches, or a value is not null.", Exists, kOnShards | kTakesNull},
 };
 
 }  // namespace
+
+Result LabelsOf(EvalContext& context, const Datum& node) { return Labels(context, &node, 1); }
 
 Result AllProperties(EvalContext& context, const Datum& value) {
   return Properties(context, &value, 1);

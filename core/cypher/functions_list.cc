@@ -11,8 +11,8 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/compare.h"
 #include "core/cypher/error.h"
-#include "core/cypher/functions.h"
-#include "core/graph/temporal_text.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/temporal_pattern.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -178,7 +178,7 @@ Result ToString(EvalContext&, const Datum* args, size_t) {
     case Datum::Kind::kPoint:
       return Datum::String(args[0].ToString());
     case Datum::Kind::kTemporal:
-      return Datum::String(graph::TemporalText(args[0].temporal()));
+      return Datum::String(IsoText(args[0].temporal()));
     default:
       return BadArgument("toString()", args[0]);
   }
@@ -206,53 +206,60 @@ Result EachOrNull(EvalContext& context, const Datum* args, size_t) {
   return Datum::List(std::move(items));
 }
 
-constexpr FunctionSpec Spec(absl::string_view name, int args_min, int args_max, KindMask first,
-                            StaticType result, FunctionBody body) {
-  FunctionSpec spec;
-  spec.name = name;
-  spec.args_min = args_min;
-  spec.args_max = args_max;
-  spec.first = first;
-  spec.result = result;
-  spec.body = body;
-  return spec;
-}
-
-constexpr FunctionSpec Shares(FunctionSpec spec) {
-  spec.shares = true;
-  return spec;
-}
-
-constexpr FunctionSpec Coalesce() {
-  FunctionSpec spec = TakesNull(Spec("coalesce", 1, 1'000'000, kAnyBits, TypeOf(kAnyBits), Null));
-  spec.first_value = true;
-  return spec;
-}
-
 constexpr FunctionSpec kSpecs[] = {
-    Spec("size", 1, 1, kListBit | kStringBit, TypeOf(kIntegerBit), Size),
-    Spec("char_length", 1, 1, kStringBit, TypeOf(kIntegerBit), CharLength),
-    Spec("character_length", 1, 1, kStringBit, TypeOf(kIntegerBit), CharLength),
-    Spec("isempty", 1, 1, kListBit | kMapBit | kStringBit, TypeOf(kBooleanBit), IsEmpty),
-    Shares(Spec("head", 1, 1, kListBit, TypeOf(kAnyBits), Head)),
-    Shares(Spec("last", 1, 1, kListBit, TypeOf(kAnyBits), Last)),
-    Spec("tail", 1, 1, kListBit, ListOf(kAnyBits), Tail),
-    Spec("reverse", 1, 1, kListBit | kStringBit, TypeOf(kAnyBits), Reverse),
-    Spec("range", 2, 3, kAnyBits, ListOf(kIntegerBit), Range),
-    Spec("toboolean", 1, 1, kAnyBits, TypeOf(kBooleanBit | kNullBit), ToBoolean),
-    Spec("tointeger", 1, 1, kAnyBits, TypeOf(kIntegerBit | kNullBit), ToInteger),
-    Spec("tofloat", 1, 1, kAnyBits, TypeOf(kFloatBit | kNullBit), ToFloat),
-    Spec("tostring", 1, 1, kAnyBits, TypeOf(kStringBit | kNullBit), ToString),
-    Spec("tobooleanornull", 1, 1, kAnyBits, TypeOf(kBooleanBit | kNullBit), OrNull<ToBoolean>),
-    Spec("tointegerornull", 1, 1, kAnyBits, TypeOf(kIntegerBit | kNullBit), OrNull<ToInteger>),
-    Spec("tofloatornull", 1, 1, kAnyBits, TypeOf(kFloatBit | kNullBit), OrNull<ToFloat>),
-    Spec("tostringornull", 1, 1, kAnyBits, TypeOf(kStringBit | kNullBit), OrNull<ToString>),
-    Spec("tobooleanlist", 1, 1, kListBit, ListOf(kBooleanBit | kNullBit), EachOrNull<ToBoolean>),
-    Spec("tointegerlist", 1, 1, kListBit, ListOf(kIntegerBit | kNullBit), EachOrNull<ToInteger>),
-    Spec("tofloatlist", 1, 1, kListBit, ListOf(kFloatBit | kNullBit), EachOrNull<ToFloat>),
-    Spec("tostringlist", 1, 1, kListBit, ListOf(kStringBit | kNullBit), EachOrNull<ToString>),
-    Shares(TakesNull(Spec("nullif", 2, 2, kAnyBits, TypeOf(kAnyBits), NullIf))),
-    Coalesce(),
+    {"Scalar", "size(input :: STRING | LIST<ANY>) :: INTEGER",
+     "The number of items of a list, or of characters of a string.", Size, kOnShards},
+    {"Scalar", "char_length(input :: STRING) :: INTEGER", "The number of characters of a string.",
+     CharLength, kOnShards},
+    {"Scalar", "character_length(input :: STRING) :: INTEGER",
+     "The number of characters of a string.", CharLength, kOnShards},
+    {"Predicate", "isEmpty(input :: STRING | MAP | LIST<ANY>) :: BOOLEAN",
+     "Whether a list, map or string is empty.", IsEmpty, kOnShards},
+    {"Scalar", "head(list :: LIST<ANY>) :: ANY", "The first item of a list.", Head,
+     kOnShards | kShares},
+    {"Scalar", "last(list :: LIST<ANY>) :: ANY", "The last item of a list.", Last,
+     kOnShards | kShares},
+    {"List", "tail(input :: LIST<ANY>) :: LIST<ANY>", "A list without its first item.", Tail,
+     kOnShards},
+    {"List", "reverse(input :: STRING | LIST<ANY>) :: ANY", "A list or string in reverse order.",
+     Reverse, kOnShards},
+    {"List", "range(start :: INTEGER, end :: INTEGER, [step :: INTEGER]) :: LIST<INTEGER>",
+     "The integers from start to end, inclusive.", Range, kOnShards | kLateTypes},
+    {"Scalar", "toBoolean(input :: ANY) :: BOOLEAN",
+     "Converts a value to a boolean. Text that cannot be parsed gives null.", ToBoolean, kOnShards},
+    {"Scalar", "toBooleanOrNull(input :: ANY) :: BOOLEAN",
+     "Converts a value to a boolean, or to null if its type is unsuitable.", OrNull<ToBoolean>,
+     kOnShards},
+    {"List", "toBooleanList(input :: LIST<ANY>) :: LIST<BOOLEAN | NULL>",
+     "Converts each item to a boolean or null.", EachOrNull<ToBoolean>, kOnShards},
+    {"Scalar", "toInteger(input :: ANY) :: INTEGER",
+     "Converts a value to an integer. Text that cannot be parsed gives null.", ToInteger,
+     kOnShards},
+    {"Scalar", "toIntegerOrNull(input :: ANY) :: INTEGER",
+     "Converts a value to an integer, or to null if its type is unsuitable.", OrNull<ToInteger>,
+     kOnShards},
+    {"List", "toIntegerList(input :: LIST<ANY>) :: LIST<INTEGER | NULL>",
+     "Converts each item to an integer or null.", EachOrNull<ToInteger>, kOnShards},
+    {"Scalar", "toFloat(input :: ANY) :: FLOAT",
+     "Converts a value to a float. Text that cannot be parsed gives null.", ToFloat, kOnShards},
+    {"Scalar", "toFloatOrNull(input :: ANY) :: FLOAT",
+     "Converts a value to a float, or to null if its type is unsuitable.", OrNull<ToFloat>,
+     kOnShards},
+    {"List", "toFloatList(input :: LIST<ANY>) :: LIST<FLOAT | NULL>",
+     "Converts each item to a float or null.", EachOrNull<ToFloat>, kOnShards},
+    {"String", "toString(input :: ANY) :: STRING", "Converts a value to a string.", ToString,
+     kOnShards},
+    {"String", "toStringOrNull(input :: ANY) :: STRING",
+     "Converts a value to a string, or to null if its type is unsuitable.", OrNull<ToString>,
+     kOnShards},
+    {"List", "toStringList(input :: LIST<ANY>) :: LIST<STRING | NULL>",
+     "Converts each item to a string or null.", EachOrNull<ToString>, kOnShards},
+    {"Scalar", "nullIf(v1 :: ANY, v2 :: ANY) :: ANY",
+     "Null if both values are equal, and otherwise the first.", NullIf,
+     kOnShards | kShares | kTakesNull},
+    {"Scalar", "coalesce(input :: ANY) :: ANY",
+     "The first of any number of arguments that is not null. Later ones are not evaluated.", Null,
+     kOnShards | kTakesNull | kFirstValue},
 };
 
 }  // namespace

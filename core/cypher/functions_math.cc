@@ -15,7 +15,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/function_tables.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -143,11 +143,6 @@ Result Atan2(EvalContext&, const Datum* args, size_t) {
 Result Pi(EvalContext&, const Datum*, size_t) { return Datum::Float(M_PI); }
 Result E(EvalContext&, const Datum*, size_t) { return Datum::Float(M_E); }
 
-absl::StatusOr<uint64_t> Draw(EvalContext& context) {
-  if (context.random != nullptr) return context.random->Next();
-  return RuntimeError("NotSupported", "NotSupported", "there is no source of chance here");
-}
-
 Result Rand(EvalContext& context, const Datum*, size_t) {
   constexpr uint64_t kSteps = uint64_t{1} << 53;
   GRAPHDB_ASSIGN_OR_RETURN(const uint64_t drawn, Draw(context));
@@ -164,57 +159,57 @@ Result RandomUuid(EvalContext& context, const Datum*, size_t) {
                                        high & 0xffff, low >> 48, low & 0xffff'ffff'ffff));
 }
 
-constexpr FunctionSpec Spec(absl::string_view name, int args, FunctionBody body,
-                            StaticType result = TypeOf(kFloatBit)) {
-  FunctionSpec spec;
-  spec.name = name;
-  spec.args_min = args;
-  spec.args_max = args;
-  spec.first = kNumberBits;
-  spec.others = kNumberBits;
-  spec.result = result;
-  spec.body = body;
-  return spec;
-}
-
-constexpr FunctionSpec IsRandom(FunctionSpec spec) {
-  spec.random = true;
-  return spec;
-}
-
-constexpr FunctionSpec RoundSpec() {
-  FunctionSpec spec = Spec("round", 1, Round);
-  spec.args_max = 3;
-  spec.others = kNumberBits | kStringBit;  // precision, mode
-  return spec;
-}
-
 constexpr FunctionSpec kSpecs[] = {
-    Spec("abs", 1, Abs, TypeOf(kNumberBits)),
-    Spec("sign", 1, Sign, TypeOf(kIntegerBit)),
-    Spec("isnan", 1, IsNan, TypeOf(kBooleanBit)),
-    Spec("ceil", 1, Apply<std::ceil>),
-    Spec("floor", 1, Apply<std::floor>),
-    RoundSpec(),
-    Spec("sqrt", 1, Apply<std::sqrt>),
-    Spec("exp", 1, Apply<std::exp>),
-    Spec("log", 1, Apply<std::log>),
-    Spec("log10", 1, Apply<std::log10>),
-    Spec("sin", 1, Apply<std::sin>),
-    Spec("cos", 1, Apply<std::cos>),
-    Spec("tan", 1, Apply<std::tan>),
-    Spec("cot", 1, Apply<Cotangent>),
-    Spec("asin", 1, Apply<std::asin>),
-    Spec("acos", 1, Apply<std::acos>),
-    Spec("atan", 1, Apply<std::atan>),
-    Spec("atan2", 2, Atan2),
-    Spec("haversin", 1, Apply<Haversine>),
-    Spec("degrees", 1, Apply<Degrees>),
-    Spec("radians", 1, Apply<Radians>),
-    Spec("pi", 0, Pi),
-    Spec("e", 0, E),
-    IsRandom(Spec("rand", 0, Rand)),
-    IsRandom(Spec("randomuuid", 0, RandomUuid, TypeOf(kStringBit))),
+    {"Numeric", "abs(input :: INTEGER | FLOAT) :: INTEGER | FLOAT", "The absolute value.", Abs,
+     kOnShards},
+    {"Numeric", "sign(input :: INTEGER | FLOAT) :: INTEGER", "The sign of a number: -1, 0 or 1.",
+     Sign, kOnShards},
+    {"Numeric", "isNaN(input :: INTEGER | FLOAT) :: BOOLEAN", "Whether a number is NaN.", IsNan,
+     kOnShards},
+    {"Numeric",
+     "round(value :: INTEGER | FLOAT, [precision :: INTEGER | FLOAT], [mode :: STRING]) :: FLOAT",
+     "Rounds to a number of decimal places. The mode is UP, DOWN, CEILING, FLOOR, HALF_UP, "
+     "HALF_DOWN or HALF_EVEN. round(-2.5) is -2.0.",
+     Round, kOnShards},
+    {"Numeric", "ceil(input :: INTEGER | FLOAT) :: FLOAT", "Rounds up to a whole number.",
+     Apply<std::ceil>, kOnShards},
+    {"Numeric", "floor(input :: INTEGER | FLOAT) :: FLOAT", "Rounds down to a whole number.",
+     Apply<std::floor>, kOnShards},
+    {"Logarithmic", "sqrt(input :: INTEGER | FLOAT) :: FLOAT", "The square root.", Apply<std::sqrt>,
+     kOnShards},
+    {"Logarithmic", "exp(input :: INTEGER | FLOAT) :: FLOAT", "The number e raised to a power.",
+     Apply<std::exp>, kOnShards},
+    {"Logarithmic", "log(input :: INTEGER | FLOAT) :: FLOAT", "The natural logarithm.",
+     Apply<std::log>, kOnShards},
+    {"Logarithmic", "log10(input :: INTEGER | FLOAT) :: FLOAT", "The logarithm to the base 10.",
+     Apply<std::log10>, kOnShards},
+    {"Trigonometric", "sin(input :: INTEGER | FLOAT) :: FLOAT", "The sine of an angle in radians.",
+     Apply<std::sin>, kOnShards},
+    {"Trigonometric", "cos(input :: INTEGER | FLOAT) :: FLOAT",
+     "The cosine of an angle in radians.", Apply<std::cos>, kOnShards},
+    {"Trigonometric", "tan(input :: INTEGER | FLOAT) :: FLOAT",
+     "The tangent of an angle in radians.", Apply<std::tan>, kOnShards},
+    {"Trigonometric", "cot(input :: INTEGER | FLOAT) :: FLOAT",
+     "The cotangent of an angle in radians.", Apply<Cotangent>, kOnShards},
+    {"Trigonometric", "asin(input :: INTEGER | FLOAT) :: FLOAT", "The arcsine, in radians.",
+     Apply<std::asin>, kOnShards},
+    {"Trigonometric", "acos(input :: INTEGER | FLOAT) :: FLOAT", "The arccosine, in radians.",
+     Apply<std::acos>, kOnShards},
+    {"Trigonometric", "atan(input :: INTEGER | FLOAT) :: FLOAT", "The arctangent, in radians.",
+     Apply<std::atan>, kOnShards},
+    {"Trigonometric", "haversin(input :: INTEGER | FLOAT) :: FLOAT",
+     "Half the versine of an angle in radians.", Apply<Haversine>, kOnShards},
+    {"Trigonometric", "degrees(input :: INTEGER | FLOAT) :: FLOAT", "Converts radians to degrees.",
+     Apply<Degrees>, kOnShards},
+    {"Trigonometric", "radians(input :: INTEGER | FLOAT) :: FLOAT", "Converts degrees to radians.",
+     Apply<Radians>, kOnShards},
+    {"Trigonometric", "atan2(y :: INTEGER | FLOAT, x :: INTEGER | FLOAT) :: FLOAT",
+     "The angle of a point, in radians.", Atan2, kOnShards},
+    {"Trigonometric", "pi() :: FLOAT", "The number pi.", Pi, kOnShards},
+    {"Logarithmic", "e() :: FLOAT", "The base of the natural logarithm.", E, kOnShards},
+    {"Numeric", "rand() :: FLOAT", "A random float that is at least 0 and less than 1.", Rand,
+     kRandom},
+    {"Scalar", "randomUUID() :: STRING", "A random UUID.", RandomUuid, kRandom},
 };
 
 }  // namespace

@@ -5,8 +5,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/error.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/evaluate.h"
+#include "core/cypher/function_tables.h"
 #include "core/cypher/temporal_fields.h"
 #include "core/graph/point.h"
 
@@ -15,14 +17,27 @@ namespace {
 
 using Result = absl::StatusOr<Datum>;
 
-Result MakePoint(EvalContext&, const Datum* args, size_t) {
+Result CoordinatesOf(EvalContext& context, const Datum& element) {
+  DatumMap coordinates;
+  for (const char* key : {"x", "y", "z", "longitude", "latitude", "height", "crs", "srid"}) {
+    GRAPHDB_ASSIGN_OR_RETURN(Datum value, PropertyOf(element, key, context));
+    if (!value.is_null()) coordinates[key] = std::move(value);
+  }
+  return Datum::Map(std::move(coordinates));
+}
+
+Result MakePoint(EvalContext& context, const Datum* args, size_t) {
   if (args[0].is_point()) return args[0];
-  if (!args[0].is_map()) {
+  const bool of_element = args[0].is_node() || args[0].is_relationship();
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum given,
+                           of_element ? CoordinatesOf(context, args[0]) : Result(args[0]));
+  if (of_element && given.map().empty()) return Datum();
+  if (!given.is_map()) {
     return RuntimeError("TypeError", "InvalidArgumentValue",
                         absl::StrCat("point() takes a map, not ", WithArticle(args[0].kind())));
   }
   graph::PointFields fields;
-  for (const auto& [key, value] : args[0].map()) {
+  for (const auto& [key, value] : given.map()) {
     if (value.is_null()) return Datum();
     const std::string name = absl::AsciiStrToLower(key);
     if (name == "crs" && value.is_string()) {
@@ -60,23 +75,17 @@ Result WithinBox(EvalContext&, const Datum* args, size_t) {
                         point.z <= high.z);
 }
 
-constexpr FunctionSpec Spec(absl::string_view name, int args, KindMask kinds, KindMask result,
-                            FunctionBody body) {
-  return {.name = name,
-          .args_min = args,
-          .args_max = args,
-          .first = kinds,
-          .others = kinds,
-          .result = TypeOf(result),
-          .body = body,
-          .on_shards = false};
-}
-
 constexpr FunctionSpec kSpecs[] = {
-    Spec("point", 1, kMapBit | kPointBit, kPointBit, MakePoint),
-    Spec("point.distance", 2, kPointBit, kFloatBit, Distance),
-    Spec("distance", 2, kPointBit, kFloatBit, Distance),
-    Spec("point.withinbbox", 3, kPointBit, kBooleanBit, WithinBox),
+    {"Spatial", "point(input :: MAP | NODE | RELATIONSHIP | POINT) :: POINT",
+     "A point from its coordinates. Other properties of a node or relationship are ignored.",
+     MakePoint},
+    {"Spatial", "point.distance(from :: POINT, to :: POINT) :: FLOAT",
+     "The distance between two points.", Distance},
+    {"Spatial", "distance(from :: POINT, to :: POINT) :: FLOAT", "The same as point.distance().",
+     Distance},
+    {"Spatial",
+     "point.withinBBox(point :: POINT, lowerLeft :: POINT, upperRight :: POINT) :: BOOLEAN",
+     "Whether a point lies in a box.", WithinBox},
 };
 
 }  // namespace

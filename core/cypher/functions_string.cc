@@ -1,13 +1,15 @@
 // Functions of strings. Positions and lengths count code points.
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/function_tables.h"
 #include "core/cypher/text_search.h"
 #include "core/cypher/unicode_text.h"
 
@@ -76,7 +78,38 @@ Result Right(EvalContext&, const Datum* args, size_t) {
   return Datum::String(text.substr(at));
 }
 
+// At each position, the first delimiter of the list that matches is taken.
+Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList& delimiters) {
+  size_t bytes = 0;
+  for (const Datum& delimiter : delimiters) {
+    if (delimiter.is_null()) return Datum();
+    if (!delimiter.is_string()) return Wrong("split() takes a list of strings as delimiters");
+    bytes += 1 + delimiter.string().size() / sizeof(Datum);
+  }
+  GRAPHDB_RETURN_IF_ERROR(CountWork(context, text.size() * bytes));
+  DatumList parts;
+  for (size_t begin = 0, at = 0; at <= text.size();) {
+    const auto found = std::find_if(delimiters.begin(), delimiters.end(), [&](const Datum& one) {
+      return !one.string().empty() && absl::StartsWith(text.substr(at), one.string());
+    });
+    if (found == delimiters.end() && at < text.size()) {
+      ++at;
+      continue;
+    }
+    parts.push_back(Datum::String(std::string(text.substr(begin, at - begin))));
+    GRAPHDB_RETURN_IF_ERROR(Reserve(context, sizeof(Datum) + parts.back().MemoryBytes()));
+    if (parts.size() > context.limits->list_items_max) {
+      return LimitError("list_items_max", "split() makes more items than list_items_max");
+    }
+    begin = at += found == delimiters.end() ? 1 : found->string().size();
+  }
+  return Datum::List(std::move(parts));
+}
+
 Result Split(EvalContext& context, const Datum* args, size_t) {
+  if (args[0].is_string() && args[1].is_list()) {
+    return SplitAtAny(context, args[0].string(), args[1].list());
+  }
   if (!args[0].is_string() || !args[1].is_string()) return Wrong("split() takes two strings");
   const absl::string_view text = args[0].string();
   const absl::string_view separator = args[1].string();
@@ -158,38 +191,37 @@ Result Normalize(EvalContext& context, const Datum* args, size_t count) {
   return Limited(*std::move(text), context);
 }
 
-constexpr FunctionSpec Spec(absl::string_view name, int args_min, int args_max, FunctionBody body,
-                            StaticType result = TypeOf(kStringBit)) {
-  FunctionSpec spec;
-  spec.name = name;
-  spec.args_min = args_min;
-  spec.args_max = args_max;
-  spec.first = kStringBit;
-  spec.result = result;
-  spec.body = body;
-  return spec;
-}
-
-constexpr FunctionSpec NotOnShards(FunctionSpec spec) {
-  spec.on_shards = false;
-  return spec;
-}
-
 constexpr FunctionSpec kSpecs[] = {
-    Spec("substring", 2, 3, Substring),
-    Spec("left", 2, 2, Left),
-    Spec("right", 2, 2, Right),
-    Spec("split", 2, 2, Split, ListOf(kStringBit)),
-    Spec("replace", 3, 3, Replace),
-    Spec("trim", 1, 1, Trim<true, true>),
-    NotOnShards(Spec("btrim", 1, 2, Trim<true, true>)),
-    NotOnShards(Spec("ltrim", 1, 2, Trim<true, false>)),
-    NotOnShards(Spec("rtrim", 1, 2, Trim<false, true>)),
-    Spec("toupper", 1, 1, ToUpper),
-    Spec("upper", 1, 1, ToUpper),
-    Spec("tolower", 1, 1, ToLower),
-    Spec("lower", 1, 1, ToLower),
-    NotOnShards(Spec("normalize", 1, 2, Normalize)),
+    {"String", "substring(original :: STRING, start :: INTEGER, [length :: INTEGER]) :: STRING",
+     "A part of a string. The start counts from 0.", Substring, kOnShards},
+    {"String", "left(original :: STRING, length :: INTEGER) :: STRING",
+     "The first characters of a string.", Left, kOnShards},
+    {"String", "right(original :: STRING, length :: INTEGER) :: STRING",
+     "The last characters of a string.", Right, kOnShards},
+    {"String", "split(original :: STRING, delimiter :: STRING | LIST<STRING>) :: LIST<STRING>",
+     "The parts of a string between its delimiters.", Split, kOnShards},
+    {"String", "replace(original :: STRING, search :: STRING, replace :: STRING) :: STRING",
+     "Replaces each occurrence of a string.", Replace, kOnShards},
+    {"String", "trim(input :: STRING) :: STRING",
+     "Removes white space from both ends. trim([BOTH, LEADING or TRAILING] [characters] FROM "
+     "input) also works.",
+     Trim<true, true>, kOnShards},
+    {"String", "btrim(input :: STRING, [characters :: STRING]) :: STRING",
+     "Removes white space or characters from both ends.", Trim<true, true>},
+    {"String", "ltrim(input :: STRING, [characters :: STRING]) :: STRING",
+     "Removes white space or characters from the start.", Trim<true, false>},
+    {"String", "rtrim(input :: STRING, [characters :: STRING]) :: STRING",
+     "Removes white space or characters from the end.", Trim<false, true>},
+    {"String", "toUpper(input :: STRING) :: STRING",
+     "A string in upper case, by Unicode's full mapping for no particular language.", ToUpper,
+     kOnShards},
+    {"String", "upper(input :: STRING) :: STRING", "The same as toUpper().", ToUpper, kOnShards},
+    {"String", "toLower(input :: STRING) :: STRING",
+     "A string in lower case, by Unicode's full mapping for no particular language.", ToLower,
+     kOnShards},
+    {"String", "lower(input :: STRING) :: STRING", "The same as toLower().", ToLower, kOnShards},
+    {"String", "normalize(input :: STRING, [normalForm :: STRING]) :: STRING",
+     "A string in the Unicode normal form NFC (the default), NFD, NFKC or NFKD.", Normalize},
 };
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/function_tables.h"
 #include "core/cypher/temporal_fields.h"
 #include "core/graph/calendar.h"
 #include "core/graph/temporal_math.h"
@@ -87,66 +87,93 @@ Result Between(EvalContext&, const Datum* args, size_t) {
   return TemporalResult(graph::DurationBetween(args[0].temporal(), args[1].temporal(), kUnit));
 }
 
-constexpr FunctionSpec Spec(absl::string_view name, int args_min, int args_max, KindMask first,
-                            FunctionBody body, KindMask result = kTemporalBit) {
-  return {.name = name,
-          .args_min = args_min,
-          .args_max = args_max,
-          .first = first,
-          .result = TypeOf(result),
-          .body = body,
-          .on_shards = false};
-}
-
-constexpr FunctionSpec UsesClock(ClockUse use, FunctionSpec spec) {
-  spec.clock = use;
-  return spec;
-}
-
-constexpr ClockUse kAlways = ClockUse::kAlways;
-constexpr ClockUse kByDefault = ClockUse::kByDefault;
-constexpr KindMask kZoneBits = kStringBit | kMapBit;
-constexpr KindMask kSourceBits = kZoneBits | kTemporalBit;
-
 constexpr FunctionSpec kSpecs[] = {
-    UsesClock(kByDefault, Spec("date", 0, 1, kSourceBits, Make<Kind::kDate>)),
-    UsesClock(kAlways, Spec("date.transaction", 0, 1, kZoneBits, Clock<Kind::kDate>)),
-    UsesClock(kAlways, Spec("date.statement", 0, 1, kZoneBits, Clock<Kind::kDate>)),
-    UsesClock(kAlways, Spec("date.realtime", 0, 1, kZoneBits, Clock<Kind::kDate>)),
-    UsesClock(kByDefault, Spec("date.truncate", 1, 3, kStringBit, Truncated<Kind::kDate>)),
-    UsesClock(kByDefault, Spec("localtime", 0, 1, kSourceBits, Make<Kind::kLocalTime>)),
-    UsesClock(kAlways, Spec("localtime.transaction", 0, 1, kZoneBits, Clock<Kind::kLocalTime>)),
-    UsesClock(kAlways, Spec("localtime.statement", 0, 1, kZoneBits, Clock<Kind::kLocalTime>)),
-    UsesClock(kAlways, Spec("localtime.realtime", 0, 1, kZoneBits, Clock<Kind::kLocalTime>)),
-    UsesClock(kByDefault,
-              Spec("localtime.truncate", 1, 3, kStringBit, Truncated<Kind::kLocalTime>)),
-    UsesClock(kByDefault, Spec("time", 0, 1, kSourceBits, Make<Kind::kTime>)),
-    UsesClock(kAlways, Spec("time.transaction", 0, 1, kZoneBits, Clock<Kind::kTime>)),
-    UsesClock(kAlways, Spec("time.statement", 0, 1, kZoneBits, Clock<Kind::kTime>)),
-    UsesClock(kAlways, Spec("time.realtime", 0, 1, kZoneBits, Clock<Kind::kTime>)),
-    UsesClock(kByDefault, Spec("time.truncate", 1, 3, kStringBit, Truncated<Kind::kTime>)),
-    UsesClock(kByDefault, Spec("localdatetime", 0, 1, kSourceBits, Make<Kind::kLocalDateTime>)),
-    UsesClock(kAlways,
-              Spec("localdatetime.transaction", 0, 1, kZoneBits, Clock<Kind::kLocalDateTime>)),
-    UsesClock(kAlways,
-              Spec("localdatetime.statement", 0, 1, kZoneBits, Clock<Kind::kLocalDateTime>)),
-    UsesClock(kAlways,
-              Spec("localdatetime.realtime", 0, 1, kZoneBits, Clock<Kind::kLocalDateTime>)),
-    UsesClock(kByDefault,
-              Spec("localdatetime.truncate", 1, 3, kStringBit, Truncated<Kind::kLocalDateTime>)),
-    UsesClock(kByDefault, Spec("datetime", 0, 1, kSourceBits, Make<Kind::kDateTime>)),
-    UsesClock(kAlways, Spec("datetime.transaction", 0, 1, kZoneBits, Clock<Kind::kDateTime>)),
-    UsesClock(kAlways, Spec("datetime.statement", 0, 1, kZoneBits, Clock<Kind::kDateTime>)),
-    UsesClock(kAlways, Spec("datetime.realtime", 0, 1, kZoneBits, Clock<Kind::kDateTime>)),
-    UsesClock(kByDefault, Spec("datetime.truncate", 1, 3, kStringBit, Truncated<Kind::kDateTime>)),
-    Spec("datetime.fromepoch", 2, 2, kIntegerBit, FromEpoch),
-    Spec("datetime.fromepochmillis", 1, 1, kIntegerBit, FromEpochMillis),
-    UsesClock(kAlways, Spec("timestamp", 0, 0, kAnyBits, Timestamp, kIntegerBit)),
-    Spec("duration", 1, 1, kSourceBits, MakeDuration),
-    Spec("duration.between", 2, 2, kTemporalBit, Between<BetweenUnit::kAll>),
-    Spec("duration.inmonths", 2, 2, kTemporalBit, Between<BetweenUnit::kMonths>),
-    Spec("duration.indays", 2, 2, kTemporalBit, Between<BetweenUnit::kDays>),
-    Spec("duration.inseconds", 2, 2, kTemporalBit, Between<BetweenUnit::kSeconds>),
+    {"Temporal", "date([input :: STRING | MAP | DATE]) :: DATE",
+     "A date, from text, from fields or from another temporal value. By default, the present one.",
+     Make<Kind::kDate>, kClockByDefault},
+    {"Temporal", "date.transaction([timezone :: STRING | MAP]) :: DATE",
+     "The time at which the statement began.", Clock<Kind::kDate>, kReadsClock},
+    {"Temporal", "date.statement([timezone :: STRING | MAP]) :: DATE",
+     "The time at which the statement began.", Clock<Kind::kDate>, kReadsClock},
+    {"Temporal", "date.realtime([timezone :: STRING | MAP]) :: DATE",
+     "The time at which the statement began.", Clock<Kind::kDate>, kReadsClock},
+    {"Temporal", "date.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: DATE",
+     "Truncates a temporal value to a unit.", Truncated<Kind::kDate>, kClockByDefault},
+    {"Temporal", "localtime([input :: STRING | MAP | LOCAL TIME]) :: LOCAL TIME",
+     "A time of day without a time zone, from text, from fields or from another temporal value. By "
+     "default, the present one.",
+     Make<Kind::kLocalTime>, kClockByDefault},
+    {"Temporal", "localtime.transaction([timezone :: STRING | MAP]) :: LOCAL TIME",
+     "The time at which the statement began.", Clock<Kind::kLocalTime>, kReadsClock},
+    {"Temporal", "localtime.statement([timezone :: STRING | MAP]) :: LOCAL TIME",
+     "The time at which the statement began.", Clock<Kind::kLocalTime>, kReadsClock},
+    {"Temporal", "localtime.realtime([timezone :: STRING | MAP]) :: LOCAL TIME",
+     "The time at which the statement began.", Clock<Kind::kLocalTime>, kReadsClock},
+    {"Temporal",
+     "localtime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: LOCAL TIME",
+     "Truncates a temporal value to a unit.", Truncated<Kind::kLocalTime>, kClockByDefault},
+    {"Temporal", "time([input :: STRING | MAP | ZONED TIME]) :: ZONED TIME",
+     "A time of day with an offset from UTC, from text, from fields or from another temporal "
+     "value. By default, the present one.",
+     Make<Kind::kTime>, kClockByDefault},
+    {"Temporal", "time.transaction([timezone :: STRING | MAP]) :: ZONED TIME",
+     "The time at which the statement began.", Clock<Kind::kTime>, kReadsClock},
+    {"Temporal", "time.statement([timezone :: STRING | MAP]) :: ZONED TIME",
+     "The time at which the statement began.", Clock<Kind::kTime>, kReadsClock},
+    {"Temporal", "time.realtime([timezone :: STRING | MAP]) :: ZONED TIME",
+     "The time at which the statement began.", Clock<Kind::kTime>, kReadsClock},
+    {"Temporal", "time.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: ZONED TIME",
+     "Truncates a temporal value to a unit.", Truncated<Kind::kTime>, kClockByDefault},
+    {"Temporal", "localdatetime([input :: STRING | MAP | LOCAL DATETIME]) :: LOCAL DATETIME",
+     "A date and time without a time zone, from text, from fields or from another temporal value. "
+     "By default, the present one.",
+     Make<Kind::kLocalDateTime>, kClockByDefault},
+    {"Temporal", "localdatetime.transaction([timezone :: STRING | MAP]) :: LOCAL DATETIME",
+     "The time at which the statement began.", Clock<Kind::kLocalDateTime>, kReadsClock},
+    {"Temporal", "localdatetime.statement([timezone :: STRING | MAP]) :: LOCAL DATETIME",
+     "The time at which the statement began.", Clock<Kind::kLocalDateTime>, kReadsClock},
+    {"Temporal", "localdatetime.realtime([timezone :: STRING | MAP]) :: LOCAL DATETIME",
+     "The time at which the statement began.", Clock<Kind::kLocalDateTime>, kReadsClock},
+    {"Temporal",
+     "localdatetime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: LOCAL DATETIME",
+     "Truncates a temporal value to a unit.", Truncated<Kind::kLocalDateTime>, kClockByDefault},
+    {"Temporal", "datetime([input :: STRING | MAP | ZONED DATETIME]) :: ZONED DATETIME",
+     "A date and time with a time zone, from text, from fields or from another temporal value. By "
+     "default, the present one.",
+     Make<Kind::kDateTime>, kClockByDefault},
+    {"Temporal", "datetime.transaction([timezone :: STRING | MAP]) :: ZONED DATETIME",
+     "The time at which the statement began.", Clock<Kind::kDateTime>, kReadsClock},
+    {"Temporal", "datetime.statement([timezone :: STRING | MAP]) :: ZONED DATETIME",
+     "The time at which the statement began.", Clock<Kind::kDateTime>, kReadsClock},
+    {"Temporal", "datetime.realtime([timezone :: STRING | MAP]) :: ZONED DATETIME",
+     "The time at which the statement began.", Clock<Kind::kDateTime>, kReadsClock},
+    {"Temporal",
+     "datetime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: ZONED DATETIME",
+     "Truncates a temporal value to a unit.", Truncated<Kind::kDateTime>, kClockByDefault},
+    {"Temporal", "datetime.fromepoch(seconds :: INTEGER, nanoseconds :: INTEGER) :: ZONED DATETIME",
+     "The instant at a time since 1970.", FromEpoch},
+    {"Temporal", "datetime.fromepochmillis(milliseconds :: INTEGER) :: ZONED DATETIME",
+     "The instant at a time since 1970.", FromEpochMillis},
+    {"Scalar", "timestamp() :: INTEGER",
+     "The milliseconds from 1970 to the start of the statement.", Timestamp, kReadsClock},
+    {"Temporal", "duration(input :: STRING | MAP | DURATION) :: DURATION",
+     "A duration, from text or from fields.", MakeDuration},
+    {"Temporal",
+     "duration.between(from :: DATE | ZONED TIME | LOCAL TIME | ZONED DATETIME | LOCAL DATETIME, "
+     "to :: ANY) :: DURATION",
+     "The duration between two instants.", Between<BetweenUnit::kAll>},
+    {"Temporal",
+     "duration.inMonths(from :: DATE | ZONED TIME | LOCAL TIME | ZONED DATETIME | LOCAL DATETIME, "
+     "to :: ANY) :: DURATION",
+     "The whole months between two instants.", Between<BetweenUnit::kMonths>},
+    {"Temporal",
+     "duration.inDays(from :: DATE | ZONED TIME | LOCAL TIME | ZONED DATETIME | LOCAL DATETIME, to "
+     ":: ANY) :: DURATION",
+     "The whole days between two instants.", Between<BetweenUnit::kDays>},
+    {"Temporal",
+     "duration.inSeconds(from :: DATE | ZONED TIME | LOCAL TIME | ZONED DATETIME | LOCAL DATETIME, "
+     "to :: ANY) :: DURATION",
+     "The seconds between two instants.", Between<BetweenUnit::kSeconds>},
 };
 
 }  // namespace

@@ -277,6 +277,10 @@ class Lexer {
 
   absl::Status Parameter() {
     ++at_;
+    if (Peek() == '(') {
+      Add(TokenKind::kDollar);
+      return absl::OkStatus();
+    }
     if (Peek() == '`') {
       const size_t dollar = begin_;
       GRAPHDB_RETURN_IF_ERROR(Quoted('`', TokenKind::kParameter));
@@ -299,20 +303,21 @@ class Lexer {
 
   absl::Status Punctuation() {
     static constexpr std::pair<absl::string_view, TokenKind> kSymbols[] = {
-        {"..", TokenKind::kDotDot},     {"<>", TokenKind::kNotEqual},
-        {"<=", TokenKind::kLessEqual},  {">=", TokenKind::kGreaterEqual},
-        {"=~", TokenKind::kRegexMatch}, {"+=", TokenKind::kPlusEqual},
-        {"(", TokenKind::kLeftParen},   {")", TokenKind::kRightParen},
-        {"[", TokenKind::kLeftBracket}, {"]", TokenKind::kRightBracket},
-        {"{", TokenKind::kLeftBrace},   {"}", TokenKind::kRightBrace},
-        {",", TokenKind::kComma},       {";", TokenKind::kSemicolon},
-        {":", TokenKind::kColon},       {".", TokenKind::kDot},
-        {"|", TokenKind::kPipe},        {"+", TokenKind::kPlus},
-        {"-", TokenKind::kMinus},       {"*", TokenKind::kStar},
-        {"/", TokenKind::kSlash},       {"%", TokenKind::kPercent},
-        {"^", TokenKind::kCaret},       {"=", TokenKind::kEqual},
-        {"<", TokenKind::kLess},        {">", TokenKind::kGreater},
-        {"&", TokenKind::kAmpersand},   {"!", TokenKind::kBang},
+        {"..", TokenKind::kDotDot},      {"<>", TokenKind::kNotEqual},
+        {"<=", TokenKind::kLessEqual},   {">=", TokenKind::kGreaterEqual},
+        {"=~", TokenKind::kRegexMatch},  {"+=", TokenKind::kPlusEqual},
+        {"||", TokenKind::kDoublePipe},  {"(", TokenKind::kLeftParen},
+        {")", TokenKind::kRightParen},   {"[", TokenKind::kLeftBracket},
+        {"]", TokenKind::kRightBracket}, {"{", TokenKind::kLeftBrace},
+        {"}", TokenKind::kRightBrace},   {",", TokenKind::kComma},
+        {";", TokenKind::kSemicolon},    {":", TokenKind::kColon},
+        {".", TokenKind::kDot},          {"|", TokenKind::kPipe},
+        {"+", TokenKind::kPlus},         {"-", TokenKind::kMinus},
+        {"*", TokenKind::kStar},         {"/", TokenKind::kSlash},
+        {"%", TokenKind::kPercent},      {"^", TokenKind::kCaret},
+        {"=", TokenKind::kEqual},        {"<", TokenKind::kLess},
+        {">", TokenKind::kGreater},      {"&", TokenKind::kAmpersand},
+        {"!", TokenKind::kBang},
     };
     const absl::string_view rest = text_.substr(at_);
     for (const auto& [symbol, kind] : kSymbols) {
@@ -433,6 +438,10 @@ absl::StatusOr<std::string> UnquoteString(absl::string_view token, uint32_t offs
     }
   }
   return out;
+}
+
+std::string QuoteIdentifier(absl::string_view name) {
+  return absl::StrCat("`", absl::StrReplaceAll(name, {{"`", "``"}}), "`");
 }
 
 std::string UnquoteIdentifier(absl::string_view token) {

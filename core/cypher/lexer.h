@@ -28,6 +28,8 @@ absl::StatusOr<std::vector<Token>> Tokenize(absl::string_view text);
 // quotes). `offset` is where the token stands, for errors.
 absl::StatusOr<std::string> UnquoteString(absl::string_view token, uint32_t offset);
 std::string UnquoteIdentifier(absl::string_view token);
+// Any name as an escaped identifier.
+std::string QuoteIdentifier(absl::string_view name);
 
 // The value of an integer's token; none: it needs more than 64 bits.
 std::optional<uint64_t> IntegerOf(absl::string_view token);

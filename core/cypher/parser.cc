@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
@@ -58,7 +59,42 @@ absl::Status Parser::Unexpected(absl::string_view expected) const {
 bool Parser::AtVariable(size_t ahead) const {
   const Token& token = Peek(ahead);
   return token.kind == TokenKind::kEscapedIdentifier ||
-         (token.kind == TokenKind::kIdentifier && !IsReserved(token.keyword));
+         (token.kind == TokenKind::kIdentifier && token.keyword != Keyword::kNull &&
+          token.keyword != Keyword::kTrue && token.keyword != Keyword::kFalse);
+}
+
+bool Parser::IsKeywordVariable() const {
+  return IsReserved(Peek().keyword) && keyword_variables_.count(TextOf(Peek())) > 0;
+}
+
+bool Parser::EndsOperand(size_t ahead) const {
+  switch (Peek(ahead).kind) {
+    case TokenKind::kIdentifier:
+      return AtWord("AND AS ASC CONTAINS DESC ELSE ENDS IN IS OR STARTS THEN XOR", ahead) &&
+             keyword_variables_.count(TextOf(Peek(ahead))) == 0;
+    case TokenKind::kEscapedIdentifier:
+    case TokenKind::kInteger:
+    case TokenKind::kFloat:
+    case TokenKind::kString:
+    case TokenKind::kParameter:
+    case TokenKind::kLeftParen:
+    case TokenKind::kLeftBracket:
+    case TokenKind::kLeftBrace:
+    case TokenKind::kPlus:
+    case TokenKind::kMinus:
+      return false;
+    default:
+      return true;
+  }
+}
+
+bool Parser::AtPrefix(Keyword keyword) const {
+  return AtKeyword(keyword) && !(IsKeywordVariable() && EndsOperand(1));
+}
+
+bool Parser::TryDistinct() {
+  const bool star = Peek(1).kind == TokenKind::kStar;
+  return (star || AtPrefix(Keyword::kDistinct)) && TryKeyword(Keyword::kDistinct);
 }
 
 bool Parser::AtName() const {
@@ -66,8 +102,9 @@ bool Parser::AtName() const {
 }
 
 absl::StatusOr<std::string> Parser::TakeVariable() {
-  if (!AtVariable()) return Unexpected("a variable");
-  return TakeName("a variable");
+  GRAPHDB_ASSIGN_OR_RETURN(std::string name, TakeName("a variable"));
+  if (IsReserved(KeywordOf(name))) keyword_variables_.insert(name);
+  return name;
 }
 
 absl::StatusOr<std::string> Parser::TakeName(absl::string_view what) {
@@ -96,6 +133,7 @@ absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
     Take();
   }
   SkipOptions();
+  GRAPHDB_RETURN_IF_ERROR(SkipUse());
   GRAPHDB_RETURN_IF_ERROR(RefuseAdministration());
   GRAPHDB_ASSIGN_OR_RETURN(statement->query, AtCommand() ? ParseCommand() : ParseQuery());
   TryTake(TokenKind::kSemicolon);
@@ -116,6 +154,7 @@ absl::StatusOr<Query> Parser::ParseQuery() {
     const uint32_t at = Peek().begin;
     if (!TryKeyword(Keyword::kUnion)) break;
     const bool this_all = TryKeyword(Keyword::kAll);
+    if (!this_all) TryKeyword(Keyword::kDistinct);
     if (all.has_value() && *all != this_all) {
       return SyntaxError("InvalidClauseComposition", at, "UNION and UNION ALL can't be mixed");
     }
@@ -127,6 +166,7 @@ absl::StatusOr<Query> Parser::ParseQuery() {
 
 absl::StatusOr<SingleQuery> Parser::ParseSingleQuery() {
   SingleQuery query;
+  GRAPHDB_RETURN_IF_ERROR(SkipUse());
   while (true) {
     const bool more = At(TokenKind::kIdentifier) && !AtKeyword(Keyword::kUnion);
     if (!more && !query.clauses.empty()) break;
@@ -143,7 +183,10 @@ absl::StatusOr<SingleQuery> Parser::ParseSingleQuery() {
     if (projection != nullptr && projection->is_return) {
       const bool ends = At(TokenKind::kEnd) || At(TokenKind::kSemicolon) ||
                         At(TokenKind::kRightBrace) || AtKeyword(Keyword::kUnion);
-      if (!ends) return Unexpected("the end of the query after RETURN");
+      if (!ends)
+        return Unexpected(projection->star || !projection->items.empty()
+                              ? "the end of the query after RETURN"
+                              : "the end of the query after FINISH");
       break;
     }
   }
@@ -159,9 +202,9 @@ absl::Status Parser::CheckClauseOrder(const SingleQuery& query) const {
     const auto* projection = std::get_if<ProjectionClause>(&clause.body);
     const bool reads = std::holds_alternative<MatchClause>(clause.body) ||
                        std::holds_alternative<UnwindClause>(clause.body) ||
-                       std::holds_alternative<LoadCsvClause>(clause.body) ||
-                       std::holds_alternative<CallClause>(clause.body);
-    if (projection != nullptr || std::holds_alternative<SubqueryClause>(clause.body)) {
+                       std::holds_alternative<LoadCsvClause>(clause.body);
+    if (projection != nullptr || std::holds_alternative<SubqueryClause>(clause.body) ||
+        std::holds_alternative<CallClause>(clause.body)) {
       wrote = false;
     } else if (!reads) {
       wrote = true;
@@ -199,7 +242,8 @@ absl::StatusOr<Clause> Parser::ParseClause() {
     switch (Peek().keyword) {
       case Keyword::kOptional:
         Take();
-        if (TryKeyword(Keyword::kCall)) return put(ParseCallSubquery(true));
+        if (TryKeyword(Keyword::kCall))
+          return AtName() ? put(ParseCall(true)) : put(ParseCallSubquery(true));
         GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kMatch, "MATCH after OPTIONAL"));
         return put(ParseMatch(true));
       case Keyword::kMatch:
@@ -232,7 +276,7 @@ absl::StatusOr<Clause> Parser::ParseClause() {
         return put(ParseDelete(false));
       case Keyword::kCall:
         Take();
-        return AtName() ? put(ParseCall()) : put(ParseCallSubquery(false));
+        return AtName() ? put(ParseCall(false)) : put(ParseCallSubquery(false));
       case Keyword::kWith:
         Take();
         return put(ParseProjection(false));
@@ -249,13 +293,48 @@ absl::StatusOr<Clause> Parser::ParseClause() {
         break;
     }
   }
-  return Unexpected("a clause such as MATCH, CREATE, WITH or RETURN");
+  GRAPHDB_RETURN_IF_ERROR(RewriteClause(clause));
+  return clause;
+}
+
+// The clauses that are another way to write one of the others.
+absl::Status Parser::RewriteClause(Clause& clause) {
+  if (TryWord("INSERT")) {
+    GRAPHDB_ASSIGN_OR_RETURN(clause.body, ParseCreate());
+  } else if (TryPhrase("NODETACH DELETE")) {
+    GRAPHDB_ASSIGN_OR_RETURN(clause.body, ParseDelete(false));
+  } else if (TryWord("FINISH")) {
+    clause.body.emplace<ProjectionClause>().is_return = true;
+  } else if (AtWord("ORDER SKIP OFFSET LIMIT")) {
+    ProjectionClause& with = clause.body.emplace<ProjectionClause>();
+    with.star = true;
+    return ParseOrderAndWindow(with);
+  } else if (AtWord("LET FILTER NEXT WHEN")) {
+    return NotSupported(clause.begin,
+                        absl::StrCat("the clause ", absl::AsciiStrToUpper(TextOf(Peek())),
+                                     " of Cypher 25; GraphDB follows Cypher 5"));
+  } else if (TryPhrase("USING PERIODIC COMMIT")) {
+    return NotSupported(clause.begin, "USING PERIODIC COMMIT; use CALL { } IN TRANSACTIONS");
+  } else {
+    return Unexpected("a clause such as MATCH, CREATE, WITH or RETURN");
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<MatchClause> Parser::ParseMatch(bool optional) {
   MatchClause match;
   match.optional = optional;
-  GRAPHDB_ASSIGN_OR_RETURN(match.paths, ParsePattern());
+  if (TryWords("REPEATABLE", "ELEMENT ELEMENTS")) {
+    return NotSupported(tokens_[at_ - 2].begin, "the match mode REPEATABLE ELEMENTS of Cypher 25");
+  }
+  TryWords("DIFFERENT", "RELATIONSHIP RELATIONSHIPS");
+  GRAPHDB_ASSIGN_OR_RETURN(match.paths, ParsePattern(PatternUse::kMatched));
+  for (const PathPattern& path : match.paths) {
+    if (!path.selector.has_value() || match.paths.size() == 1) continue;
+    return SyntaxError("UnexpectedSyntax", path.begin,
+                       "a path with SHORTEST or ANY must be the only one in its MATCH");
+  }
+  GRAPHDB_RETURN_IF_ERROR(SkipHints());
   if (TryKeyword(Keyword::kWhere)) {
     GRAPHDB_ASSIGN_OR_RETURN(match.where, ParseExpression());
   }
@@ -264,7 +343,7 @@ absl::StatusOr<MatchClause> Parser::ParseMatch(bool optional) {
 
 absl::StatusOr<CreateClause> Parser::ParseCreate() {
   CreateClause create;
-  GRAPHDB_ASSIGN_OR_RETURN(create.paths, ParsePattern());
+  GRAPHDB_ASSIGN_OR_RETURN(create.paths, ParsePattern(PatternUse::kWritten));
   return create;
 }
 
@@ -278,7 +357,7 @@ absl::StatusOr<UnwindClause> Parser::ParseUnwind() {
 
 absl::StatusOr<MergeClause> Parser::ParseMerge() {
   MergeClause merge;
-  GRAPHDB_ASSIGN_OR_RETURN(merge.path, ParsePathPattern());
+  GRAPHDB_ASSIGN_OR_RETURN(merge.path, ParsePathPattern(PatternUse::kWritten));
   while (TryKeyword(Keyword::kOn)) {
     const bool on_match = AtKeyword(Keyword::kMatch);
     if (!on_match && !AtKeyword(Keyword::kCreate)) return Unexpected("MATCH or CREATE after ON");
@@ -320,21 +399,38 @@ absl::StatusOr<std::vector<SetItem>> Parser::ParseSetItems() {
   return items;
 }
 
+absl::Status Parser::ParseSetLabels(SetItem& item) {
+  item.kind = SetItem::Kind::kLabels;
+  item.target = NewExpr(ExprKind::kVariable, item.begin);
+  GRAPHDB_ASSIGN_OR_RETURN(item.target->name, TakeName("a variable"));
+  Take();
+  GRAPHDB_ASSIGN_OR_RETURN(const ExprPtr labels, ParseLabels(/*alternatives=*/!before_bar_));
+  GRAPHDB_ASSIGN_OR_RETURN(item.value, TakeDynamicNames(*labels));
+  item.labels = std::move(labels->names);
+  return labels->args.size() > 1 ? Unexpected("labels, each behind a ':'") : absl::OkStatus();
+}
+
 absl::StatusOr<SetItem> Parser::ParseSetItem(bool remove) {
   SetItem item;
   item.begin = Peek().begin;
-  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr target, ParsePostfix());
-  if (target->kind == ExprKind::kHasLabels) {
-    if (target->args.size() > 1) return Unexpected("labels, each behind a ':'");
-    item.kind = SetItem::Kind::kLabels;
-    item.labels = std::move(target->names);
-    item.target = std::move(target->args[0]);
-    if (item.target->kind != ExprKind::kVariable) return Unexpected("a variable before the label");
+  if (AtName() && (Peek(1).kind == TokenKind::kColon || AtKeyword(Keyword::kIs, 1))) {
+    GRAPHDB_RETURN_IF_ERROR(ParseSetLabels(item));
     return item;
   }
-  if (target->kind == ExprKind::kProperty) {
+  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr target, ParsePostfix());
+  if (target->kind == ExprKind::kHasLabels) {
+    if (target->args.size() > 1 || target->args[0]->kind != ExprKind::kVariable) {
+      return Unexpected("a variable before the label");
+    }
+    item.kind = SetItem::Kind::kLabels;  // of a variable in parentheses
+    item.labels = std::move(target->names);
+    item.target = std::move(target->args[0]);
+    return item;
+  }
+  if (target->kind == ExprKind::kProperty || target->kind == ExprKind::kIndex) {
     item.kind = SetItem::Kind::kProperty;
     item.property = target->name;
+    if (target->kind == ExprKind::kIndex) item.key = std::move(target->args[1]);
     item.target = std::move(target->args[0]);
     if (remove) return item;
     GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kEqual, "'=' and a value"));
@@ -357,8 +453,9 @@ absl::StatusOr<SetItem> Parser::ParseSetItem(bool remove) {
   return item;
 }
 
-absl::StatusOr<CallClause> Parser::ParseCall() {
+absl::StatusOr<CallClause> Parser::ParseCall(bool optional) {
   CallClause call;
+  call.optional = optional;
   call.begin = Peek().begin;
   GRAPHDB_ASSIGN_OR_RETURN(call.procedure, TakeName("the name of a procedure"));
   while (TryTake(TokenKind::kDot)) {
@@ -406,8 +503,16 @@ absl::Status Parser::ParseYields(CallClause& call) {
 absl::StatusOr<ProjectionClause> Parser::ParseProjection(bool is_return) {
   ProjectionClause projection;
   projection.is_return = is_return;
-  projection.distinct = TryKeyword(Keyword::kDistinct);
+  projection.distinct = TryDistinct();
   GRAPHDB_RETURN_IF_ERROR(ParseReturnItems(projection));
+  GRAPHDB_RETURN_IF_ERROR(ParseOrderAndWindow(projection));
+  if (!is_return && TryKeyword(Keyword::kWhere)) {
+    GRAPHDB_ASSIGN_OR_RETURN(projection.where, ParseExpression());
+  }
+  return projection;
+}
+
+absl::Status Parser::ParseOrderAndWindow(ProjectionClause& projection) {
   if (TryKeyword(Keyword::kOrder)) {
     GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kBy, "BY after ORDER"));
     do {
@@ -421,16 +526,13 @@ absl::StatusOr<ProjectionClause> Parser::ParseProjection(bool is_return) {
       projection.order_by.push_back(std::move(item));
     } while (TryTake(TokenKind::kComma));
   }
-  if (TryKeyword(Keyword::kSkip)) {
+  if (TryWord("SKIP OFFSET")) {
     GRAPHDB_ASSIGN_OR_RETURN(projection.skip, ParseExpression());
   }
   if (TryKeyword(Keyword::kLimit)) {
     GRAPHDB_ASSIGN_OR_RETURN(projection.limit, ParseExpression());
   }
-  if (!is_return && TryKeyword(Keyword::kWhere)) {
-    GRAPHDB_ASSIGN_OR_RETURN(projection.where, ParseExpression());
-  }
-  return projection;
+  return absl::OkStatus();
 }
 
 absl::Status Parser::ParseReturnItems(ProjectionClause& projection) {
@@ -456,7 +558,8 @@ absl::Status Parser::ParseReturnItems(ProjectionClause& projection) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::unique_ptr<Statement>> Parse(absl::string_view text, const Limits& limits) {
+absl::StatusOr<std::unique_ptr<Statement>> Parse(absl::string_view text, const Limits& limits,
+                                                 ExpansionOf expansion_of) {
   if (text.size() > limits.query_bytes_max) {
     return LimitError("query_bytes_max",
                       absl::StrCat("the statement has ", text.size(),
@@ -464,7 +567,7 @@ absl::StatusOr<std::unique_ptr<Statement>> Parse(absl::string_view text, const L
   }
   absl::StatusOr<std::vector<Token>> tokens = Tokenize(text);
   if (!tokens.ok()) return RenderError(tokens.status(), text);
-  Parser parser(text, *std::move(tokens), limits);
+  Parser parser(text, *std::move(tokens), limits, expansion_of);
   auto statement = parser.ParseStatement();
   if (!statement.ok()) return RenderError(statement.status(), text);
   return statement;

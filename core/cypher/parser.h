@@ -21,6 +21,11 @@
 
 namespace graphdb::cypher {
 
-absl::StatusOr<std::unique_ptr<Statement>> Parse(absl::string_view text, const Limits& limits);
+// The expression that replaces a call of a function with so many arguments, in which $0 stands for
+// the list of the arguments. Empty if the call stays.
+using ExpansionOf = absl::StatusOr<absl::string_view> (*)(absl::string_view name, size_t arguments);
+
+absl::StatusOr<std::unique_ptr<Statement>> Parse(absl::string_view text, const Limits& limits,
+                                                 ExpansionOf expansion_of = nullptr);
 
 }  // namespace graphdb::cypher

@@ -17,6 +17,23 @@ using Kind = CommandClause::Kind;
 // What Neo4j's administrative commands create, drop or change.
 constexpr absl::string_view kAdministered = "ALIAS COMPOSITE DATABASE ROLE SERVER USER";
 
+// A range index has no settings, so its options can only repeat the defaults.
+absl::Status CheckRangeOptions(const Expr& options) {
+  if (options.kind != ExprKind::kMap)
+    return NotSupported(options.begin, "OPTIONS other than a map");
+  for (size_t i = 0; i < options.args.size(); ++i) {
+    const Expr& value = *options.args[i];
+    const bool is_provider = absl::EqualsIgnoreCase(options.names[i], "indexProvider") &&
+                             value.literal.is_string() && value.literal.string() == "range-1.0";
+    const bool is_config = absl::EqualsIgnoreCase(options.names[i], "indexConfig") &&
+                           value.kind == ExprKind::kMap && value.args.empty();
+    if (is_provider || is_config) continue;
+    return NotSupported(value.begin,
+                        "options other than indexProvider: 'range-1.0' and an empty indexConfig");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 bool Parser::AtWord(absl::string_view words, size_t ahead) const {
@@ -47,7 +64,6 @@ bool Parser::AtCommand() const {
 
 absl::Status Parser::RefuseAdministration() const {
   const uint32_t begin = Peek().begin;
-  if (AtWord("USE")) return NotSupported(begin, "USE; name the database in the driver's session");
   // "CREATE user = (a)-[:T]->(b)" names a path.
   const bool creates = AtWord("CREATE") && Peek(2).kind != TokenKind::kEqual &&
                        (AtWord(kAdministered, 1) || AtWord("OR", 1));
@@ -115,8 +131,9 @@ absl::Status Parser::ParseCreateIndex(CommandClause& command) {
   GRAPHDB_RETURN_IF_ERROR(ExpectWord(command.constraint ? "REQUIRE" : "ON"));
   GRAPHDB_RETURN_IF_ERROR(ParseIndexedProperties(variable, command));
   if (command.constraint) GRAPHDB_RETURN_IF_ERROR(ParseRequirement());
-  if (AtWord("OPTIONS")) return NotSupported(Peek().begin, "OPTIONS of an index or constraint");
-  return absl::OkStatus();
+  if (!TryWord("OPTIONS")) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const ExprPtr options, ParseExpression());
+  return CheckRangeOptions(*options);
 }
 
 // FOR (n:Label). Returns the variable.

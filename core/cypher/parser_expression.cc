@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -15,25 +14,6 @@
 
 namespace graphdb::cypher {
 namespace {
-
-std::optional<Op> ComparisonOp(TokenKind kind) {
-  switch (kind) {
-    case TokenKind::kEqual:
-      return Op::kEqual;
-    case TokenKind::kNotEqual:
-      return Op::kNotEqual;
-    case TokenKind::kLess:
-      return Op::kLess;
-    case TokenKind::kLessEqual:
-      return Op::kLessEqual;
-    case TokenKind::kGreater:
-      return Op::kGreater;
-    case TokenKind::kGreaterEqual:
-      return Op::kGreaterEqual;
-    default:
-      return std::nullopt;
-  }
-}
 
 constexpr int kAdditive = 0;
 constexpr int kPowerLevel = 2;
@@ -59,10 +39,29 @@ std::optional<Op> ArithmeticOp(TokenKind kind, int level) {
 
 }  // namespace
 
+std::optional<Op> Parser::ComparisonOp(TokenKind kind) {
+  switch (kind) {
+    case TokenKind::kEqual:
+      return Op::kEqual;
+    case TokenKind::kNotEqual:
+      return Op::kNotEqual;
+    case TokenKind::kLess:
+      return Op::kLess;
+    case TokenKind::kLessEqual:
+      return Op::kLessEqual;
+    case TokenKind::kGreater:
+      return Op::kGreater;
+    case TokenKind::kGreaterEqual:
+      return Op::kGreaterEqual;
+    default:
+      return std::nullopt;
+  }
+}
+
 ExprPtr Parser::NewExpr(ExprKind kind, uint32_t begin) const {
   auto expr = std::make_unique<Expr>();
   expr->kind = kind;
-  expr->begin = begin;
+  expr->begin = call_begin_.value_or(begin);
   return expr;
 }
 
@@ -116,7 +115,7 @@ Parser::ExprOr Parser::ParseLogical(ExprKind kind) {
 
 Parser::ExprOr Parser::ParseNot() {
   std::vector<uint32_t> begins;
-  while (AtKeyword(Keyword::kNot)) begins.push_back(Take().begin);
+  while (AtPrefix(Keyword::kNot)) begins.push_back(Take().begin);
   GRAPHDB_ASSIGN_OR_RETURN(ExprPtr expr, ParseComparison());
   while (!begins.empty()) {
     ExprPtr outer = NewExpr(ExprKind::kNot, begins.back());
@@ -145,36 +144,10 @@ Parser::ExprOr Parser::ParseComparison() {
 Parser::ExprOr Parser::ParsePredicate() {
   const uint32_t begin = Peek().begin;
   GRAPHDB_ASSIGN_OR_RETURN(ExprPtr expr, ParseArithmetic(kAdditive));
-  while (true) {
-    ExprKind kind = ExprKind::kIn;
-    bool binary = true;
-    if (AtKeyword(Keyword::kIn)) {
-      Take();
-    } else if (TryKeyword(Keyword::kStarts)) {
-      GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kWith, "WITH after STARTS"));
-      kind = ExprKind::kStartsWith;
-    } else if (TryKeyword(Keyword::kEnds)) {
-      GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kWith, "WITH after ENDS"));
-      kind = ExprKind::kEndsWith;
-    } else if (TryKeyword(Keyword::kContains)) {
-      kind = ExprKind::kContains;
-    } else if (TryTake(TokenKind::kRegexMatch)) {
-      kind = ExprKind::kRegex;
-    } else if (TryKeyword(Keyword::kIs)) {
-      binary = false;
-      kind = TryKeyword(Keyword::kNot) ? ExprKind::kIsNotNull : ExprKind::kIsNull;
-      GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kNull, "NULL or NOT NULL after IS"));
-    } else {
-      return expr;
-    }
-    ExprPtr predicate = NewExpr(kind, begin);
-    predicate->args.push_back(std::move(expr));
-    if (binary) {
-      GRAPHDB_ASSIGN_OR_RETURN(ExprPtr right, ParseArithmetic(kAdditive));
-      predicate->args.push_back(std::move(right));
-    }
-    GRAPHDB_ASSIGN_OR_RETURN(expr, Finish(std::move(predicate)));
+  while (AtPredicate()) {
+    GRAPHDB_ASSIGN_OR_RETURN(expr, ParsePredicateOf(std::move(expr), begin));
   }
+  return expr;
 }
 
 Parser::ExprOr Parser::ParseArithmetic(int level) {
@@ -182,17 +155,25 @@ Parser::ExprOr Parser::ParseArithmetic(int level) {
     return level == kPowerLevel ? ParseUnary() : ParseArithmetic(level + 1);
   };
   const uint32_t begin = Peek().begin;
-  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr first, operand());
-  if (!ArithmeticOp(Peek().kind, level).has_value()) return first;
-  ExprPtr chain = NewExpr(ExprKind::kArithmetic, begin);
-  chain->args.push_back(std::move(first));
-  while (const std::optional<Op> op = ArithmeticOp(Peek().kind, level)) {
-    Take();
-    chain->ops.push_back(*op);
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr next, operand());
-    chain->args.push_back(std::move(next));
+  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr left, operand());
+  while (true) {
+    if (level == kAdditive && TryTake(TokenKind::kDoublePipe)) {
+      GRAPHDB_ASSIGN_OR_RETURN(ExprPtr right, operand());
+      GRAPHDB_ASSIGN_OR_RETURN(
+          left, Finish(NewCall("graphdb.concatenate", std::move(left), std::move(right))));
+      continue;
+    }
+    if (!ArithmeticOp(Peek().kind, level).has_value()) return left;
+    ExprPtr chain = NewExpr(ExprKind::kArithmetic, begin);
+    chain->args.push_back(std::move(left));
+    while (const std::optional<Op> op = ArithmeticOp(Peek().kind, level)) {
+      Take();
+      chain->ops.push_back(*op);
+      GRAPHDB_ASSIGN_OR_RETURN(ExprPtr next, operand());
+      chain->args.push_back(std::move(next));
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(left, Finish(std::move(chain)));
   }
-  return Finish(std::move(chain));
 }
 
 Parser::ExprOr Parser::ParseUnary() {
@@ -228,11 +209,8 @@ Parser::ExprOr Parser::ParsePostfix() {
       GRAPHDB_ASSIGN_OR_RETURN(expr, Finish(std::move(property)));
     } else if (At(TokenKind::kLeftBracket)) {
       GRAPHDB_ASSIGN_OR_RETURN(expr, ParseSubscript(std::move(expr)));
-    } else if (At(TokenKind::kColon)) {
-      GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels(!before_bar_));
-      labels->begin = begin;
-      labels->args[0] = std::move(expr);
-      GRAPHDB_ASSIGN_OR_RETURN(expr, Finish(std::move(labels)));
+    } else if (!AtDoubleColon() && TryTake(TokenKind::kColon)) {
+      GRAPHDB_ASSIGN_OR_RETURN(expr, ParseLabelPredicate(std::move(expr), begin));
     } else if (At(TokenKind::kLeftBrace) && expr->kind == ExprKind::kVariable) {
       GRAPHDB_ASSIGN_OR_RETURN(expr, ParseMapProjection(std::move(expr)));
     } else {
@@ -305,6 +283,10 @@ Parser::ExprOr Parser::ParseAtom() {
       return Finish(std::move(expr));
     }
     case TokenKind::kParameter: {
+      if (call_arguments_ != nullptr) {
+        Take();
+        return std::move(call_arguments_);
+      }
       ExprPtr expr = NewExpr(ExprKind::kParameter, token.begin);
       const absl::string_view name = TextOf(token).substr(1);
       expr->name = name[0] == '`' ? UnquoteIdentifier(name) : std::string(name);
@@ -318,7 +300,7 @@ Parser::ExprOr Parser::ParseAtom() {
         ExprPtr expr = NewExpr(ExprKind::kPatternPredicate, token.begin);
         expr->pattern = std::make_unique<PathPattern>();
         expr->pattern->begin = token.begin;
-        GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(*expr->pattern));
+        GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(*expr->pattern, PatternUse::kInExpression));
         return Finish(std::move(expr), scope.deepest());
       }
       Take();
@@ -357,7 +339,8 @@ Parser::ExprOr Parser::ParseWordAtom() {
     case Keyword::kNull:
       return literal(Datum());
     case Keyword::kCase:
-      return ParseCase();
+      if (AtPrefix(Keyword::kCase)) return ParseCase();
+      break;
     case Keyword::kExists:
       if (Peek(1).kind == TokenKind::kLeftBrace) return ParseSubquery("exists");
       if (call) return ParseFunction();
@@ -388,41 +371,17 @@ Parser::ExprOr Parser::ParseWordAtom() {
   while (Peek(dots).kind == TokenKind::kDot && Peek(dots + 1).kind == TokenKind::kIdentifier) {
     dots += 2;
   }
-  if (AtVariable() && Peek(dots).kind == TokenKind::kLeftParen) return ParseFunction();
-  if (!AtVariable()) return Unexpected("an expression");
+  if (IsReserved(token.keyword) && !IsKeywordVariable()) return Unexpected("an expression");
+  if (Peek(dots).kind == TokenKind::kLeftParen) return ParseFunction();
   ExprPtr expr = NewExpr(ExprKind::kVariable, token.begin);
   GRAPHDB_ASSIGN_OR_RETURN(expr->name, TakeVariable());
   return Finish(std::move(expr));
 }
 
-Parser::ExprOr Parser::ParseFunction() {
-  ExprPtr expr = NewExpr(ExprKind::kFunction, Peek().begin);
-  GRAPHDB_ASSIGN_OR_RETURN(expr->name, TakeName("a function"));
-  while (TryTake(TokenKind::kDot)) {
-    GRAPHDB_ASSIGN_OR_RETURN(const std::string part, TakeName("a function"));
-    absl::StrAppend(&expr->name, ".", part);
-  }
-  Take();
-  expr->distinct = TryKeyword(Keyword::kDistinct);
-  if (!At(TokenKind::kRightParen)) {
-    do {
-      const bool form = AtWord("NFC NFD NFKC NFKD") && expr->args.size() == 1 &&
-                        absl::EqualsIgnoreCase(expr->name, "normalize");
-      GRAPHDB_ASSIGN_OR_RETURN(ExprPtr arg, ParseExpression());
-      if (form && arg->kind == ExprKind::kVariable) {
-        arg->kind = ExprKind::kLiteral;
-        arg->literal = Datum::String(arg->name);
-      }
-      expr->args.push_back(std::move(arg));
-    } while (TryTake(TokenKind::kComma));
-  }
-  GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "an operator, ',' or ')'"));
-  return Finish(std::move(expr));
-}
-
 Parser::ExprOr Parser::ParseBracketAtom() {
   const uint32_t begin = Take().begin;
-  if (AtVariable() && AtKeyword(Keyword::kIn, 1)) return ParseListComprehension(begin);
+  if (AtVariable() && AtKeyword(Keyword::kIn, 1) && !EndsOperand(2))
+    return ParseListComprehension(begin);
   const bool named = AtVariable() && Peek(1).kind == TokenKind::kEqual;
   if (AtRelationshipsPattern(named ? 2 : 0)) return ParsePatternComprehension(begin);
   ExprPtr expr = NewExpr(ExprKind::kList, begin);
@@ -456,7 +415,7 @@ Parser::ExprOr Parser::ParsePatternComprehension(uint32_t begin) {
   DepthScope scope(*this);
   ExprPtr expr = NewExpr(ExprKind::kPatternComprehension, begin);
   expr->pattern = std::make_unique<PathPattern>();
-  GRAPHDB_ASSIGN_OR_RETURN(*expr->pattern, ParsePathPattern());
+  GRAPHDB_ASSIGN_OR_RETURN(*expr->pattern, ParsePathPattern(PatternUse::kInExpression));
   expr->args.resize(2);
   if (TryKeyword(Keyword::kWhere)) {
     GRAPHDB_ASSIGN_OR_RETURN(expr->args[0], ParseExpression(/*before_bar=*/true));
@@ -512,30 +471,6 @@ absl::Status Parser::ParseProjectedEntry(Expr& projection) {
   if (selects) value->args.push_back(Clone(base));
   GRAPHDB_ASSIGN_OR_RETURN(value, Finish(std::move(value)));
   return absl::OkStatus();
-}
-
-Parser::ExprOr Parser::ParseCase() {
-  ExprPtr expr = NewExpr(ExprKind::kCase, Take().begin);
-  if (!AtKeyword(Keyword::kWhen)) {
-    expr->has_subject = true;
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr subject, ParseExpression());
-    expr->args.push_back(std::move(subject));
-  }
-  GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kWhen, "WHEN"));
-  do {
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr when, ParseExpression());
-    GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kThen, "THEN"));
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr then, ParseExpression());
-    expr->args.push_back(std::move(when));
-    expr->args.push_back(std::move(then));
-  } while (TryKeyword(Keyword::kWhen));
-  if (TryKeyword(Keyword::kElse)) {
-    expr->has_else = true;
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr otherwise, ParseExpression());
-    expr->args.push_back(std::move(otherwise));
-  }
-  GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kEnd, "WHEN, ELSE or END"));
-  return Finish(std::move(expr));
 }
 
 Parser::ExprOr Parser::ParseQuantifier() {

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,19 +18,23 @@
 #include "absl/strings/string_view.h"
 #include "core/cypher/ast.h"
 #include "core/cypher/limits.h"
+#include "core/cypher/parser.h"
 #include "core/cypher/token.h"
+#include "core/cypher/value_type.h"
 
 namespace graphdb::cypher {
 
 class Parser {
  public:
-  Parser(absl::string_view text, std::vector<Token> tokens, const Limits& limits)
-      : text_(text), tokens_(std::move(tokens)), limits_(limits) {}
+  Parser(absl::string_view text, std::vector<Token> tokens, const Limits& limits,
+         ExpansionOf expansion_of)
+      : text_(text), tokens_(std::move(tokens)), limits_(limits), expansion_of_(expansion_of) {}
 
   absl::StatusOr<std::unique_ptr<Statement>> ParseStatement();
 
  private:
   using ExprOr = absl::StatusOr<ExprPtr>;
+  enum class PatternUse : uint8_t { kMatched, kWritten, kInExpression };
 
   static constexpr absl::string_view kOtherIndexKinds = "BTREE FULLTEXT LOOKUP POINT TEXT VECTOR";
 
@@ -58,7 +64,15 @@ class Parser {
     return text_.substr(token.begin, token.end - token.begin);
   }
   uint32_t PreviousEnd() const { return at_ == 0 ? 0 : tokens_[at_ - 1].end; }
+  // Whether a variable could be declared here.
   bool AtVariable(size_t ahead = 0) const;
+  // Whether the next word is reserved, and the statement has declared a variable of that name.
+  bool IsKeywordVariable() const;
+  // Whether that token can only follow an operand, and cannot begin one.
+  bool EndsOperand(size_t ahead) const;
+  // Whether the next word is this keyword, and not a variable of that name.
+  bool AtPrefix(Keyword keyword) const;
+  bool TryDistinct();
   bool AtName() const;  // any word, reserved or not
   absl::StatusOr<std::string> TakeVariable();
   absl::StatusOr<std::string> TakeName(absl::string_view what);
@@ -75,12 +89,20 @@ class Parser {
   absl::StatusOr<MergeClause> ParseMerge();
   absl::StatusOr<DeleteClause> ParseDelete(bool detach);
   absl::StatusOr<RemoveClause> ParseRemove();
-  absl::StatusOr<CallClause> ParseCall();
+  absl::StatusOr<CallClause> ParseCall(bool optional);
   absl::Status ParseYields(CallClause& call);
   absl::StatusOr<ProjectionClause> ParseProjection(bool is_return);
+  absl::Status ParseOrderAndWindow(ProjectionClause& projection);
+  absl::Status RewriteClause(Clause& clause);
   absl::Status ParseReturnItems(ProjectionClause& projection);
   absl::StatusOr<std::vector<SetItem>> ParseSetItems();
   absl::StatusOr<SetItem> ParseSetItem(bool remove);
+  absl::Status ParseSetLabels(SetItem& item);
+
+  // parser_hints.cc
+  absl::Status SkipUse();
+  absl::Status SkipHints();
+  absl::Status SkipNames(absl::string_view what);
 
   // parser_subquery.cc
   absl::StatusOr<SubqueryClause> ParseCallSubquery(bool optional);
@@ -107,7 +129,7 @@ class Parser {
   bool TryWords(absl::string_view first, absl::string_view second);
   bool AtCommandResult() const;
   absl::Status ParseShowOrTerminate(SingleQuery& query);
-  absl::Status ParseTransactionIds(CommandClause& command);
+  absl::Status ParseCommandArguments(CommandClause& command);
   absl::Status ParseListing(CommandClause& command);
   absl::Status ParseExecutable();
   absl::Status ParseSchemaListing(CommandClause& command);
@@ -117,21 +139,72 @@ class Parser {
   bool AtShortest() const;
   absl::Status ParseShortest(PathPattern& path);
   ExprOr ParseShortestExpression();
-  absl::StatusOr<std::vector<PathPattern>> ParsePattern();
-  absl::StatusOr<PathPattern> ParsePathPattern();
-  absl::Status ParsePatternElement(PathPattern& path);
-  absl::StatusOr<NodePattern> ParseNodePattern();
-  absl::StatusOr<RelationshipPattern> ParseRelationshipPattern();
-  absl::Status ParseRelationshipDetail(RelationshipPattern& relationship);
+  absl::StatusOr<std::vector<PathPattern>> ParsePattern(PatternUse use);
+  absl::StatusOr<PathPattern> ParsePathPattern(PatternUse use);
+  absl::Status ParsePatternElement(PathPattern& path, PatternUse use);
+  absl::StatusOr<NodePattern> ParseNodePattern(PatternUse use);
+  absl::StatusOr<RelationshipPattern> ParseRelationshipPattern(PatternUse use);
+  absl::Status ParseRelationshipDetail(RelationshipPattern& relationship, PatternUse use);
   absl::Status ParseLength(RelationshipPattern& relationship);
-  ExprOr ParseLabels(bool alternatives);
-  ExprOr ParseLabelsTogether();
-  ExprOr ParseLabelTest();
+  bool AtElementVariable() const;
+  absl::Status ParseInlineWhere(ExprPtr& where);
+  // `condition` may be null.
+  absl::Status AddCondition(ExprPtr condition, ExprPtr& where);
   absl::StatusOr<ExprPtr> ParsePatternProperties();
   // Does a pattern with at least one relationship begin here?
   bool AtRelationshipsPattern(size_t ahead = 0) const;
 
+  // parser_quantified.cc
+  bool AtQuantifier() const;
+  bool AtPathInParentheses() const;
+  bool AtQuantifiedPath() const;
+  bool AtSelector() const;
+  absl::StatusOr<std::optional<uint64_t>> TryCount();
+  // Both parse the quantifier that follows.
+  absl::StatusOr<RelationshipPattern> Quantify(PathPattern path);
+  absl::StatusOr<RelationshipPattern> QuantifyRelationship(RelationshipPattern relationship);
+  absl::Status ParsePathInParentheses(PathPattern& path, PatternUse use);
+  absl::StatusOr<RelationshipPattern> ParseQuantifiedPath();
+  absl::Status ParseSelector(PathPattern& path);
+  absl::Status SimplifyQuantified(PathPattern& path);
+
+  // parser_labels.cc
+  bool TryLabelsStart();
+  ExprOr ParseLabels(bool alternatives);
+  ExprOr ParseLabelsTogether();
+  ExprOr ParseLabelTest();
+  ExprOr ParseDynamicLabel();
+  ExprOr ParseLabelPredicate(ExprPtr element, uint32_t begin);
+  ExprOr TestOfVariable(ExprPtr test, const std::string& variable);
+  ExprOr TakeDynamicNames(Expr& labels);
+  template <typename Element>
+  absl::Status RequireLabels(ExprPtr labels, Element& element);
+  absl::Status ParseNodeLabels(NodePattern& node, PatternUse use);
+  absl::Status ParseRelationshipTypes(RelationshipPattern& relationship, PatternUse use);
+
+  // parser_types.cc. The words of a phrase follow each other.
+  bool TryPhrase(absl::string_view words);
+  bool AtDoubleColon() const;
+  absl::StatusOr<ValueType> ParseType(bool alternatives);
+  absl::StatusOr<ValueType> ParseTypeName();
+  absl::StatusOr<ValueType> ParseTypeSuffixes(ValueType type);
+
+  // parser_predicates.cc
+  bool AtPredicate() const;
+  ExprOr ParsePredicateOf(ExprPtr operand, uint32_t begin);
+  ExprOr ParseIs(ExprPtr operand, uint32_t begin);
+  ExprOr ParseCaseTest();
+  ExprOr ParseCaseTests();
+  ExprOr ParseCase();
+
+  // parser_function.cc
+  ExprPtr NewCall(absl::string_view function, ExprPtr first, ExprPtr second) const;
+  ExprOr ParseFunction();
+  ExprOr ParseTrim(ExprPtr call);
+  ExprOr Expand(absl::string_view expansion, ExprPtr call);
+
   // Expressions (parser_expression.cc).
+  static std::optional<Op> ComparisonOp(TokenKind kind);
   // `before_bar`: a '|' ends it, as in a comprehension or reduce(), unless it stands in brackets.
   ExprOr ParseExpression(bool before_bar = false);
   ExprOr ParseLogical(ExprKind kind);
@@ -151,11 +224,9 @@ class Parser {
   ExprOr ParseMap();
   ExprOr ParseMapProjection(ExprPtr base);
   absl::Status ParseProjectedEntry(Expr& projection);
-  ExprOr ParseCase();
   ExprOr ParseQuantifier();
   ExprOr ParseReduce();
   ExprOr ParseSubquery(absl::string_view name);
-  ExprOr ParseFunction();
   ExprPtr NewExpr(ExprKind kind, uint32_t begin) const;
   // Sets end and depth, and checks depth; `inner` is what a pattern or subquery
   // inside adds.
@@ -178,6 +249,11 @@ class Parser {
   const absl::string_view text_;
   const std::vector<Token> tokens_;
   const Limits& limits_;
+  const ExpansionOf expansion_of_;
+  // If the text is an expansion: the position and the arguments of the call that it replaces.
+  std::optional<uint32_t> call_begin_;
+  ExprPtr call_arguments_;
+  std::set<std::string, std::less<>> keyword_variables_;
   size_t at_ = 0;
   uint32_t nesting_ = 0;
   uint32_t clauses_ = 0;

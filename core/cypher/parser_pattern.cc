@@ -1,6 +1,4 @@
 // Patterns: paths, nodes, relationships.
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,23 +9,26 @@
 
 namespace graphdb::cypher {
 
-absl::StatusOr<std::vector<PathPattern>> Parser::ParsePattern() {
+absl::StatusOr<std::vector<PathPattern>> Parser::ParsePattern(PatternUse use) {
   std::vector<PathPattern> paths;
   do {
-    GRAPHDB_ASSIGN_OR_RETURN(PathPattern path, ParsePathPattern());
+    GRAPHDB_ASSIGN_OR_RETURN(PathPattern path, ParsePathPattern(use));
     paths.push_back(std::move(path));
   } while (TryTake(TokenKind::kComma));
   return paths;
 }
 
-absl::StatusOr<PathPattern> Parser::ParsePathPattern() {
+absl::StatusOr<PathPattern> Parser::ParsePathPattern(PatternUse use) {
   PathPattern path;
   path.begin = Peek().begin;
   if (AtVariable() && Peek(1).kind == TokenKind::kEqual) {
     GRAPHDB_ASSIGN_OR_RETURN(path.variable, TakeVariable());
     Take();
   }
-  GRAPHDB_RETURN_IF_ERROR(AtShortest() ? ParseShortest(path) : ParsePatternElement(path));
+  if (use == PatternUse::kMatched && AtSelector()) GRAPHDB_RETURN_IF_ERROR(ParseSelector(path));
+  const bool function = AtShortest() && !path.selector.has_value();
+  GRAPHDB_RETURN_IF_ERROR(function ? ParseShortest(path) : ParsePatternElement(path, use));
+  GRAPHDB_RETURN_IF_ERROR(SimplifyQuantified(path));
   return path;
 }
 
@@ -39,8 +40,13 @@ absl::Status Parser::ParseShortest(PathPattern& path) {
   const uint32_t begin = Peek().begin;
   path.shortest = AtWord("shortestPath") ? Shortest::kOne : Shortest::kAll;
   at_ += 2;
-  GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(path));
+  GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(path, PatternUse::kInExpression));
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "')'"));
+  if (path.relationships.size() == 1 && !path.relationships[0].variable_length &&
+      path.relationships[0].variable.empty()) {
+    path.relationships[0].variable_length = true;
+    path.relationships[0].max = path.relationships[0].min = 1;
+  }
   if (path.relationships.size() != 1 || !path.relationships[0].variable_length) {
     return SyntaxError("InvalidRelationshipPattern", begin,
                        "a shortest path takes one relationship of variable length, such as "
@@ -75,99 +81,75 @@ Parser::ExprOr Parser::ParseShortestExpression() {
   return Finish(std::move(head));
 }
 
-absl::Status Parser::ParsePatternElement(PathPattern& path) {
+absl::Status Parser::ParsePatternElement(PathPattern& path, PatternUse use) {
   NestingGuard guard(*this);
   GRAPHDB_RETURN_IF_ERROR(guard.Check());
-  // A whole path may stand in brackets.
-  if (At(TokenKind::kLeftParen) && Peek(1).kind == TokenKind::kLeftParen) {
-    Take();
-    GRAPHDB_RETURN_IF_ERROR(ParsePatternElement(path));
-    return Expect(TokenKind::kRightParen, "')'");
+  const auto at_quantified = [&] { return use == PatternUse::kMatched && AtQuantifiedPath(); };
+  if (AtPathInParentheses() && !at_quantified()) {
+    GRAPHDB_RETURN_IF_ERROR(ParsePathInParentheses(path, use));
+    if (!At(TokenKind::kLeftParen)) return absl::OkStatus();
+    return NotSupported(Peek().begin, "a pattern after a path in parentheses without a quantifier");
   }
-  GRAPHDB_ASSIGN_OR_RETURN(NodePattern first, ParseNodePattern());
-  path.nodes.push_back(std::move(first));
-  while (At(TokenKind::kMinus) || At(TokenKind::kLess)) {
-    GRAPHDB_ASSIGN_OR_RETURN(RelationshipPattern relationship, ParseRelationshipPattern());
-    path.relationships.push_back(std::move(relationship));
-    GRAPHDB_ASSIGN_OR_RETURN(NodePattern node, ParseNodePattern());
-    path.nodes.push_back(std::move(node));
+  // The node on either side of a quantified path may be left out.
+  for (bool after_quantified = false;;) {
+    if (at_quantified() || (after_quantified && !At(TokenKind::kLeftParen))) {
+      path.nodes.emplace_back().begin = Peek().begin;
+    } else {
+      GRAPHDB_ASSIGN_OR_RETURN(path.nodes.emplace_back(), ParseNodePattern(use));
+    }
+    after_quantified = at_quantified();
+    if (!after_quantified && !At(TokenKind::kMinus) && !At(TokenKind::kLess)) break;
+    GRAPHDB_ASSIGN_OR_RETURN(
+        path.relationships.emplace_back(),
+        after_quantified ? ParseQuantifiedPath() : ParseRelationshipPattern(use));
   }
+  if (!AtPathInParentheses()) return absl::OkStatus();
+  return NotSupported(Peek().begin,
+                      use == PatternUse::kMatched
+                          ? "a path in parentheses without a quantifier as a part of a pattern"
+                          : "a quantified path outside MATCH");
+}
+
+// In (IS Book) and (WHERE true), the word is no variable.
+bool Parser::AtElementVariable() const {
+  if (!AtWord("IS WHERE")) return AtName();
+  const TokenKind next = Peek(1).kind;
+  return next == TokenKind::kRightParen || next == TokenKind::kRightBracket ||
+         next == TokenKind::kColon || next == TokenKind::kLeftBrace || next == TokenKind::kStar ||
+         AtWord("IS WHERE", 1);
+}
+
+absl::Status Parser::AddCondition(ExprPtr condition, ExprPtr& where) {
+  if (condition == nullptr) return absl::OkStatus();
+  if (where == nullptr) {
+    where = std::move(condition);
+    return absl::OkStatus();
+  }
+  ExprPtr both = NewExpr(ExprKind::kAnd, condition->begin);
+  both->args.push_back(std::move(where));
+  both->args.push_back(std::move(condition));
+  GRAPHDB_ASSIGN_OR_RETURN(where, Finish(std::move(both)));
   return absl::OkStatus();
 }
 
-absl::StatusOr<NodePattern> Parser::ParseNodePattern() {
+absl::Status Parser::ParseInlineWhere(ExprPtr& where) {
+  if (!TryKeyword(Keyword::kWhere)) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr condition, ParseExpression());
+  return AddCondition(std::move(condition), where);
+}
+
+absl::StatusOr<NodePattern> Parser::ParseNodePattern(PatternUse use) {
   NodePattern node;
   node.begin = Peek().begin;
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kLeftParen, "a node pattern: '('"));
-  if (AtVariable()) {
+  if (AtElementVariable()) {
     GRAPHDB_ASSIGN_OR_RETURN(node.variable, TakeVariable());
   }
-  if (At(TokenKind::kColon)) {
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels(true));
-    node.labels = std::move(labels->names);
-    std::move(labels->args.begin() + 1, labels->args.end(), std::back_inserter(node.label_tests));
-  }
+  if (TryLabelsStart()) GRAPHDB_RETURN_IF_ERROR(ParseNodeLabels(node, use));
   GRAPHDB_ASSIGN_OR_RETURN(node.properties, ParsePatternProperties());
-  if (TryKeyword(Keyword::kWhere)) {
-    GRAPHDB_ASSIGN_OR_RETURN(node.where, ParseExpression());
-  }
+  GRAPHDB_RETURN_IF_ERROR(ParseInlineWhere(node.where));
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "a label, properties or ')'"));
   return node;
-}
-
-// :A, :A:B, :A&!B, :A|B, :(A|B)&C as one kHasLabels whose element, args[0], the caller puts in.
-// Tests inside it are of the same element, and have none of their own. Where '|' means something
-// else, `alternatives` stand in brackets only.
-Parser::ExprOr Parser::ParseLabels(bool alternatives) {
-  ExprPtr any = NewExpr(ExprKind::kOr, Take().begin);
-  do {
-    TryTake(TokenKind::kColon);  // A|:B
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr all, ParseLabelsTogether());
-    any->args.push_back(std::move(all));
-  } while (alternatives && TryTake(TokenKind::kPipe));
-  if (any->args.size() == 1) return std::move(any->args[0]);
-  ExprPtr labels = NewExpr(ExprKind::kHasLabels, any->begin);
-  labels->args.resize(1);
-  GRAPHDB_ASSIGN_OR_RETURN(any, Finish(std::move(any)));
-  labels->args.push_back(std::move(any));
-  return Finish(std::move(labels));
-}
-
-Parser::ExprOr Parser::ParseLabelsTogether() {
-  ExprPtr all = NewExpr(ExprKind::kHasLabels, Peek().begin);
-  all->args.resize(1);
-  do {
-    const bool negated = TryTake(TokenKind::kBang);
-    if (!negated && !At(TokenKind::kLeftParen)) {
-      GRAPHDB_ASSIGN_OR_RETURN(std::string label, TakeName("a label"));
-      all->names.push_back(std::move(label));
-      continue;
-    }
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr test, ParseLabelTest());
-    if (negated) {
-      ExprPtr outer = NewExpr(ExprKind::kNot, test->begin);
-      outer->args.push_back(std::move(test));
-      GRAPHDB_ASSIGN_OR_RETURN(test, Finish(std::move(outer)));
-    }
-    all->args.push_back(std::move(test));
-  } while (TryTake(TokenKind::kAmpersand) || TryTake(TokenKind::kColon));
-  return Finish(std::move(all));
-}
-
-// What '!' takes: a label, or an expression in brackets.
-Parser::ExprOr Parser::ParseLabelTest() {
-  NestingGuard guard(*this);
-  GRAPHDB_RETURN_IF_ERROR(guard.Check());
-  if (At(TokenKind::kLeftParen)) {
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr test, ParseLabels(true));
-    GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "'&', '|' or ')'"));
-    return test;
-  }
-  ExprPtr one = NewExpr(ExprKind::kHasLabels, Peek().begin);
-  one->args.resize(1);
-  GRAPHDB_ASSIGN_OR_RETURN(std::string label, TakeName("a label"));
-  one->names.push_back(std::move(label));
-  return Finish(std::move(one));
 }
 
 absl::StatusOr<ExprPtr> Parser::ParsePatternProperties() {
@@ -176,13 +158,13 @@ absl::StatusOr<ExprPtr> Parser::ParsePatternProperties() {
   return ExprPtr();
 }
 
-absl::StatusOr<RelationshipPattern> Parser::ParseRelationshipPattern() {
+absl::StatusOr<RelationshipPattern> Parser::ParseRelationshipPattern(PatternUse use) {
   RelationshipPattern relationship;
   relationship.begin = Peek().begin;
   const bool left = TryTake(TokenKind::kLess);
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kMinus, "'-' of a relationship"));
   if (TryTake(TokenKind::kLeftBracket)) {
-    GRAPHDB_RETURN_IF_ERROR(ParseRelationshipDetail(relationship));
+    GRAPHDB_RETURN_IF_ERROR(ParseRelationshipDetail(relationship, use));
     GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightBracket, "']'"));
   }
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kMinus, "'-' of a relationship"));
@@ -191,30 +173,23 @@ absl::StatusOr<RelationshipPattern> Parser::ParseRelationshipPattern() {
   relationship.direction = left == right ? PatternDirection::kBoth
                            : left        ? PatternDirection::kLeft
                                          : PatternDirection::kRight;
-  return relationship;
+  if (!AtQuantifier()) return relationship;
+  if (use != PatternUse::kMatched) return NotSupported(Peek().begin, "a quantifier outside MATCH");
+  return QuantifyRelationship(std::move(relationship));
 }
 
-absl::Status Parser::ParseRelationshipDetail(RelationshipPattern& relationship) {
-  if (AtVariable()) {
+absl::Status Parser::ParseRelationshipDetail(RelationshipPattern& relationship, PatternUse use) {
+  if (AtElementVariable()) {
     GRAPHDB_ASSIGN_OR_RETURN(relationship.variable, TakeVariable());
   }
-  if (TryTake(TokenKind::kColon)) {
-    do {
-      TryTake(TokenKind::kColon);  // the old form :A|:B
-      GRAPHDB_ASSIGN_OR_RETURN(std::string type, TakeName("a relationship type"));
-      relationship.types.push_back(std::move(type));
-    } while (TryTake(TokenKind::kPipe));
-  }
+  if (TryLabelsStart()) GRAPHDB_RETURN_IF_ERROR(ParseRelationshipTypes(relationship, use));
   if (At(TokenKind::kDotDot)) {
     return SyntaxError("InvalidRelationshipPattern", Peek().begin,
                        "the length of a relationship begins with '*'");
   }
   if (TryTake(TokenKind::kStar)) GRAPHDB_RETURN_IF_ERROR(ParseLength(relationship));
   GRAPHDB_ASSIGN_OR_RETURN(relationship.properties, ParsePatternProperties());
-  if (TryKeyword(Keyword::kWhere)) {
-    GRAPHDB_ASSIGN_OR_RETURN(relationship.where, ParseExpression());
-  }
-  return absl::OkStatus();
+  return ParseInlineWhere(relationship.where);
 }
 
 absl::Status Parser::ParseLength(RelationshipPattern& relationship) {
@@ -224,12 +199,7 @@ absl::Status Parser::ParseLength(RelationshipPattern& relationship) {
       return SyntaxError("InvalidRelationshipPattern", Peek().begin,
                          "the length of a relationship can't be negative");
     }
-    if (!At(TokenKind::kInteger)) return absl::OkStatus();
-    to = IntegerOf(TextOf(Peek()));
-    if (!to.has_value()) {
-      return SyntaxError("IntegerOverflow", Peek().begin, "the number is too large");
-    }
-    Take();
+    GRAPHDB_ASSIGN_OR_RETURN(to, TryCount());
     return absl::OkStatus();
   };
   GRAPHDB_RETURN_IF_ERROR(number(relationship.min));

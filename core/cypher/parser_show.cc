@@ -19,7 +19,7 @@ using Kind = CommandClause::Kind;
 
 // What else Neo4j can show, by the first word after SHOW.
 constexpr absl::string_view kUnsupportedListings =
-    "ALIAS ALIASES POPULATED PRIVILEGE PRIVILEGES ROLE ROLES SERVER SERVERS SETTING SETTINGS "
+    "ALIAS ALIASES POPULATED PRIVILEGE PRIVILEGES ROLE ROLES SERVER SERVERS "
     "SUPPORTED USER";
 
 // Only YIELD shows a column that is marked with '+'. operators/command.cc fills the columns of
@@ -28,10 +28,11 @@ absl::string_view ColumnListOf(Kind kind) {
   switch (kind) {
     case Kind::kShowIndexes:
       return "id name state populationPercent type entityType labelsOrTypes properties "
-             "owningConstraint +createStatement";
+             "owningConstraint +createStatement +indexProvider +lastRead +readCount +trackedSince "
+             "+options +failureMessage";
     case Kind::kShowConstraints:
       return "id name type entityType labelsOrTypes properties ownedIndex +createStatement "
-             "+keyState";
+             "+keyState +propertyType +options";
     case Kind::kShowTransactions:
       return "transactionId node currentQuery status startTime elapsedTime estimatedUsedHeapMemory "
              "+conflicts +waitingFor";
@@ -53,6 +54,9 @@ absl::string_view ColumnListOf(Kind kind) {
       return "name category description +signature +isBuiltIn +argumentDescription "
              "+returnDescription +aggregating +rolesExecution +rolesBoostedExecution "
              "+isDeprecated +deprecatedBy";
+    case Kind::kShowSettings:
+      return "name value isDynamic defaultValue description +startupValue +isExplicitlySet "
+             "+validValues +isDeprecated";
     default:
       return "transactionId message";
   }
@@ -89,7 +93,7 @@ absl::Status Parser::ParseShowOrTerminate(SingleQuery& query) {
   CommandClause command;
   if (TryWord("TRANSACTION TRANSACTIONS")) {
     command.kind = show ? Kind::kShowTransactions : Kind::kTerminate;
-    GRAPHDB_RETURN_IF_ERROR(ParseTransactionIds(command));
+    GRAPHDB_RETURN_IF_ERROR(ParseCommandArguments(command));
   } else {
     GRAPHDB_RETURN_IF_ERROR(show ? ParseListing(command) : Unexpected("TRANSACTION"));
   }
@@ -103,7 +107,7 @@ bool Parser::AtCommandResult() const {
   return At(TokenKind::kEnd) || At(TokenKind::kSemicolon) || AtWord("YIELD WHERE RETURN");
 }
 
-absl::Status Parser::ParseTransactionIds(CommandClause& command) {
+absl::Status Parser::ParseCommandArguments(CommandClause& command) {
   if (AtCommandResult()) {
     return command.kind == Kind::kTerminate ? Unexpected("a transaction id in quotes")
                                             : absl::OkStatus();
@@ -125,6 +129,10 @@ absl::Status Parser::ParseListing(CommandClause& command) {
   if (TryWord("DATABASE DATABASES")) {
     command.kind = Kind::kShowDatabases;
     return AtCommandResult() ? absl::OkStatus() : ParseCommandName(command);
+  }
+  if (TryWord("SETTING SETTINGS")) {
+    command.kind = Kind::kShowSettings;
+    return ParseCommandArguments(command);
   }
   if (TryWords("DEFAULT HOME", "DATABASE")) {
     command.kind = Kind::kShowDefaultDatabase;
@@ -149,7 +157,7 @@ absl::Status Parser::ParseListing(CommandClause& command) {
   if (!user_defined && !built_in && !AtWord("CONSTRAINT CONSTRAINTS", 1)) TryWord("ALL");
   if (TryWord("FUNCTION FUNCTIONS")) {
     command.kind = Kind::kShowFunctions;
-    if (user_defined) command.type = "USER DEFINED";
+    if (user_defined || built_in) command.type = user_defined ? "USER DEFINED" : "BUILT IN";
     return ParseExecutable();
   }
   return user_defined || built_in ? Unexpected("FUNCTIONS") : ParseSchemaListing(command);
@@ -167,18 +175,22 @@ absl::Status Parser::ParseSchemaListing(CommandClause& command) {
   if (AtWord(kUnsupportedListings)) {
     return NotSupported(Peek().begin, absl::StrCat("SHOW ", absl::AsciiStrToUpper(TextOf(Peek())),
                                                    "; SHOW lists databases, users, procedures, "
-                                                   "functions, indexes, constraints and "
+                                                   "functions, settings, indexes, constraints and "
                                                    "transactions"));
   }
   if (AtWord("INDEX INDEXES", 1) && (AtWord("RANGE") || AtWord(kOtherIndexKinds))) {
     command.type = absl::AsciiStrToUpper(TextOf(Take()));
-  } else if (AtWord("CONSTRAINT CONSTRAINTS", 1)) {
-    TryWord("ALL UNIQUE UNIQUENESS");
+  } else if (!AtWord("INDEX INDEXES", 1)) {
+    TryWord("ALL NODE");
+    if (TryWord("REL RELATIONSHIP")) command.type = "RELATIONSHIP";
+    TryWord("PROPERTY");
+    if (AtWord("EXIST EXISTENCE KEY TYPE")) command.type = absl::AsciiStrToUpper(TextOf(Peek()));
+    TryWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS");
   }
   command.kind = AtWord("INDEX INDEXES") ? Kind::kShowIndexes : Kind::kShowConstraints;
   if (TryWord("INDEX INDEXES CONSTRAINT CONSTRAINTS")) return absl::OkStatus();
   return Unexpected(
-      "DATABASES, USERS, PROCEDURES, FUNCTIONS, INDEXES, CONSTRAINTS or TRANSACTIONS");
+      "DATABASES, USERS, PROCEDURES, FUNCTIONS, SETTINGS, INDEXES, CONSTRAINTS or TRANSACTIONS");
 }
 
 absl::Status Parser::ParseCommandResult(Kind kind, SingleQuery& query) {

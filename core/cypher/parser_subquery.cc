@@ -117,7 +117,8 @@ Parser::ExprOr Parser::ParseSubquery(absl::string_view name) {
   Take();  // {
   expr->subquery = std::make_unique<Query>();
   const bool outer = std::exchange(in_subquery_, true);
-  if (At(TokenKind::kLeftParen) || (AtVariable() && Peek(1).kind == TokenKind::kEqual)) {
+  if (At(TokenKind::kLeftParen) || AtSelector() ||
+      (AtVariable() && Peek(1).kind == TokenKind::kEqual)) {
     NestingGuard guard(*this);
     GRAPHDB_RETURN_IF_ERROR(guard.Check());
     Clause clause;

@@ -127,15 +127,13 @@ void Planner::BindPath(const PathPattern& path) {
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const MatchClause& match) {
-  std::vector<const PathPattern*> paths;
-  for (const PathPattern& path : match.paths) paths.push_back(&path);
-  if (!match.optional) return PlanPattern(std::move(plan), {{paths, match.where.get()}});
+  if (!match.optional) return PlanPaths(std::move(plan), match);
   auto apply = Make<ApplyNode>(std::move(plan));
   apply->mode = ApplyNode::Mode::kOptional;
   apply->row_slot = match.row_slot;
   PlanPtr inner = ArgumentPlan(&apply->argument);
   const double rows = rows_;
-  apply->children.push_back(PlanPattern(std::move(inner), {{paths, match.where.get()}}));
+  apply->children.push_back(PlanPaths(std::move(inner), match));
   rows_ = std::max(rows_, rows);
   if (statistics_.known()) apply->estimate = rows_;
   return apply;
@@ -275,8 +273,9 @@ PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {
   node->merge = &merge;
   const Expr* properties = merge.path.nodes[0].properties.get();
   node->batched = options_.optimize && merge.path.nodes.size() == 1 && merge.path.slot == kNoSlot &&
-                  properties != nullptr && !Draws(*properties);
-  if (merge.path.relationships.size() == 1) {
+                  properties != nullptr && !Draws(*properties) &&
+                  merge.path.nodes[0].dynamic_labels == nullptr;
+  if (merge.path.relationships.size() == 1 && merge.path.relationships[0].dynamic_type == nullptr) {
     // What one row sets could change the properties that a later row asks for.
     const Expr* const asked = merge.path.relationships[0].properties.get();
     const bool stable =

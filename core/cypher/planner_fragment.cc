@@ -21,7 +21,7 @@ constexpr absl::string_view kOperators[] = {
 
 // Only a whole column may be a node, so a node may be the argument of these functions alone.
 bool TakesNode(const FunctionSpec& function) {
-  static constexpr absl::string_view kNames[] = {"elementid", "id", "keys", "labels", "properties"};
+  static constexpr absl::string_view kNames[] = {"elementId", "id", "keys", "labels", "properties"};
   return function.kind == FunctionKind::kAggregate ||
          std::find(std::begin(kNames), std::end(kNames), function.name) != std::end(kNames);
 }
@@ -107,7 +107,7 @@ class Printer {
     const FunctionSpec& function = FunctionAt(parent->function);
     if (holds == Holds::kNode) return TakesNode(function);
     return function.name == "count" || function.name == "type" || function.name == "id" ||
-           function.name == "elementid";
+           function.name == "elementId";
   }
 
   std::string Print(const Expr& expr, uint32_t depth, const Expr* parent) {

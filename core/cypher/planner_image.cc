@@ -20,7 +20,8 @@ constexpr size_t kClausesAheadMax = 8;
 bool MayBeJoined(const MatchClause& match) {
   bool may = !match.optional && (match.where == nullptr || !MayFail(*match.where));
   for (const PathPattern& path : match.paths) {
-    may = may && path.slot == kNoSlot && path.shortest == Shortest::kNo;
+    may =
+        may && path.slot == kNoSlot && path.shortest == Shortest::kNo && !path.selector.has_value();
     for (const RelationshipPattern& hop : path.relationships) {
       may = may && !hop.bound && !hop.variable_length;
     }

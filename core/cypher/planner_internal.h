@@ -55,7 +55,6 @@ class Planner {
   PlanPtr Plan(PlanPtr plan, const LoadCsvClause& load);
   // As PlanQuery, but it leaves the state of the outer query as it was.
   PlanPtr PlanInner(const Query& query, int argument);
-  std::unique_ptr<SubqueryNode> PlanCalled(PlanPtr plan, const Query& query);
   PlanPtr PlanReduce(PlanPtr plan, const Expr& reduce);
   MergeNode::Patterns PlanMergeItems(MergeNode& merge, const std::vector<SetItem>& items);
 
@@ -85,6 +84,10 @@ class Planner {
   PlanPtr PlanShortest(PlanPtr plan, Match& match, absl::Span<const PathPattern* const> paths);
   static bool SearchAnswers(ShortestPathNode& node, const PathPattern& path,
                             const std::vector<Conjunct*>& conditions);
+  // planner_quantified.cc
+  PlanPtr PlanPaths(PlanPtr plan, const MatchClause& match);
+  PlanPtr PlanSelection(PlanPtr plan, const PathPattern& path);
+  void PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node);
   // For an image (planner_image.cc).
   // Plans the first of `clauses`, which is a MATCH, together with as many further ones as it may.
   PlanPtr PlanMatches(PlanPtr plan, absl::Span<const Clause>* clauses);

@@ -160,6 +160,14 @@ PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const Step& step) {
     fill(*node);
     return node;
   }
+  if (relationship.repeated != nullptr) {
+    auto node = Make<RepeatNode>(std::move(plan));
+    node->hop = &relationship;
+    node->reversed = !from_left;
+    fill(*node);
+    PlanRepetition(*relationship.repeated, *node);
+    return node;
+  }
   auto node = Make<VarExpandNode>(std::move(plan));
   node->relationships_slot = relationship.slot;
   node->min = relationship.min.value_or(1);
@@ -211,6 +219,11 @@ PlanPtr Planner::PlanStep(PlanPtr plan, Match& match, const Step& step) {
 }
 
 void Planner::RefuseCircle(const RelationshipPattern& relationship) {
+  if (relationship.repeated != nullptr) {
+    return status_.Update(SyntaxError(
+        "UndefinedVariable", relationship.begin,
+        "the conditions of a quantified path cannot read what its own path pattern finds later"));
+  }
   status_.Update(SyntaxError("UndefinedVariable", relationship.properties->begin,
                              "these properties depend on what the pattern finds by them"));
 }
@@ -244,6 +257,8 @@ PlanPtr Planner::PlanShortest(PlanPtr plan, Match& match,
   node->properties = relationship.properties.get();
   node->into = true;
   node->all = path.shortest == Shortest::kAll;
+  node->count = path.selector.value_or(PathSelector()).count;
+  node->finds_cycles = path.selector.has_value();
   node->both_ends = options_.optimize;
   node->exhaustive = !options_.optimize;
   std::set<int> needs;
@@ -259,7 +274,9 @@ PlanPtr Planner::PlanShortest(PlanPtr plan, Match& match,
     }
     on_path.push_back(&conjunct);
   }
-  if (!on_path.empty() && !(options_.optimize && SearchAnswers(*node, path, on_path))) {
+  node->search_answers = options_.optimize && SearchAnswers(*node, path, on_path) &&
+                         node->count == 1 && node->min <= 1;
+  if (!on_path.empty() && (!node->search_answers || node->finds_cycles)) {
     node->children.push_back(Test(ArgumentPlan(&node->argument), on_path));
   }
   return node;

@@ -36,7 +36,7 @@ struct Demand {
 // Whether it reads no properties of the relationships in its arguments, nor passes them on.
 bool ReadsOnlyShape(const Expr& expr) {
   static constexpr absl::string_view kFunctions[] = {
-      "count", "elementid", "endnode", "id", "length", "nodes", "size", "startnode", "type"};
+      "count", "elementId", "endNode", "id", "length", "nodes", "size", "startNode", "type"};
   if (expr.kind != ExprKind::kFunction) {
     return expr.kind == ExprKind::kComparison || expr.kind == ExprKind::kIsNull ||
            expr.kind == ExprKind::kIsNotNull || expr.kind == ExprKind::kHasLabels;
@@ -201,6 +201,11 @@ class Narrower {
     demand.weights = weights;
   }
 
+  static void ReadWhole(const PathPattern& path, Demand& demand) {
+    for (const NodePattern& node : path.nodes) demand.Add(node.slot, Use::kFull);
+    for (const RelationshipPattern& hop : path.relationships) demand.Add(hop.slot, Use::kFull);
+  }
+
   bool VisitInner(PlanNode* node, Demand& demand) {
     Demand inner;
     if (auto* call = As<SubqueryNode>(node)) {
@@ -215,6 +220,18 @@ class Narrower {
       Read(fold->reduce, inner);
       WalkInner(*fold, fold->argument, inner, demand);
       demand.Take(fold->reduce->result_slot);
+    } else if (auto* repeat = As<RepeatNode>(node)) {
+      inner.slots = demand.slots;
+      ReadWhole(repeat->hop->repeated->path, inner);
+      for (const auto& variable : repeat->hop->repeated->variables)
+        inner.Add(variable.list_slot, Use::kFull);
+      inner.AddAll({repeat->hop->slot, repeat->from_slot, repeat->to_slot}, Use::kFull);
+      inner.AddAll(repeat->unlike, Use::kIdentity);
+      WalkInner(*repeat, repeat->argument, inner, demand);
+    } else if (auto* selection = As<SelectPathsNode>(node)) {
+      inner.slots = demand.slots;
+      ReadWhole(*selection->path, inner);
+      WalkInner(*selection, selection->argument, inner, demand);
     } else if (const auto* load = As<LoadCsvNode>(node)) {
       Read(load->load->url.get(), demand);
     } else {

@@ -64,6 +64,13 @@ ExprPtr PropertyTest(int slot, const Expr& map, size_t i) {
   return expr;
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+bool Guards(const Expr& expr) {
+  if (expr.kind == ExprKind::kFunction && FunctionAt(expr.function).guards) return true;
+  return std::any_of(expr.args.begin(), expr.args.end(),
+                     [](const ExprPtr& arg) { return arg != nullptr && Guards(*arg); });
+}
+
 bool CanBeStored(const std::string& name) {
   return !name.empty() && name.size() <= graph::kNameBytesMax;
 }
@@ -83,6 +90,8 @@ class Collector {
       std::vector<const Expr*> terms;
       for (const PathPattern* path : part.paths) AddConditions(*path, terms);
       AppendAnd(part.where, terms);
+      std::stable_partition(terms.begin(), terms.end(),
+                            [](const Expr* term) { return !Guards(*term); });
       for (const Expr* term : terms) {
         Add(nullptr, term);
         if (derives && term->kind == ExprKind::kOr && !Draws(*term)) Derive(*term);
@@ -155,6 +164,9 @@ class Collector {
       if (hop.relationship->variable_length && hop.relationship->properties != nullptr) {
         hop.known = AppendNeeds(*hop.relationship->properties, hop.needs);
       }
+      if (const RepeatedPattern* const repeated = hop.relationship->repeated.get()) {
+        hop.needs.insert(repeated->needs.begin(), repeated->needs.end());
+      }
     }
   }
 
@@ -164,7 +176,15 @@ class Collector {
         Add(PropertyTest(slot, *map, i));
       }
     };
+    const auto add_names = [this](int slot, const Expr* names) {
+      if (names == nullptr) return;
+      ExprPtr test = OfVariable(ExprKind::kFunction, slot, names->begin);
+      test->function = FindFunction("graphdb.hasAllLabels");
+      test->args.push_back(Clone(*names));
+      Add(std::move(test));
+    };
     for (const NodePattern& node : path.nodes) {
+      add_names(node.slot, node.dynamic_labels.get());
       // A bound variable may hold null or something that is no node. A hop checks that itself.
       const bool unchecked = path.relationships.empty() && node.bound;
       if (unchecked || !node.labels.empty() || !node.label_tests.empty()) Add(LabelTest(node));
@@ -174,8 +194,10 @@ class Collector {
     for (const RelationshipPattern& relationship : path.relationships) {
       if (!relationship.variable_length)
         add_properties(relationship.slot, relationship.properties.get());
+      add_names(relationship.slot, relationship.dynamic_type.get());
       AppendAnd(relationship.where.get(), terms);
     }
+    AppendAnd(path.where.get(), terms);
   }
 
   void Add(ExprPtr owned, const Expr* borrowed = nullptr) {
@@ -185,7 +207,7 @@ class Collector {
     const bool known = AppendNeeds(*conjunct.expr, conjunct.needs);
     // Such a condition is asked once for each row of the whole pattern.
     const bool draws = Draws(*conjunct.expr);
-    conjunct.needs_all = !known || draws;
+    conjunct.needs_all = !known || draws || Guards(*conjunct.expr);
     if (!draws) Note(*conjunct.expr);
     pattern_.conjuncts.push_back(std::move(conjunct));
   }
@@ -248,12 +270,12 @@ class Collector {
   void NoteId(const Expr& id, Kind kind, const Expr& value) {
     if (id.kind != ExprKind::kFunction) return;
     const absl::string_view function = FunctionAt(id.function).name;
-    PatternNode* node = function == "id" || function == "elementid" ? NodeOf(*id.args[0]) : nullptr;
+    PatternNode* node = function == "id" || function == "elementId" ? NodeOf(*id.args[0]) : nullptr;
     if (node == nullptr) return;
     NodeTest test;
     test.kind = kind;
     test.value = &value;
-    test.text = function == "elementid";
+    test.text = function == "elementId";
     test.conjunct = pattern_.conjuncts.size();
     if (AppendNeeds(value, test.needs)) node->ids.push_back(std::move(test));
   }

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/cypher/builtin_procedures.h"
 #include "core/cypher/operators/writer.h"
 #include "core/cypher/planner_internal.h"
 #include "core/cypher/planner_passes.h"
@@ -23,17 +22,13 @@ PlanPtr Planner::PlanInner(const Query& query, int argument) {
   return inner;
 }
 
-std::unique_ptr<SubqueryNode> Planner::PlanCalled(PlanPtr plan, const Query& query) {
+PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
+  const Query& query = *call.query;
   auto node = Make<SubqueryNode>(std::move(plan));
   node->query = &query;
   node->argument = arguments_++;
   // One that imports nothing begins like a statement, so the shards can compute its start.
   node->children.push_back(PlanInner(query, query.imports.empty() ? kNoArgument : node->argument));
-  return node;
-}
-
-PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
-  std::unique_ptr<SubqueryNode> node = PlanCalled(std::move(plan), *call.query);
   node->optional = call.optional;
   node->writes = call.writes;
   for (size_t i = 0; i < call.slots.size(); ++i) node->outputs.emplace_back(i, call.slots[i]);
@@ -47,24 +42,14 @@ PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
-  if (call.body != nullptr) {
-    std::unique_ptr<SubqueryNode> node = PlanCalled(std::move(plan), *call.body);
-    node->of_graph = call.builtin->of_graph;
-    for (const CallClause::Yield& yield : call.yields) {
-      node->outputs.emplace_back(yield.field_index, yield.slot);
-    }
-    plan = std::move(node);
-  } else {
-    std::vector<const Expr*> exprs;
-    exprs.reserve(call.arguments.size());
-    for (const ExprPtr& argument : call.arguments) exprs.push_back(argument.get());
-    auto node = Make<CallNode>(PlanSubqueries(std::move(plan), exprs));
-    if (call.builtin == nullptr) node->procedure = options_.procedures->Find(call.procedure);
-    node->call = &call;
-    plan = std::move(node);
-  }
+  std::vector<const Expr*> exprs;
+  exprs.reserve(call.arguments.size());
+  for (const ExprPtr& argument : call.arguments) exprs.push_back(argument.get());
+  auto node = Make<CallNode>(PlanSubqueries(std::move(plan), exprs));
+  if (call.builtin == nullptr) node->procedure = options_.procedures->Find(call.procedure);
+  node->call = &call;
   for (const CallClause::Yield& yield : call.yields) bound_.insert(yield.slot);
-  return PlanWhere(std::move(plan), call.where.get());
+  return PlanWhere(std::move(node), call.where.get());
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const ForeachClause& loop) {

@@ -58,21 +58,6 @@ void AppendProfile(const PlanNode& node, uint32_t depth, std::vector<OperatorPro
 
 }  // namespace
 
-Counters& Counters::operator+=(const Counters& other) {
-  nodes_created += other.nodes_created;
-  nodes_deleted += other.nodes_deleted;
-  relationships_created += other.relationships_created;
-  relationships_deleted += other.relationships_deleted;
-  properties_set += other.properties_set;
-  labels_added += other.labels_added;
-  labels_removed += other.labels_removed;
-  indexes_added += other.indexes_added;
-  indexes_removed += other.indexes_removed;
-  constraints_added += other.constraints_added;
-  constraints_removed += other.constraints_removed;
-  return *this;
-}
-
 Plan::Plan() = default;
 Plan::~Plan() = default;
 
@@ -84,6 +69,16 @@ bool Plan::Exceeds(const image::GraphImage& image) const {
   return reads_relationship_properties_ && !image.relationship_properties.complete();
 }
 
+// Before the first row: whether a slip in a name is noticed can't depend on the graph.
+absl::Status Plan::CheckParameters(const DatumMap& given) const {
+  for (const ParameterUse& use : statement_->parameters) {
+    if (given.count(use.name) > 0) continue;
+    return RuntimeError("ParameterMissing", "MissingParameter",
+                        absl::StrCat("parameter $", use.name, " is not given"), use.begin);
+  }
+  return absl::OkStatus();
+}
+
 std::string Plan::Describe() const {
   std::string out;
   DescribeInto(*root_, 0, out);
@@ -93,18 +88,21 @@ std::string Plan::Describe() const {
 absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
                                                     const PrepareOptions& options) {
   auto plan = std::make_shared<Plan>();
-  GRAPHDB_ASSIGN_OR_RETURN(plan->statement_, Parse(text, options.limits));
+  GRAPHDB_ASSIGN_OR_RETURN(plan->statement_, Parse(text, options.limits, FunctionExpansion));
   GRAPHDB_ASSIGN_OR_RETURN(const Analysis analysis,
                            Analyze(*plan->statement_, options.limits, options.procedures));
   PrepareOptions planning = options;
   if (absl::StartsWith(text, kPlainPlanHint)) planning.optimize = false;
   plan->may_use_image_ = planning.optimize && analysis.uses_graph && !analysis.writes &&
                          !analysis.is_system && !analysis.inner_transactions &&
-                         !analysis.reads_files;
+                         !analysis.reads_files && !analysis.calls_builtin &&
+                         !analysis.makes_elements;
   if (options.catalog != nullptr && options.catalog->of_image != nullptr && !plan->may_use_image_) {
     return absl::InternalError("the statement cannot use the read cache");
   }
-  GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, analysis, planning));
+  Analysis as_planned = analysis;
+  as_planned.writes = analysis.writes || options.within_write;
+  GRAPHDB_ASSIGN_OR_RETURN(plan->root_, MakePlan(*plan->statement_, as_planned, planning));
   const GraphNeeds needs = NeedsOf(*plan->root_);
   plan->scanned_nodes_ = static_cast<uint64_t>(needs.scanned_nodes);
   plan->covers_other_plans_ = analysis.reads_repeat && !needs.ordered_search;
@@ -119,6 +117,8 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->is_system_ = analysis.is_system;
   plan->changes_schema_ = analysis.changes_schema;
   plan->needs_admin_ = analysis.needs_admin;
+  plan->calls_builtin_ = analysis.calls_builtin;
+  plan->makes_elements_ = analysis.makes_elements;
   plan->uses_graph_ = analysis.uses_graph;
   plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {
@@ -142,9 +142,9 @@ class PlanRunner {
     if (plan_.explain()) {
       GRAPHDB_CO_RETURN_IF_ERROR(Explain());
     } else {
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckParameters());
-      if (plan_.profile()) AppendProfile(*plan_.root_, 0, context_.profile);
-      const std::unique_ptr<Operator> root = plan_.root_->OpenMeasured(context_);
+      GRAPHDB_CO_RETURN_IF_ERROR(plan_.CheckParameters(*context_.eval().parameters));
+      if (plan_.profile()) AppendProfile(plan_.root(), 0, context_.profile);
+      const std::unique_ptr<Operator> root = plan_.root().OpenMeasured(context_);
       Batch batch;
       while (true) {
         GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await root->Next(&batch));
@@ -166,20 +166,9 @@ class PlanRunner {
  private:
   static constexpr size_t kBytesFreedPerRow = 1024;
 
-  // Before the first row: whether a slip in a name is noticed can't depend on the graph.
-  absl::Status CheckParameters() {
-    const DatumMap& given = *context_.eval().parameters;
-    for (const ParameterUse& use : plan_.statement_->parameters) {
-      if (given.count(use.name) > 0) continue;
-      return RuntimeError("ParameterMissing", "MissingParameter",
-                          absl::StrCat("parameter $", use.name, " is not given"), use.begin);
-    }
-    return absl::OkStatus();
-  }
-
   absl::Status Explain() {
     if (context_.options().plan_as_profile) {
-      AppendProfile(*plan_.root_, 0, context_.profile);
+      AppendProfile(plan_.root(), 0, context_.profile);
       return absl::OkStatus();
     }
     const std::string text = plan_.Describe();

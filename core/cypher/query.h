@@ -38,6 +38,7 @@
 #include "core/cypher/system_commands.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
+#include "core/env/time.h"
 #include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::env {
@@ -102,15 +103,21 @@ class Plan {
   bool may_end_early() const { return may_end_early_; }  // a LIMIT may stop each such search
   // Whether this plan for an image needs more than `image` holds.
   bool Exceeds(const image::GraphImage& image) const;
+  // It calls a built-in procedure, which plans statements of its own (ExecuteOptions::catalog).
+  bool calls_builtin() const { return calls_builtin_; }
+  bool makes_elements() const { return makes_elements_; }  // that are not in the graph
   bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   // One line per operator, the result first, inputs indented.
   std::string Describe() const;
 
+  // For the engine.
+  const PlanNode& root() const { return *root_; }
+  absl::Status CheckParameters(const DatumMap& given) const;
+
  private:
   friend absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view,
                                                              const struct PrepareOptions&);
-  friend class PlanRunner;
 
   std::unique_ptr<Statement> statement_;
   std::unique_ptr<PlanNode> root_;
@@ -123,6 +130,8 @@ class Plan {
   bool needs_admin_ = false;
   bool uses_graph_ = false;
   bool is_repeatable_ = false;
+  bool calls_builtin_ = false;
+  bool makes_elements_ = false;
   bool may_use_image_ = false;
   bool covers_other_plans_ = false;
   bool may_end_early_ = false;
@@ -136,6 +145,7 @@ struct PrepareOptions {
   const graph::Catalog* catalog = nullptr;        // null: no indexes and no statistics
   // False: only plain scans and expansions. Tests compare the other operators with such a plan.
   bool optimize = true;
+  bool within_write = false;  // it will share the records of a statement that writes
 };
 
 absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
@@ -207,6 +217,10 @@ struct ExecuteOptions {
   TransactionCommands* transactions = nullptr;
   const ServerInfo* server = nullptr;
   env::CsvFiles* csv_files = nullptr;
+  std::shared_ptr<const graph::Catalog> catalog;  // as in PrepareOptions
+  // If set, it waits for a short time and then does what `yield` does.
+  std::function<Task<absl::Status>(Duration)> sleep;
+  uint32_t nesting = 0;  // the procedures that the statement runs within
   // If set, it receives the notifications. An operator may send the same one many times.
   std::function<void(Notification)> notify;
   // Runs each body in a new transaction and commits that. It may repeat a body after a conflict.

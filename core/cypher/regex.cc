@@ -2,11 +2,13 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/utf8.h"
 #include "core/cypher/error.h"
 
 namespace graphdb::cypher {
@@ -23,8 +25,11 @@ struct RegexCache {
   std::map<std::string, std::unique_ptr<RE2>> compiled;
 };
 
-absl::StatusOr<bool> MatchesRegex(const std::string& text, const std::string& pattern,
-                                  EvalContext& context) {
+namespace {
+
+// Also counts the work of one pass over `text`.
+absl::StatusOr<const RE2*> Compile(const std::string& text, const std::string& pattern,
+                                   EvalContext& context) {
   if (context.regexes == nullptr) context.regexes = std::make_shared<RegexCache>();
   auto& compiled = context.regexes->compiled;
   const bool known = compiled.count(pattern) > 0;
@@ -45,7 +50,37 @@ absl::StatusOr<bool> MatchesRegex(const std::string& text, const std::string& pa
   const auto states = static_cast<uint64_t>(regex.ProgramSize());
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, text.size() * states / kStepsPerItem +
                                                  (known ? 0 : states * kItemsPerCompiledState)));
-  return regex.Match(text, 0, text.size(), RE2::ANCHOR_BOTH, nullptr, 0);
+  return &regex;
+}
+
+}  // namespace
+
+absl::StatusOr<bool> MatchesRegex(const std::string& text, const std::string& pattern,
+                                  EvalContext& context) {
+  GRAPHDB_ASSIGN_OR_RETURN(const RE2* const regex, Compile(text, pattern, context));
+  return regex->Match(text, 0, text.size(), RE2::ANCHOR_BOTH, nullptr, 0);
+}
+
+absl::Status ForEachMatch(const std::string& text, const std::string& pattern, EvalContext& context,
+                          RegexMatch found) {
+  // A search may read far beyond its match, so each one counts for a part of the remaining text.
+  constexpr size_t kRestBytesPerItem = 1024;
+  GRAPHDB_ASSIGN_OR_RETURN(const RE2* const regex, Compile(text, pattern, context));
+  const int count = 1 + regex->NumberOfCapturingGroups();
+  std::vector<re2::StringPiece> pieces(static_cast<size_t>(count));
+  std::vector<absl::string_view> groups(pieces.size());
+  for (size_t at = 0; at <= text.size() &&
+                      regex->Match(text, at, text.size(), RE2::UNANCHORED, pieces.data(), count);) {
+    GRAPHDB_RETURN_IF_ERROR(
+        CountWork(context, pieces.size() + (text.size() - at) / kRestBytesPerItem));
+    for (size_t i = 0; i < pieces.size(); ++i) groups[i] = {pieces[i].data(), pieces[i].size()};
+    GRAPHDB_RETURN_IF_ERROR(found(groups));
+    at = static_cast<size_t>(groups[0].data() - text.data()) + groups[0].size();
+    if (!groups[0].empty()) continue;
+    at +=
+        at == text.size() ? 1 : std::max(1u, DecodeUtf8(absl::string_view(text).substr(at)).bytes);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::cypher

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/builtin_procedures.h"
 #include "core/cypher/error.h"
 #include "core/cypher/semantics_internal.h"
 
@@ -29,8 +28,9 @@ absl::StatusOr<Analysis> Analyzer::Run() {
   }
   if (analysis_.writes && virtual_elements_at_.has_value()) {
     return SyntaxError("InvalidClauseComposition", *virtual_elements_at_,
-                       "this procedure cannot be called by a statement that writes");
+                       "a statement that writes cannot make virtual nodes or relationships");
   }
+  analysis_.makes_elements = virtual_elements_at_.has_value();
   if (analysis_.writes || analysis_.reads_files) analysis_.uses_graph = true;
   if (analysis_.is_system || statement_.explain)
     analysis_.is_repeatable = analysis_.reads_repeat = false;
@@ -102,6 +102,16 @@ absl::Status Analyzer::AnalyzeSingle(SingleQuery& query) {
   return absl::OkStatus();
 }
 
+absl::Status Analyzer::NoteWrite(uint32_t offset) {
+  if (subqueries_ > 0) {
+    return SyntaxError("InvalidClauseComposition", offset, "a subquery can't write");
+  }
+  analysis_.writes = true;
+  ++updates_;
+  if (!in_batches_) update_outside_batches_at_ = offset;
+  return absl::OkStatus();
+}
+
 absl::Status Analyzer::AnalyzeClause(Clause& clause, bool only) {
   ++clause_number_;
   aggregates_allowed_ = false;
@@ -109,12 +119,7 @@ absl::Status Analyzer::AnalyzeClause(Clause& clause, bool only) {
   predicate_position_ = false;
   const auto* command = std::get_if<CommandClause>(&clause.body);
   if (IsUpdate(clause) || (command != nullptr && command->writes())) {
-    if (subqueries_ > 0) {
-      return SyntaxError("InvalidClauseComposition", clause.begin, "a subquery can't write");
-    }
-    analysis_.writes = true;
-    ++updates_;
-    if (!in_batches_) update_outside_batches_at_ = clause.begin;
+    GRAPHDB_RETURN_IF_ERROR(NoteWrite(clause.begin));
   }
   if (auto* call = std::get_if<CallClause>(&clause.body)) {
     call->stands_alone = only && nesting_ == 0;
@@ -163,6 +168,10 @@ absl::Status Analyzer::CheckSetItems(std::vector<SetItem>& items) {
     const KindMask kinds =
         item.kind == SetItem::Kind::kLabels ? kNodeBit : kNodeBit | kRelationshipBit | kMapBit;
     GRAPHDB_RETURN_IF_ERROR(Require(target, kinds, *item.target, "a node or a relationship"));
+    if (item.key != nullptr) {
+      GRAPHDB_ASSIGN_OR_RETURN(const StaticType key, Check(*item.key));
+      GRAPHDB_RETURN_IF_ERROR(Require(key, kStringBit, *item.key, "a string"));
+    }
     if (item.value == nullptr) continue;
     GRAPHDB_ASSIGN_OR_RETURN(const StaticType value, Check(*item.value));
     if (item.kind == SetItem::Kind::kReplace || item.kind == SetItem::Kind::kMerge) {
@@ -197,75 +206,18 @@ absl::Status Analyzer::Visit(DeleteClause& clause) {
   return absl::OkStatus();
 }
 
-absl::Status Analyzer::CheckArguments(CallClause& call, const Procedure& procedure, bool implicit) {
-  const std::vector<ProcedureField>& wanted = procedure.arguments();
-  if (implicit) {
-    for (const ProcedureField& field : wanted) {
-      auto parameter = std::make_unique<Expr>();
-      parameter->kind = ExprKind::kParameter;
-      parameter->name = field.name;
-      parameter->begin = parameter->end = call.begin;
-      statement_.parameters.push_back({field.name, call.begin});
-      call.arguments.push_back(std::move(parameter));
-    }
-    return absl::OkStatus();
-  }
-  if (call.arguments.size() != wanted.size()) {
-    return SyntaxError("InvalidNumberOfArguments", call.begin,
-                       absl::StrCat(call.procedure, " takes ", wanted.size(), " arguments, not ",
-                                    call.arguments.size()));
-  }
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    GRAPHDB_ASSIGN_OR_RETURN(const StaticType type, Check(*call.arguments[i]));
-    if (!type.Admits(wanted[i].kinds)) {
-      return SyntaxError("InvalidArgumentType", call.arguments[i]->begin,
-                         absl::StrCat("argument '", wanted[i].name, "' is of another type"));
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Analyzer::DeclareYields(CallClause& call, const std::vector<ProcedureField>& fields) {
-  if (call.yield_star) {
-    for (const ProcedureField& field : fields) {
-      CallClause::Yield yield;
-      yield.field = yield.variable = field.name;
-      yield.begin = call.begin;
-      call.yields.push_back(std::move(yield));
-    }
-  }
-  for (CallClause::Yield& yield : call.yields) {
-    const auto it = std::find_if(fields.begin(), fields.end(), [&](const ProcedureField& field) {
-      return field.name == yield.field;
-    });
-    if (it == fields.end()) {
-      return SyntaxError("UndefinedVariable", yield.begin,
-                         absl::StrCat(call.procedure, " doesn't yield '", yield.field, "'"));
-    }
-    yield.field_index = static_cast<int>(it - fields.begin());
-    if (Find(yield.variable) != nullptr) {
-      return SyntaxError("VariableAlreadyBound", yield.begin,
-                         absl::StrCat("variable '", yield.variable, "' is already bound"));
-    }
-    GRAPHDB_ASSIGN_OR_RETURN(
-        yield.slot,
-        Declare(yield.variable, TypeOf(static_cast<KindMask>(it->kinds | kNullBit)), yield.begin));
-    if (call.stands_alone) analysis_.columns.push_back(yield.variable);
-  }
-  return call.where == nullptr ? absl::OkStatus() : CheckPredicate(*call.where);
-}
-
 absl::Status Analyzer::Visit(CommandClause& command) {
   analysis_.is_system = true;
   if (command.writes()) analysis_.changes_schema = true;
   if (command.on_schema()) analysis_.uses_graph = true;
-  if (command.on_transactions() || command.kind == CommandClause::Kind::kShowUsers) {
+  if (command.on_transactions() || command.kind == CommandClause::Kind::kShowUsers ||
+      command.kind == CommandClause::Kind::kShowSettings) {
     analysis_.needs_admin = true;
   }
   for (const ExprPtr& argument : command.arguments) {
     if (HoldsPattern(*argument)) {
       return SyntaxError("NonConstantExpression", argument->begin,
-                         "a transaction id cannot depend on the graph");
+                         "the argument of a command cannot depend on the graph");
     }
     GRAPHDB_RETURN_IF_ERROR(Check(*argument).status());
   }
@@ -273,27 +225,6 @@ absl::Status Analyzer::Visit(CommandClause& command) {
     GRAPHDB_ASSIGN_OR_RETURN(command.slots.emplace_back(), Declare(column, StaticType(), 0));
   }
   return absl::OkStatus();
-}
-
-absl::Status Analyzer::Visit(CallClause& call) {
-  const Procedure* procedure = procedures_ == nullptr ? nullptr : procedures_->Find(call.procedure);
-  const BuiltinProcedure* const builtin = FindBuiltinProcedure(call.procedure);
-  if (procedure == nullptr && builtin == nullptr) {
-    Error error;
-    error.type = "ProcedureError";
-    error.detail = "ProcedureNotFound";
-    error.message = absl::StrCat("there is no procedure ", call.procedure);
-    error.offset = call.begin;
-    return MakeError(error);
-  }
-  if (!call.has_arguments && !call.stands_alone) {
-    return SyntaxError("InvalidArgumentPassingMode", call.begin,
-                       "inside a query CALL needs its arguments in brackets");
-  }
-  if (builtin != nullptr) return VisitBuiltin(call, *builtin);
-  analysis_.is_repeatable = analysis_.reads_repeat = false;
-  GRAPHDB_RETURN_IF_ERROR(CheckArguments(call, *procedure, !call.has_arguments));
-  return DeclareYields(call, procedure->results());
 }
 
 }  // namespace graphdb::cypher

@@ -34,6 +34,8 @@ struct Analysis {
   bool needs_admin = false;
   bool uses_graph = false;
   bool is_repeatable = true;
+  bool makes_elements = false;
+  bool calls_builtin = false;
   // What it reads does not depend on chance, on the time or on the order of rows, except for the
   // nodes that a final SKIP or LIMIT lets it return.
   bool reads_repeat = true;

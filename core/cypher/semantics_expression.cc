@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
 #include "core/cypher/error.h"
 #include "core/cypher/functions.h"
 #include "core/cypher/semantics_internal.h"
@@ -123,6 +124,7 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
     case ExprKind::kParameter:
     case ExprKind::kSlot:
     case ExprKind::kOuter:
+    case ExprKind::kCaseSubject:
       return StaticType();
     case ExprKind::kVariable:
       return CheckVariable(expr);
@@ -153,6 +155,7 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
     case ExprKind::kRegex:
     case ExprKind::kIsNull:
     case ExprKind::kIsNotNull:
+    case ExprKind::kIsTyped:
       return CheckChildren(expr, kBooleanOrNull);
     case ExprKind::kIn:
     case ExprKind::kHasLabels:
@@ -162,6 +165,7 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
     case ExprKind::kCountStar:
       return CheckAggregate(expr);
     case ExprKind::kCase:
+    case ExprKind::kExtendedCase:
       return CheckCase(expr);
     case ExprKind::kListComprehension:
     case ExprKind::kQuantifier:
@@ -223,6 +227,7 @@ absl::StatusOr<int> Analyzer::Use(Symbol& symbol, uint32_t offset) {
   if (symbol.local && static_cast<size_t>(&symbol - scope_.data()) < local_barrier_) {
     PlanComprehensions();
   }
+  if (used_names_ != nullptr) used_names_->insert(symbol.name);
   if (symbol.carry) {
     GRAPHDB_ASSIGN_OR_RETURN(symbol.slot, Carry(symbol, *carrying_, offset));
     symbol.carry = false;
@@ -304,17 +309,13 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
     return Check(expr);
   }
   expr.function = FindFunction(expr.name);
-  if (expr.function < 0 || (FunctionAt(expr.function).internal && !in_builtin_)) {
-    return SyntaxError("UnknownFunction", expr.begin,
-                       absl::StrCat("there is no function ", expr.name, "()"));
-  }
+  if (expr.function < 0) return UnknownName("SyntaxError", "function", expr.name, expr.begin);
   const FunctionSpec& spec = FunctionAt(expr.function);
-  const int count = static_cast<int>(expr.args.size());
-  if (count < spec.args_min || count > spec.args_max) {
-    return SyntaxError(
-        "InvalidNumberOfArguments", expr.begin,
-        absl::StrCat(expr.name, "() takes ", spec.args_min,
-                     spec.args_max == spec.args_min ? "" : " or more", " arguments, not ", count));
+  GRAPHDB_RETURN_IF_ERROR(WithOffset(
+      CheckArgumentCount(spec.signature, expr.args.size(), spec.first_value), expr.begin));
+  if (spec.body == nullptr && spec.kind == FunctionKind::kScalar && !expr.distinct) {
+    return SyntaxError("UnexpectedSyntax", expr.begin,
+                       absl::StrCat(spec.name, "() has a syntax of its own. ", spec.description));
   }
   if (spec.kind == FunctionKind::kAggregate) return CheckAggregate(expr);
   if (expr.distinct) {
@@ -322,7 +323,8 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
         "UnexpectedSyntax", expr.begin,
         absl::StrCat("DISTINCT is for aggregating functions, ", expr.name, "() is none"));
   }
-  if (inside_aggregate_ && spec.random) {
+  if (spec.makes_elements) virtual_elements_at_ = expr.begin;
+  if (inside_aggregate_ && spec.random && !spec.binds) {
     return SyntaxError("NonConstantExpression", expr.begin,
                        absl::StrCat(expr.name, "() can't be aggregated"));
   }
@@ -332,10 +334,13 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
     GRAPHDB_ASSIGN_OR_RETURN(const StaticType type, Check(*expr.args[i]));
     if (i == 0) first = type;
     last = type;
-    if (type.Admits(i == 0 ? spec.first : spec.others)) continue;
+    // A function that does not bind checks its further arguments when it is evaluated.
+    if (spec.late_types || spec.first_value || (i > 0 && !spec.binds)) continue;
+    const Field& field = spec.signature.arguments[i];
+    if (type.Admits(spec.binds ? AcceptedKinds(field) : field.kinds.mask)) continue;
     return SyntaxError(
         "InvalidArgumentType", expr.args[i]->begin,
-        absl::StrCat("argument ", i + 1, " of ", expr.name, "() is of another type"));
+        absl::StrCat("argument ", i + 1, " of ", expr.name, "() must be of the type ", field.type));
   }
   if (spec.random || MayReadClock(expr, last))
     analysis_.is_repeatable = analysis_.reads_repeat = false;
@@ -348,7 +353,7 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
 bool Analyzer::MayReadClock(const Expr& call, const StaticType& last) {
   const FunctionSpec& spec = FunctionAt(call.function);
   if (spec.clock != ClockUse::kByDefault) return spec.clock == ClockUse::kAlways;
-  if (static_cast<int>(call.args.size()) == spec.args_min) return true;
+  if (call.args.size() == spec.signature.required) return true;
   const Expr& argument = *call.args.back();
   if (argument.kind == ExprKind::kMap) {
     return std::any_of(argument.names.begin(), argument.names.end(), [](const std::string& key) {
@@ -467,10 +472,12 @@ Analyzer::TypeOr Analyzer::CheckPatternPredicate(Expr& expr) {
   }
   const Restore no_aggregates(aggregates_allowed_, false);
   const size_t barrier = std::exchange(local_barrier_, scope_.size());
+  const size_t scope_size = scope_.size();
   GRAPHDB_ASSIGN_OR_RETURN(expr.slot, NewSlot(expr.begin));
   GRAPHDB_ASSIGN_OR_RETURN(expr.slot2, NewSlot(expr.begin));
   GRAPHDB_RETURN_IF_ERROR(CheckPath(*expr.pattern, PatternMode::kPredicate));
   GRAPHDB_RETURN_IF_ERROR(CheckMatchConditions(*expr.pattern));
+  scope_.resize(scope_size);
   local_barrier_ = barrier;
   return TypeOf(kBooleanBit);
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,7 +19,7 @@
 #include "core/cypher/limits.h"
 #include "core/cypher/procedures.h"
 #include "core/cypher/semantics.h"
-#include "core/cypher/static_type.h"
+#include "core/cypher/signature.h"
 
 namespace graphdb::cypher {
 
@@ -59,6 +60,7 @@ class Analyzer {
   absl::Status AnalyzePart(Query& query, SingleQuery& part);
   absl::Status AnalyzeSingle(SingleQuery& query);
   absl::Status AnalyzeClause(Clause& clause, bool only);
+  absl::Status NoteWrite(uint32_t offset);
   absl::Status Visit(MatchClause& match);
   absl::Status Visit(UnwindClause& unwind);
   absl::Status Visit(CreateClause& create);
@@ -67,11 +69,17 @@ class Analyzer {
   absl::Status Visit(MergeClause& merge);
   absl::Status Visit(DeleteClause& clause);
   absl::Status Visit(ProjectionClause& projection);
-  absl::Status Visit(CallClause& call);
   absl::Status Visit(CommandClause& command);
   absl::Status CheckSetItems(std::vector<SetItem>& items);
-  absl::Status CheckArguments(CallClause& call, const Procedure& procedure, bool implicit);
-  absl::Status DeclareYields(CallClause& call, const std::vector<ProcedureField>& fields);
+
+  // semantics_call.cc
+  absl::Status Visit(CallClause& call);
+  absl::Status CheckArguments(CallClause& call, const std::vector<Field>& wanted);
+  absl::Status DeclareYields(CallClause& call, const std::vector<Field>& fields);
+  absl::Status NoteEffects(const CallClause& call, const BuiltinProcedure& procedure);
+  // `what` is "function" or "procedure".
+  static absl::Status UnknownName(absl::string_view type, absl::string_view what,
+                                  absl::string_view name, uint32_t offset);
 
   // semantics_subquery.cc
   using ImportsOf = std::function<absl::StatusOr<Scope>(const SingleQuery&, const Scope& outer)>;
@@ -82,7 +90,6 @@ class Analyzer {
   absl::Status Visit(SubqueryClause& call);
   absl::Status Visit(ForeachClause& loop);
   absl::Status Visit(LoadCsvClause& load);
-  absl::Status VisitBuiltin(CallClause& call, const BuiltinProcedure& procedure);
   absl::Status AnalyzeInner(Query& query, bool pins, const ImportsOf& imports);
   absl::StatusOr<Scope> Imported(const SubqueryClause& call, const SingleQuery& part,
                                  const Scope& outer);
@@ -102,6 +109,9 @@ class Analyzer {
                                       PatternMode mode);
   absl::Status CheckPatternProperties(Expr* properties, PatternMode mode);
   absl::Status CheckMatchConditions(PathPattern& path);
+  absl::Status CheckDynamicNames(Expr* names, PatternMode mode);
+  absl::Status DeclareRepeated(RepeatedPattern& repeated);
+  absl::Status CheckRepeatedConditions(RepeatedPattern& repeated);
 
   // Projections (semantics_projection.cc).
   absl::Status ExpandStar(ProjectionClause& projection);
@@ -156,8 +166,8 @@ class Analyzer {
   int queries_ = 0;
   int updates_ = 0;  // writing clauses so far
   Pins pins_;
-  bool in_batches_ = false;  // of CALL { } IN TRANSACTIONS
-  bool in_builtin_ = false;
+  bool in_batches_ = false;                      // of CALL { } IN TRANSACTIONS
+  std::set<std::string>* used_names_ = nullptr;  // if set, Use adds to it
   std::optional<uint32_t> update_outside_batches_at_;
   std::optional<uint32_t> virtual_elements_at_;
   uint32_t matched_nodes_ = 0;
@@ -182,9 +192,6 @@ bool HoldsPattern(const Expr& expr);
 
 // semantics_rewrite.cc
 
-// Variables that the analysis introduces begin with this, and `*` leaves them out.
-inline constexpr absl::string_view kHiddenPrefix = "\x01";
-std::string HiddenName(absl::string_view name);
 // For a matched path whose elements have their slots: properties that hold patterns become
 // conditions, and the condition of a hop of variable length applies to each of its relationships.
 void MoveConditionsToWhere(PathPattern& path);
@@ -193,5 +200,8 @@ std::vector<UnwindClause> HoistPatterns(PathPattern& merged);
 // If a column has both an aggregation and a pattern: the WITH that must come before `projection`,
 // which then no longer aggregates.
 std::optional<ProjectionClause> SplitOffAggregation(ProjectionClause& projection);
+
+// A map projection without AS takes the name of its variable. Empty for any other item.
+std::string ImplicitName(const ReturnItem& item);
 
 }  // namespace graphdb::cypher

@@ -1,4 +1,5 @@
 // Patterns: which variables they bind, and which they may not.
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
@@ -34,9 +35,10 @@ absl::Status CheckWritten(const Element& element) {
 
 absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   const bool alone = path.relationships.empty();
-  if (!in_builtin_) analysis_.uses_graph = true;
+  analysis_.uses_graph = true;
   // One of several shortest paths, and a list of matches, depend on the order of the search.
-  if (path.shortest == Shortest::kOne || mode == PatternMode::kComprehension) {
+  const bool chooses = path.selector.has_value() && !path.selector->groups;
+  if (path.shortest == Shortest::kOne || chooses || mode == PatternMode::kComprehension) {
     analysis_.is_repeatable = analysis_.reads_repeat = false;
   }
   if (analysis_.inner_transactions && !in_batches_ && !Writes(mode)) {
@@ -82,6 +84,7 @@ absl::Status Analyzer::CheckNode(NodePattern& node, PatternMode mode, bool alone
                          "what is created or merged has plain labels, such as :A:B");
     }
     GRAPHDB_RETURN_IF_ERROR(CheckWritten(node));
+    GRAPHDB_RETURN_IF_ERROR(CheckDynamicNames(node.dynamic_labels.get(), mode));
     GRAPHDB_RETURN_IF_ERROR(CheckPatternProperties(node.properties.get(), mode));
   }
   if (node.variable.empty()) {
@@ -90,14 +93,15 @@ absl::Status Analyzer::CheckNode(NodePattern& node, PatternMode mode, bool alone
   }
   Symbol* symbol = Find(node.variable);
   if (symbol == nullptr) {
-    if (mode == PatternMode::kPredicate) {
+    if (mode == PatternMode::kPredicate && !absl::StartsWith(node.variable, kHiddenPrefix)) {
       return SyntaxError("UndefinedVariable", node.begin + 1,
                          absl::StrCat("variable '", node.variable, "' is not defined"));
     }
     GRAPHDB_ASSIGN_OR_RETURN(node.slot, Declare(node.variable, TypeOf(kNodeBit), node.begin));
     return absl::OkStatus();
   }
-  if (Writes(mode) && (alone || !node.labels.empty() || node.properties != nullptr)) {
+  if (Writes(mode) && (alone || !node.labels.empty() || node.dynamic_labels != nullptr ||
+                       node.properties != nullptr)) {
     return AlreadyBound(node.variable, node.begin);
   }
   if (!symbol->type.Admits(kNodeBit)) return Conflict(node.variable, "a node", node.begin);
@@ -116,7 +120,7 @@ absl::Status Analyzer::CheckWrittenRelationship(const RelationshipPattern& relat
     return SyntaxError("CreatingVarLength", relationship.begin,
                        "a relationship of variable length can't be created");
   }
-  if (relationship.types.size() != 1) {
+  if (relationship.types.size() != 1 && relationship.dynamic_type == nullptr) {
     return SyntaxError("NoSingleRelationshipType", relationship.begin,
                        "a relationship that is created needs exactly one type");
   }
@@ -149,8 +153,11 @@ absl::Status Analyzer::CheckRelationship(RelationshipPattern& relationship, Patt
   if (Writes(mode)) {
     GRAPHDB_RETURN_IF_ERROR(CheckWritten(relationship));
     GRAPHDB_RETURN_IF_ERROR(CheckWrittenRelationship(relationship, mode));
+    GRAPHDB_RETURN_IF_ERROR(CheckDynamicNames(relationship.dynamic_type.get(), mode));
     GRAPHDB_RETURN_IF_ERROR(CheckPatternProperties(relationship.properties.get(), mode));
   }
+  if (relationship.repeated != nullptr)
+    GRAPHDB_RETURN_IF_ERROR(DeclareRepeated(*relationship.repeated));
   if (relationship.variable.empty()) {
     GRAPHDB_ASSIGN_OR_RETURN(relationship.slot, NewSlot(relationship.begin));
     return absl::OkStatus();
@@ -158,7 +165,7 @@ absl::Status Analyzer::CheckRelationship(RelationshipPattern& relationship, Patt
   if (Symbol* symbol = Find(relationship.variable)) {
     return CheckBoundRelationship(relationship, *symbol, mode);
   }
-  if (mode == PatternMode::kPredicate) {
+  if (mode == PatternMode::kPredicate && !absl::StartsWith(relationship.variable, kHiddenPrefix)) {
     return SyntaxError("UndefinedVariable", relationship.begin,
                        absl::StrCat("variable '", relationship.variable, "' is not defined"));
   }
@@ -187,6 +194,53 @@ absl::Status Analyzer::CheckMatchConditions(PathPattern& path) {
   for (NodePattern& node : path.nodes) GRAPHDB_RETURN_IF_ERROR(check(node));
   for (RelationshipPattern& relationship : path.relationships) {
     GRAPHDB_RETURN_IF_ERROR(check(relationship));
+    if (relationship.repeated == nullptr) continue;
+    GRAPHDB_RETURN_IF_ERROR(CheckRepeatedConditions(*relationship.repeated));
+  }
+  return path.where == nullptr ? absl::OkStatus() : CheckPredicate(*path.where);
+}
+
+absl::Status Analyzer::CheckDynamicNames(Expr* names, PatternMode mode) {
+  if (names == nullptr) return absl::OkStatus();
+  if (mode == PatternMode::kMerge && HoldsPattern(*names)) {
+    return NotSupported(names->begin, "a pattern inside a dynamic label or type of a MERGE");
+  }
+  for (const ExprPtr& name : names->args) {
+    GRAPHDB_ASSIGN_OR_RETURN(const StaticType type, Check(*name));
+    GRAPHDB_RETURN_IF_ERROR(
+        Require(type, kStringBit | kListBit, *name, "a string or a list of strings"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Analyzer::DeclareRepeated(RepeatedPattern& repeated) {
+  Scope outer = std::exchange(scope_, {});
+  GRAPHDB_RETURN_IF_ERROR(CheckPath(repeated.path, PatternMode::kMatch));
+  for (const Symbol& item : std::exchange(scope_, std::move(outer))) {
+    if (Find(item.name) != nullptr) return AlreadyBound(item.name, repeated.path.begin);
+    GRAPHDB_ASSIGN_OR_RETURN(const int list,
+                             Declare(item.name, ListOf(item.type.mask), repeated.path.begin));
+    repeated.variables.push_back({item.name, (item.type.mask & kNodeBit) != 0, item.slot, list});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Analyzer::CheckRepeatedConditions(RepeatedPattern& repeated) {
+  const size_t scope_size = scope_.size();
+  for (const RepeatedPattern::Variable& variable : repeated.variables) {
+    scope_.push_back({variable.name, variable.item_slot,
+                      TypeOf(variable.is_node ? kNodeBit : kRelationshipBit)});
+  }
+  std::set<std::string> used;
+  std::set<std::string>* const outer = std::exchange(used_names_, &used);
+  const absl::Status checked = CheckMatchConditions(repeated.path);
+  used_names_ = outer;
+  GRAPHDB_RETURN_IF_ERROR(checked);
+  scope_.resize(scope_size);
+  if (outer != nullptr) outer->insert(used.begin(), used.end());
+  for (const RepeatedPattern::Variable& variable : repeated.variables) used.erase(variable.name);
+  for (const std::string& name : used) {
+    if (const Symbol* const symbol = Find(name)) repeated.needs.push_back(symbol->slot);
   }
   return absl::OkStatus();
 }

@@ -94,7 +94,23 @@ std::vector<std::string> Renamed(const ProjectionClause& projection,
   return names;
 }
 
+// Gives each column its entry of `names`, unless that is empty or the name of another column.
+void Rename(const std::vector<std::string>& names, ProjectionClause& projection, Scope& columns) {
+  std::set<std::string> taken;
+  for (const ReturnItem& item : projection.items) taken.insert(item.alias);
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (names[i].empty() || !taken.insert(names[i]).second) continue;
+    columns[i].name = projection.items[i].alias = names[i];
+  }
+}
+
 }  // namespace
+
+std::string ImplicitName(const ReturnItem& item) {
+  const bool is_named = !item.has_alias && item.expr->kind == ExprKind::kMapProjection &&
+                        item.expr->args[0]->kind == ExprKind::kVariable;
+  return is_named ? item.expr->args[0]->name : "";
+}
 
 absl::Status Analyzer::ExpandStar(ProjectionClause& projection) {
   if (!projection.star) return absl::OkStatus();
@@ -103,8 +119,13 @@ absl::Status Analyzer::ExpandStar(ProjectionClause& projection) {
     if (!symbol.pinned && !absl::StartsWith(symbol.name, kHiddenPrefix))
       names.push_back(symbol.name);
   }
+  const bool none_in_scope = names.empty();
+  // An item takes the place of the variable whose name it has.
+  std::set<absl::string_view> aliases;
+  for (const ReturnItem& item : projection.items) aliases.insert(item.alias);
+  std::erase_if(names, [&aliases](const std::string& name) { return aliases.contains(name); });
   std::sort(names.begin(), names.end());
-  if (names.empty() && projection.is_return && subqueries_ == 0) {
+  if (none_in_scope && projection.is_return && subqueries_ == 0) {
     return SyntaxError("NoVariablesInScope", statement_.query.begin,
                        "RETURN * needs at least one variable");
   }
@@ -360,7 +381,15 @@ absl::Status Analyzer::CheckPagination(Expr* expr, absl::string_view word) {
 
 absl::Status Analyzer::Visit(ProjectionClause& projection) {
   if (projection.is_return && nesting_ == 0) result_ = &projection;
+  for (ReturnItem& item : projection.items) {
+    if (projection.is_return || ImplicitName(item).empty()) continue;
+    item.alias = ImplicitName(item);
+    item.has_alias = true;
+  }
   GRAPHDB_RETURN_IF_ERROR(ExpandStar(projection));
+  // RETURN takes these names last, so that its ORDER BY still sees the variables.
+  std::vector<std::string> late_names;
+  for (const ReturnItem& item : projection.items) late_names.push_back(ImplicitName(item));
   GRAPHDB_RETURN_IF_ERROR(CheckAliases(projection));
   std::vector<StaticType> types;
   GRAPHDB_RETURN_IF_ERROR(CheckItems(projection, types));
@@ -410,6 +439,7 @@ absl::Status Analyzer::Visit(ProjectionClause& projection) {
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(projection.skip.get(), "SKIP"));
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(projection.limit.get(), "LIMIT"));
   if (projection.is_return) {
+    Rename(late_names, projection, scope_);
     analysis_.columns.clear();
     for (const ReturnItem& item : projection.items) analysis_.columns.push_back(item.alias);
   }

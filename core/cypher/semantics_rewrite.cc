@@ -77,8 +77,6 @@ void MoveAggregates(ExprPtr& expr, ProjectionClause& with) {
 
 }  // namespace
 
-std::string HiddenName(absl::string_view name) { return absl::StrCat(kHiddenPrefix, name); }
-
 void MoveConditionsToWhere(PathPattern& path) {
   for (NodePattern& node : path.nodes) {
     MoveProperties(node.properties, *SlotAt(node.slot, node.begin), node.where);

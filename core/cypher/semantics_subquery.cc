@@ -1,5 +1,5 @@
-// Queries inside queries: CALL { }, exists { }, count { }, collect { }, FOREACH and the built-in
-// procedures; and LOAD CSV.
+// Queries inside queries: CALL { }, exists { }, count { }, collect { } and FOREACH; and
+// LOAD CSV.
 //
 // A subquery begins in the row layout of the clause around it. Variables that it imports for its
 // whole length are pinned: after each WITH they are read again from the outer row (kOuter).
@@ -8,9 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/builtin_procedures.h"
 #include "core/cypher/error.h"
-#include "core/cypher/parser.h"
 #include "core/cypher/semantics_internal.h"
 
 namespace graphdb::cypher {
@@ -38,7 +36,7 @@ absl::StatusOr<const ProjectionClause*> ImportingWith(const SingleQuery& part) {
 absl::Status CheckColumnNames(const SingleQuery& part) {
   const auto* last = std::get_if<ProjectionClause>(&part.clauses.back().body);
   for (size_t i = 0; last != nullptr && i < last->items.size(); ++i) {
-    if (last->items[i].has_alias) continue;
+    if (last->items[i].has_alias || !ImplicitName(last->items[i]).empty()) continue;
     return SyntaxError("NoExpressionAlias", last->items[i].begin,
                        "an expression that CALL { } returns needs a name: add AS and a variable");
   }
@@ -183,36 +181,6 @@ absl::Status Analyzer::Visit(SubqueryClause& call) {
                              DeclareNew(call.batches->status, TypeOf(kMapBit), begin));
   }
   return absl::OkStatus();
-}
-
-absl::Status Analyzer::VisitBuiltin(CallClause& call, const BuiltinProcedure& procedure) {
-  const size_t most = procedure.arguments.size();
-  const auto least = static_cast<size_t>(
-      std::count_if(procedure.arguments.begin(), procedure.arguments.end(),
-                    [](const BuiltinField& field) { return field.default_value.empty(); }));
-  if (call.arguments.size() < least || call.arguments.size() > most) {
-    return SyntaxError(
-        "InvalidNumberOfArguments", call.begin,
-        absl::StrCat(call.procedure, " takes ", least < most ? absl::StrCat(least, " to ") : "",
-                     most, " arguments, not ", call.arguments.size()));
-  }
-  for (const ExprPtr& argument : call.arguments) GRAPHDB_RETURN_IF_ERROR(Check(*argument).status());
-  call.builtin = &procedure;
-  if (procedure.query.empty()) {
-    analysis_.is_system = true;
-    return DeclareYields(call, {});
-  }
-  if (procedure.makes_elements) virtual_elements_at_ = call.begin;
-  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<Statement> body, Parse(procedure.query, limits_));
-  call.body = std::make_unique<Query>(std::move(body->query));
-  const bool outer = std::exchange(in_builtin_, true);
-  GRAPHDB_RETURN_IF_ERROR(AnalyzeInner(*call.body, /*pins=*/false,
-                                       [](const SingleQuery&, const Scope&) { return Scope(); }));
-  in_builtin_ = outer;
-  std::vector<ProcedureField> fields;
-  fields.reserve(procedure.results.size());
-  for (const BuiltinField& result : procedure.results) fields.push_back({std::string(result.name)});
-  return DeclareYields(call, fields);
 }
 
 absl::Status Analyzer::Visit(ForeachClause& loop) {

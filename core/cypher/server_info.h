@@ -1,4 +1,4 @@
-// What SHOW DATABASES and SHOW USERS tell about the node that runs a statement.
+// What commands and procedures tell about the node that runs a statement.
 //
 // Plain values; thread-safe.
 #pragma once
@@ -13,7 +13,20 @@ struct UserInfo {
   std::string role;
 };
 
+struct MemberInfo {
+  std::string name;
+  std::string address;  // for clients
+};
+
+struct SettingInfo {
+  std::string name;  // the key in the config file
+  std::string value;
+  std::string description;
+};
+
 struct ServerInfo {
+  std::vector<MemberInfo> members;
+  std::vector<SettingInfo> settings;  // sorted by name
   std::string database_id;
   std::string server_id;
   std::string address;  // of the Bolt port; empty if there is none

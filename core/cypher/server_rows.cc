@@ -1,15 +1,12 @@
 #include "core/cypher/server_rows.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "core/cypher/builtin_procedures.h"
-#include "core/cypher/function_help.h"
+#include "core/cypher/functions.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -39,81 +36,37 @@ DatumMap DatabaseRow(const ServerInfo& server, bool system) {
           {"options", Datum::Map({})}};
 }
 
-// The arguments or the results of a function or procedure.
-class Fields {
- public:
-  void Add(const BuiltinField& field, bool optional) {
+Datum DescriptionOf(absl::Span<const Field> fields) {
+  DatumList entries;
+  for (const Field& field : fields) {
     DatumMap entry = {{"name", Text(field.name)},
                       {"type", Text(field.type)},
                       {"description", Text("")},
                       {"isDeprecated", Datum::Boolean(false)}};
-    std::string text = absl::StrCat(field.name, " :: ", field.type);
-    if (optional) text = absl::StrCat("[", text, "]");
-    if (!field.default_value.empty()) {
-      entry["default"] = Text(field.default_value);
-      text = absl::StrCat(field.name, " = ", field.default_value, " :: ", field.type);
-    }
-    texts_.push_back(std::move(text));
-    entries_.push_back(Datum::Map(std::move(entry)));
+    if (!field.default_value.empty()) entry["default"] = Text(field.default_value);
+    entries.push_back(Datum::Map(std::move(entry)));
   }
-  std::string Signature() const { return absl::StrCat("(", absl::StrJoin(texts_, ", "), ")"); }
-  Datum Description() const { return Datum::List(entries_); }
-
- private:
-  std::vector<std::string> texts_;
-  DatumList entries_;
-};
-
-Fields FieldsOf(absl::Span<const BuiltinField> all) {
-  Fields fields;
-  for (const BuiltinField& field : all) fields.Add(field, /*optional=*/false);
-  return fields;
+  return Datum::List(std::move(entries));
 }
 
-// For example "INTEGER | FLOAT". `items` is the type of the items of a list.
-std::string TypeText(KindMask kinds, absl::string_view items = "ANY") {
-  // Cypher has no name for "any temporal value".
-  if ((kinds & kTemporalBit) != 0) return "ANY";
-  std::vector<std::string> names;
-  for (auto number = static_cast<uint8_t>(Datum::Kind::kBoolean);
-       number <= static_cast<uint8_t>(Datum::Kind::kPoint); ++number) {
-    const auto kind = static_cast<Datum::Kind>(number);
-    if ((kinds & Bit(kind)) == 0) continue;
-    names.push_back(kind == Datum::Kind::kList ? absl::StrCat("LIST<", items, ">")
-                                               : absl::AsciiStrToUpper(KindName(kind)));
-  }
-  return absl::StrJoin(names, " | ");
-}
-
-// The columns that functions and procedures share. Every role may call all of them.
-DatumMap CallableRow(absl::string_view name, absl::string_view description, const Fields& arguments,
-                     absl::string_view result) {
-  return {{"name", Text(name)},
+// The columns that functions and procedures share.
+DatumMap CallableRow(const Signature& signature, absl::string_view description, bool for_readers) {
+  DatumList roles = {Text("admin"), Text("reader"), Text("writer")};
+  if (!for_readers) roles.erase(roles.begin() + 1);
+  return {{"name", Text(signature.name)},
           {"description", Text(description)},
-          {"signature",
-           Text(absl::StrCat(name, arguments.Signature(), result.empty() ? "" : " :: ", result))},
-          {"argumentDescription", arguments.Description()},
-          {"rolesExecution", Datum::List({Text("admin"), Text("reader"), Text("writer")})},
+          {"signature", Text(signature.text)},
+          {"argumentDescription", DescriptionOf({signature.arguments.data(), signature.count})},
+          {"rolesExecution", Datum::List(std::move(roles))},
           {"rolesBoostedExecution", Datum::List({})},
           {"isDeprecated", Datum::Boolean(false)}};
 }
 
-DatumMap FunctionRow(const FunctionHelp& function) {
-  const FunctionSpec& spec = function.spec;
-  Fields arguments;
-  int number = 0;
-  for (const absl::string_view name : absl::StrSplit(function.arguments, ' ', absl::SkipEmpty())) {
-    const std::string type = TypeText(number == 0 ? spec.first : spec.others);
-    arguments.Add({name, type}, /*optional=*/number >= spec.args_min);
-    ++number;
-  }
-  const std::string result = TypeText(spec.result.mask, TypeText(spec.result.element));
-  DatumMap row = CallableRow(function.name, function.description, arguments, result);
-  row["category"] = Text(function.category);
-  row["isBuiltIn"] = Datum::Boolean(true);
-  row["returnDescription"] = Text(result);
-  row["aggregating"] = Datum::Boolean(spec.kind == FunctionKind::kAggregate);
-  return row;
+std::vector<DatumMap> SortedByName(std::vector<DatumMap> rows) {
+  std::sort(rows.begin(), rows.end(), [](const DatumMap& a, const DatumMap& b) {
+    return a.at("name").string() < b.at("name").string();
+  });
+  return rows;
 }
 
 }  // namespace
@@ -140,26 +93,49 @@ std::vector<DatumMap> UserRows(const ServerInfo& server, bool only_current) {
   return rows;
 }
 
-std::vector<DatumMap> ProcedureRows() {
+std::vector<DatumMap> SettingRows(const ServerInfo& server, const std::vector<std::string>* names) {
   std::vector<DatumMap> rows;
-  for (const BuiltinProcedure& procedure : BuiltinProcedures()) {
-    const Fields results = FieldsOf(procedure.results);
-    DatumMap& row = rows.emplace_back(
-        CallableRow(procedure.name, procedure.description, FieldsOf(procedure.arguments),
-                    procedure.results.empty() ? "" : results.Signature()));
-    row["mode"] = Text(absl::StartsWith(procedure.name, "dbms.") ? "DBMS" : "READ");
-    row["worksOnSystem"] = Datum::Boolean(true);
-    row["returnDescription"] = results.Description();
-    row["admin"] = Datum::Boolean(false);
-    row["option"] = Datum::Map({{"deprecated", Datum::Boolean(false)}});
+  for (const SettingInfo& setting : server.settings) {
+    if (names != nullptr && std::count(names->begin(), names->end(), setting.name) == 0) continue;
+    rows.push_back({{"name", Text(setting.name)},
+                    {"value", Text(setting.value)},
+                    {"isDynamic", Datum::Boolean(false)},
+                    {"description", Text(setting.description)},
+                    {"startupValue", Text(setting.value)},
+                    {"isDeprecated", Datum::Boolean(false)}});
   }
   return rows;
 }
 
-std::vector<DatumMap> FunctionRows() {
+std::vector<DatumMap> ProcedureRows() {
+  static constexpr absl::string_view kModes[] = {"READ", "WRITE", "SCHEMA", "DBMS"};
   std::vector<DatumMap> rows;
-  for (const FunctionHelp& function : AllFunctions()) rows.push_back(FunctionRow(function));
-  return rows;
+  for (const BuiltinProcedure* procedure : BuiltinProcedures()) {
+    const bool for_readers = !procedure->writes() && !procedure->Has(kReadsFiles);
+    DatumMap& row =
+        rows.emplace_back(CallableRow(procedure->signature, procedure->description, for_readers));
+    row["mode"] = Text(kModes[static_cast<size_t>(procedure->mode)]);
+    row["worksOnSystem"] = Datum::Boolean(for_readers);
+    row["returnDescription"] = DescriptionOf(procedure->signature.Columns());
+    row["admin"] = Datum::Boolean(false);
+    row["option"] = Datum::Map({{"deprecated", Datum::Boolean(false)}});
+  }
+  return SortedByName(std::move(rows));
+}
+
+std::vector<DatumMap> FunctionRows(bool built_in, bool of_library) {
+  std::vector<DatumMap> rows;
+  for (int i = 0; i < FunctionCount(); ++i) {
+    const FunctionSpec& spec = FunctionAt(i);
+    const bool is_built_in = !absl::StartsWith(spec.name, "apoc.");
+    if (spec.unlisted || !(is_built_in ? built_in : of_library)) continue;
+    DatumMap& row = rows.emplace_back(CallableRow(spec.signature, spec.description, true));
+    row["category"] = Text(spec.category);
+    row["isBuiltIn"] = Datum::Boolean(is_built_in);
+    row["returnDescription"] = Text(spec.signature.result);
+    row["aggregating"] = Datum::Boolean(spec.kind == FunctionKind::kAggregate);
+  }
+  return SortedByName(std::move(rows));
 }
 
 }  // namespace graphdb::cypher

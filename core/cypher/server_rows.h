@@ -18,6 +18,9 @@ inline constexpr absl::string_view kDefaultDatabase = "neo4j";
 std::vector<DatumMap> DatabaseRows(const ServerInfo& server, absl::string_view name);
 std::vector<DatumMap> UserRows(const ServerInfo& server, bool only_current);
 std::vector<DatumMap> ProcedureRows();
-std::vector<DatumMap> FunctionRows();
+// As in Neo4j, the functions of APOC count as user-defined.
+std::vector<DatumMap> FunctionRows(bool built_in, bool of_library);
+// All of them if `names` is null.
+std::vector<DatumMap> SettingRows(const ServerInfo& server, const std::vector<std::string>* names);
 
 }  // namespace graphdb::cypher

@@ -30,6 +30,9 @@ struct IndexInfo {
 class SchemaCommands {
  public:
   virtual ~SchemaCommands() = default;
+  // A statement that makes several changes names each one before it, so that a retry of the
+  // statement recognizes those that have been made.
+  virtual void NameNextChange(absl::string_view name) {}
   // Returns when the index is usable; false if `if_not_exists` applied. An empty name is generated.
   virtual txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) = 0;
   // Returns false if `if_exists` applied.

@@ -45,10 +45,13 @@ enum class TokenKind : uint8_t {
   kPlusEqual,
   kAmpersand,
   kBang,
+  kDoublePipe,
+  kDollar,  // before the parenthesis of a dynamic label
 };
 
 // Words with a meaning somewhere in the grammar. Those from kAll to kXor are
-// reserved: they can't name a variable without backticks.
+// reserved: in an expression they name a variable only after the statement has
+// declared one of that name.
 enum class Keyword : uint8_t {
   kNone,
   kAll,

@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "core/base/check.h"
 #include "core/base/utf8.h"
+#include "core/cypher/lexer.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -74,6 +75,31 @@ std::optional<std::string> NormalizeText(absl::string_view text, absl::string_vi
     const icu::Normalizer2* const forms = icu::Normalizer2::getInstance(nullptr, data, mode, error);
     if (forms != nullptr) forms->normalizeUTF8(0, source, sink, nullptr, error);
   });
+}
+
+std::u32string CodePointsOf(absl::string_view text) {
+  std::u32string points;
+  while (!text.empty()) {
+    const CodePoint point = DecodeUtf8(text);
+    const uint32_t value = point.bytes == 0 ? static_cast<unsigned char>(text[0]) : point.value;
+    points += static_cast<char32_t>(value);
+    text.remove_prefix(std::max(point.bytes, 1u));
+  }
+  return points;
+}
+
+std::string TextOf(std::u32string_view code_points) {
+  std::string text;
+  for (const char32_t point : code_points) AppendUtf8(point, text);
+  return text;
+}
+
+bool IsLetterOrDigit(char32_t code_point) {
+  return u_isalnum(static_cast<UChar32>(code_point)) != 0;
+}
+bool IsUpperCase(char32_t code_point) { return u_isupper(static_cast<UChar32>(code_point)) != 0; }
+bool IsCombiningMark(char32_t code_point) {
+  return u_charType(static_cast<UChar32>(code_point)) == U_NON_SPACING_MARK;
 }
 
 }  // namespace graphdb::cypher

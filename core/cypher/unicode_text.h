@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/string_view.h"
 
@@ -20,5 +21,12 @@ absl::string_view TrimText(absl::string_view text, bool front, bool back,
 
 // Unset unless `form` is NFC, NFD, NFKC or NFKD.
 std::optional<std::string> NormalizeText(absl::string_view text, absl::string_view form);
+
+// A byte that is not valid UTF-8 counts as a code point of that value.
+std::u32string CodePointsOf(absl::string_view text);
+std::string TextOf(std::u32string_view code_points);
+bool IsLetterOrDigit(char32_t code_point);
+bool IsUpperCase(char32_t code_point);
+bool IsCombiningMark(char32_t code_point);
 
 }  // namespace graphdb::cypher

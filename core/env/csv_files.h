@@ -1,4 +1,4 @@
-// CsvFiles: the files that LOAD CSV may read.
+// CsvFiles: the files that LOAD CSV and apoc.load.json may read.
 //
 // Every call may block, so a statement makes it on a worker where it has one. Several statements
 // may call Open at once; a CsvFile belongs to one of them.
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 
 namespace graphdb::env {
 
@@ -42,6 +43,11 @@ class CsvFile {
   virtual std::vector<Remark> remarks() const { return {}; }
 };
 
+inline bool IsWebAddress(absl::string_view path) {
+  return absl::StartsWithIgnoreCase(path, "https://") ||
+         absl::StartsWithIgnoreCase(path, "http://");
+}
+
 class CsvFiles {
  public:
   // What the statement says about a file.
@@ -51,8 +57,11 @@ class CsvFiles {
   };
 
   virtual ~CsvFiles() = default;
-  // `path` is relative to the import folder. A file outside that folder is refused.
+  // `path` is relative to the import folder, or is a web address. A file outside that folder, and
+  // an address that the node's config does not allow, is refused.
   virtual absl::StatusOr<std::unique_ptr<CsvFile>> Open(const std::string& path, Format format) = 0;
+  // The whole content of such a file. One that has more than `bytes_max` bytes is refused.
+  virtual absl::StatusOr<std::string> ReadText(const std::string& path, size_t bytes_max) = 0;
 };
 
 }  // namespace graphdb::env

@@ -11,6 +11,7 @@
 #include "prod/config/bolt_section.h"
 #include "prod/config/config_file.h"
 #include "prod/config/cross_checks.h"
+#include "prod/config/import_urls.h"
 #include "prod/config/machine.h"
 #include "prod/config/units.h"
 #include "prod/config/yaml_section.h"
@@ -215,6 +216,7 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   const YamlSection query = root.Section("query");
   config.resources = ReadResources(storage, query);
   query.String("import_dir", &config.import_dir);
+  config.import_urls = ReadImportUrls(query, &mistakes);
   const YamlSection migration = root.Section("migration");
   config.migration_tls = ReadClientTls(migration, &mistakes);
   config.migration_login = ReadLogin(migration);
@@ -383,6 +385,8 @@ std::string Describe(const Config& config) {
                     "\n", DescribeOrigins(*config.bolt));
   }
   if (!config.import_dir.empty()) absl::StrAppend(&out, "import    ", config.import_dir, "\n");
+  for (const std::string& prefix : config.import_urls)
+    absl::StrAppend(&out, "import    ", prefix, "\n");
   if (!config.milestone2()) {
     absl::StrAppend(&out, "peers     ", config.raft->listen_addr.ToString(), ", ",
                     DescribeTls(config.raft->tls), "\n");

@@ -140,7 +140,8 @@ struct Config {
   std::optional<RaftConfig> raft;
   GrpcConfig grpc;
   std::optional<BoltConfig> bolt;
-  std::string import_dir;  // query.import_dir; empty: LOAD CSV is refused
+  std::string import_dir;                // query.import_dir; empty: statements read no files
+  std::vector<std::string> import_urls;  // query.import_urls
   StorageConfig storage;
   MetricsConfig metrics;
   HoldsConfig holds;

@@ -14,28 +14,30 @@ namespace {
 using Sections = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
 const Sections& NodeSections() {
-  static const Sections* const sections = new Sections{
-      {"",
-       {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds",
-        "migration", "query", "security", "bolt"}},
-      {"raft",
-       {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers", "max_append_entries", "tls",
-        "transfer_rate", "join_secret_file"}},
-      {"raft.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
-      {"grpc", {"listen_addr", "tls"}},
-      {"grpc.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
-      {"storage",
-       {"data_dir", "disk_backed_edges", "cache_size", "block_cache", "node_cache", "write_buffer",
-        "min_free"}},
-      {"query", {"memory_budget", "read_cache", "worker_threads", "slow_threshold", "import_dir"}},
-      {"bolt", {"listen_addr", "advertised_addr", "allowed_origins", "tls"}},
-      {"bolt.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
-      {"sharding", {"num_shards", "cluster_nodes", "replication_factor"}},
-      {"security", {"audit_log", "recovery_password_file"}},
-      {"metrics", {"listen_addr"}},
-      {"holds", {"retention", "lease", "budget"}},
-      {"migration", {"tls", "user", "password_file"}},
-      {"migration.tls", {"enabled", "ca_file", "server_cert_file"}}};
+  static const Sections* const sections =
+      new Sections{{"",
+                    {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics",
+                     "holds", "migration", "query", "security", "bolt"}},
+                   {"raft",
+                    {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers",
+                     "max_append_entries", "tls", "transfer_rate", "join_secret_file"}},
+                   {"raft.tls", {"enabled", "cert_file", "key_file", "ca_file"}},
+                   {"grpc", {"listen_addr", "tls"}},
+                   {"grpc.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
+                   {"storage",
+                    {"data_dir", "disk_backed_edges", "cache_size", "block_cache", "node_cache",
+                     "write_buffer", "min_free"}},
+                   {"query",
+                    {"memory_budget", "read_cache", "worker_threads", "slow_threshold",
+                     "import_dir", "import_urls"}},
+                   {"bolt", {"listen_addr", "advertised_addr", "allowed_origins", "tls"}},
+                   {"bolt.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
+                   {"sharding", {"num_shards", "cluster_nodes", "replication_factor"}},
+                   {"security", {"audit_log", "recovery_password_file"}},
+                   {"metrics", {"listen_addr"}},
+                   {"holds", {"retention", "lease", "budget"}},
+                   {"migration", {"tls", "user", "password_file"}},
+                   {"migration.tls", {"enabled", "ca_file", "server_cert_file"}}};
   return *sections;
 }
 

@@ -74,7 +74,7 @@ struct Server::Impl {
 
   const config::Config config;
   const cypher::ProcedureRegistry* procedures = nullptr;
-  ImportFolder import_folder{config.import_dir};
+  ImportFolder import_folder{config.import_dir, config.import_urls, config.storage.data_dir};
   SystemClock clock;
   StderrEventLog log;
   ProdProcess process;
@@ -359,9 +359,10 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   env::Network& network =
       impl.loopback != nullptr ? static_cast<env::Network&>(*impl.loopback) : *impl.grpc_network;
   impl.workers.emplace(&impl.loop, config.resources.worker_threads);
-  impl.env.emplace(env::Env{impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random,
-                            impl.log, impl.process, impl.remote.get(), &*impl.workers,
-                            config.import_dir.empty() ? nullptr : &impl.import_folder});
+  impl.env.emplace(env::Env{
+      impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random, impl.log, impl.process,
+      impl.remote.get(), &*impl.workers,
+      config.import_dir.empty() && config.import_urls.empty() ? nullptr : &impl.import_folder});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices());
   impl.WatchReadiness();

@@ -102,7 +102,11 @@ cypher::KeyState KeyStateOf(const v1::MetaStateView& meta, const v1::SchemaIndex
 class Commands final : public cypher::SchemaCommands {
  public:
   Commands(const control::Context& context, txn::RunRequest request)
-      : context_(context), request_(std::move(request)) {}
+      : context_(context), request_(std::move(request)), session_(request_.session) {}
+
+  void NameNextChange(absl::string_view name) override {
+    request_.session = StreamSeed(session_, name, 0);
+  }
 
   txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override {
     v1::IndexDefinition wanted = ToProto(definition);
@@ -323,7 +327,8 @@ class Commands final : public cypher::SchemaCommands {
   }
 
   const control::Context& context_;
-  const txn::RunRequest request_;
+  txn::RunRequest request_;
+  const uint64_t session_;  // of the statement
 };
 
 }  // namespace

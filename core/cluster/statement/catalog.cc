@@ -49,6 +49,14 @@ const graph::Catalog& CatalogCache::Get() {
   return catalog_;
 }
 
+std::shared_ptr<const graph::Catalog> CatalogCache::Shared() {
+  const graph::Catalog& current = Get();
+  if (shared_ == nullptr || shared_->version != current.version) {
+    shared_ = std::make_shared<graph::Catalog>(current);
+  }
+  return shared_;
+}
+
 const graph::Catalog& CatalogCache::For(std::shared_ptr<const graph::GraphStatistics> statistics) {
   if (of_image_.of_image != statistics || of_image_.indexes != Get().indexes) {
     ++of_image_.version;

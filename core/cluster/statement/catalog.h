@@ -4,6 +4,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <memory>
 #include <optional>
 
 #include "core/cluster/control/context.h"
@@ -17,7 +18,9 @@ class CatalogCache {
 
   // Valid until the next call.
   const graph::Catalog& Get();
-  // The same for the plans on an image with these statistics.
+  // A copy that never changes, so that a worker may read it.
+  std::shared_ptr<const graph::Catalog> Shared();
+  // The same as Get for the plans on an image with these statistics.
   const graph::Catalog& For(std::shared_ptr<const graph::GraphStatistics> statistics);
 
  private:
@@ -26,6 +29,7 @@ class CatalogCache {
   const control::Context& context_;
   graph::Catalog catalog_;  // its counts are those at the last change of its version
   graph::Catalog of_image_;
+  std::shared_ptr<const graph::Catalog> shared_;
   uint64_t revision_ = 0;
   std::optional<Instant> counted_at_;
 };

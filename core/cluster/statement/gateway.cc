@@ -219,6 +219,8 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
         return PlanFor(*text, image);
       };
     }
+    if (catalog_ != nullptr && plan.ok() && (*plan)->calls_builtin())
+      hooks.catalog = catalog_->Shared();
     if (cluster_ != nullptr && plan.ok() && (*plan)->is_system()) {
       txn::RunRequest identity = RunRequestOf(admitted, statement);
       // The schema recognizes a request by its session, so one that has none gets its own.

@@ -115,6 +115,7 @@ class QueryRun {
   size_t LargeRead() const { return kElementsPerStep * hooks_.tuning.inline_read_steps; }
   bool MustSend() const { return streams_ && results_.full(); }
   Task<absl::Status> Yield();
+  Task<absl::Status> Sleep(Duration duration);
 
   statement::Statement& statement_;
   const std::shared_ptr<const cypher::Plan> plan_;
@@ -164,6 +165,13 @@ Task<absl::Status> QueryRun::Yield() {
   co_return status;
 }
 
+Task<absl::Status> QueryRun::Sleep(Duration duration) {
+  co_await statement_.ToLoop();
+  (void)co_await statement_.Pause(duration);
+  (void)statement_.Unread();  // notices a client that has gone
+  co_return co_await Yield();
+}
+
 cypher::ExecuteOptions QueryRun::Options() {
   cypher::ExecuteOptions options;
   options.random = &hooks_.random;
@@ -182,6 +190,8 @@ cypher::ExecuteOptions QueryRun::Options() {
       return RunInners(std::move(bodies));
     };
   }
+  options.catalog = hooks_.catalog;
+  options.sleep = [this](Duration duration) { return Sleep(duration); };
   options.yield = [this] { return Yield(); };
   options.yield_now = [this] { return MustSend() || statement_.SliceIsOver(); };
   options.hold_memory = [this](size_t bytes) {

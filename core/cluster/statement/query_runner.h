@@ -40,7 +40,8 @@ struct QueryHooks {
   // Set if the statement may read an image of the graph instead of the shards.
   statement::ImageCache* images = nullptr;
   statement::PlanForImage plan_for_image = nullptr;
-  statement::DeferredReads* deferred = nullptr;  // of `open`
+  statement::DeferredReads* deferred = nullptr;             // of `open`
+  std::shared_ptr<const graph::Catalog> catalog = nullptr;  // for the statements of procedures
 };
 
 // The plan of the request's text, or why there is none.

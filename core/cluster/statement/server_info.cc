@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "core/cluster/statement/access.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
@@ -25,6 +26,22 @@ bool RefusesWrites(const control::Context& context) {
   return false;
 }
 
+std::vector<cypher::SettingInfo> SettingsOf(const NodeOptions& options) {
+  const auto bytes = [](uint64_t count) { return absl::StrCat(count, "B"); };
+  const auto time = [](Duration duration) { return absl::StrCat(duration.milliseconds(), "ms"); };
+  return {
+      {"query.memory_budget", bytes(options.memory_budget_bytes),
+       "The memory of all running statements."},
+      {"query.read_cache", bytes(options.read_cache_bytes), "The largest size of the read cache."},
+      {"query.slow_threshold", time(options.slow_statement), "A slower statement is logged."},
+      {"sharding.num_shards", absl::StrCat(options.num_shards), "The number of shards."},
+      {"storage.cache_size", absl::StrCat(options.adjacency_cache_lists),
+       "The adjacency lists that are cached."},
+      {"storage.min_free", bytes(options.min_free_bytes),
+       "Writes are refused with less free space on the disk."},
+      {"storage.node_cache", bytes(options.node_cache_bytes), "The size of the cache of nodes."}};
+}
+
 }  // namespace
 
 cypher::ServerInfo DescribeServer(const control::Context& context, std::string current_user) {
@@ -36,6 +53,10 @@ cypher::ServerInfo DescribeServer(const control::Context& context, std::string c
   for (const v1::User& user : context.host.Meta().users().users()) {
     server.users.push_back({user.name(), RoleText(user.role())});
   }
+  for (const PeerSpec& peer : context.options.peers) {
+    if (!peer.removed) server.members.push_back({peer.name, peer.client_address});
+  }
+  server.settings = SettingsOf(context.options);
   server.current_user = std::move(current_user);
   return server;
 }

@@ -166,6 +166,7 @@ class WorkerSchema final : public cypher::SchemaCommands {
   WorkerSchema(Statement& statement, SchemaCommands& inner)
       : statement_(statement), inner_(inner) {}
 
+  void NameNextChange(absl::string_view name) override { inner_.NameNextChange(name); }
   AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await BeginChange());
     co_return co_await inner_.Create(std::move(definition), if_not_exists);

@@ -132,8 +132,8 @@ Result OfElement(absl::string_view function, const Column& elements, size_t rows
       return TextWord(name.data(), name.size());
     });
   }
-  if (function != "startnode" && function != "endnode") return {};
-  const image::Side side = function == "startnode" ? image::kStart : image::kEnd;
+  if (function != "startNode" && function != "endNode") return {};
+  const image::Side side = function == "startNode" ? image::kStart : image::kEnd;
   return MapElements(Column::Type::kNode, elements, rows,
                      [&](Number number) { return table.NodeOf(number, side); });
 }

@@ -212,7 +212,8 @@ class KernelEvaluator {
         if (values[i].is_string() && !CountCopy(context_.eval(), values[i]).ok()) return {};
       }
       if (has_null && !function.takes_null) continue;
-      absl::StatusOr<Datum> result = function.body(context_.eval(), values.data(), values.size());
+      absl::StatusOr<Datum> result =
+          CallFunction(function, context_.eval(), values.data(), values.size());
       if (!result.ok() || result->MemoryBytes() > kCallResultBytesMax) return {};
       out.datums[row] = *std::move(result);
     }

@@ -401,9 +401,9 @@ std::unique_ptr<Aggregator> NewPlain(absl::string_view name) {
   if (name == "avg") return std::make_unique<Sum>(Total::Result::kAverage);
   if (name == "min" || name == "max") return std::make_unique<Extremes>(Extreme(name == "max"));
   if (name == "collect") return Each(Collect());
-  if (name == "stdev" || name == "stdevp") return Each(Deviation(name == "stdev"));
-  if (name == "percentilecont") return Each(Percentile(false));
-  if (name == "percentiledisc") return Each(Percentile(true));
+  if (name == "stDev" || name == "stDevP") return Each(Deviation(name == "stDev"));
+  if (name == "percentileCont") return Each(Percentile(false));
+  if (name == "percentileDisc") return Each(Percentile(true));
   GRAPHDB_CHECK(false) << "no aggregator " << std::string(name);
   __builtin_unreachable();
 }

@@ -286,59 +286,6 @@ class Union : public Operator {
   size_t child_ = 0;
 };
 
-class Call : public Operator {
- public:
-  Call(ExecutionContext& context, const CallNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)) {}
-
-  txn::AsyncOr<bool> Next(Batch* out) override {
-    out->Reset(plan_.width);
-    while (out->empty()) {
-      Batch rows;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input_->Next(&rows));
-      if (!more) co_return false;
-      std::vector<DatumList> arguments(rows.rows());
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(
-          context_, rows.rows(), [&](size_t i) { return Arguments(rows.row(i), arguments[i]); }));
-      for (size_t i = 0; i < rows.rows(); ++i) {
-        GRAPHDB_CO_RETURN_IF_ERROR(Emit(rows.row(i), arguments[i], out));
-      }
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(rows.rows()));
-    }
-    co_return true;
-  }
-
- private:
-  absl::Status Arguments(Datum* row, DatumList& arguments) {
-    arguments.clear();
-    for (const ExprPtr& expr : plan_.call->arguments) {
-      GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr, row, context_.eval()));
-      arguments.push_back(std::move(value));
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status Emit(const Datum* row, const DatumList& arguments, Batch* out) {
-    GRAPHDB_ASSIGN_OR_RETURN(const std::vector<DatumList> results,
-                             plan_.procedure->Call(arguments));
-    // A procedure that yields nothing is called for its effect: rows go on.
-    if (plan_.procedure->results().empty()) {
-      out->Add(row);
-      return absl::OkStatus();
-    }
-    for (const DatumList& result : results) {
-      Datum* made = out->Add(row);
-      for (const CallClause::Yield& yield : plan_.call->yields) {
-        made[yield.slot] = result[static_cast<size_t>(yield.field_index)];
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  const CallNode& plan_;
-  const std::unique_ptr<Operator> input_;
-};
-
 }  // namespace
 
 std::unique_ptr<Operator> ApplyNode::Open(ExecutionContext& context) const {
@@ -356,11 +303,5 @@ std::unique_ptr<Operator> UnionNode::Open(ExecutionContext& context) const {
   return std::make_unique<Union>(context, *this);
 }
 std::string UnionNode::Describe() const { return "Union"; }
-
-std::unique_ptr<Operator> CallNode::Open(ExecutionContext& context) const {
-  if (procedure == nullptr) return OpenAwaitIndexes(context, *this);
-  return std::make_unique<Call>(context, *this);
-}
-std::string CallNode::Describe() const { return absl::StrCat("Call ", call->procedure); }
 
 }  // namespace graphdb::cypher

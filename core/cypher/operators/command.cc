@@ -5,11 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/time/civil_time.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
+#include "core/cypher/lexer.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/server_rows.h"
 
@@ -18,18 +18,16 @@ namespace {
 
 using Kind = CommandClause::Kind;
 
-std::string Quoted(absl::string_view name) {
-  return absl::StrCat("`", absl::StrReplaceAll(name, {{"`", "``"}}), "`");
-}
-
 Datum CreateStatement(const graph::IndexDefinition& index) {
   if (index.properties.empty()) return Datum();
   std::vector<std::string> properties;
-  for (const std::string& name : index.properties) properties.push_back("n." + Quoted(name));
+  for (const std::string& name : index.properties)
+    properties.push_back("n." + QuoteIdentifier(name));
   return Datum::String(absl::StrCat(
-      index.unique ? "CREATE CONSTRAINT " : "CREATE RANGE INDEX ", Quoted(index.name), " FOR (n",
-      index.label.empty() ? "" : ":" + Quoted(index.label), index.unique ? ") REQUIRE (" : ") ON (",
-      absl::StrJoin(properties, ", "), index.unique ? ") IS UNIQUE" : ")"));
+      index.unique ? "CREATE CONSTRAINT " : "CREATE RANGE INDEX ", QuoteIdentifier(index.name),
+      " FOR (n", index.label.empty() ? "" : ":" + QuoteIdentifier(index.label),
+      index.unique ? ") REQUIRE (" : ") ON (", absl::StrJoin(properties, ", "),
+      index.unique ? ") IS UNIQUE" : ")"));
 }
 
 Datum ListOrNull(const std::vector<std::string>& names) {
@@ -77,8 +75,8 @@ class Command : public Operator {
     DatumList scratch(rows_.width());
     for (const ExprPtr& expr : command_.arguments) {
       GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(*expr, scratch.data(), context_.eval()));
-      for (const Datum& item :
-           value.is_list() && command_.on_transactions() ? value.list() : DatumList{value}) {
+      const bool several = command_.on_transactions() || command_.kind == Kind::kShowSettings;
+      for (const Datum& item : value.is_list() && several ? value.list() : DatumList{value}) {
         if (!item.is_string() || item.string().empty()) {
           return RuntimeError(
               "TypeError", "InvalidArgumentType",
@@ -116,8 +114,10 @@ class Command : public Operator {
         return DatabaseRows(*server, kDefaultDatabase);
       case Kind::kShowProcedures:
         return ProcedureRows();
-      case Kind::kShowFunctions:  // none is user-defined
-        return command_.type.empty() ? FunctionRows() : std::vector<DatumMap>();
+      case Kind::kShowFunctions:
+        return FunctionRows(command_.type != "USER DEFINED", command_.type != "BUILT IN");
+      case Kind::kShowSettings:
+        return SettingRows(*server, command_.arguments.empty() ? nullptr : &names_);
       default:
         return UserRows(*server, command_.kind == Kind::kShowCurrentUser);
     }
@@ -168,18 +168,23 @@ class Command : public Operator {
     const Datum node = Datum::String("NODE");
     const Datum labels = ListOrNull({index.label});
     const Datum properties = ListOrNull(index.properties);
+    const Datum provider =
+        Datum::String(index.properties.empty() ? "token-lookup-1.0" : "range-1.0");
+    const Datum options =
+        Datum::Map({{"indexConfig", Datum::Map({})}, {"indexProvider", provider}});
     if (command_.kind == Kind::kShowConstraints) {
-      if (!index.unique) return;
+      if (!index.unique || !command_.type.empty()) return;  // the other types do not exist
       static constexpr const char* kKeyStates[] = {"ONLINE", "POPULATING", "UNAVAILABLE"};
       return Add({Number(info.id), name, Datum::String("UNIQUENESS"), node, labels, properties,
                   name, CreateStatement(index),
-                  Datum::String(kKeyStates[static_cast<size_t>(info.keys)])});
+                  Datum::String(kKeyStates[static_cast<size_t>(info.keys)]), Datum(), options});
     }
     const std::string type = index.properties.empty() ? "LOOKUP" : "RANGE";
     if (!command_.type.empty() && command_.type != type) return;
     Add({Number(info.id), name, Datum::String(info.online ? "ONLINE" : "POPULATING"),
          Datum::Float(info.populated_percent), Datum::String(type), node, labels, properties,
-         index.unique ? name : Datum(), CreateStatement(index)});
+         index.unique ? name : Datum(), CreateStatement(index), provider, Datum(), Datum(), Datum(),
+         options, Datum::String("")});
   }
 
   Task<absl::Status> ShowTransactions() {
@@ -231,7 +236,8 @@ std::string CommandNode::Describe() const {
                                                  "ShowTransactions", "TerminateTransactions",
                                                  "ShowDatabases",    "ShowDefaultDatabase",
                                                  "ShowUsers",        "ShowCurrentUser",
-                                                 "ShowProcedures",   "ShowFunctions"};
+                                                 "ShowProcedures",   "ShowFunctions",
+                                                 "ShowSettings"};
   const absl::string_view object = command->constraint ? "Constraint" : "Index";
   return absl::StrCat(kNames[static_cast<size_t>(command->kind)], command->writes() ? object : "");
 }

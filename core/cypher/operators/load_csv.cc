@@ -13,6 +13,7 @@
 #include "core/base/units_row.h"
 #include "core/base/utf8.h"
 #include "core/cypher/error.h"
+#include "core/cypher/import_location.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/writer.h"
 #include "core/env/csv_files.h"
@@ -21,24 +22,6 @@ namespace graphdb::cypher {
 namespace {
 
 constexpr size_t kBatchBytesMax = 4u << 20;
-
-// The path of file:///path, with its percent escapes decoded; unset for any other URL.
-std::optional<std::string> PathOf(absl::string_view url) {
-  constexpr absl::string_view kScheme = "file:";
-  if (!absl::StartsWithIgnoreCase(url, kScheme)) return std::nullopt;
-  url.remove_prefix(kScheme.size());
-  url.remove_prefix(std::min(url.find_first_not_of('/'), url.size()));
-  const auto is_hex = [url](size_t i) {
-    return i < url.size() && absl::ascii_isxdigit(static_cast<unsigned char>(url[i]));
-  };
-  std::string path;
-  for (size_t i = 0; i < url.size(); ++i) {
-    const bool escape = url[i] == '%' && is_hex(i + 1) && is_hex(i + 2);
-    path += escape ? absl::HexStringToBytes(url.substr(i + 1, 2)) : std::string(1, url[i]);
-    if (escape) i += 2;
-  }
-  return path;
-}
 
 struct Warning {
   absl::string_view code;
@@ -118,12 +101,9 @@ class LoadCsv : public Operator {
 
   absl::Status Open(const Datum& url) {
     env::CsvFiles* const files = context_.options().csv_files;
-    if (files == nullptr)
-      return Failure("LOAD CSV is disabled; set query.import_dir on the server");
-    const std::optional<std::string> path = url.is_string() ? PathOf(url.string()) : std::nullopt;
-    if (!path.has_value()) {
-      return Failure("LOAD CSV reads only files in query.import_dir, named as 'file:///NAME'");
-    }
+    const absl::StatusOr<std::string> path =
+        ImportLocation("LOAD CSV", url, files, /*scheme_optional=*/false);
+    if (!path.ok()) return Failure(path.status().message());
     auto file = files->Open(*path, {load_.delimiter, load_.has_headers});
     if (!file.ok()) return Failure(file.status().message());
     file_ = *std::move(file);

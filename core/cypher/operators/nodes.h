@@ -196,11 +196,35 @@ struct ShortestPathNode : VarExpandNode {
     const Expr* quantifier = nullptr;
     bool of_nodes = false;
   };
-  bool all = false;
-  bool exhaustive = false;  // tries the trails of each length in turn, without a search first
+  bool all = false;  // `count` is of lengths, and all paths of these are given
+  uint64_t count = 1;
+  bool finds_cycles = false;    // if both ends are the same node
+  bool search_answers = false;  // no path is needed but those that the search from both ends finds
+  bool exhaustive = false;      // tries the trails of each length in turn, without a search first
   int path_slot = kNoSlot;
   int argument = 0;
   std::vector<StepTest> tests;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// A quantified path. The second child matches its pattern once, from one of its ends.
+struct RepeatNode : PlanNode {
+  const RelationshipPattern* hop = nullptr;
+  int argument = 0;
+  int from_slot = 0;
+  int to_slot = 0;
+  graph::Direction direction = graph::Direction::kBoth;  // these two are only shown
+  std::vector<std::string> types;
+  bool into = false;
+  bool reversed = false;  // walked from the right end of the pattern
+  std::vector<int> unlike;
+  GRAPHDB_PLAN_NODE_METHODS;
+};
+
+// For each input row, those matches of the second child that the path's selector chooses.
+struct SelectPathsNode : PlanNode {
+  const PathPattern* path = nullptr;
+  int argument = 0;
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -353,7 +377,7 @@ struct UnionNode : PlanNode {
 };
 
 struct CallNode : PlanNode {
-  const Procedure* procedure = nullptr;  // null: a built-in one that waits for indexes
+  const Procedure* procedure = nullptr;  // null: a built-in one
   const CallClause* call = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
 };
@@ -366,7 +390,6 @@ struct SubqueryNode : PlanNode {
   std::vector<std::pair<size_t, int>> outputs;
   bool optional = false;
   bool writes = false;
-  bool of_graph = false;  // as BuiltinProcedure::of_graph
   const InTransactions* batches = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)

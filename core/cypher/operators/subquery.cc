@@ -165,10 +165,7 @@ SubqueryRun::SubqueryRun(ExecutionContext& context, const SubqueryNode& plan, co
 
 txn::AsyncOr<bool> SubqueryRun::AddNext(Batch* out) {
   Batch rows;
-  bool more = !plan_.of_graph || !context_.options().on_system_database;
-  if (more) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await inner_->Next(&rows));
-  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await inner_->Next(&rows));
   if (!more && !found_ && (plan_.outputs.empty() || plan_.optional)) out->Add(outer_.row(0));
   for (size_t i = 0; more && !plan_.outputs.empty() && i < rows.rows(); ++i) {
     found_ = true;

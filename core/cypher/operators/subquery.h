@@ -31,7 +31,5 @@ class SubqueryRun {
 
 // The operator of CALL { } IN TRANSACTIONS (in_transactions.cc).
 std::unique_ptr<Operator> OpenInTransactions(ExecutionContext& context, const SubqueryNode& plan);
-// The operator of db.awaitIndex and db.awaitIndexes (await_indexes.cc).
-std::unique_ptr<Operator> OpenAwaitIndexes(ExecutionContext& context, const CallNode& plan);
 
 }  // namespace graphdb::cypher

@@ -385,6 +385,10 @@ class Merge : public EagerOperator {
     AppendExprs(plan_.merge->path, exprs);
     for (const Expr* expr : exprs) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await writer.Value(*expr, row));
+      if (!value.is_map()) {
+        GRAPHDB_CO_RETURN_IF_ERROR(WithOffset(DynamicNames(value).status(), expr->begin));
+        continue;
+      }
       for (const auto& [key, item] : value.map()) {
         if (!item.is_null()) continue;
         co_return RuntimeError("SemanticError", "MergeReadOwnWrites",

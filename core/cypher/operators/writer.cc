@@ -28,15 +28,18 @@ absl::StatusOr<graph::Value> Storable(const std::string& key, const Datum& value
 void AppendExprs(const std::vector<SetItem>& items, std::vector<const Expr*>& to) {
   for (const SetItem& item : items) {
     to.push_back(item.target.get());
+    if (item.key != nullptr) to.push_back(item.key.get());
     if (item.value != nullptr) to.push_back(item.value.get());
   }
 }
 
 void AppendExprs(const PathPattern& path, std::vector<const Expr*>& to) {
   for (const NodePattern& node : path.nodes) {
+    if (node.dynamic_labels != nullptr) to.push_back(node.dynamic_labels.get());
     if (node.properties != nullptr) to.push_back(node.properties.get());
   }
   for (const RelationshipPattern& relationship : path.relationships) {
+    if (relationship.dynamic_type != nullptr) to.push_back(relationship.dynamic_type.get());
     if (relationship.properties != nullptr) to.push_back(relationship.properties.get());
   }
 }
@@ -95,6 +98,21 @@ txn::AsyncOr<graph::PropertyMap> Writer::Properties(const Expr* expr, Datum* row
   co_return properties;
 }
 
+txn::AsyncOr<std::vector<std::string>> Writer::Names(const Expr& expr, Datum* row) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await Value(expr, row));
+  absl::StatusOr<std::vector<std::string>> names = DynamicNames(value);
+  if (!names.ok()) co_return WithOffset(names.status(), expr.begin);
+  co_return names;
+}
+
+txn::AsyncOr<std::string> Writer::OneName(const Expr& expr, Datum* row) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> names, co_await Names(expr, row));
+  if (names.size() == 1) co_return std::move(names[0]);
+  co_return RuntimeError("ArgumentError", "InvalidArgumentValue",
+                         absl::StrCat("expected one name, but there are ", names.size()),
+                         expr.begin);
+}
+
 Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row) {
   if (row[pattern.slot].is_node()) co_return absl::OkStatus();
   if (pattern.bound) {
@@ -102,7 +120,10 @@ Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row) {
                            "a relationship can't be created: this node is null", pattern.begin);
   }
   graph::Node node;
-  node.labels = pattern.labels;
+  if (pattern.dynamic_labels != nullptr) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(node.labels, co_await Names(*pattern.dynamic_labels, row));
+  }
+  node.labels.insert(node.labels.end(), pattern.labels.begin(), pattern.labels.end());
   std::sort(node.labels.begin(), node.labels.end());
   node.labels.erase(std::unique(node.labels.begin(), node.labels.end()), node.labels.end());
   GRAPHDB_CO_ASSIGN_OR_RETURN(node.properties, co_await Properties(pattern.properties.get(), row));
@@ -120,7 +141,11 @@ Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i,
   if (pattern.direction == PatternDirection::kLeft) std::swap(start, end);
   if (start->deleted || end->deleted) co_return WithOffset(DeletedError("node"), pattern.begin);
   graph::Relationship relationship;
-  relationship.type = pattern.types[0];
+  if (pattern.dynamic_type != nullptr) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(relationship.type, co_await OneName(*pattern.dynamic_type, row));
+  } else {
+    relationship.type = pattern.types[0];
+  }
   relationship.start = start->node.id;
   relationship.end = end->node.id;
   GRAPHDB_CO_ASSIGN_OR_RETURN(relationship.properties,
@@ -211,7 +236,8 @@ txn::AsyncOr<Datum> Writer::RightSide(const SetItem& item, Datum* row) {
                                                  : value.relationship()->relationship.properties));
 }
 
-Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, Datum value) {
+Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, const Datum& value,
+                                  const std::string& key) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum target, co_await Value(*item.target, row));
   if (target.is_null()) co_return absl::OkStatus();
   context_.WantAll(target);
@@ -232,7 +258,7 @@ Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, 
   }
   switch (item.kind) {
     case SetItem::Kind::kProperty:
-      co_return SetProperty(*properties, item.property, value);
+      co_return SetProperty(*properties, key, value);
     case SetItem::Kind::kReplace:
     case SetItem::Kind::kMerge:
       if (value.is_null()) co_return absl::OkStatus();
@@ -240,20 +266,30 @@ Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, 
     case SetItem::Kind::kLabels:
       SetLabels(target.node(), item.labels, remove);
   }
+  if (item.value == nullptr) co_return absl::OkStatus();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> labels, DynamicNames(value));
+  SetLabels(target.node(), labels, remove);
   co_return absl::OkStatus();
 }
 
 Task<absl::Status> Writer::Set(const std::vector<SetItem>& items, bool remove, Datum* row) {
   DatumList values(items.size());
+  std::map<size_t, std::string> keys;  // of the items that compute theirs
   for (size_t first = 0, end = 0; first < items.size(); first = end) {
     for (; end < items.size() && (end == first || !items[end].begins_clause); ++end) {
+      if (items[end].key != nullptr) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(std::string key, co_await OneName(*items[end].key, row));
+        keys[end] = std::move(key);
+      }
       if (items[end].value == nullptr) continue;
       GRAPHDB_CO_ASSIGN_OR_RETURN(values[end], co_await RightSide(items[end], row));
       const size_t bytes = values[end].MemoryBytes();
       if (bytes >= kChargedValueBytesMin) GRAPHDB_CO_RETURN_IF_ERROR(unflushed_.Add(bytes));
     }
     for (size_t i = first; i < end; ++i) {
-      absl::Status status = co_await SetOne(items[i], remove, row, std::move(values[i]));
+      const std::string& key = items[i].key != nullptr ? keys[i] : items[i].property;
+      const Datum value = std::move(values[i]);
+      absl::Status status = co_await SetOne(items[i], remove, row, value, key);
       if (!status.ok()) co_return WithOffset(status, items[i].begin);
     }
   }

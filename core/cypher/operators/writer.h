@@ -38,7 +38,11 @@ class Writer {
   Task<absl::Status> CreateNode(const NodePattern& pattern, Datum* row);
   Task<absl::Status> CreateRelationship(const PathPattern& path, size_t i, Datum* row);
   txn::AsyncOr<graph::PropertyMap> Properties(const Expr* expr, Datum* row);
-  Task<absl::Status> SetOne(const SetItem& item, bool remove, Datum* row, Datum value);
+  Task<absl::Status> SetOne(const SetItem& item, bool remove, Datum* row, const Datum& value,
+                            const std::string& key);
+  // Of dynamic labels, types and keys.
+  txn::AsyncOr<std::vector<std::string>> Names(const Expr& expr, Datum* row);
+  txn::AsyncOr<std::string> OneName(const Expr& expr, Datum* row);
   txn::AsyncOr<Datum> RightSide(const SetItem& item, Datum* row);
   absl::Status SetProperty(graph::PropertyMap& properties, const std::string& key,
                            const Datum& value);

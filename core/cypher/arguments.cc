@@ -1,0 +1,65 @@
+#include "core/cypher/arguments.h"
+
+#include <string>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/error.h"
+
+namespace graphdb::cypher {
+namespace {
+
+Datum DefaultOf(absl::string_view literal) {
+  if (literal == "[]") return Datum::List({});
+  if (literal == "{}") return Datum::Map({});
+  if (literal == "true" || literal == "false") return Datum::Boolean(literal == "true");
+  if (literal[0] == '"') return Datum::String(std::string(literal.substr(1, literal.size() - 2)));
+  if (int64_t integer = 0; absl::SimpleAtoi(literal, &integer)) return Datum::Integer(integer);
+  double number = 0;
+  return absl::SimpleAtod(literal, &number) ? Datum::Float(number) : Datum();
+}
+
+absl::Status WrongKind(const Signature& signature, const Field& field, absl::string_view got) {
+  return RuntimeError("TypeError", "InvalidArgumentType",
+                      absl::StrCat("the argument '", field.name, "' of ", signature.name,
+                                   "() must be of the type ", field.type, ", but is ", got));
+}
+
+absl::Status CheckItems(const Signature& signature, const Field& field, const DatumList& items) {
+  for (size_t i = 0; field.kinds.element != kAnyBits && i < items.size(); ++i) {
+    if ((Bit(items[i].kind()) & field.kinds.element) != 0) continue;
+    return WrongKind(signature, field, absl::StrCat("a list with ", WithArticle(items[i].kind())));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<bool> BindArguments(const Signature& signature, EvalContext& context,
+                                   Datum* values) {
+  bool complete = true;
+  for (size_t i = 0; i < signature.count; ++i) {
+    const Field& field = signature.arguments[i];
+    Datum& value = values[i];
+    if (value.is_null()) {
+      if (!field.default_value.empty()) value = DefaultOf(field.default_value);
+      complete = complete && (field.optional || (field.kinds.mask & kNullBit) != 0);
+      continue;
+    }
+    if ((Bit(value.kind()) & AcceptedKinds(field)) == 0) {
+      return WrongKind(signature, field, WithArticle(value.kind()));
+    }
+    if ((Bit(value.kind()) & field.kinds.mask) == 0) {
+      GRAPHDB_ASSIGN_OR_RETURN(value, AllProperties(context, value));
+    }
+    if (value.is_list()) GRAPHDB_RETURN_IF_ERROR(CheckItems(signature, field, value.list()));
+  }
+  return complete;
+}
+
+absl::Status InvalidArgument(absl::string_view call, absl::string_view why) {
+  return RuntimeError("ArgumentError", "InvalidArgumentValue", absl::StrCat(call, "(): ", why));
+}
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,115 @@
+// The functions that stand for a piece of syntax, and those that have a syntax of their own.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/error.h"
+#include "core/cypher/evaluate.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/unicode_text.h"
+#include "core/cypher/value_type.h"
+
+namespace graphdb::cypher {
+namespace {
+
+using Result = absl::StatusOr<Datum>;
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
+absl::Status AppendNames(const Datum& value, std::vector<std::string>& names) {
+  if (value.is_list()) {
+    for (const Datum& item : value.list()) GRAPHDB_RETURN_IF_ERROR(AppendNames(item, names));
+    return absl::OkStatus();
+  }
+  if (!value.is_string() || value.string().empty()) {
+    return RuntimeError(
+        "TypeError", "InvalidArgumentType",
+        absl::StrCat("a label, type or key must be a string that is not empty, but is ",
+                     value.is_string() ? "''" : WithArticle(value.kind())));
+  }
+  names.push_back(value.string());
+  return absl::OkStatus();
+}
+
+// Sorted.
+absl::StatusOr<std::vector<std::string>> LabelsOrType(EvalContext& context, const Datum& element) {
+  if (element.is_relationship()) return std::vector{element.relationship()->relationship.type};
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum labels, LabelsOf(context, element));
+  return DynamicNames(labels);
+}
+
+template <bool kAll>
+Result HasLabels(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> wanted, DynamicNames(args[1]));
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> own, LabelsOrType(context, args[0]));
+  const auto has = [&own](const std::string& name) {
+    return std::binary_search(own.begin(), own.end(), name);
+  };
+  return Datum::Boolean(kAll ? std::all_of(wanted.begin(), wanted.end(), has)
+                             : std::any_of(wanted.begin(), wanted.end(), has));
+}
+
+Result HasSomeLabel(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> own, LabelsOrType(context, args[0]));
+  return Datum::Boolean(!own.empty());
+}
+
+Result Concatenate(EvalContext& context, const Datum* args, size_t) {
+  if (args[0].kind() == args[1].kind() && (args[0].is_string() || args[0].is_list())) {
+    return Arithmetic(Op::kAdd, args[0], args[1], context);
+  }
+  return RuntimeError(
+      "TypeError", "InvalidArgumentType",
+      absl::StrCat("'||' joins two strings or two lists, not ", WithArticle(args[0].kind()),
+                   " and ", WithArticle(args[1].kind())));
+}
+
+Result IsNormalized(EvalContext&, const Datum* args, size_t) {
+  if (!args[0].is_string()) return Datum();
+  return Datum::Boolean(NormalizeText(args[0].string(), args[1].string()) == args[0].string());
+}
+
+Result TypeName(EvalContext&, const Datum* args, size_t) {
+  return Datum::String(ValueType::Of(args[0]).Text());
+}
+
+constexpr FunctionSpec kSpecs[] = {
+    Bound("Scalar", "valueType(input :: ANY) :: STRING",
+          "The most precise type of a value, such as INTEGER NOT NULL.", TypeName),
+    Bound("", "graphdb.hasAllLabels(element :: NODE | RELATIONSHIP, names :: ANY) :: BOOLEAN", "",
+          HasLabels<true>, kUnlisted),
+    Bound("", "graphdb.hasAnyLabel(element :: NODE | RELATIONSHIP, names :: ANY) :: BOOLEAN", "",
+          HasLabels<false>, kUnlisted),
+    Bound("", "graphdb.hasSomeLabel(element :: NODE | RELATIONSHIP) :: BOOLEAN", "", HasSomeLabel,
+          kUnlisted),
+    Bound("", "graphdb.isNormalized(input :: ANY, form :: STRING) :: BOOLEAN", "", IsNormalized,
+          kUnlisted),
+    {"", "graphdb.concatenate(left :: ANY, right :: ANY) :: STRING | LIST<ANY>", "", Concatenate,
+     kUnlisted},
+    {"Predicate", "all(variable :: ANY, list :: LIST<ANY>) :: BOOLEAN",
+     "all(x IN list WHERE predicate) tells whether the predicate holds for all items.", nullptr},
+    {"Predicate", "any(variable :: ANY, list :: LIST<ANY>) :: BOOLEAN",
+     "any(x IN list WHERE predicate) tells whether the predicate holds for some item.", nullptr},
+    {"Predicate", "none(variable :: ANY, list :: LIST<ANY>) :: BOOLEAN",
+     "none(x IN list WHERE predicate) tells whether the predicate holds for no item.", nullptr},
+    {"Predicate", "single(variable :: ANY, list :: LIST<ANY>) :: BOOLEAN",
+     "single(x IN list WHERE predicate) tells whether the predicate holds for exactly one item.",
+     nullptr},
+    {"List", "reduce(accumulator :: ANY, variable :: ANY) :: ANY",
+     "reduce(sum = 0, x IN list | sum + x) folds a list into one value.", nullptr},
+    {"Scalar", "linenumber() :: INTEGER", "The number of the line that LOAD CSV has read.",
+     nullptr},
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> DynamicNames(const Datum& value) {
+  std::vector<std::string> names;
+  GRAPHDB_RETURN_IF_ERROR(AppendNames(value, names));
+  return names;
+}
+
+absl::Span<const FunctionSpec> SyntaxFunctions() { return kSpecs; }
+
+}  // namespace graphdb::cypher

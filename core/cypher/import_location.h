@@ -1,0 +1,20 @@
+// Where a statement may read a file from.
+//
+// Pure function; thread-safe.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/cypher/datum.h"
+#include "core/env/csv_files.h"
+
+namespace graphdb::cypher {
+
+// The location, as env::CsvFiles takes it, of a file: or http(s): URL. It fails if `files` is null.
+// An error names `reader`, and has no Cypher error.
+absl::StatusOr<std::string> ImportLocation(absl::string_view reader, const Datum& url,
+                                           const env::CsvFiles* files, bool scheme_optional);
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,460 @@
+// apoc.coll: functions of lists. Where APOC leaves an order open, items keep that of their first
+// occurrence.
+#include <algorithm>
+#include <numeric>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/strip.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/compare.h"
+#include "core/cypher/evaluate.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/library/values.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+template <typename Keep>
+DatumList Filtered(const DatumList& items, Keep keep) {
+  DatumList kept;
+  std::copy_if(items.begin(), items.end(), std::back_inserter(kept), std::move(keep));
+  return kept;
+}
+
+DatumList Distinct(const DatumList& items) {
+  ValueSet seen;
+  return Filtered(items, [&seen](const Datum& item) { return seen.Insert(item); });
+}
+
+DatumList Joined(DatumList first, const DatumList& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
+
+DatumList Without(const DatumList& items, const DatumList& others, bool inverted = false) {
+  const ValueSet unwanted(others);
+  return Filtered(items, [&](const Datum& item) { return unwanted.Contains(item) == inverted; });
+}
+
+// Each distinct item, and how often it occurs.
+std::vector<std::pair<Datum, size_t>> Tally(const DatumList& items) {
+  ValueSet seen;
+  std::vector<std::pair<Datum, size_t>> counts;
+  for (const Datum& item : items) {
+    const size_t number = seen.Number(item);
+    if (number == counts.size()) counts.emplace_back(item, 0);
+    ++counts[number].second;
+  }
+  return counts;
+}
+
+bool IsBefore(const Datum& a, const Datum& b) { return OrderCompare(a, b) < 0; }
+
+Result ToSet(EvalContext&, const Datum* args, size_t) {
+  return Datum::List(Distinct(args[0].list()));
+}
+Result UnionAll(EvalContext&, const Datum* args, size_t) {
+  return Datum::List(Joined(ItemsOf(args[0]), ItemsOf(args[1])));
+}
+Result Union(EvalContext&, const Datum* args, size_t) {
+  return Datum::List(Distinct(Joined(ItemsOf(args[0]), ItemsOf(args[1]))));
+}
+Result RemoveAll(EvalContext&, const Datum* args, size_t) {
+  return Datum::List(Without(args[0].list(), ItemsOf(args[1])));
+}
+Result Subtract(EvalContext&, const Datum* args, size_t) {
+  return Datum::List(Distinct(Without(args[0].list(), ItemsOf(args[1]))));
+}
+Result Intersection(EvalContext&, const Datum* args, size_t) {
+  return Datum::List(Distinct(Without(ItemsOf(args[0]), ItemsOf(args[1]), /*inverted=*/true)));
+}
+Result Disjunction(EvalContext&, const Datum* args, size_t) {
+  const DatumList first = ItemsOf(args[0]);
+  const DatumList second = ItemsOf(args[1]);
+  return Datum::List(Distinct(Joined(Without(first, second), Without(second, first))));
+}
+
+template <bool kMean>
+Result Sum(EvalContext&, const Datum* args, size_t) {
+  const DatumList numbers =
+      Filtered(args[0].list(), [](const Datum& item) { return item.is_number(); });
+  if (numbers.empty()) return Datum();
+  double sum = 0;
+  for (const Datum& number : numbers) sum += number.number();
+  return Datum::Float(kMean ? sum / static_cast<double>(numbers.size()) : sum);
+}
+
+Result RunningTotal(EvalContext& context, const Datum* args, size_t) {
+  DatumList totals;
+  Datum total = Datum::Integer(0);
+  for (const Datum& number : args[0].list()) {
+    GRAPHDB_ASSIGN_OR_RETURN(total, Arithmetic(Op::kAdd, total, number, context));
+    totals.push_back(total);
+  }
+  return Datum::List(std::move(totals));
+}
+
+Result SumLongs(EvalContext& context, const Datum* args, size_t count) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum totals, RunningTotal(context, args, count));
+  return totals.list().empty() ? Count(0) : totals.list().back();
+}
+
+template <bool kGreatest>
+Result Extreme(EvalContext&, const Datum* args, size_t) {
+  const DatumList items =
+      Filtered(args[0].list(), [](const Datum& item) { return !item.is_null(); });
+  if (items.empty()) return Datum();
+  return kGreatest ? *std::max_element(items.begin(), items.end(), IsBefore)
+                   : *std::min_element(items.begin(), items.end(), IsBefore);
+}
+
+Result Sort(EvalContext&, const Datum* args, size_t) {
+  DatumList items = ItemsOf(args[0]);
+  std::stable_sort(items.begin(), items.end(), IsBefore);
+  return Datum::List(std::move(items));
+}
+
+// A key that begins with '^' sorts in ascending order. Nulls come last either way.
+Result SortedByKeys(EvalContext& context, const DatumList& items, const DatumList& keys) {
+  GRAPHDB_RETURN_IF_ERROR(AllowItems(context, items.size(), keys.size()));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, items.size() * keys.size() * sizeof(Datum)));
+  std::vector<std::pair<DatumList, Datum>> rows;
+  absl::Status missing;
+  for (const Datum& item : items) {
+    DatumList& values = rows.emplace_back(DatumList(), item).first;
+    for (const Datum& key : keys) {
+      Result value = PropertyOf(item, absl::StripPrefix(key.string(), "^"), context);
+      missing.Update(value.status());  // so that all nodes are fetched at once
+      values.push_back(std::move(value).value_or(Datum()));
+    }
+  }
+  GRAPHDB_RETURN_IF_ERROR(missing);
+  std::stable_sort(rows.begin(), rows.end(), [&keys](const auto& a, const auto& b) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const int order = OrderCompare(a.first[i], b.first[i]);
+      const bool ascending =
+          keys[i].string()[0] == '^' || a.first[i].is_null() || b.first[i].is_null();
+      if (order != 0) return (order < 0) == ascending;
+    }
+    return false;
+  });
+  DatumList sorted;
+  sorted.reserve(rows.size());
+  for (auto& [values, item] : rows) sorted.push_back(std::move(item));
+  return Datum::List(std::move(sorted));
+}
+
+Result SortByKey(EvalContext& context, const Datum* args, size_t) {
+  return SortedByKeys(context, ItemsOf(args[0]), {args[1]});
+}
+
+Result SortMulti(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum sorted,
+                           SortedByKeys(context, args[0].list(), args[1].list()));
+  const auto size = static_cast<int64_t>(sorted.list().size());
+  const int64_t skip = std::clamp<int64_t>(args[3].integer(), 0, size);
+  const int64_t limit =
+      args[2].integer() < 0 ? size - skip : std::min(args[2].integer(), size - skip);
+  return Datum::List(DatumList(sorted.list().begin() + skip, sorted.list().begin() + skip + limit));
+}
+
+size_t PlaceOf(const DatumList& items, const Datum& value) {
+  const auto same = [&value](const Datum& item) { return Equals(item, value) == Ternary::kTrue; };
+  return static_cast<size_t>(std::find_if(items.begin(), items.end(), same) - items.begin());
+}
+
+Result IndexOf(EvalContext&, const Datum* args, size_t) {
+  const DatumList items = ItemsOf(args[0]);
+  const size_t place = PlaceOf(items, args[1]);
+  return place == items.size() ? Datum::Integer(-1) : Count(place);
+}
+
+Result Contains(EvalContext&, const Datum* args, size_t) {
+  return Datum::Boolean(args[0].is_list() &&
+                        PlaceOf(args[0].list(), args[1]) < args[0].list().size());
+}
+
+Result ContainsAll(EvalContext&, const Datum* args, size_t) {
+  return Datum::Boolean(!ItemsOf(args[0]).empty() && args[1].is_list() &&
+                        Without(args[1].list(), args[0].list()).empty());
+}
+
+template <bool kDifferent>
+Result AreDifferent(EvalContext&, const Datum* args, size_t) {
+  return Datum::Boolean((ValueSet(args[0].list()).size() == args[0].list().size()) == kDifferent);
+}
+
+Result IsEqualCollection(EvalContext& context, const Datum* args, size_t count) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum first, Sort(context, args, count));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum second, Sort(context, args + 1, count));
+  return Datum::Boolean(OrderCompare(first, second) == 0);
+}
+
+Result Occurrences(EvalContext&, const Datum* args, size_t) {
+  return Count(Without(ItemsOf(args[0]), {args[1]}, /*inverted=*/true).size());
+}
+
+Result Duplicates(EvalContext&, const Datum* args, size_t) {
+  DatumList repeated;
+  for (const auto& [item, count] : Tally(args[0].list())) {
+    if (count > 1) repeated.push_back(item);
+  }
+  return Datum::List(std::move(repeated));
+}
+
+template <size_t kLeast>
+Result Frequencies(EvalContext&, const Datum* args, size_t) {
+  DatumList entries;
+  for (const auto& [item, count] : Tally(args[0].list())) {
+    if (count >= kLeast) entries.push_back(Datum::Map({{"item", item}, {"count", Count(count)}}));
+  }
+  return Datum::List(std::move(entries));
+}
+
+Result FrequenciesAsMap(EvalContext&, const Datum* args, size_t) {
+  DatumMap counts;
+  for (const auto& [item, count] : Tally(args[0].list())) counts[PlainText(item)] = Count(count);
+  return Datum::Map(std::move(counts));
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
+void AppendFlat(const DatumList& items, uint32_t levels, DatumList& flat) {
+  for (const Datum& item : items) {
+    if (item.is_list() && levels > 0) {
+      AppendFlat(item.list(), levels - 1, flat);
+    } else {
+      flat.push_back(item);
+    }
+  }
+}
+
+Result Flatten(EvalContext&, const Datum* args, size_t) {
+  DatumList flat;
+  AppendFlat(ItemsOf(args[0]), args[1].boolean() ? UINT32_MAX : 1, flat);
+  return Datum::List(std::move(flat));
+}
+
+// Replaces `removed` items from the index in args[1] on. An index outside the list changes nothing.
+Datum Spliced(const Datum* args, int64_t removed, const DatumList& added) {
+  DatumList items = args[0].list();
+  const auto size = static_cast<int64_t>(items.size());
+  const int64_t at = args[1].integer();
+  if (at < 0 || removed < 0 || at > size || (removed > 0 && at == size)) return args[0];
+  const auto rest =
+      items.erase(items.begin() + at, items.begin() + at + std::min(removed, size - at));
+  items.insert(rest, added.begin(), added.end());
+  return Datum::List(std::move(items));
+}
+
+Result Insert(EvalContext&, const Datum* args, size_t) {
+  return args[2].is_null() ? args[0] : Spliced(args, 0, {args[2]});
+}
+Result InsertAll(EvalContext&, const Datum* args, size_t) {
+  return Spliced(args, 0, ItemsOf(args[2]));
+}
+Result Set(EvalContext&, const Datum* args, size_t) {
+  return args[2].is_null() ? args[0] : Spliced(args, 1, {args[2]});
+}
+Result Remove(EvalContext&, const Datum* args, size_t) {
+  return Spliced(args, args[2].integer(), {});
+}
+
+Datum Zipped(const DatumList& first, size_t count, const DatumList& second, size_t offset) {
+  DatumList pairs;
+  for (size_t i = 0; i < count; ++i) {
+    pairs.push_back(
+        Datum::List({first[i], i + offset < second.size() ? second[i + offset] : Datum()}));
+  }
+  return Datum::List(std::move(pairs));
+}
+
+Result Zip(EvalContext&, const Datum* args, size_t) {
+  return Zipped(args[0].list(), args[0].list().size(), args[1].list(), 0);
+}
+template <size_t kLeftOut>
+Result Pairs(EvalContext&, const Datum* args, size_t) {
+  const DatumList& items = args[0].list();
+  return Zipped(items, items.size() - std::min(items.size(), kLeftOut), items, 1);
+}
+
+Result Partition(EvalContext&, const Datum* args, size_t) {
+  if (args[1].integer() < 1)
+    return InvalidArgument("apoc.coll.partition", "the size must be at least 1");
+  DatumList parts;
+  for (auto at = args[0].list().begin(), end = args[0].list().end(); at != end;) {
+    const auto first = std::exchange(at, at + std::min<int64_t>(args[1].integer(), end - at));
+    parts.push_back(Datum::List(DatumList(first, at)));
+  }
+  return Datum::List(std::move(parts));
+}
+
+Result DropDuplicateNeighbors(EvalContext&, const Datum* args, size_t) {
+  DatumList items = args[0].list();
+  const auto same = [](const Datum& a, const Datum& b) { return OrderCompare(a, b) == 0; };
+  items.erase(std::unique(items.begin(), items.end(), same), items.end());
+  return Datum::List(std::move(items));
+}
+
+Result Fill(EvalContext& context, const Datum* args, size_t) {
+  const auto count = static_cast<size_t>(std::max<int64_t>(args[1].integer(), 0));
+  GRAPHDB_RETURN_IF_ERROR(AllowItems(context, count));
+  return Datum::List(DatumList(count, args[0]));
+}
+
+Result Combinations(EvalContext& context, const Datum* args, size_t) {
+  const DatumList& items = args[0].list();
+  const int64_t most = std::min(args[2].integer() < 0 ? args[1].integer() : args[2].integer(),
+                                static_cast<int64_t>(items.size()));
+  DatumList all;
+  size_t total = 0;
+  for (int64_t size = std::max<int64_t>(args[1].integer(), 1); size <= most; ++size) {
+    std::vector<size_t> places(static_cast<size_t>(size));
+    std::iota(places.begin(), places.end(), 0);
+    while (places.back() < items.size()) {
+      GRAPHDB_RETURN_IF_ERROR(AllowItems(context, total += places.size()));
+      DatumList chosen;
+      chosen.reserve(places.size());
+      for (const size_t place : places) chosen.push_back(items[place]);
+      all.push_back(Datum::List(std::move(chosen)));
+      size_t i = 0;
+      for (; i + 1 < places.size() && places[i] + 1 == places[i + 1]; ++i) places[i] = i;
+      ++places[i];
+    }
+  }
+  return Datum::List(std::move(all));
+}
+
+Result Sample(EvalContext& context, DatumList items, size_t count, bool repeats) {
+  if (!repeats || items.empty()) count = std::min(count, items.size());
+  GRAPHDB_RETURN_IF_ERROR(AllowItems(context, count));
+  DatumList chosen;
+  while (chosen.size() < count) {
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t drawn, Draw(context));
+    Datum& item = items[drawn % items.size()];
+    chosen.push_back(item);
+    if (repeats) continue;
+    item = items.back();
+    items.pop_back();
+  }
+  return Datum::List(std::move(chosen));
+}
+
+Result Shuffle(EvalContext& context, const Datum* args, size_t) {
+  return Sample(context, args[0].list(), SIZE_MAX, false);
+}
+Result RandomItems(EvalContext& context, const Datum* args, size_t) {
+  return Sample(context, args[0].list(),
+                static_cast<size_t>(std::max<int64_t>(args[1].integer(), 0)), args[2].boolean());
+}
+Result RandomItem(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t drawn, Draw(context));
+  return args[0].list().empty() ? Datum() : args[0].list()[drawn % args[0].list().size()];
+}
+
+constexpr FunctionSpec kSpecs[] = {
+    Apoc("apoc.coll.avg(coll :: LIST<INTEGER | FLOAT | NULL>) :: FLOAT",
+         "The mean of the numbers, or null if there are none.", Sum<true>),
+    Apoc("apoc.coll.combinations(coll :: LIST<ANY>, minSelect :: INTEGER, maxSelect = -1 :: "
+         "INTEGER) :: LIST<ANY>",
+         "All ways to choose between minSelect and maxSelect items.", Combinations),
+    Apoc("apoc.coll.contains(coll :: LIST<ANY> | NULL, value :: ANY) :: BOOLEAN",
+         "Whether the list has the value.", Contains),
+    Apoc("apoc.coll.containsAll(coll1 :: LIST<ANY> | NULL, coll2 :: LIST<ANY> | NULL) :: BOOLEAN",
+         "Whether the first list is not empty and has all items of the second.", ContainsAll),
+    Apoc("apoc.coll.containsDuplicates(coll :: LIST<ANY>) :: BOOLEAN",
+         "Whether some item occurs twice.", AreDifferent<false>),
+    Apoc("apoc.coll.different(coll :: LIST<ANY>) :: BOOLEAN", "Whether no item occurs twice.",
+         AreDifferent<true>),
+    Apoc("apoc.coll.disjunction(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
+         "The distinct items that are in exactly one of the lists.", Disjunction),
+    Apoc("apoc.coll.dropDuplicateNeighbors(list :: LIST<ANY>) :: LIST<ANY>",
+         "Removes each item that is the same as the one before it.", DropDuplicateNeighbors),
+    Apoc("apoc.coll.duplicates(coll :: LIST<ANY>) :: LIST<ANY>",
+         "The items that occur more than once.", Duplicates),
+    Apoc("apoc.coll.duplicatesWithCount(coll :: LIST<ANY>) :: LIST<ANY>",
+         "A map with the keys item and count for each item that occurs more than once.",
+         Frequencies<2>),
+    Apoc("apoc.coll.fill(items :: ANY, count :: INTEGER) :: LIST<ANY>",
+         "A list that has one value count times.", Fill),
+    Apoc("apoc.coll.flatten(coll :: LIST<ANY> | NULL, recursive = false :: BOOLEAN) :: LIST<ANY>",
+         "Replaces inner lists by their items, for one level or for all.", Flatten),
+    Apoc("apoc.coll.frequencies(coll :: LIST<ANY>) :: LIST<ANY>",
+         "A map with the keys item and count for each distinct item.", Frequencies<1>),
+    Apoc("apoc.coll.frequenciesAsMap(coll :: LIST<ANY>) :: MAP",
+         "How often each item occurs, by its text.", FrequenciesAsMap),
+    Apoc("apoc.coll.indexOf(coll :: LIST<ANY> | NULL, value :: ANY) :: INTEGER",
+         "The position of the first item that equals the value, or -1.", IndexOf),
+    Apoc("apoc.coll.insert(coll :: LIST<ANY>, index :: INTEGER, value :: ANY) :: LIST<ANY>",
+         "The list with a value inserted at a position.", Insert),
+    Apoc("apoc.coll.insertAll(coll :: LIST<ANY>, index :: INTEGER, values :: LIST<ANY> | NULL) :: "
+         "LIST<ANY>",
+         "The list with several values inserted at a position.", InsertAll),
+    Apoc(
+        "apoc.coll.intersection(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
+        "The distinct items that are in both lists.", Intersection),
+    Apoc("apoc.coll.isEqualCollection(coll :: LIST<ANY>, values :: LIST<ANY>) :: BOOLEAN",
+         "Whether both lists have the same items equally often, in any order.", IsEqualCollection),
+    Apoc("apoc.coll.max(values :: LIST<ANY>) :: ANY", "The greatest item that is not null.",
+         Extreme<true>),
+    Apoc("apoc.coll.min(values :: LIST<ANY>) :: ANY", "The least item that is not null.",
+         Extreme<false>),
+    Apoc("apoc.coll.occurrences(coll :: LIST<ANY> | NULL, item :: ANY) :: INTEGER",
+         "How often the list has the item.", Occurrences),
+    Apoc("apoc.coll.pairs(list :: LIST<ANY>) :: LIST<ANY>",
+         "Each item paired with the next one, and the last with null.", Pairs<0>),
+    Apoc("apoc.coll.pairsMin(list :: LIST<ANY>) :: LIST<ANY>",
+         "Each item but the last paired with the next one.", Pairs<1>),
+    Apoc("apoc.coll.partition(coll :: LIST<ANY>, batchSize :: INTEGER) :: LIST<ANY>",
+         "The list cut into lists of batchSize items.", Partition),
+    Apoc("apoc.coll.randomItem(coll :: LIST<ANY>) :: ANY", "An item chosen at random.", RandomItem,
+         kRandom | kShares),
+    Apoc("apoc.coll.randomItems(coll :: LIST<ANY>, itemCount :: INTEGER, allowRepick = false :: "
+         "BOOLEAN) :: LIST<ANY>",
+         "Several items chosen at random.", RandomItems, kRandom),
+    Apoc(
+        "apoc.coll.remove(coll :: LIST<ANY>, index :: INTEGER, length = 1 :: INTEGER) :: LIST<ANY>",
+        "The list without some items from a position on.", Remove),
+    Apoc("apoc.coll.removeAll(list1 :: LIST<ANY>, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
+         "The items of the first list that are not in the second, with their repetitions.",
+         RemoveAll),
+    Apoc("apoc.coll.runningTotal(list :: LIST<INTEGER | FLOAT>) :: LIST<ANY>",
+         "For each number, the sum up to it.", RunningTotal),
+    Apoc("apoc.coll.set(coll :: LIST<ANY>, index :: INTEGER, value :: ANY) :: LIST<ANY>",
+         "The list with another value at a position.", Set),
+    Apoc("apoc.coll.shuffle(coll :: LIST<ANY>) :: LIST<ANY>", "The items in a random order.",
+         Shuffle, kRandom),
+    Apoc("apoc.coll.sort(coll :: LIST<ANY> | NULL) :: LIST<ANY>",
+         "The items in the order of ORDER BY.", Sort),
+    Apoc("apoc.coll.sortMaps(list :: LIST<MAP | NODE | RELATIONSHIP> | NULL, prop :: STRING) :: "
+         "LIST<ANY>",
+         "Sorts maps by a key, in descending order unless ^ precedes the key.", SortByKey),
+    Apoc("apoc.coll.sortMulti(coll :: LIST<MAP | NODE | RELATIONSHIP>, orderFields = [] :: "
+         "LIST<STRING>, limit = -1 :: INTEGER, skip = 0 :: INTEGER) :: LIST<ANY>",
+         "As apoc.coll.sortMaps(), by several keys.", SortMulti),
+    Apoc("apoc.coll.sortNodes(coll :: LIST<NODE> | NULL, prop :: STRING) :: LIST<ANY>",
+         "Sorts nodes by a property, in descending order unless ^ precedes its name.", SortByKey),
+    Apoc("apoc.coll.subtract(list1 :: LIST<ANY>, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
+         "The distinct items of the first list that are not in the second.", Subtract),
+    Apoc("apoc.coll.sum(coll :: LIST<INTEGER | FLOAT | NULL>) :: FLOAT",
+         "The sum of the numbers, or null if there are none.", Sum<false>),
+    Apoc("apoc.coll.sumLongs(coll :: LIST<INTEGER>) :: INTEGER", "The sum of the integers.",
+         SumLongs),
+    Apoc("apoc.coll.toSet(coll :: LIST<ANY>) :: LIST<ANY>", "The distinct items.", ToSet),
+    Apoc("apoc.coll.union(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
+         "The distinct items of both lists.", Union),
+    Apoc("apoc.coll.unionAll(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
+         "All items of both lists.", UnionAll),
+    Apoc("apoc.coll.zip(list1 :: LIST<ANY>, list2 :: LIST<ANY>) :: LIST<ANY>",
+         "Each item of the first list paired with that of the second at its position.", Zip),
+    Apoc("apoc.convert.toSet(list :: LIST<ANY>) :: LIST<ANY>", "The distinct items.", ToSet),
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const FunctionSpec> ApocCollFunctions() { return library::kSpecs; }
+
+}  // namespace graphdb::cypher

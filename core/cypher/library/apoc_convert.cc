@@ -1,0 +1,97 @@
+// apoc.convert: JSON, and conversions between types.
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/evaluate.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/library/json.h"
+#include "core/cypher/library/values.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+Result AsJson(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(std::string text, ToJson(context, args[0]));
+  return Datum::String(std::move(text));
+}
+
+Result Parsed(EvalContext& context, absl::string_view call, const Datum& json, const Datum& path) {
+  absl::string_view text = json.string();
+  GRAPHDB_RETURN_IF_ERROR(CountWork(context, text.size() / 2));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum value, TakeJson(context, call, text, /*whole=*/true));
+  return SelectJson(call, value, path.string());
+}
+
+template <Datum::Kind kKind>
+Result FromJson(EvalContext& context, const Datum* args, size_t) {
+  const absl::string_view call =
+      kKind == Datum::Kind::kMap ? "apoc.convert.fromJsonMap" : "apoc.convert.fromJsonList";
+  GRAPHDB_ASSIGN_OR_RETURN(Datum value, Parsed(context, call, args[0], args[1]));
+  if (value.is_null() || value.kind() == kKind) return value;
+  return InvalidArgument(
+      call, absl::StrCat("the JSON is ", WithArticle(value.kind()), ", not ", WithArticle(kKind)));
+}
+
+Result JsonPath(EvalContext& context, const Datum* args, size_t) {
+  return Parsed(context, "apoc.json.path", args[0], args[1]);
+}
+
+Result JsonProperty(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(Datum stored, PropertyOf(args[0], args[1].string(), context));
+  return stored.is_string() ? Parsed(context, "apoc.convert.getJsonProperty", stored, args[2])
+                            : stored;
+}
+
+Result ToList(EvalContext&, const Datum* args, size_t) {
+  return args[0].is_null() ? Datum() : Datum::List(ItemsOf(args[0]));
+}
+
+Result ToMap(EvalContext& context, const Datum* args, size_t) {
+  const bool has_properties = args[0].is_map() || args[0].is_node() || args[0].is_relationship();
+  return has_properties ? AllProperties(context, args[0]) : Datum();
+}
+
+template <Datum::Kind kKind>
+Result Only(EvalContext&, const Datum* args, size_t) {
+  return args[0].kind() == kKind ? args[0] : Datum();
+}
+
+constexpr FunctionSpec kSpecs[] = {
+    Apoc("apoc.convert.fromJsonList(list :: STRING, path = \"\" :: STRING) :: LIST<ANY>",
+         "The list that a JSON text has, or has at a path such as $.a[0].b.",
+         FromJson<Datum::Kind::kList>),
+    Apoc("apoc.convert.fromJsonMap(map :: STRING, path = \"\" :: STRING) :: MAP",
+         "The map that a JSON text has, or has at a path such as $.a[0].b.",
+         FromJson<Datum::Kind::kMap>),
+    Apoc("apoc.convert.getJsonProperty(node :: NODE, key :: STRING, path = \"\" :: STRING) :: ANY",
+         "The value of a property that holds JSON.", JsonProperty),
+    Apoc("apoc.convert.getJsonPropertyMap(node :: NODE, key :: STRING, path = \"\" :: STRING) :: "
+         "ANY",
+         "The same as apoc.convert.getJsonProperty().", JsonProperty),
+    Apoc("apoc.convert.toJson(value :: ANY) :: STRING", "A value as JSON, with sorted keys.",
+         AsJson),
+    Apoc("apoc.convert.toList(value :: ANY) :: LIST<ANY>",
+         "A list as it is, and any other value as a list of one item.", ToList),
+    Apoc("apoc.convert.toMap(map :: ANY) :: MAP",
+         "A map, the properties of a node or relationship, or else null.", ToMap),
+    Apoc("apoc.convert.toNode(node :: ANY) :: NODE", "The value if it is a node, or else null.",
+         Only<Datum::Kind::kNode>, kShares),
+    Apoc("apoc.convert.toRelationship(rel :: ANY) :: RELATIONSHIP",
+         "The value if it is a relationship, or else null.", Only<Datum::Kind::kRelationship>,
+         kShares),
+    Apoc("apoc.convert.toSortedJsonMap(value :: ANY, ignoreCase = true :: BOOLEAN) :: STRING",
+         "The same as apoc.convert.toJson(). Keys are sorted by their code points.", AsJson),
+    Apoc("apoc.json.path(json :: STRING, path = \"$\" :: STRING) :: ANY",
+         "The value that a JSON text has at a path such as $.a[*].b.", JsonPath),
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const FunctionSpec> ApocConvertFunctions() { return library::kSpecs; }
+
+}  // namespace graphdb::cypher

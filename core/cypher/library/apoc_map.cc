@@ -1,0 +1,256 @@
+// apoc.map: functions of maps.
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/compare.h"
+#include "core/cypher/evaluate.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/library/values.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+void SetPairs(const DatumList& pairs, DatumMap& map) {
+  for (const Datum& pair : pairs) {
+    const DatumList& items = pair.list();
+    if (!items.empty()) map[PlainText(items[0])] = items.size() > 1 ? items[1] : Datum();
+  }
+}
+
+void SetAlternating(const DatumList& items, DatumMap& map) {
+  for (size_t i = 0; i < items.size(); i += 2) {
+    map[PlainText(items[i])] = i + 1 < items.size() ? items[i + 1] : Datum();
+  }
+}
+
+template <void (*kSet)(const DatumList&, DatumMap&), bool kOnMap>
+Result Build(EvalContext&, const Datum* args, size_t) {
+  DatumMap map = kOnMap ? args[0].map() : DatumMap();
+  kSet(args[kOnMap ? 1 : 0].list(), map);
+  return Datum::Map(std::move(map));
+}
+
+Result WithLists(absl::string_view call, DatumMap map, const DatumList& keys,
+                 const DatumList& values) {
+  if (keys.size() != values.size())
+    return InvalidArgument(call, "there must be as many values as keys");
+  for (size_t i = 0; i < keys.size(); ++i) map[keys[i].string()] = values[i];
+  return Datum::Map(std::move(map));
+}
+
+Result FromLists(EvalContext&, const Datum* args, size_t) {
+  return WithLists("apoc.map.fromLists", {}, args[0].list(), args[1].list());
+}
+Result SetLists(EvalContext&, const Datum* args, size_t) {
+  return WithLists("apoc.map.setLists", args[0].map(), args[1].list(), args[2].list());
+}
+Result SetKey(EvalContext&, const Datum* args, size_t) {
+  return WithLists("", args[0].map(), {args[1]}, {args[2]});
+}
+
+Result Merged(EvalContext& context, const DatumList& maps) {
+  DatumMap all;
+  for (const Datum& one : maps) {
+    if (one.is_null()) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const Datum map, AllProperties(context, one));
+    for (const auto& [key, value] : map.map()) all[key] = value;
+  }
+  return Datum::Map(std::move(all));
+}
+
+Result Merge(EvalContext& context, const Datum* args, size_t) {
+  return Merged(context, {args[0], args[1]});
+}
+Result MergeList(EvalContext& context, const Datum* args, size_t) {
+  return Merged(context, args[0].list());
+}
+
+// With `recursive`, an inner map or list that becomes empty is removed too.
+// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
+Datum WithoutKeys(const Datum& value, const ValueSet& keys, bool recursive) {
+  if (value.is_list()) {
+    DatumList items;
+    for (const Datum& item : value.list()) {
+      Datum rest = WithoutKeys(item, keys, recursive);
+      if (!rest.is_map() || !rest.map().empty()) items.push_back(std::move(rest));
+    }
+    return Datum::List(std::move(items));
+  }
+  if (!value.is_map()) return value;
+  DatumMap kept;
+  for (const auto& [key, item] : value.map()) {
+    if (keys.Contains(Text(key))) continue;
+    Datum rest = recursive ? WithoutKeys(item, keys, true) : item;
+    const bool emptied = rest.depth() == 1 && rest.MemoryBytes() < item.MemoryBytes() &&
+                         (rest.is_map() ? rest.map().empty() : rest.list().empty());
+    if (!emptied) kept[key] = std::move(rest);
+  }
+  return Datum::Map(std::move(kept));
+}
+
+Result RemoveKeys(EvalContext&, const Datum* args, size_t) {
+  return WithoutKeys(args[0], ValueSet(ItemsOf(args[1])),
+                     Config("", args[2]).Flag("recursive", false));
+}
+
+Result Clean(EvalContext&, const Datum* args, size_t) {
+  const ValueSet keys(args[1].list());
+  const ValueSet values(args[2].list());
+  DatumMap map = args[0].map();
+  std::erase_if(map, [&](const auto& entry) {
+    return entry.second.is_null() || keys.Contains(Text(entry.first)) ||
+           values.Contains(entry.second);
+  });
+  return Datum::Map(std::move(map));
+}
+
+Result Lookup(const DatumMap& map, const std::string& key, const Datum& otherwise, bool fails) {
+  const auto found = map.find(key);
+  if (found != map.end()) return found->second;
+  if (!otherwise.is_null() || !fails) return otherwise;
+  return InvalidArgument("apoc.map.get",
+                         absl::StrCat("the map has no key '", key, "', and there is no default"));
+}
+
+Result Get(EvalContext&, const Datum* args, size_t) {
+  return Lookup(args[0].map(), args[1].string(), args[2], args[3].boolean());
+}
+
+Result GetSeveral(EvalContext&, const Datum* args, size_t) {
+  const DatumList& defaults = args[2].list();
+  DatumList values;
+  for (const Datum& key : args[1].list()) {
+    const Datum otherwise = values.size() < defaults.size() ? defaults[values.size()] : Datum();
+    GRAPHDB_ASSIGN_OR_RETURN(Datum value,
+                             Lookup(args[0].map(), key.string(), otherwise, args[3].boolean()));
+    values.push_back(std::move(value));
+  }
+  return Datum::List(std::move(values));
+}
+
+Result Submap(EvalContext& context, const Datum* args, size_t count) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum values, GetSeveral(context, args, count));
+  return WithLists("", {}, args[1].list(), values.list());
+}
+
+Result Values(EvalContext&, const Datum* args, size_t) {
+  DatumList values;
+  for (const Datum& key : args[1].list()) {
+    GRAPHDB_ASSIGN_OR_RETURN(Datum value, Lookup(args[0].map(), key.string(), Datum(), false));
+    if (!value.is_null() || args[2].boolean()) values.push_back(std::move(value));
+  }
+  return Datum::List(std::move(values));
+}
+
+template <bool kAll>
+Result GroupBy(EvalContext& context, const Datum* args, size_t) {
+  std::map<std::string, DatumList> groups;
+  absl::Status missing;
+  for (const Datum& item : args[0].list()) {
+    const Result key = PropertyOf(item, args[1].string(), context);
+    missing.Update(key.status());  // so that all nodes are fetched at once
+    if (key.ok() && !key->is_null()) groups[PlainText(*key)].push_back(item);
+  }
+  GRAPHDB_RETURN_IF_ERROR(missing);
+  DatumMap map;
+  for (auto& [key, items] : groups) map[key] = kAll ? Datum::List(std::move(items)) : items.back();
+  return Datum::Map(std::move(map));
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
+absl::Status AddFlat(EvalContext& context, const DatumMap& map, const std::string& prefix,
+                     const std::string& delimiter, DatumMap& flat) {
+  for (const auto& [key, value] : map) {
+    GRAPHDB_RETURN_IF_ERROR(
+        AllowText(context, prefix.size() + key.size() + delimiter.size(), flat.size() + 1));
+    if (value.is_map()) {
+      GRAPHDB_RETURN_IF_ERROR(
+          AddFlat(context, value.map(), absl::StrCat(prefix, key, delimiter), delimiter, flat));
+    } else {
+      flat[prefix + key] = value;
+    }
+  }
+  return absl::OkStatus();
+}
+
+Result Flatten(EvalContext& context, const Datum* args, size_t) {
+  DatumMap flat;
+  GRAPHDB_RETURN_IF_ERROR(AddFlat(context, args[0].map(), "", args[1].string(), flat));
+  return Datum::Map(std::move(flat));
+}
+
+Result SortedProperties(EvalContext&, const Datum* args, size_t) {
+  std::multimap<std::string, Datum> sorted;
+  for (const auto& [key, value] : args[0].map()) {
+    sorted.emplace(args[1].boolean() ? absl::AsciiStrToLower(key) : key,
+                   Datum::List({Text(key), value}));
+  }
+  DatumList pairs;
+  for (const auto& [key, pair] : sorted) pairs.push_back(pair);
+  return Datum::List(std::move(pairs));
+}
+
+constexpr FunctionSpec kSpecs[] = {
+    Apoc("apoc.map.clean(map :: MAP, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
+         "The map without these keys, these values and nulls.", Clean),
+    Apoc("apoc.map.flatten(map :: MAP, delimiter = \".\" :: STRING) :: MAP",
+         "Replaces inner maps by their entries, with joined keys.", Flatten),
+    Apoc("apoc.map.fromLists(keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
+         "A map from a list of keys and a list of values.", FromLists),
+    Apoc("apoc.map.fromPairs(pairs :: LIST<LIST<ANY>>) :: MAP",
+         "A map from pairs of a key and a value.", Build<SetPairs, false>),
+    Apoc("apoc.map.fromValues(values :: LIST<ANY>) :: MAP",
+         "A map from a list in which keys and values alternate.", Build<SetAlternating, false>),
+    Apoc(
+        "apoc.map.get(map :: MAP, key :: STRING, value = null :: ANY, fail = true :: BOOLEAN) :: "
+        "ANY",
+        "The value of a key, or else the given one. Without either, it fails unless fail is false.",
+        Get, kShares),
+    Apoc("apoc.map.groupBy(values :: LIST<ANY>, key :: STRING) :: MAP",
+         "Maps or elements by the value of a key. Of several, the last is kept.", GroupBy<false>),
+    Apoc("apoc.map.groupByMulti(values :: LIST<ANY>, key :: STRING) :: MAP",
+         "Lists of maps or elements by the value of a key.", GroupBy<true>),
+    Apoc("apoc.map.merge(map1 :: MAP | NULL, map2 :: MAP | NULL) :: MAP",
+         "The entries of both maps. The second one wins.", Merge),
+    Apoc("apoc.map.mergeList(maps :: LIST<MAP | NODE | RELATIONSHIP | NULL>) :: MAP",
+         "The entries of all maps. A later one wins.", MergeList),
+    Apoc("apoc.map.mget(map :: MAP, keys :: LIST<STRING>, values = [] :: LIST<ANY>, fail = true :: "
+         "BOOLEAN) :: LIST<ANY>",
+         "As apoc.map.get(), for several keys.", GetSeveral),
+    Apoc("apoc.map.removeKey(map :: MAP, key :: STRING, config = {} :: MAP) :: MAP",
+         "The map without a key. With recursive: true, also the inner maps.", RemoveKeys),
+    Apoc("apoc.map.removeKeys(map :: MAP, keys :: LIST<STRING>, config = {} :: MAP) :: MAP",
+         "As apoc.map.removeKey(), for several keys.", RemoveKeys),
+    Apoc("apoc.map.setEntry(map :: MAP, key :: STRING, value :: ANY) :: MAP",
+         "The same as apoc.map.setKey().", SetKey),
+    Apoc("apoc.map.setKey(map :: MAP, key :: STRING, value :: ANY) :: MAP",
+         "The map with an entry added or replaced.", SetKey),
+    Apoc("apoc.map.setLists(map :: MAP, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
+         "The map with the entries of apoc.map.fromLists().", SetLists),
+    Apoc("apoc.map.setPairs(map :: MAP, pairs :: LIST<LIST<ANY>>) :: MAP",
+         "The map with the entries of apoc.map.fromPairs().", Build<SetPairs, true>),
+    Apoc("apoc.map.setValues(map :: MAP, pairs :: LIST<ANY>) :: MAP",
+         "The map with the entries of apoc.map.fromValues().", Build<SetAlternating, true>),
+    Apoc("apoc.map.sortedProperties(map :: MAP, ignoreCase = true :: BOOLEAN) :: LIST<ANY>",
+         "The pairs of key and value, sorted by key.", SortedProperties),
+    Apoc("apoc.map.submap(map :: MAP, keys :: LIST<STRING>, values = [] :: LIST<ANY>, fail = true "
+         ":: BOOLEAN) :: MAP",
+         "As apoc.map.mget(), but as a map.", Submap),
+    Apoc("apoc.map.values(map :: MAP, keys = [] :: LIST<STRING>, addNullsForMissing = false :: "
+         "BOOLEAN) :: LIST<ANY>",
+         "The values of some keys.", Values),
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const FunctionSpec> ApocMapFunctions() { return library::kSpecs; }
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,146 @@
+// apoc.schema: indexes and constraints.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/error.h"
+#include "core/cypher/lexer.h"
+#include "core/cypher/library/procedure_tables.h"
+#include "core/cypher/library/values.h"
+#include "core/cypher/procedure_call.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+using graph::IndexDefinition;
+
+txn::AsyncOr<std::vector<IndexInfo>> IndexesOf(ProcedureCall& call) {
+  if (call.options().schema == nullptr)
+    co_return NotSupported(kNoOffset, "this procedure in this context");
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<IndexInfo> indexes,
+                              co_await call.options().schema->List());
+  std::erase_if(indexes,
+                [](const IndexInfo& index) { return index.definition.properties.empty(); });
+  co_return indexes;
+}
+
+std::string NameOf(const IndexDefinition& index) {
+  return absl::StrCat(":", index.label, "(", absl::StrJoin(index.properties, ","), ")");
+}
+
+Task<absl::Status> Nodes(ProcedureCall& call) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> indexes, co_await IndexesOf(call));
+  const Config config(call.name(), call[0]);
+  const ValueSet included(ItemsOf(config.Get("labels")));
+  const ValueSet excluded(ItemsOf(config.Get("excludeLabels")));
+  for (const IndexInfo& info : indexes) {
+    const IndexDefinition& index = info.definition;
+    const Datum label = Text(index.label);
+    if (excluded.Contains(label) || (included.size() > 0 && !included.Contains(label))) continue;
+    DatumList row = {Text(NameOf(index)),
+                     label,
+                     Texts(index.properties),
+                     Text(info.online ? "ONLINE" : "POPULATING"),
+                     Text("RANGE"),
+                     Text("NO FAILURE"),
+                     Datum::Float(info.populated_percent),
+                     Datum(),
+                     Datum(),
+                     Text(index.name)};
+    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(row));
+    row[4] = Text("UNIQUENESS");
+    if (index.unique) GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(std::move(row)));
+  }
+  co_return absl::OkStatus();
+}
+
+// `wanted` has a list for each label, of properties and of lists of properties.
+absl::Status AddDefinitions(const Datum& wanted, bool unique, std::vector<IndexDefinition>& all) {
+  if (wanted.is_null()) return absl::OkStatus();
+  for (const auto& [label, keys] : wanted.map()) {
+    for (const Datum& one : ItemsOf(keys)) {
+      GRAPHDB_ASSIGN_OR_RETURN(std::vector<std::string> properties, DynamicNames(one));
+      all.push_back({"", label, std::move(properties), unique});
+      if (all.size() > graph::kIndexesMax)
+        return InvalidArgument("apoc.schema.assert",
+                               "there are more indexes than schema.indexes_max");
+    }
+  }
+  return absl::OkStatus();
+}
+
+DatumList AssertRow(const IndexDefinition& index, absl::string_view action) {
+  return {Text(index.label), index.properties.size() == 1 ? Text(index.properties[0]) : Datum(),
+          Texts(index.properties), Datum::Boolean(index.unique), Text(action)};
+}
+
+Task<absl::Status> Assert(ProcedureCall& call) {
+  std::vector<IndexDefinition> wanted;
+  GRAPHDB_CO_RETURN_IF_ERROR(AddDefinitions(call[1], true, wanted));
+  GRAPHDB_CO_RETURN_IF_ERROR(AddDefinitions(call[0], false, wanted));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> existing, co_await IndexesOf(call));
+  SchemaCommands& schema = *call.options().schema;
+  for (const IndexInfo& info : existing) {
+    IndexDefinition unnamed = info.definition;
+    unnamed.name.clear();
+    const bool kept = std::erase(wanted, unnamed) > 0;
+    if (!kept && !call[2].boolean()) continue;
+    if (!kept) {
+      schema.NameNextChange("drop " + info.definition.name);
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          (co_await schema.Drop(info.definition.name, unnamed.unique, /*if_exists=*/true))
+              .status());
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(AssertRow(unnamed, kept ? "KEPT" : "DROPPED")));
+  }
+  for (const IndexDefinition& index : wanted) {
+    schema.NameNextChange(absl::StrCat(index.unique ? "constrain " : "index ", NameOf(index)));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool created,
+                                co_await schema.Create(index, /*if_not_exists=*/true));
+    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(AssertRow(index, created ? "CREATED" : "KEPT")));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> DistinctValues(ProcedureCall& call) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> label, DynamicNames(call[0]));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      ProcedureCall::Table found,
+      co_await call.Query(
+          absl::StrCat("MATCH (n:", QuoteIdentifier(label[0]),
+                       ") WITH DISTINCT n[$0] AS value ORDER BY value RETURN collect(value)"),
+          call[1]));
+  co_return call.Yield(std::move(found.rows[0]));
+}
+
+constexpr BuiltinProcedure kProcedures[] = {
+    {"apoc.schema.assert(indexes :: MAP | NULL, constraints :: MAP | NULL, dropExisting = true :: "
+     "BOOLEAN) :: (label :: ANY, key :: STRING, keys :: LIST<STRING>, unique :: BOOLEAN, action :: "
+     "STRING)",
+     ProcedureMode::kSchema,
+     "Creates the indexes and uniqueness constraints that the maps list by label, and by default "
+     "drops all others. Each change takes effect by itself.",
+     Assert, kAsksServer},
+    {"apoc.schema.nodes(config = {} :: MAP) :: (name :: STRING, label :: ANY, properties :: "
+     "LIST<STRING>, status :: STRING, type :: STRING, failure :: STRING, populationProgress :: "
+     "FLOAT, size :: INTEGER, valuesSelectivity :: FLOAT, userDescription :: STRING)",
+     ProcedureMode::kRead,
+     "Lists the indexes and constraints on nodes. The config may have labels and excludeLabels. "
+     "The size and the selectivity are null.",
+     Nodes, kAsksServer},
+    {"apoc.schema.properties.distinct(label :: STRING, key :: STRING) :: (value :: LIST<ANY>)",
+     ProcedureMode::kRead, "The distinct values of a property.", DistinctValues, kRepeatable},
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const BuiltinProcedure> ApocSchemaProcedures() { return library::kProcedures; }
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,420 @@
+// apoc.text: functions of strings. Positions and lengths count code points, and regular expressions
+// have the syntax of RE2.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "core/base/status_macros.h"
+#include "core/base/utf8.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/library/text_format.h"
+#include "core/cypher/library/values.h"
+#include "core/cypher/regex.h"
+#include "core/cypher/text_search.h"
+#include "core/cypher/unicode_text.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+using Groups = std::vector<absl::string_view>;
+
+size_t OffsetIn(const std::string& text, absl::string_view part) {
+  return static_cast<size_t>(part.data() - text.data());
+}
+
+Result Join(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_RETURN_IF_ERROR(AllowText(context, args[1].string().size(), args[0].list().size()));
+  return Text(absl::StrJoin(args[0].list(), args[1].string(),
+                            [](std::string* out, const Datum& item) { *out += PlainText(item); }));
+}
+
+// As in Java, a limit of 0 drops empty parts at the end.
+Result Split(EvalContext& context, const Datum* args, size_t) {
+  const std::string& text = args[0].string();
+  const int64_t limit = args[2].integer();
+  DatumList parts;
+  size_t begin = 0;
+  const auto found = [&](const Groups& groups) {
+    const size_t at = OffsetIn(text, groups[0]);
+    const bool full = limit > 0 && static_cast<int64_t>(parts.size()) + 1 == limit;
+    if (full || at + groups[0].size() == 0) return absl::OkStatus();
+    parts.push_back(Text(absl::string_view(text).substr(begin, at - begin)));
+    begin = at + groups[0].size();
+    return AllowItems(context, parts.size());
+  };
+  GRAPHDB_RETURN_IF_ERROR(ForEachMatch(text, args[1].string(), context, found));
+  parts.push_back(Text(absl::string_view(text).substr(begin)));
+  while (limit == 0 && !text.empty() && !parts.empty() && parts.back().string().empty())
+    parts.pop_back();
+  return Datum::List(std::move(parts));
+}
+
+// $1 is a group, and a backslash protects the next character.
+absl::Status AppendReplacement(absl::string_view with, const Groups& groups, std::string& out) {
+  for (size_t i = 0; i < with.size(); ++i) {
+    const bool more = i + 1 < with.size();
+    if (with[i] != '$' || !more || !absl::ascii_isdigit(static_cast<unsigned char>(with[i + 1]))) {
+      out += with[with[i] == '\\' && more ? ++i : i];
+      continue;
+    }
+    const auto group = static_cast<size_t>(with[++i] - '0');
+    if (group >= groups.size()) {
+      return InvalidArgument("apoc.text.replace",
+                             absl::StrCat("the expression has no group ", group));
+    }
+    absl::StrAppend(&out, groups[group]);
+  }
+  return absl::OkStatus();
+}
+
+Result Replace(EvalContext& context, const Datum* args, size_t) {
+  const std::string& text = args[0].string();
+  const std::string& with = args[2].string();
+  const auto references = static_cast<size_t>(std::count(with.begin(), with.end(), '$'));
+  std::string out;
+  size_t done = 0;
+  const auto found = [&](const Groups& groups) -> absl::Status {
+    GRAPHDB_RETURN_IF_ERROR(CountCopy(context, args[2]));
+    GRAPHDB_RETURN_IF_ERROR(AllowText(context, out.size() + references * groups[0].size()));
+    out.append(text, done, OffsetIn(text, groups[0]) - done);
+    done = OffsetIn(text, groups[0]) + groups[0].size();
+    return AppendReplacement(with, groups, out);
+  };
+  GRAPHDB_RETURN_IF_ERROR(ForEachMatch(text, args[1].string(), context, found));
+  return Datum::String(out.append(text, done));
+}
+
+Result RegexGroups(EvalContext& context, const Datum* args, size_t) {
+  DatumList matches;
+  if (args[0].is_null() || args[1].is_null()) return Datum::List({});
+  const auto found = [&](const Groups& groups) -> absl::Status {
+    DatumList texts;
+    for (const absl::string_view group : groups) {
+      GRAPHDB_RETURN_IF_ERROR(Reserve(context, kMapEntryBytes + group.size()));
+      texts.push_back(group.data() == nullptr ? Datum() : Text(group));
+    }
+    matches.push_back(Datum::List(std::move(texts)));
+    return AllowItems(context, matches.size());
+  };
+  GRAPHDB_RETURN_IF_ERROR(ForEachMatch(args[0].string(), args[1].string(), context, found));
+  return Datum::List(std::move(matches));
+}
+
+template <bool kAll>
+Result IndexOf(EvalContext& context, const Datum* args, size_t) {
+  const std::string& text = args[0].string();
+  const std::string& part = args[1].string();
+  const int64_t to = args[3].integer() < 0 ? INT64_MAX : args[3].integer();
+  DatumList places;
+  int64_t place = 0;
+  size_t counted = 0;
+  for (size_t at = FindText(text, part); at != std::string::npos && at < text.size();
+       at = FindText(text, part, at + 1)) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + part.size() / sizeof(Datum)));
+    place += static_cast<int64_t>(
+        CodePointsOf(absl::string_view(text).substr(counted, at - counted)).size());
+    counted = at;
+    if (place >= to) break;
+    if (place < args[2].integer()) continue;
+    if (!kAll) return Datum::Integer(place);
+    places.push_back(Datum::Integer(place));
+    GRAPHDB_RETURN_IF_ERROR(AllowItems(context, places.size()));
+  }
+  return kAll ? Datum::List(std::move(places)) : Datum::Integer(-1);
+}
+
+std::string WithFirstCase(absl::string_view word, bool upper) {
+  const size_t first = word.empty() ? 0 : std::max(1u, DecodeUtf8(word).bytes);
+  return absl::StrCat(
+      upper ? ToUpperCase(word.substr(0, first)) : ToLowerCase(word.substr(0, first)),
+      word.substr(first));
+}
+
+template <bool kUpper, bool kAllWords>
+Result FirstLetter(EvalContext&, const Datum* args, size_t) {
+  std::string out;
+  for (absl::string_view rest = args[0].string(); !rest.empty();) {
+    const size_t space = kAllWords ? rest.find(' ') : absl::string_view::npos;
+    const absl::string_view word =
+        rest.substr(0, space == absl::string_view::npos ? space : space + 1);
+    out += WithFirstCase(word, kUpper);
+    rest.remove_prefix(word.size());
+  }
+  return Datum::String(std::move(out));
+}
+
+// The runs of letters and digits. With `at_capitals`, a capital after a small letter begins one
+// too.
+absl::StatusOr<std::vector<std::string>> WordsOf(EvalContext& context, const std::string& text,
+                                                 bool at_capitals) {
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, text.size() * sizeof(std::string) / 2));
+  std::vector<std::string> words;
+  char32_t before = U' ';
+  for (const char32_t point : CodePointsOf(text)) {
+    const bool begins =
+        !IsLetterOrDigit(before) || (at_capitals && IsUpperCase(point) && !IsUpperCase(before));
+    before = point;
+    if (!IsLetterOrDigit(point)) continue;
+    if (begins) words.emplace_back();
+    words.back() += TextOf({&point, 1});
+  }
+  return words;
+}
+
+template <bool kUpper>
+Result CamelCase(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> words,
+                           WordsOf(context, args[0].string(), false));
+  std::string out;
+  for (const std::string& word : words)
+    out += WithFirstCase(ToLowerCase(word), kUpper || !out.empty());
+  return Datum::String(std::move(out));
+}
+
+template <bool kUpper>
+Result SnakeCase(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> words,
+                           WordsOf(context, args[0].string(), true));
+  return Text(kUpper ? ToUpperCase(absl::StrJoin(words, "_"))
+                     : ToLowerCase(absl::StrJoin(words, "-")));
+}
+
+Result SwapCase(EvalContext&, const Datum* args, size_t) {
+  std::string out;
+  for (const char32_t point : CodePointsOf(args[0].string())) {
+    const std::string one = TextOf({&point, 1});
+    out += IsUpperCase(point) ? ToLowerCase(one) : ToUpperCase(one);
+  }
+  return Datum::String(std::move(out));
+}
+
+Result Slug(EvalContext& context, const Datum* args, size_t) {
+  std::string out;
+  bool between = false;
+  for (const char32_t point : CodePointsOf(TrimText(args[0].string(), true, true, std::nullopt))) {
+    const bool kept = IsLetterOrDigit(point) || point == U'_';
+    if (kept || !between) out += kept ? TextOf({&point, 1}) : args[1].string();
+    between = !kept;
+    GRAPHDB_RETURN_IF_ERROR(AllowText(context, out.size()));
+  }
+  return Datum::String(std::move(out));
+}
+
+std::string Cleaned(const std::string& text) {
+  const std::string spelled =
+      absl::StrReplaceAll(ToLowerCase(text), {{"ä", "ae"}, {"ö", "oe"}, {"ü", "ue"}, {"ß", "ss"}});
+  std::u32string points = CodePointsOf(NormalizeText(spelled, "NFD").value_or(""));
+  std::erase_if(points, [](char32_t point) { return !IsLetterOrDigit(point); });
+  return TextOf(points);
+}
+
+Result Clean(EvalContext&, const Datum* args, size_t) { return Text(Cleaned(args[0].string())); }
+Result CompareCleaned(EvalContext&, const Datum* args, size_t) {
+  return Datum::Boolean(!args[0].is_null() && !args[1].is_null() &&
+                        Cleaned(args[0].string()) == Cleaned(args[1].string()));
+}
+
+Result Repeated(EvalContext& context, const std::string& text, int64_t times) {
+  const auto count = static_cast<size_t>(text.empty() ? 0 : std::max<int64_t>(times, 0));
+  GRAPHDB_RETURN_IF_ERROR(AllowText(context, text.size(), count));
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, text.size() * count));
+  std::string out;
+  for (size_t i = 0; i < count; ++i) out += text;
+  return Datum::String(std::move(out));
+}
+
+Result Repeat(EvalContext& context, const Datum* args, size_t) {
+  return Repeated(context, args[0].string(), args[1].integer());
+}
+
+template <bool kLeft>
+Result Pad(EvalContext& context, const Datum* args, size_t) {
+  const auto length = static_cast<int64_t>(CodePointsOf(args[0].string()).size());
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum padding,
+                           Repeated(context, TextOf(CodePointsOf(args[2].string()).substr(0, 1)),
+                                    std::max(args[1].integer(), length) - length));
+  return Text(kLeft ? padding.string() + args[0].string() : args[0].string() + padding.string());
+}
+
+Result Format(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(
+      std::string text, FormatText(context, "apoc.text.format", args[0].string(), args[1].list()));
+  return Datum::String(std::move(text));
+}
+
+Result Decoded(absl::string_view call, bool valid, std::string text) {
+  if (valid && !FirstInvalidUtf8(text).has_value()) return Datum::String(std::move(text));
+  return InvalidArgument(call, "the text is malformed, or does not decode to UTF-8");
+}
+
+Result UrlEncode(EvalContext&, const Datum* args, size_t) {
+  std::string out;
+  for (const char c : args[0].string()) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool plain = absl::ascii_isalnum(byte) || absl::StrContains(".-*_ ", c);
+    out += plain ? std::string(1, c == ' ' ? '+' : c) : absl::StrFormat("%%%02X", byte);
+  }
+  return Datum::String(std::move(out));
+}
+
+Result UrlDecode(EvalContext&, const Datum* args, size_t) {
+  const absl::string_view text = args[0].string();
+  const auto is_hex = [text](size_t i) {
+    return i < text.size() && absl::ascii_isxdigit(static_cast<unsigned char>(text[i]));
+  };
+  std::string out;
+  size_t i = 0;
+  for (; i < text.size() && (text[i] != '%' || (is_hex(i + 1) && is_hex(i + 2)));
+       i += text[i] == '%' ? 3 : 1) {
+    out += text[i] == '%'   ? absl::HexStringToBytes(text.substr(i + 1, 2))[0]
+           : text[i] == '+' ? ' '
+                            : text[i];
+  }
+  return Decoded("apoc.text.urldecode", i == text.size(), std::move(out));
+}
+
+template <bool kForUrl>
+Result Base64Encode(EvalContext&, const Datum* args, size_t) {
+  const std::string text = absl::Base64Escape(args[0].string());
+  return Text(kForUrl ? absl::StrReplaceAll(text, {{"+", "-"}, {"/", "_"}}) : text);
+}
+
+Result Base64Decode(EvalContext&, const Datum* args, size_t) {
+  std::string out;
+  const bool valid = absl::Base64Unescape(args[0].string(), &out) ||
+                     absl::WebSafeBase64Unescape(args[0].string(), &out);
+  return Decoded("apoc.text.base64Decode", valid, std::move(out));
+}
+
+Result CharAt(EvalContext&, const Datum* args, size_t) {
+  const std::u32string points = CodePointsOf(args[0].string());
+  const auto at = static_cast<uint64_t>(args[1].integer());
+  return at < points.size() ? Count(points[at]) : Datum();
+}
+
+Result Code(EvalContext&, const Datum* args, size_t) {
+  const int64_t number = args[0].integer();
+  if (number < 0 || number > 0x10ffff || (number >= 0xd800 && number < 0xe000)) return Datum();
+  return Text(TextOf(std::u32string(1, static_cast<char32_t>(number))));
+}
+
+Result HexValue(EvalContext&, const Datum* args, size_t) {
+  const auto number = static_cast<uint64_t>(args[0].integer());
+  return Text(absl::StrFormat("%0*X",
+                              number > UINT32_MAX   ? 16
+                              : number > UINT16_MAX ? 8
+                                                    : 4,
+                              number));
+}
+
+Result ByteCount(EvalContext&, const Datum* args, size_t) { return Count(args[0].string().size()); }
+
+Result RandomText(EvalContext& context, const Datum* args, size_t) {
+  const std::string& valid = args[1].string();
+  std::string alphabet = absl::StrReplaceAll(valid, {{"A-Z", "ABCDEFGHIJKLMNOPQRSTUVWXYZ"},
+                                                     {"a-z", "abcdefghijklmnopqrstuvwxyz"},
+                                                     {"0-9", "0123456789"}});
+  const std::u32string points = CodePointsOf(alphabet);
+  const auto length =
+      static_cast<size_t>(points.empty() ? 0 : std::max<int64_t>(args[0].integer(), 0));
+  GRAPHDB_RETURN_IF_ERROR(AllowText(context, length));
+  GRAPHDB_RETURN_IF_ERROR(CountWork(context, length));
+  std::u32string chosen;
+  while (chosen.size() < length) {
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t drawn, Draw(context));
+    chosen += points[drawn % points.size()];
+  }
+  return Text(TextOf(chosen));
+}
+
+constexpr FunctionSpec kSpecs[] = {
+    Apoc("apoc.text.base64Decode(text :: STRING) :: STRING", "Decodes Base64.", Base64Decode),
+    Apoc("apoc.text.base64Encode(text :: STRING) :: STRING", "Encodes a string in Base64.",
+         Base64Encode<false>),
+    Apoc("apoc.text.base64UrlDecode(url :: STRING) :: STRING",
+         "Decodes the variant of Base64 for URLs.", Base64Decode),
+    Apoc("apoc.text.base64UrlEncode(url :: STRING) :: STRING",
+         "Encodes a string in the variant of Base64 for URLs.", Base64Encode<true>),
+    Apoc("apoc.text.byteCount(text :: STRING) :: INTEGER", "The number of bytes in UTF-8.",
+         ByteCount),
+    Apoc("apoc.text.camelCase(text :: STRING) :: STRING", "Joins the words likeThis.",
+         CamelCase<false>),
+    Apoc("apoc.text.capitalize(text :: STRING) :: STRING", "Puts the first letter in upper case.",
+         FirstLetter<true, false>),
+    Apoc("apoc.text.capitalizeAll(text :: STRING) :: STRING",
+         "Puts the first letter of each word in upper case.", FirstLetter<true, true>),
+    Apoc("apoc.text.charAt(text :: STRING, index :: INTEGER) :: INTEGER",
+         "The code point at a position.", CharAt),
+    Apoc("apoc.text.clean(text :: STRING) :: STRING",
+         "Keeps only letters and digits, in lower case and without accents.", Clean),
+    Apoc("apoc.text.code(codepoint :: INTEGER) :: STRING", "The character of a code point.", Code),
+    Apoc("apoc.text.compareCleaned(text1 :: STRING | NULL, text2 :: STRING | NULL) :: BOOLEAN",
+         "Whether two strings are equal after apoc.text.clean().", CompareCleaned),
+    Apoc("apoc.text.decapitalize(text :: STRING) :: STRING", "Puts the first letter in lower case.",
+         FirstLetter<false, false>),
+    Apoc("apoc.text.decapitalizeAll(text :: STRING) :: STRING",
+         "Puts the first letter of each word in lower case.", FirstLetter<false, true>),
+    Apoc("apoc.text.format(text :: STRING, params :: LIST<ANY>, language = \"en\" :: STRING) :: "
+         "STRING",
+         "Fills in %s, %d, %x, %f, %e and %b, with widths and precisions. The language is ignored.",
+         Format),
+    Apoc("apoc.text.hexValue(value :: INTEGER) :: STRING",
+         "An integer in 4, 8 or 16 hexadecimal digits.", HexValue),
+    Apoc("apoc.text.indexesOf(text :: STRING, lookup :: STRING, from = 0 :: INTEGER, to = -1 :: "
+         "INTEGER) :: LIST<INTEGER>",
+         "All positions at which a string occurs.", IndexOf<true>),
+    Apoc("apoc.text.indexOf(text :: STRING, lookup :: STRING, from = 0 :: INTEGER, to = -1 :: "
+         "INTEGER) :: INTEGER",
+         "The first position at which a string occurs, or -1.", IndexOf<false>),
+    Apoc("apoc.text.join(texts :: LIST<ANY>, delimiter :: STRING) :: STRING",
+         "Joins the items with a delimiter between them.", Join),
+    Apoc("apoc.text.lpad(text :: STRING, count :: INTEGER, delimiter = \" \" :: STRING) :: STRING",
+         "Pads a string at its start to a length.", Pad<true>),
+    Apoc("apoc.text.random(length :: INTEGER, valid = \"A-Za-z0-9\" :: STRING) :: STRING",
+         "A random string, which is not suitable as a secret.", RandomText, kRandom),
+    Apoc("apoc.text.regexGroups(text :: STRING | NULL, regex :: STRING | NULL) :: LIST<ANY>",
+         "For each match, a list of the match and its groups.", RegexGroups),
+    Apoc("apoc.text.regreplace(text :: STRING, regex :: STRING, replacement :: STRING) :: STRING",
+         "The same as apoc.text.replace().", Replace),
+    Apoc("apoc.text.repeat(item :: STRING, count :: INTEGER) :: STRING", "Repeats a string.",
+         Repeat),
+    Apoc("apoc.text.replace(text :: STRING, regex :: STRING, replacement :: STRING) :: STRING",
+         "Replaces each match. $0 to $9 stand for the match and its groups.", Replace),
+    Apoc("apoc.text.rpad(text :: STRING, count :: INTEGER, delimiter = \" \" :: STRING) :: STRING",
+         "Pads a string at its end to a length.", Pad<false>),
+    Apoc("apoc.text.slug(text :: STRING, delimiter = \"-\" :: STRING) :: STRING",
+         "Replaces what lies between words by a delimiter.", Slug),
+    Apoc("apoc.text.snakeCase(text :: STRING) :: STRING", "Joins the words like-this.",
+         SnakeCase<false>),
+    Apoc("apoc.text.split(text :: STRING, regex :: STRING, limit = 0 :: INTEGER) :: LIST<STRING>",
+         "The parts between the matches, at most limit if that is positive. With 0, empty parts at "
+         "the end are dropped.",
+         Split),
+    Apoc("apoc.text.swapCase(text :: STRING) :: STRING", "Exchanges upper and lower case.",
+         SwapCase),
+    Apoc("apoc.text.toUpperCase(text :: STRING) :: STRING", "Joins the words LIKE_THIS.",
+         SnakeCase<true>),
+    Apoc("apoc.text.upperCamelCase(text :: STRING) :: STRING", "Joins the words LikeThis.",
+         CamelCase<true>),
+    Apoc("apoc.text.urldecode(text :: STRING) :: STRING", "Decodes the value of a form in a URL.",
+         UrlDecode),
+    Apoc("apoc.text.urlencode(text :: STRING) :: STRING",
+         "Encodes a string as the value of a form in a URL.", UrlEncode),
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const FunctionSpec> ApocTextFunctions() { return library::kSpecs; }
+
+}  // namespace graphdb::cypher

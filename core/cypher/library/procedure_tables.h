@@ -1,0 +1,21 @@
+// The parts of the table of procedures (builtin_procedures.h).
+#pragma once
+
+#include "absl/types/span.h"
+#include "core/cypher/builtin_procedures.h"
+
+namespace graphdb::cypher {
+
+absl::Span<const BuiltinProcedure> DbProcedures();
+absl::Span<const BuiltinProcedure> ApocCreateProcedures();
+absl::Span<const BuiltinProcedure> ApocCypherProcedures();
+absl::Span<const BuiltinProcedure> ApocLoadProcedures();
+absl::Span<const BuiltinProcedure> ApocMetaProcedures();
+absl::Span<const BuiltinProcedure> ApocPathProcedures();
+absl::Span<const BuiltinProcedure> ApocRefactorProcedures();
+absl::Span<const BuiltinProcedure> ApocSchemaProcedures();
+absl::Span<const BuiltinProcedure> ApocStatementProcedures();
+absl::Span<const BuiltinProcedure> ApocTreeProcedures();
+absl::Span<const BuiltinProcedure> ApocUtilProcedures();
+
+}  // namespace graphdb::cypher

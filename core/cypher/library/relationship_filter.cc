@@ -1,0 +1,42 @@
+#include "core/cypher/library/relationship_filter.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "core/cypher/lexer.h"
+
+namespace graphdb::cypher::library {
+
+RelationshipFilter::RelationshipFilter(absl::string_view text) {
+  for (const absl::string_view part : absl::StrSplit(text, '|', absl::SkipWhitespace())) {
+    const std::string type(absl::StripAsciiWhitespace(
+        absl::StrReplaceAll(part, {{"<", ""}, {">", ""}, {":", ""}, {"`", ""}})));
+    const bool out = absl::StrContains(part, '>');
+    const bool in = absl::StrContains(part, '<');
+    if (out || !in) outgoing_.insert(type);
+    if (in || !out) incoming_.insert(type);
+  }
+  if (outgoing_.empty() && incoming_.empty()) outgoing_ = incoming_ = {""};
+}
+
+bool RelationshipFilter::Allows(const graph::Relationship& relationship, ElementId from) const {
+  const auto has = [&relationship](const std::set<std::string>& types) {
+    return types.contains("") || types.contains(relationship.type);
+  };
+  return (relationship.start == from && has(outgoing_)) ||
+         (relationship.end == from && has(incoming_));
+}
+
+std::optional<std::string> RelationshipFilter::Types(bool outgoing) const {
+  const std::set<std::string>& types = outgoing ? outgoing_ : incoming_;
+  if (types.empty()) return std::nullopt;
+  std::string text;
+  if (types.contains("")) return text;
+  for (const std::string& type : types)
+    absl::StrAppend(&text, text.empty() ? ":" : "|", QuoteIdentifier(type));
+  return text;
+}
+
+}  // namespace graphdb::cypher::library

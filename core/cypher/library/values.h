@@ -1,0 +1,91 @@
+// What the bodies of library functions and procedures share.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/base/lookup_map.h"
+#include "core/cypher/functions.h"
+
+namespace graphdb::cypher::library {
+
+using Result = absl::StatusOr<Datum>;
+
+// A row of the table for a function of APOC.
+constexpr FunctionSpec Apoc(absl::string_view signature, absl::string_view description,
+                            FunctionBody body, unsigned traits = 0) {
+  return Bound("APOC", signature, description, body, traits);
+}
+
+inline Datum Text(absl::string_view text) { return Datum::String(std::string(text)); }
+inline Datum Count(uint64_t count) { return Datum::Integer(static_cast<int64_t>(count)); }
+template <typename Strings>
+Datum Texts(const Strings& strings) {
+  DatumList items;
+  for (const auto& one : strings) items.push_back(Text(one));
+  return Datum::List(std::move(items));
+}
+// A string as it is, and anything else as toString() or a result table would show it.
+std::string PlainText(const Datum& value);
+// False for null, false, 0, an empty string and the strings "false", "no" and "0".
+bool IsTruthy(const Datum& value);
+// The items of a list, nothing for null, and otherwise the value alone.
+DatumList ItemsOf(const Datum& value);
+// The nodes and relationships of a path in turn.
+DatumList ElementsOf(const PathData& path);
+
+// Both check a result against the limits before it is built.
+absl::Status AllowText(EvalContext& context, uint64_t bytes, uint64_t times = 1);
+absl::Status AllowItems(EvalContext& context, uint64_t items, uint64_t times = 1);
+
+// Two values are the same if DISTINCT would take them to be.
+class ValueSet {
+ public:
+  ValueSet() = default;
+  explicit ValueSet(const DatumList& values);
+
+  // Returns the number of the value, which counts from 0 in the order of first insertion.
+  size_t Number(const Datum& value);
+  bool Insert(const Datum& value) {
+    const size_t before = size();
+    return Number(value) == before;
+  }
+  bool Contains(const Datum& value) const;
+  size_t size() const { return numbers_.size(); }
+
+ private:
+  LookupMap<std::string, size_t> numbers_;
+};
+
+// The entries of a procedure's `config` argument. An entry that is null counts as absent.
+class Config {
+ public:
+  Config(absl::string_view call, const Datum& map) : call_(call), map_(map.map()) {}
+
+  Datum Get(absl::string_view key) const;
+  bool Flag(absl::string_view key, bool otherwise) const;
+  // If an entry is of another type, these return `otherwise` and set status().
+  int64_t Integer(absl::string_view key, int64_t otherwise);
+  std::string String(absl::string_view key, absl::string_view otherwise);
+  const absl::Status& status() const { return status_; }
+
+ private:
+  absl::string_view call_;
+  const DatumMap& map_;
+  absl::Status status_;
+};
+
+// Both get a negative id that is new in the statement.
+absl::StatusOr<Datum> VirtualNode(EvalContext& context, std::vector<std::string> labels,
+                                  const DatumMap& properties);
+absl::StatusOr<Datum> VirtualRelationship(EvalContext& context, const Datum& start,
+                                          std::string type, const DatumMap& properties,
+                                          const Datum& end);
+
+}  // namespace graphdb::cypher::library

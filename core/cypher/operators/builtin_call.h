@@ -1,0 +1,57 @@
+// BuiltinCall: the calls of a built-in procedure that one operator makes, one after the other.
+//
+// One thread at a time.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/cypher/builtin_procedures.h"
+#include "core/cypher/execution.h"
+#include "core/cypher/plan_cache.h"
+#include "core/cypher/procedure_call.h"
+
+namespace graphdb::cypher {
+
+class BuiltinCall final : public ProcedureCall {
+ public:
+  BuiltinCall(ExecutionContext& context, const BuiltinProcedure& procedure);
+
+  // Returns the rows of one call. Their memory is counted until the next.
+  txn::AsyncOr<std::vector<DatumList>> Call(DatumList arguments);
+
+  absl::string_view name() const override { return procedure_.signature.name; }
+  const Datum& operator[](size_t i) const override { return arguments_.at(i); }
+  EvalContext& eval() override { return context_.eval(); }
+  const ExecuteOptions& options() const override { return context_.options(); }
+  absl::Status Yield(DatumList row) override;
+  absl::Status Hold(size_t bytes) override { return charge_.Add(bytes); }
+  Task<absl::Status> Work(size_t rows) override { return context_.Work(rows); }
+  txn::AsyncOr<Table> Run(std::string text, DatumList values) override;
+  txn::AsyncOr<Table> RunGiven(std::string text, DatumMap parameters) override;
+  Task<absl::Status> ReadGiven(std::string text, DatumMap parameters, size_t rows_max,
+                               TakeRows take) override;
+  txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters) override;
+
+ private:
+  enum class Author : uint8_t { kProcedure, kCaller };
+  using PlanRef = std::shared_ptr<const Plan>;
+
+  absl::Status Bind();
+  Task<absl::Status> RunQuery();
+  txn::AsyncOr<PlanRef> PlanOf(const std::string& text, const DatumMap& parameters, Author author);
+  absl::Status CheckAllowed(const Plan& plan, Author author) const;
+  txn::AsyncOr<Table> Collect(PlanRef plan, const DatumMap& parameters);
+  Task<absl::Status> Attempt(txn::GraphTransaction& transaction, const Plan& plan,
+                             DatumMap parameters, Outcome* outcome);
+
+  ExecutionContext& context_;
+  const BuiltinProcedure& procedure_;
+  PlanCache plans_;
+  MemoryCharge charge_;
+  DatumList arguments_;
+  std::vector<DatumList> results_;
+};
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,41 @@
+// Quantified paths and the selectors of shortest paths.
+#include <utility>
+
+#include "core/cypher/planner_internal.h"
+
+// NOLINTBEGIN(misc-no-recursion): the nesting of a statement is limited.
+namespace graphdb::cypher {
+
+PlanPtr Planner::PlanPaths(PlanPtr plan, const MatchClause& match) {
+  std::vector<const PathPattern*> paths;
+  paths.reserve(match.paths.size());
+  for (const PathPattern& path : match.paths) paths.push_back(&path);
+  if (!paths[0]->selector.has_value())
+    return PlanPattern(std::move(plan), {{paths, match.where.get()}});
+  counted_except_.reset();
+  plan = paths[0]->shortest != Shortest::kNo ? PlanPattern(std::move(plan), {{paths, nullptr}})
+                                             : PlanSelection(std::move(plan), *paths[0]);
+  return PlanWhere(std::move(plan), match.where.get());
+}
+
+PlanPtr Planner::PlanSelection(PlanPtr plan, const PathPattern& path) {
+  auto node = Make<SelectPathsNode>(std::move(plan));
+  node->path = &path;
+  node->children.push_back(PlanPattern(ArgumentPlan(&node->argument), {{{&path}, nullptr}}));
+  return node;
+}
+
+void Planner::PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node) {
+  const std::set<int> bound = bound_;
+  const double rows = rows_;
+  const std::vector<NodePattern>& nodes = repeated.path.nodes;
+  bound_.insert((node.reversed ? nodes.back() : nodes.front()).slot);
+  node.children.push_back(PlanPattern(ArgumentPlan(&node.argument), {{{&repeated.path}, nullptr}}));
+  bound_ = bound;
+  rows_ = rows;
+  for (const RepeatedPattern::Variable& variable : repeated.variables)
+    bound_.insert(variable.list_slot);
+}
+
+}  // namespace graphdb::cypher
+// NOLINTEND(misc-no-recursion)

@@ -1,0 +1,70 @@
+// ProcedureCall: what the body of a built-in procedure sees of one call.
+//
+// A body reads and writes the graph only by running statements. They are part of the calling
+// statement: they share its transaction, its memory budget and its timeout, and they may do only
+// what the procedure's mode allows.
+//
+// One thread at a time.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/cypher/functions.h"
+#include "core/cypher/query.h"
+
+namespace graphdb::cypher {
+
+class ProcedureCall {
+ public:
+  struct Table {
+    std::vector<std::string> columns;
+    std::vector<DatumList> rows;
+  };
+  struct Outcome {
+    absl::Status error;  // if it is not OK, the transaction has had no effect
+    Counters counters;
+    DatumList first_row;
+  };
+  using TakeRows = std::function<Task<absl::Status>(Table)>;
+
+  virtual ~ProcedureCall() = default;
+
+  virtual absl::string_view name() const = 0;
+  // An argument, as BindArguments leaves it. Only one that its signature allows to be is null.
+  virtual const Datum& operator[](size_t i) const = 0;
+  virtual EvalContext& eval() = 0;
+  virtual const ExecuteOptions& options() const = 0;
+
+  // One value for each column of the signature.
+  virtual absl::Status Yield(DatumList row) = 0;
+  // Counts memory that the body holds until it ends. The tables below have been counted.
+  virtual absl::Status Hold(size_t bytes) = 0;
+  // As ExecutionContext::Work.
+  virtual Task<absl::Status> Work(size_t rows) = 0;
+
+  // Runs the procedure's own statement, in which $0, $1 and so on stand for `values`.
+  virtual txn::AsyncOr<Table> Run(std::string text, DatumList values) = 0;
+  // Runs a statement that the caller has written. An error has its position in that text.
+  virtual txn::AsyncOr<Table> RunGiven(std::string text, DatumMap parameters) = 0;
+
+  // These two are for kOwnTransactions, and take statements that the caller has written.
+  // Hands the rows of a read to `take`, in tables of at most `rows_max` rows. It sees nothing that
+  // RunApart writes meanwhile.
+  virtual Task<absl::Status> ReadGiven(std::string text, DatumMap parameters, size_t rows_max,
+                                       TakeRows take) = 0;
+  // Runs a statement in a transaction of its own, and commits that. Within an explicit transaction
+  // it becomes a part of that one instead, and its error is the result.
+  virtual txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters) = 0;
+
+  // GCC 12 cannot compile a braced list inside co_await.
+  template <typename... Values>
+  txn::AsyncOr<Table> Query(std::string text, const Values&... values) {
+    return Run(std::move(text), DatumList{values...});
+  }
+};
+
+}  // namespace graphdb::cypher
