@@ -184,12 +184,25 @@ ExampleCase DrawStorage(Random& rng) {
   return {{write, check}};
 }
 
+// toString() always shows the seconds, and no zero at the end of their fraction.
+std::string WithWholeClock(const v1::Value& value, std::string text) {
+  const Time& time = value.temporal_value();
+  if (time.kind() == Time::DATE || time.kind() == Time::DURATION) return text;
+  const bool has_date = time.kind() != Time::TIME && time.kind() != Time::LOCAL_TIME;
+  const size_t begin = has_date ? text.find('T') + 1 : 0;
+  size_t end = std::min(text.find_first_not_of("0123456789:.", begin), text.size());
+  if (time.seconds() % 60 == 0 && time.nanos() == 0) return text.insert(end, ":00");
+  while (time.nanos() != 0 && text[end - 1] == '0') text.erase(--end, 1);
+  return text;
+}
+
 ExampleCase DrawTemporalTexts(Random& rng) {
   RowStep step("");
   for (int i = 0; i < 8; ++i) {
     const v1::Value value = DrawAnyTemporal(rng);
     const std::string text = ExampleText(value);
-    step.Column(absl::StrCat("toString(", step.Parameter(value), ")"), "'" + text + "'");
+    step.Column(absl::StrCat("toString(", step.Parameter(value), ")"),
+                "'" + WithWholeClock(value, text) + "'");
     step.Column(absl::StrCat(kConstructors[value.temporal_value().kind()], "('", text, "')"), text);
   }
   return {{step.Finish()}};

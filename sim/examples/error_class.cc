@@ -46,6 +46,7 @@ constexpr Row kRows[] = {
     {"ConstraintVerificationFailed", "", "ClientError.Schema.ConstraintValidationFailed", "G1001",
      "", v1::CONSTRAINT, Code::kFailedPrecondition},
     {"ProcedureError", "IndexNotFound", "ClientError.Schema.IndexNotFound", "22N69"},
+    {"ProcedureError", "ProcedureCallFailed", "ClientError.Procedure.ProcedureCallFailed", "52N37"},
     {"ProcedureError", "ProcedureNotFound", "ClientError.Procedure.ProcedureNotFound", "42001",
      "42N08"},
     Schema("EquivalentIndexExists", "ClientError.Schema.EquivalentSchemaRuleAlreadyExists",

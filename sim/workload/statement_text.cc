@@ -1,4 +1,6 @@
 // Statements as Cypher.
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,7 +19,7 @@ using Aggregate = NaiveItem::Aggregate;
 // Writes from left to right: the number of a parameter is its place in the text.
 class Writer {
  public:
-  explicit Writer(uint64_t spelling) : spelling_(spelling) {}
+  explicit Writer(uint64_t spelling) : spelling_(spelling), dialect_(spelling << 1) {}
 
   v1::QueryRequest Write(const Statement& statement) {
     query_.set_read_only(!statement.writes);
@@ -33,11 +35,29 @@ class Writer {
     if (inside) Add(statement.asks == Statement::Asks::kHowMany ? "count { " : "exists { ");
     AddQuery(statement.query, "");
     if (inside) Add(" } AS c0");
+    const bool is_query = !statement.command && !statement.explained && !statement.plain_plan;
+    if (is_query && statement.columns.empty() && dialect_.Otherwise(8)) AddWord(" FINISH");
+    if (is_query && !statement.columns.empty() && dialect_.Otherwise(16)) Nest(statement);
     query_.set_text(std::move(text_));
     return std::move(query_);
   }
 
  private:
+  // Turns the text into the argument of a procedure that runs it.
+  void Nest(const Statement& statement) {
+    const std::string nested = spelling_.Text(std::exchange(text_, ""));
+    Add("CALL apoc.cypher.", statement.writes ? "doIt(" : "run(", nested, ", {");
+    const char* before = "";
+    for (const v1::MapEntry& entry : query_.parameters().entries()) {
+      Add(std::exchange(before, ", "), entry.key(), ": $", entry.key());
+    }
+    before = "}) YIELD value RETURN ";
+    for (const std::string& column : statement.columns) {
+      Add(std::exchange(before, ", "), "value.", spelling_.Name(column), " AS ");
+      AddName(column);
+    }
+  }
+
   void AddCommand(const SchemaCommand& command) {
     const NaiveIndex& index = command.index;
     Add(command.drops ? "DROP " : "CREATE ", index.unique ? "CONSTRAINT " : "INDEX ", index.name);
@@ -76,7 +96,7 @@ class Writer {
       case Kind::kMatch:
       case Kind::kOptionalMatch:
         AddWord(clause.kind == Kind::kMatch ? "MATCH " : "OPTIONAL MATCH ");
-        AddPatterns(clause.patterns);
+        AddPatterns(clause.patterns, true);
         AddWhere(clause);
         break;
       case Kind::kUnwind:
@@ -108,7 +128,9 @@ class Writer {
         break;
       case Kind::kDelete:
       case Kind::kDetachDelete:
-        AddWord(clause.kind == Kind::kDelete ? "DELETE " : "DETACH DELETE ");
+        AddWord(clause.kind == Kind::kDetachDelete ? "DETACH DELETE "
+                : dialect_.Otherwise(8)            ? "NODETACH DELETE "
+                                                   : "DELETE ");
         Add(absl::StrJoin(clause.targets, ", "));
         break;
       case Kind::kCall:
@@ -126,7 +148,7 @@ class Writer {
     }
   }
 
-  void AddPatterns(const std::vector<NaivePattern>& patterns) {
+  void AddPatterns(const std::vector<NaivePattern>& patterns, bool matched = false) {
     for (const NaivePattern& pattern : patterns) {
       if (&pattern != &patterns.front()) Add(", ");
       if (!pattern.path.empty()) {
@@ -136,7 +158,8 @@ class Writer {
       if (pattern.shortest == NaivePattern::Shortest::kOne) Add("shortestPath(");
       if (pattern.shortest == NaivePattern::Shortest::kAll) Add("allShortestPaths(");
       for (size_t i = 0; i < pattern.places.size(); ++i) {
-        if (i > 0) AddHop(pattern.hops[i - 1]);
+        const bool may_quantify = matched && pattern.shortest == NaivePattern::Shortest::kNo;
+        if (i > 0) may_quantify ? AddMatchedHop(pattern.hops[i - 1]) : AddHop(pattern.hops[i - 1]);
         AddPlace(pattern.places[i]);
       }
       if (pattern.shortest != NaivePattern::Shortest::kNo) Add(")");
@@ -158,6 +181,21 @@ class Writer {
       AddExpression(value);
     }
     Add(place.properties.empty() ? ")" : "})");
+  }
+
+  // A hop of variable length can also be a quantified relationship or a quantified path.
+  void AddMatchedHop(const Hop& hop) {
+    const bool has_quantifier = hop.stretched && hop.most >= std::max<uint64_t>(hop.least, 1);
+    // Only a hop of variable length may follow the relationships that a variable already holds.
+    const bool is_bound = !hop.name.empty() && !hop_names_.insert(hop.name).second;
+    if (!has_quantifier || is_bound || !dialect_.Otherwise(3)) return AddHop(hop);
+    Hop step = hop;
+    step.stretched = false;
+    const bool as_path = !hop.ends_only && !dialect_.Otherwise(4);
+    if (as_path) Add(" ((WHERE true)");
+    AddHop(step);
+    if (as_path) Add("())");
+    Add("{", hop.least, ",", hop.most == Hop::kEndless ? "" : absl::StrCat(hop.most), "}");
   }
 
   void AddHop(const Hop& hop) {
@@ -225,7 +263,9 @@ class Writer {
       AddSortKey(clause, key);
       if (descending) AddWord(" DESC");
     }
-    if (clause.skip) AddCount(" SKIP ", *clause.skip, clause.window_by_parameter);
+    if (clause.skip)
+      AddCount(dialect_.Otherwise(4) ? " OFFSET " : " SKIP ", *clause.skip,
+               clause.window_by_parameter);
     if (clause.limit) AddCount(" LIMIT ", *clause.limit, clause.window_by_parameter);
   }
 
@@ -280,8 +320,13 @@ class Writer {
       const bool after_number = !remove && &set == sets.data() + 1 && sets.front().name == "e";
       AddWord(&set == &sets.front() || after_number ? word : ", ");
       AddName(set.target);
-      AddLabels(set.labels);
-      if (set.kind == NaiveSet::Kind::kProperty) AddProperty(set.name);
+      if (dialect_.Otherwise(8)) {
+        for (const std::string& label : set.labels) Add(":$(", spelling_.Text(label), ")");
+        if (set.kind == NaiveSet::Kind::kProperty) Add("[", spelling_.Text(set.name), "]");
+      } else {
+        AddLabels(set.labels);
+        if (set.kind == NaiveSet::Kind::kProperty) AddProperty(set.name);
+      }
       if (remove || set.kind == NaiveSet::Kind::kLabel) continue;
       Add(set.kind == NaiveSet::Kind::kMerge ? " += " : " = ");
       AddExpression(set.value);
@@ -433,6 +478,8 @@ class Writer {
   }
 
   Spelling spelling_;
+  Spelling dialect_;  // chooses the forms of Cypher 5
+  std::set<std::string> hop_names_;
   v1::QueryRequest query_;
   std::string text_;
 };
