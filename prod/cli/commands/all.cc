@@ -1,5 +1,6 @@
 #include "prod/cli/commands/all.h"
 
+#include "prod/cli/check_queries/command.h"
 #include "prod/cli/commands/cert.h"
 #include "prod/cli/commands/cluster.h"
 #include "prod/cli/commands/compare.h"
@@ -32,6 +33,7 @@ CommandSet AllCommands() {
   CommandSet set;
   AddQueryCommands(&set);
   AddShellCommand(&set);
+  AddCheckQueriesCommand(&set);
   AddStatsCommand(&set);
   AddClusterCommands(&set);
   AddConnectivityCommand(&set);
