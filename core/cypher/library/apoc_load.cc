@@ -1,4 +1,4 @@
-// apoc.load.json, which reads the files and URLs that LOAD CSV may read.
+// apoc.load.json and apoc.import.json, which read the files and URLs that LOAD CSV may read.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -56,7 +56,49 @@ Task<absl::Status> LoadJson(ProcedureCall& call) {
   co_return absl::OkStatus();
 }
 
+// The items of an export, which has one in each line or all in one map. A point is written as a
+// map.
+constexpr char kReadItems[] =
+    "CALL apoc.load.json($0) YIELD value "
+    "UNWIND coalesce(CASE WHEN value.type IS NULL THEN value.nodes + value.rels END, [value]) AS "
+    "item "
+    "CALL apoc.util.validate(NOT coalesce(item.type, '') IN ['node', 'relationship'], "
+    "'the file has an item that is neither a node nor a relationship', []) "
+    "WITH item, coalesce(item.properties, {}) AS p "
+    "RETURN collect({type: item.type, id: item.id, labels: item.labels, label: item.label, "
+    "start: item.start.id, end: item.end.id, properties: apoc.map.fromPairs([k IN keys(p) | "
+    "[k, CASE WHEN p[k] IS :: MAP NOT NULL THEN point(apoc.map.clean(p[k], [], [])) ELSE p[k] "
+    "END]])})";
+constexpr char kCreateNodes[] =
+    "UNWIND $0 AS item WITH item WHERE item.type = 'node' "
+    "CREATE (n:$(coalesce(item.labels, []))) SET n = item.properties "
+    "SET n.neo4jImportId = CASE WHEN $1.cleanup THEN null ELSE item.id END "
+    "RETURN count(*), apoc.map.fromPairs(collect([toString(item.id), n]))";
+constexpr char kCreateRelationships[] =
+    "UNWIND $0 AS item WITH item WHERE item.type = 'relationship' "
+    "WITH item, $1[toString(item.start)] AS a, $1[toString(item.end)] AS b "
+    "CALL apoc.util.validate(a IS NULL OR b IS NULL, 'the file lacks a node of the relationship "
+    "%s', [item.id]) CREATE (a)-[r:$(item.label)]->(b) SET r = item.properties RETURN count(*)";
+
+// The large values pass as parameters, because each row that held one would be charged for it.
+Task<absl::Status> ImportJson(ProcedureCall& call) {
+  using Table = ProcedureCall::Table;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Table read, co_await call.Query(kReadItems, call[0]));
+  const Datum& items = read.rows[0][0];
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Table nodes, co_await call.Query(kCreateNodes, items, call[1]));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Table relationships,
+                              co_await call.Query(kCreateRelationships, items, nodes.rows[0][1]));
+  co_return call.Yield({call[0], nodes.rows[0][0], relationships.rows[0][0]});
+}
+
 constexpr BuiltinProcedure kProcedures[] = {
+    {"apoc.import.json(url :: STRING, config = {} :: MAP) :: (file :: STRING, nodes :: INTEGER, "
+     "relationships :: INTEGER)",
+     ProcedureMode::kWrite,
+     "Creates the graph of a file that apoc.export.json has written, in the statement's "
+     "transaction. Each node gets its old id as the property neo4jImportId, unless the config has "
+     "cleanup: true. Temporal values stay strings.",
+     ImportJson, kReadsFiles},
     {"apoc.load.json(url :: STRING, path = \"\" :: STRING, config = {} :: MAP) :: (value :: MAP)",
      ProcedureMode::kRead,
      "Yields the maps of a JSON file that LOAD CSV may read, or those at a path such as $.items. "

@@ -52,29 +52,6 @@ constexpr BuiltinProcedure kProcedures[] = {
     {"apoc.convert.setJsonProperty(node :: NODE, key :: STRING, value :: ANY)",
      ProcedureMode::kWrite, "Sets a property to the JSON text of a value.",
      "WITH $0 AS n SET n[$1] = apoc.convert.toJson($2)"},
-    {"apoc.import.json(url :: STRING, config = {} :: MAP) :: (file :: STRING, nodes :: INTEGER, "
-     "relationships :: INTEGER)",
-     ProcedureMode::kWrite,
-     "Creates the graph of a file that apoc.export.json has written, in the statement's "
-     "transaction. Each node gets its old id as the property neo4jImportId, unless the config has "
-     "cleanup: true. Temporal values stay strings.",
-     "CALL apoc.load.json($0) YIELD value UNWIND CASE WHEN value.type IS NULL THEN "
-     "coalesce(value.nodes + value.rels, [value]) ELSE [value] END AS item "
-     "CALL apoc.util.validate(NOT coalesce(item.type, '') IN ['node', 'relationship'], "
-     "'the file has an item that is neither a node nor a relationship', []) "
-     "WITH item, coalesce(item.properties, {}) AS p WITH collect(item {.*, properties: "
-     "apoc.map.fromPairs([k IN keys(p) | [k, CASE WHEN p[k] IS :: MAP NOT NULL THEN "
-     "point(apoc.map.clean(p[k], [], [])) ELSE p[k] END]])}) AS items "
-     "CALL (items) { UNWIND items AS item WITH item WHERE item.type = 'node' "
-     "CREATE (n:$(coalesce(item.labels, []))) SET n = item.properties "
-     "SET n.neo4jImportId = CASE WHEN $1.cleanup THEN null ELSE item.id END "
-     "RETURN count(*) AS nodes, apoc.map.fromPairs(collect([toString(item.id), n])) AS byId } "
-     "CALL (items, byId) { UNWIND items AS item WITH item WHERE item.type = 'relationship' "
-     "WITH item, byId[toString(item.start.id)] AS a, byId[toString(item.end.id)] AS b "
-     "CALL apoc.util.validate(a IS NULL OR b IS NULL, 'the file lacks a node of the relationship "
-     "%s', [item.id]) CREATE (a)-[r:$(item.label)]->(b) SET r = item.properties "
-     "RETURN count(*) AS relationships } RETURN $0, nodes, relationships",
-     kReadsFiles},
     {"apoc.lock.nodes(nodes :: LIST<NODE>)", ProcedureMode::kWrite,
      "Does nothing. Transactions are serializable without locks.", "FINISH"},
     {"apoc.lock.rels(rels :: LIST<RELATIONSHIP>)", ProcedureMode::kWrite,

@@ -50,6 +50,7 @@ ExitCode Check(const Invocation& call, const Flags& flags) {
                        {"statement", query.text},
                        {"reason", std::string(status.message())}});
   }
+  if (file->queries.empty()) PrintError("warning: the file has no statement", console);
   if (file->unreadable_entries > 0) {
     PrintError(
         absl::StrCat("warning: entries without a readable statement: ", file->unreadable_entries,

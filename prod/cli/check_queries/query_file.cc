@@ -60,15 +60,30 @@ class Tally {
   QueryFile file_;
 };
 
-// Reads until `text` is longer than `bytes`. Returns false at the end of the input.
-absl::StatusOr<bool> ReadBeyond(prod::TextInput& input, size_t bytes, std::string* text) {
-  while (text->size() <= bytes) {
-    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view more, input.Next());
-    if (more.empty()) return false;
-    absl::StrAppend(text, more);
+// The text of a file in parts. If the first part has no line feed, carriage returns end the lines.
+class Parts {
+ public:
+  explicit Parts(prod::TextInput& input) : input_(input) {}
+
+  // Reads until `text` is longer than `bytes`, or the file has ended.
+  absl::Status ReadBeyond(size_t bytes, std::string* text) {
+    const auto begin = static_cast<ptrdiff_t>(text->size());
+    while (has_more_ && text->size() <= bytes) {
+      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view more, input_.Next());
+      has_more_ = !more.empty();
+      absl::StrAppend(text, more);
+    }
+    if (line_end_ == 0) line_end_ = absl::StrContains(*text, '\n') ? '\n' : '\r';
+    std::replace(text->begin() + begin, text->end(), line_end_, '\n');
+    return absl::OkStatus();
   }
-  return true;
-}
+  bool has_more() const { return has_more_; }
+
+ private:
+  prod::TextInput& input_;
+  bool has_more_ = true;
+  char line_end_ = 0;
+};
 
 bool IsLog(absl::string_view sample) {
   for (const absl::string_view line : absl::StrSplit(sample, '\n')) {
@@ -79,7 +94,7 @@ bool IsLog(absl::string_view sample) {
   return false;
 }
 
-absl::Status ReadLog(prod::TextInput& input, std::string text, bool has_more, Tally& tally) {
+absl::Status ReadLog(Parts& input, std::string text, Tally& tally) {
   std::string entry;
   uint64_t entry_line = 1;
   const auto end_entry = [&] {
@@ -87,8 +102,8 @@ absl::Status ReadLog(prod::TextInput& input, std::string text, bool has_more, Ta
     LogEntry parsed = ParseLogEntry(std::exchange(entry, ""));
     return tally.Add(std::move(parsed.statement), entry_line, parsed.kind);
   };
-  for (uint64_t number = 0; has_more || !text.empty();) {
-    const size_t whole = has_more ? text.rfind('\n') + 1 : text.size();
+  for (uint64_t number = 0; input.has_more() || !text.empty();) {
+    const size_t whole = input.has_more() ? text.rfind('\n') + 1 : text.size();
     for (absl::string_view rest(text.data(), whole); !rest.empty();) {
       const absl::string_view line = rest.substr(0, rest.find('\n'));
       rest.remove_prefix(std::min(line.size() + 1, rest.size()));
@@ -105,19 +120,14 @@ absl::Status ReadLog(prod::TextInput& input, std::string text, bool has_more, Ta
       return absl::ResourceExhaustedError(
           absl::StrCat("the entry at line ", entry_line, " exceeds 64 MiB"));
     }
-    if (has_more) {
-      GRAPHDB_ASSIGN_OR_RETURN(has_more, ReadBeyond(input, text.size() + kSampleBytes, &text));
-    }
+    GRAPHDB_RETURN_IF_ERROR(input.ReadBeyond(text.size() + kSampleBytes, &text));
   }
   return end_entry();
 }
 
-absl::Status ReadStatements(prod::TextInput& input, std::string text, bool has_more, Tally& tally) {
-  if (has_more) {
-    GRAPHDB_ASSIGN_OR_RETURN(has_more, ReadBeyond(input, kScriptBytesMax, &text));
-  }
-  if (has_more) return absl::ResourceExhaustedError("the script exceeds 256 MiB; split it");
-  if (!absl::StrContains(text, '\n')) std::replace(text.begin(), text.end(), '\r', '\n');
+absl::Status ReadStatements(Parts& input, std::string text, Tally& tally) {
+  GRAPHDB_RETURN_IF_ERROR(input.ReadBeyond(kScriptBytesMax, &text));
+  if (input.has_more()) return absl::ResourceExhaustedError("the script exceeds 256 MiB; split it");
   GRAPHDB_ASSIGN_OR_RETURN(std::vector<ScriptStatement> statements,
                            SplitScript(text, ShellCommands::kAllowed));
   for (ScriptStatement& statement : statements) {
@@ -133,10 +143,11 @@ absl::Status ReadStatements(prod::TextInput& input, std::string text, bool has_m
 absl::StatusOr<QueryFile> ReadQueryFile(const std::string& path, const std::string& encoding) {
   prod::TextInput input(path, encoding, prod::TextInput::kOnce);
   std::string text;
-  GRAPHDB_ASSIGN_OR_RETURN(const bool has_more, ReadBeyond(input, kSampleBytes, &text));
+  Parts parts(input);
+  GRAPHDB_RETURN_IF_ERROR(parts.ReadBeyond(kSampleBytes, &text));
   Tally tally;
   const auto read = IsLog(text) ? ReadLog : ReadStatements;
-  const absl::Status status = read(input, std::move(text), has_more, tally);
+  const absl::Status status = read(parts, std::move(text), tally);
   if (status.ok()) return tally.Take();
   if (absl::StartsWith(status.message(), input.name())) return status;
   return absl::Status(status.code(), absl::StrCat(input.name(), ": ", status.message()));

@@ -89,8 +89,8 @@ class MoveTest(unittest.TestCase):
             entry(BAD, connection="embedded-session\tneo4j - "),
             entry("RETRUN 1", event="Query started: "), entry("RETRUN 1", level="ERROR"),
             entry(BAD)[:60]])
-        for content in (log, log.replace("\n", "\r\n"), log.encode("utf-16"),
-                        gzip.compress(log.encode())):
+        for content in (log, log.replace("\n", "\r\n"), log.replace("\n", "\r"),
+                        log.encode("utf-16"), gzip.compress(log.encode())):
             self.assertEqual(self.summary(content), (4, 2, 1, [(7, 3, BAD)]))
         self.assertEqual(self.summary(entry(GOOD) * 30000 + entry(BAD)),
                          (30001, 2, 0, [(90001, 1, BAD)]))
@@ -128,6 +128,12 @@ class MoveTest(unittest.TestCase):
         self.assertEqual(node.rows("MATCH (a)-[r:IN]->(c:City) RETURN keys(a), r.since, c.at.x"),
                          [[[], 2020, 7.4]])
         self.assertEqual(node.value("MATCH (n) RETURN count(n)"), 2)
+        chain = [{"type": "node", "id": i} for i in range(5000)] + [
+            {"type": "relationship", "label": "R", "start": {"id": i}, "end": {"id": i + 1}}
+            for i in range(4999)]
+        (self.folder / "g.json").write_text("\n".join(map(json.dumps, chain)))
+        self.assertEqual(node.json("exec", "CALL apoc.import.json('g.json')")["rows"],
+                         [["g.json", 5000, 4999]])
 
 
 if __name__ == "__main__":
