@@ -321,5 +321,20 @@ TEST_F(TransactionTest, BatchesBeforeADamagedRowStayCommitted) {
   EXPECT_EQ(Run("MATCH (q:Q) RETURN count(q)"), 1500);
 }
 
+// The transaction begins at once, and commits when all work in the background has ended.
+TEST_F(TransactionTest, NoConflictWithTheRemovalOfUniqueKeys) {
+  const auto commits_after_drop = [this](const std::string& mutant) {
+    Run("CREATE CONSTRAINT c FOR (p:P) REQUIRE p.id IS UNIQUE");
+    SetActiveMutant(mutant);
+    Run("DROP CONSTRAINT c");
+    Txn t = Begin(2);
+    t.Run("MATCH (p:P) SET p.id = p.id + 10");
+    cluster_.RunFor(Duration::Seconds(10));
+    return t.Commits();
+  };
+  EXPECT_TRUE(commits_after_drop(""));
+  EXPECT_FALSE(commits_after_drop("rule-X7.statement-awaits-removal"));
+}
+
 }  // namespace
 }  // namespace graphdb::sim
