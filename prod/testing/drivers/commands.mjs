@@ -46,15 +46,17 @@ const cases = {
     assert.deepEqual(functions.filter((f) => !f.description || !f.category), []);
     assert.equal(functions.find((f) => f.name === 'toUpper').signature,
       'toUpper(input :: STRING) :: STRING');
-    assert.deepEqual(await rows('SHOW USER DEFINED FUNCTIONS'), []);
-    const procedures = await rows('SHOW PROCEDURES EXECUTABLE YIELD name, returnDescription');
+    assert.deepEqual(await column('SHOW USER DEFINED FUNCTIONS'),
+      functions.map((f) => f.name).filter((name) => name.startsWith('apoc.')));
+    const procedures = await rows('SHOW PROCEDURES EXECUTABLE YIELD name, argumentDescription, returnDescription');
     assert.ok(procedures.length >= 9);
-    for (const each of procedures.filter((p) => p.returnDescription.length > 0)) {
+    const needsNoArgument = (p) => p.argumentDescription.every((argument) => 'default' in argument);
+    for (const each of procedures.filter((p) => p.returnDescription.length > 0 && needsNoArgument(p))) {
       const result = graph.run(`CALL ${each.name}()`);
       assert.deepEqual(await result.keys(), each.returnDescription.map((field) => field.name));
       await result;
     }
-    for (const text of ['SHOW ROLES', 'USE neo4j RETURN 1', 'CREATE DATABASE other']) {
+    for (const text of ['SHOW ROLES', 'USE other RETURN 1', 'CREATE DATABASE other']) {
       await assert.rejects(graph.run(text), /not supported/);
     }
   },
