@@ -47,9 +47,21 @@ void Batch::Keep(const std::vector<bool>& flags) {
   cells_.resize(kept * width_);
 }
 
-size_t Batch::MemoryBytes() const {
+size_t Batch::MemoryBytes(const Batch* before) const {
+  const auto is_shared = [](const Datum& a, const Datum& b) {
+    if (a.kind() != b.kind()) return false;
+    if (a.is_list()) return &a.list() == &b.list();
+    return a.is_map() ? &a.map() == &b.map() : a.is_string() && &a.string() == &b.string();
+  };
+  const bool follows = before != nullptr && !before->empty() && before->width_ == width_;
+  const Datum* above = follows ? before->row(before->rows_ - 1) : nullptr;
   size_t total = cells_.size() * sizeof(Datum);
-  for (const Datum& cell : cells_) total += cell.MemoryBytes();
+  for (size_t i = 0; i < rows_; above = row(i++)) {
+    for (size_t slot = 0; slot < width_; ++slot) {
+      if (above == nullptr || !is_shared(row(i)[slot], above[slot]))
+        total += row(i)[slot].MemoryBytes();
+    }
+  }
   return total;
 }
 

@@ -60,7 +60,9 @@ class Batch {
   void AddNulls(size_t rows) { cells_.resize((rows_ += rows) * width_); }
   // Keeps the rows whose flag is set.
   void Keep(const std::vector<bool>& flags);
-  size_t MemoryBytes() const;
+  // A list, map or string that a row shares with the row before it is not counted again. `before`
+  // is a batch that the caller also holds, and whose last row precedes this one's first.
+  size_t MemoryBytes(const Batch* before = nullptr) const;
   size_t CellBytes() const { return cells_.size() * sizeof(Datum); }
 
  private:

@@ -197,6 +197,22 @@ TEST_F(OperatorsTest, TheRelationshipsOfAHubAreStreamed) {
   EXPECT_LE(Run("MATCH (:Hub)-[r]->() WHERE r.i > 5 RETURN r LIMIT 1").calls.relationships, 1000);
 }
 
+TEST_F(OperatorsTest, RowsAreNotChargedForTheListThatTheyShare) {
+  options_.execute.limits.memory_bytes_max = 16 << 20;
+  EXPECT_EQ(Value("WITH [i IN range(1, 5000) | {i: i}] AS list CALL (list) { UNWIND list AS item "
+                  "CREATE (n:N {i: item.i, of: size(list)}) RETURN n } RETURN count(n)"),
+            "5000");
+}
+
+TEST_F(OperatorsTest, AQuantifiedPathNeedsMemoryInProportionToItsLength) {
+  Run("UNWIND range(0, 3000) AS i CREATE (n:N {i: i}) WITH collect(n) AS chain "
+      "UNWIND range(1, 3000) AS i WITH chain[i - 1] AS a, chain[i] AS b CREATE (a)-[:T]->(b)");
+  options_.execute.limits.memory_bytes_max = 32 << 20;
+  EXPECT_EQ(Value("MATCH (:N {i: 0}) ((a)-[r:T]->(b) WHERE a.i < b.i)+ (:N {i: 3000}) "
+                  "RETURN [size(r), a[0].i, b[0].i, b[-1].i]"),
+            "[3000, 0, 1, 3000]");
+}
+
 TEST_F(OperatorsTest, PathsAreSearchedFromBothEnds) {
   // A tree with eight children for each node, of depth three.
   Run("UNWIND range(0, 584) AS i CREATE (:N {i: i})");

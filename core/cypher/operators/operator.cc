@@ -64,7 +64,7 @@ Task<absl::Status> Drain(ExecutionContext& context, Operator& from, MemoryCharge
     Batch batch;
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await from.Next(&batch));
     if (!more) co_return absl::OkStatus();
-    GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(batch.MemoryBytes()));
+    GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(batch.MemoryBytes(to.empty() ? nullptr : &to.back())));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context.Work(batch.rows()));
     to.push_back(std::move(batch));
   }

@@ -1,10 +1,11 @@
-// A quantified path. It goes depth first over batches of rows, each of which holds the lists that
-// its repetitions so far have built, so memory grows with the length of the paths but not with
-// their number.
+// A quantified path. It goes depth first over batches of rows, so memory grows with the length of
+// the paths but not with their number. A row holds only its last repetition and the number of the
+// row that it extends; the lists are built when it is emitted.
 #include <algorithm>
 #include <deque>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
@@ -14,6 +15,8 @@
 
 namespace graphdb::cypher {
 namespace {
+
+constexpr size_t kLevelBytes = 1024;  // for its operators
 
 class Repeat : public Operator {
  public:
@@ -25,10 +28,7 @@ class Repeat : public Operator {
         entry_slot_(
             (plan.reversed ? pattern_.path.nodes.back() : pattern_.path.nodes.front()).slot),
         exit_slot_((plan.reversed ? pattern_.path.nodes.front() : pattern_.path.nodes.back()).slot),
-        input_(plan.OpenChild(context)),
-        used_(plan.unlike) {
-    if (!GRAPHDB_MUTANT("query.repeat-trails")) used_.push_back(hop_.slot);
-  }
+        input_(plan.OpenChild(context)) {}
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     out->Reset(plan_.width);
@@ -50,11 +50,21 @@ class Repeat : public Operator {
   }
 
  private:
-  // The rows after as many repetitions as there are levels below, and their next repetition.
+  // One repetition of a path.
+  struct Link {
+    size_t previous = 0;  // in the level below
+    DatumList relationships;
+    DatumList items;  // one for each variable
+  };
+
+  // The rows after as many repetitions as there are levels below, and their next repetition. While
+  // a row is in a level, the slot of the hop holds the number of its link.
   struct Level {
-    Level(ExecutionContext& context, Batch batch) : rows(std::move(batch)), charge(context) {}
+    Level(ExecutionContext& context, Batch batch, std::vector<Link> made)
+        : rows(std::move(batch)), links(std::move(made)), charge(context) {}
 
     Batch rows;
+    std::vector<Link> links;
     MemoryCharge charge;
     std::unique_ptr<Operator> matches;
   };
@@ -67,51 +77,80 @@ class Repeat : public Operator {
   absl::Status Take(Batch rows, Batch* out) {
     const uint64_t repetitions = levels_.size();
     std::vector<bool> kept(rows.rows());
+    std::vector<Link> links;
     for (size_t i = 0; i < rows.rows(); ++i) {
       Datum* const row = rows.row(i);
       GRAPHDB_RETURN_IF_ERROR(CheckNodeOrNull(row[plan_.from_slot]));
-      kept[i] = repetitions == 0 ? Begin(row) : Extend(row);
-      if (kept[i] && repetitions >= hop_.min.value_or(0)) Emit(row, out);
+      Link link;
+      kept[i] = repetitions == 0 ? Begin(row) : Extend(row, &link);
+      if (!kept[i]) continue;
+      if (repetitions >= hop_.min.value_or(0)) Emit(row, link, out);
+      row[hop_.slot] = Datum::Integer(static_cast<int64_t>(links.size()));
+      links.push_back(std::move(link));
     }
     rows.Keep(kept);
     if (rows.empty() || repetitions == hop_.max) return absl::OkStatus();
-    Level& level = levels_.emplace_back(context_, std::move(rows));
-    return level.charge.Add(level.rows.MemoryBytes());
+    const Batch* const below = levels_.empty() ? nullptr : &levels_.back().rows;
+    Level& level = levels_.emplace_back(context_, std::move(rows), std::move(links));
+    const size_t cells = pattern_.path.relationships.size() + pattern_.variables.size();
+    return level.charge.Add(kLevelBytes + level.rows.MemoryBytes(below) +
+                            level.links.size() * (sizeof(Link) + cells * sizeof(Datum)));
   }
 
   bool Begin(Datum* row) const {
     row[entry_slot_] = row[plan_.from_slot];
-    row[hop_.slot] = Datum::List({});
-    for (const auto& variable : pattern_.variables) row[variable.list_slot] = row[hop_.slot];
     return row[entry_slot_].is_node() && (!plan_.into || row[plan_.to_slot].is_node());
   }
 
-  // Lists are in the order of the pattern, whichever way it is walked.
-  void Add(const DatumList& items, Datum& list) const {
-    DatumList all = list.list();
-    all.insert(plan_.reversed ? all.begin() : all.end(), items.begin(), items.end());
-    list = Datum::List(std::move(all));
+  // Visits the repetitions of the path that `last` ends, from the last to the first.
+  template <typename Visit>
+  void ForEachLink(const Link& last, const Visit& visit) const {
+    const Link* link = &last;
+    for (auto level = levels_.rbegin(); level != levels_.rend(); ++level) {
+      visit(*link);
+      link = &level->links[link->previous];
+    }
   }
 
-  bool Extend(Datum* row) const {
-    DatumList relationships;
+  bool Extend(Datum* row, Link* link) const {
+    link->previous = static_cast<size_t>(row[hop_.slot].integer());
     for (const RelationshipPattern& one : pattern_.path.relationships) {
-      if (UsedBefore(row, used_, row[one.slot].relationship()->relationship.id)) return false;
-      relationships.push_back(row[one.slot]);
+      const RelationshipId id = row[one.slot].relationship()->relationship.id;
+      bool used = UsedBefore(row, plan_.unlike, id);
+      ForEachLink(*link, [&](const Link& earlier) {
+        for (const Datum& taken : earlier.relationships) {
+          used = used || (taken.relationship()->relationship.id == id &&
+                          !GRAPHDB_MUTANT("query.repeat-trails"));
+        }
+      });
+      if (used) return false;
+      link->relationships.push_back(row[one.slot]);
     }
-    Add(relationships, row[hop_.slot]);
-    for (const auto& variable : pattern_.variables) {
-      Add({row[variable.item_slot]}, row[variable.list_slot]);
-    }
+    for (const auto& variable : pattern_.variables) link->items.push_back(row[variable.item_slot]);
     row[entry_slot_] = Datum(row[exit_slot_]);
     return true;
   }
 
-  void Emit(const Datum* row, Batch* out) const {
+  void Emit(const Datum* row, const Link& last, Batch* out) const {
     const Datum& end = row[entry_slot_];
     if (plan_.into && row[plan_.to_slot].node()->node.id != end.node()->node.id) return;
     Datum* const made = out->Add(row);
     if (!plan_.into) made[plan_.to_slot] = end;
+    // Lists are in the order of the pattern, whichever way it is walked.
+    std::vector<const Link*> links;
+    ForEachLink(last, [&links](const Link& link) { links.push_back(&link); });
+    if (!plan_.reversed) std::reverse(links.begin(), links.end());
+    DatumList relationships;
+    for (const Link* link : links) {
+      relationships.insert(relationships.end(), link->relationships.begin(),
+                           link->relationships.end());
+    }
+    made[hop_.slot] = Datum::List(std::move(relationships));
+    for (size_t i = 0; i < pattern_.variables.size(); ++i) {
+      DatumList items;
+      for (const Link* link : links) items.push_back(link->items[i]);
+      made[pattern_.variables[i].list_slot] = Datum::List(std::move(items));
+    }
   }
 
   const RepeatNode& plan_;
@@ -120,7 +159,6 @@ class Repeat : public Operator {
   const int entry_slot_;
   const int exit_slot_;
   const std::unique_ptr<Operator> input_;
-  std::vector<int> used_;  // the slots with relationships that may not be taken again
   std::deque<Level> levels_;
 };
 
