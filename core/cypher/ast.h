@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "core/cypher/datum.h"
+#include "core/graph/schema.h"
 
 namespace graphdb::cypher {
 
@@ -364,6 +365,13 @@ struct LoadCsvClause {
   int line_slot = kNoSlot;  // for linenumber()
 };
 
+// The points within a box, or within a distance of a center.
+struct Region {
+  const Expr* from = nullptr;  // the lower left corner, or the center
+  const Expr* to = nullptr;    // the upper right corner, or the distance
+  bool is_box = false;
+};
+
 // CREATE or DROP of an index or constraint, SHOW or TERMINATE. It is the first clause of its
 // statement.
 struct CommandClause {
@@ -384,10 +392,12 @@ struct CommandClause {
   };
   Kind kind = Kind::kCreate;
   bool constraint = false;
-  bool conditional = false;  // IF EXISTS or IF NOT EXISTS
-  std::string label;
-  std::vector<std::string> properties;
-  std::string type;                // of the indexes or functions to show; empty: all
+  bool conditional = false;      // IF EXISTS or IF NOT EXISTS
+  bool lookup = false;           // CREATE LOOKUP INDEX
+  graph::IndexDefinition index;  // without its name and its options
+  ExprPtr options;
+  std::string type;                // of the indexes, constraints or functions to show; empty: all
+  std::string entity;              // of the constraints to show; empty: both
   std::vector<ExprPtr> arguments;  // the name, the names of settings, or the ids of transactions
   std::vector<std::string> columns;
   std::vector<int> slots;  // of the columns

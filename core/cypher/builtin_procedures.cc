@@ -7,10 +7,11 @@ namespace graphdb::cypher {
 namespace {
 
 using Part = absl::Span<const BuiltinProcedure> (*)();
-constexpr Part kParts[] = {DbProcedures,           ApocCreateProcedures, ApocCypherProcedures,
-                           ApocLoadProcedures,     ApocMetaProcedures,   ApocPathProcedures,
-                           ApocRefactorProcedures, ApocSchemaProcedures, ApocStatementProcedures,
-                           ApocTreeProcedures,     ApocUtilProcedures};
+constexpr Part kParts[] = {DbProcedures,         FullTextProcedures,      VectorProcedures,
+                           ApocCreateProcedures, ApocCypherProcedures,    ApocLoadProcedures,
+                           ApocMetaProcedures,   ApocPathProcedures,      ApocRefactorProcedures,
+                           ApocSchemaProcedures, ApocStatementProcedures, ApocTreeProcedures,
+                           ApocUtilProcedures};
 
 }  // namespace
 

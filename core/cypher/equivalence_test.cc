@@ -135,6 +135,25 @@ const std::map<std::string, std::vector<std::string>>& Grammar() {
         "MATCH (a {i: @small;})-[r]-(@label;) DELETE r", "MATCH ()-[r:S]->() SET r.w = @small;",
         "MATCH (a {i: @small;}) WITH a, a.i AS i DETACH DELETE a CREATE (:A {i: i})-[:S]->(:B {i: "
         "9})"}},
+      // For indexes on relationships, and text and point indexes.
+      {"place", {"point({x: @small;, y: @small;})", "point({x: @small;, y: 1, z: 1})", "null"}},
+      {"named", {"-[r:R]->", "<-[r:S]-", "-[r:R]-", "-[r:S {w: @value;}]-", "-[r:R {w: 1}]->"}},
+      {"narrow",
+       {"%.p @op; @value;", "%.p IN [@value;, @value;]", "%.p CONTAINS @prefix;",
+        "%.p ENDS WITH 'b'", "%.p STARTS WITH @prefix;", "%.p = a.p", "%.p IS NOT NULL",
+        "point.distance(%.at, @place;) <= @small;", "2 > point.distance(@place;, %.at)",
+        "point.distance(%.at, a.at) < 2", "point.withinBBox(%.at, @place;, @place;)"}},
+      {"with_r",
+       {"MATCH (a@node;)@named;(b@node;)", "MATCH (a)@named;(b)@hop;(@label;)",
+        "MATCH (a@label;)@named;(a), (b:B)", "MATCH (a@node;) OPTIONAL MATCH (a)@named;(b@label;)",
+        "MATCH (a@label;)-[s:R]-(), ()@named;(b)", "MATCH p = (a)@step;()@named;(b)",
+        "MATCH (a@label;), (b@label;) MATCH (a)@named;(b)"}},
+      {"kinds",
+       {"@input;@with_r; WHERE @r;@narrow; @result;", "@input;@with_r;@where; @result;",
+        "@input;@with_r; WHERE @r;@narrow; AND @v;@narrow; RETURN a.i, b.i, r.w",
+        "@no_x;MATCH (a:A) WHERE @a;@narrow; @single;",
+        "@input;MATCH (a)@named;(b) WHERE @r;r.w = @value; DELETE r RETURN count(*)",
+        "@input;MATCH (a {i: 1}), (b:A) MERGE (a)-[r:R {w: 1}]->(b) RETURN count(*)"}},
       {"of_path", {"p", "length(p)", "[n IN nodes(p) | n.i]", "[e IN relationships(p) | e.w]"}},
   };
   return kRules;
@@ -170,6 +189,7 @@ class Generator {
  private:
   std::string Rule(const std::string& name) {
     if (name == "v" || name == "a") variable_ = name == "a" || Below(2) == 0 ? 'a' : 'b';
+    if (name == "r") variable_ = 'r';
     if (name == "no_x") has_x_ = false;
     const auto rule = Grammar().find(name);
     if (rule == Grammar().end()) return "";
@@ -276,6 +296,50 @@ TEST(EquivalenceTest, ResultsDoNotDependOnThePlan) {
        {"IndexSeek", "IndexScan", " IN", "STARTS WITH", "ordered", "NodeCount", "RelationshipCount",
         "MergeAggregates", "> Top", "Reach ", "ReachInto", "from both ends", "distinct ends",
         "AllShortestPaths", "by increasing length"}) {
+    EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
+  }
+}
+
+TEST(EquivalenceTest, ResultsDoNotDependOnTheKindsOfIndexes) {
+  using graph::IndexKind;
+  std::string plans;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    Generator generator(seed);
+    MemoryGraph graph = RandomGraph(generator);
+    for (int i = 0; i < 8; ++i) {
+      const std::string text = absl::StrCat("MATCH (a {i: ", i, "}) SET a.at = @place; WITH a ",
+                                            "MATCH (a)-[r]->() SET r.p = @stored;, r.at = @place;");
+      ASSERT_TRUE(RunQuery(graph, generator.Expand(text)).ok());
+    }
+    for (int i = 0; i < 40; ++i) {
+      const std::string text = generator.Statement("@kinds;");
+      RunOptions plain;
+      plain.parameters["two"] = Datum::Integer(2);
+      RunOptions options = plain;
+      plain.prepare.optimize = false;
+      const std::string expected = Outcome(graph, text, plain);
+      ASSERT_FALSE(absl::StartsWith(expected, "error")) << text << "\n" << expected;
+
+      graph::Catalog catalog = RandomCatalog(generator);
+      for (const char* label : {"A", "R", "S"}) {
+        for (const auto& [property, kind] : {std::pair("w", IndexKind::kRange),
+                                             {"p", IndexKind::kText},
+                                             {"at", IndexKind::kPoint},
+                                             {"p", IndexKind::kFullText}}) {
+          if (generator.Below(4) == 0) continue;
+          catalog.indexes.push_back({"", label, {property}, false, kind, label[0] != 'A'});
+        }
+      }
+      graph.indexes = catalog.indexes;
+      options.prepare.catalog = &catalog;
+      options.execute.limits.batch_rows = generator.Below(2) == 0 ? 3 : 1024;
+      const std::string plan = (*Prepare(text, options.prepare))->Describe();
+      ASSERT_EQ(Outcome(graph, text, options), expected) << text << "\n" << plan;
+      plans += plan;
+    }
+  }
+  for (const char* feature :
+       {"RelationshipIndexSeek", "RelationshipIndexScan", " CONTAINS", " WITHIN"}) {
     EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
   }
 }

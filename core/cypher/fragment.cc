@@ -40,15 +40,16 @@ class PageGraph : public txn::GraphTransaction {
       std::vector<RelationshipId>) override {
     co_return Refuse();
   }
-  txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch, std::optional<std::string>) override {
+  txn::AsyncOr<txn::ElementPage> FindElements(txn::ElementSearch,
+                                              std::optional<std::string>) override {
     co_return Refuse();
   }
-  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch, std::string,
+  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::ElementSearch, std::string,
                                              std::optional<std::string>) override {
     co_return Refuse();
   }
   txn::AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec) override { co_return Refuse(); }
-  txn::AsyncOr<txn::NodePage> ScanNodes(std::string, std::optional<std::string>) override {
+  txn::AsyncOr<txn::ElementPage> ScanNodes(std::string, std::optional<std::string>) override {
     co_return Refuse();
   }
   txn::AsyncOr<bool> Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) override {

@@ -36,8 +36,6 @@ class Parser {
   using ExprOr = absl::StatusOr<ExprPtr>;
   enum class PatternUse : uint8_t { kMatched, kWritten, kInExpression };
 
-  static constexpr absl::string_view kOtherIndexKinds = "BTREE FULLTEXT LOOKUP POINT TEXT VECTOR";
-
   class NestingGuard {
    public:
     explicit NestingGuard(Parser& parser) : parser_(parser) { ++parser_.nesting_; }
@@ -118,11 +116,16 @@ class Parser {
   // Fails at one of Neo4j's commands for databases, users and servers that GraphDB lacks.
   absl::Status RefuseAdministration() const;
   absl::StatusOr<Query> ParseCommand();
+
+  // parser_schema.cc
   absl::Status ParseCommandName(CommandClause& command);
+  absl::Status ParseIndexKind(CommandClause& command);
   absl::Status ParseCreateIndex(CommandClause& command);
-  absl::StatusOr<std::string> ParseIndexedNode(CommandClause& command);
-  absl::Status ParseIndexedProperties(absl::string_view variable, CommandClause& command);
-  absl::Status ParseRequirement();
+  absl::StatusOr<std::string> ParseIndexedPattern(graph::IndexDefinition& index);
+  absl::Status ExpectVariable(absl::string_view variable);
+  absl::Status ParseLookup(absl::string_view variable, const graph::IndexDefinition& index);
+  absl::Status ParseIndexedProperties(absl::string_view variable, graph::IndexDefinition& index);
+  absl::Status ParseRequirement(graph::IndexDefinition& index);
   absl::Status ParseDropIndex(CommandClause& command);
 
   // parser_show.cc

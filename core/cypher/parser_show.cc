@@ -23,7 +23,7 @@ constexpr absl::string_view kUnsupportedListings =
     "SUPPORTED USER";
 
 // Only YIELD shows a column that is marked with '+'. operators/command.cc fills the columns of
-// indexes, constraints and transactions in this order.
+// transactions in this order.
 absl::string_view ColumnListOf(Kind kind) {
   switch (kind) {
     case Kind::kShowIndexes:
@@ -178,13 +178,16 @@ absl::Status Parser::ParseSchemaListing(CommandClause& command) {
                                                    "functions, settings, indexes, constraints and "
                                                    "transactions"));
   }
-  if (AtWord("INDEX INDEXES", 1) && (AtWord("RANGE") || AtWord(kOtherIndexKinds))) {
+  if (AtWord("INDEX INDEXES", 1) && AtWord("BTREE FULLTEXT LOOKUP POINT RANGE TEXT VECTOR")) {
     command.type = absl::AsciiStrToUpper(TextOf(Take()));
   } else if (!AtWord("INDEX INDEXES", 1)) {
+    if (TryWord("REL RELATIONSHIP")) command.entity = "RELATIONSHIP";
+    if (AtWord("NODE")) command.entity = "NODE";
     TryWord("ALL NODE");
-    if (TryWord("REL RELATIONSHIP")) command.type = "RELATIONSHIP";
     TryWord("PROPERTY");
-    if (AtWord("EXIST EXISTENCE KEY TYPE")) command.type = absl::AsciiStrToUpper(TextOf(Peek()));
+    if (AtWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS")) {
+      command.type = absl::AsciiStrToUpper(TextOf(Peek()));
+    }
     TryWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS");
   }
   command.kind = AtWord("INDEX INDEXES") ? Kind::kShowIndexes : Kind::kShowConstraints;

@@ -75,6 +75,7 @@ class Planner {
   PlanPtr PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first = false);
   PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
   PlanPtr TestReady(PlanPtr plan, Match& match, bool all);
+  PlanPtr PlanSeek(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStart(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanEndpoints(PlanPtr plan, Match& match, const PatternHop& hop);

@@ -9,13 +9,7 @@
 namespace graphdb::cypher {
 namespace {
 
-bool ReadsVariable(const Expr& expr) {
-  return IsVariable(expr) ||
-         std::any_of(expr.args.begin(), expr.args.end(),
-                     [](const ExprPtr& arg) { return arg != nullptr && ReadsVariable(*arg); });
-}
-
-void DescribeSearch(const Access& access, NodeSearchNode& node) {
+void DescribeSearch(const Access& access, SearchNode& node) {
   node.label = access.label;
   node.properties = access.properties;
   node.indexed = access.indexed;
@@ -32,6 +26,11 @@ void DescribeSearch(const Access& access, NodeSearchNode& node) {
   node.lower = {value_of(access.lower), access.lower != nullptr && access.lower->inclusive};
   node.upper = {value_of(access.upper), access.upper != nullptr && access.upper->inclusive};
   node.prefix = value_of(access.prefix);
+  if (access.narrowing == nullptr) return;
+  node.substring = access.narrowing->substring;
+  node.region = access.narrowing->region;
+  node.correlated = node.region.from != nullptr &&
+                    (ReadsVariable(*node.region.from) || ReadsVariable(*node.region.to));
 }
 
 bool ReadsPath(const Expr& expr, const PathPattern& path) {
@@ -208,9 +207,23 @@ PlanPtr Planner::PlanStart(PlanPtr plan, Match& match, const Step& step) {
   return node;
 }
 
+// The next step binds its ends.
+PlanPtr Planner::PlanSeek(PlanPtr plan, Match& match, const Step& step) {
+  auto node = Make<RelationshipSearchNode>(std::move(plan));
+  node->slot = match.pattern.hops[step.index].element.slot;
+  node->relationships = true;
+  DescribeSearch(step.access, *node);
+  if (node->list_at.has_value()) {
+    match.pattern.conjuncts[step.access.equal[*node->list_at]->conjunct].done = true;
+  }
+  bound_.insert(node->slot);
+  return node;
+}
+
 PlanPtr Planner::PlanStep(PlanPtr plan, Match& match, const Step& step) {
   rows_ = step.made;
   if (step.kind == Step::Kind::kStart) return PlanStart(std::move(plan), match, step);
+  if (step.kind == Step::Kind::kSeek) return PlanSeek(std::move(plan), match, step);
   const PatternHop& hop = match.pattern.hops[step.index];
   if (step.kind == Step::Kind::kEndpoints) return PlanEndpoints(std::move(plan), match, hop);
   if (step.kind == Step::Kind::kHop) return PlanHop(std::move(plan), match, step);

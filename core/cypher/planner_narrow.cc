@@ -330,10 +330,11 @@ class Narrower {
   }
 
   void VisitSource(PlanNode* node, Demand& demand) {
-    if (const auto* search = As<NodeSearchNode>(node)) {
+    if (const auto* search = dynamic_cast<const SearchNode*>(node)) {
       demand.Take(search->slot);
       ReadAll(search->equal, demand);
       ReadAll({search->lower.value, search->upper.value, search->prefix}, demand);
+      ReadAll({search->region.from, search->region.to}, demand);
     } else if (const auto* by_id = As<NodeByIdNode>(node)) {
       demand.Take(by_id->slot);
       Read(by_id->ids, demand);

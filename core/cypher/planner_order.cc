@@ -88,10 +88,23 @@ class AccessChooser {
     Access best = Scan(node, label);
     if (!optimize_ || node.tests.empty()) return best;
     for (const graph::IndexDefinition& index : statistics_.indexes()) {
+      if (index.relationships) continue;
       std::optional<Access> seek = Seek(node, index);
       if (seek.has_value() &&
           (CostOf(*seek, rows_) < CostOf(best, rows_) || IsKeyBeside(*seek, best)))
         best = *std::move(seek);
+    }
+    return best;
+  }
+
+  // Without an index, relationships are found only through their nodes.
+  std::optional<Access> BestOfRelationships(const PatternNode& element) const {
+    std::optional<Access> best;
+    for (const graph::IndexDefinition& index : statistics_.indexes()) {
+      if (!index.relationships || !optimize_) continue;
+      std::optional<Access> seek = Seek(element, index);
+      if (seek.has_value() && (!best.has_value() || seek->found < best->found))
+        best = std::move(seek);
     }
     return best;
   }
@@ -127,12 +140,23 @@ class AccessChooser {
     return access.lower != nullptr || access.upper != nullptr;
   }
 
+  const NodeTest* FindNarrowing(const PatternNode& node,
+                                const graph::IndexDefinition& index) const {
+    for (const NodeTest& test : node.tests) {
+      const bool fits = (index.kind == graph::IndexKind::kText && test.substring != nullptr) ||
+                        (index.kind == graph::IndexKind::kPoint && test.region.from != nullptr);
+      if (fits && test.property == index.properties[0] && are_bound_(test.needs)) return &test;
+    }
+    return nullptr;
+  }
+
   static double Found(const Access& access, double nodes) {
     double found = nodes;
     for (const NodeTest* test : access.equal) found *= ShareOf(test, nodes);
     for (const NodeTest* test : {access.lower, access.upper, access.prefix}) {
       found *= ShareOf(test, nodes);
     }
+    if (access.narrowing != nullptr) found *= kPrefixShare;
     return std::max(found, 1.0);
   }
 
@@ -165,7 +189,8 @@ class AccessChooser {
   std::optional<Access> Seek(const PatternNode& node, const graph::IndexDefinition& index) const {
     const bool has_label =
         std::find(node.labels.begin(), node.labels.end(), index.label) != node.labels.end();
-    if (index.properties.empty() || (!has_label && !index.label.empty())) return std::nullopt;
+    if (index.properties.empty() || !index.is_ordered() || (!has_label && !index.label.empty()))
+      return std::nullopt;
     // An index has only the nodes with all of its properties.
     for (const std::string& property : index.properties) {
       if (std::none_of(node.tests.begin(), node.tests.end(),
@@ -179,10 +204,11 @@ class AccessChooser {
     access.indexed = true;
     for (const std::string& property : index.properties) {
       if (AddEqual(node, property, access)) continue;
-      AddRange(node, property, access);
+      if (!AddRange(node, property, access)) access.narrowing = FindNarrowing(node, index);
       break;
     }
-    access.found = Found(access, statistics_.Nodes(index.label));
+    access.found = Found(access, index.relationships ? statistics_.Relationships(node.labels)
+                                                     : statistics_.Nodes(index.label));
     if (index.unique && access.equal.size() == index.properties.size()) {
       access.unique = true;
       access.found = 1;
@@ -225,6 +251,14 @@ class Order {
     return true;
   }
 
+  bool StartAtRelationship(size_t hop) {
+    std::optional<Step> step = Seek(hop);
+    if (!step.has_value() || (step->access.found > kEqualRows && BestHop().has_value()))
+      return false;
+    Take(*std::move(step));
+    return true;
+  }
+
   void StartAtKeys() {
     for (size_t node = 0; node < reached_.size(); ++node) {
       if (!reached_[node] && AccessOf(node).unique) Take(Start(node));
@@ -253,6 +287,8 @@ class Order {
   void Take(Step step) {
     if (step.kind == Step::Kind::kStart) {
       Reach(step.index);
+    } else if (step.kind == Step::Kind::kSeek) {
+      added_.insert(pattern_.hops[step.index].element.slot);
     } else {
       const PatternHop& hop = pattern_.hops[step.index];
       walked_[step.index] = true;
@@ -338,7 +374,29 @@ class Order {
       Step step = Start(i);
       if (!best.has_value() || step.rows + step.cost < best->rows + best->cost) best = step;
     }
+    for (size_t i = 0; i < std::min(walked_.size(), kStartsComparedMax) && best.has_value(); ++i) {
+      std::optional<Step> step = Seek(i);
+      if (step.has_value() && step->rows + step->cost < best->rows + best->cost) best = step;
+    }
     return best;
+  }
+
+  std::optional<Step> Seek(size_t i) const {
+    const PatternHop& hop = pattern_.hops[i];
+    if (hop.element.tests.empty() || walked_[i] || IsBound(hop.element.slot)) return std::nullopt;
+    const auto are_bound = [this](const std::set<int>& slots) { return AreBound(slots); };
+    std::optional<Access> access =
+        AccessChooser(rows_, are_bound, statistics_, optimize_).BestOfRelationships(hop.element);
+    if (!access.has_value()) return std::nullopt;
+    Step step;
+    step.kind = Step::Kind::kSeek;
+    step.index = i;
+    step.made = step.rows = rows_ * access->found;
+    // Unlike a hop from a bound node, it asks every shard.
+    step.cost = CostOf(*access, rows_) +
+                (reached_[hop.left] || reached_[hop.right] ? rows_ * kEqualRows : 0);
+    step.access = *std::move(access);
+    return step;
   }
 
   Step Start(size_t i) const {
@@ -435,9 +493,12 @@ std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound
   std::vector<Step> best = std::move(greedy.steps());
   const size_t nodes = pattern.nodes.size();
   if (!optimize || nodes > kFirstStepsMax || pattern.hops.size() > 2 * kFirstStepsMax) return best;
-  for (size_t node = 0; node < nodes && !pattern.hops.empty(); ++node) {
+  for (size_t first = 0; first < nodes + pattern.hops.size() && !pattern.hops.empty(); ++first) {
+    if (first >= nodes && (pattern.keys_first || pattern.hops[first - nodes].element.tests.empty()))
+      continue;
     Order order = empty;
-    if (!order.StartAt(node)) continue;
+    if (!(first < nodes ? order.StartAt(first) : order.StartAtRelationship(first - nodes)))
+      continue;
     order.Complete();
     if (order.cost() >= best_cost * 0.99) continue;
     best_cost = order.cost();

@@ -157,6 +157,13 @@ class Collector {
       PatternHop& hop = pattern_.hops.emplace_back();
       hop.relationship = &path.relationships[i];
       hop.part = part;
+      const std::vector<std::string>& types = hop.relationship->types;
+      if (!hop.relationship->variable_length && hop.relationship->slot != kNoSlot &&
+          types.size() == 1) {
+        hop.element.slot = hop.relationship->slot;
+        hop.element.labels = types;
+        hop_places_.emplace(hop.element.slot, pattern_.hops.size() - 1);
+      }
       hop.left = places_[path.nodes[i].slot];
       hop.right = places_[path.nodes[i + 1].slot];
       // A hop of variable length compares the properties with each relationship that it meets;
@@ -217,6 +224,11 @@ class Collector {
     return place == places_.end() ? nullptr : &pattern_.nodes[place->second];
   }
 
+  PatternNode* ElementOf(const Expr& variable) {
+    const auto place = IsVariable(variable) ? hop_places_.find(variable.slot) : hop_places_.end();
+    return place == hop_places_.end() ? NodeOf(variable) : &pattern_.hops[place->second].element;
+  }
+
   // Of the conjunct that is added next.
   void Note(const Expr& test) {
     switch (test.kind) {
@@ -230,11 +242,15 @@ class Collector {
         return NoteProperty(*test.args[0], Kind::kIn, test.args[1].get());
       case ExprKind::kStartsWith:
         return NoteProperty(*test.args[0], Kind::kPrefix, test.args[1].get());
-      case ExprKind::kFunction:
-        if (FunctionAt(test.function).name != "exists") return;
-        [[fallthrough]];
       case ExprKind::kEndsWith:
       case ExprKind::kContains:
+        return NoteSubstring(*test.args[0], *test.args[1]);
+      case ExprKind::kFunction:
+        if (FunctionAt(test.function).name == "point.withinBBox") {
+          NoteRegion(*test.args[0], {test.args[1].get(), test.args[2].get(), /*is_box=*/true});
+        }
+        if (FunctionAt(test.function).name != "exists") return;
+        [[fallthrough]];
       case ExprKind::kIsNotNull:
         return NoteProperty(*test.args[0], Kind::kExists, nullptr);
       default:
@@ -264,7 +280,33 @@ class Collector {
       if (op == Op::kNotEqual) kind = Kind::kExists;
       if (op == Op::kEqual && test.ops.size() == 1) NoteId(side, kind, value);
       NoteProperty(side, kind, &value, inclusive);
+      if (kind == Kind::kUpper && IsDistance(side)) {
+        NoteRegion(*side.args[0], {side.args[1].get(), &value});
+        NoteRegion(*side.args[1], {side.args[0].get(), &value});
+      }
     }
+  }
+
+  static bool IsDistance(const Expr& expr) {
+    if (expr.kind != ExprKind::kFunction) return false;
+    const absl::string_view name = FunctionAt(expr.function).name;
+    return name == "point.distance" || name == "distance";
+  }
+
+  // One search serves many rows, so it can have only a substring that is the same for all.
+  void NoteSubstring(const Expr& property, const Expr& substring) {
+    NodeTest* const test = AddTest(property);
+    if (test != nullptr && !NeedsPlan(substring) && !ReadsVariable(substring)) {
+      test->substring = &substring;
+    }
+  }
+
+  void NoteRegion(const Expr& property, const Region& region) {
+    NodeTest* const test = AddTest(property);
+    if (test == nullptr || NeedsPlan(*region.from) || NeedsPlan(*region.to)) return;
+    test->region = region;
+    AppendNeeds(*region.from, test->needs);
+    AppendNeeds(*region.to, test->needs);
   }
 
   void NoteId(const Expr& id, Kind kind, const Expr& value) {
@@ -280,22 +322,29 @@ class Collector {
     if (AppendNeeds(value, test.needs)) node->ids.push_back(std::move(test));
   }
 
-  void NoteProperty(const Expr& property, Kind kind, const Expr* value, bool inclusive = false) {
-    if (property.kind != ExprKind::kProperty || !CanBeStored(property.name)) return;
-    PatternNode* node = NodeOf(*property.args[0]);
-    if (node == nullptr) return;
-    NodeTest& test = node->tests.emplace_back();
+  // A test of kind kExists; null unless it is a property of an element of the pattern.
+  NodeTest* AddTest(const Expr& property) {
+    if (property.kind != ExprKind::kProperty || !CanBeStored(property.name)) return nullptr;
+    PatternNode* const element = ElementOf(*property.args[0]);
+    if (element == nullptr) return nullptr;
+    NodeTest& test = element->tests.emplace_back();
     test.property = property.name;
     test.conjunct = pattern_.conjuncts.size();
-    if (kind == Kind::kExists || NeedsPlan(*value)) return;
-    test.kind = kind;
-    test.value = value;
-    test.inclusive = inclusive;
-    AppendNeeds(*value, test.needs);
+    return &test;
+  }
+
+  void NoteProperty(const Expr& property, Kind kind, const Expr* value, bool inclusive = false) {
+    NodeTest* const test = AddTest(property);
+    if (test == nullptr || kind == Kind::kExists || NeedsPlan(*value)) return;
+    test->kind = kind;
+    test->value = value;
+    test->inclusive = inclusive;
+    AppendNeeds(*value, test->needs);
   }
 
   Pattern pattern_;
-  std::map<int, size_t> places_;  // in pattern_.nodes, by slot
+  std::map<int, size_t> places_;      // in pattern_.nodes, by slot
+  std::map<int, size_t> hop_places_;  // in pattern_.hops
 };
 
 bool PatternMayRead(const PathPattern& path, int slot) {
@@ -317,6 +366,13 @@ bool ClauseMayRead(const Clause& clause, int slot) {
 
 bool IsVariable(const Expr& expr) {
   return expr.kind == ExprKind::kVariable || expr.kind == ExprKind::kSlot;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+bool ReadsVariable(const Expr& expr) {
+  return IsVariable(expr) ||
+         std::any_of(expr.args.begin(), expr.args.end(),
+                     [](const ExprPtr& arg) { return arg != nullptr && ReadsVariable(*arg); });
 }
 
 bool NeedsPlan(const Expr& expr) {

@@ -27,7 +27,7 @@ struct Conjunct {
   size_t alternatives = 0;  // if it is derived: the values of one node that it allows
 };
 
-// A condition on the id or on one property of a node, in a form that a search can use.
+// A condition on the id or on one property of an element, in a form that a search can use.
 struct NodeTest {
   enum class Kind : uint8_t { kEqual, kIn, kLower, kUpper, kPrefix, kExists };
   Kind kind = Kind::kExists;  // every kind implies that the property exists
@@ -37,6 +37,9 @@ struct NodeTest {
   bool text = false;    // of an id: as elementId() gives it
   std::set<int> needs;  // slots that `value` is computed from
   size_t conjunct = 0;
+  // What else is known with kExists. `needs` covers the region, and the substring needs nothing.
+  const Expr* substring = nullptr;
+  Region region;
 };
 
 struct PatternNode {
@@ -49,7 +52,8 @@ struct PatternNode {
 
 struct PatternHop {
   const RelationshipPattern* relationship = nullptr;
-  size_t left = 0;  // in Pattern::nodes
+  PatternNode element;  // the conditions on a single relationship, with its only type as its label
+  size_t left = 0;      // in Pattern::nodes
   size_t right = 0;
   size_t part = 0;
   bool known = true;    // whether `needs` is complete
@@ -90,6 +94,7 @@ bool Draws(const Expr& expr);
 // Whether it holds a pattern or a subquery, which a plan has to compute first.
 bool NeedsPlan(const Expr& expr);
 bool IsVariable(const Expr& expr);
+bool ReadsVariable(const Expr& expr);
 // The direction of a hop as seen from one of its ends.
 graph::Direction DirectionFrom(const RelationshipPattern& relationship, bool from_left);
 
@@ -104,6 +109,7 @@ struct Access {
   const NodeTest* lower = nullptr;     // for the next property
   const NodeTest* upper = nullptr;
   const NodeTest* prefix = nullptr;
+  const NodeTest* narrowing = nullptr;  // has a substring or a region for the only property
   bool indexed = false;
   bool unique = false;    // by an equality on each property of a uniqueness constraint
   bool of_image = false;  // the image is scanned instead, and only `found` is set
@@ -112,9 +118,9 @@ struct Access {
 };
 
 struct Step {
-  enum class Kind : uint8_t { kStart, kHop, kEndpoints, kStuck };
+  enum class Kind : uint8_t { kStart, kSeek, kHop, kEndpoints, kStuck };
   Kind kind = Kind::kStuck;
-  size_t index = 0;  // of the node or the hop
+  size_t index = 0;  // of the node, or of the hop, whose relationship kSeek finds
   bool from_left = true;
   Access access;
   // In a plan for an image: a later hop to the same node, and whether equal rows are combined.

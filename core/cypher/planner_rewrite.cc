@@ -97,7 +97,8 @@ bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
   if (keys.empty()) return false;
   if (!search.indexed) {
     const auto fits = [&](const graph::IndexDefinition& index) {
-      return index.label == search.label && index.properties == keys;
+      return index.is_ordered() && !index.relationships && index.label == search.label &&
+             index.properties == keys;
     };
     // An equality is likely to leave few nodes, which would be far apart in the index.
     if (keys.size() > 1 || !search.equal.empty() ||
@@ -106,7 +107,8 @@ bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
     }
     search.properties = keys;
     search.lower = search.upper = {};
-    search.prefix = nullptr;
+    search.prefix = search.substring = nullptr;
+    search.region = {};
     search.indexed = search.then_missing = true;
   }
   if (!GivesOrder(search, keys)) return false;

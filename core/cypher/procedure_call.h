@@ -1,8 +1,8 @@
 // ProcedureCall: what the body of a built-in procedure sees of one call.
 //
-// A body reads and writes the graph only by running statements. They are part of the calling
-// statement: they share its transaction, its memory budget and its timeout, and they may do only
-// what the procedure's mode allows.
+// A body writes the graph only by running statements, and usually reads it so too. They are part of
+// the calling statement: they share its transaction, its memory budget and its timeout, and they
+// may do only what the procedure's mode allows.
 //
 // One thread at a time.
 #pragma once
@@ -38,6 +38,11 @@ class ProcedureCall {
   virtual const Datum& operator[](size_t i) const = 0;
   virtual EvalContext& eval() = 0;
   virtual const ExecuteOptions& options() const = 0;
+
+  // For reads that no statement can express, and the values of the elements that they find.
+  virtual txn::GraphTransaction& transaction() = 0;
+  virtual Datum NodeById(ElementId id) = 0;
+  virtual Datum Adopt(graph::Relationship relationship) = 0;
 
   // One value for each column of the signature.
   virtual absl::Status Yield(DatumList row) = 0;

@@ -457,7 +457,8 @@ TEST(QueryTest, ErrorsOfTheTransactionPassUnchanged) {
   class Conflicted : public MemoryTransaction {
    public:
     using MemoryTransaction::MemoryTransaction;
-    txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch, std::optional<std::string>) override {
+    txn::AsyncOr<txn::ElementPage> FindElements(txn::ElementSearch,
+                                                std::optional<std::string>) override {
       co_return absl::AbortedError("conflict");
     }
   };

@@ -214,7 +214,10 @@ absl::Status Analyzer::Visit(CommandClause& command) {
       command.kind == CommandClause::Kind::kShowSettings) {
     analysis_.needs_admin = true;
   }
-  for (const ExprPtr& argument : command.arguments) {
+  std::vector<Expr*> given;
+  for (const ExprPtr& argument : command.arguments) given.push_back(argument.get());
+  if (command.options != nullptr) given.push_back(command.options.get());
+  for (Expr* const argument : given) {
     if (HoldsPattern(*argument)) {
       return SyntaxError("NonConstantExpression", argument->begin,
                          "the argument of a command cannot depend on the graph");

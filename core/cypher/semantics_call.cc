@@ -23,8 +23,8 @@ struct Namespace {
 constexpr Namespace kUnsupported[] = {
     {"gds.", "Graph Data Science is not supported"},
     {"genai.", "the GenAI plugin is not supported; compute embeddings in the application"},
-    {"db.index.fulltext.", "full-text indexes are not supported yet"},
-    {"db.index.vector.", "vector indexes are not supported yet; vector.similarity.cosine() is"},
+    {"db.index.fulltext.create", "use CREATE FULLTEXT INDEX"},
+    {"db.index.fulltext.drop", "use DROP INDEX"},
     {"db.cdc.", "change data capture is not supported"},
     {"apoc.", "this part of APOC is not supported"},
 };

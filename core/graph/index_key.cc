@@ -217,6 +217,23 @@ IndexRange PrefixRange(const ValueList& equal, absl::string_view prefix) {
   return {key, After(key)};
 }
 
+std::vector<IndexRange> StripeRanges(const Point& low, const Point& high) {
+  std::string system(1, kPoint);
+  PutBig16(&system, static_cast<uint16_t>(low.srid));
+  IndexRange range{system, system};
+  AppendNumber(Value::Float(low.x), &range.begin);
+  AppendNumber(Value::Float(high.x), &range.end);
+  range.end = After(std::move(range.end));
+  if (low.x <= high.x || !low.is_geographic()) return Normalize({range});
+  return Normalize({{system, range.end}, {range.begin, After(system)}});
+}
+
+std::vector<IndexRange> DistanceRanges(const Point& center, double distance) {
+  if (!(distance >= 0)) return {};
+  const auto [low, high] = SpanOfX(center, distance);
+  return StripeRanges({center.srid, low}, {center.srid, high});
+}
+
 std::vector<IndexRange> Normalize(std::vector<IndexRange> ranges) {
   std::sort(ranges.begin(), ranges.end(),
             [](const IndexRange& a, const IndexRange& b) { return a.begin < b.begin; });

@@ -58,6 +58,11 @@ IndexRange BoundedRange(const ValueList& equal, const std::optional<IndexBound>&
                         const std::optional<IndexBound>& upper);
 // The next property is a string that begins with `prefix`.
 IndexRange PrefixRange(const ValueList& equal, absl::string_view prefix);
+// The only property is a point of the system of `low` whose x lies from that of `low` to that of
+// `high`. A geographic span with low.x > high.x crosses the 180th meridian.
+std::vector<IndexRange> StripeRanges(const Point& low, const Point& high);
+// The only property is a point within `distance` of `center`.
+std::vector<IndexRange> DistanceRanges(const Point& center, double distance);
 
 // One value for each property of an index.
 struct ExactValue {

@@ -174,4 +174,20 @@ std::optional<double> Distance(const Point& a, const Point& b) {
   return std::hypot(angle * (kEarthRadiusMeters + (a.z + b.z) / 2), a.z - b.z);
 }
 
+std::pair<double, double> SpanOfX(const Point& center, double distance) {
+  constexpr double kSlack = 1e-9;  // for rounding
+  if (!center.is_geographic()) {
+    const double reach = distance + (distance + std::abs(center.x)) * kSlack;
+    return {center.x - reach, center.x + reach};
+  }
+  constexpr double kRadians = std::numbers::pi / 180;
+  const double angle = distance / kEarthRadiusMeters + kSlack;
+  // Near a pole all longitudes are close, and a negative height shortens distances.
+  if (center.is_3d() || std::abs(center.y) + angle / kRadians >= 89) return {-180, 180};
+  const double reach = std::asin(std::sin(angle) / std::cos(center.y * kRadians)) / kRadians;
+  const double west = center.x - reach;
+  const double east = center.x + reach;
+  return {west <= -180 ? west + 360 : west, east >= 180 ? east - 360 : east};
+}
+
 }  // namespace graphdb::graph

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -54,5 +55,8 @@ bool IsCrsName(absl::string_view name);
 
 // In meters on a sphere for geographic points. Unset if the reference systems differ.
 std::optional<double> Distance(const Point& a, const Point& b);
+// Bounds for the x of every point within `distance` of `center`. The first is the greater one if
+// the span crosses the 180th meridian.
+std::pair<double, double> SpanOfX(const Point& center, double distance);
 
 }  // namespace graphdb::graph

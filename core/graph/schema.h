@@ -16,16 +16,55 @@ struct GraphStatistics;
 
 inline constexpr size_t kIndexesMax = 256;         // schema.indexes_max, with constraints
 inline constexpr size_t kIndexPropertiesMax = 16;  // schema.index_properties_max
+inline constexpr size_t kIndexLabelsMax = 64;      // schema.index_labels_max
 
-// A uniqueness constraint is an index with `unique` set. Both kinds share one set of names.
+// The numbers are stored.
+enum class IndexKind : uint8_t {
+  kRange,  // with `unique`, a uniqueness constraint
+  kText,
+  kPoint,
+  kFullText,
+  kVector,
+  kKey,  // `unique` is set
+  kExistence,
+  kType,
+};
+
+// An index or a constraint. They share one set of names.
 struct IndexDefinition {
   std::string name;
-  std::string label;  // empty: every node
+  std::string label;  // or the type of relationships; empty: every node
   std::vector<std::string> properties;
   bool unique = false;
+  IndexKind kind = IndexKind::kRange;
+  bool relationships = false;
+  std::vector<std::string> more_labels = {};  // kFullText
+  std::string analyzer = {};                  // kFullText
+  uint32_t dimensions = 0;                    // kVector; 0: any
+  bool euclidean = false;                     // kVector; otherwise the similarity is the cosine
+  uint32_t types = 0;                         // kType, as in property_type.h
+
+  bool is_constraint() const { return unique || !has_index(); }
+  bool has_index() const { return kind != IndexKind::kExistence && kind != IndexKind::kType; }
+  // It keeps elements in the order of their values.
+  bool is_ordered() const { return kind <= IndexKind::kPoint || kind == IndexKind::kKey; }
+  // A range index or a uniqueness constraint on nodes, which is all that older formats can hold.
+  bool is_basic() const { return kind == IndexKind::kRange && !relationships; }
+  std::vector<std::string> labels() const {
+    std::vector<std::string> all = more_labels;
+    all.insert(all.begin(), label);
+    return all;
+  }
 
   friend bool operator==(const IndexDefinition&, const IndexDefinition&) = default;
 };
+
+inline bool AreBasic(const std::vector<IndexDefinition>& definitions) {
+  for (const IndexDefinition& one : definitions) {
+    if (!one.is_basic()) return false;
+  }
+  return true;
+}
 
 // What a plan is chosen by. The result of a statement does not depend on it.
 struct Catalog {

@@ -1,5 +1,6 @@
 #include "core/graph/schema_proto.h"
 
+#include <algorithm>
 #include <string>
 
 namespace graphdb::graph {
@@ -10,6 +11,13 @@ v1::IndexDefinition ToProto(const IndexDefinition& definition) {
   out.set_label(definition.label);
   for (const std::string& name : definition.properties) out.add_properties(name);
   out.set_unique(definition.unique);
+  out.set_kind(static_cast<v1::IndexDefinition::Kind>(definition.kind));
+  out.set_relationships(definition.relationships);
+  for (const std::string& label : definition.more_labels) out.add_more_labels(label);
+  out.set_analyzer(definition.analyzer);
+  out.set_dimensions(definition.dimensions);
+  out.set_euclidean(definition.euclidean);
+  out.set_types(definition.types);
   return out;
 }
 
@@ -17,11 +25,19 @@ IndexDefinition FromProto(const v1::IndexDefinition& definition) {
   return {definition.name(),
           definition.label(),
           {definition.properties().begin(), definition.properties().end()},
-          definition.unique()};
+          definition.unique(),
+          static_cast<IndexKind>(std::min<uint32_t>(definition.kind(), UINT8_MAX)),
+          definition.relationships(),
+          {definition.more_labels().begin(), definition.more_labels().end()},
+          definition.analyzer(),
+          definition.dimensions(),
+          definition.euclidean(),
+          definition.types()};
 }
 
 v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions) {
   v1::IndexDefinitions out;
+  if (!AreBasic(definitions)) out.add_indexes();
   for (const IndexDefinition& one : definitions) *out.add_indexes() = ToProto(one);
   return out;
 }
@@ -29,6 +45,7 @@ v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions) {
 std::vector<IndexDefinition> FromProto(const v1::IndexDefinitions& definitions) {
   std::vector<IndexDefinition> out;
   for (const v1::IndexDefinition& one : definitions.indexes()) out.push_back(FromProto(one));
+  if (!AreBasic(out) && out.front() == IndexDefinition()) out.erase(out.begin());
   return out;
 }
 

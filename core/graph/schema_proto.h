@@ -12,7 +12,13 @@ namespace graphdb::graph {
 
 v1::IndexDefinition ToProto(const IndexDefinition& definition);
 IndexDefinition FromProto(const v1::IndexDefinition& definition);
+// These two add and remove the empty entry that marks a list for cluster version 8.
 v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions);
 std::vector<IndexDefinition> FromProto(const v1::IndexDefinitions& definitions);
+
+inline bool IsConstraint(const v1::IndexDefinition& definition) {
+  return definition.unique() || definition.kind() == v1::IndexDefinition::EXISTENCE ||
+         definition.kind() == v1::IndexDefinition::TYPE;
+}
 
 }  // namespace graphdb::graph

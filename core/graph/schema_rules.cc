@@ -8,12 +8,108 @@
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/graph/property_type.h"
+#include "core/graph/text/analyzer.h"
+#include "core/graph/vector.h"
 
 namespace graphdb::graph {
+namespace {
+
+struct KindNames {
+  absl::string_view stored;
+  absl::string_view title;
+};
+
+// By IndexKind, followed by uniqueness constraints.
+constexpr KindNames kKinds[] = {{"index", "index"},
+                                {"text", "text index"},
+                                {"point", "point index"},
+                                {"fulltext", "full-text index"},
+                                {"vector", "vector index"},
+                                {"key", "key constraint"},
+                                {"existence", "existence constraint"},
+                                {"type", "type constraint"},
+                                {"unique", "uniqueness constraint"}};
+constexpr size_t kUniqueness = std::size(kKinds) - 1;
+
+const KindNames& NamesOf(const IndexDefinition& definition) {
+  const bool uniqueness = definition.kind == IndexKind::kRange && definition.unique;
+  return kKinds[std::min(uniqueness ? kUniqueness : static_cast<size_t>(definition.kind),
+                         kUniqueness)];
+}
+
+absl::Status Invalid(const IndexDefinition& definition, absl::string_view problem) {
+  return absl::InvalidArgumentError(
+      absl::StrCat(KindTitle(definition), " `", definition.name, "` ", problem));
+}
+
+absl::Status ValidateLabels(const IndexDefinition& definition) {
+  if (definition.is_basic() && definition.label.empty()) return absl::OkStatus();
+  const absl::string_view what = definition.relationships ? "relationship type" : "label";
+  if (definition.label.empty()) return Invalid(definition, absl::StrCat("needs a ", what));
+  if (definition.more_labels.size() >= kIndexLabelsMax) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("limit schema.index_labels_max (", kIndexLabelsMax, ") is exceeded"));
+  }
+  std::set<std::string> seen;
+  for (const std::string& label : definition.labels()) {
+    GRAPHDB_RETURN_IF_ERROR(ValidateName(what, label));
+    if (seen.insert(label).second) continue;
+    return absl::InvalidArgumentError(absl::StrCat(what, " `", label, "` is listed twice"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ValidateSettings(const IndexDefinition& definition) {
+  const IndexKind kind = definition.kind;
+  if (kind > IndexKind::kType) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "`", definition.name, "` is of a kind that this program does not know; upgrade it"));
+  }
+  const bool of_text = kind == IndexKind::kFullText;
+  if (kind != IndexKind::kRange && kind != IndexKind::kKey && !of_text &&
+      definition.properties.size() > 1) {
+    return Invalid(definition, "can have only one property");
+  }
+  if ((kind != IndexKind::kRange && definition.unique != (kind == IndexKind::kKey)) ||
+      (!of_text && !(definition.analyzer.empty() && definition.more_labels.empty())) ||
+      (kind != IndexKind::kVector && (definition.dimensions != 0 || definition.euclidean)) ||
+      (kind != IndexKind::kType && definition.types != 0)) {
+    return Invalid(definition, "has a setting of another kind");
+  }
+  if (of_text && !text::IsAnalyzer(definition.analyzer)) {
+    return Invalid(
+        definition,
+        absl::StrCat("names the unknown analyzer '", definition.analyzer,
+                     "'; db.index.fulltext.listAvailableAnalyzers() lists the known ones"));
+  }
+  if (kind == IndexKind::kType && !IsPropertyType(definition.types)) {
+    return Invalid(definition, "needs a type that a property can have");
+  }
+  if (definition.dimensions <= kDimensionsMax) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      absl::StrCat("limit vector.dimensions_max (", kDimensionsMax, ") is exceeded"));
+}
+
+}  // namespace
+
+absl::string_view KindName(const IndexDefinition& definition) { return NamesOf(definition).stored; }
+absl::string_view KindTitle(const IndexDefinition& definition) { return NamesOf(definition).title; }
+
+bool SetKind(absl::string_view name, IndexDefinition* definition) {
+  for (size_t i = 0; i < std::size(kKinds); ++i) {
+    if (kKinds[i].stored != name) continue;
+    definition->kind = i == kUniqueness ? IndexKind::kRange : static_cast<IndexKind>(i);
+    definition->unique = i == kUniqueness || definition->kind == IndexKind::kKey;
+    return true;
+  }
+  return false;
+}
 
 absl::Status ValidateDefinition(const IndexDefinition& definition) {
   GRAPHDB_RETURN_IF_ERROR(ValidateName("index name", definition.name));
-  if (!definition.label.empty()) GRAPHDB_RETURN_IF_ERROR(ValidateName("label", definition.label));
+  GRAPHDB_RETURN_IF_ERROR(ValidateSettings(definition));
+  GRAPHDB_RETURN_IF_ERROR(ValidateLabels(definition));
   if (definition.properties.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("index `", definition.name, "` has no property"));
@@ -51,9 +147,12 @@ absl::Status ValidateDefinitions(const std::vector<IndexDefinition>& definitions
 }
 
 std::string Describe(const IndexDefinition& definition) {
-  return absl::StrCat(definition.unique ? "constraint `" : "index `", definition.name, "` on (",
-                      definition.label.empty() ? "" : absl::StrCat(":", definition.label, " "), "{",
-                      absl::StrJoin(definition.properties, ", "), "})");
+  const bool uniqueness = definition.kind == IndexKind::kRange && definition.unique;
+  const std::string labels = absl::StrJoin(definition.labels(), "|");
+  return absl::StrCat(
+      uniqueness ? "constraint" : KindTitle(definition), " `", definition.name, "` on ",
+      definition.relationships ? "[" : "(", labels.empty() ? "" : absl::StrCat(":", labels, " "),
+      "{", absl::StrJoin(definition.properties, ", "), definition.relationships ? "}]" : "})");
 }
 
 std::vector<IndexDefinition> Without(const std::vector<IndexDefinition>& these,

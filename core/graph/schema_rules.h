@@ -14,6 +14,13 @@ namespace graphdb::graph {
 
 inline constexpr char kLabelIndexName[] = "labels";
 
+// As files and JSON name the kind: "index", "unique", "fulltext" and so on.
+absl::string_view KindName(const IndexDefinition& definition);
+// Sets `kind` and `unique`. Returns false for an unknown name.
+bool SetKind(absl::string_view name, IndexDefinition* definition);
+// For messages, such as "uniqueness constraint".
+absl::string_view KindTitle(const IndexDefinition& definition);
+
 absl::Status ValidateDefinition(const IndexDefinition& definition);
 // Also requires distinct names in ascending order, other than that of the label index.
 absl::Status ValidateDefinitions(const std::vector<IndexDefinition>& definitions);

@@ -448,6 +448,29 @@ TEST(RestoreMarkerTest, IndexesHaveTheirGoldenBytes) {
   }
 }
 
+TEST(RestoreMarkerTest, KindsOfIndexesHaveTheirGoldenBytes) {
+  RestoreMarker marker{State::kComplete, "a", "c", Timestamp(5), 6, 7, 8, "d", Timestamp(0)};
+  marker.indexes = {{"f", "A", {"p"}, false, graph::IndexKind::kFullText, true, {"B"}, "cjk"},
+                    {"t", "A", {"p"}, false, graph::IndexKind::kType, false, {}, "", 0, false, 6},
+                    {"v", "A", {"p"}, false, graph::IndexKind::kVector, false, {}, "", 3, true}};
+  const std::string bytes = storage::EncodeRestoreMarker(marker);
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "050201610163050000000000000006000000000000000700000000000000"
+            "080000000000000001640000000000000000"
+            "03"
+            "0166014100010170"
+            "0174014100010170"
+            "0176014100010170"
+            "0000"
+            "0301000000000000000003636a6b010142"
+            "070000000000060000000000"
+            "040203000000000000000000");
+  EXPECT_EQ(*storage::DecodeRestoreMarker(bytes), marker);
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(storage::DecodeRestoreMarker(bytes.substr(0, size)).ok());
+  }
+}
+
 TEST(RestoreDeltaTest, EachPlantedBugBreaksItsRule) {
   const std::pair<const char*, bool (*)()> rules[] = {
       {"rule-M1.restore-no-gap", [] { return IsRefusedAfterTheBase(SmallSource().Delta(11, 20)); }},

@@ -112,7 +112,7 @@ TEST(SnapshotIndexesTest, GoldenFile) {
 TEST(SnapshotIndexesTest, ABadDefinitionIsRefusedByName) {
   const std::string file = Write(HeaderWithIndexes(), Versions());
   const std::tuple<const char*, const char*, const char*> cases[] = {
-      {R"("unique")", R"("vector")", R"(entry 2 ("city"): field 'kind' is "vector")"},
+      {R"("unique")", R"("btree")", R"(entry 2 ("city"): field 'kind' is "btree")"},
       {R"(["name"])", "[]", "index `city` has no property"},
       {R"(["name"])", "[7]", R"(entry 2 ("city"): field 'properties')"},
       {R"(["a","b"])", R"(["a","a"])", R"(entry 1 ("any"): property `a` is listed twice)"},
@@ -124,6 +124,40 @@ TEST(SnapshotIndexesTest, ABadDefinitionIsRefusedByName) {
       {R"("indexes":)", R"("other":)", "field 'indexes' is missing"},
       {R"("min_reader":2)", R"("min_reader":1)", "expected 2 in a file with indexes"},
       {R"("name":"any")", R"("name":"all")", "field 'file_sha256'"}};
+  for (const auto& [from, to, error] : cases) {
+    EXPECT_THAT(std::string(Read(absl::StrReplaceAll(file, {{from, to}})).status().message()),
+                HasSubstr(error));
+  }
+}
+
+TEST(SnapshotIndexesTest, OtherKindsRequireTheirFeature) {
+  SnapshotHeader header = DeltaHeader();
+  header.indexes = {{"f", "A", {"p"}, false, graph::IndexKind::kFullText, true, {"B"}, "cjk"},
+                    {"k", "A", {"p", "q"}, true, graph::IndexKind::kKey},
+                    {"t", "A", {"p"}, false, graph::IndexKind::kType, false, {}, "", 0, false, 6},
+                    {"v", "A", {"p"}, false, graph::IndexKind::kVector, false, {}, "", 3, true}};
+  const std::string file = Write(header, Versions());
+  EXPECT_THAT(
+      file,
+      HasSubstr(
+          R"("required_features":["delta","index_kinds"],"indexes":[)"
+          R"({"name":"f","kind":"fulltext","label":"A","properties":["p"],)"
+          R"("entity":"relationship","more_labels":["B"],"analyzer":"cjk"},)"
+          R"({"name":"k","kind":"key","label":"A","properties":["p","q"]},)"
+          R"({"name":"t","kind":"type","label":"A","properties":["p"],"types":["STRING","INTEGER"]},)"
+          R"({"name":"v","kind":"vector","label":"A","properties":["p"],)"
+          R"("dimensions":3,"similarity":"euclidean"}])"));
+  const auto summary = Read(file);
+  ASSERT_TRUE(summary.ok()) << summary.status();
+  EXPECT_EQ(summary->header.indexes, header.indexes);
+
+  const std::tuple<const char*, const char*, const char*> cases[] = {
+      {R"("cjk")", R"("klingon")", "unknown analyzer 'klingon'"},
+      {R"("relationship")", R"("path")", "field 'entity'"},
+      {R"("euclidean")", R"("dot")", "field 'similarity'"},
+      {R"("INTEGER")", R"("MAP")", "field 'types'"},
+      {R"("dimensions":3)", R"("dimensions":5000)", "dimensions"},
+      {R"("kind":"vector")", R"("kind":"point")", "has a setting of another kind"}};
   for (const auto& [from, to, error] : cases) {
     EXPECT_THAT(std::string(Read(absl::StrReplaceAll(file, {{from, to}})).status().message()),
                 HasSubstr(error));

@@ -8,6 +8,8 @@
 #include "absl/strings/str_format.h"
 #include "core/base/check.h"
 #include "core/base/sha256.h"
+#include "core/graph/property_type.h"
+#include "core/graph/schema_rules.h"
 #include "core/graph/temporal_text.h"
 #include "core/graph/user_rules.h"
 
@@ -253,15 +255,22 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
   Field(out, "features", line.features);
   std::vector<std::string> required = line.required_features;
   if (line.delta) required.emplace_back(kDeltaFeature);
+  if (!graph::AreBasic(line.indexes)) required.emplace_back(kIndexKindsFeature);
   if (line.users.has_value() && !line.users->empty()) required.emplace_back(kUsersFeature);
   Field(out, "required_features", required);
   const char* separator = R"(,"indexes":[)";
   for (const graph::IndexDefinition& index : line.indexes) {
     absl::StrAppend(out, separator, R"({"name":)");
     AppendText(out, index.name);
-    Field(out, "kind", index.unique ? "unique" : "index");
+    Field(out, "kind", graph::KindName(index));
     NullableField(out, "label", index.label);
     Field(out, "properties", index.properties);
+    if (index.relationships) Field(out, "entity", "relationship");
+    if (!index.more_labels.empty()) Field(out, "more_labels", index.more_labels);
+    if (!index.analyzer.empty()) Field(out, "analyzer", index.analyzer);
+    if (index.dimensions != 0) Field(out, "dimensions", index.dimensions);
+    if (index.euclidean) Field(out, "similarity", "euclidean");
+    if (index.types != 0) Field(out, "types", graph::TypeNames(index.types));
     separator = "},";
   }
   if (!line.indexes.empty()) absl::StrAppend(out, "}]");

@@ -39,6 +39,8 @@ inline constexpr size_t kSnapshotLineBytesMax = size_t{64} << 20;
 inline constexpr char kDeltaFeature[] = "delta";
 // Required by a file that lists a user, so that no program restores it as an open database.
 inline constexpr char kUsersFeature[] = "users";
+// A required feature of a file with a definition that is not basic (core/graph/schema.h).
+inline constexpr char kIndexKindsFeature[] = "index_kinds";
 
 struct SnapshotHeader {
   uint64_t version = kSnapshotVersion;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/graph/property_type.h"
 #include "core/graph/schema_rules.h"
 #include "core/graph/user_rules.h"
 #include "core/migrate/snapshot_lines.h"
@@ -206,6 +207,26 @@ void ReadSection(Fields* fields, SnapshotSection* section) {
   *section = static_cast<SnapshotSection>(id);
 }
 
+// The fields that a definition has only if they apply to it.
+absl::Status ReadSettings(Fields& fields, graph::IndexDefinition* index) {
+  index->relationships = fields.Has("entity");
+  if (index->relationships) fields.Is("entity", "relationship");
+  index->euclidean = fields.Has("similarity");
+  if (index->euclidean) fields.Is("similarity", "euclidean");
+  if (fields.Has("more_labels")) fields.Texts("more_labels", &index->more_labels);
+  if (fields.Has("analyzer")) fields.Text("analyzer", &index->analyzer);
+  uint64_t dimensions = 0;
+  if (fields.Has("dimensions")) fields.Unsigned("dimensions", &dimensions);
+  index->dimensions = static_cast<uint32_t>(std::min<uint64_t>(dimensions, UINT32_MAX));
+  std::vector<std::string> types;
+  if (fields.Has("types")) fields.Texts("types", &types);
+  for (const std::string& name : types) {
+    if (graph::TypeNamed(name) == 0) return Expected("types", Json(name), "a type of properties");
+    index->types |= graph::TypeNamed(name);
+  }
+  return fields.status();
+}
+
 absl::StatusOr<graph::IndexDefinition> ReadIndex(const Json& json) {
   if (!json.is_object()) return absl::InvalidArgumentError(Shown(json) + " is not an object");
   Fields fields(json);
@@ -215,10 +236,12 @@ absl::StatusOr<graph::IndexDefinition> ReadIndex(const Json& json) {
   fields.Text("kind", &kind);
   if (!fields.IsNull("label")) fields.Text("label", &index.label);
   fields.Texts("properties", &index.properties);
-  GRAPHDB_RETURN_IF_ERROR(fields.status());
-  if (kind != "index" && kind != "unique") return Expected("kind", Json(kind), "index or unique");
+  GRAPHDB_RETURN_IF_ERROR(ReadSettings(fields, &index));
+  if (!graph::SetKind(kind, &index)) {
+    return Expected("kind", Json(kind),
+                    "index, unique, text, point, fulltext, vector, key, existence or type");
+  }
   if (!fields.IsNull("label")) GRAPHDB_RETURN_IF_ERROR(graph::ValidateName("label", index.label));
-  index.unique = kind == "unique";
   GRAPHDB_RETURN_IF_ERROR(graph::ValidateDefinition(index));
   return index;
 }
@@ -313,6 +336,7 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
   }
   out.delta = std::erase(out.required_features, kDeltaFeature) > 0;
   const bool has_users = std::erase(out.required_features, kUsersFeature) > 0;
+  const bool has_kinds = std::erase(out.required_features, kIndexKindsFeature) > 0;
   if (!out.required_features.empty()) {
     return absl::UnimplementedError(absl::StrCat(
         "field 'required_features' names '", absl::Utf8SafeCEscape(out.required_features[0]),
@@ -345,6 +369,10 @@ absl::StatusOr<SnapshotLine> ReadHeader(Fields* fields) {
   fields->Texts("features", &out.features);
   GRAPHDB_RETURN_IF_ERROR(fields->status());
   GRAPHDB_RETURN_IF_ERROR(ReadIndexes(fields, &out));
+  if (has_kinds == graph::AreBasic(out.indexes)) {
+    return absl::InvalidArgumentError(
+        "field 'required_features' must name index_kinds exactly if a definition needs it");
+  }
   GRAPHDB_RETURN_IF_ERROR(ReadHistory(fields, &out.history));
   GRAPHDB_RETURN_IF_ERROR(ReadUsers(fields, has_users, &out));
   if (to_seq > kSnapshotTimestampMax) {

@@ -31,14 +31,6 @@ constexpr size_t kEdgeTailBytes = 2 * sizeof(uint64_t);               // far end
 // An iterator steps over this many unwanted entries before it seeks.
 constexpr int kStepsBeforeSeek = 12;
 
-std::string LineageOf(const v1::ShardStateRecord& state) {
-  if (GRAPHDB_MUTANT("rule-R2.lineage")) return "any";
-  const v1::ShardImport& import = state.import();
-  if (import.copying() || import.unreadable() || !ServesClients(state)) return "";
-  return absl::StrCat(state.epoch(), " ", import.token(), " ", state.live().serves_from(), " ",
-                      state.live().highest());
-}
-
 // Adds elements to a page as they are at `at`. With `changed`, it adds only those that have a
 // version in that interval, whose lower end is excluded, and also those that do not exist at `at`.
 class PageWriter {
@@ -185,6 +177,14 @@ absl::StatusOr<std::optional<std::vector<KeyRange>>> WrittenRanges(const env::Kv
 }
 
 }  // namespace
+
+std::string LineageOf(const v1::ShardStateRecord& state) {
+  if (GRAPHDB_MUTANT("rule-R2.lineage")) return "any";
+  const v1::ShardImport& import = state.import();
+  if (import.copying() || import.unreadable() || !ServesClients(state)) return "";
+  return absl::StrCat(state.epoch(), " ", import.token(), " ", state.live().serves_from(), " ",
+                      state.live().highest());
+}
 
 absl::StatusOr<v1::ImagePage> ReadImagePage(const env::KvReader& reader, ShardId shard,
                                             const v1::ShardStateRecord& state,

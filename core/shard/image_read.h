@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
@@ -22,6 +23,9 @@ struct ImageLimits {
   size_t keys_max = 0;
   size_t bytes_max = 0;
 };
+
+// As in ImagePage.
+std::string LineageOf(const v1::ShardStateRecord& state);
 
 absl::StatusOr<v1::ImagePage> ReadImagePage(const env::KvReader& reader, ShardId shard,
                                             const v1::ShardStateRecord& state,

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/graph/schema_proto.h"
 #include "core/shard/meta_members.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
@@ -52,9 +53,10 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   if (found.has_users()) *state->mutable_users() = found.users();
   if (found.has_history()) *state->mutable_history() = found.history();
   for (const v1::IndexDefinition& definition : found.indexes().indexes()) {
+    if (definition.name().empty()) continue;  // it only marks the list
     v1::Schema* const schema = state->mutable_schema();
     schema->set_revision(1);
-    if (definition.unique()) schema->set_enforced_since(1);
+    if (graph::IsConstraint(definition)) schema->set_enforced_since(1);
     v1::SchemaIndex* const index = schema->add_indexes();
     *index->mutable_definition() = definition;
     index->set_phase(v1::INDEX_REBUILDING);

@@ -9,6 +9,7 @@
 #include "core/graph/codec.h"
 #include "core/graph/index_key.h"
 #include "core/graph/schema.h"
+#include "core/shard/index/elements.h"
 
 namespace graphdb::shard {
 
@@ -16,6 +17,9 @@ absl::Status CheckFilter(const v1::NodeFilter& filter) {
   if (filter.label().size() > graph::kNameBytesMax ||
       static_cast<size_t>(filter.properties_size()) > graph::kIndexPropertiesMax) {
     return absl::InvalidArgumentError("a search has too long a label or too many properties");
+  }
+  if (filter.relationships() && filter.label().empty()) {
+    return absl::InvalidArgumentError("a search for relationships has no type");
   }
   absl::string_view end;
   for (const v1::KeyRange& range : filter.ranges()) {
@@ -42,28 +46,35 @@ bool MatchesKey(const v1::NodeFilter& filter, absl::string_view index_key) {
                             HashOfIndexKey(index_key));
 }
 
-bool Matches(const v1::NodeFilter& filter, const graph::Node& node) {
-  if (!filter.label().empty() && !node.HasLabel(filter.label())) return false;
+bool Matches(const v1::NodeFilter& filter, const graph::Node& element) {
+  if (!filter.label().empty() && !element.HasLabel(filter.label())) return false;
   if (filter.properties().empty()) return true;
   const std::optional<graph::IndexKey> key =
-      graph::IndexKeyOf(node.properties, NamesOf(filter.properties()));
+      graph::IndexKeyOf(element.properties, NamesOf(filter.properties()));
   return key.has_value() && MatchesKey(filter, key->bytes);
 }
 
-absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view record) {
-  std::optional<graph::Node> node;
+absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view key,
+                                   absl::string_view record) {
+  if (!storage::IsElementKey(key)) return false;
+  std::optional<graph::Node> element;
   for (const v1::NodeFilter& filter : filters) {
-    if (!filter.label().empty()) {
-      GRAPHDB_ASSIGN_OR_RETURN(const bool labeled, graph::NodeHasLabel(record, filter.label()));
-      if (!labeled) continue;
-    }
+    if (filter.relationships() != IsEdgeKey(key)) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const bool labeled, ElementHasLabel(key, record, filter.label()));
+    if (!labeled) continue;
     if (filter.properties().empty()) return true;
-    if (!node.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(node, graph::DecodeNode(ElementId(), record));
+    if (!element.has_value()) {
+      GRAPHDB_ASSIGN_OR_RETURN(element, DecodeElement(key, record));
     }
-    if (Matches(filter, *node)) return true;
+    if (Matches(filter, *element)) return true;
   }
   return false;
+}
+
+bool AnyIsFor(const NodeFilters& filters, bool relationships) {
+  return std::any_of(filters.begin(), filters.end(), [relationships](const v1::NodeFilter& filter) {
+    return filter.relationships() == relationships;
+  });
 }
 
 }  // namespace graphdb::shard

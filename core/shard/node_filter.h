@@ -1,4 +1,5 @@
-// NodeFilter: the predicate of a search for nodes, which shards answer and later validate.
+// NodeFilter: the predicate of a search for nodes or relationships, which shards answer and later
+// validate.
 //
 // Pure functions; thread-safe.
 #pragma once
@@ -24,9 +25,13 @@ absl::Status CheckFilter(const v1::NodeFilter& filter);
 uint64_t HashOfIndexKey(absl::string_view key);
 
 bool MatchesKey(const v1::NodeFilter& filter, absl::string_view index_key);
-bool Matches(const v1::NodeFilter& filter, const graph::Node& node);
-// `record` is an encoded node; kDataLoss if it is not.
-absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view record);
+// It does not test whether the filter is for the entity of `element` (core/shard/index/elements.h).
+bool Matches(const v1::NodeFilter& filter, const graph::Node& element);
+// Takes a logical key and its record; kDataLoss if that is malformed.
+absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view key,
+                                   absl::string_view record);
+// Whether one of them is for relationships, or for nodes.
+bool AnyIsFor(const NodeFilters& filters, bool relationships);
 
 inline std::vector<std::string> NamesOf(
     const google::protobuf::RepeatedPtrField<std::string>& names) {

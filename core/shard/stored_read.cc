@@ -11,6 +11,8 @@
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/page_relationships.h"
 #include "core/shard/index/search.h"
+#include "core/shard/index/term_search.h"
+#include "core/shard/index/vector_search.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/shard/unique_keys.h"
@@ -88,6 +90,15 @@ size_t EntriesMax(uint32_t limit, const ReadOptions& options) {
   return limit == 0 ? options.entries_max : std::min(limit, options.entries_max);
 }
 
+absl::StatusOr<v1::SearchResult> SearchAny(const SearchContext& context,
+                                           const v1::SearchNodes& search,
+                                           const ReadOptions& options) {
+  if (search.has_terms()) return SearchTerms(context, search);
+  if (!search.has_vectors()) return Search(context, search);
+  VectorPartRef unkept;
+  return SearchVectors(context, search, options.vectors != nullptr ? options.vectors : &unkept);
+}
+
 absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Timestamp ts,
                         const ReadOptions& options, v1::ReadResponse* out) {
   GRAPHDB_ASSIGN_OR_RETURN(const auto state, GetRecord<v1::ShardStateRecord>(
@@ -100,8 +111,9 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
   }
   if (read.search.has_value()) {
     const SearchLimits limits{EntriesMax(read.search->limit(), options), options.bytes_max};
-    GRAPHDB_ASSIGN_OR_RETURN(*out->mutable_search(),
-                             Search(reader, options.shard, *state, *read.search, ts, limits));
+    GRAPHDB_ASSIGN_OR_RETURN(
+        *out->mutable_search(),
+        SearchAny({reader, options.shard, *state, ts, limits}, *read.search, options));
     if (!read.search->program().empty()) {
       GRAPHDB_RETURN_IF_ERROR(Reduce(options.run_program, read.search->program(),
                                      read.search->expands() ? RelationshipsAt(reader, ts) : nullptr,
@@ -178,9 +190,8 @@ absl::StatusOr<std::set<Timestamp>> BlockersOf(const IntentFinder& intents, cons
   }
   const auto earlier = [ts](const v1::PreparedRecord& record) { return ConcernsRead(record, ts); };
   if (read.search.has_value() && !GRAPHDB_MUTANT("rule-X2.search-waits")) {
-    NodeFilters filters;
-    *filters.Add() = read.search->filter();
-    GRAPHDB_RETURN_IF_ERROR(AddMatchingWriter(intents, filters, earlier, &blockers));
+    GRAPHDB_RETURN_IF_ERROR(
+        AddMatchingWriter(intents, FiltersOf(*read.search), earlier, &blockers));
   }
   if (read.search.has_value() && read.search->expands() && !GRAPHDB_MUTANT("rule-X2.hop-waits")) {
     GRAPHDB_RETURN_IF_ERROR(AddAnyWriter(intents, storage::Tag::kEdge, earlier, &blockers));

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,6 +24,7 @@
 namespace graphdb::shard {
 
 class IntentFinder;
+struct VectorPart;
 
 // A ReadRequest that has been checked.
 struct StoredRead {
@@ -48,6 +50,7 @@ struct ReadOptions {
   // Each may be null. They must be of the state that the reader shows.
   storage::AdjacencyCache* cache = nullptr;
   storage::NodeCache* nodes = nullptr;
+  std::shared_ptr<const VectorPart>* vectors = nullptr;  // as SearchVectors takes it
 };
 
 absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const StoredRead& read,

@@ -46,7 +46,7 @@ std::vector<std::string> TouchConstraints(Touched* touched) {
       nodes.push_back(NodeKeyOfEdge(write->key()));
     }
     if (tag == Tag::kNode && write->tombstone() && !write->vacates()) {
-      touched->ranges.push_back(storage::EdgeRange(NodeAt(write->key()), graph::Direction::kBoth));
+      touched->ranges.push_back(storage::EdgeRange(IdAt(write->key()), graph::Direction::kBoth));
     }
   }
   return nodes;
@@ -149,8 +149,7 @@ MaybeText RelationshipLeft(const Overlay& overlay, const KeyRange& edges) {
   if (GRAPHDB_MUTANT("rule-T8.no-relationship-left")) return std::nullopt;
   GRAPHDB_ASSIGN_OR_RETURN(const bool live, overlay.AnyLive(edges));
   if (!live) return std::nullopt;
-  return absl::StrCat("node ", NodeAt(EdgePrefixOf(edges.begin)).value(),
-                      " still has relationships");
+  return absl::StrCat("node ", IdAt(EdgePrefixOf(edges.begin)).value(), " still has relationships");
 }
 
 // `live_node` is the edge prefix of the last node that was found to exist.
@@ -165,7 +164,7 @@ MaybeText ViolationOf(const v1::TxnWrite& write, bool was_live, const Overlay& o
   const Tag tag = TagOfKey(write.key());
   if (tag == Tag::kNode && write.tombstone() && !write.vacates()) {
     return RelationshipLeft(overlay,
-                            storage::EdgeRange(NodeAt(write.key()), graph::Direction::kBoth));
+                            storage::EdgeRange(IdAt(write.key()), graph::Direction::kBoth));
   }
   if (tag != Tag::kEdge || write.tombstone() || EdgePrefixOf(write.key()) == *live_node) {
     return std::nullopt;

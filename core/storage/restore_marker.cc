@@ -11,13 +11,15 @@
 namespace graphdb::storage {
 namespace {
 
-// Version 2 adds pending_through, version 3 the indexes, and version 4 the history and the users.
+// Version 2 adds pending_through, version 3 the indexes, version 4 the history and the users, and
+// version 5 the kinds of indexes.
 // A marker is written with the lowest version that can hold it, so that older programs can open a
 // finished restore that needs nothing newer.
 constexpr uint8_t kFirstVersion = 1;
 constexpr uint8_t kPendingVersion = 2;
 constexpr uint8_t kIndexesVersion = 3;
-constexpr uint8_t kVersion = 4;
+constexpr uint8_t kOriginVersion = 4;
+constexpr uint8_t kVersion = 5;
 constexpr absl::string_view kSuffix = "restore";
 
 std::string Text(absl::string_view bytes) { return std::string(bytes.data(), bytes.size()); }
@@ -31,6 +33,41 @@ void PutIndexes(std::string* out, const std::vector<graph::IndexDefinition>& ind
     PutVarint64(out, index.properties.size());
     for (const std::string& property : index.properties) PutBytes(out, property);
   }
+}
+
+void PutKinds(std::string* out, const std::vector<graph::IndexDefinition>& indexes) {
+  for (const graph::IndexDefinition& index : indexes) {
+    out->push_back(static_cast<char>(index.kind));
+    out->push_back(static_cast<char>((index.relationships ? 1 : 0) | (index.euclidean ? 2 : 0)));
+    PutFixed32(out, index.dimensions);
+    PutFixed32(out, index.types);
+    PutBytes(out, index.analyzer);
+    PutVarint64(out, index.more_labels.size());
+    for (const std::string& label : index.more_labels) PutBytes(out, label);
+  }
+}
+
+bool ReadKinds(ByteReader* in, std::vector<graph::IndexDefinition>* indexes) {
+  for (graph::IndexDefinition& index : *indexes) {
+    uint8_t kind = 0;
+    uint8_t flags = 0;
+    absl::string_view text;
+    uint64_t labels = 0;
+    if (!in->Fixed8(&kind) || kind > static_cast<uint8_t>(graph::IndexKind::kType) ||
+        !in->Fixed8(&flags) || flags > 3 || !in->Fixed32(&index.dimensions) ||
+        !in->Fixed32(&index.types) || !in->Bytes(&text) || !in->Varint64(&labels)) {
+      return false;
+    }
+    index.kind = static_cast<graph::IndexKind>(kind);
+    index.relationships = (flags & 1) != 0;
+    index.euclidean = (flags & 2) != 0;
+    index.analyzer = Text(text);
+    for (; labels > 0; --labels) {
+      if (!in->Bytes(&text)) return false;
+      index.more_labels.push_back(Text(text));
+    }
+  }
+  return true;
 }
 
 bool ReadIndexes(ByteReader* in, std::vector<graph::IndexDefinition>* indexes) {
@@ -84,7 +121,8 @@ bool ReadUsers(ByteReader* in, std::vector<graph::UserRecord>* users) {
 std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   uint8_t version = marker.pending_through != Timestamp(0) ? kPendingVersion : kFirstVersion;
   if (!marker.indexes.empty()) version = kIndexesVersion;
-  if (!marker.source_history.empty() || !marker.users.empty()) version = kVersion;
+  if (!marker.source_history.empty() || !marker.users.empty()) version = kOriginVersion;
+  if (!graph::AreBasic(marker.indexes)) version = kVersion;
   std::string out(1, static_cast<char>(version));
   out.push_back(static_cast<char>(marker.state));
   PutBytes(&out, marker.snapshot_id);
@@ -96,10 +134,11 @@ std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   PutBytes(&out, marker.digest);
   if (version >= kPendingVersion) PutFixed64(&out, marker.pending_through.value());
   if (version >= kIndexesVersion) PutIndexes(&out, marker.indexes);
-  if (version == kVersion) {
+  if (version >= kOriginVersion) {
     PutBytes(&out, marker.source_history);
     PutUsers(&out, marker.users);
   }
+  if (version == kVersion) PutKinds(&out, marker.indexes);
   return out;
 }
 
@@ -124,8 +163,8 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
       !in.Fixed64(&marker.id_bound) || !in.Fixed64(&marker.nodes) || !in.Fixed64(&marker.edges) ||
       !in.Bytes(&digest) || (version >= kPendingVersion && !in.Fixed64(&pending_through)) ||
       (version >= kIndexesVersion && !ReadIndexes(&in, &marker.indexes)) ||
-      (version == kVersion && (!in.Bytes(&history) || !ReadUsers(&in, &marker.users))) ||
-      !in.empty()) {
+      (version >= kOriginVersion && (!in.Bytes(&history) || !ReadUsers(&in, &marker.users))) ||
+      (version == kVersion && !ReadKinds(&in, &marker.indexes)) || !in.empty()) {
     return absl::DataLossError("the restore marker is truncated or damaged");
   }
   if (state < 1 || state > (version >= kPendingVersion ? 3 : 2)) {

@@ -92,15 +92,15 @@ class ModelGraph::Transaction final : public txn::GraphTransaction {
     for (const RelationshipId id : ids) found.push_back(Lookup(graph_.relationships_, id));
     co_return found;
   }
-  txn::AsyncOr<txn::NodePage> ScanNodes(std::string label, std::optional<std::string>) override {
+  txn::AsyncOr<txn::ElementPage> ScanNodes(std::string label, std::optional<std::string>) override {
     co_return Scan(label);
   }
-  txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch search,
-                                        std::optional<std::string>) override {
+  txn::AsyncOr<txn::ElementPage> FindElements(txn::ElementSearch search,
+                                              std::optional<std::string>) override {
     if (!search.properties.empty()) co_return absl::UnimplementedError("the model has no indexes");
     co_return Scan(search.label);
   }
-  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch, std::string,
+  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::ElementSearch, std::string,
                                              std::optional<std::string>) override {
     co_return absl::UnimplementedError("the model has no shards");
   }
@@ -154,8 +154,8 @@ class ModelGraph::Transaction final : public txn::GraphTransaction {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<txn::NodePage> Scan(const std::string& label) {
-    txn::NodePage page;
+  absl::StatusOr<txn::ElementPage> Scan(const std::string& label) {
+    txn::ElementPage page;
     for (const auto& [id, node] : graph_.nodes_) {
       if (label.empty() || node.HasLabel(label)) page.nodes.push_back(node);
     }

@@ -162,7 +162,8 @@ absl::StatusOr<MaybeViolation> CheckKeySets(const env::KvReader& engine, uint32_
     if (set.retired() || !all.settled) continue;
     const auto owns = [&](const v1::SchemaIndex& index) {
       const v1::IndexDefinition& definition = index.definition();
-      return definition.unique() && definition.label() == set.label() &&
+      return definition.unique() && !definition.relationships() &&
+             definition.label() == set.label() &&
              absl::c_equal(definition.properties(), set.properties());
     };
     const std::string name = absl::StrCat("the key set ", set.generation());

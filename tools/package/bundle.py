@@ -10,7 +10,8 @@ import tempfile
 BASE_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6")
 # These are compiled into the programs, so the dynamic linker does not report them.
 COMPILED_IN_PACKAGES = ("libabsl-dev", "libboost1.81-dev", "libcli11-dev", "libgrpc-dev",
-                        "libprotobuf-dev", "libre2-dev", "librocksdb-dev", "nlohmann-json3-dev")
+                        "libprotobuf-dev", "libre2-dev", "librocksdb-dev", "libstemmer-dev",
+                        "nlohmann-json3-dev")
 
 
 class PackageError(Exception):

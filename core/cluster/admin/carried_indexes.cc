@@ -18,10 +18,11 @@ using Definitions = std::vector<graph::IndexDefinition>;
 
 // Empty if `own` can exist beside the definitions and the data of the file.
 std::string WhyItCannotStay(const graph::IndexDefinition& own, const Definitions& file) {
-  bool vouched = !own.unique || GRAPHDB_MUTANT("rule-M6.own-constraint");
-  for (const graph::IndexDefinition& other : file) {
+  bool vouched = !own.is_constraint() || GRAPHDB_MUTANT("rule-M6.own-constraint");
+  for (graph::IndexDefinition other : file) {
     if (other.name == own.name) return absl::StrCat("but the file has ", graph::Describe(other));
-    vouched |= other.unique && other.label == own.label && other.properties == own.properties;
+    other.name = own.name;
+    vouched |= other == own;
   }
   return vouched ? "" : "which the file's data might violate";
 }
@@ -35,7 +36,8 @@ Definitions InForceThroughout(const v1::Schema& before, const v1::Schema& after)
     const v1::SchemaIndex* const earlier = schema::FindIndex(before, index.definition().name());
     const bool throughout =
         earlier != nullptr && earlier->created() == index.created() && schema::IsInForce(*earlier);
-    if (throughout || !index.definition().unique() || GRAPHDB_MUTANT("rule-M6.file-in-force")) {
+    if (throughout || !graph::IsConstraint(index.definition()) ||
+        GRAPHDB_MUTANT("rule-M6.file-in-force")) {
       definitions.push_back(schema::FromProto(index.definition()));
     }
   }
@@ -50,7 +52,7 @@ absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefin
     if (why.empty()) continue;
     return absl::FailedPreconditionError(
         absl::StrCat("this cluster has its own ", graph::Describe(one), ", ", why,
-                     "; remove it with DROP ", one.unique ? "CONSTRAINT" : "INDEX",
+                     "; remove it with DROP ", one.is_constraint() ? "CONSTRAINT" : "INDEX",
                      " and create it after the import; nothing was changed"));
   }
   if (own.size() + theirs.size() <= graph::kIndexesMax) return absl::OkStatus();

@@ -6,7 +6,7 @@
 namespace graphdb::cluster::schema {
 
 bool IsInForce(const v1::SchemaIndex& index) {
-  return !index.definition().unique() || index.phase() == v1::INDEX_ONLINE ||
+  return !graph::IsConstraint(index.definition()) || index.phase() == v1::INDEX_ONLINE ||
          index.phase() == v1::INDEX_REBUILDING;
 }
 
@@ -25,7 +25,7 @@ bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema*
     *index->mutable_definition() = ToProto(definition);
     index->set_phase(v1::INDEX_REBUILDING);
     index->set_created(next->revision());
-    if (definition.unique) next->set_enforced_since(next->revision());
+    if (definition.is_constraint()) next->set_enforced_since(next->revision());
   }
   return RetireKeySets(next) || changed;
 }
@@ -35,11 +35,11 @@ absl::Status CheckDefinition(const v1::IndexDefinition& definition) {
 }
 
 v1::IndexDefinitions InForce(const v1::Schema& schema) {
-  v1::IndexDefinitions out;
+  std::vector<graph::IndexDefinition> all;
   for (const v1::SchemaIndex& index : schema.indexes()) {
-    if (IsInForce(index)) *out.add_indexes() = index.definition();
+    if (IsInForce(index)) all.push_back(FromProto(index.definition()));
   }
-  return out;
+  return ToProto(all);
 }
 
 std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta) {

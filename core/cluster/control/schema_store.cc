@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 
 namespace graphdb::cluster::schema {
 namespace {
@@ -14,16 +15,19 @@ constexpr Duration kPause = Duration::Milliseconds(50);
 
 }  // namespace
 
-Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context) {
+Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context,
+                                                          bool basic) {
+  const uint32_t needed = basic ? shard::kIndexClusterVersion : shard::kIndexKindsClusterVersion;
   const Instant begun = context.env.clock.Monotonic();
   while (context.env.clock.Monotonic() - begun < kVersionArrivesWithin) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
-    if (meta.cluster_version() >= shard::kIndexClusterVersion) co_return meta;
+    if (meta.cluster_version() >= needed) co_return meta;
     (void)co_await context.router.Sleep(kPause);
   }
-  co_return absl::FailedPreconditionError(
-      "indexes and constraints need cluster version 3; the cluster switches to it once every node "
-      "is running and has been upgraded");
+  co_return absl::FailedPreconditionError(absl::StrCat(
+      basic ? "indexes and constraints" : "these kinds of indexes and constraints",
+      " need cluster version ", needed,
+      "; the cluster switches to it once every node is running and has been upgraded"));
 }
 
 Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit) {
@@ -77,7 +81,7 @@ const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view nam
 void RemoveIndex(const std::string& name, v1::Schema* schema) {
   const v1::SchemaIndex* const index = FindIndex(*schema, name);
   for (v1::KeySet& set : *schema->mutable_key_sets()) {
-    if (index != nullptr && index->definition().unique() &&
+    if (index != nullptr && index->definition().unique() && !index->definition().relationships() &&
         index->definition().label() == set.label() &&
         absl::c_equal(index->definition().properties(), set.properties())) {
       set.set_retired(true);

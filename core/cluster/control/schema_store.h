@@ -12,8 +12,10 @@
 
 namespace graphdb::cluster::schema {
 
-// Waits a few seconds for cluster version 3, and returns the state that has it.
-Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context);
+// Waits a few seconds for cluster version 3, or for version 8 unless the definitions are `basic`
+// (core/graph/schema.h). Returns the state that has it.
+Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context,
+                                                          bool basic = true);
 
 // Changes `next`, which already has its new revision, and returns true; or returns false.
 using Edit = std::function<absl::StatusOr<bool>(v1::Schema* next)>;

@@ -105,6 +105,10 @@ SideResult AdoptIndexes(const Context& context, v1::AdoptIndexes adopt) {
         const v1::SideReply reply,
         co_await DescribeInRole(context, v1::LIVE_FOLLOWER, adopt.stream()));
     if (reply.refused() || meta.cluster_version() < shard::kIndexClusterVersion) co_return reply;
+    if (meta.cluster_version() < shard::kIndexKindsClusterVersion &&
+        !graph::AreBasic(schema::FromProto(adopt.indexes()))) {
+      co_return absl::InvalidArgumentError("the definitions need cluster version 8");
+    }
     v1::Schema next = schema::Successor(meta.schema());
     if (Follow(adopt, reply.state().role(), &next)) {
       GRAPHDB_COVER("live.indexes_adopted");
@@ -151,7 +155,7 @@ Task<absl::Status> RevalidateConstraints(const Context& context, v1::LiveRole ro
     *next->mutable_origin() = left;
     schema::RetireKeySets(next);
     for (v1::SchemaIndex& index : *next->mutable_indexes()) {
-      if (!index.definition().unique()) continue;
+      if (!graph::IsConstraint(index.definition())) continue;
       index.set_phase(v1::INDEX_VALIDATING);
       index.set_created(next->revision());
       next->set_enforced_since(next->revision());

@@ -113,6 +113,9 @@ void MetaHost::ProposeFounding() {
   if (options_.newest_version >= shard::kTemporalClusterVersion) {
     found->set_cluster_version(std::min(options_.newest_version, shard::kHistoryClusterVersion));
   }
+  // A program that would misread the restored definitions must not join.
+  if (!graph::AreBasic(founding.indexes))
+    found->set_cluster_version(shard::kIndexKindsClusterVersion);
   Propose(std::move(command));
 }
 

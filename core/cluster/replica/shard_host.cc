@@ -42,6 +42,7 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env,
   out.read_bytes_max = options.tuning.read_bytes_max;
   out.run_program = cypher::RunFragment;
   out.inline_read_steps = options.tuning.inline_read_steps;
+  out.vector_cache_bytes = options.read_cache_bytes / 2 / options.num_shards;
   if (env.workers != nullptr) out.take_snapshot = [&kv = env.kv] { return kv.Snapshot(); };
   return out;
 }

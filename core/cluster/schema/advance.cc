@@ -11,14 +11,16 @@
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/schema/key_sets.h"
+#include "core/graph/schema_rules.h"
 #include "core/shard/node_filter.h"
 #include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/property_constraints.h"
 #include "core/txn/client/uniqueness.h"
 
 namespace graphdb::cluster::schema {
 namespace {
 
-using Duplicate = std::optional<std::string>;
+using Breach = std::optional<std::string>;
 
 bool IsBuilt(const control::ControlReplies& replies, const std::string& name) {
   return std::none_of(replies.begin(), replies.end(), [&](const v1::ShardControlReply& shard) {
@@ -26,46 +28,55 @@ bool IsBuilt(const control::ControlReplies& replies, const std::string& name) {
   });
 }
 
-// Searches for the values of each page of the index. Each page is read at a timestamp of its own,
-// so that the scan may take any time. That misses nothing, because no new duplicate can be
+// Tests each page of the elements that the constraint is about. Each page is read at a timestamp of
+// its own, so that the scan may take any time. That misses nothing, because no new violation can be
 // committed.
-Task<absl::StatusOr<Duplicate>> FindAnyDuplicate(const control::Context& context,
-                                                 v1::IndexDefinition constraint) {
+Task<absl::StatusOr<Breach>> FindAnyBreach(const control::Context& context,
+                                           v1::IndexDefinition constraint) {
   txn::TransactionLimits limits;
   limits.page_nodes_max =
       std::max<uint32_t>(1, context.options.tuning.scan_page_nodes / context.options.num_shards);
   txn::TransactionManager manager(context.router, context.env.random.Stream("schema.check", 0),
                                   limits);
-  txn::NodeSearch search;
+  txn::ElementSearch search;
+  search.relationships = constraint.relationships();
   search.label = constraint.label();
-  search.properties = shard::NamesOf(constraint.properties());
-  search.ranges = {graph::EqualRange({})};
+  if (!txn::ConstrainsProperties(constraint)) {
+    search.properties = shard::NamesOf(constraint.properties());
+    search.ranges = {graph::EqualRange({})};
+  }
   // A transaction that was prepared without the check may commit above the timestamp of a read that
   // waits for it. So one read waits for them all, and the scan begins after it.
   if (!GRAPHDB_MUTANT("rule-X5.waits-for-prepared")) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
-    GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->FindNodes(search, std::nullopt)).status());
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->FindElements(search, std::nullopt)).status());
   }
   std::optional<std::string> cursor;
   for (bool open = true; open; open = cursor.has_value()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
-    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::NodePage page,
-                                co_await transaction->FindNodes(search, std::move(cursor)));
-    GRAPHDB_CO_ASSIGN_OR_RETURN(
-        Duplicate found,
-        co_await txn::FindDuplicate(*transaction, constraint, std::move(page.nodes)));
-    if (found.has_value()) co_return found;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::ElementPage page,
+                                co_await transaction->FindElements(search, std::move(cursor)));
+    std::vector<graph::Node> elements = txn::TakeElements(&page);
+    for (const graph::Node& element : elements) {
+      if (Breach found = txn::FindBreach(constraint, element)) co_return found;
+    }
+    if (constraint.unique()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(
+          Breach found, co_await txn::FindDuplicate(*transaction, constraint, std::move(elements)));
+      if (found.has_value()) co_return found;
+    }
     cursor = std::move(page.next);
   }
-  co_return Duplicate();
+  co_return Breach();
 }
 
-void Fail(const v1::SchemaIndex& index, const std::string& duplicate, v1::Schema* next) {
+void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* next) {
   GRAPHDB_COVER("schema.constraint_refused");
   for (v1::SchemaRequest& request : *next->mutable_requests()) {
     if (request.revision() != index.created()) continue;
-    request.set_failure(absl::StrCat("cannot create uniqueness constraint `",
-                                     index.definition().name(), "`: ", duplicate));
+    request.set_failure(absl::StrCat("cannot create ",
+                                     graph::KindTitle(graph::FromProto(index.definition())), " `",
+                                     index.definition().name(), "`: ", breach));
   }
   RemoveIndex(index.definition().name(), next);
 }
@@ -79,7 +90,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
       meta.cluster_version() < shard::kIndexClusterVersion) {
     co_return meta.schema();
   }
-  Duplicate duplicate;
+  Breach breach;
   const bool validates = index->phase() == v1::INDEX_VALIDATING;
   if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
@@ -87,16 +98,16 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
     if (!IsBuilt(replies, name)) co_return meta.schema();
   }
   if (validates && !GRAPHDB_MUTANT("rule-X5.checks-existing")) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(duplicate, co_await FindAnyDuplicate(context, index->definition()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(breach, co_await FindAnyBreach(context, index->definition()));
     if (GRAPHDB_BUGGIFY("schema.step_is_slow"))
       co_await context.router.Sleep(Duration::Milliseconds(300));
   }
   const Edit step = [&](v1::Schema* next) {
     for (v1::SchemaIndex& now : *next->mutable_indexes()) {
       if (now.SerializeAsString() != index->SerializeAsString()) continue;
-      if (duplicate.has_value()) {
-        Fail(*index, *duplicate, next);
-      } else if (now.definition().unique() && now.phase() == v1::INDEX_BUILDING) {
+      if (breach.has_value()) {
+        Fail(*index, *breach, next);
+      } else if (graph::IsConstraint(now.definition()) && now.phase() == v1::INDEX_BUILDING) {
         now.set_phase(v1::INDEX_VALIDATING);
         next->set_enforced_since(next->revision());
         if (meta.cluster_version() >= shard::kKeysClusterVersion) AddKeySets(next);

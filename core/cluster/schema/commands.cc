@@ -32,38 +32,55 @@ constexpr Duration kKeysPauseMax = Duration::Milliseconds(25);
 constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
 
 using cypher::SchemaError;
+using graph::IsConstraint;
 using graph::kLabelIndexName;
 
-std::string KindOf(bool unique) { return unique ? "constraint" : "index"; }
-const char* TitleOf(bool unique) { return unique ? "Constraint" : "Index"; }
+std::string KindOf(bool constraint) { return constraint ? "constraint" : "index"; }
+const char* TitleOf(bool constraint) { return constraint ? "Constraint" : "Index"; }
 
 std::string GeneratedName(const v1::IndexDefinition& definition) {
   const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();
-  return absl::StrCat(KindOf(definition.unique()), "_", hash.substr(0, 8));
+  return absl::StrCat(KindOf(IsConstraint(definition)), "_", hash.substr(0, 8));
 }
 
-// What has the name of `wanted` or already does its work. Null if there is none.
-const v1::SchemaIndex* FindRival(const v1::Schema& schema, const v1::IndexDefinition& wanted) {
-  if (const v1::SchemaIndex* const named = FindIndex(schema, wanted.name())) return named;
+// Whether `other` does the work of `wanted`, or cannot exist beside it.
+bool Covers(const graph::IndexDefinition& other, const graph::IndexDefinition& wanted) {
+  const auto has_range_index = [](const graph::IndexDefinition& one) {
+    return one.kind == graph::IndexKind::kRange || one.kind == graph::IndexKind::kKey;
+  };
+  const bool alike = has_range_index(wanted)
+                         ? has_range_index(other) && (other.unique || !wanted.unique)
+                         : other.kind == wanted.kind;
+  return alike && other.relationships == wanted.relationships &&
+         other.labels() == wanted.labels() && other.properties == wanted.properties;
+}
+
+// What has the name of `wanted` or covers it. Null if there is none.
+const v1::SchemaIndex* FindRival(const v1::Schema& schema, const graph::IndexDefinition& wanted) {
+  if (const v1::SchemaIndex* const named = FindIndex(schema, wanted.name)) return named;
   for (const v1::SchemaIndex& index : schema.indexes()) {
-    const v1::IndexDefinition& other = index.definition();
-    if (other.label() == wanted.label() && (other.unique() || !wanted.unique()) &&
-        FromProto(other).properties == FromProto(wanted).properties) {
-      return &index;
-    }
+    if (Covers(FromProto(index.definition()), wanted)) return &index;
   }
   return nullptr;
 }
 
+// IF NOT EXISTS must not accept a constraint of another name that requires something else.
+bool Satisfies(const v1::IndexDefinition& rival, const v1::IndexDefinition& wanted) {
+  return rival.name() == wanted.name() ||
+         (rival.types() == wanted.types() &&
+          (wanted.kind() != v1::IndexDefinition::KEY || rival.kind() == wanted.kind()));
+}
+
 absl::Status ExistsError(const v1::IndexDefinition& rival, const v1::IndexDefinition& wanted) {
-  const std::string what = absl::StrCat(KindOf(rival.unique()), " `", rival.name(), "`");
+  const std::string what = absl::StrCat(KindOf(IsConstraint(rival)), " `", rival.name(), "`");
   if (rival.name() != wanted.name()) {
-    const char* const of_constraint = wanted.unique() ? "ConstraintExists" : "IndexedByConstraint";
-    return SchemaError(rival.unique() ? of_constraint : "IndexExists",
+    const char* const of_constraint =
+        IsConstraint(wanted) ? "ConstraintExists" : "IndexedByConstraint";
+    return SchemaError(IsConstraint(rival) ? of_constraint : "IndexExists",
                        absl::StrCat(what, " already covers this label and these properties"));
   }
   const bool equivalent = FromProto(rival) == FromProto(wanted);
-  return SchemaError(absl::StrCat(equivalent ? "Equivalent" : "", TitleOf(rival.unique()),
+  return SchemaError(absl::StrCat(equivalent ? "Equivalent" : "", TitleOf(IsConstraint(rival)),
                                   equivalent ? "Exists" : "NameExists"),
                      absl::StrCat(what, " already exists"));
 }
@@ -91,7 +108,8 @@ absl::Status AcceptsWrites(const control::ControlReplies& replies) {
 }
 
 cypher::KeyState KeyStateOf(const v1::MetaStateView& meta, const v1::SchemaIndex& index) {
-  if (meta.cluster_version() < shard::kKeysClusterVersion || index.has_duplicates()) {
+  if (meta.cluster_version() < shard::kKeysClusterVersion || index.has_duplicates() ||
+      index.definition().relationships() || !index.definition().unique()) {
     return cypher::KeyState::kUnavailable;
   }
   const v1::KeySet* const set = txn::FindKeySet(meta.schema(), index.definition());
@@ -115,13 +133,16 @@ class Commands final : public cypher::SchemaCommands {
     if (wanted.name() == kLabelIndexName) {
       co_return SchemaError("IndexNameExists", "the name `labels` belongs to the label index");
     }
+    if (!definition.is_basic()) {
+      GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitIndexVersion(context_, /*basic=*/false)).status());
+    }
     std::string name = wanted.name();
     const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
-      if (const v1::SchemaIndex* const rival = FindRival(*next, wanted)) {
+      if (const v1::SchemaIndex* const rival = FindRival(*next, FromProto(wanted))) {
         name = rival->definition().name();
         // The first attempt may have reached the other side of a migration.
         const bool repeated = request_.retry && FromProto(rival->definition()) == FromProto(wanted);
-        if (if_not_exists || repeated) return false;
+        if ((if_not_exists && Satisfies(rival->definition(), wanted)) || repeated) return false;
         return ExistsError(rival->definition(), wanted);
       }
       if (static_cast<size_t>(next->indexes_size()) >= graph::kIndexesMax) {
@@ -135,7 +156,7 @@ class Commands final : public cypher::SchemaCommands {
     };
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
     const bool created = OwnRequest(schema) != nullptr;
-    const absl::Status online = co_await AwaitOnline(std::move(schema), name, wanted.unique());
+    const absl::Status online = co_await AwaitOnline(std::move(schema), name, IsConstraint(wanted));
     if (wanted.unique() && created && !GRAPHDB_MUTANT("rule-X7.statement-awaits-keys"))
       co_await AwaitKeys(name);
     GRAPHDB_CO_RETURN_IF_ERROR(online);
@@ -153,7 +174,7 @@ class Commands final : public cypher::SchemaCommands {
         return DropError(constraint,
                          absl::StrCat(KindOf(constraint), " `", name, "` does not exist"));
       }
-      if (index->definition().unique() != constraint) {
+      if (IsConstraint(index->definition()) != constraint) {
         return DropError(constraint,
                          absl::StrCat("`", name,
                                       constraint ? "` is an index; use DROP INDEX"

@@ -31,7 +31,7 @@ constexpr int kPageAttemptsMax = 30;
 constexpr uint32_t kPagesPerStep = 2;  // of tuning.scan_page_nodes, from all shards together
 
 bool LacksKeySet(const v1::Schema& schema, const v1::SchemaIndex& index) {
-  return txn::IsEnforced(index) && !index.has_duplicates() &&
+  return txn::EnforcesUniqueness(index, /*relationships=*/false) && !index.has_duplicates() &&
          txn::FindKeySet(schema, index.definition()) == nullptr;
 }
 

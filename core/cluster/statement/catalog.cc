@@ -77,7 +77,9 @@ void CatalogCache::ReadCounts() {
   }
   graph::Catalog now;
   for (const auto& [what, count] : counts) {
-    const auto& [relationships, name] = what;
+    const auto& [counted, name] = what;
+    if (counted == shard::Counted::kText) continue;
+    const bool relationships = counted == shard::Counted::kRelationships;
     // Elements are spread evenly, so the shards on this node stand for all.
     const auto estimate =
         static_cast<uint64_t>(std::max<int64_t>(count, 0) * context_.options.num_shards / held);

@@ -23,7 +23,16 @@ template <typename T>
 size_t ElementsOf(const std::vector<T>& elements) {
   return elements.size();
 }
-size_t ElementsOf(const txn::NodePage& page) { return page.nodes.size(); }
+size_t ElementsOf(const txn::ElementPage& page) {
+  return page.nodes.size() + page.relationships.size();
+}
+size_t ElementsOf(const txn::CandidatePage& page) { return page.candidates.size(); }
+size_t ElementsOf(const txn::PostingsPage& page) {
+  constexpr size_t kBytesPerPosting = 16;
+  size_t bytes = 0;
+  for (const text::Postings& part : page.parts) bytes += part.packed.size();
+  return bytes / kBytesPerPosting;
+}
 size_t ElementsOf(const txn::ReducedPage& page) {
   constexpr size_t kBytesPerElement = 32;
   size_t bytes = 0;
@@ -64,20 +73,34 @@ class WorkerTransaction final : public txn::GraphTransaction {
       std::vector<RelationshipId> ids) override {
     return Call</*kPasses=*/true>(&GraphTransaction::GetRelationships, std::move(ids));
   }
-  AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch search,
-                                   std::optional<std::string> cursor) override {
-    return Call</*kPasses=*/true>(&GraphTransaction::FindNodes, std::move(search),
+  AsyncOr<txn::ElementPage> FindElements(txn::ElementSearch search,
+                                         std::optional<std::string> cursor) override {
+    return Call</*kPasses=*/true>(&GraphTransaction::FindElements, std::move(search),
                                   std::move(cursor));
   }
-  AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch search, std::string program,
+  AsyncOr<txn::ReducedPage> ReduceNodes(txn::ElementSearch search, std::string program,
                                         std::optional<std::string> cursor) override {
     return Call</*kPasses=*/true>(&GraphTransaction::ReduceNodes, std::move(search),
                                   std::move(program), std::move(cursor));
   }
+  AsyncOr<std::optional<graph::IndexDefinition>> FindIndex(std::string name) override {
+    return Call(&GraphTransaction::FindIndex, std::move(name));
+  }
+  AsyncOr<txn::PostingsPage> FindPostings(txn::TermSearch search,
+                                          std::optional<std::string> cursor) override {
+    return Call</*kPasses=*/true>(&GraphTransaction::FindPostings, std::move(search),
+                                  std::move(cursor));
+  }
+  AsyncOr<txn::CandidatePage> FindCandidates(txn::VectorSearch search,
+                                             std::optional<std::string> cursor) override {
+    return Call</*kPasses=*/true>(&GraphTransaction::FindCandidates, std::move(search),
+                                  std::move(cursor));
+  }
   AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec spec) override {
     return Call(&GraphTransaction::Count, std::move(spec));
   }
-  AsyncOr<txn::NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) override {
+  AsyncOr<txn::ElementPage> ScanNodes(std::string label,
+                                      std::optional<std::string> cursor) override {
     return Call</*kPasses=*/true>(&GraphTransaction::ScanNodes, std::move(label),
                                   std::move(cursor));
   }

@@ -28,7 +28,7 @@ Indexing IndexingOf(const ProcedureCall& call, const std::string& label, const s
   Indexing found;
   if (call.options().catalog == nullptr) return found;
   for (const graph::IndexDefinition& index : call.options().catalog->indexes) {
-    if (index.label != label ||
+    if (index.relationships || !index.has_index() || index.label != label ||
         std::count(index.properties.begin(), index.properties.end(), key) == 0)
       continue;
     found = {found.unique || index.unique, true};

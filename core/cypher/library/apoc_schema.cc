@@ -13,6 +13,7 @@
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/procedure_call.h"
+#include "core/cypher/schema_rows.h"
 
 namespace graphdb::cypher {
 namespace library {
@@ -34,28 +35,36 @@ std::string NameOf(const IndexDefinition& index) {
   return absl::StrCat(":", index.label, "(", absl::StrJoin(index.properties, ","), ")");
 }
 
-Task<absl::Status> Nodes(ProcedureCall& call) {
+// From the columns of apoc.schema.nodes to those of apoc.schema.relationships.
+DatumList Reordered(const DatumList& row) { return {row[0], row[4], row[2], row[3], row[1]}; }
+
+template <bool kOfRelationships>
+Task<absl::Status> ListSchema(ProcedureCall& call) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> indexes, co_await IndexesOf(call));
   const Config config(call.name(), call[0]);
-  const ValueSet included(ItemsOf(config.Get("labels")));
-  const ValueSet excluded(ItemsOf(config.Get("excludeLabels")));
+  const ValueSet included(ItemsOf(config.Get(kOfRelationships ? "relationships" : "labels")));
+  const ValueSet excluded(
+      ItemsOf(config.Get(kOfRelationships ? "excludeRelationships" : "excludeLabels")));
   for (const IndexInfo& info : indexes) {
     const IndexDefinition& index = info.definition;
     const Datum label = Text(index.label);
+    if (index.relationships != kOfRelationships) continue;
     if (excluded.Contains(label) || (included.size() > 0 && !included.Contains(label))) continue;
     DatumList row = {Text(NameOf(index)),
-                     label,
+                     index.more_labels.empty() ? label : Texts(index.labels()),
                      Texts(index.properties),
                      Text(info.online ? "ONLINE" : "POPULATING"),
-                     Text("RANGE"),
+                     Text(IndexTypeOf(index)),
                      Text("NO FAILURE"),
                      Datum::Float(info.populated_percent),
                      Datum(),
                      Datum(),
                      Text(index.name)};
-    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(row));
-    row[4] = Text("UNIQUENESS");
-    if (index.unique) GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(std::move(row)));
+    if (kOfRelationships) row = Reordered(row);
+    if (index.has_index()) GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(row));
+    if (!index.is_constraint()) continue;
+    row[kOfRelationships ? 1 : 4] = Text(ConstraintTypeOf(index));
+    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(std::move(row)));
   }
   co_return absl::OkStatus();
 }
@@ -87,6 +96,7 @@ Task<absl::Status> Assert(ProcedureCall& call) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> existing, co_await IndexesOf(call));
   SchemaCommands& schema = *call.options().schema;
   for (const IndexInfo& info : existing) {
+    if (!info.definition.is_basic()) continue;
     IndexDefinition unnamed = info.definition;
     unnamed.name.clear();
     const bool kept = std::erase(wanted, unnamed) > 0;
@@ -125,7 +135,8 @@ constexpr BuiltinProcedure kProcedures[] = {
      "STRING)",
      ProcedureMode::kSchema,
      "Creates the indexes and uniqueness constraints that the maps list by label, and by default "
-     "drops all others. Each change takes effect by itself.",
+     "drops the other range indexes and uniqueness constraints on nodes. Each change takes effect "
+     "by itself.",
      Assert, kAsksServer},
     {"apoc.schema.nodes(config = {} :: MAP) :: (name :: STRING, label :: ANY, properties :: "
      "LIST<STRING>, status :: STRING, type :: STRING, failure :: STRING, populationProgress :: "
@@ -133,7 +144,13 @@ constexpr BuiltinProcedure kProcedures[] = {
      ProcedureMode::kRead,
      "Lists the indexes and constraints on nodes. The config may have labels and excludeLabels. "
      "The size and the selectivity are null.",
-     Nodes, kAsksServer},
+     ListSchema<false>, kAsksServer},
+    {"apoc.schema.relationships(config = {} :: MAP) :: (name :: STRING, type :: STRING, properties "
+     ":: LIST<STRING>, status :: STRING, relationshipType :: ANY)",
+     ProcedureMode::kRead,
+     "Lists the indexes and constraints on relationships. The config may have relationships and "
+     "excludeRelationships.",
+     ListSchema<true>, kAsksServer},
     {"apoc.schema.properties.distinct(label :: STRING, key :: STRING) :: (value :: LIST<ANY>)",
      ProcedureMode::kRead, "The distinct values of a property.", DistinctValues, kRepeatable},
 };

@@ -7,6 +7,8 @@
 namespace graphdb::cypher {
 
 absl::Span<const BuiltinProcedure> DbProcedures();
+absl::Span<const BuiltinProcedure> FullTextProcedures();
+absl::Span<const BuiltinProcedure> VectorProcedures();
 absl::Span<const BuiltinProcedure> ApocCreateProcedures();
 absl::Span<const BuiltinProcedure> ApocCypherProcedures();
 absl::Span<const BuiltinProcedure> ApocLoadProcedures();

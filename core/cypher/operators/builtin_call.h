@@ -25,6 +25,11 @@ class BuiltinCall final : public ProcedureCall {
   const Datum& operator[](size_t i) const override { return arguments_.at(i); }
   EvalContext& eval() override { return context_.eval(); }
   const ExecuteOptions& options() const override { return context_.options(); }
+  txn::GraphTransaction& transaction() override { return context_.transaction(); }
+  Datum NodeById(ElementId id) override { return Datum::Node(context_.NodeById(id)); }
+  Datum Adopt(graph::Relationship relationship) override {
+    return Datum::Relationship(context_.Adopt(std::move(relationship)));
+  }
   absl::Status Yield(DatumList row) override;
   absl::Status Hold(size_t bytes) override { return charge_.Add(bytes); }
   Task<absl::Status> Work(size_t rows) override { return context_.Work(rows); }

@@ -2,41 +2,22 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/civil_time.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/error.h"
 #include "core/cypher/evaluate.h"
-#include "core/cypher/lexer.h"
+#include "core/cypher/index_options.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/schema_rows.h"
 #include "core/cypher/server_rows.h"
 
 namespace graphdb::cypher {
 namespace {
 
 using Kind = CommandClause::Kind;
-
-Datum CreateStatement(const graph::IndexDefinition& index) {
-  if (index.properties.empty()) return Datum();
-  std::vector<std::string> properties;
-  for (const std::string& name : index.properties)
-    properties.push_back("n." + QuoteIdentifier(name));
-  return Datum::String(absl::StrCat(
-      index.unique ? "CREATE CONSTRAINT " : "CREATE RANGE INDEX ", QuoteIdentifier(index.name),
-      " FOR (n", index.label.empty() ? "" : ":" + QuoteIdentifier(index.label),
-      index.unique ? ") REQUIRE (" : ") ON (", absl::StrJoin(properties, ", "),
-      index.unique ? ") IS UNIQUE" : ")"));
-}
-
-Datum ListOrNull(const std::vector<std::string>& names) {
-  DatumList items;
-  for (const std::string& name : names) {
-    if (!name.empty()) items.push_back(Datum::String(name));
-  }
-  return items.empty() ? Datum() : Datum::List(std::move(items));
-}
 
 Datum Number(uint64_t value) { return Datum::Integer(static_cast<int64_t>(value)); }
 
@@ -124,21 +105,35 @@ class Command : public Operator {
   }
 
   Task<absl::Status> ShowServer() {
-    for (DatumMap& named : ServerRows()) {
-      Datum* const row = rows_.Add();
-      for (size_t i = 0; i < command_.columns.size(); ++i) {
-        row[command_.slots[i]] = std::move(named[command_.columns[i]]);
-      }
-    }
+    for (DatumMap& named : ServerRows()) AddNamed(std::move(named));
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> Create() {
-    graph::IndexDefinition index;
+  absl::Status LookupExists() const {
+    if (command_.conditional) return absl::OkStatus();
+    if (command_.index.relationships) {
+      return NotSupported(kNoOffset, "lookup indexes on relationships");
+    }
+    return SchemaError("IndexExists", "index `labels` already covers the labels of all nodes");
+  }
+
+  absl::StatusOr<graph::IndexDefinition> Definition() {
+    graph::IndexDefinition index = command_.index;
     if (!names_.empty()) index.name = names_[0];
-    index.label = command_.label;
-    index.properties = command_.properties;
-    index.unique = command_.constraint;
+    Datum options;
+    if (command_.options != nullptr) {
+      DatumList scratch(rows_.width());
+      GRAPHDB_ASSIGN_OR_RETURN(options,
+                               Evaluate(*command_.options, scratch.data(), context_.eval()));
+    }
+    const absl::Status applied = ApplyOptions(options, index);
+    if (applied.ok()) return index;
+    return WithOffset(applied, command_.options->begin);
+  }
+
+  Task<absl::Status> Create() {
+    if (command_.lookup) co_return LookupExists();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(graph::IndexDefinition index, Definition());
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool added, co_await context_.options().schema->Create(
                                                       std::move(index), command_.conditional));
     Counters& counters = context_.counters;
@@ -158,33 +153,26 @@ class Command : public Operator {
   Task<absl::Status> ShowSchema() {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> indexes,
                                 co_await context_.options().schema->List());
-    for (const IndexInfo& index : indexes) AddIndex(index);
+    for (const IndexInfo& info : indexes) {
+      if (!IsShown(info.definition)) continue;
+      AddNamed(command_.kind == Kind::kShowIndexes ? IndexRow(info) : ConstraintRow(info));
+    }
     co_return absl::OkStatus();
   }
 
-  void AddIndex(const IndexInfo& info) {
-    const graph::IndexDefinition& index = info.definition;
-    const Datum name = Datum::String(index.name);
-    const Datum node = Datum::String("NODE");
-    const Datum labels = ListOrNull({index.label});
-    const Datum properties = ListOrNull(index.properties);
-    const Datum provider =
-        Datum::String(index.properties.empty() ? "token-lookup-1.0" : "range-1.0");
-    const Datum options =
-        Datum::Map({{"indexConfig", Datum::Map({})}, {"indexProvider", provider}});
-    if (command_.kind == Kind::kShowConstraints) {
-      if (!index.unique || !command_.type.empty()) return;  // the other types do not exist
-      static constexpr const char* kKeyStates[] = {"ONLINE", "POPULATING", "UNAVAILABLE"};
-      return Add({Number(info.id), name, Datum::String("UNIQUENESS"), node, labels, properties,
-                  name, CreateStatement(index),
-                  Datum::String(kKeyStates[static_cast<size_t>(info.keys)]), Datum(), options});
+  bool IsShown(const graph::IndexDefinition& index) const {
+    if (command_.kind == Kind::kShowIndexes) {
+      return index.has_index() && (command_.type.empty() || command_.type == IndexTypeOf(index));
     }
-    const std::string type = index.properties.empty() ? "LOOKUP" : "RANGE";
-    if (!command_.type.empty() && command_.type != type) return;
-    Add({Number(info.id), name, Datum::String(info.online ? "ONLINE" : "POPULATING"),
-         Datum::Float(info.populated_percent), Datum::String(type), node, labels, properties,
-         index.unique ? name : Datum(), CreateStatement(index), provider, Datum(), Datum(), Datum(),
-         options, Datum::String("")});
+    return index.is_constraint() && absl::StrContains(ConstraintTypeOf(index), command_.type) &&
+           (command_.entity.empty() || (command_.entity != "NODE") == index.relationships);
+  }
+
+  void AddNamed(DatumMap named) {
+    Datum* const row = rows_.Add();
+    for (size_t i = 0; i < command_.columns.size(); ++i) {
+      row[command_.slots[i]] = std::move(named[command_.columns[i]]);
+    }
   }
 
   Task<absl::Status> ShowTransactions() {

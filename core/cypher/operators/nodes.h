@@ -36,10 +36,10 @@ struct ArgumentNode : PlanNode {
   GRAPHDB_PARALLELISM(kWhole)
 };
 
-// For each input row, the nodes (with `label`, unless it is empty) in `slot`. With `properties`,
-// only nodes that have all of them and may satisfy the conditions. A filter behind it tests the
+// For each input row, the elements (with `label`, unless it is empty) in `slot`. With `properties`,
+// only those that have all of them and may satisfy the conditions. A filter behind it tests the
 // conditions again, except for the list.
-struct NodeSearchNode : PlanNode {
+struct SearchNode : PlanNode {
   struct Bound {
     const Expr* value = nullptr;
     bool inclusive = false;
@@ -52,6 +52,9 @@ struct NodeSearchNode : PlanNode {
   Bound lower;                     // of the next property
   Bound upper;
   const Expr* prefix = nullptr;
+  const Expr* substring = nullptr;  // of the only property, as the region; it reads no variable
+  Region region;
+  bool relationships = false;
   bool correlated = false;    // the values depend on the row
   bool indexed = false;       // the catalog has an index on the label and the properties
   bool ordered = false;       // ascending by the properties; the input is a single row
@@ -59,6 +62,10 @@ struct NodeSearchNode : PlanNode {
   bool then_missing = false;  // the nodes without the property follow, as null does in ORDER BY
   GRAPHDB_PLAN_NODE_METHODS;
 };
+
+// They are apart, because only a search for nodes may be ordered or moved to the shards.
+struct NodeSearchNode : SearchNode {};
+struct RelationshipSearchNode : SearchNode {};
 
 // One row with the counts that the shards maintain, or the rows of `fallback` if they have none.
 struct CountNode : PlanNode {

@@ -83,6 +83,7 @@ class OnShards : public Operator {
     search_.label = plan_.search->label;
     search_.properties = plan_.search->properties;
     search_.ranges = std::move(terms->ranges);
+    search_.substring = std::move(terms->substring);
     if (!search_.properties.empty() && search_.ranges.empty()) return false;
     if (AsksForValues(*plan_.search)) txn::SetValues(std::move(terms->values), &search_);
     v1::QueryRequest request;
@@ -178,7 +179,7 @@ class OnShards : public Operator {
   const FragmentNode& plan_;
   MemoryCharge charge_;
   bool started_ = false;
-  txn::NodeSearch search_;
+  txn::ElementSearch search_;
   std::string program_;
   std::optional<std::string> cursor_;
   bool complete_ = false;

@@ -38,7 +38,7 @@ struct Tail {
   }
 };
 
-absl::StatusOr<Tail> TailOf(const NodeSearchNode& plan, Datum* row, EvalContext& context) {
+absl::StatusOr<Tail> TailOf(const SearchNode& plan, Datum* row, EvalContext& context) {
   Tail tail;
   if (plan.prefix != nullptr) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum prefix, Evaluate(*plan.prefix, row, context));
@@ -57,11 +57,27 @@ absl::StatusOr<Tail> TailOf(const NodeSearchNode& plan, Datum* row, EvalContext&
   return tail;
 }
 
-// One search serves a whole batch of rows. Its nodes are read in parts that fit into the buffer,
+absl::StatusOr<std::vector<graph::IndexRange>> RangesOf(const Region& region, Datum* row,
+                                                        EvalContext& context) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum from, Evaluate(*region.from, row, context));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum to, Evaluate(*region.to, row, context));
+  if (!from.is_point() || !(region.is_box ? to.is_point() : to.is_number())) {
+    return std::vector<graph::IndexRange>();
+  }
+  return region.is_box ? graph::StripeRanges(from.point(), to.point())
+                       : graph::DistanceRanges(from.point(), to.number());
+}
+
+const graph::PropertyMap& StoredProperties(const Datum& element) {
+  return element.is_node() ? element.node()->node.properties
+                           : element.relationship()->relationship.properties;
+}
+
+// One search serves a whole batch of rows. Its elements are read in parts that fit into the buffer,
 // and each part is joined with all of the rows.
-class NodeSearch : public Operator {
+class SearchOperator : public Operator {
  public:
-  NodeSearch(ExecutionContext& context, const NodeSearchNode& plan)
+  SearchOperator(ExecutionContext& context, const SearchNode& plan)
       : Operator(context),
         plan_(plan),
         input_(plan.OpenChild(context)),
@@ -77,7 +93,7 @@ class NodeSearch : public Operator {
     while (out->rows() < context_.limits().batch_rows) {
       ++work;
       if (at_ < end_) {
-        GRAPHDB_CO_RETURN_IF_ERROR(Emit(found_[at_++].node, out));
+        GRAPHDB_CO_RETURN_IF_ERROR(Emit(found_[at_++].element, out));
         if (at_ == settled_at_ && !out->empty()) break;
       } else if (!NextSpan()) {
         // Rows that are ready go on before more are read.
@@ -97,7 +113,7 @@ class NodeSearch : public Operator {
  private:
   struct Found {
     std::string key;  // only if the rows have different terms
-    NodeRef node;
+    Datum element;
   };
 
   bool keyed() const { return terms_.size() > 1; }
@@ -131,19 +147,20 @@ class NodeSearch : public Operator {
     return static_cast<size_t>(first - found_.begin());
   }
 
-  absl::Status Emit(const NodeRef& node, Batch* out) {
-    if (node->deleted) return absl::OkStatus();
+  absl::Status Emit(const Datum& element, Batch* out) {
+    if (element.is_node() ? element.node()->deleted : element.relationship()->deleted)
+      return absl::OkStatus();
     // As in a filter, an error is raised only if there is a node to test.
     const absl::StatusOr<SearchTerms>& terms = terms_[keyed() ? row_ : 0];
     if (!terms.ok()) return terms.status();
     if (plan_.list_at.has_value()) {
-      const auto value = node->node.properties.find(plan_.properties[*plan_.list_at]);
-      if (value == node->node.properties.end()) return absl::OkStatus();
+      const auto value = StoredProperties(element).find(plan_.properties[*plan_.list_at]);
+      if (value == StoredProperties(element).end()) return absl::OkStatus();
       std::string key;
       AppendGroupKey(FromGraphValue(value->second), key);
       if (!terms->items.Contains(key)) return absl::OkStatus();
     }
-    out->Add(rows_.row(row_))[plan_.slot] = Datum::Node(node);
+    out->Add(rows_.row(row_))[plan_.slot] = element;
     return absl::OkStatus();
   }
 
@@ -203,6 +220,8 @@ class NodeSearch : public Operator {
     }));
     search_.label = plan_.label;
     search_.properties = plan_.properties;
+    search_.relationships = plan_.relationships;
+    search_.substring = terms_[0].ok() ? terms_[0]->substring : "";
     JoinTerms();
     search_.ordered = plan_.ordered;
     complete_ = !plan_.properties.empty() && search_.ranges.empty();
@@ -210,34 +229,35 @@ class NodeSearch : public Operator {
     co_return co_await context_.Work(terms_charge_.bytes() / kRangeBytes);
   }
 
-  txn::AsyncOr<txn::NodePage> FindNodes() {
-    absl::StatusOr<txn::NodePage> page =
-        co_await context_.transaction().FindNodes(search_, cursor_);
+  txn::AsyncOr<txn::ElementPage> FindElements() {
+    absl::StatusOr<txn::ElementPage> page =
+        co_await context_.transaction().FindElements(search_, cursor_);
     if (!search_.ordered || cursor_.has_value() || !absl::IsNotFound(page.status())) co_return page;
     // The index has been dropped since the statement was planned.
     search_.ordered = false;
-    co_return co_await context_.transaction().FindNodes(search_, cursor_);
+    co_return co_await context_.transaction().FindElements(search_, cursor_);
   }
 
   Task<absl::Status> ReadPage() {
-    txn::NodePage page;
+    txn::ElementPage page;
     if (given_.has_value()) {
       page.nodes = std::move(*given_);
     } else {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(page, co_await FindNodes());
+      GRAPHDB_CO_ASSIGN_OR_RETURN(page, co_await FindElements());
     }
     GRAPHDB_CO_RETURN_IF_ERROR(Keep(page.nodes));
+    GRAPHDB_CO_RETURN_IF_ERROR(Keep(page.relationships));
     cursor_ = std::move(page.next);
     complete_ = !cursor_.has_value();
     if (plan_.ordered) settled_at_ = SettledNodes();
     if (search_.enough <= SIZE_MAX / kPageGrowth) search_.enough *= kPageGrowth;
     if (complete_ && plan_.then_missing && !missing_only_) {
-      search_ = txn::NodeSearch();
+      search_ = txn::ElementSearch();
       search_.label = plan_.label;
       complete_ = false;
       missing_only_ = true;
     }
-    co_return co_await context_.Work(1 + page.nodes.size());
+    co_return co_await context_.Work(1 + page.nodes.size() + page.relationships.size());
   }
 
   // How many nodes of found_ sort before all those of later pages. Long values with one prefix are
@@ -246,7 +266,7 @@ class NodeSearch : public Operator {
     if (missing_only_) return found_.size();
     if (!search_.ordered || found_.empty()) return 0;
     const auto key_of = [this](const Found& found) {
-      return graph::IndexKeyOf(found.node->node.properties, plan_.properties)
+      return graph::IndexKeyOf(StoredProperties(found.element), plan_.properties)
           .value_or(graph::IndexKey());
     };
     const graph::IndexKey last = key_of(found_.back());
@@ -258,24 +278,29 @@ class NodeSearch : public Operator {
     return static_cast<size_t>(first - found_.begin());
   }
 
-  absl::Status Keep(std::vector<graph::Node>& nodes) {
+  static Datum ValueOf(NodeRef node) { return Datum::Node(std::move(node)); }
+  static Datum ValueOf(RelationshipRef one) { return Datum::Relationship(std::move(one)); }
+
+  template <typename Element>
+  absl::Status Keep(std::vector<Element>& elements) {
     size_t bytes = 0;
-    for (graph::Node& node : nodes) {
-      if (missing_only_ && node.properties.count(plan_.properties[0]) > 0) continue;
+    for (Element& element : elements) {
+      if (missing_only_ && element.properties.count(plan_.properties[0]) > 0) continue;
       Found found;
       if (keyed()) {
-        std::optional<graph::IndexKey> key = graph::IndexKeyOf(node.properties, plan_.properties);
+        std::optional<graph::IndexKey> key =
+            graph::IndexKeyOf(element.properties, plan_.properties);
         if (!key.has_value()) continue;
         found.key = std::move(key->bytes);
       }
-      found.node = context_.Adopt(std::move(node));
-      bytes += sizeof(Found) + Datum::Node(found.node).MemoryBytes();
+      found.element = ValueOf(context_.Adopt(std::move(element)));
+      bytes += sizeof(Found) + found.element.MemoryBytes();
       found_.push_back(std::move(found));
     }
     return found_charge_.Add(bytes);
   }
 
-  const NodeSearchNode& plan_;
+  const SearchNode& plan_;
   const std::unique_ptr<Operator> input_;
   std::optional<std::vector<graph::Node>> given_;
   bool* const settled_;  // see ExecutionContext::order_settled; may be null
@@ -285,7 +310,7 @@ class NodeSearch : public Operator {
   Batch rows_;
   size_t batches_ = 0;
   std::vector<absl::StatusOr<SearchTerms>> terms_;  // of each row, or one for all
-  txn::NodeSearch search_;
+  txn::ElementSearch search_;
   std::optional<std::string> cursor_;
   bool complete_ = true;
   bool missing_only_ = false;  // it has gone on to the nodes that lack the property
@@ -329,10 +354,12 @@ class Count : public Operator {
 };
 
 // "id =", "age > <" and so on.
-std::string DescribeCondition(const NodeSearchNode& plan, size_t i) {
+std::string DescribeCondition(const SearchNode& plan, size_t i) {
   std::string text = plan.properties[i];
   if (i < plan.equal.size()) return text + (plan.list_at == i ? " IN" : " =");
   if (i > plan.equal.size()) return text;
+  if (plan.substring != nullptr) text += " CONTAINS";
+  if (plan.region.from != nullptr) text += " WITHIN";
   if (plan.prefix != nullptr) text += " STARTS WITH";
   if (plan.lower.value != nullptr) text += plan.lower.inclusive ? " >=" : " >";
   if (plan.upper.value != nullptr) text += plan.upper.inclusive ? " <=" : " <";
@@ -341,9 +368,20 @@ std::string DescribeCondition(const NodeSearchNode& plan, size_t i) {
 
 }  // namespace
 
-absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, EvalContext& context) {
+absl::StatusOr<SearchTerms> TermsOf(const SearchNode& plan, Datum* row, EvalContext& context) {
   SearchTerms terms;
   if (plan.properties.empty()) return terms;
+  if (plan.region.from != nullptr) {
+    GRAPHDB_ASSIGN_OR_RETURN(terms.ranges, RangesOf(plan.region, row, context));
+    return terms;
+  }
+  if (plan.substring != nullptr) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Datum substring, Evaluate(*plan.substring, row, context));
+    if (!substring.is_string()) return terms;
+    terms.substring = substring.string();
+    terms.ranges.push_back(graph::PrefixRange({}, ""));
+    return terms;
+  }
   graph::ValueList equal(plan.equal.size());
   Datum list;
   for (size_t i = 0; i < equal.size(); ++i) {
@@ -385,15 +423,16 @@ absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, Eval
   return terms;
 }
 
-std::unique_ptr<Operator> NodeSearchNode::Open(ExecutionContext& context) const {
-  return std::make_unique<NodeSearch>(context, *this);
+std::unique_ptr<Operator> SearchNode::Open(ExecutionContext& context) const {
+  return std::make_unique<SearchOperator>(context, *this);
 }
 
-std::string NodeSearchNode::Describe() const {
+std::string SearchNode::Describe() const {
   std::string text = label.empty() ? "AllNodesScan" : "LabelScan";
-  const bool seeks =
-      !equal.empty() || prefix != nullptr || lower.value != nullptr || upper.value != nullptr;
-  if (indexed) text = seeks ? "IndexSeek" : "IndexScan";
+  const bool seeks = !equal.empty() || prefix != nullptr || lower.value != nullptr ||
+                     upper.value != nullptr || substring != nullptr || region.from != nullptr;
+  if (indexed)
+    text = absl::StrCat(relationships ? "Relationship" : "", seeks ? "IndexSeek" : "IndexScan");
   if (!label.empty()) absl::StrAppend(&text, " :", label);
   if (properties.empty()) return text;
   std::vector<std::string> conditions;

@@ -17,13 +17,14 @@ struct SearchTerms {
   std::vector<graph::IndexRange> ranges;  // sorted and disjoint
   std::vector<graph::ExactValue> values;  // the same, if every property has an equality
   LookupMap<std::string, bool> items;     // the group keys of the list's values
+  std::string substring;
 };
 
-inline bool AsksForValues(const NodeSearchNode& plan) {
+inline bool AsksForValues(const SearchNode& plan) {
   return !plan.properties.empty() && plan.equal.size() == plan.properties.size();
 }
 
 // It may need a fetch, as Evaluate does.
-absl::StatusOr<SearchTerms> TermsOf(const NodeSearchNode& plan, Datum* row, EvalContext& context);
+absl::StatusOr<SearchTerms> TermsOf(const SearchNode& plan, Datum* row, EvalContext& context);
 
 }  // namespace graphdb::cypher

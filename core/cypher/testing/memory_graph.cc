@@ -12,7 +12,7 @@ namespace graphdb::cypher {
 namespace {
 
 // Where the node comes in the search; unset if it is not found.
-std::optional<std::string> PositionIn(const txn::NodeSearch& search, const graph::Node& node) {
+std::optional<std::string> PositionIn(const txn::ElementSearch& search, const graph::Node& node) {
   if (!search.label.empty() && !node.HasLabel(search.label)) return std::nullopt;
   const std::optional<graph::IndexKey> key = graph::IndexKeyOf(node.properties, search.properties);
   const auto holds = [&key](const graph::IndexRange& range) {
@@ -61,7 +61,7 @@ txn::AsyncOr<bool> MemorySchema::Create(graph::IndexDefinition definition, bool 
 
 txn::AsyncOr<bool> MemorySchema::Drop(std::string name, bool constraint, bool if_exists) {
   const bool dropped = std::erase_if(indexes_, [&](const graph::IndexDefinition& index) {
-                         return index.name == name && index.unique == constraint;
+                         return index.name == name && index.is_constraint() == constraint;
                        }) > 0;
   if (!dropped && !if_exists) co_return absl::FailedPreconditionError("there is no such name");
   co_return dropped;
@@ -121,11 +121,28 @@ txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> MemoryTransaction:
   co_return relationships;
 }
 
-absl::StatusOr<txn::NodePage> MemoryTransaction::Search(const txn::NodeSearch& search,
-                                                        const std::optional<std::string>& cursor) {
+txn::ElementPage MemoryTransaction::SearchRelationships(
+    const txn::ElementSearch& search, const std::optional<std::string>& cursor) const {
+  txn::ElementPage page;
+  for (const auto& [id, relationship] : state_.relationships) {
+    const std::optional<std::string> position = PositionIn(search, txn::AsElement(relationship));
+    if (!position.has_value() || position < cursor) continue;
+    if (page.relationships.size() == graph_.page_size) {
+      page.next = position;
+      break;
+    }
+    page.relationships.push_back(relationship);
+  }
+  return page;
+}
+
+absl::StatusOr<txn::ElementPage> MemoryTransaction::Search(
+    const txn::ElementSearch& search, const std::optional<std::string>& cursor) {
   ++counts.scan_pages;
+  if (search.relationships) return SearchRelationships(search, cursor);
   const auto serves = [&search](const graph::IndexDefinition& index) {
-    return index.label == search.label && index.properties == search.properties;
+    return index.is_ordered() && !index.relationships && index.label == search.label &&
+           index.properties == search.properties;
   };
   if (search.ordered && std::none_of(graph_.indexes.begin(), graph_.indexes.end(), serves)) {
     return absl::NotFoundError("there is no index");
@@ -141,7 +158,7 @@ absl::StatusOr<txn::NodePage> MemoryTransaction::Search(const txn::NodeSearch& s
     const std::optional<std::string> position = PositionIn(search, from->second);
     if (position.has_value() && position >= cursor) found[*position] = &from->second;
   }
-  txn::NodePage page;
+  txn::ElementPage page;
   for (const auto& [position, node] : found) {
     if (page.nodes.size() == graph_.page_size) {
       page.next = position;
@@ -152,21 +169,21 @@ absl::StatusOr<txn::NodePage> MemoryTransaction::Search(const txn::NodeSearch& s
   return page;
 }
 
-txn::AsyncOr<txn::NodePage> MemoryTransaction::FindNodes(txn::NodeSearch search,
-                                                         std::optional<std::string> cursor) {
+txn::AsyncOr<txn::ElementPage> MemoryTransaction::FindElements(txn::ElementSearch search,
+                                                               std::optional<std::string> cursor) {
   co_await Turn();
-  absl::StatusOr<txn::NodePage> page = Search(search, cursor);
+  absl::StatusOr<txn::ElementPage> page = Search(search, cursor);
   if (page.ok()) counts.nodes_found += static_cast<int>(page->nodes.size());
   co_return page;
 }
 
-txn::AsyncOr<txn::ReducedPage> MemoryTransaction::ReduceNodes(txn::NodeSearch search,
+txn::AsyncOr<txn::ReducedPage> MemoryTransaction::ReduceNodes(txn::ElementSearch search,
                                                               std::string program,
                                                               std::optional<std::string> cursor) {
   co_await Turn();
   GRAPHDB_CHECK(!has_writes() && !search.ordered);
   ++counts.reduced_pages;
-  txn::NodePage page = *Search(search, cursor);
+  txn::ElementPage page = *Search(search, cursor);
   const graph::ReadRelationships read = [this](ElementId node, graph::Direction direction,
                                                absl::string_view type) {
     txn::ExpandSpec spec;
@@ -198,11 +215,11 @@ txn::AsyncOr<std::optional<uint64_t>> MemoryTransaction::Count(txn::CountSpec sp
   co_return (spec.relationships ? catalog.types : catalog.labels)[spec.name];
 }
 
-txn::AsyncOr<txn::NodePage> MemoryTransaction::ScanNodes(std::string label,
-                                                         std::optional<std::string> cursor) {
-  txn::NodeSearch search;
+txn::AsyncOr<txn::ElementPage> MemoryTransaction::ScanNodes(std::string label,
+                                                            std::optional<std::string> cursor) {
+  txn::ElementSearch search;
   search.label = std::move(label);
-  return FindNodes(std::move(search), std::move(cursor));
+  return FindElements(std::move(search), std::move(cursor));
 }
 
 txn::AsyncOr<bool> MemoryTransaction::Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) {

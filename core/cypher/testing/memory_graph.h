@@ -91,13 +91,13 @@ class MemoryTransaction : public txn::GraphTransaction {
       std::vector<ElementId> ids) override;
   txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override;
-  txn::AsyncOr<txn::NodePage> FindNodes(txn::NodeSearch search,
-                                        std::optional<std::string> cursor) override;
-  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::NodeSearch search, std::string program,
+  txn::AsyncOr<txn::ElementPage> FindElements(txn::ElementSearch search,
+                                              std::optional<std::string> cursor) override;
+  txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::ElementSearch search, std::string program,
                                              std::optional<std::string> cursor) override;
   txn::AsyncOr<std::optional<uint64_t>> Count(txn::CountSpec spec) override;
-  txn::AsyncOr<txn::NodePage> ScanNodes(std::string label,
-                                        std::optional<std::string> cursor) override;
+  txn::AsyncOr<txn::ElementPage> ScanNodes(std::string label,
+                                           std::optional<std::string> cursor) override;
   txn::AsyncOr<bool> Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) override;
   txn::AsyncOr<ElementId> CreateNode(graph::Node node) override;
   txn::AsyncOr<RelationshipId> CreateRelationship(graph::Relationship relationship) override;
@@ -113,8 +113,10 @@ class MemoryTransaction : public txn::GraphTransaction {
 
  private:
   Task<bool> Turn();  // suspends once where the graph wants that
-  absl::StatusOr<txn::NodePage> Search(const txn::NodeSearch& search,
-                                       const std::optional<std::string>& cursor);
+  txn::ElementPage SearchRelationships(const txn::ElementSearch& search,
+                                       const std::optional<std::string>& cursor) const;
+  absl::StatusOr<txn::ElementPage> Search(const txn::ElementSearch& search,
+                                          const std::optional<std::string>& cursor);
 
   MemoryGraph& graph_;
   GraphState state_;

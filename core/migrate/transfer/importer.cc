@@ -31,6 +31,12 @@ absl::StatusOr<v1::ImportProgress> Importer::Send(v1::ImportRequest request) {
         "the file has indexes or constraints, which the cluster's program does not support; "
         "upgrade the cluster; nothing was changed");
   }
+  // Its answer to the empty entry in a list of definitions.
+  if (with_indexes && absl::StartsWith(progress.status().message(), "index name")) {
+    progress = absl::FailedPreconditionError(
+        "the file has kinds of indexes or constraints that the cluster's program does not support; "
+        "upgrade the cluster; nothing was changed");
+  }
   cluster_error_ = progress.status();
   if (progress.ok()) report_.through = progress->through();
   return progress;

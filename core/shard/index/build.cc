@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -19,15 +20,16 @@ namespace {
 // Counting writes nothing for a key, so a step takes this many times as many.
 constexpr uint32_t kCountSpeedup = 4;
 constexpr size_t kStepBytesMax = 1u << 20;
+constexpr size_t kEntriesPerVersion = 16;  // a step ends early if its versions have more
 
 std::string SchemaKey(ShardId shard) {
   return storage::ShardKey(storage::Tag::kShardMeta, shard, "schema");
 }
 
 bool Serves(const v1::ShardIndex& index, const v1::IndexDefinition& definition) {
-  return index.label() == definition.label() &&
-         std::equal(index.properties().begin(), index.properties().end(),
-                    definition.properties().begin(), definition.properties().end());
+  return absl::c_any_of(StoredIndexesOf(definition), [&index](const v1::ShardIndex& one) {
+    return HaveSameEntries(index, one);
+  });
 }
 
 bool IsUnbuilt(const v1::ShardIndex& index) { return !index.built(); }
@@ -43,21 +45,26 @@ absl::Status ExtendIndex(const env::KvReader& reader, ShardId shard, const stora
   *only.Add() = *index;
   uint32_t versions = 0;
   size_t bytes = 0;
+  size_t entries = 0;
+  const auto put = [&](std::string entry, absl::string_view value) {
+    if (index->entries() != v1::ShardIndex::VALUES) ++entries;
+    batch->Put(std::move(entry), std::string(value));
+  };
   for (const storage::SlotRange& span : slots.ranges()) {
-    const storage::KeyRange range = storage::NodeRange(span);
+    const storage::KeyRange range =
+        storage::LogicalRange(TagOfElements(index->relationships()), span);
     if (range.end <= index->cursor()) continue;
     const std::unique_ptr<env::KvIterator> it =
         reader.Iterate(std::max(range.begin, index->cursor()), range.end);
     for (; it->Valid(); it->Next()) {
-      if (versions++ == entries_max || bytes >= kStepBytesMax) {
+      if (versions++ == entries_max || bytes >= kStepBytesMax ||
+          entries >= entries_max * kEntriesPerVersion) {
         GRAPHDB_COVER("shard.index_built_in_steps");
         index->set_cursor(std::string(it->key()));
         return absl::OkStatus();
       }
       bytes += it->value().size();
-      GRAPHDB_RETURN_IF_ERROR(
-          ForEachEntry(shard, only, it->key(), it->value(),
-                       [&](std::string entry) { batch->Put(std::move(entry), {}); }));
+      GRAPHDB_RETURN_IF_ERROR(ForEachEntry(shard, only, it->key(), it->value(), put));
     }
     GRAPHDB_RETURN_IF_ERROR(it->status());
   }
@@ -94,16 +101,24 @@ void FollowSchema(ShardId shard, const v1::Schema& schema, v1::IndexState* state
     } else if (!GRAPHDB_MUTANT("rule-X1.drops-entries")) {
       storage::KeyRange entries = storage::PrefixRange(PropertyPrefix(shard, index.number()));
       batch->DeleteRange(std::move(entries.begin), std::move(entries.end));
+      if (index.entries() != v1::ShardIndex::TERMS) continue;
+      storage::KeyRange totals = TextTotalKeys(shard, index);
+      batch->DeleteRange(std::move(totals.begin), std::move(totals.end));
     }
   }
   for (const v1::SchemaIndex& wanted : schema.indexes()) {
-    const auto serves = [&](const v1::ShardIndex& one) { return Serves(one, wanted.definition()); };
-    if (std::any_of(kept.begin(), kept.end(), serves)) continue;
-    state->set_last_number(state->last_number() + 1);
-    v1::ShardIndex* const index = kept.Add();
-    index->set_number(state->last_number());
-    index->set_label(wanted.definition().label());
-    *index->mutable_properties() = wanted.definition().properties();
+    for (v1::ShardIndex& index : StoredIndexesOf(wanted.definition())) {
+      const auto is_same = [&](const v1::ShardIndex& one) { return HaveSameEntries(one, index); };
+      if (absl::c_any_of(kept, is_same)) continue;
+      state->set_last_number(state->last_number() + 1);
+      index.set_number(state->last_number());
+      // The totals of a full-text index come from counting again.
+      if (index.entries() == v1::ShardIndex::TERMS && !GRAPHDB_MUTANT("rule-X9.counts-again")) {
+        state->clear_counted();
+        state->clear_count_cursor();
+      }
+      kept.Add(std::move(index));
+    }
   }
   state->mutable_indexes()->Swap(&kept);
   state->set_schema_revision(schema.revision());

@@ -4,11 +4,14 @@
 #include <memory>
 #include <optional>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/graph/text/postings.h"
+#include "core/shard/index/entries.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/index/version_reader.h"
 #include "core/storage/element_keys.h"
@@ -18,8 +21,40 @@ namespace {
 
 using storage::Tag;
 
+constexpr size_t kAnalyzedBytesPerKey = 256;  // a larger element counts as several keys
+
 std::string CountKey(ShardId shard, const CountMap::key_type& name) {
-  return storage::ShardKey(Tag::kCount, shard, absl::StrCat(name.first ? "r" : "n", name.second));
+  return storage::ShardKey(Tag::kCount, shard, static_cast<char>(name.first) + name.second);
+}
+
+CountMap::key_type NameOfTotal(const v1::ShardIndex& index, size_t total) {
+  return {Counted::kText, absl::StrCat(index.number(), ".", total)};
+}
+
+Counted CountedOf(bool relationships) {
+  return relationships ? Counted::kRelationships : Counted::kNodes;
+}
+
+bool HasTerms(const v1::ShardIndex& index) { return index.entries() == v1::ShardIndex::TERMS; }
+
+absl::Status CountTerms(const v1::ShardIndex& index, absl::string_view key,
+                        absl::string_view record, int64_t step, CountMap* counts) {
+  GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key, record));
+  if (!applies || (step < 0 && GRAPHDB_MUTANT("rule-X9.subtracts-totals"))) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(CheckAnalyzer(index));
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::Node element, DecodeElement(key, record));
+  text::Analyzer analyzer(index.analyzer());
+  const text::Totals totals =
+      text::TotalsOf(analyzer, NamesOf(index.properties()), element.properties);
+  for (size_t i = 0; i < totals.size(); ++i) (*counts)[NameOfTotal(index, i)] += step * totals[i];
+  return absl::OkStatus();
+}
+
+void AddDeltas(const v1::JournalRecord& record, CountMap* counts) {
+  for (const v1::JournalRecord::Delta& delta : record.deltas()) {
+    const Counted what = delta.text() ? Counted::kText : CountedOf(delta.relationships());
+    (*counts)[{what, delta.name()}] += delta.delta();
+  }
 }
 
 absl::StatusOr<int64_t> ParseCount(absl::string_view value) {
@@ -34,9 +69,11 @@ absl::StatusOr<int64_t> StoredCount(const env::KvReader& reader, const std::stri
 
 // Counts the keys of `range` while `*budget` lasts. Returns the first one that it has not counted.
 absl::StatusOr<std::optional<std::string>> CountRange(const env::KvReader& reader,
+                                                      const v1::IndexState& state,
                                                       const storage::KeyRange& range,
                                                       uint32_t* budget, CountMap* counts) {
   const std::unique_ptr<env::KvIterator> it = reader.Iterate(range.begin, range.end);
+  const bool analyzes = absl::c_any_of(state.indexes(), HasTerms);
   while (it->Valid()) {
     absl::string_view key;
     Timestamp ts;
@@ -44,10 +81,11 @@ absl::StatusOr<std::optional<std::string>> CountRange(const env::KvReader& reade
       return absl::DataLossError("a key among the versions has no timestamp");
     }
     if (*budget == 0) return std::string(key);
-    --*budget;
+    const size_t cost = 1 + (analyzes ? it->value().size() / kAnalyzedBytesPerKey : 0);
+    *budget -= static_cast<uint32_t>(std::min<size_t>(*budget, cost));
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(it->key(), it->value()));
     if (!tombstone && storage::IsElementKey(key)) {
-      GRAPHDB_RETURN_IF_ERROR(CountElement(key, it->value().substr(1), 1, counts));
+      GRAPHDB_RETURN_IF_ERROR(CountElement(state, key, it->value().substr(1), 1, counts));
     }
     AdvanceTo(*it, storage::VersionedKey(key, Timestamp()));
   }
@@ -57,18 +95,25 @@ absl::StatusOr<std::optional<std::string>> CountRange(const env::KvReader& reade
 
 }  // namespace
 
-absl::Status CountElement(absl::string_view key, absl::string_view record, int64_t step,
-                          CountMap* counts) {
+storage::KeyRange TextTotalKeys(ShardId shard, const v1::ShardIndex& index) {
+  return storage::PrefixRange(CountKey(shard, {Counted::kText, absl::StrCat(index.number(), ".")}));
+}
+
+absl::Status CountElement(const v1::IndexState& state, absl::string_view key,
+                          absl::string_view record, int64_t step, CountMap* counts) {
+  for (const v1::ShardIndex& index : state.indexes()) {
+    if (HasTerms(index)) GRAPHDB_RETURN_IF_ERROR(CountTerms(index, key, record, step, counts));
+  }
   if (storage::TagOfKey(key) == Tag::kEdge) {
     GRAPHDB_ASSIGN_OR_RETURN(storage::LogicalKey edge, storage::ParseLogicalKey(key));
-    (*counts)[{true, ""}] += step;
-    (*counts)[{true, std::move(edge.type)}] += step;
+    (*counts)[{Counted::kRelationships, ""}] += step;
+    (*counts)[{Counted::kRelationships, std::move(edge.type)}] += step;
     return absl::OkStatus();
   }
   ByteReader in(record.substr(std::min<size_t>(record.size(), 1)));
   GRAPHDB_ASSIGN_OR_RETURN(std::vector<std::string> labels, graph::DecodeLabels(&in));
-  (*counts)[{false, ""}] += step;
-  for (std::string& label : labels) (*counts)[{false, std::move(label)}] += step;
+  (*counts)[{Counted::kNodes, ""}] += step;
+  for (std::string& label : labels) (*counts)[{Counted::kNodes, std::move(label)}] += step;
   return absl::OkStatus();
 }
 
@@ -102,7 +147,7 @@ absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const stor
       storage::KeyRange range = storage::LogicalRange(tag, span);
       range.begin = std::max(range.begin, state->count_cursor());
       if (next.has_value() || range.begin >= range.end) continue;
-      GRAPHDB_ASSIGN_OR_RETURN(next, CountRange(reader, range, &entries_max, &deltas));
+      GRAPHDB_ASSIGN_OR_RETURN(next, CountRange(reader, *state, range, &entries_max, &deltas));
     }
   }
   state->set_counted(!next.has_value());
@@ -118,20 +163,38 @@ absl::StatusOr<std::vector<uint64_t>> CountsAt(const env::KvReader& reader, Shar
   if (!state.counted() || !JournalCovers(state, ts)) return counts;
   CountMap later;
   const auto add = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
-    for (const v1::JournalRecord::Delta& delta : record.deltas()) {
-      later[{delta.relationships(), delta.name()}] += delta.delta();
-    }
+    AddDeltas(record, &later);
     return false;
   };
   if (!GRAPHDB_MUTANT("rule-X4.count-at-timestamp")) {
     GRAPHDB_RETURN_IF_ERROR(AnyCommitAfter(reader, shard, ts, add).status());
   }
   for (const v1::CountElements& one : wanted) {
-    const CountMap::key_type name(one.relationships(), one.name());
+    const CountMap::key_type name(CountedOf(one.relationships()), one.name());
     GRAPHDB_ASSIGN_OR_RETURN(const int64_t stored, StoredCount(reader, CountKey(shard, name)));
     counts.push_back(static_cast<uint64_t>(stored - later[name]));
   }
   return counts;
+}
+
+absl::StatusOr<std::vector<int64_t>> TextTotalsAt(const env::KvReader& reader, ShardId shard,
+                                                  const v1::IndexState& state,
+                                                  const v1::ShardIndex& index, Timestamp ts) {
+  std::vector<int64_t> totals;
+  if (!state.counted() || !JournalCovers(state, ts)) return totals;
+  CountMap later;
+  const auto is_older_than_index = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
+    if (!GRAPHDB_MUTANT("rule-X9.totals-at-timestamp")) AddDeltas(record, &later);
+    return record.values().last_number() < index.number();
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const bool unknown,
+                           AnyCommitAfter(reader, shard, ts, is_older_than_index));
+  for (size_t i = 0; !unknown && i < 2 * static_cast<size_t>(index.properties_size()); ++i) {
+    const CountMap::key_type name = NameOfTotal(index, i);
+    GRAPHDB_ASSIGN_OR_RETURN(const int64_t stored, StoredCount(reader, CountKey(shard, name)));
+    totals.push_back(stored - later[name]);
+  }
+  return totals;
 }
 
 absl::Status AddEstimates(const env::KvReader& reader, ShardId shard, CountMap* counts) {
@@ -141,7 +204,7 @@ absl::Status AddEstimates(const env::KvReader& reader, ShardId shard, CountMap* 
     const absl::string_view name = it->key().substr(range.begin.size());
     if (name.empty()) return absl::DataLossError("the key of a stored count is malformed");
     GRAPHDB_ASSIGN_OR_RETURN(const int64_t count, ParseCount(it->value()));
-    (*counts)[{name[0] == 'r', std::string(name.substr(1))}] += count;
+    (*counts)[{static_cast<Counted>(name[0]), std::string(name.substr(1))}] += count;
   }
   return it->status();
 }

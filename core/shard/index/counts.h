@@ -1,5 +1,5 @@
 // Counts of a shard's nodes by label and of its relationships by type (rule X4). A relationship is
-// counted where its out edge is.
+// counted where its out edge is. The totals of full-text indexes are maintained in the same way.
 //
 // Invariant: the stored counts are those of the newest versions of all keys, or, while they are
 // being built, of the keys below IndexState.count_cursor.
@@ -15,17 +15,23 @@
 
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
+#include "core/storage/keys.h"
 #include "core/storage/slots.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
 
-// By whether relationships are counted, and by label or type. The empty name stands for all.
-using CountMap = std::map<std::pair<bool, std::string>, int64_t>;
+// The first byte of a count's key.
+enum class Counted : char { kNodes = 'n', kRelationships = 'r', kText = 't' };
+
+// By label or type, where the empty name stands for all, or by the name of a total.
+using CountMap = std::map<std::pair<Counted, std::string>, int64_t>;
 
 // Adds `step` for a live element. `key` is a node's or an out edge's.
-absl::Status CountElement(absl::string_view key, absl::string_view record, int64_t step,
-                          CountMap* counts);
+absl::Status CountElement(const v1::IndexState& state, absl::string_view key,
+                          absl::string_view record, int64_t step, CountMap* counts);
+// The keys of the totals of one index.
+storage::KeyRange TextTotalKeys(ShardId shard, const v1::ShardIndex& index);
 absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const CountMap& deltas,
                                env::KvBatch* batch);
 
@@ -38,6 +44,11 @@ absl::StatusOr<std::vector<uint64_t>> CountsAt(const env::KvReader& reader, Shar
                                                const v1::IndexState& state,
                                                const std::vector<v1::CountElements>& wanted,
                                                Timestamp ts);
+
+// As text::Totals; empty if the shard cannot tell without a scan.
+absl::StatusOr<std::vector<int64_t>> TextTotalsAt(const env::KvReader& reader, ShardId shard,
+                                                  const v1::IndexState& state,
+                                                  const v1::ShardIndex& index, Timestamp ts);
 
 // Adds what is stored, whether it is complete or not. This is enough for a planner.
 absl::Status AddEstimates(const env::KvReader& reader, ShardId shard, CountMap* counts);

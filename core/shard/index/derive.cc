@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -29,7 +30,15 @@ class CommitSummary {
       : state_(state),
         lists_values_(context.journals_values && state.indexes_size() > 1),
         nodes_(context.reader, context.nodes),
-        edges_(context.reader, nullptr) {}
+        edges_(context.reader, nullptr) {
+    const auto is_of_node_values = [](const v1::ShardIndex& index) {
+      return index.entries() == v1::ShardIndex::VALUES && !index.relationships();
+    };
+    // Other indexes need to know whether a record covers them, even if it has no nodes.
+    if (lists_values_ && !absl::c_all_of(state.indexes(), is_of_node_values)) {
+      record_.mutable_values()->set_last_number(state.last_number());
+    }
+  }
 
   absl::Status Add(const Op& version, bool is_addition) {
     absl::string_view key;
@@ -40,10 +49,13 @@ class CommitSummary {
     if (first_key_.empty()) first_key_ = key;
     commit_ts_ = ts;
     const bool is_node = storage::TagOfKey(key) == Tag::kNode;
-    const uint64_t id = NodeAt(PositionOfNode(key).substr(0, kNodePositionBytes)).value();
+    const uint64_t id = IdAt(PositionOfKey(key).substr(0, kNodePositionBytes)).value();
     auto& ids = is_node ? *record_.mutable_nodes() : *record_.mutable_edge_nodes();
     if (ids.empty() || ids[ids.size() - 1] != id) ids.Add(id);
     if (!storage::IsElementKey(key)) return absl::OkStatus();
+    if (!is_node && FindIndexOfType(state_, TypeOfEdge(key)) != nullptr) {
+      record_.add_relationships(std::string(PositionOfKey(key)));
+    }
     const bool covered =
         state_.counted() || key < state_.count_cursor() || GRAPHDB_MUTANT("rule-X4.count-cursor");
     CountMap* const deltas = covered ? &covered_ : &uncovered_;
@@ -62,10 +74,11 @@ class CommitSummary {
     CountMap all = std::move(uncovered_);
     for (const auto& [name, delta] : covered_) all[name] += delta;
     for (const auto& [name, delta] : all) {
-      if (!name.first && !name.second.empty()) record_.add_labels(name.second);
+      if (name.first == Counted::kNodes && !name.second.empty()) record_.add_labels(name.second);
       if (delta == 0) continue;
       v1::JournalRecord::Delta* const entry = record_.add_deltas();
-      entry->set_relationships(name.first);
+      entry->set_relationships(name.first == Counted::kRelationships);
+      entry->set_text(name.first == Counted::kText);
       entry->set_name(name.second);
       entry->set_delta(delta);
     }
@@ -80,7 +93,7 @@ class CommitSummary {
         (step > 0 || !GRAPHDB_MUTANT("rule-X3.journals-old-values"))) {
       GRAPHDB_RETURN_IF_ERROR(AddIndexKeys(state_, record, record_.mutable_values()));
     }
-    return CountElement(key, record, step, deltas);
+    return CountElement(state_, key, record, step, deltas);
   }
 
   const v1::IndexState& state_;
@@ -94,12 +107,14 @@ class CommitSummary {
   Timestamp commit_ts_;
 };
 
-// A range of nodes is only ever deleted together with all the others of the shard.
-absl::Status FollowNode(const env::KvReader& reader, ShardId shard, const Indexes& indexes,
-                        const Op& op, env::KvBatch* derived) {
+// A range of versions is only ever deleted together with all the others of the shard.
+absl::Status FollowElement(const env::KvReader& reader, ShardId shard, const Indexes& indexes,
+                           const Op& op, env::KvBatch* derived) {
   if (op.kind == OpKind::kPut) {
     return ForEachEntry(shard, indexes, op.key, op.value,
-                        [&](std::string entry) { derived->Put(std::move(entry), {}); });
+                        [&](std::string entry, absl::string_view value) {
+                          derived->Put(std::move(entry), std::string(value));
+                        });
   }
   if (op.kind == OpKind::kDeleteRange) {
     for (const Tag tag : {Tag::kPropertyIndex, Tag::kLabelIndex}) {
@@ -110,8 +125,9 @@ absl::Status FollowNode(const env::KvReader& reader, ShardId shard, const Indexe
   }
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(op.key));
   if (!value.has_value() || GRAPHDB_MUTANT("rule-X1.removes-entries")) return absl::OkStatus();
-  return ForEachEntry(shard, indexes, op.key, *value,
-                      [&](std::string entry) { derived->Delete(std::move(entry)); });
+  return ForEachEntry(shard, indexes, op.key, *value, [&](std::string entry, absl::string_view) {
+    derived->Delete(std::move(entry));
+  });
 }
 
 }  // namespace
@@ -124,6 +140,8 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
   auto addition = additions.begin();
   bool has_versions = false;
   const bool indexes = origin != Origin::kCopy || !GRAPHDB_MUTANT("rule-X1.indexes-copies");
+  const bool follows_edges =
+      HasRelationshipIndex(*state) && !GRAPHDB_MUTANT("rule-X8.follows-relationships");
   for (size_t i = 0; i < batch->ops().size(); ++i) {
     const Op& op = batch->ops()[i];
     const bool is_addition = addition != additions.end() && *addition == i;
@@ -131,8 +149,8 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
     const Tag tag = storage::TagOfKey(op.key);
     if (tag != Tag::kNode && tag != Tag::kEdge) continue;
     has_versions = true;
-    if (tag == Tag::kNode && indexes) {
-      GRAPHDB_RETURN_IF_ERROR(FollowNode(reader, shard, state->indexes(), op, &derived));
+    if (indexes && (tag == Tag::kNode || follows_edges)) {
+      GRAPHDB_RETURN_IF_ERROR(FollowElement(reader, shard, state->indexes(), op, &derived));
     }
     if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op, is_addition));
   }

@@ -2,17 +2,85 @@
 
 #include <algorithm>
 #include <optional>
-#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/index_key.h"
+#include "core/graph/text/postings.h"
 #include "core/shard/node_filter.h"
 #include "core/storage/mvcc.h"
 
 namespace graphdb::shard {
+namespace {
+
+using TakeKey = absl::FunctionRef<void(absl::string_view key, absl::string_view value)>;
+
+void DeriveValues(const v1::ShardIndex& index, const graph::PropertyMap& properties, TakeKey take) {
+  const std::optional<graph::IndexKey> key =
+      graph::IndexKeyOf(properties, NamesOf(index.properties()));
+  if (key.has_value()) take(key->bytes, {});
+}
+
+void DeriveTrigrams(const v1::ShardIndex& index, const graph::PropertyMap& properties,
+                    TakeKey take) {
+  const auto found = properties.find(index.properties(0));
+  if (found == properties.end() || !found->second.is_string()) return;
+  const absl::string_view text = found->second.string();
+  if (text.size() > kTrigramTextBytesMax) return take(kLongText, {});
+  std::vector<absl::string_view> trigrams;
+  for (size_t at = 0; at + kTrigramBytes <= text.size(); ++at) {
+    trigrams.push_back(text.substr(at, kTrigramBytes));
+  }
+  absl::c_sort(trigrams);
+  trigrams.erase(std::unique(trigrams.begin(), trigrams.end()), trigrams.end());
+  for (const absl::string_view trigram : trigrams) take(trigram, {});
+}
+
+void DeriveTerms(const v1::ShardIndex& index, const graph::PropertyMap& properties, TakeKey take) {
+  text::Analyzer analyzer(index.analyzer());
+  const text::Document document =
+      text::DocumentOf(analyzer, NamesOf(index.properties()), properties);
+  for (const auto& [key, occurrences] : document.occurrences) take(key, occurrences);
+}
+
+bool ListsLabel(const v1::ShardIndex& index, absl::string_view label) {
+  return index.label() == label || absl::c_linear_search(index.more_labels(), label);
+}
+
+// Decodes the element once, and only if an index applies to it.
+class Deriver {
+ public:
+  Deriver(absl::string_view key, absl::string_view record) : key_(key), record_(record) {}
+
+  absl::Status Derive(const v1::ShardIndex& index, TakeKey take) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key_, record_));
+    if (!applies) return absl::OkStatus();
+    if (!element_.has_value()) {
+      GRAPHDB_ASSIGN_OR_RETURN(element_, DecodeElement(key_, record_));
+    }
+    const graph::PropertyMap& properties = element_->properties;
+    if (index.entries() == v1::ShardIndex::VALUES) {
+      DeriveValues(index, properties, take);
+    } else if (index.entries() == v1::ShardIndex::TRIGRAMS) {
+      DeriveTrigrams(index, properties, take);
+    } else {
+      GRAPHDB_RETURN_IF_ERROR(CheckAnalyzer(index));
+      DeriveTerms(index, properties, take);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  const absl::string_view key_;
+  const absl::string_view record_;
+  std::optional<graph::Node> element_;
+};
+
+}  // namespace
 
 std::string LabelPrefix(ShardId shard, absl::string_view label) {
   std::string suffix;
@@ -27,45 +95,123 @@ std::string PropertyPrefix(ShardId shard, uint32_t number) {
   return storage::ShardKey(storage::Tag::kPropertyIndex, shard, suffix);
 }
 
-std::string NodeKeyAt(absl::string_view position) { return storage::NodeKey(NodeAt(position)); }
+std::vector<v1::ShardIndex> StoredIndexesOf(const v1::IndexDefinition& definition) {
+  v1::ShardIndex index;
+  index.set_label(definition.label());
+  *index.mutable_properties() = definition.properties();
+  index.set_relationships(definition.relationships());
+  switch (definition.kind()) {
+    case v1::IndexDefinition::TEXT: {
+      v1::ShardIndex trigrams = index;
+      trigrams.set_entries(v1::ShardIndex::TRIGRAMS);
+      return {index, trigrams};
+    }
+    case v1::IndexDefinition::FULLTEXT:
+      index.set_entries(v1::ShardIndex::TERMS);
+      *index.mutable_more_labels() = definition.more_labels();
+      index.set_analyzer(definition.analyzer());
+      index.set_analyzer_version(text::kAnalyzerVersion);
+      return {index};
+    case v1::IndexDefinition::VECTOR:
+      // A search needs only the list of the elements, which for nodes is the label index.
+      if (!definition.relationships()) return {};
+      index.clear_properties();
+      return {index};
+    case v1::IndexDefinition::EXISTENCE:
+    case v1::IndexDefinition::TYPE:
+      return {};
+    default:
+      return {index};
+  }
+}
 
-ElementId NodeAt(absl::string_view position) {
-  return ElementId(LoadBig64(position.data() + position.size() - sizeof(uint64_t)));
+bool HaveSameEntries(const v1::ShardIndex& a, const v1::ShardIndex& b) {
+  return a.label() == b.label() && absl::c_equal(a.properties(), b.properties()) &&
+         a.entries() == b.entries() && a.relationships() == b.relationships() &&
+         absl::c_equal(a.more_labels(), b.more_labels()) && a.analyzer() == b.analyzer() &&
+         a.analyzer_version() == b.analyzer_version();
+}
+
+const v1::ShardIndex* FindBuilt(const v1::IndexState& state, const v1::ShardIndex& wanted) {
+  for (const v1::ShardIndex& index : state.indexes()) {
+    const bool usable = index.built() || GRAPHDB_MUTANT("rule-X1.only-built");
+    if (usable && HaveSameEntries(index, wanted)) return &index;
+  }
+  return nullptr;
+}
+
+const v1::ShardIndex* FindIndexOfType(const v1::IndexState& state, absl::string_view type) {
+  for (const v1::ShardIndex& index : state.indexes()) {
+    if (index.relationships() && ListsLabel(index, type)) return &index;
+  }
+  return nullptr;
+}
+
+bool HasRelationshipIndex(const v1::IndexState& state) {
+  return absl::c_any_of(state.indexes(),
+                        [](const v1::ShardIndex& index) { return index.relationships(); });
+}
+
+absl::StatusOr<bool> AppliesTo(const v1::ShardIndex& index, absl::string_view key,
+                               absl::string_view record) {
+  if (index.relationships() != IsEdgeKey(key)) return false;
+  GRAPHDB_ASSIGN_OR_RETURN(bool applies, ElementHasLabel(key, record, index.label()));
+  for (int i = 0; i < index.more_labels_size() && !applies; ++i) {
+    GRAPHDB_ASSIGN_OR_RETURN(applies, ElementHasLabel(key, record, index.more_labels(i)));
+  }
+  return applies;
+}
+
+absl::Status CheckAnalyzer(const v1::ShardIndex& index) {
+  if (index.analyzer_version() == text::kAnalyzerVersion && text::IsAnalyzer(index.analyzer())) {
+    return absl::OkStatus();
+  }
+  return absl::UnimplementedError(absl::StrCat(
+      "a full-text index uses version ", index.analyzer_version(), " of the analyzer '",
+      index.analyzer(), "', which this program lacks; start the program that created the index"));
 }
 
 absl::Status ForEachIndexKey(const Indexes& indexes, absl::string_view record,
                              absl::FunctionRef<void(uint32_t, absl::string_view)> take) {
-  ByteReader in(record.substr(std::min<size_t>(record.size(), 1)));
-  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> labels, graph::DecodeLabels(&in));
-  std::optional<graph::PropertyMap> properties;
+  const std::string any_node = storage::NodeKey(ElementId(1));
+  Deriver deriver(any_node, record);
   for (const v1::ShardIndex& index : indexes) {
-    if (index.number() == kLabelIndexNumber) {
-      for (const std::string& label : labels) take(kLabelIndexNumber, label);
-      continue;
-    }
-    const bool applies = index.label().empty() ||
-                         std::find(labels.begin(), labels.end(), index.label()) != labels.end();
-    if (!applies) continue;
-    if (!properties.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(properties, graph::DecodeProperties(&in));
-    }
-    const std::optional<graph::IndexKey> values =
-        graph::IndexKeyOf(*properties, NamesOf(index.properties()));
-    if (values.has_value()) take(index.number(), values->bytes);
+    if (index.number() == kLabelIndexNumber || index.entries() != v1::ShardIndex::VALUES) continue;
+    GRAPHDB_RETURN_IF_ERROR(deriver.Derive(
+        index, [&](absl::string_view key, absl::string_view) { take(index.number(), key); }));
   }
   return absl::OkStatus();
 }
 
 absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_view key,
-                          absl::string_view value, absl::FunctionRef<void(std::string)> take) {
+                          absl::string_view value,
+                          absl::FunctionRef<void(std::string, absl::string_view)> take) {
   GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, value));
-  if (tombstone) return absl::OkStatus();
-  const absl::string_view node_and_timestamp = PositionOfNode(key);
-  return ForEachIndexKey(indexes, value.substr(1), [&](uint32_t number, absl::string_view bytes) {
-    take(number == kLabelIndexNumber
-             ? absl::StrCat(LabelPrefix(shard, bytes), node_and_timestamp)
-             : absl::StrCat(PropertyPrefix(shard, number), bytes, node_and_timestamp));
-  });
+  absl::string_view logical;
+  Timestamp ts;
+  if (!storage::SplitVersionedKey(key, &logical, &ts)) {
+    return absl::DataLossError("a key among the versions has no timestamp");
+  }
+  if (tombstone || !storage::IsElementKey(logical)) return absl::OkStatus();
+  const absl::string_view record = value.substr(1);
+  const absl::string_view position_and_timestamp = PositionOfKey(key);
+  Deriver deriver(logical, record);
+  for (const v1::ShardIndex& index : indexes) {
+    if (index.number() != kLabelIndexNumber) {
+      GRAPHDB_RETURN_IF_ERROR(deriver.Derive(index, [&](absl::string_view index_key,
+                                                        absl::string_view content) {
+        take(absl::StrCat(PropertyPrefix(shard, index.number()), index_key, position_and_timestamp),
+             content);
+      }));
+    } else if (!IsEdgeKey(key)) {
+      ByteReader in(record.substr(std::min<size_t>(record.size(), 1)));
+      GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> labels, graph::DecodeLabels(&in));
+      for (const std::string& label : labels) {
+        take(absl::StrCat(LabelPrefix(shard, label), position_and_timestamp), {});
+      }
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::shard

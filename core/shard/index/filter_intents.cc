@@ -6,9 +6,11 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/index/elements.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
@@ -48,25 +50,45 @@ void StoreList(ShardId shard, const std::set<Timestamp>& list, env::KvBatch* bat
   batch->Put(ListKey(shard), std::move(bytes));
 }
 
-template <typename Write>  // v1::TxnWrite or v1::WriteIntentRecord
-absl::StatusOr<bool> WriteMatches(const NodeFilters& filters, const std::string& key,
-                                  const Write& write, VersionReader& nodes) {
-  if (!write.tombstone()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters, write.value()));
-    if (matches) return true;
-  }
-  if (GRAPHDB_MUTANT("rule-X2.before-image")) return false;
-  GRAPHDB_ASSIGN_OR_RETURN(const auto before, nodes.At(key, kMaxTimestamp));
-  return before.has_value() ? RecordMatches(filters, before->record) : false;
-}
+// Tests writes against filters, as their elements are before and after them.
+class WriteTester {
+ public:
+  explicit WriteTester(const env::KvReader& reader)
+      : nodes_(reader, Tag::kNode), edges_(reader, Tag::kEdge) {}
 
-bool WritesNode(const v1::TxnWrite& write) { return storage::TagOfKey(write.key()) == Tag::kNode; }
+  template <typename Write>  // v1::TxnWrite or v1::WriteIntentRecord
+  absl::StatusOr<bool> Matches(const NodeFilters& filters, const std::string& key,
+                               const Write& write) {
+    const auto has_type = [&key](const v1::NodeFilter& filter) {
+      return filter.relationships() && filter.label() == TypeOfEdge(key);
+    };
+    if (!storage::IsElementKey(key)) return false;
+    if (IsEdgeKey(key) ? absl::c_none_of(filters, has_type) : !AnyIsFor(filters, false))
+      return false;
+    if (!write.tombstone()) {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters, key, write.value()));
+      if (matches) return true;
+    }
+    if (GRAPHDB_MUTANT("rule-X2.before-image")) return false;
+    GRAPHDB_ASSIGN_OR_RETURN(const auto before,
+                             (IsEdgeKey(key) ? edges_ : nodes_).At(key, kMaxTimestamp));
+    return before.has_value() ? RecordMatches(filters, key, before->record) : false;
+  }
+
+ private:
+  VersionReader nodes_;
+  VersionReader edges_;
+};
 
 absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp self,
                           const v1::TxnPart& part, std::set<Timestamp>* out) {
-  if (std::none_of(part.writes().begin(), part.writes().end(), WritesNode)) return absl::OkStatus();
+  const auto is_tested = [](const v1::TxnWrite& write) {
+    return storage::IsElementKey(write.key()) &&
+           !(IsEdgeKey(write.key()) && GRAPHDB_MUTANT("rule-X8.foreign-filter-intent"));
+  };
+  if (absl::c_none_of(part.writes(), is_tested)) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const std::set<Timestamp> readers, LoadList(reader, shard));
-  VersionReader nodes(reader, Tag::kNode);
+  WriteTester tester(reader);
   for (const Timestamp start_ts : readers) {
     if (start_ts == self) continue;
     GRAPHDB_ASSIGN_OR_RETURN(
@@ -74,9 +96,9 @@ absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp 
         GetRecord<v1::FilterIntentRecord>(reader, "filter intent", IntentKey(shard, start_ts)));
     if (!intent.has_value()) return absl::DataLossError("a filter intent is missing");
     for (const v1::TxnWrite& write : part.writes()) {
-      if (!WritesNode(write)) continue;
+      if (!is_tested(write)) continue;
       GRAPHDB_ASSIGN_OR_RETURN(const bool matches,
-                               WriteMatches(intent->filters(), write.key(), write, nodes));
+                               tester.Matches(intent->filters(), write.key(), write));
       if (!matches) continue;
       out->insert(start_ts);
       break;
@@ -88,10 +110,14 @@ absl::Status AddReadersOf(const env::KvReader& reader, ShardId shard, Timestamp 
 absl::StatusOr<bool> AddWriterWithin(size_t tests_max, const IntentFinder& intents,
                                      const NodeFilters& filters, Concerns concerns,
                                      std::set<Timestamp>* out) {
-  VersionReader nodes(intents.reader(), Tag::kNode);
+  WriteTester tester(intents.reader());
   const auto test = [&](const std::string& key, const v1::WriteIntentRecord& intent) {
-    return WriteMatches(filters, key, intent, nodes);
+    return tester.Matches(filters, key, intent);
   };
+  if (AnyIsFor(filters, /*relationships=*/true) && !GRAPHDB_MUTANT("rule-X8.write-intents")) {
+    GRAPHDB_RETURN_IF_ERROR(intents.AddFirstWriter(Tag::kEdge, concerns, test, out));
+  }
+  if (!AnyIsFor(filters, /*relationships=*/false)) return true;
   if (intents.knows_values()) {
     return intents.AddFirstNodeWriter(filters, tests_max, concerns, test, out);
   }

@@ -1,5 +1,5 @@
 // Searches against undecided transactions (rule X2). A prepared transaction leaves its filters as
-// an intent. A write of a node conflicts with a filter that the node matches before or after it.
+// an intent. A write conflicts with a filter that its element matches before or after it.
 //
 // Pure functions over a reader and a batch; thread-safe.
 #pragma once
@@ -16,8 +16,8 @@
 
 namespace graphdb::shard {
 
-// Adds the first transaction that has a write intent on a node that matches one of `filters`. Among
-// very many intents it takes one that may not match, so that the time stays bounded.
+// Adds the first transaction that has a write intent on an element that matches one of `filters`.
+// Among very many intents it takes one that may not match, so that the time stays bounded.
 absl::Status AddMatchingWriter(const IntentFinder& intents, const NodeFilters& filters,
                                Concerns concerns, std::set<Timestamp>* out);
 // Adds the first transaction that has a write intent on any key with `tag`.

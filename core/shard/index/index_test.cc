@@ -118,7 +118,7 @@ class IndexTest : public testing::Test {
     const v1::ReadResponse response = Read(m_.engine(), read, ts);
     Ids ids;
     for (const v1::ReadEntry& node : response.search().nodes()) {
-      ids.push_back(NodeAt(node.key()).value());
+      ids.push_back(IdAt(node.key()).value());
     }
     std::sort(ids.begin(), ids.end());
     return ids;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/index_key.h"
+#include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
@@ -42,10 +44,39 @@ bool WritesInto(const v1::JournalRecord& record, const std::vector<graph::IndexR
          std::any_of(record.edge_nodes().begin(), record.edge_nodes().end(), edges);
 }
 
-absl::StatusOr<bool> MatchesAt(VersionReader& nodes, const std::string& key, Timestamp ts,
-                               const NodeFilters& filters) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto node, nodes.At(key, ts));
-  return node.has_value() ? RecordMatches(filters, node->record) : false;
+absl::StatusOr<bool> MatchesAt(VersionReader& versions, const std::string& key,
+                               const std::vector<Timestamp>& times, const NodeFilters& filters) {
+  for (const Timestamp ts : times) {
+    GRAPHDB_ASSIGN_OR_RETURN(const auto version, versions.At(key, ts));
+    if (!version.has_value()) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters, key, version->record));
+    if (matches) return true;
+  }
+  return false;
+}
+
+// The keys of the record's elements that may match one of `filters`. Unset if it may have written
+// such a relationship without listing it, because the type had no index then.
+std::optional<std::vector<std::string>> KeysToTest(const v1::JournalRecord& record,
+                                                   const v1::IndexState& state,
+                                                   const NodeFilters& filters) {
+  std::vector<std::string> keys;
+  if (!RulesOut(record.values(), record.labels(), state, filters)) {
+    for (const uint64_t id : record.nodes()) keys.push_back(storage::NodeKey(ElementId(id)));
+  }
+  if (record.edge_nodes().empty() || !AnyIsFor(filters, /*relationships=*/true)) return keys;
+  std::set<absl::string_view> types;
+  for (const v1::NodeFilter& filter : filters) {
+    if (!filter.relationships() || !types.insert(filter.label()).second) continue;
+    const v1::ShardIndex* const index = FindIndexOfType(state, filter.label());
+    if (index == nullptr || index->number() > record.values().last_number()) return std::nullopt;
+  }
+  if (GRAPHDB_MUTANT("rule-X8.journals-relationships")) return keys;
+  for (const std::string& position : record.relationships()) {
+    std::string key = KeyAt(/*relationships=*/true, position);
+    if (types.contains(TypeOfEdge(key))) keys.push_back(std::move(key));
+  }
+  return keys;
 }
 
 }  // namespace
@@ -71,6 +102,27 @@ absl::StatusOr<bool> AnyCommitAfter(
   }
   GRAPHDB_RETURN_IF_ERROR(it->status());
   return false;
+}
+
+absl::StatusOr<std::optional<std::vector<std::string>>> WrittenAfter(
+    const env::KvReader& reader, ShardId shard, const v1::IndexState& state,
+    const v1::NodeFilter& filter, Timestamp ts, absl::FunctionRef<bool(absl::string_view)> wanted,
+    size_t keys_max) {
+  if (!JournalCovers(state, ts)) return std::nullopt;
+  NodeFilters filters;
+  *filters.Add() = filter;
+  std::set<std::string> keys;
+  const auto gives_up = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
+    std::optional<std::vector<std::string>> written = KeysToTest(record, state, filters);
+    if (!written.has_value()) return true;
+    for (std::string& key : *written) {
+      if (wanted(PositionOfKey(key))) keys.insert(std::move(key));
+    }
+    return keys.size() > keys_max;
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const bool unknown, AnyCommitAfter(reader, shard, ts, gives_up));
+  if (unknown) return std::nullopt;
+  return std::vector<std::string>(keys.begin(), keys.end());
 }
 
 absl::StatusOr<bool> TrimJournal(const env::KvReader& reader, ShardId shard, Timestamp floor,
@@ -113,18 +165,28 @@ absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>
   });
 }
 
+absl::StatusOr<Finding> ChangeFinder::InAllElements(bool relationships) const {
+  const storage::ScanOptions options{
+      .ts = kMaxTimestamp, .entries_max = kValidatedNodesMax, .visits_max = kValidatedNodesMax};
+  for (const v1::SlotRange& slots : state_.slots()) {
+    const storage::KeyRange elements = storage::LogicalRange(
+        TagOfElements(relationships),
+        {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))});
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
+                             storage::ScanAt(reader_, elements, options));
+    if (page.newest > start_ts_) return Finding::kChanged;
+    if (page.next.has_value()) return Finding::kTooManyNodes;
+  }
+  return Finding::kUnchanged;
+}
+
 absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) const {
   if (filters.empty()) return Finding::kUnchanged;
   if (!JournalCovers(state_.indexes(), start_ts_)) {
-    const storage::ScanOptions options{
-        .ts = kMaxTimestamp, .entries_max = kValidatedNodesMax, .visits_max = kValidatedNodesMax};
-    for (const v1::SlotRange& slots : state_.slots()) {
-      const storage::KeyRange nodes = storage::NodeRange(
-          {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))});
-      GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
-                               storage::ScanAt(reader_, nodes, options));
-      if (page.newest > start_ts_) return Finding::kChanged;
-      if (page.next.has_value()) return Finding::kTooManyNodes;
+    for (const bool relationships : {false, true}) {
+      if (!AnyIsFor(filters, relationships)) continue;
+      GRAPHDB_ASSIGN_OR_RETURN(const Finding finding, InAllElements(relationships));
+      if (finding != Finding::kUnchanged) return finding;
     }
     return Finding::kUnchanged;
   }
@@ -133,17 +195,15 @@ absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) cons
   if (!GRAPHDB_MUTANT("rule-X3.node-enters")) images.push_back(kMaxTimestamp);
   if (!GRAPHDB_MUTANT("rule-X3.node-leaves")) images.push_back(start_ts_);
   VersionReader nodes(reader_, Tag::kNode);
+  VersionReader edges(reader_, Tag::kEdge);
   size_t tested = 0;
   const auto matches = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
-    if (RulesOut(record.values(), record.labels(), state_.indexes(), filters)) return false;
-    tested += static_cast<size_t>(record.nodes_size());
-    if (tested > kValidatedNodesMax) return true;
-    for (const uint64_t id : record.nodes()) {
-      const std::string key = storage::NodeKey(ElementId(id));
-      for (const Timestamp ts : images) {
-        GRAPHDB_ASSIGN_OR_RETURN(const bool found, MatchesAt(nodes, key, ts, filters));
-        if (found) return true;
-      }
+    const auto keys = KeysToTest(record, state_.indexes(), filters);
+    if (!keys.has_value() || (tested += keys->size()) > kValidatedNodesMax) return true;
+    for (const std::string& key : *keys) {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool found,
+                               MatchesAt(IsEdgeKey(key) ? edges : nodes, key, images, filters));
+      if (found) return true;
     }
     return false;
   };

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,14 @@ inline bool JournalCovers(const v1::IndexState& state, Timestamp ts) {
 absl::StatusOr<bool> AnyCommitAfter(
     const env::KvReader& reader, ShardId shard, Timestamp ts,
     absl::FunctionRef<absl::StatusOr<bool>(const v1::JournalRecord&)> visit);
+
+// The keys of the elements with the label of `filter` that may have been written above `ts`,
+// sorted. It lists those whose position is `wanted`. Unset if it cannot tell, or if they exceed
+// `keys_max`.
+absl::StatusOr<std::optional<std::vector<std::string>>> WrittenAfter(
+    const env::KvReader& reader, ShardId shard, const v1::IndexState& state,
+    const v1::NodeFilter& filter, Timestamp ts, absl::FunctionRef<bool(absl::string_view)> wanted,
+    size_t keys_max);
 
 // Removes up to `records_max` records at or below `floor`. Returns whether more remain.
 absl::StatusOr<bool> TrimJournal(const env::KvReader& reader, ShardId shard, Timestamp floor,
@@ -60,6 +69,8 @@ class ChangeFinder {
   absl::StatusOr<Finding> InFilters(const NodeFilters& filters) const;
 
  private:
+  absl::StatusOr<Finding> InAllElements(bool relationships) const;
+
   const env::KvReader& reader_;
   const ShardId shard_;
   const v1::ShardStateRecord& state_;

@@ -1,186 +1,222 @@
 #include "core/shard/index/search.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/match.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/graph/schema_proto.h"
+#include "core/graph/schema_rules.h"
+#include "core/graph/vector.h"
+#include "core/shard/applier.h"
 #include "core/shard/index/entries.h"
-#include "core/shard/index/version_reader.h"
-#include "core/shard/node_filter.h"
 
 namespace graphdb::shard {
 namespace {
 
 // Positions that a page may pass over, so that one without results still ends soon.
-constexpr size_t kVisitsPerNode = 16;
+constexpr size_t kVisitsPerElement = 16;
+constexpr size_t kTrigramsMax = 6;  // of a substring, whose lists are intersected
 
-const v1::ShardIndex* FindBuilt(const v1::IndexState& state, const std::string& label,
-                                const google::protobuf::RepeatedPtrField<std::string>& properties) {
-  for (const v1::ShardIndex& index : state.indexes()) {
-    const bool usable = index.built() || GRAPHDB_MUTANT("rule-X1.only-built");
-    if (usable && index.label() == label &&
-        std::equal(properties.begin(), properties.end(), index.properties().begin(),
-                   index.properties().end())) {
-      return &index;
-    }
-  }
-  return nullptr;
+const v1::ShardIndex* IndexFor(const SearchContext& context, const v1::NodeFilter& filter,
+                               v1::ShardIndex::Entries entries) {
+  if (filter.properties().empty()) return nullptr;
+  v1::ShardIndex wanted;
+  wanted.set_label(filter.label());
+  *wanted.mutable_properties() = filter.properties();
+  wanted.set_relationships(filter.relationships());
+  wanted.set_entries(entries);
+  return FindBuilt(context.state.indexes(), wanted);
 }
 
-// Collects one page from keys that are a prefix, a position and a timestamp. The versions of the
-// nodes themselves have that form, too.
+// The elements that have some trigrams of a substring, or a text that is too long for trigrams.
+class TrigramLists {
+ public:
+  struct Step {
+    std::string position;  // empty at the end
+    bool found = false;    // otherwise no element before `position` is found
+  };
+
+  TrigramLists(const SearchContext& context, const v1::ShardIndex& index,
+               absl::string_view substring)
+      : long_texts_(context,
+                    PropertyPrefix(context.shard, index.number()).append(kLongText.data())) {
+    const size_t last = substring.size() - kTrigramBytes;
+    const size_t count = std::min(last + 1, kTrigramsMax);
+    for (size_t i = 0; i < count; ++i) {
+      const size_t at = last * i / std::max<size_t>(count - 1, 1);
+      lists_.emplace_back(context, PropertyPrefix(context.shard, index.number())
+                                       .append(substring.data() + at, kTrigramBytes));
+    }
+  }
+
+  absl::StatusOr<Step> From(const std::string& from) {
+    Step step{"", true};
+    for (EntryWalker& list : lists_) {
+      GRAPHDB_ASSIGN_OR_RETURN(std::string next, list.Seek(std::max(from, step.position)));
+      step.found = step.found && (step.position.empty() || step.position == next);
+      step.position = std::move(next);
+      if (step.position.empty()) break;
+    }
+    if (GRAPHDB_MUTANT("rule-X8.long-texts")) return step;
+    GRAPHDB_ASSIGN_OR_RETURN(std::string other, long_texts_.Seek(from));
+    if (other.empty() || (!step.position.empty() && step.position < other)) return step;
+    return Step{std::move(other), true};
+  }
+
+ private:
+  std::vector<EntryWalker> lists_;
+  EntryWalker long_texts_;
+};
+
 class Page {
  public:
-  Page(const env::KvReader& reader, const v1::SearchNodes& search, Timestamp ts,
-       const SearchLimits& limits, char mode)
-      : reader_(reader),
-        search_(search),
-        ts_(ts),
-        limits_(limits),
-        mode_(mode),
-        nodes_(reader, storage::Tag::kNode) {
-    if (mode == kByNode) *filters_.Add() = search.filter();
+  Page(const SearchContext& context, const v1::SearchNodes& search, char mode)
+      : context_(context), search_(search), mode_(mode) {
+    if (mode == kByElement) *filters_.Add() = search.filter();
   }
 
   // `ranges` are of positions, sorted and disjoint.
-  absl::StatusOr<v1::SearchResult> Collect(const std::string& prefix, bool of_nodes,
+  absl::StatusOr<v1::SearchResult> Collect(const v1::ShardIndex* index,
                                            const std::vector<storage::KeyRange>& ranges) && {
-    const absl::string_view from =
-        absl::string_view(search_.from()).substr(search_.from().empty() ? 0 : 1);
-    std::unique_ptr<env::KvIterator> it;
-    for (const storage::KeyRange& range : ranges) {
-      if (range.end <= from) continue;
-      const std::string begin =
-          absl::StrCat(prefix, std::max<absl::string_view>(range.begin, from));
-      if (it == nullptr) it = reader_.Iterate(begin, prefix + ranges.back().end);
-      AdvanceTo(*it, begin);
-      GRAPHDB_RETURN_IF_ERROR(Walk(*it, prefix, of_nodes, prefix + range.end));
-      if (!result_.resume().empty()) break;
+    ElementScan scan(context_, search_.filter().relationships(), search_.filter().label(), index);
+    const auto take = [&](const VisibleEntry& entry) -> absl::Status {
+      const std::string key = scan.KeyOf(entry);
+      GRAPHDB_ASSIGN_OR_RETURN(const auto record, scan.RecordOf(entry, key));
+      return record.has_value() ? Take(key, {entry.ts, *record}) : absl::OkStatus();
+    };
+    const auto may_visit = [this] { return MayVisit(); };
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string resume,
+                             scan.Walk(ranges, PositionOfCursor(search_.from()), may_visit, take));
+    result_.set_resume(CursorAt(mode_, resume));
+    return std::move(result_);
+  }
+
+  absl::StatusOr<v1::SearchResult> CollectByTrigrams(const v1::ShardIndex& index) && {
+    GRAPHDB_COVER("shard.search_by_trigrams");
+    TrigramLists lists(context_, index, search_.substring());
+    VersionReader versions(context_.reader, TagOfElements(index.relationships()));
+    std::string from(PositionOfCursor(search_.from()));
+    while (MayVisit()) {
+      GRAPHDB_ASSIGN_OR_RETURN(TrigramLists::Step step, lists.From(from));
+      if (step.position.empty()) return std::move(result_);
+      from = std::move(step.position);
+      if (!step.found) continue;
+      const std::string key = KeyAt(index.relationships(), from);
+      GRAPHDB_ASSIGN_OR_RETURN(const auto version, versions.At(key, context_.ts));
+      if (version.has_value()) GRAPHDB_RETURN_IF_ERROR(Take(key, *version));
+      from = storage::PrefixRange(std::move(from)).end;
     }
+    result_.set_resume(CursorAt(mode_, from));
     return std::move(result_);
   }
 
  private:
-  absl::Status Walk(env::KvIterator& it, const std::string& prefix, bool of_nodes,
-                    const std::string& end) {
-    while (it.Valid() && it.key() < end) {
-      absl::string_view found;
-      Timestamp ts;
-      if (!storage::SplitVersionedKey(it.key(), &found, &ts) ||
-          found.size() < prefix.size() + kNodePositionBytes) {
-        return absl::DataLossError("an index entry is malformed");
-      }
-      const std::string group(found);
-      const absl::string_view position = absl::string_view(group).substr(prefix.size());
-      if (IsFull()) {
-        result_.set_resume(absl::StrCat(absl::string_view(&mode_, 1), position));
-        return absl::OkStatus();
-      }
-      ++visits_;
-      AdvanceTo(it, storage::VersionedKey(group, ts_));
-      if (it.Valid() && storage::SplitVersionedKey(it.key(), &found, &ts) && found == group) {
-        GRAPHDB_RETURN_IF_ERROR(of_nodes ? TakeVersion(it, group, ts) : TakeEntry(position, ts));
-      }
-      AdvanceTo(it, storage::VersionedKey(group, Timestamp()));
-    }
-    return it.status();
+  bool MayVisit() {
+    const SearchLimits& limits = context_.limits;
+    return static_cast<size_t>(result_.nodes_size()) < limits.elements_max &&
+           visits_++ < limits.elements_max * kVisitsPerElement && bytes_ < limits.bytes_max;
   }
 
-  bool IsFull() const {
-    return static_cast<size_t>(result_.nodes_size()) >= limits_.nodes_max ||
-           visits_ >= limits_.nodes_max * kVisitsPerNode || bytes_ >= limits_.bytes_max;
-  }
-
-  absl::Status TakeVersion(const env::KvIterator& it, const std::string& key, Timestamp ts) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(it.key(), it.value()));
-    return tombstone ? absl::OkStatus() : Take(key, {ts, it.value().substr(1)});
-  }
-
-  absl::Status TakeEntry(absl::string_view position, Timestamp ts) {
-    const std::string key = NodeKeyAt(position);
-    GRAPHDB_ASSIGN_OR_RETURN(const auto node, nodes_.At(key, ts_));
-    if (!node.has_value()) return absl::OkStatus();
-    // A later version of the node has another label or value.
-    if (node->ts != ts && !GRAPHDB_MUTANT("rule-X1.entry-of-version")) return absl::OkStatus();
-    return Take(key, *node);
-  }
-
-  absl::Status Take(const std::string& key, const VersionReader::Live& node) {
+  absl::StatusOr<bool> Wants(const std::string& key, absl::string_view record) const {
     if (!filters_.empty()) {
-      GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters_, node.record));
-      if (!matches) return absl::OkStatus();
+      GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters_, key, record));
+      if (!matches) return false;
     }
-    bytes_ += key.size() + node.record.size();
+    if (search_.substring().empty()) return true;
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Value value,
+                             DecodeProperty(key, record, search_.filter().properties(0)));
+    return value.is_string() && absl::StrContains(value.string(), search_.substring());
+  }
+
+  absl::Status Take(const std::string& key, const VersionReader::Live& version) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool wanted, Wants(key, version.record));
+    if (!wanted) return absl::OkStatus();
+    bytes_ += key.size() + version.record.size();
     v1::ReadEntry* const entry = result_.add_nodes();
     entry->set_key(key);
-    entry->set_value(node.record.data(), node.record.size());
-    entry->set_version(node.ts.value());
+    entry->set_value(version.record.data(), version.record.size());
+    entry->set_version(version.ts.value());
     return absl::OkStatus();
   }
 
-  const env::KvReader& reader_;
+  const SearchContext& context_;
   const v1::SearchNodes& search_;
-  const Timestamp ts_;
-  const SearchLimits limits_;
   const char mode_;
-  NodeFilters filters_;  // that each node must be tested with
-  VersionReader nodes_;
+  NodeFilters filters_;  // that each element must be tested with
   v1::SearchResult result_;
   size_t visits_ = 0;
   size_t bytes_ = 0;
 };
 
+bool IsWellFormed(const v1::VectorSearch& search) {
+  const graph::Vector query(search.query().begin(), search.query().end());
+  return !query.empty() && query.size() <= graph::kDimensionsMax && graph::IsIndexable(query) &&
+         search.candidates() > 0 && search.slots().first() <= search.slots().last() &&
+         search.slots().last() < kSlotCount;
+}
+
+bool IsWellFormed(const v1::TermSearch& search) {
+  return search.index().kind() == v1::IndexDefinition::FULLTEXT &&
+         graph::ValidateDefinition(graph::FromProto(search.index())).ok();
+}
+
 }  // namespace
 
 absl::Status CheckSearch(const v1::SearchNodes& search) {
   const std::string& from = search.from();
-  if (!from.empty() && from[0] != kByIndex && (from[0] != kByNode || search.ordered())) {
+  if (!from.empty() && from[0] != kByIndex && (from[0] != kByElement || search.ordered())) {
     return absl::InvalidArgumentError("the cursor of a search is malformed");
   }
   if (!search.filter().hashes().empty()) {
     return absl::InvalidArgumentError("a search names its values by hashes");
   }
+  if ((!search.substring().empty() && search.filter().properties_size() != 1) ||
+      (!search.program().empty() && search.filter().relationships()) ||
+      (search.has_vectors() && !IsWellFormed(search.vectors())) ||
+      (search.has_terms() && !IsWellFormed(search.terms()))) {
+    return absl::InvalidArgumentError("a search is malformed");
+  }
   return CheckFilter(search.filter());
 }
 
-absl::StatusOr<v1::SearchResult> Search(const env::KvReader& reader, ShardId shard,
-                                        const v1::ShardStateRecord& state,
-                                        const v1::SearchNodes& search, Timestamp ts,
-                                        const SearchLimits& limits) {
+NodeFilters FiltersOf(const v1::SearchNodes& search) {
+  NodeFilters filters;
+  *filters.Add() = search.filter();
+  for (const std::string& label : search.terms().index().more_labels()) {
+    v1::NodeFilter& filter = *filters.Add();
+    filter.set_label(label);
+    filter.set_relationships(search.filter().relationships());
+  }
+  return filters;
+}
+
+absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
+                                        const v1::SearchNodes& search) {
   const v1::NodeFilter& filter = search.filter();
-  const v1::ShardIndex* const index =
-      filter.properties().empty() ? nullptr
-                                  : FindBuilt(state.indexes(), filter.label(), filter.properties());
-  const bool by_index =
-      search.from().empty() ? index != nullptr || search.ordered() : search.from()[0] == kByIndex;
+  const std::string& from = search.from();
+  if (search.substring().size() >= kTrigramBytes && !search.ordered() &&
+      (from.empty() || from[0] == kByElement)) {
+    const v1::ShardIndex* const trigrams = IndexFor(context, filter, v1::ShardIndex::TRIGRAMS);
+    if (trigrams != nullptr) return Page(context, search, kByElement).CollectByTrigrams(*trigrams);
+  }
+  const v1::ShardIndex* const index = IndexFor(context, filter, v1::ShardIndex::VALUES);
+  const bool by_index = from.empty() ? index != nullptr || search.ordered() : from[0] == kByIndex;
+  if (!by_index) {
+    return Page(context, search, kByElement)
+        .Collect(nullptr, PositionsOf(SlotsOf(context.state).ranges()));
+  }
+  v1::SearchResult missing;
+  missing.set_index_missing(true);
+  if (index == nullptr) return missing;
   std::vector<storage::KeyRange> ranges;
-  if (by_index) {
-    v1::SearchResult missing;
-    missing.set_index_missing(true);
-    if (index == nullptr) return missing;
-    for (const v1::KeyRange& range : filter.ranges())
-      ranges.push_back({range.begin(), range.end()});
-    return Page(reader, search, ts, limits, kByIndex)
-        .Collect(PropertyPrefix(shard, index->number()), false, ranges);
-  }
-  for (const v1::SlotRange& slots : state.slots()) {
-    const storage::KeyRange nodes = storage::NodeRange(
-        {Slot(static_cast<uint16_t>(slots.first())), Slot(static_cast<uint16_t>(slots.last()))});
-    ranges.push_back(
-        {std::string(PositionOfNode(nodes.begin)), std::string(PositionOfNode(nodes.end))});
-  }
-  Page page(reader, search, ts, limits, kByNode);
-  if (!filter.label().empty() && FindBuilt(state.indexes(), "", {}) != nullptr) {
-    return std::move(page).Collect(LabelPrefix(shard, filter.label()), false, ranges);
-  }
-  const std::string head = AllKeysOf(storage::Tag::kNode).begin.substr(0, storage::kKeyHeadBytes);
-  return std::move(page).Collect(head, true, ranges);
+  for (const v1::KeyRange& range : filter.ranges()) ranges.push_back({range.begin(), range.end()});
+  return Page(context, search, kByIndex).Collect(index, ranges);
 }
 
 absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,
@@ -189,8 +225,7 @@ absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program
   if (result->nodes().empty()) return absl::OkStatus();
   std::vector<graph::Node> nodes;
   for (const v1::ReadEntry& entry : result->nodes()) {
-    GRAPHDB_ASSIGN_OR_RETURN(graph::Node node,
-                             graph::DecodeNode(NodeAt(entry.key()), entry.value()));
+    GRAPHDB_ASSIGN_OR_RETURN(graph::Node node, graph::DecodeNode(IdAt(entry.key()), entry.value()));
     nodes.push_back(std::move(node));
   }
   result->clear_nodes();

@@ -1,36 +1,29 @@
-// Search: one page of the nodes of a shard that match a filter at a timestamp.
+// Search: one page of the elements of a shard that match a filter at a timestamp.
 //
-// It reads the filter's index if the shard has built it. Otherwise it tests the nodes of the label,
-// or all nodes, in the order of their keys. A cursor is one byte for that choice and a position
-// (core/shard/index/entries.h), so a search continues in the way that it began.
+// It reads the filter's index if the shard has built it. Otherwise it tests the elements of the
+// label, or all elements, in the order of their keys. A cursor is one byte for that choice and a
+// position (element_scan.h), so a search continues in the way that it began.
 //
 // Pure functions of the reader; thread-safe.
 #pragma once
 
-#include <cstddef>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/env/kv_engine.h"
 #include "core/graph/node_program.h"
+#include "core/shard/index/element_scan.h"
+#include "core/shard/node_filter.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
 
-inline constexpr char kByIndex = 'i';
-inline constexpr char kByNode = 'n';
-
-struct SearchLimits {
-  size_t nodes_max = 0;
-  size_t bytes_max = 0;
-};
-
 absl::Status CheckSearch(const v1::SearchNodes& search);
+// A write changes the result only if the element matches one of them before or after it.
+NodeFilters FiltersOf(const v1::SearchNodes& search);
 
-absl::StatusOr<v1::SearchResult> Search(const env::KvReader& reader, ShardId shard,
-                                        const v1::ShardStateRecord& state,
-                                        const v1::SearchNodes& search, Timestamp ts,
-                                        const SearchLimits& limits);
+// Requires a search without terms or vectors.
+absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
+                                        const v1::SearchNodes& search);
 
 // Replaces the nodes of `result` with the program's output or failure.
 absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,

@@ -14,13 +14,15 @@ namespace graphdb::shard {
 namespace {
 
 bool HasLabel(const Labels& labels, const v1::NodeFilter& filter) {
-  return filter.label().empty() || absl::c_binary_search(labels, filter.label());
+  return !filter.relationships() &&
+         (filter.label().empty() || absl::c_binary_search(labels, filter.label()));
 }
 
 bool MayMatch(const v1::WrittenValues& values, const v1::IndexState& state,
               const v1::NodeFilter& filter) {
   const auto index = absl::c_find_if(state.indexes(), [&](const v1::ShardIndex& one) {
-    return one.label() == filter.label() && absl::c_equal(one.properties(), filter.properties());
+    return one.entries() == v1::ShardIndex::VALUES && !one.relationships() &&
+           one.label() == filter.label() && absl::c_equal(one.properties(), filter.properties());
   });
   if (filter.properties().empty() || index == state.indexes().end()) return true;
   if (index->number() > values.last_number() && !GRAPHDB_MUTANT("rule-X3.values-cover-index")) {
@@ -41,7 +43,6 @@ absl::Status AddIndexKeys(const v1::IndexState& state, absl::string_view record,
                           v1::WrittenValues* values) {
   values->set_last_number(state.last_number());
   return ForEachIndexKey(state.indexes(), record, [values](uint32_t number, absl::string_view key) {
-    if (number == kLabelIndexNumber) return;
     PutVarint64(values->mutable_keys(), number);
     PutBytes(values->mutable_keys(), key);
   });

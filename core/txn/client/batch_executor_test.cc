@@ -239,7 +239,7 @@ TEST_F(BatchExecutorTest, WhatIsReadAgainCountsAndTravelsOnce) {
     for (int scan = 0; scan < 30; ++scan) {
       std::optional<std::string> cursor;
       do {
-        const absl::StatusOr<NodePage> page = co_await txn.ScanNodes(any_label, cursor);
+        const absl::StatusOr<ElementPage> page = co_await txn.ScanNodes(any_label, cursor);
         if (!page.ok()) co_return page.status();
         cursor = page->next;
       } while (cursor.has_value());

@@ -12,7 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/storage/packed_versions.h"
-#include "core/txn/client/node_searcher.h"
+#include "core/txn/client/element_searcher.h"
 #include "core/txn/client/read_status.h"
 
 namespace graphdb::txn {
@@ -331,8 +331,8 @@ AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size
   co_return std::any_of(jobs->begin(), jobs->end(), [](const EdgeJob& job) { return !job.done; });
 }
 
-AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
-                                                    std::optional<std::string> cursor) {
+AsyncOr<ElementPage> DistributedTransaction::ScanNodes(std::string label,
+                                                       std::optional<std::string> cursor) {
   ShardClient& client = manager_.client();
   // The cursor is the logical key to go on at.
   const std::string begin = cursor.has_value() ? *cursor : AllNodes().begin;
@@ -359,20 +359,21 @@ AsyncOr<NodePage> DistributedTransaction::ScanNodes(std::string label,
   if (!status.ok()) co_return status;
   if (answer->read().ranges_size() != 1) co_return absl::InternalError("no range in the answer");
   v1::ReadRangeResult& result = *answer->mutable_read()->mutable_ranges(0);
-  absl::StatusOr<NodePage> page = NodesOf(result, range, label);
+  absl::StatusOr<ElementPage> page = NodesOf(result, range, label);
   cache_.AddPage(asked, std::move(result));
   co_return page;
 }
 
-absl::StatusOr<NodePage> DistributedTransaction::NodesOf(const v1::ReadRangeResult& result,
-                                                         KeyRange range, absl::string_view label) {
+absl::StatusOr<ElementPage> DistributedTransaction::NodesOf(const v1::ReadRangeResult& result,
+                                                            KeyRange range,
+                                                            absl::string_view label) {
   if (!result.resume().empty()) range.end = result.resume();
   absl::btree_map<absl::string_view, absl::string_view> found;
   for (const v1::ReadEntry& entry : result.entries()) {
     found.try_emplace(found.end(), entry.key(), entry.value());
   }
   Overlay(range, &found);
-  NodePage page;
+  ElementPage page;
   if (range.end != AllNodes().end) page.next = range.end;
   GRAPHDB_RETURN_IF_ERROR(NoteRange(std::move(range)));
   page.nodes.reserve(found.size());

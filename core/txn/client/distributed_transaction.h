@@ -41,9 +41,9 @@
 
 namespace graphdb::txn {
 
-class NodeSearcher;
+class ElementSearcher;
 class PieceCutter;
-struct NodeChange;
+struct ElementChange;
 
 // When a transaction may no longer decide to commit.
 struct CommitGuard {
@@ -86,11 +86,16 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids) override;
   AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) override;
-  AsyncOr<NodePage> FindNodes(NodeSearch search, std::optional<std::string> cursor) override;
-  AsyncOr<ReducedPage> ReduceNodes(NodeSearch search, std::string program,
+  AsyncOr<ElementPage> FindElements(ElementSearch search,
+                                    std::optional<std::string> cursor) override;
+  AsyncOr<ReducedPage> ReduceNodes(ElementSearch search, std::string program,
                                    std::optional<std::string> cursor) override;
+  AsyncOr<std::optional<graph::IndexDefinition>> FindIndex(std::string name) override;
+  AsyncOr<PostingsPage> FindPostings(TermSearch search, std::optional<std::string> cursor) override;
+  AsyncOr<CandidatePage> FindCandidates(VectorSearch search,
+                                        std::optional<std::string> cursor) override;
   AsyncOr<std::optional<uint64_t>> Count(CountSpec spec) override;
-  AsyncOr<NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) override;
+  AsyncOr<ElementPage> ScanNodes(std::string label, std::optional<std::string> cursor) override;
   AsyncOr<bool> Expand(ExpandSpec spec, RelationshipSink sink) override;
 
   AsyncOr<ElementId> CreateNode(graph::Node node) override;
@@ -168,8 +173,8 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<bool> ScanRound(std::vector<EdgeJob>* jobs, size_t page_max);
   absl::Status Advance(const v1::ReadRangeResult& result, EdgeJob* job);
   // `result`: the first page of `range`.
-  absl::StatusOr<NodePage> NodesOf(const v1::ReadRangeResult& result, storage::KeyRange range,
-                                   absl::string_view label);
+  absl::StatusOr<ElementPage> NodesOf(const v1::ReadRangeResult& result, storage::KeyRange range,
+                                      absl::string_view label);
   template <typename Found>
   void Overlay(const storage::KeyRange& range, Found* found) const;
   // Gives out edges to the sink and collects in edges, whose properties lie
@@ -190,11 +195,17 @@ class DistributedTransaction final : public GraphTransaction {
   absl::StatusOr<std::optional<bool>> RepairOne(const StoredPart& part, const KeyValues& found);
 
   // distributed_transaction_search.cc
-  NodeSearcher& Searcher();
+  ElementSearcher& Searcher();
   bool ShardsCanSearch();
   void NoteWriteForSearches(absl::string_view key);
   // Every shard has to validate each of them.
   std::vector<v1::NodeFilter> ReadFilters() const;
+
+  // distributed_transaction_ranked.cc
+  v1::ReadRequest BeginRanked(const graph::IndexDefinition& index);
+  AsyncOr<std::vector<std::string>> WrittenElements(bool relationships);
+  AsyncOr<text::Postings> OwnPostings(const TermSearch& search,
+                                      const std::vector<std::string>& keys);
 
   // distributed_transaction_keys.cc
   AsyncOr<bool> LoadSchema();
@@ -203,21 +214,21 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<std::vector<std::optional<std::string>>> ReadUniqueKeys(std::vector<std::string> keys,
                                                                   bool use_cache = true);
   // The generation of the set that can answer the search.
-  AsyncOr<std::optional<uint64_t>> KeySetFor(const NodeSearch& search);
+  AsyncOr<std::optional<uint64_t>> KeySetFor(const ElementSearch& search);
   static bool IsKeyCursor(const std::string& cursor);
-  AsyncOr<NodePage> FindByKeys(std::optional<uint64_t> generation, NodeSearch search,
-                               std::optional<std::string> cursor);
+  AsyncOr<ElementPage> FindByKeys(std::optional<uint64_t> generation, ElementSearch search,
+                                  std::optional<std::string> cursor);
   // False, without a change, if a key is blank.
-  AsyncOr<bool> AddHolders(uint64_t generation, const NodeSearch& search, NodePage* page);
+  AsyncOr<bool> AddHolders(uint64_t generation, const ElementSearch& search, ElementPage* page);
   // An id on the shard of the node's first unique key, if it has one.
   AsyncOr<uint64_t> ChooseNodeId(const graph::Node& node);
   // Rules X5 and X7; kFailedPrecondition for a violation. Adds the writes of unique keys.
   AsyncOr<bool> CheckConstraints();
-  AsyncOr<std::vector<NodeChange>> NextChanges(storage::KeyRange* rest);
-  AsyncOr<bool> CheckChanges(const std::vector<NodeChange>& changes,
+  AsyncOr<std::vector<ElementChange>> NextChanges(storage::KeyRange* rest);
+  AsyncOr<bool> CheckChanges(bool relationships, const std::vector<ElementChange>& changes,
                              const std::set<uint64_t>& relied_on);
   AsyncOr<bool> MaintainKeys(const v1::KeySet& set, bool relies,
-                             const std::vector<NodeChange>& changes);
+                             const std::vector<ElementChange>& changes);
   void ReleaseKey(std::string key, ElementId node, std::optional<std::string> stored);
   absl::Status ClaimKey(const v1::KeySet& set, std::string key, const graph::Node& node,
                         bool relies);
@@ -259,7 +270,7 @@ class DistributedTransaction final : public GraphTransaction {
   std::set<std::string> read_keys_;
   std::map<std::string, std::string> read_ranges_;  // begin -> the farthest end
   ReadCache cache_;
-  std::shared_ptr<NodeSearcher> searcher_;  // null until the first search
+  std::shared_ptr<ElementSearcher> searcher_;  // null until the first search
   std::optional<bool> shards_can_search_;
   std::shared_ptr<const v1::Schema> schema_;  // at least as new as start_ts; null until needed
   size_t unique_reads_ = 0;                   // in read_keys_

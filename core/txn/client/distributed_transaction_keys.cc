@@ -10,27 +10,28 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/graph/codec.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/node_filter.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
 #include "core/txn/client/distributed_transaction.h"
-#include "core/txn/client/node_searcher.h"
+#include "core/txn/client/element_searcher.h"
 #include "core/txn/client/uniqueness.h"
 
 namespace graphdb::txn {
 namespace {
 
 constexpr size_t kNodesPerCheck = 2'000;
+constexpr bool kEntities[] = {false, true};  // whether they are relationships
 // No cursor of a search begins with it, because no shard has this number.
 constexpr absl::string_view kKeyCursor = "\xff\xff";
 
-absl::StatusOr<std::optional<graph::Node>> NodeOf(ElementId id, const std::string* record) {
+absl::StatusOr<std::optional<graph::Node>> ElementOf(absl::string_view key,
+                                                     const std::string* record) {
   if (record == nullptr) return std::nullopt;
-  GRAPHDB_ASSIGN_OR_RETURN(graph::Node node, graph::DecodeNode(id, *record));
-  return node;
+  GRAPHDB_ASSIGN_OR_RETURN(graph::Node element, shard::DecodeElement(key, *record));
+  return element;
 }
 
 absl::Status SchemaHasChanged() {
@@ -74,8 +75,8 @@ AsyncOr<std::vector<std::optional<std::string>>> DistributedTransaction::ReadUni
 
 // ---- lookups ----
 
-AsyncOr<std::optional<uint64_t>> DistributedTransaction::KeySetFor(const NodeSearch& search) {
-  if (search.values == nullptr || search.ordered) co_return std::nullopt;
+AsyncOr<std::optional<uint64_t>> DistributedTransaction::KeySetFor(const ElementSearch& search) {
+  if (search.values == nullptr || search.ordered || search.relationships) co_return std::nullopt;
   if (schema_ == nullptr) GRAPHDB_CO_RETURN_IF_ERROR((co_await LoadSchema()).status());
   const v1::KeySet* const set = FindKeySet(*schema_, search.label, search.properties);
   if (set == nullptr || !ReliesOn(*set)) co_return std::nullopt;
@@ -86,8 +87,8 @@ bool DistributedTransaction::IsKeyCursor(const std::string& cursor) {
   return cursor.starts_with(std::string(kKeyCursor));
 }
 
-AsyncOr<bool> DistributedTransaction::AddHolders(uint64_t generation, const NodeSearch& search,
-                                                 NodePage* page) {
+AsyncOr<bool> DistributedTransaction::AddHolders(uint64_t generation, const ElementSearch& search,
+                                                 ElementPage* page) {
   std::vector<std::string> keys;
   keys.reserve(search.values->size());
   for (const graph::ExactValue& value : *search.values) {
@@ -111,27 +112,27 @@ AsyncOr<bool> DistributedTransaction::AddHolders(uint64_t generation, const Node
   for (std::optional<graph::Node>& node : nodes) {
     if (node.has_value()) page->nodes.push_back(*std::move(node));
   }
-  if (has_writes()) co_return co_await Searcher().FindOwn(search, &page->nodes);
+  if (has_writes()) co_return co_await Searcher().FindOwn(search, page);
   co_return true;
 }
 
 // A page has the next values. If their keys cannot tell, it searches for all of them at once.
-AsyncOr<NodePage> DistributedTransaction::FindByKeys(std::optional<uint64_t> generation,
-                                                     NodeSearch search,
-                                                     std::optional<std::string> cursor) {
+AsyncOr<ElementPage> DistributedTransaction::FindByKeys(std::optional<uint64_t> generation,
+                                                        ElementSearch search,
+                                                        std::optional<std::string> cursor) {
   const std::shared_ptr<const std::vector<graph::ExactValue>> all = search.values;
   const size_t first = cursor.has_value() ? LoadBig64(cursor->data() + kKeyCursor.size()) : 0;
   const size_t end = std::min<size_t>(all->size(), first + manager_.limits().page_nodes_max);
   if (end - first < all->size()) {
     SetValues({all->data() + first, all->data() + end}, &search);
   }
-  NodePage page;
+  ElementPage page;
   bool found = false;
   if (generation.has_value()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(found, co_await AddHolders(*generation, search, &page));
   }
   for (std::optional<std::string> rest; !found; found = !rest.has_value()) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(NodePage part, co_await Searcher().Find(search, rest));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(ElementPage part, co_await Searcher().Find(search, rest));
     absl::c_move(part.nodes, std::back_inserter(page.nodes));
     rest = std::move(part.next);
   }
@@ -193,13 +194,13 @@ absl::Status DistributedTransaction::ClaimKey(const v1::KeySet& set, std::string
 }
 
 AsyncOr<bool> DistributedTransaction::MaintainKeys(const v1::KeySet& set, bool relies,
-                                                   const std::vector<NodeChange>& changes) {
+                                                   const std::vector<ElementChange>& changes) {
   const bool blanks = set.retired() || manager_.void_key_sets().contains(set.generation());
   if (blanks && relies) co_return SchemaHasChanged();
   std::vector<std::string> released;
   std::vector<ElementId> releasers;
   std::vector<std::pair<std::string, const graph::Node*>> claimed;
-  for (const NodeChange& change : changes) {
+  for (const ElementChange& change : changes) {
     const auto [before, after] = ChangedValues(set, change);
     if (before.has_value()) {
       released.push_back(shard::UniqueKeyOf(*before, set.generation()));
@@ -225,20 +226,28 @@ AsyncOr<bool> DistributedTransaction::MaintainKeys(const v1::KeySet& set, bool r
   co_return true;
 }
 
-// Takes the next written nodes out of `rest`. It leaves out those that no constraint concerns, as
-// far as it can tell without a read.
-AsyncOr<std::vector<NodeChange>> DistributedTransaction::NextChanges(storage::KeyRange* rest) {
-  std::vector<NodeChange> changes;
+// Takes the next written elements out of `rest`. It leaves out those that no constraint concerns,
+// as far as it can tell without a read.
+AsyncOr<std::vector<ElementChange>> DistributedTransaction::NextChanges(storage::KeyRange* rest) {
+  std::vector<ElementChange> changes;
   KeyValues before;
   std::vector<std::string> unknown;
+  std::vector<const std::string*> keys;  // of `changes`
   auto it = writes_.lower_bound(rest->begin);
   const size_t most = GRAPHDB_BUGGIFY("txn.constraints_in_steps") ? 1 : kNodesPerCheck;
   for (size_t seen = 0; it != writes_.end() && it->first < rest->end && seen < most; ++it, ++seen) {
     const auto& [key, buffered] = *it;
-    NodeChange change{shard::NodeAt(key), {}, {}};
+    if (!storage::IsElementKey(key)) continue;
+    ElementChange change{shard::IdAt(key), {}, {}};
     const std::optional<std::string>& value = buffered.value;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, NodeOf(change.id, value ? &*value : nullptr));
-    if (schema_->key_sets().empty() && !IsConstrained(*schema_, change.after)) continue;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, value ? &*value : nullptr));
+    const bool is_edge = shard::IsEdgeKey(key);
+    if (change.after.has_value() && !GRAPHDB_MUTANT("rule-X5.checks-properties")) {
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckProperties(*schema_, is_edge, *change.after));
+    }
+    const bool has_keys = !is_edge && !schema_->key_sets().empty();
+    if (!has_keys && !HasUniqueValue(*schema_, is_edge, change.after)) continue;
+    keys.push_back(&key);
     changes.push_back(std::move(change));
     if (buffered.create) continue;
     const std::optional<std::string>* const known = cache_.FindKey(key);
@@ -249,21 +258,23 @@ AsyncOr<std::vector<NodeChange>> DistributedTransaction::NextChanges(storage::Ke
   while (!unknown.empty()) {
     GRAPHDB_CO_RETURN_IF_ERROR((co_await FetchRound(&unknown, &before)).status());
   }
-  for (NodeChange& change : changes) {
-    const std::string* const record = before.Find(storage::NodeKey(change.id));
-    GRAPHDB_CO_ASSIGN_OR_RETURN(change.before, NodeOf(change.id, record));
+  for (size_t i = 0; i < changes.size(); ++i) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(changes[i].before, ElementOf(*keys[i], before.Find(*keys[i])));
   }
   co_return changes;
 }
 
-AsyncOr<bool> DistributedTransaction::CheckChanges(const std::vector<NodeChange>& changes,
+AsyncOr<bool> DistributedTransaction::CheckChanges(bool relationships,
+                                                   const std::vector<ElementChange>& changes,
                                                    const std::set<uint64_t>& relied_on) {
   for (const v1::SchemaIndex& index : schema_->indexes()) {
-    if (!IsEnforced(index) || GRAPHDB_MUTANT("rule-X5.checks-writes")) continue;
+    if (!EnforcesUniqueness(index, relationships) || GRAPHDB_MUTANT("rule-X5.checks-writes"))
+      continue;
     const v1::KeySet* const set = FindKeySet(*schema_, index.definition());
     if (set != nullptr && relied_on.contains(set->generation())) continue;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckBySearch(*this, index.definition(), changes));
   }
+  if (relationships) co_return true;
   for (const v1::KeySet& set : schema_->key_sets()) {
     if (set.complete_from() == 0 && GRAPHDB_MUTANT("rule-X7.maintained-while-built")) continue;
     const bool relies = relied_on.contains(set.generation());
@@ -274,23 +285,33 @@ AsyncOr<bool> DistributedTransaction::CheckChanges(const std::vector<NodeChange>
 
 AsyncOr<bool> DistributedTransaction::CheckConstraints() {
   GRAPHDB_CO_RETURN_IF_ERROR((co_await LoadSchema()).status());
-  storage::KeyRange rest = shard::AllKeysOf(storage::Tag::kNode);
-  const auto first = writes_.lower_bound(rest.begin);
-  const bool writes_nodes = first != writes_.end() && first->first < rest.end;
+  const auto writes = [this](const storage::KeyRange& keys) {
+    const auto first = writes_.lower_bound(keys.begin);
+    return first != writes_.end() && first->first < keys.end;
+  };
   // It could commit below the timestamp of a reader that still relies on the removed keys.
-  if (writes_nodes && identity_.start_ts() < schema_->keys_removed_at()) {
+  if (identity_.start_ts() < schema_->keys_removed_at() &&
+      writes(shard::AllKeysOf(storage::Tag::kNode))) {
     co_return SchemaHasChanged();
   }
   std::set<uint64_t> relied_on;
   for (const v1::KeySet& set : schema_->key_sets()) {
     if (ReliesOn(set)) relied_on.insert(set.generation());
   }
-  const bool constrained =
-      !schema_->key_sets().empty() || absl::c_any_of(schema_->indexes(), IsEnforced);
-  while (writes_nodes && constrained && rest.begin < rest.end) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<NodeChange> changes, co_await NextChanges(&rest));
-    GRAPHDB_CO_RETURN_IF_ERROR((co_await CheckChanges(changes, relied_on)).status());
-    if (rest.begin < rest.end) co_await Yield();
+  for (const bool relationships : kEntities) {
+    const auto applies = [relationships](const v1::SchemaIndex& index) {
+      return IsEnforced(index) && index.definition().relationships() == relationships;
+    };
+    const bool has_keys = !relationships && !schema_->key_sets().empty();
+    if (!has_keys && absl::c_none_of(schema_->indexes(), applies)) continue;
+    if (relationships && GRAPHDB_MUTANT("rule-X5.checks-relationships")) continue;
+    storage::KeyRange rest = shard::AllKeysOf(shard::TagOfElements(relationships));
+    for (bool open = writes(rest); open; open = rest.begin < rest.end) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const auto changes, co_await NextChanges(&rest));
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          (co_await CheckChanges(relationships, changes, relied_on)).status());
+      if (rest.begin < rest.end) co_await Yield();
+    }
   }
   // A key that it has read and then blanked is no longer validated as a read.
   for (auto key = read_keys_.rbegin(); key != read_keys_.rend(); ++key) {
@@ -326,12 +347,13 @@ Task<absl::Status> DistributedTransaction::ExplainTakenKey() {
 
 Task<absl::Status> DistributedTransaction::DescribeHolder(std::string key, ElementId claimant,
                                                           ElementId holder) {
-  std::vector<std::string> keys(1, storage::NodeKey(holder));
+  const std::string holder_key = storage::NodeKey(holder);
+  std::vector<std::string> keys(1, holder_key);
   KeyValues found;
   const absl::StatusOr<bool> read = co_await FetchRound(&keys, &found);
   if (!read.ok()) co_return absl::AbortedError(read.status().message());
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<graph::Node> node,
-                              NodeOf(holder, found.Find(storage::NodeKey(holder))));
+                              ElementOf(holder_key, found.Find(holder_key)));
   for (const v1::KeySet& set : schema_->key_sets()) {
     if (set.generation() != shard::GenerationOfKey(key)) continue;
     if (!node.has_value() || !ConstrainedValue(set, *node).has_value()) break;
@@ -347,10 +369,10 @@ Task<absl::Status> DistributedTransaction::DescribeHolder(std::string key, Eleme
 // The nodes are not validated, because whoever changes their values also writes their keys.
 AsyncOr<KeyBuildStep> DistributedTransaction::BuildKeys(v1::KeySet set,
                                                         std::optional<std::string> cursor) {
-  NodeSearch search;
+  ElementSearch search;
   search.label = set.label();
   DistributedTransaction reader(manager_, identity_, /*read_only=*/true);
-  GRAPHDB_CO_ASSIGN_OR_RETURN(NodePage page, co_await reader.FindNodes(search, cursor));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(ElementPage page, co_await reader.FindElements(search, cursor));
   KeyBuildStep step{KeyBuildStep::Outcome::kDone, std::move(page.next)};
   std::vector<std::string> keys;
   std::vector<std::string> holders;

@@ -5,7 +5,7 @@
 #include "core/base/cover.h"
 #include "core/shard/index/version_reader.h"
 #include "core/txn/client/distributed_transaction.h"
-#include "core/txn/client/node_searcher.h"
+#include "core/txn/client/element_searcher.h"
 #include "core/txn/commit/commit_coordinator.h"
 #include "core/txn/commit/piece_cutter.h"
 

@@ -11,19 +11,19 @@
 #include "core/shard/node_filter.h"
 #include "core/storage/element_keys.h"
 #include "core/txn/client/distributed_transaction.h"
-#include "core/txn/client/node_searcher.h"
+#include "core/txn/client/element_searcher.h"
 
 namespace graphdb::txn {
 namespace {
 
 // No node has a name that is too long to be stored.
-bool CanMatch(const NodeSearch& search) { return search.label.size() <= graph::kNameBytesMax; }
+bool CanMatch(const ElementSearch& search) { return search.label.size() <= graph::kNameBytesMax; }
 
 }  // namespace
 
-NodeSearcher& DistributedTransaction::Searcher() {
+ElementSearcher& DistributedTransaction::Searcher() {
   if (searcher_ != nullptr) return *searcher_;
-  NodeSearcher::Options options;
+  ElementSearcher::Options options;
   options.read.set_read_ts(identity_.start_ts());
   options.read.set_copied(copied_);
   options.page_nodes_max = manager_.limits().page_nodes_max;
@@ -33,26 +33,24 @@ NodeSearcher& DistributedTransaction::Searcher() {
     options.hashes_max =
         std::max<size_t>(1, manager_.limits().piece_bytes / kFiltersPerPiece / sizeof(uint64_t));
   }
-  options.buffer = [this](ElementId id) -> std::optional<const std::string*> {
-    const auto own = writes_.find(storage::NodeKey(id));
+  options.buffer = [this](const std::string& key) -> std::optional<const std::string*> {
+    const auto own = writes_.find(key);
     if (own == writes_.end()) return std::nullopt;
     return own->second.value.has_value() ? &*own->second.value : nullptr;
   };
   options.seen = [this](const std::string& key, const std::string& record) {
     if (!read_only_) cache_.AddKey(key, &record);
   };
-  searcher_ = std::make_shared<NodeSearcher>(manager_.client(), std::move(options));
-  const storage::KeyRange nodes = storage::NodeRange({Slot(0), Slot(kSlotCount - 1)});
-  for (auto it = writes_.lower_bound(nodes.begin); it != writes_.end() && it->first < nodes.end;
-       ++it) {
+  searcher_ = std::make_shared<ElementSearcher>(manager_.client(), std::move(options));
+  const std::string end = storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}).end;
+  for (auto it = writes_.begin(); it != writes_.end() && it->first < end; ++it) {
     NoteWriteForSearches(it->first);
   }
   return *searcher_;
 }
 
 void DistributedTransaction::NoteWriteForSearches(absl::string_view key) {
-  if (searcher_ == nullptr || storage::TagOfKey(key) != storage::Tag::kNode) return;
-  searcher_->own().NoteWrite(shard::NodeAt(key));
+  if (searcher_ != nullptr && storage::IsElementKey(key)) searcher_->own().NoteWrite(key);
 }
 
 // The choice holds for the whole transaction, so that its cursors keep their meaning.
@@ -63,18 +61,20 @@ bool DistributedTransaction::ShardsCanSearch() {
   return *shards_can_search_;
 }
 
-AsyncOr<NodePage> DistributedTransaction::FindNodes(NodeSearch search,
-                                                    std::optional<std::string> cursor) {
-  if (!CanMatch(search)) co_return NodePage();
+AsyncOr<ElementPage> DistributedTransaction::FindElements(ElementSearch search,
+                                                          std::optional<std::string> cursor) {
+  if (!CanMatch(search)) co_return ElementPage();
   if (search.values != nullptr && (!cursor.has_value() || IsKeyCursor(*cursor))) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> set, co_await KeySetFor(search));
     if (set.has_value() || cursor.has_value()) {
       co_return co_await FindByKeys(set, std::move(search), std::move(cursor));
     }
   }
-  if (ShardsCanSearch()) co_return co_await Searcher().Find(std::move(search), std::move(cursor));
+  // Only a definition leads to a search for relationships, and it needs a higher version.
+  if (search.relationships || ShardsCanSearch())
+    co_return co_await Searcher().Find(std::move(search), std::move(cursor));
   if (search.ordered) co_return absl::AbortedError("the shards have no indexes yet");
-  absl::StatusOr<NodePage> page = co_await ScanNodes(search.label, std::move(cursor));
+  absl::StatusOr<ElementPage> page = co_await ScanNodes(search.label, std::move(cursor));
   if (!page.ok()) co_return page;
   const v1::NodeFilter filter = FilterOf(search);
   std::erase_if(page->nodes,
@@ -82,7 +82,7 @@ AsyncOr<NodePage> DistributedTransaction::FindNodes(NodeSearch search,
   co_return page;
 }
 
-AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(NodeSearch search, std::string program,
+AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(ElementSearch search, std::string program,
                                                          std::optional<std::string> cursor) {
   GRAPHDB_CHECK(!has_writes() && !search.ordered && !(search.expands && validates_reads()));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> set, co_await KeySetFor(search));
@@ -93,7 +93,7 @@ AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(NodeSearch search, std:
   if (CanMatch(search) && ShardsCanSearch() && !by_keys && runs) {
     co_return co_await Searcher().Reduce(std::move(search), std::move(program), std::move(cursor));
   }
-  absl::StatusOr<NodePage> page = co_await FindNodes(std::move(search), std::move(cursor));
+  absl::StatusOr<ElementPage> page = co_await FindElements(std::move(search), std::move(cursor));
   if (!page.ok()) co_return page.status();
   ReducedPage reduced{{}, std::move(page->next)};
   if (page->nodes.empty()) co_return reduced;

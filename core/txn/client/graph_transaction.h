@@ -31,6 +31,9 @@
 #include "core/env/task.h"
 #include "core/graph/element.h"
 #include "core/graph/index_key.h"
+#include "core/graph/schema.h"
+#include "core/graph/text/postings.h"
+#include "core/graph/vector.h"
 
 namespace graphdb::txn {
 
@@ -38,15 +41,19 @@ template <typename T>
 using AsyncOr = Task<absl::StatusOr<T>>;
 
 // A page of a scan: elements in a fixed order and where to go on.
-struct NodePage {
+struct ElementPage {
   std::vector<graph::Node> nodes;
-  std::optional<std::string> next;  // unset: the scan is complete
+  std::optional<std::string> next;                      // unset: the scan is complete
+  std::vector<graph::Relationship> relationships = {};  // instead of nodes
 };
+// The elements as indexes and constraints see them: a relationship has its type as its label.
+graph::Node AsElement(graph::Relationship relationship);
+std::vector<graph::Node> TakeElements(ElementPage* page);
 
 // The nodes that have a label and whose values of `properties` lie in one of `ranges`. The result
 // may hold further nodes if a value is long (core/graph/index_key.h), so the caller tests again. A
 // shard uses the index on exactly this label and these properties, or scans if it has none.
-struct NodeSearch {
+struct ElementSearch {
   std::string label;                      // empty: every node
   std::vector<std::string> properties;    // a node that lacks one of them is never found
   std::vector<graph::IndexRange> ranges;  // in any order; ignored without properties
@@ -60,13 +67,44 @@ struct NodeSearch {
   // For ReduceNodes: the program also reads relationships of the nodes. Requires
   // !validates_reads().
   bool expands = false;
+  bool relationships = false;  // it finds those of the type `label`; not with `ordered`
+  // Elements may be left out if their only property of `properties` does not contain it.
+  std::string substring = {};
 };
 // Sets `values` and `ranges`. Repeated values are dropped.
-void SetValues(std::vector<graph::ExactValue> values, NodeSearch* search);
+void SetValues(std::vector<graph::ExactValue> values, ElementSearch* search);
 
 // What the shards' program made of their pages of a search.
 struct ReducedPage {
   std::vector<std::string> outputs;
+  std::optional<std::string> next;  // unset: the search is complete
+};
+
+struct TermSearch {
+  graph::IndexDefinition index;
+  std::vector<text::TermPattern> patterns;
+};
+
+struct PostingsPage {
+  std::vector<text::Postings> parts;
+  std::optional<std::string> next;  // unset: the search is complete
+};
+
+struct VectorSearch {
+  graph::IndexDefinition index;
+  graph::Vector query;      // indexable
+  uint32_t candidates = 1;  // for each part of the search
+};
+
+// An element of the page that has a vector is either listed with a bound that its score does not
+// exceed, or its score does not exceed `others_bound`. Other elements may be listed too.
+struct CandidatePage {
+  struct Candidate {
+    uint64_t id = 0;
+    graph::Similarity bound = 0;
+  };
+  std::vector<Candidate> candidates;
+  graph::Similarity others_bound = -1;
   std::optional<std::string> next;  // unset: the search is complete
 };
 
@@ -112,15 +150,23 @@ class GraphTransaction {
   virtual AsyncOr<std::vector<std::optional<graph::Relationship>>> GetRelationships(
       std::vector<RelationshipId> ids) = 0;
   // `cursor` is unset at first. A page may be empty without being the last.
-  virtual AsyncOr<NodePage> FindNodes(NodeSearch search, std::optional<std::string> cursor) = 0;
-  // As FindNodes, but each shard runs `program` over its page (core/graph/node_program.h) and
+  virtual AsyncOr<ElementPage> FindElements(ElementSearch search,
+                                            std::optional<std::string> cursor) = 0;
+  // As FindElements, but each shard runs `program` over its page (core/graph/node_program.h) and
   // returns only the output. Requires !has_writes() and an unordered search.
-  virtual AsyncOr<ReducedPage> ReduceNodes(NodeSearch search, std::string program,
+  virtual AsyncOr<ReducedPage> ReduceNodes(ElementSearch search, std::string program,
                                            std::optional<std::string> cursor) = 0;
+  // The definition as of start_ts or later. kUnimplemented if the graph has no schema.
+  virtual AsyncOr<std::optional<graph::IndexDefinition>> FindIndex(std::string name);
+  // These two work whether or not the index is built. By default, the first analyzes all elements
+  // of the index, and the second rules none out.
+  virtual AsyncOr<PostingsPage> FindPostings(TermSearch search, std::optional<std::string> cursor);
+  virtual AsyncOr<CandidatePage> FindCandidates(VectorSearch search,
+                                                std::optional<std::string> cursor);
   // Unset if the count is not available without a scan, as in a transaction that may write.
   virtual AsyncOr<std::optional<uint64_t>> Count(CountSpec spec) = 0;
   // All nodes, or those with `label` (empty: all). `cursor` is unset at first.
-  virtual AsyncOr<NodePage> ScanNodes(std::string label, std::optional<std::string> cursor) = 0;
+  virtual AsyncOr<ElementPage> ScanNodes(std::string label, std::optional<std::string> cursor) = 0;
   // Gives `sink` the relationships of every element of `from`, properties
   // included, page by page as they are read: what they may take in memory is for
   // the sink to say. A loop (start == end) comes once, also for kBoth. The sink

@@ -393,7 +393,7 @@ AsyncOr<std::string> CreateKeyed(GraphTransaction& txn) {
 }
 
 AsyncOr<std::string> CountKeyed(GraphTransaction& txn) {
-  NodeSearch search;
+  ElementSearch search;
   search.label = "U";
   search.properties.emplace_back("key");
   const std::vector<graph::Value> key(1, graph::Value::Integer(1));
@@ -401,7 +401,7 @@ AsyncOr<std::string> CountKeyed(GraphTransaction& txn) {
   size_t count = 0;
   std::optional<std::string> cursor;
   do {
-    const absl::StatusOr<NodePage> page = co_await txn.FindNodes(search, cursor);
+    const absl::StatusOr<ElementPage> page = co_await txn.FindElements(search, cursor);
     if (!page.ok()) co_return page.status();
     count += page->nodes.size();
     cursor = page->next;

@@ -72,7 +72,7 @@ class CachedReadsTest : public testing::Test {
     for (const auto& node : Await(txn.GetNodes({ElementId(1), ElementId(2), ElementId(3)}))) {
       if (node.has_value()) ++counts[0];
     }
-    NodePage page;
+    ElementPage page;
     do {
       page = Await(txn.ScanNodes("", page.next));
       counts[1] += page.nodes.size();

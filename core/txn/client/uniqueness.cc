@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/graph/schema_rules.h"
 #include "core/shard/node_filter.h"
+#include "core/txn/client/property_constraints.h"
 
 namespace graphdb::txn {
 namespace {
@@ -23,9 +25,13 @@ std::string Shortened(std::string text) {
 
 std::string Describe(const v1::IndexDefinition& constraint, ElementId other,
                      const graph::Node& node) {
-  std::string text = absl::StrCat("nodes ", std::min(other, node.id).value(), " and ",
+  std::string text = absl::StrCat(constraint.relationships() ? "relationships " : "nodes ",
+                                  std::min(other, node.id).value(), " and ",
                                   std::max(other, node.id).value(), " both have ");
-  if (!constraint.label().empty()) absl::StrAppend(&text, "label `", constraint.label(), "` and ");
+  if (!constraint.label().empty()) {
+    absl::StrAppend(&text, constraint.relationships() ? "type `" : "label `", constraint.label(),
+                    "` and ");
+  }
   absl::string_view separator;
   for (const std::string& name : constraint.properties()) {
     absl::StrAppend(&text, std::exchange(separator, ", "), "`", name,
@@ -34,9 +40,10 @@ std::string Describe(const v1::IndexDefinition& constraint, ElementId other,
   return text;
 }
 
-absl::Status Violated(const v1::IndexDefinition& constraint, const std::string& duplicate) {
-  return absl::FailedPreconditionError(absl::StrCat("uniqueness constraint `", constraint.name(),
-                                                    "` would be violated: ", duplicate));
+absl::Status Violated(const v1::IndexDefinition& constraint, const std::string& how) {
+  return absl::FailedPreconditionError(absl::StrCat(graph::KindTitle(graph::FromProto(constraint)),
+                                                    " `", constraint.name(),
+                                                    "` would be violated: ", how));
 }
 
 }  // namespace
@@ -53,7 +60,8 @@ const v1::KeySet* FindKeySet(const v1::Schema& schema, const std::string& label,
 
 const v1::SchemaIndex* FindConstraint(const v1::Schema& schema, const v1::KeySet& set) {
   for (const v1::SchemaIndex& index : schema.indexes()) {
-    if (IsEnforced(index) && index.definition().label() == set.label() &&
+    if (EnforcesUniqueness(index, /*relationships=*/false) &&
+        index.definition().label() == set.label() &&
         absl::c_equal(index.definition().properties(), set.properties())) {
       return &index;
     }
@@ -61,10 +69,22 @@ const v1::SchemaIndex* FindConstraint(const v1::Schema& schema, const v1::KeySet
   return nullptr;
 }
 
-bool IsConstrained(const v1::Schema& schema, const std::optional<graph::Node>& node) {
-  return node.has_value() && absl::c_any_of(schema.indexes(), [&](const v1::SchemaIndex& index) {
-           return IsEnforced(index) && ConstrainedValue(index.definition(), *node).has_value();
+bool HasUniqueValue(const v1::Schema& schema, bool relationship,
+                    const std::optional<graph::Node>& element) {
+  return element.has_value() && absl::c_any_of(schema.indexes(), [&](const v1::SchemaIndex& index) {
+           return EnforcesUniqueness(index, relationship) &&
+                  ConstrainedValue(index.definition(), *element).has_value();
          });
+}
+
+absl::Status CheckProperties(const v1::Schema& schema, bool relationship,
+                             const graph::Node& element) {
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (!IsEnforced(index) || index.definition().relationships() != relationship) continue;
+    const std::optional<std::string> breach = FindBreach(index.definition(), element);
+    if (breach.has_value()) return Violated(index.definition(), *breach);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, ElementId other,
@@ -77,9 +97,9 @@ absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, Elemen
 // A node that keeps its value needs no search: whoever else takes that value finds the node.
 Task<absl::Status> CheckBySearch(GraphTransaction& transaction,
                                  const v1::IndexDefinition& constraint,
-                                 const std::vector<NodeChange>& changes) {
+                                 const std::vector<ElementChange>& changes) {
   std::vector<graph::Node> nodes;
-  for (const NodeChange& change : changes) {
+  for (const ElementChange& change : changes) {
     if (change.after.has_value() && ChangedValues(constraint, change).second.has_value()) {
       nodes.push_back(*change.after);
     }
@@ -92,7 +112,8 @@ Task<absl::Status> CheckBySearch(GraphTransaction& transaction,
 AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
                                                   v1::IndexDefinition constraint,
                                                   std::vector<graph::Node> nodes) {
-  NodeSearch search;
+  ElementSearch search;
+  search.relationships = constraint.relationships();
   search.label = constraint.label();
   search.properties = shard::NamesOf(constraint.properties());
   std::map<std::string, std::optional<ElementId>> owners;  // by exact key
@@ -108,9 +129,9 @@ AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
   SetValues(std::move(wanted), &search);
   std::optional<std::string> cursor;
   for (bool open = !owners.empty(); open; open = cursor.has_value()) {
-    absl::StatusOr<NodePage> page = co_await transaction.FindNodes(search, std::move(cursor));
+    absl::StatusOr<ElementPage> page = co_await transaction.FindElements(search, std::move(cursor));
     if (!page.ok()) co_return page.status();
-    for (const graph::Node& node : page->nodes) {
+    for (const graph::Node& node : TakeElements(&*page)) {
       const auto owner =
           owners.find(graph::ExactKeyOf(node.properties, search.properties).value_or(""));
       if (owner == owners.end()) continue;

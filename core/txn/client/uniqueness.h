@@ -2,6 +2,9 @@
 // value's unique key. Where the keys of a constraint are not complete, it also searches for the
 // value. The search is validated like any other read, so two transactions cannot both take a value.
 //
+// Relationships have no unique keys, so their values are always searched. They are passed here as
+// AsElement gives them.
+//
 // Deterministic thread only.
 #pragma once
 
@@ -10,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/graph/schema_proto.h"
 #include "core/shard/node_filter.h"
 #include "core/txn/client/graph_transaction.h"
 #include "proto/shard.pb.h"
@@ -17,13 +21,18 @@
 namespace graphdb::txn {
 
 inline bool IsEnforced(const v1::SchemaIndex& index) {
-  return index.definition().unique() && index.phase() != v1::INDEX_BUILDING;
+  return graph::IsConstraint(index.definition()) && index.phase() != v1::INDEX_BUILDING;
+}
+inline bool EnforcesUniqueness(const v1::SchemaIndex& index, bool relationships) {
+  return IsEnforced(index) && index.definition().unique() &&
+         index.definition().relationships() == relationships;
 }
 
 // The set on this label and these properties that is not retired; null if there is none.
 const v1::KeySet* FindKeySet(const v1::Schema& schema, const std::string& label,
                              const std::vector<std::string>& properties);
 inline const v1::KeySet* FindKeySet(const v1::Schema& schema, const v1::IndexDefinition& index) {
+  if (index.relationships() || !index.unique()) return nullptr;
   return FindKeySet(schema, index.label(), shard::NamesOf(index.properties()));
 }
 // Null if no enforced constraint has the label and the properties of `set`.
@@ -35,10 +44,14 @@ std::optional<std::string> ConstrainedValue(const Constraint& constraint, const 
   if (!constraint.label().empty() && !node.HasLabel(constraint.label())) return std::nullopt;
   return graph::ExactKeyOf(node.properties, shard::NamesOf(constraint.properties()));
 }
-bool IsConstrained(const v1::Schema& schema, const std::optional<graph::Node>& node);
+bool HasUniqueValue(const v1::Schema& schema, bool relationship,
+                    const std::optional<graph::Node>& element);
+// kFailedPrecondition if the element violates an existence, type or key constraint by itself.
+absl::Status CheckProperties(const v1::Schema& schema, bool relationship,
+                             const graph::Node& element);
 
-// A node that a transaction writes. An image is unset where the node does not exist.
-struct NodeChange {
+// An element that a transaction writes. An image is unset where it does not exist.
+struct ElementChange {
   ElementId id;
   std::optional<graph::Node> before;
   std::optional<graph::Node> after;
@@ -47,7 +60,7 @@ struct NodeChange {
 // The value that the node gives up and the one that it takes. Both are unset if it keeps its value.
 template <typename Constraint>
 std::pair<std::optional<std::string>, std::optional<std::string>> ChangedValues(
-    const Constraint& constraint, const NodeChange& change) {
+    const Constraint& constraint, const ElementChange& change) {
   std::optional<std::string> before;
   std::optional<std::string> after;
   if (change.before.has_value()) before = ConstrainedValue(constraint, *change.before);
@@ -62,7 +75,7 @@ absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, Elemen
 // Searches for the values that the nodes take. The arguments outlive the task.
 Task<absl::Status> CheckBySearch(GraphTransaction& transaction,
                                  const v1::IndexDefinition& constraint,
-                                 const std::vector<NodeChange>& changes);
+                                 const std::vector<ElementChange>& changes);
 
 // Searches for the values that `nodes` have of the constraint's properties. If two nodes share one,
 // it returns a description for users, such as "nodes 1 and 2 both have label `A` and `x` = 3".

@@ -5,7 +5,8 @@
 
 #include "absl/algorithm/container.h"
 #include "core/base/status_macros.h"
-#include "core/graph/codec.h"
+#include "core/shard/index/elements.h"
+#include "core/shard/index/version_reader.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 
@@ -14,33 +15,37 @@ namespace {
 
 using storage::DescribeForUsers;
 
-// Of more written nodes, this many stand for all, and only their labels count.
-constexpr size_t kTestedNodesMax = 64;
+// Of more written elements, this many stand for all, and only their labels count.
+constexpr size_t kTestedKeysMax = 64;
 
-bool RecordMeets(const shard::NodeFilters& filters, const std::string& record, bool by_label) {
+bool RecordMeets(const shard::NodeFilters& filters, const std::string& key,
+                 const std::string& record, bool by_label) {
   if (record.empty()) return false;
-  if (!by_label) return shard::RecordMatches(filters, record).value_or(false);
+  if (!by_label) return shard::RecordMatches(filters, key, record).value_or(false);
   return absl::c_any_of(filters, [&](const v1::NodeFilter& filter) {
-    return filter.label().empty() || graph::NodeHasLabel(record, filter.label()).value_or(false);
+    return filter.relationships() == shard::IsEdgeKey(key) &&
+           shard::ElementHasLabel(key, record, filter.label()).value_or(false);
   });
 }
 
-// A written node that one of `filters` finds before or after the write.
+// A written element that one of `filters` finds before or after the write.
 std::optional<std::string> FindSearched(const shard::NodeFilters& filters,
                                         const shard::Touched& touched,
                                         const env::KvReader& reader) {
-  if (filters.empty()) return std::nullopt;
-  const storage::KeyRange nodes = storage::NodeRange({Slot(0), Slot(kSlotCount - 1)});
-  auto write = touched.FirstWriteFrom(nodes.begin);
-  auto end = touched.FirstWriteFrom(nodes.end);
-  const bool many = static_cast<size_t>(end - write) > kTestedNodesMax;
-  if (many) end = write + kTestedNodesMax;
-  for (; write != end; ++write) {
-    const std::string& key = (*write)->key();
-    if (RecordMeets(filters, (*write)->value(), many)) return DescribeForUsers(key);
-    const auto stored = storage::NewestVersion(reader, key).value_or(std::nullopt);
-    if (stored.has_value() && RecordMeets(filters, stored->value, many))
-      return DescribeForUsers(key);
+  for (const bool relationships : {false, true}) {
+    if (!shard::AnyIsFor(filters, relationships)) continue;
+    const storage::KeyRange keys = shard::AllKeysOf(shard::TagOfElements(relationships));
+    auto write = touched.FirstWriteFrom(keys.begin);
+    auto end = touched.FirstWriteFrom(keys.end);
+    const bool many = static_cast<size_t>(end - write) > kTestedKeysMax;
+    if (many) end = write + kTestedKeysMax;
+    for (; write != end; ++write) {
+      const std::string& key = (*write)->key();
+      if (RecordMeets(filters, key, (*write)->value(), many)) return DescribeForUsers(key);
+      const auto stored = storage::NewestVersion(reader, key).value_or(std::nullopt);
+      if (stored.has_value() && RecordMeets(filters, key, stored->value, many))
+        return DescribeForUsers(key);
+    }
   }
   return std::nullopt;
 }

@@ -7,12 +7,14 @@
 #pragma once
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "core/shard/intents.h"
 #include "core/txn/leader/outbox.h"
 #include "core/txn/leader/shard_leader.h"
+#include "core/txn/leader/vector_cache.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::txn {
@@ -25,11 +27,16 @@ class LocalReplica {
  public:
   LocalReplica(ShardLeaderOptions options, const env::KvEngine& engine,
                storage::AdjacencyCache& cache)
-      : options_(std::move(options)), engine_(engine), cache_(cache) {}
+      : options_(std::move(options)),
+        engine_(engine),
+        cache_(cache),
+        vectors_(std::make_shared<VectorCache>(options_.vector_cache_bytes)) {}
 
   const ShardLeaderOptions& options() const { return options_; }
   const env::KvEngine& engine() const { return engine_; }
   storage::AdjacencyCache& cache() { return cache_; }
+  // A read on a worker may outlive the replica.
+  const std::shared_ptr<VectorCache>& vectors() { return vectors_; }
   Outbox& outbox() { return outbox_; }
 
   const shard::ShardStateView& state() const { return state_; }
@@ -53,6 +60,7 @@ class LocalReplica {
   const ShardLeaderOptions options_;
   const env::KvEngine& engine_;
   storage::AdjacencyCache& cache_;
+  const std::shared_ptr<VectorCache> vectors_;
   Outbox outbox_;
   shard::ShardStateView state_;
   LogIndex applied_;

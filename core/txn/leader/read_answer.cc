@@ -66,7 +66,10 @@ class MeteredReader final : public env::KvReader {
 
 bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOptions& options,
                 uint32_t steps_max) {
-  if (read.search.has_value() && !read.search->program().empty()) return false;
+  if (read.search.has_value() &&
+      (!read.search->program().empty() || read.search->has_terms() || read.search->has_vectors())) {
+    return false;
+  }
   if (read.image.has_value() && read.image->part() != v1::ImageRead::CHANGES) return false;
   size_t steps = read.keys.size();
   if (steps > 1 && options.nodes != nullptr) {
@@ -100,8 +103,33 @@ v1::ShardResponse ResponseOf(absl::StatusOr<v1::ReadResponse> answer) {
   return response;
 }
 
+// The part of the vector cache that one read uses and may replace.
+class VectorLoan {
+ public:
+  VectorLoan(LocalReplica& replica, const shard::StoredRead& read) {
+    if (!read.search.has_value() || !read.search->has_vectors()) return;
+    cache_ = replica.vectors();
+    name_ = shard::VectorPartName(*read.search);
+    part_ = lent_ = cache_->Lend(name_);
+  }
+
+  shard::VectorPartRef* part() { return &part_; }
+  void Return() {
+    if (cache_ != nullptr) cache_->TakeBack(name_, lent_, std::move(part_));
+  }
+
+ private:
+  std::shared_ptr<VectorCache> cache_;
+  std::string name_;
+  shard::VectorPartRef lent_;
+  shard::VectorPartRef part_;
+};
+
 // Everything that the worker uses.
 struct LargeRead {
+  explicit LargeRead(VectorLoan loan) : vectors(std::move(loan)) {}
+
+  VectorLoan vectors;
   shard::StoredRead read;
   shard::ReadOptions options;
   std::unique_ptr<env::KvReader> snapshot;
@@ -120,8 +148,11 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
                              .cache = &replica.cache(),
                              .nodes = replica.options().nodes};
   if (replica.options().take_snapshot == nullptr) {
-    return replica.outbox().Emit(shard_effect::Reply{
+    VectorLoan vectors(replica, read);
+    options.vectors = vectors.part();
+    replica.outbox().Emit(shard_effect::Reply{
         id, ResponseOf(shard::ReadStored(replica.engine(), read, ts, options))});
+    return vectors.Return();
   }
   if (MayBeSmall(read, ts, options, replica.options().inline_read_steps)) {
     const MeteredReader metered(replica.engine(), replica.options().inline_read_steps);
@@ -130,7 +161,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
       return replica.outbox().Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
   }
   GRAPHDB_COVER("txn.read_on_worker");
-  const auto large = std::make_shared<LargeRead>();
+  const auto large = std::make_shared<LargeRead>(VectorLoan(replica, read));
   large->snapshot = replica.options().take_snapshot();
   large->cache = replica.cache().Lend(read.ranges, ts);
   if (replica.options().nodes != nullptr) large->nodes = replica.options().nodes->Lend();
@@ -138,6 +169,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
   large->options = std::move(options);
   large->options.cache = large->cache.get();
   large->options.nodes = large->nodes.get();
+  large->options.vectors = large->vectors.part();
   replica.outbox().Emit(shard_effect::ReplyFromWorker{
       id,
       [large, ts] {
@@ -145,6 +177,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
       },
       [large, &cache = replica.cache(), nodes = replica.options().nodes] {
         cache.TakeBack(*large->cache);
+        large->vectors.Return();
         if (nodes != nullptr) nodes->TakeBack(*large->nodes);
       }});
 }

@@ -20,6 +20,7 @@ class ShardLeader::Impl {
     leadership.emplace(replica, event.term).Begin();
   }
   void On(shard_event::LostLeadership&) {
+    replica.vectors()->Clear();
     if (!leadership.has_value()) return;
     leadership->End();
     last_newest_read = leadership->newest_read();

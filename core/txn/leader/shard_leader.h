@@ -87,6 +87,7 @@ struct ShardLeaderOptions {
   uint32_t inline_read_steps = 256;
   std::function<std::unique_ptr<env::KvReader>()> take_snapshot;  // null: no read is
   storage::NodeCache* nodes = nullptr;                            // of the engine; may be null
+  size_t vector_cache_bytes = 0;
 };
 
 namespace shard_event {

@@ -367,7 +367,7 @@ Task<absl::StatusOr<std::string>> RandomWorkload::Count(GraphTransaction& txn, A
   std::set<ElementId> all;
   std::optional<std::string> cursor;
   do {
-    absl::StatusOr<NodePage> page = co_await txn.ScanNodes("", cursor);
+    absl::StatusOr<ElementPage> page = co_await txn.ScanNodes("", cursor);
     if (!page.ok()) co_return page.status();
     for (const Node& node : page->nodes) all.insert(node.id);
     cursor = std::move(page->next);

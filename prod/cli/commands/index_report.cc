@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/escape.h"
+#include "core/graph/property_type.h"
 #include "core/graph/schema_rules.h"
 #include "nlohmann/json.hpp"
 
@@ -22,9 +23,16 @@ Json IndexesJson(const std::vector<graph::IndexDefinition>& definitions) {
   Json list = Json::array();
   for (const graph::IndexDefinition& one : definitions) {
     list.push_back({{"name", one.name},
-                    {"kind", one.unique ? "unique" : "index"},
+                    {"kind", std::string(graph::KindName(one))},
                     {"label", one.label.empty() ? Json() : Json(one.label)},
                     {"properties", one.properties}});
+    Json& entry = list.back();
+    if (one.relationships) entry["entity"] = "relationship";
+    if (!one.more_labels.empty()) entry["more_labels"] = one.more_labels;
+    if (!one.analyzer.empty()) entry["analyzer"] = one.analyzer;
+    if (one.dimensions != 0) entry["dimensions"] = one.dimensions;
+    if (one.euclidean) entry["similarity"] = "euclidean";
+    if (one.types != 0) entry["types"] = graph::TypeNames(one.types);
   }
   return list;
 }

@@ -21,7 +21,7 @@ from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # no
                                          expect_equal, retry)
 
 _OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5}
-_NEW_CLUSTER_VERSION = 7
+_NEW_CLUSTER_VERSION = 8
 _FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
 
 

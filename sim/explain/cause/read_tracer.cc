@@ -75,7 +75,9 @@ std::optional<Mistake> CheckSearch(const Content& content, const v1::SearchNodes
       return Mistake{entry.key(), right, "the answer has the node twice"};
     }
   }
-  if (!asked.from().empty() || !answer.resume().empty()) return std::nullopt;
+  const bool lists_all_nodes = !asked.filter().relationships() && asked.substring().empty() &&
+                               !asked.has_terms() && !asked.has_vectors();
+  if (!lists_all_nodes || !asked.from().empty() || !answer.resume().empty()) return std::nullopt;
   for (const auto& [key, version] : content) {
     const std::optional<graph::Node> node = NodeOf(key, *version);
     if (!node || returned.contains(key) || !shard::Matches(asked.filter(), *node)) continue;

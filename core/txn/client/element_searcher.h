@@ -1,5 +1,6 @@
-// NodeSearcher: a transaction's searches for nodes. It asks all shards at once, lays the
-// transaction's own writes over their pages, and remembers the filters for validation (rule X3).
+// ElementSearcher: a transaction's searches for nodes and relationships. It asks all shards at
+// once, lays the transaction's own writes over their pages, and remembers the filters for
+// validation (rule X3).
 //
 // Errors are those of GraphTransaction. Deterministic thread only; one call at a time.
 #pragma once
@@ -14,18 +15,19 @@
 
 #include "absl/container/btree_set.h"
 #include "core/txn/client/graph_transaction.h"
-#include "core/txn/client/own_nodes.h"
+#include "core/txn/client/own_elements.h"
+#include "core/txn/client/search_pages.h"
 #include "core/txn/client/shard_client.h"
 
 namespace graphdb::txn {
 
-v1::NodeFilter FilterOf(const NodeSearch& search);
+v1::NodeFilter FilterOf(const ElementSearch& search);
 
-class NodeSearcher {
+class ElementSearcher {
  public:
-  // What the transaction's buffer has for a node: nothing, a deletion (null) or a record.
-  using Buffer = std::function<std::optional<const std::string*>(ElementId)>;
-  // Receives the key and record of each node that a shard has returned.
+  // What the transaction's buffer has for a key: nothing, a deletion (null) or a record.
+  using Buffer = std::function<std::optional<const std::string*>(const std::string&)>;
+  // Receives the key and record of each element that a shard has returned.
   using Seen = std::function<void(const std::string&, const std::string&)>;
 
   struct Options {
@@ -38,46 +40,43 @@ class NodeSearcher {
     Seen seen;
   };
 
-  NodeSearcher(ShardClient& client, Options options)
+  ElementSearcher(ShardClient& client, Options options)
       : client_(client), options_(std::move(options)) {}
 
-  OwnNodes& own() { return own_; }
+  OwnElements& own() { return own_; }
 
-  AsyncOr<NodePage> Find(NodeSearch search, std::optional<std::string> cursor);
+  AsyncOr<ElementPage> Find(ElementSearch search, std::optional<std::string> cursor);
   // Appends the nodes that the transaction has written and that match. It asks no shard.
-  AsyncOr<bool> FindOwn(const NodeSearch& search, std::vector<graph::Node>* nodes);
-  AsyncOr<ReducedPage> Reduce(NodeSearch search, std::string program,
+  AsyncOr<bool> FindOwn(const ElementSearch& search, ElementPage* page);
+  AsyncOr<ReducedPage> Reduce(ElementSearch search, std::string program,
                               std::optional<std::string> cursor);
   AsyncOr<std::optional<uint64_t>> Count(CountSpec spec);
 
+  // Notes a search for validation. The calls above do so themselves.
+  void Remember(const ElementSearch& search);
   // What has been searched. Very many ranges are widened, but values never are.
   std::vector<v1::NodeFilter> Filters() const;
   bool has_filters() const { return !searched_.empty(); }
   size_t hash_bytes() const { return hashes_ * sizeof(uint64_t); }
 
  private:
-  using Cursors = std::map<ShardId, std::string>;  // of the shards that have more
-  using Results = std::map<ShardId, v1::SearchResult>;
   struct Searched {
     std::vector<graph::IndexRange> ranges;
     size_t normalized = 0;  // the size of `ranges` when they were last joined
     absl::btree_set<uint64_t> hashes;
   };
 
-  void Remember(const NodeSearch& search);
   AsyncOr<bool> IndexOwn(const v1::NodeFilter& filter);
-  v1::SearchNodes Begin(const NodeSearch& search, bool first_page);
-  Cursors Everywhere(const std::string& from) const;
-  AsyncOr<Results> Ask(const v1::SearchNodes& request, Cursors cursors);
-  absl::Status AddStored(const Results& results, std::vector<graph::Node>* nodes);
-  absl::Status AddOwn(const v1::NodeFilter& filter, OwnNodes::Wanted wanted,
-                      std::vector<graph::Node>* nodes);
-  AsyncOr<NodePage> FindInOrder(v1::SearchNodes request, std::string from);
+  v1::ReadRequest Begin(const ElementSearch& search, bool first_page);
+  absl::StatusOr<PartCursors> CursorsOf(const std::optional<std::string>& cursor) const;
+  absl::Status AddStored(const PartResults& results, ElementPage* page);
+  absl::Status AddOwn(const v1::NodeFilter& filter, OwnElements::Wanted wanted, ElementPage* page);
+  AsyncOr<ElementPage> FindInOrder(v1::ReadRequest read, std::string from);
 
   ShardClient& client_;
   const Options options_;
-  OwnNodes own_;
-  std::map<std::pair<std::string, std::vector<std::string>>, Searched> searched_;
+  OwnElements own_;
+  std::map<SearchSubject, Searched> searched_;
   size_t hashes_ = 0;  // in searched_
 };
 

@@ -1,0 +1,116 @@
+// db.index.fulltext: full-text search.
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/error.h"
+#include "core/cypher/library/index_calls.h"
+#include "core/cypher/library/procedure_tables.h"
+#include "core/cypher/library/values.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+constexpr size_t kMemoryPerPostingByte = 4;  // with the lists that ranking builds
+constexpr size_t kPostingBytesPerRow = 64;   // of work
+
+// An error of the query's text must not look like one of the transaction.
+absl::Status SearchError(const ProcedureCall& call, const absl::Status& status) {
+  std::string message = absl::StrCat(call.name(), ": ", status.message());
+  if (absl::IsResourceExhausted(status)) return LimitError("fulltext", std::move(message));
+  if (!absl::IsInvalidArgument(status)) return status;
+  return RuntimeError("ProcedureError", "ProcedureCallFailed", std::move(message));
+}
+
+txn::AsyncOr<std::vector<text::Postings>> ReadPostings(ProcedureCall& call,
+                                                       txn::TermSearch search) {
+  std::vector<text::Postings> parts;
+  size_t bytes = 0;
+  std::optional<std::string> cursor;
+  for (bool open = !search.patterns.empty(); open; open = cursor.has_value()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::PostingsPage page,
+                                co_await call.transaction().FindPostings(search, cursor));
+    for (text::Postings& part : page.parts) {
+      bytes += part.packed.size();
+      GRAPHDB_CO_RETURN_IF_ERROR(call.Hold(part.packed.size() * kMemoryPerPostingByte));
+      parts.push_back(std::move(part));
+    }
+    cursor = std::move(page.next);
+  }
+  // Much work leaves the event loop here, before it is done.
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      co_await call.Work(bytes * search.patterns.size() / kPostingBytesPerRow));
+  co_return parts;
+}
+
+template <bool kOfRelationships>
+Task<absl::Status> QueryText(ProcedureCall& call) {
+  Config config(call.name(), call[2]);
+  const int64_t skip = config.Integer("skip", 0);
+  const int64_t limit = config.Integer("limit", INT64_MAX);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      graph::IndexDefinition index,
+      co_await IndexOfCall(call, graph::IndexKind::kFullText, kOfRelationships));
+  graph::IndexDefinition of_query = index;
+  of_query.analyzer = config.String("analyzer", index.analyzer);
+  GRAPHDB_CO_RETURN_IF_ERROR(config.status());
+  if (skip < 0 || limit < 0)
+    co_return InvalidArgument(call.name(), "skip and limit cannot be negative");
+  if (!text::IsAnalyzer(of_query.analyzer)) {
+    co_return InvalidArgument(call.name(), "there is no analyzer '" + of_query.analyzer + "'");
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await call.Work(call[1].string().size()));
+  const absl::StatusOr<text::Query> query = text::ParseQuery(call[1].string(), of_query);
+  if (!query.ok()) co_return SearchError(call, query.status());
+  txn::TermSearch search{std::move(index), query->patterns};
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto parts, co_await ReadPostings(call, std::move(search)));
+  const absl::StatusOr<std::vector<text::Hit>> hits = text::Rank(*query, parts);
+  if (!hits.ok()) co_return SearchError(call, hits.status());
+  const size_t first = std::min(hits->size(), static_cast<size_t>(skip));
+  co_return co_await YieldHits(
+      call, kOfRelationships,
+      absl::MakeConstSpan(*hits).subspan(first, static_cast<size_t>(limit)));
+}
+
+Task<absl::Status> ListAnalyzers(ProcedureCall& call) {
+  for (const text::AnalyzerInfo& one : text::Analyzers()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        call.Yield({Text(one.name), Text(one.description), Texts(one.stop_words)}));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> AwaitRefresh(ProcedureCall&) { co_return absl::OkStatus(); }
+
+constexpr BuiltinProcedure kFullTextProcedures[] = {
+    {"db.index.fulltext.awaitEventuallyConsistentIndexRefresh()", ProcedureMode::kRead,
+     "Returns at once, because a search always sees every committed write.", AwaitRefresh,
+     kRepeatable},
+    {"db.index.fulltext.listAvailableAnalyzers() :: (analyzer :: STRING, description :: STRING, "
+     "stopwords :: LIST<STRING>)",
+     ProcedureMode::kRead, "Lists the analyzers of full-text indexes.", ListAnalyzers, kRepeatable},
+    {"db.index.fulltext.queryNodes(indexName :: STRING, queryString :: STRING, options = {} :: "
+     "MAP) "
+     ":: (node :: NODE, score :: FLOAT)",
+     ProcedureMode::kRead,
+     "Searches a full-text index, and gives the best match first. The options are skip, limit and "
+     "analyzer.",
+     QueryText<false>},
+    {"db.index.fulltext.queryRelationships(indexName :: STRING, queryString :: STRING, options = "
+     "{} "
+     ":: MAP) :: (relationship :: RELATIONSHIP, score :: FLOAT)",
+     ProcedureMode::kRead, "As db.index.fulltext.queryNodes, for an index on relationships.",
+     QueryText<true>},
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const BuiltinProcedure> FullTextProcedures() { return library::kFullTextProcedures; }
+
+}  // namespace graphdb::cypher

@@ -1,0 +1,57 @@
+// Analyzer: turns a text into the terms under which a full-text index stores it. Word boundaries
+// and case come from ICU, and stems from Snowball. Nothing depends on a locale.
+//
+// One thread at a time.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+
+namespace graphdb::text {
+
+// Names the terms that the analyzers give. Replicas must derive the same ones, so any change to
+// them, also by another version of a library, needs a new number here and a new cluster version.
+inline constexpr uint32_t kAnalyzerVersion = 1;
+
+inline constexpr char kDefaultAnalyzer[] = "standard-no-stop-words";
+// fulltext.term_bytes_max. A longer term is replaced by its beginning and a hash.
+inline constexpr size_t kTermBytesMax = 255;
+
+struct AnalyzerInfo {
+  absl::string_view name;
+  absl::string_view description;
+  std::vector<absl::string_view> stop_words;
+};
+
+std::vector<AnalyzerInfo> Analyzers();
+bool IsAnalyzer(absl::string_view name);
+
+class Analyzer {
+ public:
+  // A term is valid UTF-8 without a zero byte. A stop word leaves a gap in the positions.
+  using Take = absl::FunctionRef<void(const std::string& term, uint32_t position)>;
+
+  // Requires IsAnalyzer(name).
+  explicit Analyzer(absl::string_view name);
+  ~Analyzer();
+  Analyzer(const Analyzer&) = delete;
+  Analyzer& operator=(const Analyzer&) = delete;
+
+  // Returns the number of positions that the text takes.
+  uint32_t Analyze(absl::string_view text, Take take);
+  // Changes case and accents as Analyze does, but neither divides nor stems the text.
+  std::string Normalize(absl::string_view text) const;
+
+ private:
+  class Tools;
+
+  std::unique_ptr<Tools> tools_;
+};
+
+}  // namespace graphdb::text

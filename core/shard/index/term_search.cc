@@ -1,0 +1,140 @@
+#include "core/shard/index/term_search.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/graph/text/postings.h"
+#include "core/shard/applier.h"
+#include "core/shard/index/counts.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/node_filter.h"
+
+namespace graphdb::shard {
+namespace {
+
+constexpr size_t kTermVisitsPerElement = 4;  // of SearchLimits::elements_max
+
+class PostingsPage {
+ public:
+  PostingsPage(const SearchContext& context, text::TermSelector selector, absl::string_view from)
+      : context_(context), selector_(std::move(selector)), from_(from) {}
+
+  // These two return the position at which the next page begins.
+  absl::StatusOr<std::string> ReadIndex(const v1::ShardIndex& index) {
+    GRAPHDB_COVER("shard.postings_read");
+    EntryWalker walker(context_, PropertyPrefix(context_.shard, index.number()));
+    VersionReader versions(context_.reader, TagOfElements(index.relationships()));
+    std::string at(from_);
+    for (const graph::IndexRange& range : selector_.ranges()) {
+      while (at < range.end) {
+        GRAPHDB_ASSIGN_OR_RETURN(at, walker.Seek(std::max(at, range.begin)));
+        if (at.empty() || IsFull()) return at;
+        if (at >= range.end) break;
+        const std::string term = at.substr(0, at.find('\0', 1) + 1);
+        if (term.empty()) return absl::DataLossError("an entry of a full-text index is malformed");
+        if (selector_.Wants(term)) {
+          GRAPHDB_ASSIGN_OR_RETURN(at, ReadTerm(index, term, at, walker, versions));
+          if (!at.empty()) return at;
+        }
+        visits_ += 1 + selector_.tests();
+        at = storage::PrefixRange(term).end;
+      }
+    }
+    return std::string();
+  }
+
+  absl::StatusOr<std::string> AnalyzeElements(const v1::ShardIndex& index) {
+    GRAPHDB_COVER("shard.postings_derived");
+    ElementScan scan(context_, index.relationships(),
+                     index.more_labels().empty() ? index.label() : "");
+    text::Analyzer analyzer(index.analyzer());
+    const std::vector<std::string> fields = NamesOf(index.properties());
+    const auto take = [&](const VisibleEntry& entry) -> absl::Status {
+      const std::string key = scan.KeyOf(entry);
+      GRAPHDB_ASSIGN_OR_RETURN(const auto record, scan.RecordOf(entry, key));
+      if (!record.has_value()) return absl::OkStatus();
+      GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key, *record));
+      if (!applies) return absl::OkStatus();
+      GRAPHDB_ASSIGN_OR_RETURN(const graph::Node element, DecodeElement(key, *record));
+      const text::Document document = text::DocumentOf(analyzer, fields, element.properties);
+      visits_ += document.occurrences.size() * (1 + selector_.tests()) / kTermVisitsPerElement;
+      postings.Add(element.id.value(), document, selector_);
+      return absl::OkStatus();
+    };
+    const auto may_visit = [this] { return MayVisit(); };
+    return scan.Walk(PositionsOf(SlotsOf(context_.state).ranges()), from_, may_visit, take);
+  }
+
+  text::Postings postings;
+
+ private:
+  bool IsFull() const {
+    return visits_ >= context_.limits.elements_max * kTermVisitsPerElement ||
+           postings.packed.size() >= context_.limits.bytes_max;
+  }
+  bool MayVisit() { return !IsFull() && ++visits_ > 0; }
+
+  absl::StatusOr<std::string> ReadTerm(const v1::ShardIndex& index, const std::string& term,
+                                       const std::string& from, EntryWalker& walker,
+                                       VersionReader& versions) {
+    const auto take = [&](const VisibleEntry& entry) -> absl::Status {
+      const std::string key = KeyAt(index.relationships(), entry.position.substr(term.size()));
+      GRAPHDB_ASSIGN_OR_RETURN(const auto record, RecordOfEntry(context_, versions, entry, key));
+      if (record.has_value() || GRAPHDB_MUTANT("rule-X9.live-postings")) {
+        postings.Add({term, IdAt(entry.position).value(), entry.value});
+      }
+      return absl::OkStatus();
+    };
+    const auto may_visit = [this] { return MayVisit(); };
+    return walker.Walk(from, storage::PrefixRange(term).end, may_visit, take);
+  }
+
+  const SearchContext& context_;
+  const text::TermSelector selector_;
+  const absl::string_view from_;
+  size_t visits_ = 0;
+};
+
+absl::StatusOr<text::TermSelector> SelectorOf(const v1::TermSearch& search) {
+  std::vector<text::TermPattern> patterns;
+  for (const v1::TermSearch::Pattern& one : search.patterns()) {
+    patterns.push_back(
+        {one.fields(), one.begin(), one.end(), one.regex(), one.similar_to(), one.edits()});
+  }
+  return text::TermSelector::Of(patterns);
+}
+
+}  // namespace
+
+absl::StatusOr<v1::SearchResult> SearchTerms(const SearchContext& context,
+                                             const v1::SearchNodes& search) {
+  const v1::ShardIndex wanted = StoredIndexesOf(search.terms().index()).front();
+  const v1::ShardIndex* const index = FindBuilt(context.state.indexes(), wanted);
+  GRAPHDB_ASSIGN_OR_RETURN(text::TermSelector selector, SelectorOf(search.terms()));
+  PostingsPage page(context, std::move(selector), PositionOfCursor(search.from()));
+  char mode = search.from().empty() ? kByElement : search.from()[0];
+  if (search.from().empty() && index != nullptr) {
+    GRAPHDB_ASSIGN_OR_RETURN(
+        page.postings.totals,
+        TextTotalsAt(context.reader, context.shard, context.state.indexes(), *index, context.ts));
+    if (!page.postings.totals.empty()) mode = kByIndex;
+  }
+  v1::SearchResult result;
+  result.set_index_missing(mode == kByIndex && index == nullptr);
+  if (result.index_missing()) return result;
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string resume, mode == kByIndex
+                                                         ? page.ReadIndex(*index)
+                                                         : page.AnalyzeElements(wanted));
+  result.set_resume(CursorAt(mode, resume));
+  result.set_postings(std::move(page.postings.packed));
+  result.mutable_totals()->Add(page.postings.totals.begin(), page.postings.totals.end());
+  return result;
+}
+
+}  // namespace graphdb::shard

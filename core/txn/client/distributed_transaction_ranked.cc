@@ -1,0 +1,209 @@
+// Full-text and vector searches of DistributedTransaction (rules X9 and X10).
+//
+// Any element of the label can change a ranking, so the whole label is validated.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/graph/schema_proto.h"
+#include "core/shard/index/elements.h"
+#include "core/shard/index/version_reader.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/element_searcher.h"
+#include "core/txn/client/search_pages.h"
+
+namespace graphdb::txn {
+namespace {
+
+// A vector search has at least so many parts, each of which one worker scans.
+constexpr size_t kVectorPartsMin = 16;
+constexpr size_t kOwnKeysPerRound = 1'000;
+constexpr graph::Similarity kAboveEveryScore = 2;
+
+absl::StatusOr<bool> IsIndexedBy(const graph::IndexDefinition& index, const std::string& key,
+                                 const std::string& record) {
+  for (const std::string& label : index.labels()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool labeled, shard::ElementHasLabel(key, record, label));
+    if (labeled) return true;
+  }
+  return false;
+}
+
+absl::StatusOr<text::Document> DocumentIn(const graph::IndexDefinition& index,
+                                          text::Analyzer& analyzer, const std::string& key,
+                                          const std::string* record) {
+  if (record == nullptr) return text::Document();
+  GRAPHDB_ASSIGN_OR_RETURN(const bool indexed, IsIndexedBy(index, key, *record));
+  if (!indexed) return text::Document();
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::Node element, shard::DecodeElement(key, *record));
+  return text::DocumentOf(analyzer, index.properties, element.properties);
+}
+
+void SetTerms(const TermSearch& search, v1::TermSearch* out) {
+  *out->mutable_index() = graph::ToProto(search.index);
+  for (const text::TermPattern& pattern : search.patterns) {
+    v1::TermSearch::Pattern& added = *out->add_patterns();
+    added.set_fields(pattern.fields);
+    added.set_begin(pattern.begin);
+    added.set_end(pattern.end);
+    added.set_regex(pattern.regex);
+    added.set_similar_to(pattern.similar_to);
+    added.set_edits(pattern.edits);
+  }
+}
+
+// Each part is an equal share of the slots from the shard's first to its last.
+ShardId PlaceVectorPart(const shard::ShardMap& map, size_t parts_per_shard, uint16_t part,
+                        v1::SlotRange* slots) {
+  const shard::ShardEntry& entry = map.shards()[part / parts_per_shard];
+  const size_t first = entry.slots.front().first.value();
+  const size_t count = entry.slots.back().last.value() + 1 - first;
+  const size_t share = part % parts_per_shard;
+  slots->set_first(static_cast<uint32_t>(first + count * share / parts_per_shard));
+  slots->set_last(static_cast<uint32_t>(first + count * (share + 1) / parts_per_shard - 1));
+  return entry.shard;
+}
+
+}  // namespace
+
+AsyncOr<std::optional<graph::IndexDefinition>> DistributedTransaction::FindIndex(std::string name) {
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await LoadSchema()).status());
+  for (const v1::SchemaIndex& index : schema_->indexes()) {
+    if (index.definition().name() == name) co_return graph::FromProto(index.definition());
+  }
+  co_return std::nullopt;
+}
+
+v1::ReadRequest DistributedTransaction::BeginRanked(const graph::IndexDefinition& index) {
+  ElementSearch whole;
+  whole.relationships = index.relationships;
+  for (const std::string& label : index.labels()) {
+    whole.label = label;
+    if (!read_only_ && !GRAPHDB_MUTANT("rule-X9.validates-label")) Searcher().Remember(whole);
+  }
+  whole.label = index.label;
+  v1::ReadRequest read;
+  read.set_read_ts(identity_.start_ts());
+  read.set_copied(copied_);
+  *read.mutable_search()->mutable_filter() = FilterOf(whole);
+  return read;
+}
+
+AsyncOr<std::vector<std::string>> DistributedTransaction::WrittenElements(bool relationships) {
+  std::vector<std::string> keys;
+  const storage::KeyRange all = shard::AllKeysOf(shard::TagOfElements(relationships));
+  for (auto it = writes_.lower_bound(all.begin); it != writes_.end() && it->first < all.end; ++it) {
+    if (storage::IsElementKey(it->first)) keys.push_back(it->first);
+    if (StepIsOver()) co_await Yield();
+  }
+  co_return keys;
+}
+
+// The shards have counted the written elements as the snapshot has them, which is taken back.
+AsyncOr<text::Postings> DistributedTransaction::OwnPostings(const TermSearch& search,
+                                                            const std::vector<std::string>& keys) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto selector, text::TermSelector::Of(search.patterns));
+  text::Analyzer analyzer(search.index.analyzer);
+  text::Postings postings;
+  for (size_t first = 0; first < keys.size(); first += kOwnKeysPerRound) {
+    const size_t end = std::min(keys.size(), first + kOwnKeysPerRound);
+    std::vector<std::string> stored;
+    std::copy_if(keys.data() + first, keys.data() + end, std::back_inserter(stored),
+                 [this](const std::string& key) { return !writes_.at(key).create; });
+    KeyValues before;
+    while (!stored.empty())
+      GRAPHDB_CO_RETURN_IF_ERROR((co_await FetchRound(&stored, &before)).status());
+    for (size_t i = first; i < end; ++i) {
+      const std::optional<std::string>& now = writes_.at(keys[i]).value;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(
+          text::Document document,
+          DocumentIn(search.index, analyzer, keys[i], now.has_value() ? &*now : nullptr));
+      postings.Add(shard::IdAt(keys[i]).value(), document, selector);
+      GRAPHDB_CO_ASSIGN_OR_RETURN(
+          document, DocumentIn(search.index, analyzer, keys[i], before.Find(keys[i])));
+      text::AddTotals(document.totals, -1, &postings.totals);
+      work_ += document.occurrences.size();
+      if (StepIsOver()) co_await Yield();
+    }
+    if (end < keys.size()) co_await Yield();
+  }
+  co_return postings;
+}
+
+AsyncOr<PostingsPage> DistributedTransaction::FindPostings(TermSearch search,
+                                                           std::optional<std::string> cursor) {
+  v1::ReadRequest read = BeginRanked(search.index);
+  SetTerms(search, read.mutable_search()->mutable_terms());
+  ShardClient& client = manager_.client();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors,
+                              ParseCursor(cursor, client.map().shards().size()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartResults results, co_await AskParts(client, read, cursors));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> own,
+                              co_await WrittenElements(search.index.relationships));
+  if (GRAPHDB_MUTANT("rule-X9.own-writes")) own.clear();
+  PostingsPage page;
+  page.next = NextCursor(results);
+  for (auto& [part, result] : results) {
+    page.parts.push_back(
+        {std::move(*result.mutable_postings()), {result.totals().begin(), result.totals().end()}});
+  }
+  if (own.empty()) co_return page;
+  LookupMap<uint64_t, bool> replaced;
+  for (const std::string& key : own) replaced.Insert(shard::IdAt(key).value(), true);
+  for (text::Postings& part : page.parts) {
+    const text::Postings stored{std::exchange(part.packed, {}), {}};
+    GRAPHDB_CO_RETURN_IF_ERROR(stored.ForEach([&](const text::Posting& posting) {
+      if (!replaced.Contains(posting.id)) part.Add(posting);
+    }));
+    co_await Yield();
+  }
+  if (cursor.has_value()) co_return page;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(text::Postings postings, co_await OwnPostings(search, own));
+  page.parts.push_back(std::move(postings));
+  co_return page;
+}
+
+AsyncOr<CandidatePage> DistributedTransaction::FindCandidates(VectorSearch search,
+                                                              std::optional<std::string> cursor) {
+  v1::ReadRequest read = BeginRanked(search.index);
+  v1::VectorSearch& vectors = *read.mutable_search()->mutable_vectors();
+  vectors.set_property(search.index.properties[0]);
+  vectors.mutable_query()->Add(search.query.begin(), search.query.end());
+  vectors.set_euclidean(search.index.euclidean);
+  vectors.set_candidates(search.candidates);
+  ShardClient& client = manager_.client();
+  const size_t shards = client.map().shards().size();
+  const size_t per_shard = (kVectorPartsMin + shards - 1) / shards;
+  const PlacePart place = [&client, per_shard](uint16_t part, v1::SearchNodes* request) {
+    return PlaceVectorPart(client.map(), per_shard, part,
+                           request->mutable_vectors()->mutable_slots());
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors, ParseCursor(cursor, shards * per_shard));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results,
+                              co_await AskParts(client, read, cursors, place));
+  CandidatePage page;
+  page.next = NextCursor(results);
+  for (const auto& [part, result] : results) {
+    if (result.bounds_size() != result.candidates_size()) {
+      co_return absl::InternalError("a shard sent candidates without their bounds");
+    }
+    for (int i = 0; i < result.candidates_size(); ++i) {
+      page.candidates.push_back({result.candidates(i), result.bounds(i)});
+    }
+    page.others_bound = std::max(page.others_bound, result.others_bound());
+  }
+  if (cursor.has_value() || GRAPHDB_MUTANT("rule-X10.own-writes")) co_return page;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> own,
+                              co_await WrittenElements(search.index.relationships));
+  for (const std::string& key : own) {
+    const std::optional<std::string>& record = writes_.at(key).value;
+    if (!record.has_value()) continue;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool indexed, IsIndexedBy(search.index, key, *record));
+    if (indexed) page.candidates.push_back({shard::IdAt(key).value(), kAboveEveryScore});
+    if (StepIsOver()) co_await Yield();
+  }
+  co_return page;
+}
+
+}  // namespace graphdb::txn

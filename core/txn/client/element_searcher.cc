@@ -1,0 +1,265 @@
+#include "core/txn/client/element_searcher.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
+#include "core/base/coding.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/index/search.h"
+#include "core/shard/node_filter.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/read_status.h"
+
+namespace graphdb::txn {
+namespace {
+
+// Of one filter in a commit. Beyond it, neighboring ranges are joined.
+constexpr size_t kFilterBytesMax = 256u << 10;
+constexpr size_t kTinyFilterBytes = 32;
+// A small page would cost a round trip for each few nodes that the caller rejects.
+constexpr size_t kPageNodesMin = 16;
+constexpr size_t kOwnNodesPerStep = 2'000;
+
+// Whether an element is in the page of a shard from the cursor `from` up to the cursor `to`.
+bool IsInPage(absl::string_view entry, absl::string_view key, absl::string_view from,
+              absl::string_view to) {
+  if (from.empty() && to.empty()) return true;
+  if ((from.empty() ? to : from)[0] == shard::kByElement) entry = shard::PositionOfKey(key);
+  return (from.empty() || entry >= from.substr(1)) && (to.empty() || entry < to.substr(1));
+}
+
+// Keys that share the prefix of a long value are not stored in the order of their values.
+void SortByValues(const std::vector<std::string>& properties, std::vector<graph::Node>* nodes) {
+  std::vector<std::pair<std::string, size_t>> order;
+  for (size_t i = 0; i < nodes->size(); ++i) {
+    std::string key = graph::ExactKeyOf((*nodes)[i].properties, properties).value_or("");
+    PutBig64(&key, (*nodes)[i].id.value());
+    order.emplace_back(std::move(key), i);
+  }
+  std::sort(order.begin(), order.end());
+  std::vector<graph::Node> sorted;
+  sorted.reserve(order.size());
+  for (const auto& [key, i] : order) sorted.push_back(std::move((*nodes)[i]));
+  *nodes = std::move(sorted);
+}
+
+size_t BytesOf(const std::vector<graph::IndexRange>& ranges) {
+  size_t bytes = 0;
+  for (const graph::IndexRange& range : ranges) bytes += range.begin.size() + range.end.size();
+  return bytes;
+}
+
+std::vector<graph::IndexRange> Coarsen(std::vector<graph::IndexRange> ranges, size_t bytes_max) {
+  ranges = graph::Normalize(std::move(ranges));
+  while (ranges.size() > 1 && BytesOf(ranges) > bytes_max) {
+    std::vector<graph::IndexRange> joined;
+    for (size_t i = 0; i < ranges.size(); i += 2) {
+      joined.push_back({ranges[i].begin, ranges[std::min(i + 1, ranges.size() - 1)].end});
+    }
+    ranges = std::move(joined);
+  }
+  return ranges;
+}
+
+}  // namespace
+
+v1::NodeFilter FilterOf(const ElementSearch& search) {
+  v1::NodeFilter filter;
+  filter.set_label(search.label);
+  filter.set_relationships(search.relationships);
+  for (const std::string& name : search.properties) filter.add_properties(name);
+  if (search.properties.empty()) return filter;
+  for (graph::IndexRange& range : graph::Normalize(search.ranges)) {
+    v1::KeyRange* const added = filter.add_ranges();
+    added->set_begin(std::move(range.begin));
+    added->set_end(std::move(range.end));
+  }
+  return filter;
+}
+
+void ElementSearcher::Remember(const ElementSearch& search) {
+  Searched& searched = searched_[{search.relationships, search.label, search.properties}];
+  if (search.values != nullptr && options_.hashes_max > 0) {
+    for (const graph::ExactValue& value : *search.values) {
+      hashes_ += searched.hashes.insert(shard::HashOfIndexKey(value.range.begin)).second ? 1 : 0;
+    }
+    return;
+  }
+  searched.ranges.insert(searched.ranges.end(), search.ranges.begin(), search.ranges.end());
+  if (searched.ranges.size() > 2 * searched.normalized + kFilterBytesMax / 16) {
+    searched.ranges = Coarsen(std::move(searched.ranges), kFilterBytesMax);
+    searched.normalized = searched.ranges.size();
+  }
+}
+
+v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_page) {
+  if (first_page && options_.remembers) Remember(search);
+  v1::ReadRequest read = options_.read;
+  v1::SearchNodes& request = *read.mutable_search();
+  *request.mutable_filter() = FilterOf(search);
+  request.set_ordered(search.ordered);
+  request.set_substring(search.substring);
+  request.set_limit(static_cast<uint32_t>(
+      std::min<size_t>(std::max(search.enough, kPageNodesMin), options_.page_nodes_max)));
+  return read;
+}
+
+std::vector<v1::NodeFilter> ElementSearcher::Filters() const {
+  std::vector<v1::NodeFilter> filters;
+  for (const auto& [what, searched] : searched_) {
+    ElementSearch all;
+    std::tie(all.relationships, all.label, all.properties) = what;
+    const size_t bytes_max = GRAPHDB_BUGGIFY("txn.coarse_filters")
+                                 ? kTinyFilterBytes
+                                 : kFilterBytesMax / searched_.size();
+    const v1::NodeFilter bare = FilterOf(all);
+    all.ranges = Coarsen(searched.ranges, bytes_max);
+    if (searched.hashes.empty() || !all.ranges.empty()) filters.push_back(FilterOf(all));
+    size_t taken = 0;
+    for (const uint64_t hash : searched.hashes) {
+      if (taken++ % options_.hashes_max == 0) filters.push_back(bare);
+      filters.back().add_hashes(hash);
+    }
+  }
+  return filters;
+}
+
+absl::StatusOr<PartCursors> ElementSearcher::CursorsOf(
+    const std::optional<std::string>& cursor) const {
+  return ParseCursor(cursor, client_.map().shards().size());
+}
+
+absl::Status ElementSearcher::AddStored(const PartResults& results, ElementPage* page) {
+  for (const auto& [shard, result] : results) {
+    for (const v1::ReadEntry& entry : result.nodes()) {
+      const std::string& key = entry.key();
+      GRAPHDB_RETURN_IF_ERROR(storage::LogicalKeyLength(key).status());
+      if (own_.any(shard::IsEdgeKey(key)) && options_.buffer(key).has_value()) continue;
+      options_.seen(key, entry.value());
+      GRAPHDB_ASSIGN_OR_RETURN(graph::Node element, shard::DecodeElement(key, entry.value()));
+      GRAPHDB_RETURN_IF_ERROR(AddToPage(key, std::move(element), page));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ElementSearcher::AddOwn(const v1::NodeFilter& filter, OwnElements::Wanted wanted,
+                                     ElementPage* page) {
+  if (GRAPHDB_MUTANT("rule-X3.own-writes")) return absl::OkStatus();
+  const auto lookup = [this](const std::string& key) {
+    return options_.buffer(key).value_or(nullptr);
+  };
+  return own_.Find(filter, lookup, wanted, page);
+}
+
+AsyncOr<bool> ElementSearcher::IndexOwn(const v1::NodeFilter& filter) {
+  const auto lookup = [this](const std::string& key) {
+    return options_.buffer(key).value_or(nullptr);
+  };
+  for (bool indexed = false; !indexed;) {
+    const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(indexed, own_.CatchUp(filter, lookup, nodes_max));
+    if (!indexed) co_await client_.Sleep(Duration());
+  }
+  co_return true;
+}
+
+AsyncOr<bool> ElementSearcher::FindOwn(const ElementSearch& search, ElementPage* page) {
+  const v1::NodeFilter filter = FilterOf(search);
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
+  const auto any = [](absl::string_view, absl::string_view) { return true; };
+  GRAPHDB_CO_RETURN_IF_ERROR(AddOwn(filter, any, page));
+  co_return true;
+}
+
+AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
+                                           std::optional<std::string> cursor) {
+  v1::ReadRequest read = Begin(search, !cursor.has_value());
+  const v1::NodeFilter& filter = read.search().filter();
+  ElementPage page;
+  if (!search.properties.empty() && filter.ranges().empty()) co_return page;
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
+  if (search.ordered) {
+    std::string from = cursor.value_or(std::string(1, shard::kByIndex));
+    co_return co_await FindInOrder(std::move(read), std::move(from));
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartCursors cursors, CursorsOf(cursor));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results, co_await AskParts(client_, read, cursors));
+  const auto in_page = [&](absl::string_view entry, absl::string_view key) {
+    const uint16_t shard = client_.map().ShardOf(storage::SlotOfKey(key)).value();
+    const auto from = cursors.find(shard);
+    return from != cursors.end() && IsInPage(entry, key, from->second, results.at(shard).resume());
+  };
+  GRAPHDB_CO_RETURN_IF_ERROR(AddStored(results, &page));
+  GRAPHDB_CO_RETURN_IF_ERROR(AddOwn(filter, in_page, &page));
+  page.next = NextCursor(results);
+  co_return page;
+}
+
+// The page ends where the first shard's page ends; what the others sent beyond that is read again.
+AsyncOr<ElementPage> ElementSearcher::FindInOrder(v1::ReadRequest read, std::string from) {
+  const std::vector<std::string> properties = shard::NamesOf(read.search().filter().properties());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors, CursorsOf(std::nullopt));
+  for (auto& [shard, cursor] : cursors) cursor = from;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results, co_await AskParts(client_, read, cursors));
+  std::string to;
+  for (const auto& [shard, result] : results) {
+    if (!result.resume().empty() && (to.empty() || result.resume() < to)) to = result.resume();
+  }
+  const auto in_page = [&](absl::string_view entry, absl::string_view key) {
+    return IsInPage(entry, key, from, to);
+  };
+  ElementPage page;
+  GRAPHDB_CO_RETURN_IF_ERROR(AddStored(results, &page));
+  GRAPHDB_CO_RETURN_IF_ERROR(AddOwn(read.search().filter(), in_page, &page));
+  std::erase_if(page.nodes, [&](const graph::Node& node) {
+    const std::string key = storage::NodeKey(node.id);
+    return !in_page(EntryOf(key, node, "", properties), key);
+  });
+  SortByValues(properties, &page.nodes);
+  if (!to.empty()) page.next = std::move(to);
+  co_return page;
+}
+
+AsyncOr<ReducedPage> ElementSearcher::Reduce(ElementSearch search, std::string program,
+                                             std::optional<std::string> cursor) {
+  v1::ReadRequest read = Begin(search, !cursor.has_value());
+  v1::SearchNodes& request = *read.mutable_search();
+  request.set_program(std::move(program));
+  request.set_expands(search.expands);
+  // Only the output is sent, so a shard may read as much as it allows for one page.
+  if (search.enough == SIZE_MAX && !search.expands) request.set_limit(0);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartCursors cursors, CursorsOf(cursor));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartResults results, co_await AskParts(client_, read, cursors));
+  ReducedPage page;
+  for (auto& [shard, result] : results) {
+    if (!result.output().empty()) page.outputs.push_back(std::move(*result.mutable_output()));
+  }
+  page.next = NextCursor(results);
+  co_return page;
+}
+
+AsyncOr<std::optional<uint64_t>> ElementSearcher::Count(CountSpec spec) {
+  v1::ShardRequest request;
+  *request.mutable_read() = options_.read;
+  v1::CountElements* const wanted = request.mutable_read()->add_counts();
+  wanted->set_relationships(spec.relationships);
+  wanted->set_name(spec.name);
+  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  for (const shard::ShardEntry& entry : client_.map().shards())
+    requests.emplace_back(entry.shard, request);
+  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
+      co_await SendAll(client_, std::move(requests));
+  uint64_t sum = 0;
+  for (const absl::StatusOr<v1::ShardResponse>& answer : answers) {
+    if (const absl::Status status = ReadStatus(answer); !status.ok()) co_return status;
+    if (answer->read().counts().empty()) co_return std::nullopt;
+    sum += answer->read().counts(0);
+  }
+  co_return sum;
+}
+
+}  // namespace graphdb::txn

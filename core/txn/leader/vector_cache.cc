@@ -1,0 +1,43 @@
+#include "core/txn/leader/vector_cache.h"
+
+#include <utility>
+
+namespace graphdb::txn {
+namespace {
+
+// A part keeps its place until so many searches of others have passed. Evicting the oldest one at
+// once would leave nothing useful in a cache that is too small for one index.
+constexpr uint64_t kIdleUsesMax = 256;
+constexpr size_t kVectorPartsMax = 4096;
+
+}  // namespace
+
+shard::VectorPartRef VectorCache::Lend(const std::string& name) {
+  if (entries_.size() >= kVectorPartsMax) Clear();
+  Entry& entry = entries_[name];
+  entry.used = ++uses_;
+  return entry.part;
+}
+
+void VectorCache::TakeBack(const std::string& name, const shard::VectorPartRef& lent,
+                           shard::VectorPartRef made) {
+  const auto own = entries_.find(name);
+  if (made == lent || own == entries_.end() || own->second.part != lent) return;
+  const size_t bytes = made->bytes();
+  size_t total = bytes;
+  for (const auto& [other, entry] : entries_) total += other == name ? 0 : entry.bytes;
+  for (auto it = entries_.begin(); it != entries_.end() && total > bytes_max_;) {
+    const bool is_idle = it != own && it->second.used + kIdleUsesMax < uses_;
+    if (is_idle) total -= it->second.bytes;
+    it = is_idle ? entries_.erase(it) : std::next(it);
+  }
+  if (total > bytes_max_) return;
+  own->second.part = std::move(made);
+  own->second.bytes = bytes;
+}
+
+void VectorCache::FollowSchema(uint64_t revision) {
+  if (std::exchange(schema_revision_, revision) != revision) Clear();
+}
+
+}  // namespace graphdb::txn

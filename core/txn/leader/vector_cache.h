@@ -1,0 +1,44 @@
+// VectorCache: the codes that the vector searches of one shard's leader keep in memory.
+//
+// Invariant: no result depends on it.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "core/shard/index/vector_search.h"
+
+namespace graphdb::txn {
+
+class VectorCache {
+ public:
+  explicit VectorCache(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // Null if it has none of that name.
+  shard::VectorPartRef Lend(const std::string& name);
+  // Keeps `made` if it fits, and if no other search has replaced `lent` meanwhile.
+  void TakeBack(const std::string& name, const shard::VectorPartRef& lent,
+                shard::VectorPartRef made);
+
+  void Clear() { entries_.clear(); }
+  // A change of the schema may have dropped an index, so it frees everything.
+  void FollowSchema(uint64_t revision);
+
+ private:
+  struct Entry {
+    shard::VectorPartRef part;
+    size_t bytes = 0;
+    uint64_t used = 0;  // as of uses_
+  };
+
+  const size_t bytes_max_;
+  std::map<std::string, Entry> entries_;
+  uint64_t uses_ = 0;
+  uint64_t schema_revision_ = 0;
+};
+
+}  // namespace graphdb::txn
