@@ -17,6 +17,7 @@ absl::Span<const FunctionSpec> SyntaxFunctions();
 absl::Span<const FunctionSpec> VectorFunctions();
 
 // library/apoc_*.cc
+absl::Span<const FunctionSpec> ApocAggFunctions();
 absl::Span<const FunctionSpec> ApocCollFunctions();
 absl::Span<const FunctionSpec> ApocMapFunctions();
 absl::Span<const FunctionSpec> ApocTextFunctions();

@@ -59,7 +59,8 @@ constexpr Part kParts[] = {Aggregates,
                            ApocConvertFunctions,
                            ApocDateFunctions,
                            ApocElementFunctions,
-                           ApocUtilFunctions};
+                           ApocUtilFunctions,
+                           ApocAggFunctions};
 
 absl::Status CheckResult(const Datum& result, const EvalContext& context) {
   if (result.is_string() && result.string().size() > context.limits->string_bytes_max) {

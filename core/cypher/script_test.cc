@@ -28,6 +28,7 @@
 #include "absl/strings/str_split.h"
 #include "core/cypher/testing/run_query.h"
 #include "core/cypher/testing/tck_value.h"
+#include "core/env/random.h"
 #include "gtest/gtest.h"
 
 namespace graphdb::cypher {
@@ -119,6 +120,8 @@ std::string Play(MemoryGraph& graph, const Block& block, uint32_t batch_rows = 0
     return "ok\n";
   }
   Settings settings = ReadSettings(block.settings);
+  Random random(1);
+  settings.options.execute.random = &random;
   if (batch_rows > 0) {
     settings.options.prepare.limits.batch_rows = batch_rows;
     settings.options.execute.limits.batch_rows = batch_rows;

@@ -1,6 +1,7 @@
 // apoc.coll: functions of lists. Where APOC leaves an order open, items keep that of their first
 // occurrence.
 #include <algorithm>
+#include <cmath>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -98,7 +99,15 @@ Result RunningTotal(EvalContext& context, const Datum* args, size_t) {
 }
 
 Result SumLongs(EvalContext& context, const Datum* args, size_t count) {
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum totals, RunningTotal(context, args, count));
+  DatumList whole = args[0].list();
+  for (Datum& number : whole) {
+    if (!number.is_float()) continue;
+    if (!(std::abs(number.number()) < 0x1p63))
+      return InvalidArgument("apoc.coll.sumLongs", "a number is beyond the range of integers");
+    number = Datum::Integer(static_cast<int64_t>(number.number()));
+  }
+  const Datum list = Datum::List(std::move(whole));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum totals, RunningTotal(context, &list, count));
   return totals.list().empty() ? Count(0) : totals.list().back();
 }
 
@@ -440,8 +449,8 @@ constexpr FunctionSpec kSpecs[] = {
          "The distinct items of the first list that are not in the second.", Subtract),
     Apoc("apoc.coll.sum(coll :: LIST<INTEGER | FLOAT | NULL>) :: FLOAT",
          "The sum of the numbers, or null if there are none.", Sum<false>),
-    Apoc("apoc.coll.sumLongs(coll :: LIST<INTEGER>) :: INTEGER", "The sum of the integers.",
-         SumLongs),
+    Apoc("apoc.coll.sumLongs(coll :: LIST<INTEGER | FLOAT>) :: INTEGER",
+         "The sum of the numbers, without their fractions.", SumLongs),
     Apoc("apoc.coll.toSet(coll :: LIST<ANY>) :: LIST<ANY>", "The distinct items.", ToSet),
     Apoc("apoc.coll.union(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
          "The distinct items of both lists.", Union),

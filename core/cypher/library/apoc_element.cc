@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
 #include "core/cypher/evaluate.h"
 #include "core/cypher/function_tables.h"
 #include "core/cypher/library/relationship_filter.h"
@@ -124,11 +125,26 @@ Result Follows(EvalContext&, const Datum* args, size_t) {
                             .Allows(args[0].relationship()->relationship, args[1].node()->node.id));
 }
 
-constexpr FunctionSpec Expanded(absl::string_view signature, absl::string_view description,
-                                absl::string_view expansion) {
-  FunctionSpec spec = Apoc(signature, description, nullptr);
-  spec.expansion = expansion;
-  return spec;
+Result SlicePath(EvalContext&, const Datum* args, size_t) {
+  const PathData& path = args[0].path();
+  const int64_t hops = std::ssize(path.relationships);
+  const int64_t first = std::clamp<int64_t>(args[1].integer(), 0, hops);
+  const int64_t end =
+      args[2].integer() < 0 ? hops : first + std::min(args[2].integer(), hops - first);
+  return Datum::Path({{path.nodes.begin() + first, path.nodes.begin() + end + 1},
+                      {path.relationships.begin() + first, path.relationships.begin() + end}});
+}
+
+Result CombinePaths(EvalContext&, const Datum* args, size_t) {
+  if (args[0].is_null() || args[1].is_null()) return args[args[0].is_null() ? 1 : 0];
+  PathData path = args[0].path();
+  const PathData& more = args[1].path();
+  if (path.nodes.back()->node.id != more.nodes.front()->node.id)
+    return InvalidArgument("apoc.path.combine", "the second path must start where the first ends");
+  path.nodes.insert(path.nodes.end(), more.nodes.begin() + 1, more.nodes.end());
+  path.relationships.insert(path.relationships.end(), more.relationships.begin(),
+                            more.relationships.end());
+  return Datum::Path(std::move(path));
 }
 
 // `result` is computed from `all`, the relationships of the first argument that match `pattern` and
@@ -159,6 +175,10 @@ constexpr FunctionSpec kSpecs[] = {
          Types),
     Apoc("apoc.node.id(node :: NODE) :: INTEGER", "The same as id().", Id),
     Apoc("apoc.node.labels(node :: NODE) :: LIST<STRING>", "The same as labels().", NodeLabels),
+    Apoc("apoc.path.combine(path1 :: PATH | NULL, path2 :: PATH | NULL) :: PATH",
+         "One path followed by another.", CombinePaths),
+    Apoc("apoc.path.slice(path :: PATH, offset = 0 :: INTEGER, length = -1 :: INTEGER) :: PATH",
+         "A part of a path.", SlicePath),
     Apoc("apoc.path.elements(path :: PATH) :: LIST<ANY>",
          "The nodes and relationships of a path in turn.", PathElements),
     Apoc("apoc.rel.id(rel :: RELATIONSHIP) :: INTEGER", "The same as id().", Id),
@@ -187,12 +207,6 @@ constexpr FunctionSpec kSpecs[] = {
              "[`arguments ` IN [$0] | [`node ` IN [`arguments `[0]] WHERE `node ` IS NOT NULL | "
              "size([(`node `)-[`hop `]-(`other `) WHERE `other ` = `arguments `[1] AND "
              "graphdb.follows(`hop `, `node `, `arguments `[2]) | 1]) > 0][0]][0]"),
-    Expanded("apoc.agg.first(value :: ANY) :: ANY",
-             "Aggregates to the first value that is not null.", "head(collect($0[0]))"),
-    Expanded("apoc.agg.last(value :: ANY) :: ANY", "Aggregates to the last value that is not null.",
-             "last(collect($0[0]))"),
-    Expanded("apoc.agg.median(value :: INTEGER | FLOAT) :: FLOAT", "Aggregates to the median.",
-             "percentileCont($0[0], 0.5)"),
     Expanded("apoc.create.uuid() :: STRING", "The same as randomUUID().", "randomUUID()"),
 };
 

@@ -80,7 +80,6 @@ constexpr char kCreateRelationships[] =
     "CALL apoc.util.validate(a IS NULL OR b IS NULL, 'the file lacks a node of the relationship "
     "%s', [item.id]) CREATE (a)-[r:$(item.label)]->(b) SET r = item.properties RETURN count(*)";
 
-// The large values pass as parameters, because each row that held one would be charged for it.
 Task<absl::Status> ImportJson(ProcedureCall& call) {
   using Table = ProcedureCall::Table;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Table read, co_await call.Query(kReadItems, call[0]));

@@ -163,6 +163,11 @@ constexpr BuiltinProcedure kProcedures[] = {
      ProcedureMode::kRead,
      "The paths of at most maxNodes relationships between two nodes that repeat no node.",
      AllSimplePaths},
+    {"apoc.algo.aStar(startNode :: NODE, endNode :: NODE, relTypesAndDirections :: STRING, "
+     "weightPropertyName :: STRING, latPropertyName :: STRING, lonPropertyName :: STRING) :: (path "
+     ":: PATH, weight :: FLOAT)",
+     ProcedureMode::kRead, "The same as apoc.algo.dijkstra. The coordinates are not used.",
+     "CALL apoc.algo.dijkstra($0, $1, $2, $3) YIELD path, weight RETURN path, weight"},
     {"apoc.algo.dijkstra(startNode :: NODE, endNode :: NODE, relTypesAndDirections :: STRING, "
      "weightPropertyName :: STRING, defaultWeight = null :: INTEGER | FLOAT, numberOfWantedPaths = "
      "1 :: INTEGER) :: (path :: PATH, weight :: FLOAT)",

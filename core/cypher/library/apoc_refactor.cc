@@ -1,4 +1,4 @@
-// apoc.refactor: merging nodes, and changing the type or the ends of a relationship.
+// apoc.refactor: merging and copying elements, and changing the type or the ends of a relationship.
 #include <map>
 #include <string>
 #include <tuple>
@@ -173,6 +173,28 @@ Task<absl::Status> MergeNodes(ProcedureCall& call) {
   co_return call.Yield(DatumList(1, nodes[0]));
 }
 
+Task<absl::Status> MergeRelationships(ProcedureCall& call) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const Table found,
+      co_await call.Query("UNWIND apoc.coll.toSet($0) AS r RETURN r, properties(r)", call[0]));
+  if (found.rows.empty()) co_return absl::OkStatus();
+  PropertyMerger merger(call, Config(call.name(), call[1]).Get("properties"), "overwrite");
+  const graph::Relationship& kept = found.rows[0][0].relationship()->relationship;
+  DatumMap properties;
+  for (const DatumList& row : found.rows) {
+    const graph::Relationship& one = row[0].relationship()->relationship;
+    if (one.start != kept.start || one.end != kept.end)
+      co_return InvalidArgument(call.name(), "all relationships must have the same start and end");
+    GRAPHDB_CO_RETURN_IF_ERROR(merger.Merge(row[1].map(), properties));
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      (co_await call.Query(
+           "FOREACH (r IN apoc.coll.toSet($0)[1..] | DELETE r) WITH $0[0] AS r SET r = $1", call[0],
+           Datum::Map(std::move(properties))))
+          .status());
+  co_return call.Yield(DatumList(1, found.rows[0][0]));
+}
+
 // Replaces the relationship $0 by one from `a` to `b` with the type `type`.
 #define GRAPHDB_REPLACE(with)                            \
   "WITH $0 AS old WITH old, " with                       \
@@ -186,6 +208,20 @@ constexpr BuiltinProcedure kProcedures[] = {
      "others. The config may have properties (overwrite, discard, combine, or a map of these by "
      "key), mergeRels, produceSelfRel and preserveExistingSelfRels.",
      MergeNodes},
+    {"apoc.refactor.mergeRelationships(rels :: LIST<RELATIONSHIP>, config = {} :: MAP) :: (rel :: "
+     "RELATIONSHIP)",
+     ProcedureMode::kWrite,
+     "Moves the properties of all relationships to the first, and deletes the others. The config "
+     "may have properties, as for apoc.refactor.mergeNodes.",
+     MergeRelationships},
+    {"apoc.refactor.cloneNodes(nodes :: LIST<NODE>, withRelationships = false :: BOOLEAN, "
+     "skipProperties = [] :: LIST<STRING>) :: (input :: INTEGER, output :: NODE, error :: STRING)",
+     ProcedureMode::kWrite, "Copies nodes, and optionally their relationships.",
+     "UNWIND $0 AS old CREATE (n:$(labels(old))) SET n = apoc.map.removeKeys(properties(old), $2) "
+     "WITH old, n CALL (old, n) { WITH * WHERE $1 MATCH (old)-[r]-() WITH DISTINCT r, "
+     "[e IN [startNode(r), endNode(r)] | CASE WHEN e = old THEN n ELSE e END] AS ends "
+     "WITH r, ends[0] AS a, ends[1] AS b CREATE (a)-[s:$(type(r))]->(b) SET s = r } "
+     "RETURN id(old), n, null"},
     {"apoc.refactor.from(rel :: RELATIONSHIP, newNode :: NODE) :: (input :: INTEGER, output :: "
      "RELATIONSHIP, error :: STRING)",
      ProcedureMode::kWrite, "Replaces a relationship by one with another start.",

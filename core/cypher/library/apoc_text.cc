@@ -1,6 +1,7 @@
 // apoc.text: functions of strings. Positions and lengths count code points, and regular expressions
 // have the syntax of RE2.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -319,12 +320,20 @@ Result HexValue(EvalContext&, const Datum* args, size_t) {
 
 Result ByteCount(EvalContext&, const Datum* args, size_t) { return Count(args[0].string().size()); }
 
+// The distinct characters of a class such as "a-f0-9". A range must lie within ASCII.
+std::u32string AlphabetOf(const std::u32string& valid) {
+  std::set<char32_t> all;
+  for (size_t i = 0; i < valid.size(); ++i) {
+    const char32_t first = valid[i];
+    if (i + 2 < valid.size() && valid[i + 1] == '-' && first <= valid[i + 2] && valid[i + 2] < 0x80)
+      i += 2;
+    for (char32_t one = first; one <= valid[i]; ++one) all.insert(one);
+  }
+  return {all.begin(), all.end()};
+}
+
 Result RandomText(EvalContext& context, const Datum* args, size_t) {
-  const std::string& valid = args[1].string();
-  std::string alphabet = absl::StrReplaceAll(valid, {{"A-Z", "ABCDEFGHIJKLMNOPQRSTUVWXYZ"},
-                                                     {"a-z", "abcdefghijklmnopqrstuvwxyz"},
-                                                     {"0-9", "0123456789"}});
-  const std::u32string points = CodePointsOf(alphabet);
+  const std::u32string points = AlphabetOf(CodePointsOf(args[1].string()));
   const auto length =
       static_cast<size_t>(points.empty() ? 0 : std::max<int64_t>(args[0].integer(), 0));
   GRAPHDB_RETURN_IF_ERROR(AllowText(context, length));

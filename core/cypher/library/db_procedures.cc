@@ -148,6 +148,10 @@ constexpr BuiltinProcedure kProcedures[] = {
      "Lists the relationship types in use. It reads all relationships.",
      "MATCH ()-[r]->() WITH type(r) AS type, count(*) AS count RETURN type ORDER BY type",
      kRepeatable},
+    {"db.resampleIndex(indexName :: STRING)", ProcedureMode::kRead,
+     "Does nothing, because the planner's counts are always current.", "FINISH", kRepeatable},
+    {"db.resampleOutdatedIndexes()", ProcedureMode::kRead, "The same as db.resampleIndex.",
+     "FINISH", kRepeatable},
     {"db.schema.nodeTypeProperties() :: (nodeType :: STRING, nodeLabels :: LIST<STRING>, "
      "propertyName :: STRING, propertyTypes :: LIST<STRING>, mandatory :: BOOLEAN)",
      ProcedureMode::kRead,
@@ -172,6 +176,15 @@ constexpr BuiltinProcedure kProcedures[] = {
     {"dbms.components() :: (name :: STRING, versions :: LIST<STRING>, edition :: STRING)",
      ProcedureMode::kDbms, "Names the release of Neo4j whose dialect tools should use.",
      "RETURN 'Neo4j Kernel', ['5.26.0'], 'community'", kRepeatable},
+    {"dbms.info() :: (id :: STRING, name :: STRING, creationDate :: STRING)", ProcedureMode::kDbms,
+     "As db.info on the database system.",
+     "CALL db.info() YIELD id, creationDate RETURN id, 'system', creationDate", kAsksServer},
+    {"dbms.listConfig(searchString = \"\" :: STRING) :: (name :: STRING, description :: STRING, "
+     "value :: STRING, dynamic :: BOOLEAN)",
+     ProcedureMode::kDbms, "Lists the settings of SHOW SETTINGS whose names contain a text.",
+     "SHOW SETTINGS YIELD name, description, value, isDynamic WHERE toLower(name) CONTAINS "
+     "toLower($0) RETURN name, description, value, isDynamic",
+     kAsksServer},
     {"dbms.showCurrentUser() :: (username :: STRING, roles :: LIST<STRING>, flags :: LIST<STRING>)",
      ProcedureMode::kDbms, "Shows the user who has logged in.",
      "SHOW CURRENT USER YIELD user, roles RETURN user, roles, []", kAsksServer},

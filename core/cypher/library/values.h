@@ -23,6 +23,14 @@ constexpr FunctionSpec Apoc(absl::string_view signature, absl::string_view descr
   return Bound("APOC", signature, description, body, traits);
 }
 
+// One whose call is replaced by an expression, in which $0 is the list of the arguments.
+constexpr FunctionSpec Expanded(absl::string_view signature, absl::string_view description,
+                                absl::string_view expansion) {
+  FunctionSpec spec = Apoc(signature, description, nullptr);
+  spec.expansion = expansion;
+  return spec;
+}
+
 inline Datum Text(absl::string_view text) { return Datum::String(std::string(text)); }
 inline Datum Count(uint64_t count) { return Datum::Integer(static_cast<int64_t>(count)); }
 template <typename Strings>

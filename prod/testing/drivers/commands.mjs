@@ -56,6 +56,8 @@ const cases = {
       assert.deepEqual(await result.keys(), each.returnDescription.map((field) => field.name));
       await result;
     }
+    assert.deepEqual(await column(`CALL dbms.listConfig('CACHE') YIELD name RETURN name`, graph),
+      await column(`SHOW SETTINGS WHERE name CONTAINS 'cache'`, graph));
     for (const text of ['SHOW ROLES', 'USE other RETURN 1', 'CREATE DATABASE other']) {
       await assert.rejects(graph.run(text), /not supported/);
     }

@@ -1,0 +1,114 @@
+// apoc.agg: aggregates, each of which is a function of what collect() gives.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/status_macros.h"
+#include "core/cypher/arguments.h"
+#include "core/cypher/compare.h"
+#include "core/cypher/function_tables.h"
+#include "core/cypher/library/values.h"
+
+namespace graphdb::cypher {
+namespace library {
+namespace {
+
+// In what follows, `rows` has the list of the aggregate's arguments for each row.
+
+// An optional argument, as the first row has it.
+absl::StatusOr<int64_t> IntegerAt(absl::string_view call, const DatumList& rows, size_t at,
+                                  int64_t otherwise) {
+  if (rows.empty() || at >= rows[0].list().size()) return otherwise;
+  const Datum& value = rows[0].list()[at];
+  if (value.is_integer()) return value.integer();
+  return InvalidArgument(call, "positions and limits must be integers");
+}
+
+DatumList ValuesOf(const DatumList& rows) {
+  DatumList values;
+  for (const Datum& row : rows) {
+    if (!row.list()[0].is_null()) values.push_back(row.list()[0]);
+  }
+  return values;
+}
+
+template <bool kGreatest>
+Result ExtremeItems(EvalContext&, const Datum* args, size_t) {
+  const DatumList& rows = args[0].list();
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const int64_t limit,
+      IntegerAt(kGreatest ? "apoc.agg.maxItems" : "apoc.agg.minItems", rows, 2, -1));
+  Datum best;
+  DatumList items;
+  for (const Datum& row : rows) {
+    const Datum& value = row.list()[1];
+    if (value.is_null()) continue;
+    const int order = best.is_null() ? 1 : OrderCompare(value, best) * (kGreatest ? 1 : -1);
+    if (order > 0) {
+      best = value;
+      items.clear();
+    }
+    if (order >= 0 && (limit < 0 || std::ssize(items) < limit)) items.push_back(row.list()[0]);
+  }
+  return Datum::Map({{"items", Datum::List(std::move(items))}, {"value", best}});
+}
+
+Result Nth(EvalContext&, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(int64_t at, IntegerAt("apoc.agg.nth", args[0].list(), 1, 0));
+  const DatumList values = ValuesOf(args[0].list());
+  if (at < 0) at += std::ssize(values);
+  return at >= 0 && at < std::ssize(values) ? values[static_cast<size_t>(at)] : Datum();
+}
+
+Result Slice(EvalContext&, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const int64_t from, IntegerAt("apoc.agg.slice", args[0].list(), 1, 0));
+  GRAPHDB_ASSIGN_OR_RETURN(const int64_t most, IntegerAt("apoc.agg.slice", args[0].list(), 2, -1));
+  DatumList values = ValuesOf(args[0].list());
+  values.erase(values.begin(), values.begin() + std::clamp<int64_t>(from, 0, std::ssize(values)));
+  if (most >= 0 && most < std::ssize(values)) values.resize(static_cast<size_t>(most));
+  return Datum::List(std::move(values));
+}
+
+// Anyone can call the unlisted functions, so they check the shape of their rows.
+template <FunctionBody kBody, size_t kWidth>
+Result OfRows(EvalContext& context, const Datum* args, size_t count) {
+  const auto fits = [](const Datum& row) { return row.is_list() && row.list().size() >= kWidth; };
+  if (std::all_of(args[0].list().begin(), args[0].list().end(), fits))
+    return kBody(context, args, count);
+  return InvalidArgument("apoc.agg", "an argument is missing");
+}
+
+constexpr FunctionSpec kSpecs[] = {
+    Expanded("apoc.agg.first(value :: ANY) :: ANY",
+             "Aggregates to the first value that is not null.", "head(collect($0[0]))"),
+    Expanded("apoc.agg.last(value :: ANY) :: ANY", "Aggregates to the last value that is not null.",
+             "last(collect($0[0]))"),
+    Expanded("apoc.agg.maxItems(items :: ANY, value :: ANY, groupLimit = -1 :: INTEGER) :: MAP",
+             "Aggregates to the greatest value and the items that have it.",
+             "graphdb.maxItems(collect($0))"),
+    Expanded("apoc.agg.median(value :: INTEGER | FLOAT) :: FLOAT", "Aggregates to the median.",
+             "percentileCont($0[0], 0.5)"),
+    Expanded("apoc.agg.minItems(items :: ANY, value :: ANY, groupLimit = -1 :: INTEGER) :: MAP",
+             "Aggregates to the least value and the items that have it.",
+             "graphdb.minItems(collect($0))"),
+    Expanded("apoc.agg.nth(value :: ANY, offset :: INTEGER) :: ANY",
+             "Aggregates to the value at a position; -1 is the last.", "graphdb.nth(collect($0))"),
+    Expanded("apoc.agg.product(value :: INTEGER | FLOAT) :: INTEGER | FLOAT",
+             "Aggregates to the product.",
+             "reduce(`product ` = 1, `factor ` IN collect($0[0]) | `product ` * `factor `)"),
+    Expanded("apoc.agg.slice(value :: ANY, from = 0 :: INTEGER, to = -1 :: INTEGER) :: LIST<ANY>",
+             "Aggregates to at most `to` values, beginning at a position.",
+             "graphdb.slice(collect($0))"),
+    Apoc("graphdb.maxItems(rows :: LIST<ANY>) :: MAP", "", OfRows<ExtremeItems<true>, 2>,
+         kUnlisted),
+    Apoc("graphdb.minItems(rows :: LIST<ANY>) :: MAP", "", OfRows<ExtremeItems<false>, 2>,
+         kUnlisted),
+    Apoc("graphdb.nth(rows :: LIST<ANY>) :: ANY", "", OfRows<Nth, 2>, kUnlisted),
+    Apoc("graphdb.slice(rows :: LIST<ANY>) :: LIST<ANY>", "", OfRows<Slice, 1>, kUnlisted),
+};
+
+}  // namespace
+}  // namespace library
+
+absl::Span<const FunctionSpec> ApocAggFunctions() { return library::kSpecs; }
+
+}  // namespace graphdb::cypher
