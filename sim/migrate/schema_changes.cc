@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/graph/property_type.h"
 #include "core/graph/schema_rules.h"
+#include "core/shard/cluster_version.h"
 #include "sim/migrate/graph_batches.h"
 
 namespace graphdb::sim {
@@ -15,9 +17,61 @@ namespace {
 // A database recognizes a late copy of one of its last 64 statements.
 constexpr uint64_t kStatementsMax = 56;
 constexpr uint32_t kTimeoutMs = 2000;
+constexpr uint64_t kOtherSlotsMax = 4;
 
 const char* KindOf(const graph::IndexDefinition& definition) {
-  return definition.unique ? "CONSTRAINT " : "INDEX ";
+  return definition.is_constraint() ? "CONSTRAINT " : "INDEX ";
+}
+
+// One of each kind that needs cluster version 8, on names that random elements have.
+IndexDefinitions OtherKinds() {
+  using Kind = graph::IndexKind;
+  IndexDefinitions all;
+  for (const bool relationships : {false, true}) {
+    const std::string label = relationships ? "KNOWS" : "Person";
+    all.push_back({"", label, {"a"}, false, Kind::kText, relationships});
+    all.push_back({"", label, {"b"}, false, Kind::kPoint, relationships});
+    all.push_back(
+        {"", label, {"a", "b", "name"}, false, Kind::kFullText, relationships, {"a"}, "english"});
+    all.push_back({"", label, {"a"}, false, Kind::kVector, relationships, {}, "", 2, true});
+  }
+  all.push_back({"", "KNOWS", {"name"}, false, Kind::kRange, true});
+  all.push_back({"", "KNOWS", {"b"}, true, Kind::kRange, true});
+  all.push_back({"", "Seen", {"b"}, true, Kind::kKey});
+  all.push_back({"", "Seen", {"a"}, false, Kind::kExistence});
+  all.push_back({"", "KNOWS", {"a"}, false, Kind::kType, true});
+  all.back().types = graph::TypeNamed("INTEGER") | graph::TypeNamed("STRING");
+  return all;
+}
+
+std::string StatementOfOtherKind(const graph::IndexDefinition& definition) {
+  using Kind = graph::IndexKind;
+  constexpr const char* kWords[] = {"", "TEXT ", "POINT ", "FULLTEXT ", "VECTOR ", "", "", ""};
+  const std::string labels = absl::StrJoin(definition.labels(), "|");
+  const std::string properties = "e." + absl::StrJoin(definition.properties, ", e.");
+  const std::string head =
+      absl::StrCat("CREATE ", kWords[static_cast<size_t>(definition.kind)], KindOf(definition),
+                   definition.name, definition.relationships ? " FOR ()-[e:" : " FOR (e:", labels,
+                   definition.relationships ? "]-() " : ") ");
+  switch (definition.kind) {
+    case Kind::kFullText:
+      return absl::StrCat(head, "ON EACH [", properties,
+                          "] OPTIONS {indexConfig: {`fulltext.analyzer`: '", definition.analyzer,
+                          "'}}");
+    case Kind::kVector:
+      return absl::StrCat(head, "ON ", properties,
+                          " OPTIONS {indexConfig: {`vector.dimensions`: ", definition.dimensions,
+                          ", `vector.similarity_function`: 'euclidean'}}");
+    case Kind::kKey:
+      return absl::StrCat(head, "REQUIRE ", properties, " IS KEY");
+    case Kind::kExistence:
+      return absl::StrCat(head, "REQUIRE ", properties, " IS NOT NULL");
+    case Kind::kType:
+      return absl::StrCat(head, "REQUIRE ", properties, " IS :: INTEGER | STRING");
+    default:
+      return definition.unique ? absl::StrCat(head, "REQUIRE ", properties, " IS UNIQUE")
+                               : absl::StrCat(head, "ON ", properties);
+  }
 }
 
 // Unset if the constraint does not apply to the node. The workload writes only integers there.
@@ -37,6 +91,7 @@ std::optional<std::string> ValuesOf(const graph::IndexDefinition& constraint,
 }  // namespace
 
 std::string CreateStatement(const graph::IndexDefinition& definition) {
+  if (!definition.is_basic()) return StatementOfOtherKind(definition);
   return absl::StrCat("CREATE ", KindOf(definition), definition.name, " FOR (n:", definition.label,
                       definition.unique ? ") REQUIRE (n." : ") ON (n.",
                       absl::StrJoin(definition.properties, ", n."),
@@ -50,7 +105,8 @@ std::string DropStatement(const graph::IndexDefinition& definition) {
 MaybeViolation CheckConstraintsHold(const IndexDefinitions& definitions, const LedgerGraph& graph,
                                     absl::string_view where) {
   for (const graph::IndexDefinition& constraint : definitions) {
-    if (!constraint.unique) continue;
+    // The other kinds are checked in the engine (sim/run/index_check.h).
+    if (!constraint.unique || !constraint.is_basic()) continue;
     std::map<std::string, uint64_t> owners;
     for (const auto& [id, node] : graph.nodes) {
       const std::optional<std::string> values = ValuesOf(constraint, node.element);
@@ -98,7 +154,15 @@ SchemaChanges::SchemaChanges(World& world, uint64_t seed, uint32_t pace_ms, Send
       send_(std::move(send)),
       slots_{{{"", kTwinLabel, {kTwinProperty}, true}},
              {{"", "Person", {"name"}, false}},
-             {{"", "a", {"a", "b"}, false}}} {}
+             {{"", "a", {"a", "b"}, false}}} {
+  if (world.options().version < shard::kIndexKindsClusterVersion) return;
+  IndexDefinitions others = OtherKinds();
+  for (uint64_t left = random_.Below(kOtherSlotsMax + 1); left > 0; --left) {
+    const auto chosen = others.begin() + static_cast<ptrdiff_t>(random_.Below(others.size()));
+    slots_.push_back({*chosen});
+    others.erase(chosen);
+  }
+}
 
 void SchemaChanges::Start() {
   running_ = pace_ms_ != 0;

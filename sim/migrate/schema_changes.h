@@ -1,4 +1,4 @@
-// SchemaChanges: a client that creates and drops indexes and a constraint during a migration, and
+// SchemaChanges: a client that creates and drops indexes and constraints during a migration, and
 // the oracle `definitions`, which compares what arrives with what was acknowledged (rules M6, M7).
 //
 // Every CREATE uses a new name. A name whose statement had an unknown outcome may be in either

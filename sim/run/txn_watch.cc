@@ -84,17 +84,18 @@ class TxnWatch::Versions {
     }
     return std::nullopt;
   }
-  // A node that was written between the two, and matched a filter at the first or the second.
+  // An element that was written between the two, and matched a filter at the first or the second.
   std::optional<std::pair<std::string, Timestamp>> Phantom(const shard::NodeFilters& filters,
                                                            Timestamp after,
                                                            Timestamp before) const {
-    const auto matches = [&](const Version& version) {
-      return version.bytes.size() > 1 &&
-             shard::RecordMatches(filters, version.bytes.substr(1)).value_or(true);
-    };
     const storage::KeyRange nodes = storage::NodeRange(storage::SlotSet::All().ranges().front());
-    for (auto it = versions_.lower_bound(nodes.begin);
+    // Edges sort before nodes.
+    for (auto it = versions_.lower_bound(shard::AnyIsFor(filters, true) ? "" : nodes.begin);
          !filters.empty() && it != versions_.end() && it->first < nodes.end; ++it) {
+      const auto matches = [&](const Version& version) {
+        return version.bytes.size() > 1 &&
+               shard::RecordMatches(filters, it->first, version.bytes.substr(1)).value_or(true);
+      };
       const auto first = it->second.upper_bound(after);
       const auto end = it->second.lower_bound(before);
       if (first == end) continue;

@@ -21,6 +21,7 @@
 #include "sim/workload/phantoms.h"
 #include "sim/workload/queries.h"
 #include "sim/workload/ring.h"
+#include "sim/workload/search.h"
 #include "sim/workload/skew.h"
 #include "sim/workload/unique.h"
 
@@ -282,6 +283,9 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kReports);
   }
   if (name == "ring") return std::make_unique<RingWorkload>(FirstIdOf(index));
+  if (name == "search") return MakeSearchWorkload(FirstIdOf(index), /*of_relationships=*/false);
+  if (name == "search-edges")
+    return MakeSearchWorkload(FirstIdOf(index), /*of_relationships=*/true);
   if (name == "unique") return std::make_unique<UniqueWorkload>(FirstIdOf(index));
   return nullptr;
 }

@@ -274,8 +274,8 @@ void DrawCrowd(uint64_t seed, RunOptions* options) {
   }
 }
 
-constexpr const char* kStatementKinds[] = {"cypher",   "ring", "unique", "indexes",
-                                           "phantoms", "keys", "reports"};
+constexpr const char* kStatementKinds[] = {"cypher", "ring",    "unique", "indexes",     "phantoms",
+                                           "keys",   "reports", "search", "search-edges"};
 
 // Statements cost more than batches, so a run has few kinds of them.
 void DrawStatements(uint64_t seed, RunOptions* options) {
@@ -292,6 +292,9 @@ void DrawStatements(uint64_t seed, RunOptions* options) {
   if (keys.Chance(1, 5)) options->workloads.push_back({kStatementKinds[5], clients + 2});
   Random reports(StreamSeed(seed, "swarm.reports", 0));
   if (reports.Chance(1, 5)) options->workloads.push_back({kStatementKinds[6], clients});
+  Random search(StreamSeed(seed, "swarm.search", 0));
+  if (search.Chance(1, 6))
+    options->workloads.push_back({kStatementKinds[7 + search.Below(2)], clients + 2});
 }
 
 // Limits that whole transactions of one client lie beyond, and now and then a DETACH

@@ -100,10 +100,10 @@ void DrawContention(Random& rng, RunOptions* options) {
   options->workloads.push_back({"contention", static_cast<uint32_t>(rng.Between(6, 9))});
 }
 
-// Constraints that exist before cluster version 7 get their keys while clients write.
-void DrawKeyConversion(Random& rng, RunOptions* options) {
-  options->version = static_cast<uint32_t>(
-      rng.Between(shard::kTemporalClusterVersion, shard::kKeysClusterVersion - 1));
+// The cluster version rises while clients write and change the schema. At version 7, the existing
+// constraints then get their keys.
+void DrawUpgradeFrom(int64_t version, Random& rng, RunOptions* options) {
+  options->version = static_cast<uint32_t>(version);
   options->duration = Milliseconds(rng, 7'000, 9'000);
   options->think_mean = Milliseconds(rng, 60, 160);
   options->plan.clear();
@@ -120,7 +120,7 @@ void DrawKeyConversion(Random& rng, RunOptions* options) {
 bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.statements_only", 0));
   const uint64_t dice = rng.Below(24);
-  if (dice > 7) return false;
+  if (dice > 9) return false;
   if (dice == 7 && rng.Chance(1, 2)) {
     DrawContention(rng, options);
     return true;
@@ -135,14 +135,19 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   options->think_mean = Milliseconds(rng, 5, 25);
   options->knobs.adjacency_cache_lists = rng.Chance(1, 2) ? rng.Below(4) : 1000;
   if (rng.Chance(3, 4)) DrawTuning(seed, &options->knobs);
-  if (dice >= 6) {
+  if (dice >= 8) {
+    DrawSearches(rng.Chance(1, 3) ? "search" : "search-edges", rng, options);
+    if (rng.Chance(1, 6)) DrawUpgradeFrom(shard::kIndexKindsClusterVersion - 1, rng, options);
+  } else if (dice >= 6) {
     DrawSearches("keys", rng, options);
     if (rng.Chance(2, 3)) {
       // Unique keys take part in every commit, so most runs have the usual mix of sites.
       options->buggify.clear();
       DrawBuggify(seed, options);
     }
-    if (dice == 7) DrawKeyConversion(rng, options);
+    if (dice == 7)
+      DrawUpgradeFrom(rng.Between(shard::kTemporalClusterVersion, shard::kKeysClusterVersion - 1),
+                      rng, options);
   } else if (dice >= 3) {
     DrawSearches(dice == 3 ? "indexes" : "phantoms", rng, options);
   } else {
