@@ -25,7 +25,7 @@ test('@neo4j/graphql', async () => {
         books: [Book!]! @relationship(type: "WROTE", direction: OUT, properties: "Wrote")
       }
       type Wrote @relationshipProperties { year: Int }
-      type Book @node {
+      type Book @node @fulltext(indexes: [{ indexName: "titles", queryName: "booksByTitle", fields: ["title"] }]) {
         title: String!
         sold: Int
         printed: DateTime
@@ -37,6 +37,8 @@ test('@neo4j/graphql', async () => {
   });
   const schema = await library.getSchema();
   await library.checkNeo4jCompat();
+  await driver.executeQuery('CREATE FULLTEXT INDEX titles IF NOT EXISTS FOR (b:Book) ON EACH [b.title]');
+  await library.assertIndexesAndConstraints();
   const send = (source, sub = 'ada') => load('graphql').graphql({ schema, source, contextValue: { jwt: { sub } } });
   const data = async (source, sub) => {
     const result = await send(source, sub);
@@ -56,6 +58,10 @@ test('@neo4j/graphql', async () => {
   assert.deepEqual(await data(`{ authors { booksConnection(first: 1, sort: [{edge: {year: DESC}}]) {
       totalCount edges { node { title } } } } }`),
   [{ booksConnection: { totalCount: 2, edges: [{ node: { title: 'B' } }] } }]);
+  const { edges } = await data(`{ booksByTitle(phrase: "a b^2", sort: [{score: DESC}]) {
+      edges { score node { title authors { name } } } } }`);
+  assert.deepEqual(edges.map(({ node }) => node.title + node.authors[0].name), ['BAnn', 'AAnn']);
+  assert.equal(edges[0].score, 2 * edges[1].score);
   await data('mutation { createNotes(input: [{owner: "ada"}]) { notes { owner } } }');
   for (const source of ['{ notes { owner } }', 'mutation { deleteNotes { nodesDeleted } }',
     'mutation { createNotes(input: [{owner: "ada"}]) { info { nodesCreated } } }']) {
@@ -120,4 +126,30 @@ test('LangChain, Neo4jGraph', async (t) => {
   await graph.refreshSchema();
   assert.match(graph.getSchema(), /Human\) ?- ?\[: ?LIVES_IN\] ?-> ?\(:City\)/);
   assert.match(graph.getSchema(), /`since`: FLOAT Min: 2020/);
+});
+
+test('LangChain, Neo4jVectorStore', async (t) => {
+  const { Neo4jVectorStore } = load('@langchain/neo4j');
+  // The embeddings are made up: they count three words, and know no others.
+  const embed = (text) => ['cat', 'dog', 'fish'].map((word) => text.split(word).length - 0.9);
+  const embeddings = { embedQuery: async (text) => embed(text), embedDocuments: async (all) => all.map(embed) };
+  const opened = async (opening) => {
+    const store = await opening;
+    t.after(() => store.close());
+    return store;
+  };
+  const texts = ['cat cat', 'cat and dog', 'dog', 'fish from Zanzibar'];
+  const contents = async (found) => (await found).map(({ pageContent }) => pageContent);
+  const hybrid = await opened(Neo4jVectorStore.fromTexts(
+    texts, texts.map((_, rank) => ({ rank })), embeddings, { ...login, searchType: 'hybrid' }));
+  assert.deepEqual((await contents(hybrid.similaritySearch('cat Zanzibar', 4))).slice(0, 2).sort(),
+    ['cat cat', 'fish from Zanzibar']);
+  const plainStore = await opened(Neo4jVectorStore.fromExistingIndex(embeddings, { ...login, indexName: 'vector' }));
+  assert.deepEqual(await contents(plainStore.similaritySearch('dog', 2)), ['dog', 'cat and dog']);
+  assert.deepEqual(await contents(plainStore.similaritySearch('dog', 1, { filter: { rank: { $lt: 2 } } })),
+    ['cat and dog']);
+  await driver.executeQuery(`CREATE (:Pet {kind: 'fish'}), (:Pet {kind: 'dog'})`);
+  const ofGraph = await opened(Neo4jVectorStore.fromExistingGraph(embeddings, {
+    ...login, indexName: 'pets', nodeLabel: 'Pet', textNodeProperties: ['kind'], embeddingNodeProperty: 'embedding' }));
+  assert.match((await contents(ofGraph.similaritySearch('fish', 1)))[0], /kind: fish/);
 });
