@@ -5,6 +5,7 @@ import pathlib
 import re
 import subprocess
 import tempfile
+from typing import Iterable
 
 # Every Debian 12 system has these packages. All other libraries are carried in the file.
 BASE_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6")
@@ -34,7 +35,7 @@ def run(*command: str | pathlib.Path) -> str:
     return result.stdout
 
 
-def _packages_of(paths: list[pathlib.Path]) -> list[str]:
+def packages_of(paths: list[pathlib.Path]) -> list[str]:
     """The Debian package of each file. dpkg may know a file of /usr/lib by its /lib name."""
     names = [str(path).removeprefix("/usr") for path in paths]
     # The exit status is always 1, because dpkg knows only one of each pair of names.
@@ -57,14 +58,14 @@ def carried_libraries(program: pathlib.Path) -> list[Library]:
     found = re.findall(r"(\S+) => (\S+)", listing)
     paths = [pathlib.Path(path).resolve() for _, path in found]
     return [Library(soname, path, package)
-            for (soname, _), path, package in zip(found, paths, _packages_of(paths))
+            for (soname, _), path, package in zip(found, paths, packages_of(paths))
             if package not in BASE_PACKAGES]
 
 
-def notices(own_license: pathlib.Path, libraries: list[Library]) -> bytes:
+def notices(own_license: pathlib.Path, packages: Iterable[str]) -> bytes:
     """GraphDB's licence, each package's copyright file, and the licences that those refer to."""
     sections = [("GraphDB", own_license.read_text(encoding="utf-8"))]
-    for package in sorted({library.package for library in libraries} | {*COMPILED_IN_PACKAGES}):
+    for package in sorted({*packages, *COMPILED_IN_PACKAGES}):
         source = run("dpkg-query", "--show", "--showformat=${source:Package}/${source:Version}/\n",
                      package).splitlines()[0]
         text = pathlib.Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8")
@@ -78,7 +79,7 @@ def notices(own_license: pathlib.Path, libraries: list[Library]) -> bytes:
     return "".join(f"{rule}\n{title}\n{rule}\n\n{text}\n" for title, text in sections).encode()
 
 
-def _without_debug_info(program: pathlib.Path) -> bytes:
+def without_debug_info(program: pathlib.Path) -> bytes:
     """Symbols stay, so that a crash report still names functions."""
     with tempfile.TemporaryDirectory() as folder:
         copy = pathlib.Path(folder, "program")
@@ -96,12 +97,12 @@ def write_bundle(output: pathlib.Path, launcher: pathlib.Path,
         raise PackageError(f"the launcher must need only base libraries, not {extra[0].soname}")
     needs = {name: carried_libraries(path) for name, path in programs.items()}
     libraries = list(dict.fromkeys(library for needed in needs.values() for library in needed))
-    members = {name: _without_debug_info(path) for name, path in programs.items()}
+    members = {name: without_debug_info(path) for name, path in programs.items()}
     members |= {library.soname: library.path.read_bytes() for library in libraries}
-    members["licenses"] = notices(own_license, libraries)
+    members["licenses"] = notices(own_license, (library.package for library in libraries))
     index = ""
     with output.open("wb") as file:
-        file.write(_without_debug_info(launcher))
+        file.write(without_debug_info(launcher))
         for name, content in members.items():
             sonames = "".join(" " + library.soname for library in needs.get(name, []))
             index += f"{name} {file.tell()} {len(content)}{sonames}\n"

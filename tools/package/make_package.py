@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the single file, its SHA-256 file and the Debian package from compiled programs."""
+"""Builds the single file, the Debian package and the container image from compiled programs."""
 
 import argparse
 import hashlib
@@ -10,6 +10,7 @@ import sys
 import tempfile
 
 import bundle
+import image
 
 HERE = pathlib.Path(__file__).absolute().parent
 REPOSITORY = HERE.parent.parent
@@ -41,18 +42,17 @@ def put(path: pathlib.Path, content: bytes, mode: int = 0o644) -> None:
 
 
 def write_deb(folder: pathlib.Path, single_file: pathlib.Path, libraries: list[bundle.Library],
-              arguments: argparse.Namespace, architecture: str) -> pathlib.Path:
+              arguments: argparse.Namespace, version: str, architecture: str) -> pathlib.Path:
     """The package holds the files that `graphdb install --prefix /usr` would write below /usr."""
-    version = bundle.run(arguments.cli, "--version").split()[-1]
     stage = folder / "stage"
     put(stage / "usr/bin/graphdb", single_file.read_bytes(), 0o755)
     (stage / "usr/bin/graphdb-cli").symlink_to("graphdb")
     (stage / "usr/bin/graphdb-write-proxy").symlink_to("graphdb")
     sim_libraries = bundle.write_bundle(stage / "usr/bin/graphdb-sim", arguments.launcher,
                                         {"graphdb-sim": arguments.sim}, LICENSE)
-    put(stage / "usr/share/doc/graphdb/copyright", bundle.notices(LICENSE, libraries))
-    put(stage / "usr/share/doc/graphdb/copyright.graphdb-sim",
-        bundle.notices(LICENSE, sim_libraries))
+    for name, carried in ("copyright", libraries), ("copyright.graphdb-sim", sim_libraries):
+        put(stage / "usr/share/doc/graphdb" / name,
+            bundle.notices(LICENSE, (library.package for library in carried)))
     for unit in UNITS:
         put(stage / "usr/lib/systemd/system" / unit.name,
             unit.read_bytes().replace(b"/usr/local/bin", b"/usr/bin"))
@@ -68,6 +68,7 @@ def write_deb(folder: pathlib.Path, single_file: pathlib.Path, libraries: list[b
 
 def make_package(arguments: argparse.Namespace) -> None:
     architecture = bundle.run("dpkg", "--print-architecture").strip()
+    version = bundle.run(arguments.cli, "--version").split()[-1]
     arguments.folder.mkdir(parents=True, exist_ok=True)
     # The files get their final names only when all of them are complete.
     with tempfile.TemporaryDirectory(dir=arguments.folder, prefix=".package-") as scratch:
@@ -78,8 +79,11 @@ def make_package(arguments: argparse.Namespace) -> None:
         checksum = single_file.with_name(single_file.name + ".sha256")
         digest = hashlib.sha256(single_file.read_bytes()).hexdigest()
         put(checksum, f"{digest}  {single_file.name}\n".encode())
-        deb = write_deb(pathlib.Path(scratch), single_file, libraries, arguments, architecture)
-        for file in (single_file, checksum, deb):
+        folder = pathlib.Path(scratch)
+        deb = write_deb(folder, single_file, libraries, arguments, version, architecture)
+        container = image.write_image(folder, programs, LICENSE, version, architecture)
+        deployments = image.write_deployments(folder, version)
+        for file in (single_file, checksum, deb, container, *deployments):
             print(shutil.move(file, arguments.folder / file.name))
 
 
@@ -97,7 +101,7 @@ def main() -> int:
     parser.add_argument("--cli", type=program, required=True, help="//:graphdb-cli")
     parser.add_argument("--proxy", type=program, required=True, help="//:graphdb-write-proxy")
     parser.add_argument("--sim", type=program, required=True, help="//:graphdb-sim")
-    parser.add_argument("folder", type=pathlib.Path, help="where the three files are written")
+    parser.add_argument("folder", type=pathlib.Path, help="where the files are written")
     arguments = parser.parse_args()
     os.umask(0o022)
     try:

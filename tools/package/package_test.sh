@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Goal: the single file and the Debian package work on a system without GraphDB's libraries.
+# Goal: the single file, the Debian package and the image work without GraphDB's libraries.
 # Method: packages the programs given as arguments (see make_package.py) and checks the result.
 set -eu
 here=$(dirname "$0")
@@ -7,3 +7,4 @@ folder=$(mktemp -d "${TEST_TMPDIR:-/tmp}/dist.XXXXXX")
 trap 'rm -rf "$folder"' EXIT
 python3 -B "$here/make_package.py" "$@" "$folder"
 "$here/check_package.sh" "$folder"
+"$here/testing/containers_test.py" "$folder" ImageTest ComposeTest
