@@ -162,15 +162,6 @@ UBreakIterator* OpenWordBreaks() {
   return breaks;
 }
 
-// Copying an iterator is much faster than opening one.
-UBreakIterator* NewWordBreaks() {
-  static const UBreakIterator* const kModel = OpenWordBreaks();
-  UErrorCode status = U_ZERO_ERROR;
-  UBreakIterator* const breaks = ubrk_clone(kModel, &status);
-  GRAPHDB_CHECK(U_SUCCESS(status)) << u_errorName(status);
-  return breaks;
-}
-
 void Shorten(std::string* term) {
   if (term->size() <= kTermBytesMax) return;
   const std::string hash = KeyedHash128(Hash128(), *term).ToHex();
@@ -188,7 +179,7 @@ class Analyzer::Tools {
 
   explicit Tools(const Spec& spec)
       : spec_(spec),
-        breaks_(spec.tokens <= Tokens::kWordsAndPairs ? NewWordBreaks() : nullptr),
+        breaks_(spec.tokens <= Tokens::kWordsAndPairs ? OpenWordBreaks() : nullptr),
         stemmer_(Has(kStem) ? sb_stemmer_new(spec.name, "UTF_8") : nullptr, sb_stemmer_delete) {
     GRAPHDB_CHECK(!Has(kStem) || stemmer_ != nullptr) << spec.name;
   }
