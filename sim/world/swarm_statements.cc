@@ -115,12 +115,21 @@ void DrawUpgradeFrom(int64_t version, Random& rng, RunOptions* options) {
   SortPlan(&options->plan);
 }
 
+// They need the same faults as the other searches, and would otherwise displace runs with faults.
+void AddOtherIndexKinds(uint64_t seed, RunOptions* options) {
+  Random rng(StreamSeed(seed, "swarm.index_kinds", 0));
+  if (rng.Chance(1, 3)) return;
+  const char* const workload = rng.Chance(1, 3) ? "search" : "search-edges";
+  options->workloads.push_back({workload, static_cast<uint32_t>(rng.Between(4, 7))});
+  if (rng.Chance(1, 8)) DrawUpgradeFrom(shard::kIndexKindsClusterVersion - 1, rng, options);
+}
+
 }  // namespace
 
 bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.statements_only", 0));
   const uint64_t dice = rng.Below(24);
-  if (dice > 9) return false;
+  if (dice > 7) return false;
   if (dice == 7 && rng.Chance(1, 2)) {
     DrawContention(rng, options);
     return true;
@@ -135,10 +144,7 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options) {
   options->think_mean = Milliseconds(rng, 5, 25);
   options->knobs.adjacency_cache_lists = rng.Chance(1, 2) ? rng.Below(4) : 1000;
   if (rng.Chance(3, 4)) DrawTuning(seed, &options->knobs);
-  if (dice >= 8) {
-    DrawSearches(rng.Chance(1, 3) ? "search" : "search-edges", rng, options);
-    if (rng.Chance(1, 6)) DrawUpgradeFrom(shard::kIndexKindsClusterVersion - 1, rng, options);
-  } else if (dice >= 6) {
+  if (dice >= 6) {
     DrawSearches("keys", rng, options);
     if (rng.Chance(2, 3)) {
       // Unique keys take part in every commit, so most runs have the usual mix of sites.
@@ -150,6 +156,7 @@ bool DrawStatementRun(uint64_t seed, RunOptions* options) {
                       rng, options);
   } else if (dice >= 3) {
     DrawSearches(dice == 3 ? "indexes" : "phantoms", rng, options);
+    AddOtherIndexKinds(seed, options);
   } else {
     (dice == 0 ? DrawFirstNodes : DrawQuestions)(rng, options);
   }
