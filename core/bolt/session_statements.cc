@@ -13,6 +13,8 @@ constexpr int64_t kTimeoutMsMax = 600'000;  // also without tx_timeout
 constexpr Duration kSettleFor = Duration::Seconds(30);
 constexpr Duration kSettlePause = Duration::Milliseconds(50);
 constexpr size_t kOpenResultsMax = 1000;  // bolt.open_results_max
+// In the metadata of a transaction. Applications use plain names such as "at" for their own ends.
+constexpr char kAtKey[] = "graphdb.at";
 
 }  // namespace
 
@@ -27,6 +29,16 @@ std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientReques
   const bool read_only = Entry(extra, "mode").string_value() == "r";
   if (request->has_query()) request->mutable_query()->set_read_only(read_only);
   if (request->has_begin()) request->mutable_begin()->set_read_only(read_only);
+  const v1::Value& at = Entry(Entry(extra, "tx_metadata"), kAtKey);
+  if (at.kind_case() != v1::Value::KIND_NOT_SET) {
+    request->set_at(at.has_int_value() ? absl::StrCat(at.int_value()) : at.string_value());
+    if (request->at().empty()) {
+      return Failure{
+          "Neo.ClientError.Statement.ArgumentError",
+          absl::StrCat("the transaction metadata ", kAtKey, " must be a time in RFC 3339 ",
+                       "form as a string, or a commit timestamp")};
+    }
+  }
   return ChooseDatabase(extra);
 }
 

@@ -18,6 +18,7 @@
 namespace graphdb::env {
 
 class CsvFiles;
+class ObjectStores;
 class Workers;
 
 // Ends this incarnation of the node.
@@ -39,9 +40,10 @@ struct Env {
   RandomSource& random;
   EventLog& log;
   Process& process;
-  Remote* remote = nullptr;       // null if the process cannot call another database
-  Workers* workers = nullptr;     // null: all work runs on the deterministic thread
-  CsvFiles* csv_files = nullptr;  // null: LOAD CSV is refused
+  Remote* remote = nullptr;               // null if the process cannot call another database
+  Workers* workers = nullptr;             // null: all work runs on the deterministic thread
+  CsvFiles* csv_files = nullptr;          // null: LOAD CSV is refused
+  ObjectStores* object_stores = nullptr;  // null: backups are refused
 };
 
 }  // namespace graphdb::env

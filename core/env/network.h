@@ -8,7 +8,7 @@
 //      not fit is dropped.
 //   3. A node may send to itself; the message takes the same road.
 //   4. If there is a receiver for strangers, the other one gets only the messages
-//      of senders that have proved to hold the same cluster key as this node.
+//      of senders that have proved to hold one of this node's cluster keys.
 //
 // Faults an implementation may show: everything rule 1 allows, one-way and
 // partial partitions, any delay.
@@ -47,8 +47,8 @@ class Network {
   virtual void SendUrgent(NodeId to, std::string message) { Send(to, std::move(message)); }
   virtual void SetReceiver(Receiver receiver) = 0;
   virtual void SetStrangerReceiver(Receiver receiver) {}
-  // Called at most once.
-  virtual void SetClusterKey(const std::string& key) {}
+  // `next` is empty except while the key is being replaced.
+  virtual void SetClusterKeys(const std::string& key, const std::string& next) {}
   // From now on, a NodeId is a position in `peers`.
   virtual void SetPeers(NodeId self, const std::vector<Peer>& peers) {}
 };

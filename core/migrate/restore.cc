@@ -66,12 +66,34 @@ absl::Status Restore::ReadPiece() {
   absl::StatusOr<SnapshotSummary> summary = reader_.Finish();
   GRAPHDB_RETURN_IF_ERROR(sink_error_);
   if (!summary.ok()) return BlameFile(summary.status());
+  summary->header = file_.header;
   file_ = *std::move(summary);
+  if (ports_.changes != nullptr) return Then(&Restore::ReadChanges);
   return options_.incremental ? PlanDelta() : PlanSnapshot();
 }
 
-absl::Status Restore::OnHeader(const SnapshotHeader& header) {
-  file_.header = header;
+absl::Status Restore::ReadChanges() {
+  if (ports_.changes->done()) return PlanSnapshot();
+  const absl::Status status = ports_.changes->Next([this](const SnapshotRecord& record) {
+    const uint64_t id = SplitElementKey(record.key).id;
+    if (RaisesAllocator(id)) file_.ids.Cover(id);
+    return OnRecord(record);
+  });
+  GRAPHDB_RETURN_IF_ERROR(sink_error_);
+  if (!status.ok()) {
+    const bool again = Retry(status, [](Restore& self) { return self.ReadChanges(); });
+    return again ? absl::OkStatus() : BlameFile(status);
+  }
+  failed_in_a_row_ = 0;
+  return Then(&Restore::ReadChanges);
+}
+
+absl::Status Restore::OnHeader(const SnapshotHeader& of_file) {
+  const SnapshotHeader& header = file_.header = of_file;
+  if (ports_.changes != nullptr) {
+    sink_error_ = BlameFile(ports_.changes->Advance(&file_.header));
+    GRAPHDB_RETURN_IF_ERROR(sink_error_);
+  }
   // What stands in for a lost marker does not know the history.
   if (marker_lost_ && folder_.marker) folder_.marker->source_history = RecoveredHistory(header);
   sink_error_ = BlameFile(CheckFileKind(header, options_.incremental));
@@ -108,13 +130,16 @@ absl::Status Restore::PlanSnapshot() {
   result_ = MarkerAfterSnapshot(folder_, file_);
   result_.users = WantedUsers();
   if (folder_.has_base() && !options_.force_consistency) {
-    if (folder_.marker->digest == result_.digest) return SucceedUnchanged();
+    if (folder_.marker->digest == result_.digest || ports_.changes != nullptr)
+      return SucceedUnchanged();
     return absl::FailedPreconditionError(
         absl::StrCat("the data folder holds snapshot ", result_.snapshot_id,
                      " with another digest than the file; repair it with --force-consistency"));
   }
   GRAPHDB_ASSIGN_OR_RETURN(const env::KvReader* const staged, ports_.load.Seal());
-  return Compare(*staged, result_, &Restore::StagedSnapshotChecked);
+  const absl::Status begun = Compare(*staged, result_, &Restore::StagedSnapshotChecked);
+  comparison_->learns_sums = ports_.changes != nullptr;
+  return begun;
 }
 
 absl::Status Restore::StagedSnapshotChecked(const std::string& difference) {
@@ -294,6 +319,12 @@ absl::Status Restore::CompareStep() {
                       expected.nodes + 3 * expected.edges);
   }
   if (!check.done()) return Then(&Restore::CompareStep);
+  if (comparison_->learns_sums) {
+    result_.nodes = sums.nodes;
+    result_.edges = sums.out.count;
+    result_.digest = sums.digest.ToHex();
+    comparison_->expected = result_;
+  }
 
   std::string difference;
   const std::string found = Describe(sums.nodes, sums.out.count, sums.digest.ToHex());

@@ -34,6 +34,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/env/bulk_load.h"
 #include "core/env/import_source.h"
@@ -45,6 +46,19 @@
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
+
+// The changes that take a full snapshot to a later moment. They are staged together with it, so the
+// engine gets either that moment or nothing.
+class LaterChanges {
+ public:
+  virtual ~LaterChanges() = default;
+
+  // Turns the snapshot's header into the one that a snapshot of the later moment would have.
+  virtual absl::Status Advance(SnapshotHeader* header) const = 0;
+  virtual bool done() const = 0;
+  // Passes on some more versions, in any order. After kUnavailable it may be called again.
+  virtual absl::Status Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)> add) = 0;
+};
 
 // Held by shared_ptr: its own events keep it alive until `done` has been called.
 class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSink {
@@ -59,6 +73,7 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
     env::KvEngine& engine;
     env::BulkLoad& load;
     env::Scheduler& scheduler;
+    LaterChanges* changes = nullptr;  // only with a full snapshot
   };
 
   // The work of one step. Small limits turn a small graph into many steps.
@@ -110,10 +125,12 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
     storage::RestoreMarker expected;
     Checked then;
     GraphCheck check;
+    bool learns_sums = false;  // no file states the counts and the digest to expect
   };
 
   absl::Status Inspect();
   absl::Status ReadPiece();
+  absl::Status ReadChanges();
   absl::Status OnHeader(const SnapshotHeader& header) override;
   absl::Status OnRecord(const SnapshotRecord& record) override;
 

@@ -22,14 +22,6 @@ namespace {
 
 constexpr absl::string_view kByteOrderMark = "\xef\xbb\xbf";
 constexpr size_t kHashPieceBytes = 32u << 10;
-// An allocator that continued above a higher number could run out of ids. The header's bound covers
-// such numbers if an allocator has issued them; otherwise a client has chosen the id.
-constexpr uint64_t kFollowedIdLimit = storage::kPlainIdLimit / 2;
-
-bool RaisesAllocator(uint64_t id) {
-  return (storage::IsPlainId(id) ? id : storage::CounterOf(id)) < kFollowedIdLimit;
-}
-
 absl::string_view WithoutTrailingSpace(absl::string_view line) {
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ' || line.back() == '\t')) {
     line.remove_suffix(1);

@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
 #include "core/storage/digest.h"
+#include "core/storage/slots.h"
 
 namespace graphdb::migrate {
 
@@ -38,6 +39,15 @@ ElementKey SplitElementKey(absl::string_view key);
 // kInvalidArgument unless `key` is a node's key or an out edge.
 absl::StatusOr<ElementKey> ParseElementKey(absl::string_view key);
 void AppendElementKey(std::string* out, const ElementKey& key);
+
+// An allocator that continued above a higher number could run out of ids. The header's bound covers
+// such numbers if an allocator has issued them; otherwise a client has chosen the id.
+inline constexpr uint64_t kFollowedIdLimit = storage::kPlainIdLimit / 2;
+
+// Whether the allocators of a copy must continue above this id.
+inline bool RaisesAllocator(uint64_t id) {
+  return (storage::IsPlainId(id) ? id : storage::CounterOf(id)) < kFollowedIdLimit;
+}
 
 // Sums records into the digest that storage::GraphDigest::AddNode and AddRelationship compute from
 // decoded elements. A tombstone adds to `exact` and `content` and is counted separately.

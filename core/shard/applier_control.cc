@@ -88,6 +88,9 @@ absl::StatusOr<bool> Applier::ChangeHolds(const v1::ShardControl& control) {
   }
   if (control.has_renew_hold()) accepted = holds.Renew(control.renew_hold(), *log);
   if (control.has_release_hold()) accepted = holds.Release(control.release_hold(), log);
+  if (control.has_advance_hold()) {
+    GRAPHDB_ASSIGN_OR_RETURN(accepted, holds.Advance(control.advance_hold(), reader_, log));
+  }
   log->set_clock_ms(std::max(log->clock_ms(), control.advance_hold_clock()));
   holds.Store(log, batch_);
   return accepted;
@@ -164,6 +167,13 @@ void Applier::LogRetry(v1::RetryRecord retry) {
 absl::Status Applier::LogChanges() {
   if (held_bytes_ == 0) return absl::OkStatus();
   v1::ChangeLogState* const log = state_.mutable_changes();
+  if (state_.cluster_version() >= kOperationsClusterVersion && log->logging()) {
+    log->set_highest(std::max(log->highest(), change_.commit_ts()));
+    change_.set_highest(log->highest());
+    if (GRAPHDB_MUTANT("rule-B1.records-know-highest")) change_.set_highest(change_.commit_ts());
+    change_.set_resolved(log->resolved());
+    change_.set_bytes_before(log->bytes());
+  }
   log->set_bytes(log->bytes() + held_bytes_);
   if (change_.writes_size() > 0 || change_.has_retry()) {
     AppendChange(shard_, std::move(change_), log, batch_);

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
@@ -34,5 +35,20 @@ struct ChangePageLimits {
 // Returns the stored records of the range. The caller checks their numbers.
 absl::StatusOr<v1::ChangePage> ReadChanges(ShardId shard, const env::KvReader& reader,
                                            const v1::ReadChanges& range, ChangePageLimits limits);
+
+// Since cluster version 9. The number of the first record of [first, end) that has or follows a
+// commit above `timestamp`; `end` if there is none. kUnavailable if a record is not stored.
+absl::StatusOr<uint64_t> FirstChangeAbove(ShardId shard, const env::KvReader& reader,
+                                          uint64_t first, uint64_t end, Timestamp timestamp);
+absl::StatusOr<v1::ChangeRecord> ReadChange(ShardId shard, const env::KvReader& reader,
+                                            uint64_t number);
+// Answers a request with `packed`. kUnavailable if its first record is not stored.
+absl::StatusOr<v1::ChangePage> ReadPackedChanges(ShardId shard, const env::KvReader& reader,
+                                                 const v1::ReadChanges& range,
+                                                 ChangePageLimits limits);
+
+// `packed` is that of one or more pages. kDataLoss if it is malformed.
+absl::Status ForEachPackedChange(absl::string_view packed,
+                                 absl::FunctionRef<absl::Status(const v1::ChangeRecord&)> visit);
 
 }  // namespace graphdb::shard

@@ -33,8 +33,10 @@ inline constexpr uint32_t kHistoryClusterVersion = 6;
 inline constexpr uint32_t kKeysClusterVersion = 7;
 // Adds indexes and constraints other than range indexes and uniqueness constraints on nodes.
 inline constexpr uint32_t kIndexKindsClusterVersion = 8;
+// Adds time marks, continuous backup, the change feed, zones, automatic repair and key rotation.
+inline constexpr uint32_t kOperationsClusterVersion = 9;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kIndexKindsClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = kOperationsClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

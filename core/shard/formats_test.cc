@@ -12,6 +12,7 @@
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
 #include "gtest/gtest.h"
+#include "proto/backup.pb.h"
 #include "proto/client.pb.h"
 #include "proto/live.pb.h"
 #include "proto/membership.pb.h"
@@ -329,7 +330,7 @@ void ListFields(const google::protobuf::Descriptor& message, std::set<std::strin
   }
 }
 
-// The file lists the fields of cluster versions 1 to 7. Add new fields to it; never change a line.
+// The file lists the fields of all cluster versions. Add new fields to it; never change a line.
 TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
   std::set<std::string> lines;
   for (const google::protobuf::Descriptor* const stored :
@@ -340,7 +341,8 @@ TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
         v1::MetaStateView::descriptor(), v1::PreparedRecord::descriptor(),
         v1::RangeIntentRecord::descriptor(), v1::ShardCommand::descriptor(),
         v1::ShardStateRecord::descriptor(), v1::TxnRecord::descriptor(),
-        v1::WriteIntentRecord::descriptor()}) {
+        v1::WriteIntentRecord::descriptor(), v1::MarkBlock::descriptor(),
+        v1::CatalogVersion::descriptor(), v1::BackupPiece::descriptor()}) {
     ListFields(*stored, &lines);
   }
   std::ifstream in("core/shard/testdata/stored-fields.txt");
@@ -348,7 +350,7 @@ TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
   for (std::string line; std::getline(in, line);) {
     EXPECT_EQ(lines.erase(line), 1u) << "changed or removed: " << line;
   }
-  EXPECT_EQ(lines, std::set<std::string>()) << "these fields are not in the file";
+  for (const std::string& line : lines) ADD_FAILURE() << "not in the file: " << line;
 }
 
 TEST(ShardFormatsTest, UnknownRecordFormatIsRefused) {

@@ -14,6 +14,8 @@
 namespace graphdb::shard {
 namespace {
 
+constexpr uint64_t kNeverMs = uint64_t{1} << 52;
+
 std::string HoldKey(ShardId shard, absl::string_view id) {
   return storage::ShardKey(storage::Tag::kShardMeta, shard, absl::StrCat("hold/", id));
 }
@@ -94,9 +96,28 @@ void HoldTable::ReleaseAll(v1::ChangeLogState* log) {
   RemoveIf([](const v1::ShardHold&) { return true; }, log);
 }
 
+absl::StatusOr<bool> HoldTable::Advance(const v1::AdvanceHold& advance, const env::KvReader& reader,
+                                        v1::ChangeLogState* log) {
+  log->set_resolved(std::max(log->resolved(), advance.resolved()));
+  v1::ShardHold* const hold = Find(advance.id());
+  if (hold == nullptr || hold->over_budget()) return false;
+  hold->set_expires_ms(kNeverMs);
+  changed_.push_back(hold->id());
+  if (advance.changes_above() <= hold->changes_above() || !hold->keeps_changes()) return true;
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t first,
+                           FirstChangeAbove(shard_, reader, hold->first_change(), log->next(),
+                                            Timestamp(advance.changes_above())));
+  hold->set_changes_above(advance.changes_above());
+  hold->set_first_change(first);
+  hold->set_bytes_at_start(log->bytes());
+  if (first == log->next()) return true;
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::ChangeRecord record, ReadChange(shard_, reader, first));
+  hold->set_bytes_at_start(record.bytes_before());
+  return true;
+}
+
 void HoldTable::TakeForStream(v1::ShardHold hold, const std::string& inherit,
                               const v1::ChangeLogState& log) {
-  constexpr uint64_t kNeverMs = uint64_t{1} << 52;
   hold.set_kind(v1::HOLD_MIGRATION);
   hold.set_keeps_changes(true);
   hold.set_first_change(log.next());

@@ -44,6 +44,9 @@ class HoldTable {
   bool Renew(const v1::RenewHold& renew, const v1::ChangeLogState& log);
   bool Release(const v1::ReleaseHold& release, v1::ChangeLogState* log);
   void ReleaseAll(v1::ChangeLogState* log);
+  // `reader` has the change log.
+  absl::StatusOr<bool> Advance(const v1::AdvanceHold& advance, const env::KvReader& reader,
+                               v1::ChangeLogState* log);
 
   // For a live migration, whose entries are ordered by their epoch. Its hold does not expire.
   // With `inherit`, the hold begins where that one does, and is not taken if that one has ended.

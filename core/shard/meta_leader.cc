@@ -24,6 +24,10 @@ v1::MetaCommand CommandOf(const v1::MetaRequest& request) {
   if (request.has_put_users()) *command.mutable_put_users() = request.put_users();
   if (request.has_put_member()) *command.mutable_put_member() = request.put_member();
   if (request.has_begin_history()) *command.mutable_begin_history() = request.begin_history();
+  if (request.has_add_marks()) *command.mutable_add_marks() = request.add_marks();
+  if (request.has_put_backup()) *command.mutable_put_backup() = request.put_backup();
+  if (request.has_put_feed()) *command.mutable_put_feed() = request.put_feed();
+  if (request.has_rotate_key()) *command.mutable_rotate_key() = request.rotate_key();
   if (request.has_raise_allocators()) {
     *command.mutable_raise_allocators() = request.raise_allocators();
   }
@@ -98,9 +102,14 @@ void MetaLeader::On(const meta_event::Request& event, Effects* effects) {
     case Body::kPutUsers:
     case Body::kPutMember:
     case Body::kBeginHistory:
+    case Body::kAddMarks:
+    case Body::kPutBackup:
+    case Body::kPutFeed:
+    case Body::kRotateKey:
     case Body::kRaiseAllocators:
       // The sender has seen the cluster version that a command needs, so every member knows it.
       return Propose(CommandOf(request), event.id, effects);
+    case Body::kFindMarks:  // the host answers it
     case Body::BODY_NOT_SET:
       break;
   }
@@ -120,6 +129,10 @@ void MetaLeader::Propose(v1::MetaCommand command, uint64_t request, Effects* eff
   command.set_version(kMetaCommandVersion);
   command.set_proposer_term(term_.value());
   command.set_proposal(proposal);
+  // Replicas below cluster version 9 ignore the field.
+  if (command.has_put_schema() || command.has_put_users()) {
+    command.set_timestamp(oracle_.issued().value() + 1);
+  }
   proposals_[proposal] = request;
   effects->push_back(meta_effect::Propose{proposal, command.SerializeAsString()});
 }

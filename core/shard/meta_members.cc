@@ -14,7 +14,21 @@ bool MayJoin(const v1::Topology& topology, const v1::MetaMember& member) {
   return listed.standing() != v1::Member::REMOVED && !IsRetired(listed, StoreId(member.store_id()));
 }
 
+void FinishRotation(v1::MetaStateView* state) {
+  if (state->next_key().empty()) return;
+  const auto confirmed = [state](const v1::MetaMember& member) {
+    return member.key_epoch() >= state->key_epoch();
+  };
+  if (!absl::c_all_of(state->members(), confirmed) && !GRAPHDB_MUTANT("rule-A5.all-have-key")) {
+    return;
+  }
+  state->set_cluster_key(state->next_key());
+  state->clear_next_key();
+  state->set_key_epoch(state->key_epoch() + 1);
+}
+
 void UpdateFlags(v1::MetaStateView* state) {
+  FinishRotation(state);
   const auto has_key = [](const v1::MetaMember& member) { return member.has_key(); };
   if (absl::c_all_of(state->members(), has_key) || GRAPHDB_MUTANT("rule-A2.enforce-when-stored")) {
     state->set_key_enforced(true);
@@ -78,6 +92,7 @@ void ApplyMember(const v1::MetaMember& member, v1::MetaStateView* state) {
     *members.Add() = member;
   } else if (known->store_id() == member.store_id() && member.has_key()) {
     known->set_has_key(true);
+    known->set_key_epoch(std::max(known->key_epoch(), member.key_epoch()));
   }
   UpdateFlags(state);
 }
@@ -92,6 +107,13 @@ void ApplyReport(const v1::ReplicaReport& report, v1::MetaStateView* state) {
   }
   stored = report;
   UpdateFlags(state);
+}
+
+void ApplyRotateKey(const v1::RotateKey& rotate, v1::MetaStateView* state) {
+  if (rotate.key_epoch() != state->key_epoch() || !state->next_key().empty()) return;
+  if (rotate.next_key().empty()) return;
+  state->set_next_key(rotate.next_key());
+  state->set_key_epoch(state->key_epoch() + 1);
 }
 
 }  // namespace graphdb::shard

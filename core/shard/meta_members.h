@@ -29,4 +29,7 @@ void ApplyTopology(const v1::PutTopology& put, v1::MetaStateView* state);
 void ApplyMember(const v1::MetaMember& member, v1::MetaStateView* state);
 void ApplyReport(const v1::ReplicaReport& report, v1::MetaStateView* state);
 
+// The key is replaced once every member has confirmed the next one (rule A5).
+void ApplyRotateKey(const v1::RotateKey& rotate, v1::MetaStateView* state);
+
 }  // namespace graphdb::shard

@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "core/graph/schema_proto.h"
 #include "core/shard/meta_members.h"
+#include "core/shard/meta_past.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
 #include "core/storage/slots.h"
@@ -107,8 +108,25 @@ void ApplyBeginHistory(const v1::History& next, v1::MetaStateView* state) {
   if (next.parent() == current) *state->mutable_history() = next;
 }
 
-absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
-                       MetaApplyResult* result) {
+// The commands that also write records beside the state.
+absl::Status ApplyWithRecords(const v1::MetaCommand& command, const env::KvReader& engine,
+                              v1::MetaStateView* state, env::KvBatch* batch) {
+  if (command.has_add_marks()) return ApplyMarks(command.add_marks(), engine, state, batch);
+  if (command.has_put_backup()) return ApplyBackup(command.put_backup(), engine, state, batch);
+  if (command.has_put_schema()) {
+    const v1::Schema& schema = command.put_schema().schema();
+    if (schema.revision() != state->schema().revision() + 1) return absl::OkStatus();
+    *state->mutable_schema() = schema;
+  } else {
+    if (command.put_users().revision() != state->users().revision() + 1) return absl::OkStatus();
+    *state->mutable_users() = command.put_users();
+  }
+  AddCatalogVersion(Timestamp(command.timestamp()), state, batch);
+  return absl::OkStatus();
+}
+
+absl::Status ApplyBody(const v1::MetaCommand& command, const env::KvReader& engine,
+                       v1::MetaStateView* state, env::KvBatch* batch, MetaApplyResult* result) {
   const Body::BodyCase kind = command.body_case();
   if (kind != Body::kFound && kind != Body::BODY_NOT_SET && state->cluster_id().empty()) {
     // The oracle of a group that is not founded yet has nobody to serve.
@@ -147,20 +165,23 @@ absl::Status ApplyBody(const v1::MetaCommand& command, v1::MetaStateView* state,
       ApplyPutLive(command.put_live(), state);
       return absl::OkStatus();
     case Body::kPutSchema:
-      if (command.put_schema().schema().revision() == state->schema().revision() + 1) {
-        *state->mutable_schema() = command.put_schema().schema();
-      }
-      return absl::OkStatus();
+    case Body::kPutUsers:
+    case Body::kAddMarks:
+    case Body::kPutBackup:
+      return ApplyWithRecords(command, engine, state, batch);
     case Body::kPutTopology:
       ApplyTopology(command.put_topology(), state);
       return absl::OkStatus();
     case Body::kReportReplicas:
       ApplyReport(command.report_replicas(), state);
       return absl::OkStatus();
-    case Body::kPutUsers:
-      if (command.put_users().revision() == state->users().revision() + 1) {
-        *state->mutable_users() = command.put_users();
+    case Body::kPutFeed:
+      if (command.put_feed().revision() == state->feed().revision() + 1) {
+        *state->mutable_feed() = command.put_feed();
       }
+      return absl::OkStatus();
+    case Body::kRotateKey:
+      ApplyRotateKey(command.rotate_key(), state);
       return absl::OkStatus();
     case Body::kBeginHistory:
       ApplyBeginHistory(command.begin_history().history(), state);
@@ -201,7 +222,7 @@ absl::StatusOr<MetaApplyResult> MetaStateMachine::Apply(Term term, LogIndex inde
   result.proposal = parsed.proposal();
   result.kind = parsed.body_case();
   GRAPHDB_ASSIGN_OR_RETURN(v1::MetaStateView state, Load(engine));
-  GRAPHDB_RETURN_IF_ERROR(ApplyBody(parsed, &state, &result));
+  GRAPHDB_RETURN_IF_ERROR(ApplyBody(parsed, engine, &state, batch, &result));
   if (!result.refused) batch->Put(StateKeyOfMeta(), EncodeRecord(state));
   result.oracle_bound = Timestamp(state.oracle_bound());
   return result;

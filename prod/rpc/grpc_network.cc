@@ -150,8 +150,8 @@ void GrpcNetwork::SetPeers(NodeId self, const std::vector<Peer>& peers) {
   }
 }
 
-void GrpcNetwork::SetClusterKey(const std::string& key) {
-  impl_->trust.SetClusterKey(key);
+void GrpcNetwork::SetClusterKeys(const std::string& key, const std::string& next) {
+  impl_->trust.SetClusterKeys(key, next);
   for (const auto& [name, links] : impl_->by_name) {
     links.main->ProveAgain();
     links.urgent->ProveAgain();

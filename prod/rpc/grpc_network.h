@@ -76,7 +76,7 @@ class GrpcNetwork : public env::Network {
   void SendUrgent(NodeId to, std::string message) override;
   void SetReceiver(Receiver receiver) override;
   void SetStrangerReceiver(Receiver receiver) override;
-  void SetClusterKey(const std::string& key) override;
+  void SetClusterKeys(const std::string& key, const std::string& next) override;
   void SetPeers(NodeId self, const std::vector<Peer>& peers) override;
 
   // Ends all streams; nothing is sent or received afterwards. The loop must have dropped its

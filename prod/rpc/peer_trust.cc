@@ -43,7 +43,8 @@ void PeerTrust::SetPeers(std::vector<Peer> peers) {
   ++revision_;
 }
 
-void PeerTrust::SetClusterKey(std::string key) {
+void PeerTrust::SetClusterKeys(std::string key, std::string next) {
+  next_key_ = std::move(next);
   cluster_key_ = std::move(key);
   ++revision_;
 }
@@ -98,13 +99,18 @@ absl::Status PeerTrust::CheckCertificate(const Peer& peer, const std::string& pe
 v1::PeerProof PeerTrust::Prove(const std::string& challenge, const std::string& to) const {
   v1::PeerProof proof;
   proof.set_of_cluster_key(Mac(cluster_key_, challenge, self_name_, to));
+  proof.set_of_next_key(Mac(next_key_, challenge, self_name_, to));
   proof.set_of_join_secret(Mac(join_secret_, challenge, self_name_, to));
   return proof;
 }
 
 bool PeerTrust::ProvesKey(const v1::PeerProof& proof, const std::string& challenge,
                           const std::string& from) const {
-  return Matches(proof.of_cluster_key(), Mac(cluster_key_, challenge, from, self_name_));
+  const auto proves = [&](const std::string& key) {
+    const std::string expected = Mac(key, challenge, from, self_name_);
+    return Matches(proof.of_cluster_key(), expected) || Matches(proof.of_next_key(), expected);
+  };
+  return proves(cluster_key_) || proves(next_key_);
 }
 
 bool PeerTrust::AllowsStranger(const v1::PeerProof& proof, const std::string& challenge,

@@ -25,7 +25,8 @@ class PeerTrust {
       : self_name_(std::move(self_name)), join_secret_(std::move(join_secret)) {}
 
   void SetPeers(std::vector<Peer> peers);
-  void SetClusterKey(std::string key);
+  // While `next` is not empty, a proof of either key is accepted, and both are proved.
+  void SetClusterKeys(std::string key, std::string next);
   // Changes with each call of the two above.
   uint64_t revision() const { return revision_; }
   const std::string& self_name() const { return self_name_; }
@@ -52,6 +53,7 @@ class PeerTrust {
   const std::string self_name_;
   const std::string join_secret_;  // may be empty
   std::string cluster_key_;
+  std::string next_key_;
   std::vector<Peer> peers_;
   uint64_t revision_ = 1;
 };

@@ -11,7 +11,7 @@ namespace {
 
 PeerTrust With(const std::string& name, const std::string& key, const std::string& secret = "") {
   PeerTrust trust(name, secret);
-  trust.SetClusterKey(key);
+  trust.SetClusterKeys(key, "");
   return trust;
 }
 
@@ -24,6 +24,16 @@ TEST(PeerTrustTest, AProofCannotBeUsedElsewhere) {
   EXPECT_FALSE(With("c", "key").ProvesKey(proof, "challenge", "a"));
   EXPECT_FALSE(With("a", "key").ProvesKey(proof, "challenge", "b"));
   EXPECT_FALSE(With("b", "").ProvesKey({}, "challenge", "a"));
+}
+
+TEST(PeerTrustTest, ANodeThatHasBothKeysTalksToThoseThatHaveEither) {
+  PeerTrust both("a", "");
+  both.SetClusterKeys("old", "new");
+  for (const std::string key : {"old", "new", "other"}) {
+    const PeerTrust one = With("b", key);
+    EXPECT_EQ(one.ProvesKey(both.Prove("challenge", "b"), "challenge", "a"), key != "other");
+    EXPECT_EQ(both.ProvesKey(one.Prove("challenge", "a"), "challenge", "b"), key != "other");
+  }
 }
 
 TEST(PeerTrustTest, AJoinSecretIsNotTheKey) {

@@ -225,7 +225,7 @@ void SimFabric::Launch(const Road& road, Delay delay, std::string message) {
   if (!delay.late && !MakePlace(road, message)) return;
   const Duration due = loop_.now() + delay.time + Queue(link, message.size());
   const uint64_t number = ++launched_;
-  link.in_flight.push_back({number, delay.late, ends_[from.value()].key});
+  link.in_flight.push_back({number, delay.late, ends_[from.value()].keys});
   if (recorder_ != nullptr) RecordSent(from, to, due, number, message);
   loop_.Deliver(due, NodeActor(from), NodeActor(to), number, std::move(message));
 }
@@ -239,7 +239,7 @@ void SimFabric::Arrive(ActorId from, ActorId to, uint64_t number, std::string me
                            [number](const InFlight& sent) { return sent.number < number; });
   const bool given_up = under_way == link.in_flight.end() || under_way->number != number;
   if (given_up) return;  // recorded as lost when it was
-  const uint64_t key = under_way->key;
+  const Keys keys = under_way->keys;
   link.in_flight.erase(under_way);
   if (link.cut) {
     ++counters_.cut;
@@ -258,18 +258,21 @@ void SimFabric::Arrive(ActorId from, ActorId to, uint64_t number, std::string me
     recorder_->On(arrived);
   }
   End& end = ends_[target.value()];
-  const bool stranger = end.strangers && (key == 0 || key != end.key);
+  const auto known = [&end](uint64_t key) {
+    return key != 0 && (key == end.keys[0] || key == end.keys[1]);
+  };
+  const bool stranger = end.strangers && !known(keys[0]) && !known(keys[1]);
   (stranger ? end.strangers : receiver)(sender, std::move(message));
 }
 
-void SimFabric::SetClusterKey(NodeId node, const std::string& key) {
-  ends_[node.value()].key = HashBytes(key) | 1;
+void SimFabric::SetClusterKeys(NodeId node, const std::string& key, const std::string& next) {
+  ends_[node.value()].keys = {HashBytes(key) | 1, next.empty() ? 0 : HashBytes(next) | 1};
 }
 
 void SimFabric::Forge(NodeId from, NodeId to, std::string message) {
-  const uint64_t key = std::exchange(ends_[from.value()].key, 0);
+  const Keys keys = std::exchange(ends_[from.value()].keys, {});
   Send(from, to, std::move(message));
-  ends_[from.value()].key = key;
+  ends_[from.value()].keys = keys;
 }
 
 void SimFabric::RecordSent(NodeId from, NodeId to, Duration due, uint64_t number,

@@ -21,6 +21,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -94,8 +95,11 @@ class SimFabric final : public EventLoop::MessageSink {
   void SetStrangerReceiver(NodeId node, env::Network::Receiver receiver) {
     ends_[node.value()].strangers = std::move(receiver);
   }
-  void SetClusterKey(NodeId node, const std::string& key);
-  void ForgetClusterKey(NodeId node) { ends_[node.value()].key = 0; }
+  // Hashes of a node's cluster key and of the next one; 0: none.
+  using Keys = std::array<uint64_t, 2>;
+  void SetClusterKeys(NodeId node, const std::string& key, const std::string& next);
+  void ForgetClusterKey(NodeId node) { ends_[node.value()].keys = {}; }
+  Keys KeysOf(NodeId node) const { return ends_[node.value()].keys; }
   // Sends a message in the name of `from`, without its key.
   void Forge(NodeId from, NodeId to, std::string message);
   void Arrive(ActorId from, ActorId to, uint64_t number, std::string message) override;
@@ -123,10 +127,10 @@ class SimFabric final : public EventLoop::MessageSink {
     uint64_t number = 0;
     // The network holds it back: it takes no place in the sender's queue.
     bool late = false;
-    uint64_t key = 0;  // of its sender
+    Keys keys = {};  // of its sender
   };
   struct End {
-    uint64_t key = 0;  // a hash of the cluster key; 0: none
+    Keys keys = {};
     env::Network::Receiver strangers;
   };
   struct Link {
@@ -196,8 +200,8 @@ class SimNetwork final : public env::Network {
   void SetStrangerReceiver(Receiver receiver) override {
     fabric_.SetStrangerReceiver(NodeOf(life_.actor), std::move(receiver));
   }
-  void SetClusterKey(const std::string& key) override {
-    fabric_.SetClusterKey(NodeOf(life_.actor), key);
+  void SetClusterKeys(const std::string& key, const std::string& next) override {
+    fabric_.SetClusterKeys(NodeOf(life_.actor), key, next);
   }
   // Links are by slot. Every run lists its nodes in that order, so the numbers never change.
   void SetPeers(NodeId self, const std::vector<Peer>&) override {

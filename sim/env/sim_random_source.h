@@ -4,6 +4,8 @@
 // Deterministic thread only.
 #pragma once
 
+#include <string>
+
 #include "core/env/random.h"
 #include "sim/env/event_loop.h"
 
@@ -17,8 +19,15 @@ class SimRandomSource final : public env::RandomSource {
   Random Stream(absl::string_view name, uint64_t id) override {
     return Random(StreamSeed(seed_, name, id));
   }
+  std::string Secret(size_t bytes) override {
+    Random rng = Stream("secret", secrets_++);
+    std::string secret(bytes, '\0');
+    for (char& byte : secret) byte = static_cast<char>(rng.Next());
+    return secret;
+  }
 
  private:
+  uint64_t secrets_ = 0;
   const uint64_t seed_;
 };
 

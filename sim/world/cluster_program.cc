@@ -105,6 +105,13 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   node.node_cache_bytes = options.knobs.adjacency_cache_lists << 10;
   node.read_cache_bytes = options.knobs.read_cache_bytes;
   node.txn_life_periods = options.knobs.txn_life_periods;
+  node.zone = options.zone;
+  node.holds_upgrade = options.holds_upgrade;
+  node.holds.budget_bytes = options.knobs.hold_budget_bytes;
+  node.history = {.retention = Duration::Seconds(options.knobs.history_seconds),
+                  .changes_retention = Duration::Seconds(options.knobs.changes_seconds),
+                  .backup_part_bytes = options.knobs.backup_part_bytes,
+                  .feed_buffer_bytes = options.knobs.feed_buffer_bytes};
   node.tuning = TuningOf(options.knobs);
   return node;
 }

@@ -24,8 +24,9 @@ struct World::Incarnation {
         log(world.trace_, life.actor),
         process(world.loop_, life),
         workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
-        env{clock,   scheduler, network,          disk, *kv, streams, log, process,
-            nullptr, &workers,  &world.csv_files_} {}
+        stores(scheduler, world.bucket_, streams.Stream("sim.bucket", 0)),
+        env{clock,   scheduler, network,           disk,   *kv, streams, log, process,
+            nullptr, &workers,  &world.csv_files_, &stores} {}
 
   const Life life;
   SimClock clock;
@@ -37,6 +38,7 @@ struct World::Incarnation {
   SimEventLog log;
   SimProcess process;
   SimWorkers workers;
+  SimObjectStores stores;
   env::Env env;
   std::unique_ptr<Program> program;
 };

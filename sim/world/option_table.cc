@@ -19,8 +19,8 @@ constexpr uint64_t kHour = 3'600'000'000'000;  // in nanoseconds
 
 constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-founder", "restore"};
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
-constexpr const char* kDrills[] = {"none",    "users",    "members",   "recover",
-                                   "rebuild", "transfer", "statements"};
+constexpr const char* kDrills[] = {"none",     "users",      "members", "recover", "rebuild",
+                                   "transfer", "statements", "backup",  "zones",   "upgrade"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);
@@ -106,6 +106,8 @@ constexpr Option kTable[] = {
     Run<&RunOptions::reshape_mean>("reshape", Unit::kTime, 0, kHour),
     Run<&RunOptions::replication_factor>("replication-factor", Unit::kCount, 0, 9),
     Run<&RunOptions::reshapes_founder>("reshape-founder", Unit::kCount, 0, 1),
+    Run<&RunOptions::backup_keep>("backup", Unit::kTime, 0, kHour),
+    Run<&RunOptions::bucket_fault_ppm>("bucket-faults", Unit::kRate, 0, kMillion),
     Run<&RunOptions::identity_crashes>("identity-crashes", Unit::kCount, 0, 9),
     Run<&RunOptions::version>("version", Unit::kCount, shard::kFirstClusterVersion,
                               shard::kTestClusterVersion),
@@ -223,6 +225,11 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::memory_budget_bytes>("memory-budget", 1u << 16, kAny),
     Node<&NodeKnobs::edge_entries_per_look>("edge-entries", 1, kAny32),
     Node<&NodeKnobs::records_dropped_max>("drop-records", 1, kAny32),
+    Node<&NodeKnobs::hold_budget_bytes>("hold-budget", 1024, kAny),
+    Node<&NodeKnobs::history_seconds>("history", 0, kAny32),
+    Node<&NodeKnobs::changes_seconds>("changes", 1, kAny32),
+    Node<&NodeKnobs::backup_part_bytes>("backup-part", 1, kAny32),
+    Node<&NodeKnobs::feed_buffer_bytes>("feed-buffer", 1, kAny32),
 };
 
 // --- That no field is left out -------------------------------------------------------------------

@@ -170,6 +170,8 @@ struct ProgramOptions {
   NodeKnobs knobs;
   uint32_t replication_factor = 0;
   uint32_t version = shard::kNewestClusterVersion;  // the newest cluster version it knows
+  std::string zone = {};
+  bool holds_upgrade = false;
 };
 
 using ProgramFactory =

@@ -110,6 +110,12 @@ struct NodeKnobs {
   uint64_t memory_budget_bytes = 1u << 30;  // as in cluster::NodeOptions
   uint32_t edge_entries_per_look = shard::ShardPages().edge_entries;
   uint32_t records_dropped_max = shard::ShardPages().records_dropped;
+  // As in cluster::HoldOptions and cluster::HistoryOptions.
+  uint64_t hold_budget_bytes = uint64_t{10} << 30;
+  uint32_t history_seconds = 0;  // unlike the server, as follower_apply_ms
+  uint32_t changes_seconds = 24 * 3600;
+  uint64_t backup_part_bytes = 8u << 20;
+  uint64_t feed_buffer_bytes = 16u << 20;
 
   friend bool operator==(const NodeKnobs&, const NodeKnobs&) = default;
 };
@@ -125,7 +131,18 @@ enum class Epilogue : uint8_t {
 
 // A procedure that an operator carries out when the run has been judged, because it would disturb
 // the other oracles (sim/operations/drills.h).
-enum class Drill : uint8_t { kNone, kUsers, kMembers, kRecover, kRebuild, kTransfer, kStatements };
+enum class Drill : uint8_t {
+  kNone,
+  kUsers,
+  kMembers,
+  kRecover,
+  kRebuild,
+  kTransfer,
+  kStatements,
+  kBackup,
+  kZones,
+  kUpgrade
+};
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the
 // node starts again, so it has to stop before anybody admits it (rule I1).
@@ -176,6 +193,10 @@ struct RunOptions {
   Duration reshape_mean;
   uint32_t replication_factor = 0;  // at founding, if members are changed; 0: every node
   bool reshapes_founder = false;    // the operator also replaces and removes the founder
+  // If not 0, a backup that keeps this period, a change feed and reads of the past run beside the
+  // load (sim/history/history_clients.h).
+  Duration backup_keep;
+  uint32_t bucket_fault_ppm = 0;  // of the calls to the backup's target
   // How often each node may lose power while it writes its identity file.
   uint32_t identity_crashes = 0;
   Mistake mistake = Mistake::kNone;

@@ -188,7 +188,7 @@ TEST_F(UpgradeTest, AnOldProgramIsNotAdmitted) {
   join();
   EXPECT_TRUE(absl::StrContains(trace_,
                                 "halted: FAILED_PRECONDITION: refused: the cluster is at cluster "
-                                "version 9, this program knows versions through 8"))
+                                "version 10, this program knows versions through 9"))
       << trace_;
   SetActiveMutant("upgrade.admits-old");
   join();

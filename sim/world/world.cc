@@ -42,6 +42,7 @@ World::World(const RunOptions& options, ProgramFactory factory, EngineStoreFacto
   loop_.SetHopMax(options.hop_max);
   if (options.tape) loop_.choices().Replay(*options.tape);
   SetLinks(options.network);
+  bucket_.fault_ppm = options.bucket_fault_ppm;
   for (Slot& slot : slots_) {
     slot.disk_faults = options.disk;
     slot.kv_faults = options.kv;
@@ -201,9 +202,11 @@ ProgramOptions World::ConfigOf(NodeId node) const {
   config.shards = changes.shards.value_or(options_.shards);
   config.founder = changes.clears_bootstrap ? kNoNode : NodeId(options_.founder - 1);
   if (RunsMistaken(node)) config.mistake = options_.mistake;
-  config.knobs = options_.knobs;
+  config.knobs = changes.knobs.value_or(options_.knobs);
   config.knobs.memory_budget_bytes =
-      changes.memory_budget_bytes.value_or(options_.knobs.memory_budget_bytes);
+      changes.memory_budget_bytes.value_or(config.knobs.memory_budget_bytes);
+  config.zone = changes.zone;
+  config.holds_upgrade = changes.holds_upgrade;
   config.version = slot.version;
   return config;
 }

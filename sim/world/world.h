@@ -41,6 +41,7 @@
 #include "sim/env/sim_disk.h"
 #include "sim/env/sim_fabric.h"
 #include "sim/env/sim_kv.h"
+#include "sim/env/sim_object_store.h"
 #include "sim/env/sim_process.h"
 #include "sim/env/sim_random_source.h"
 #include "sim/env/sim_scheduler.h"
@@ -111,6 +112,9 @@ class World {
     bool clears_bootstrap = false;
     std::optional<uint32_t> shards;
     std::optional<uint64_t> memory_budget_bytes;
+    std::optional<NodeKnobs> knobs;
+    std::string zone;
+    bool holds_upgrade = false;
   };
   ConfigChanges& config_changes(NodeId node) { return slots_[node.value()].config_changes; }
   void ReportFreeBytes(NodeId node, uint64_t bytes) {
@@ -200,6 +204,7 @@ class World {
               Done done);
   // What LOAD CSV reads, on every node.
   SimCsvFiles& csv_files() { return csv_files_; }
+  SimBucket& bucket() { return bucket_; }
 
   // A batch or statement that its gateway has, and has not answered yet.
   struct WaitingCall {
@@ -362,6 +367,7 @@ class World {
   TraceLog trace_;
   SimFabric fabric_;
   SimCsvFiles csv_files_;
+  SimBucket bucket_;
   LinkProfile links_;                                     // of the links that nothing slows
   std::map<std::pair<NodeId, NodeId>, Slowness> slowed_;  // by a fault
   // Links that stay cut, and the node to blame.

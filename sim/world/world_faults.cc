@@ -273,6 +273,7 @@ void World::Strike(NodeId node, const FaultAction& action) {
 void World::EndFaults() {
   faults_on_ = false;
   devices_fail_ = false;
+  bucket_.fault_ppm = 0;
   loop_.choices().EndFaults();
   milestones_.reset();
   waiting_.clear();

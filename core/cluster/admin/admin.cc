@@ -7,6 +7,7 @@
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/backup/commands.h"
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/driver.h"
 #include "core/cluster/live/side.h"
@@ -69,6 +70,8 @@ void Admin::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
 
 void Admin::TickAsMetaLeader() {
   driver_->EnsureRunning();
+  backup_.Tick();
+  feed_.Tick();
   if (!advancing_schema_ && !schema::AllOnline(context_.host.Meta().schema()) &&
       !GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
     advancing_schema_ = true;
@@ -97,7 +100,18 @@ void Admin::Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeRespo
 Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
   v1::NodeResponse response;
   if (request.has_status()) {
+    if (request.status().has_upgrade_hold() && context_.host.groups_started()) {
+      Completion<bool> saved;
+      context_.host.MergeHold(request.status().upgrade_hold(),
+                              [saved]() mutable { saved.Resolve(true); });
+      (void)co_await saved;
+    }
     *response.mutable_status() = admin::OwnStatus(context_);
+    if (request.status().outages()) {
+      for (v1::Outage& outage : context_.host.Outages()) {
+        *response.mutable_status()->add_outages() = std::move(outage);
+      }
+    }
     NoteAwaited(Timestamp(request.status().awaits_scans_at()));
     context_.host.ExpectUsers(request.status().users_revision());
   } else if (request.has_replica_logs() || request.has_force_group()) {
@@ -112,6 +126,9 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
     co_return co_await admin::CompactOwnLog(context_);
   } else if (request.has_shard_map()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_shard_map(), admin::OwnShardMap(context_));
+  } else if (request.has_probe_target()) {
+    const absl::Status probed = co_await backup::Probe(context_, request.probe_target());
+    response.set_answer(std::string(probed.message()));
   } else if (request.has_live()) {
     response.set_live(co_await live::ServeAtDriver(*driver_, request.live()));
   } else if (request.has_question() && context_.options.answer_question != nullptr) {

@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "core/cluster/backup/driver.h"
 #include "core/cluster/control/context.h"
+#include "core/cluster/feed/keeper.h"
 
 namespace graphdb::cluster {
 
@@ -43,6 +45,8 @@ class Admin {
 
   const control::Context context_;
   const std::unique_ptr<live::Driver> driver_;
+  backup::Driver backup_{context_};
+  feed::Keeper feed_{context_};
   std::map<Timestamp, Instant> awaited_;  // when that was said last
   // The running scans, by their encoded request, with the repeated requests that wait for them.
   std::map<std::string, std::vector<Completion<control::NodeAnswer>>> scans_;

@@ -29,21 +29,6 @@ std::string WhyItCannotStay(const graph::IndexDefinition& own, const Definitions
 
 }  // namespace
 
-Definitions InForceThroughout(const v1::Schema& before, const v1::Schema& after) {
-  Definitions definitions;
-  for (const v1::SchemaIndex& index : after.indexes()) {
-    if (!schema::IsInForce(index) && !GRAPHDB_MUTANT("rule-M6.file-in-force")) continue;
-    const v1::SchemaIndex* const earlier = schema::FindIndex(before, index.definition().name());
-    const bool throughout =
-        earlier != nullptr && earlier->created() == index.created() && schema::IsInForce(*earlier);
-    if (throughout || !graph::IsConstraint(index.definition()) ||
-        GRAPHDB_MUTANT("rule-M6.file-in-force")) {
-      definitions.push_back(schema::FromProto(index.definition()));
-    }
-  }
-  return definitions;
-}
-
 absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefinitions& file) {
   const Definitions theirs = schema::FromProto(file);
   const Definitions own = graph::Without(schema::OwnIndexes(meta), theirs);

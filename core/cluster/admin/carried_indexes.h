@@ -1,4 +1,4 @@
-// Which indexes and constraints a snapshot takes along, and what an import makes of them
+// What an import makes of the indexes and constraints that a snapshot takes along
 // (rule M6, docs/internals/migration.md).
 //
 // A definition is the database's *own* unless it came with the file that was imported or restored
@@ -13,11 +13,6 @@
 #include "core/graph/schema.h"
 
 namespace graphdb::cluster::admin {
-
-// For a file whose timestamp was issued between the reads of `before` and `after`: the indexes of
-// `after`, and the constraints that were in force all the time.
-std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
-                                                      const v1::Schema& after);
 
 // kFailedPrecondition if an own definition cannot stay: the file uses its name for another, or it
 // is a constraint that the file does not vouch for.

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/cluster/control/schema_definitions.h"
 #include "core/graph/schema_proto.h"
 
 namespace graphdb::cluster::admin {
@@ -44,14 +45,14 @@ std::string Refusal(const v1::MetaStateView& meta, const Definitions& file) {
   return std::string(CheckOwnIndexes(meta, graph::ToProto(file)).message());
 }
 
-TEST(CarriedIndexesTest, AFileHasTheConstraintsThatWereInForceThroughout) {
+TEST(CarriedIndexesTest, AFileHasTheConstraintsThatWereschema::InForceThroughout) {
   const Definitions both = {Index("i"), Unique("u")};
-  EXPECT_EQ(InForceThroughout(SchemaOf(both), SchemaOf(both)), both);
+  EXPECT_EQ(schema::InForceThroughout(SchemaOf(both), SchemaOf(both)), both);
   for (const v1::Schema& before : {v1::Schema(), SchemaOf(both, v1::INDEX_VALIDATING),
                                    SchemaOf(both, v1::INDEX_ONLINE, /*created=*/7)}) {
-    EXPECT_THAT(InForceThroughout(before, SchemaOf(both)), ElementsAre(Index("i")));
+    EXPECT_THAT(schema::InForceThroughout(before, SchemaOf(both)), ElementsAre(Index("i")));
   }
-  EXPECT_THAT(InForceThroughout(SchemaOf(both), v1::Schema()), IsEmpty());
+  EXPECT_THAT(schema::InForceThroughout(SchemaOf(both), v1::Schema()), IsEmpty());
 }
 
 TEST(CarriedIndexesTest, AnImportReplacesTheSourcesDefinitionsAndKeepsTheOwn) {

@@ -3,6 +3,8 @@
 #include <string>
 
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/backup/commands.h"
+#include "core/cluster/feed/stream.h"
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/side.h"
 
@@ -19,6 +21,14 @@ bool ShowsMigration(const Request& request, const std::string& /*user*/) {
 
 bool ListsMembers(const Request& request, const std::string& /*user*/) {
   return request.membership().has_list();
+}
+
+bool ShowsBackup(const Request& request, const std::string& /*user*/) {
+  return request.backup().has_status();
+}
+
+bool ShowsUpgrade(const Request& request, const std::string& /*user*/) {
+  return request.upgrade().has_status();
 }
 
 bool SetsOwnPassword(const Request& request, const std::string& user) {
@@ -44,6 +54,10 @@ constexpr Command kCommands[] = {
     {Request::kMembership, Requires::kFormedCluster, v1::ROLE_ADMIN, &Membership, &ListsMembers},
     {Request::kUser, Requires::kFormedCluster, v1::ROLE_ADMIN, &Users, &SetsOwnPassword},
     {Request::kRepair, Requires::kFormedCluster, v1::ROLE_ADMIN, &Repair},
+    {Request::kBackup, Requires::kFormedCluster, v1::ROLE_ADMIN, &backup::RunCommand, &ShowsBackup},
+    {Request::kChanges, Requires::kFormedCluster, v1::ROLE_READER, &feed::StreamChanges},
+    {Request::kUpgrade, Requires::kFormedCluster, v1::ROLE_ADMIN, &ControlUpgrade, &ShowsUpgrade},
+    {Request::kKey, Requires::kFormedCluster, v1::ROLE_ADMIN, &ClusterKey},
 };
 
 }  // namespace

@@ -12,12 +12,6 @@
 
 namespace graphdb::cluster::admin {
 
-graph::History HistoryOf(const v1::MetaStateView& meta) {
-  if (!meta.has_history()) return {absl::BytesToHexString(meta.cluster_id()), "", Timestamp()};
-  const v1::History& history = meta.history();
-  return {history.id(), history.parent(), Timestamp(history.forked_at())};
-}
-
 Task<absl::StatusOr<graph::History>> BeginHistory(const control::Context& context) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   graph::History next;

@@ -8,11 +8,12 @@
 
 #include "absl/status/statusor.h"
 #include "core/cluster/control/context.h"
+#include "core/cluster/control/past.h"
 #include "core/graph/backup_contents.h"
 
 namespace graphdb::cluster::admin {
 
-graph::History HistoryOf(const v1::MetaStateView& meta);
+using control::HistoryOf;
 
 // Needs the meta group, but no shard. Below cluster version 6 nothing is stored, and the result
 // has a fork timestamp but no id.

@@ -48,6 +48,12 @@ v1::ReplicaLogs OwnReplicaLogs(const control::Context& context);
 absl::Status ForceOwnGroup(const control::Context& context, const v1::ForceGroup& force);
 control::JobResult Recover(control::JobRef job);
 
+// upgrade.cc
+control::JobResult ControlUpgrade(control::JobRef job);
+
+// cluster_key.cc
+control::JobResult ClusterKey(control::JobRef job);
+
 // repair.cc
 control::JobResult Repair(control::JobRef job);
 

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
+#include "core/cluster/control/past.h"
 #include "core/cluster/members/edits.h"
 #include "core/cluster/members/voter_census.h"
 #include "core/cluster/topology/placement.h"
@@ -74,12 +75,15 @@ v1::MembershipState Describe(const v1::MetaStateView& meta, const VoterCensus& c
   const v1::Topology& topology = meta.topology();
   v1::MembershipState state;
   state.set_replication_factor(topology.replication_factor());
+  state.set_repair_after_ms(topology.repair_after_ms());
   std::vector<v1::MemberInfo> nodes;
   for (const v1::Member& member : topology.members()) {
     v1::MemberInfo& info = nodes.emplace_back();
     info.set_name(member.name());
     info.set_raft_address(member.raft_address());
     info.set_client_address(member.client_address());
+    info.set_zone(member.zone());
+    info.set_drained_by_repair(member.drained_by_repair());
   }
   for (int shard = 0; shard < topology.shards_size(); ++shard) {
     *state.add_shards() = DescribeShard(meta, shard, &nodes);
@@ -192,6 +196,10 @@ control::JobResult Membership(control::JobRef job) {
   const control::Context& context = job->context;
   v1::MembershipRequest& request = *job->request.mutable_membership();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await MetaWithTopology(context));
+  if (request.repair_after_ms() != 0) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        meta, co_await control::AwaitOperationsVersion(context, "automatic repair"));
+  }
   GRAPHDB_CO_RETURN_IF_ERROR(Prepare(context, meta, &request));
   if (request.has_replace()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareReplace(context, meta, request.mutable_replace()));

@@ -16,10 +16,10 @@
 #include "core/cluster/admin/history.h"
 #include "core/cluster/admin/holds.h"
 #include "core/cluster/admin/jobs.h"
-#include "core/cluster/admin/snapshot_source.h"
 #include "core/cluster/admin/spare_holds.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/control/schema_definitions.h"
+#include "core/cluster/control/snapshot_source.h"
 #include "core/cluster/live/route.h"
 
 namespace graphdb::cluster::admin {
@@ -57,10 +57,7 @@ Task<absl::Status> ReadMeta(const control::Context& context, Plan* plan) {
   plan->header.num_shards = context.options.num_shards;
   plan->header.id_bound = meta.id_bound();
   plan->header.history = HistoryOf(meta);
-  for (const v1::User& user : meta.users().users()) {
-    const auto role = static_cast<graph::UserRecord::Role>(user.role());
-    plan->users.push_back({user.name(), role, user.password_hash()});
-  }
+  plan->users = control::UsersOf(meta);
   co_return absl::OkStatus();
 }
 
@@ -85,7 +82,7 @@ Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan
   // A commit at a spare timestamp may still use a later id, so readers also cover the elements.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
   if (header.history != HistoryOf(before)) co_return RecoveredError();
-  header.indexes = InForceThroughout(before.schema(), plan->schema);
+  header.indexes = schema::InForceThroughout(before.schema(), plan->schema);
   if (plan->hold == nullptr) {
     Random random = context.env.random.Stream("cluster.snapshot", header.at.value());
     header.snapshot_id = absl::StrFormat("%032x", random.Next());
@@ -123,9 +120,11 @@ control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::
   const control::Context& context = job->context;
   FileStream file(job);
   GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
-  SnapshotSource source(context.router, context.env.workers, std::move(map), header.at,
-                        context.options.snapshot_page_entries);
-  const SnapshotSource::Visit add = [&file](const ElementVersion& e) { return file.Add(e); };
+  control::SnapshotSource source(context.router, context.env.workers, std::move(map), header.at,
+                                 context.options.snapshot_page_entries);
+  const control::SnapshotSource::Visit add = [&file](const ElementVersion& e) {
+    return file.Add(e);
+  };
   while (!source.done()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await file.Flush(source.phase(), source.PhaseDone()));
     // As for a slow client.

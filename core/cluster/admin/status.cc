@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/member_names.h"
+#include "core/cluster/admin/zones.h"
 #include "core/cluster/api/repair.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
@@ -45,6 +46,15 @@ void SummarizeFences(v1::ClusterStatus* status) {
   const bool agreed = std::all_of(fences.begin(), fences.end(),
                                   [&](const auto& fence) { return fence.second == timestamp; });
   if (agreed && fences.size() == status->num_shards()) state->set_fence_timestamp(timestamp);
+}
+
+void SummarizePlacement(const control::Context& context, v1::ClusterStatus* status) {
+  const GroupHost* const meta = context.host.Group(kMetaGroup);
+  if (meta == nullptr || !meta->running()) return;
+  std::vector<NodeId> voters;
+  for (const auto& [replica, node] : meta->raft()->config().voters) voters.push_back(node);
+  DescribeZones(context.host.Meta(), voters, status);
+  status->set_repair_note(context.host.RepairNote());
 }
 
 void DescribeOrigin(const v1::CopyState& copy, v1::ClusterStatus* status) {
@@ -103,6 +113,10 @@ void AddHealth(const control::Context& context, v1::NodeStatus* status) {
 
 std::string WhyUnreachable(const control::Context& context, NodeId node) {
   const v1::MetaStateView& meta = context.host.Meta();
+  if (IsLeaving(meta, node) &&
+      meta.topology().members(static_cast<int>(node.value())).drained_by_repair()) {
+    return "it has stayed down, so automatic repair rebuilds its replicas on other nodes";
+  }
   if (meta.topology().edited() && shard::FindMember(meta, node) == nullptr) {
     return "it has not started since `node add` or `node replace`";
   }
@@ -118,6 +132,12 @@ v1::NodeStatus OwnStatus(const control::Context& context) {
   status.set_store_id(context.identity.store.value());
   status.set_client_address(options.peers[options.self.value()].client_address);
   status.set_bolt_address(options.bolt_address);
+  status.set_zone(options.zone);
+  status.set_newest_version(options.newest_version);
+  status.set_holds_version(context.host.holds_version());
+  if (const v1::UpgradeHold hold = context.host.upgrade_hold(); hold.ByteSizeLong() != 0) {
+    *status.mutable_upgrade_hold() = hold;
+  }
   context.host.VisitHosts([&](const GroupHost& host) {
     if (host.is_leader() && host.group() == kMetaGroup) status.set_meta_leader(true);
     if (host.is_leader() && host.group() != kMetaGroup) status.add_shards_led(host.group().value());
@@ -161,7 +181,7 @@ control::JobResult ClusterStatus(control::JobRef job) {
   std::map<uint32_t, NodeId> leaders;
   const bool skip_silent = job->request.cluster_status().skip_silent();
   v1::NodeRequest request;
-  request.mutable_status();
+  request.mutable_status()->set_outages(job->request.cluster_status().outages());
   std::vector<Completion<control::NodeAnswer>> answers =
       context.AskAll(request, skip_silent ? kAskHeardNodeFor : control::kAskNodeFor);
   for (const NodeId id : nodes) {
@@ -187,6 +207,7 @@ control::JobResult ClusterStatus(control::JobRef job) {
   status->set_preferred_leaders(preferred);
   status->set_cluster_version(context.host.Meta().cluster_version());
   SummarizeFences(status);
+  SummarizePlacement(context, status);
   v1::MigrationRoute route = live::OwnRoute(context);
   if (route.role() != v1::MigrationRoute::NONE) *status->mutable_migration() = std::move(route);
   DescribeOrigin(context.host.Meta().copy(), status);

@@ -55,6 +55,15 @@ struct HoldOptions {
   uint64_t budget_bytes = uint64_t{10} << 30;
 };
 
+// How far back clients can read and follow changes.
+struct HistoryOptions {
+  Duration retention = Duration::Seconds(600);  // history.retention; 0: the past cannot be read
+  Duration changes_retention = Duration::Seconds(int64_t{24} * 3600);  // 0: there is no feed
+  // No result depends on these two.
+  size_t backup_part_bytes = 8u << 20;   // before compression
+  size_t feed_buffer_bytes = 16u << 20;  // of the changes that one stream is sorting
+};
+
 // Sizes and periods of a live migration. No result depends on them.
 struct LiveOptions {
   uint32_t page_keys = 8'000;      // of the backfill
@@ -90,7 +99,9 @@ struct NodeOptions {
   uint64_t transfer_bytes_per_second = 0;  // raft.transfer_rate; 0: no limit
   std::vector<std::string> security_warnings;  // about the config; shown in the cluster status
   std::string warning_without_users;           // likewise, while there is no user
-  std::string bolt_address;  // as drivers reach this node; empty: it does not serve Bolt
+  std::string bolt_address;    // as drivers reach this node; empty: it does not serve Bolt
+  std::string zone;            // node.zone; may be empty
+  bool holds_upgrade = false;  // upgrade.hold
   uint16_t num_shards = 9;
   uint32_t max_append_entries = 1024;        // raft.max_append_entries
   uint64_t adjacency_cache_lists = 100'000;  // storage.cache_size
@@ -114,6 +125,7 @@ struct NodeOptions {
   Duration slow_statement = Duration::Seconds(1);    // query.slow_threshold; 0: none is logged
   HoldOptions holds;
   LiveOptions live;
+  HistoryOptions history;
   AnswerQuestion answer_question;  // null: questions are refused
   // Procedures beside the built-in ones, for tests. May be null.
   const cypher::ProcedureRegistry* procedures = nullptr;

@@ -53,6 +53,15 @@ class ControlHost {
   virtual void ExpectUsers(uint64_t revision) = 0;
   virtual absl::Status ForceAlone(ShardId group, Term term, std::string command) = 0;
   virtual txn::TransactionManager& transactions() = 0;
+
+  virtual bool holds_version() const { return false; }
+  // The hold of the cluster version as this node knows it.
+  virtual v1::UpgradeHold upgrade_hold() const { return {}; }
+  // `saved` runs once the merged hold is durable. Requires groups_started().
+  virtual void MergeHold(const v1::UpgradeHold& hold, absl::AnyInvocable<void()> saved) { saved(); }
+  virtual std::vector<v1::Outage> Outages() const { return {}; }
+  // As in ClusterStatus.
+  virtual std::string RepairNote() const { return ""; }
 };
 
 namespace control {
@@ -68,6 +77,7 @@ struct Context {
   const Identity& identity;
   Router& router;
   ControlHost& host;
+  mutable uint32_t change_streams = 0;  // that this node is serving
 
   std::string NodeName(NodeId node) const;
   Task<NodeAnswer> AskNode(NodeId node, v1::NodeRequest request, Duration timeout) const;

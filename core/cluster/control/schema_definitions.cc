@@ -1,5 +1,6 @@
 #include "core/cluster/control/schema_definitions.h"
 
+#include "core/base/mutant.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/graph/schema_rules.h"
 
@@ -40,6 +41,22 @@ v1::IndexDefinitions InForce(const v1::Schema& schema) {
     if (IsInForce(index)) all.push_back(FromProto(index.definition()));
   }
   return ToProto(all);
+}
+
+std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
+                                                      const v1::Schema& after) {
+  std::vector<graph::IndexDefinition> definitions;
+  for (const v1::SchemaIndex& index : after.indexes()) {
+    if (!IsInForce(index) && !GRAPHDB_MUTANT("rule-M6.file-in-force")) continue;
+    const v1::SchemaIndex* const earlier = FindIndex(before, index.definition().name());
+    const bool throughout =
+        earlier != nullptr && earlier->created() == index.created() && IsInForce(*earlier);
+    if (throughout || !graph::IsConstraint(index.definition()) ||
+        GRAPHDB_MUTANT("rule-M6.file-in-force")) {
+      definitions.push_back(FromProto(index.definition()));
+    }
+  }
+  return definitions;
 }
 
 std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta) {

@@ -20,6 +20,10 @@ absl::Status CheckDefinition(const v1::IndexDefinition& definition);
 // What another database takes over: every index, and the constraints that are known to hold.
 bool IsInForce(const v1::SchemaIndex& index);
 v1::IndexDefinitions InForce(const v1::Schema& schema);
+// For a file whose timestamp was issued between the reads of `before` and `after`: the indexes of
+// `after`, and the constraints that were in force all the time.
+std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
+                                                      const v1::Schema& after);
 
 // The definitions that did not come with the file that was imported or restored last. Includes
 // constraints that are still being created.

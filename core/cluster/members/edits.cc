@@ -20,6 +20,8 @@ namespace {
 constexpr size_t kNameBytesMax = 64;
 constexpr size_t kAddressBytesMax = 262;
 constexpr uint32_t kPortMax = 65535;
+constexpr uint64_t kRepairAfterMsMin = 5000;
+constexpr uint64_t kRepairAfterMsMax = uint64_t{30} * 86'400'000;
 
 using Member = v1::Member;
 
@@ -109,7 +111,10 @@ class Editor {
 
   absl::Status Drain(const std::string& name) {
     GRAPHDB_ASSIGN_OR_RETURN(const int node, Find(name));
-    if (next_.members(node).standing() == Member::DRAINING) return absl::OkStatus();
+    const Member& member = next_.members(node);
+    if (member.standing() == Member::DRAINING && !member.drained_by_repair())
+      return absl::OkStatus();
+    next_.mutable_members(node)->clear_drained_by_repair();
     next_.mutable_members(node)->set_standing(Member::DRAINING);
     const auto holds = [node](const v1::Placement& placement) { return Holds(placement, node); };
     const size_t started = Active(/*only_started=*/true).size();
@@ -152,6 +157,8 @@ class Editor {
     }
     RetireStore(meta_, node, &next_);
     next_.mutable_members(node)->set_standing(Member::REMOVED);
+    next_.mutable_members(node)->clear_drained_by_repair();
+    next_.mutable_members(node)->clear_zone();
     next_.set_edited(true);
     return absl::OkStatus();
   }
@@ -180,8 +187,22 @@ class Editor {
       return absl::FailedPreconditionError(absl::StrCat(
           move.to(), " cannot receive replicas: it is draining, or has not started yet"));
     }
+    const size_t crowded = CountCrowded(Active(/*only_started=*/true), next_);
     absl::c_replace(*placement.mutable_nodes(), static_cast<uint32_t>(from),
                     static_cast<uint32_t>(to));
+    if (CountCrowded(Active(/*only_started=*/true), next_) <= crowded) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("zone ", next_.members(to).zone(), " of ", move.to(),
+                     " already has its share of the replicas of shard ", move.shard(),
+                     "; choose a node in another zone"));
+  }
+
+  absl::Status SetRepair(uint64_t after_ms) {
+    if (after_ms != 0 && (after_ms < kRepairAfterMsMin || after_ms > kRepairAfterMsMax)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the time before a repair: got ", after_ms, " ms, expected 5 s to 30 days"));
+    }
+    next_.set_repair_after_ms(after_ms);
     return absl::OkStatus();
   }
 
@@ -225,6 +246,7 @@ class Editor {
 
   void Activate(int node) {
     next_.mutable_members(node)->set_standing(Member::ACTIVE);
+    next_.mutable_members(node)->clear_drained_by_repair();
     if (next_.replication_factor() != 0) return;
     for (v1::Placement& placement : *next_.mutable_shards()) placement.add_nodes(node);
   }
@@ -299,6 +321,8 @@ absl::Status EditTopology(const v1::MembershipRequest& request, const v1::MetaSt
       return editor.Move(request.move());
     case v1::MembershipRequest::kBalance:
       return editor.Balance(request.balance());
+    case v1::MembershipRequest::kRepairAfterMs:
+      return editor.SetRepair(request.repair_after_ms());
     case v1::MembershipRequest::ACTION_NOT_SET:
       break;
   }

@@ -74,6 +74,11 @@ v1::Presence Presence::Compose(NodeId to) const {
   presence.set_has_key(roster_.has_durable_key());
   presence.set_users_revision(groups_.meta().users().revision());
   presence.set_disk_low(disk_low_);
+  presence.set_zone(options_.zone);
+  presence.set_key_epoch(roster_.durable_key_epoch());
+  if (roster_.upgrade_hold().ByteSizeLong() != 0) {
+    *presence.mutable_upgrade_hold() = roster_.upgrade_hold();
+  }
   if (const auto addresses = roster_.NewerOwnAddresses(groups_.meta())) {
     *presence.mutable_addresses() = *addresses;
   }
@@ -114,6 +119,7 @@ void Presence::OnPresence(NodeId from, const v1::Presence& presence) {
   }
   said_[from] = {now, presence.disk_low(), presence.outdated()};
   users_revision_ = std::max(users_revision_, presence.users_revision());
+  if (groups_.started()) roster_.MergeHold(presence.upgrade_hold(), nullptr);
   std::erase_if(leaders_, [from](const auto& leader) { return leader.second.node == from; });
   for (const v1::Presence::Led& led : presence.led()) {
     if (led.shard() >= options_.num_shards) continue;

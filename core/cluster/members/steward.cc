@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "core/cluster/members/self_repair.h"
 #include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
@@ -32,6 +33,8 @@ Task<bool> Steward::RecordAndAdmit(NodeId node, StoreId store) {
   v1::MemberRecord* const record = admit->mutable_record();
   record->set_cluster_key(meta.cluster_key());
   record->set_key_enforced(meta.key_enforced());
+  record->set_key_epoch(meta.key_epoch());
+  record->set_next_key(meta.next_key());
   record->set_self(node.value());
   *record->mutable_roster() = meta.topology().members();
   record->set_roster_revision(meta.topology().revision());
@@ -69,43 +72,79 @@ void Steward::Tick() {
     command.mutable_put_topology()->set_cluster_key(env_.random.Secret(kClusterKeyBytes));
     return groups_.meta_host()->Propose(std::move(command));
   }
-  if (roster_.has_durable_key()) ConfirmKey(options_.self, groups_.store());
+  if (roster_.has_durable_key())
+    ConfirmKey(options_.self, groups_.store(), roster_.durable_key_epoch());
   if (const auto addresses = roster_.NewerOwnAddresses(meta)) {
     ChangeAddresses(options_.self, *addresses);
   }
+  ChangeZone(options_.self, groups_.store(), options_.zone);
+  if (meta.formed()) Repair();
+}
+
+void Steward::Repair() {
+  RepairStep step =
+      NextRepairStep(groups_.meta(), [this](NodeId node) { return outages_.SilenceOf(node); });
+  if (std::exchange(last_note_, step.note) != step.note && !step.note.empty()) {
+    env_.log.Log(env::LogLevel::kWarning, "cluster",
+                 step.next.has_value() ? step.note : "automatic repair waits: " + step.note);
+  }
+  if (step.next.has_value()) Offer(*std::move(step.next));
+}
+
+void Steward::ChangeZone(NodeId node, StoreId store, const std::string& zone) {
+  const v1::MetaStateView& meta = groups_.meta();
+  const v1::MetaMember* const member = shard::FindMember(meta, node);
+  if (meta.cluster_version() < shard::kOperationsClusterVersion || member == nullptr ||
+      member->store_id() != store.value()) {
+    return;
+  }
+  const auto index = static_cast<int>(node.value());
+  if (meta.topology().members(index).zone() == zone) return;
+  v1::Topology next = meta.topology();
+  next.mutable_members(index)->set_zone(zone);
+  Offer(std::move(next));
+}
+
+// It has no effect if the topology has changed since this node's view of it.
+void Steward::Offer(v1::Topology next) {
+  next.set_revision(next.revision() + 1);
+  v1::MetaCommand command;
+  *command.mutable_put_topology()->mutable_topology() = std::move(next);
+  groups_.meta_host()->Propose(std::move(command));
 }
 
 void Steward::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
   if (!groups_.LeadsMeta() || !HasTopology(groups_.meta())) return;
-  if (presence.has_key()) ConfirmKey(from, store);
+  if (presence.has_key()) ConfirmKey(from, store, presence.key_epoch());
+  ChangeZone(from, store, presence.zone());
   if (presence.has_addresses()) ChangeAddresses(from, presence.addresses());
 }
 
-void Steward::ConfirmKey(NodeId node, StoreId store) {
+void Steward::ConfirmKey(NodeId node, StoreId store, uint64_t key_epoch) {
   const v1::MetaMember* const member = shard::FindMember(groups_.meta(), node);
-  if (member == nullptr || member->has_key() || member->store_id() != store.value()) return;
+  if (member == nullptr || member->store_id() != store.value()) return;
+  const bool rotates = !groups_.meta().next_key().empty() && key_epoch > member->key_epoch();
+  if (member->has_key() && !rotates) return;
   v1::MetaCommand command;
   *command.mutable_put_member()->mutable_member() = *member;
   command.mutable_put_member()->mutable_member()->set_has_key(true);
+  command.mutable_put_member()->mutable_member()->set_key_epoch(key_epoch);
   groups_.meta_host()->Propose(std::move(command));
 }
 
 void Steward::ChangeAddresses(NodeId node, const v1::Member& addresses) {
-  v1::MetaCommand command;
-  v1::Topology* const topology = command.mutable_put_topology()->mutable_topology();
-  *topology = groups_.meta().topology();
-  if (node.value() >= static_cast<uint32_t>(topology->members_size())) return;
-  v1::Member* const member = topology->mutable_members(static_cast<int>(node.value()));
+  v1::Topology next = groups_.meta().topology();
+  if (node.value() >= static_cast<uint32_t>(next.members_size())) return;
+  v1::Member* const member = next.mutable_members(static_cast<int>(node.value()));
   if (member->address_revision() != addresses.address_revision()) return;
   env_.log.Log(env::LogLevel::kInfo, "cluster",
                absl::StrCat(member->name(), " is now at ", addresses.raft_address(),
                             ", and for clients at ", addresses.client_address()));
-  topology->set_revision(topology->revision() + 1);
-  if (member->raft_address() != addresses.raft_address()) topology->set_edited(true);
+  if (member->raft_address() != addresses.raft_address()) next.set_edited(true);
   member->set_raft_address(addresses.raft_address());
   member->set_client_address(addresses.client_address());
   member->set_address_revision(member->address_revision() + 1);
-  groups_.meta_host()->Propose(std::move(command));
+  Offer(std::move(next));
 }
 
 }  // namespace graphdb::cluster

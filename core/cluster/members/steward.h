@@ -1,5 +1,6 @@
 // Steward: keeps the meta group's record of the members current. It admits a store and hands it the
-// cluster key (rule A1), gives an upgraded cluster its topology, and notes keys and new addresses.
+// cluster key (rule A1), gives an upgraded cluster its topology, and notes keys, zones and new
+// addresses. It also carries out the steps of self_repair.h.
 //
 // Invariants:
 //   1. The key is sent only to a store that the meta group has recorded for that node, and only
@@ -10,7 +11,9 @@
 
 #include <map>
 #include <set>
+#include <string>
 
+#include "core/cluster/members/outage_watch.h"
 #include "core/cluster/replica/group_table.h"
 #include "core/cluster/topology/roster.h"
 #include "core/cluster/topology/router.h"
@@ -20,13 +23,14 @@ namespace graphdb::cluster {
 class Steward {
  public:
   Steward(const NodeOptions& options, env::Env& env, PeerLink& link, Router& router,
-          const Roster& roster, GroupTable& groups)
+          const Roster& roster, GroupTable& groups, const OutageWatch& outages)
       : options_(options),
         env_(env),
         link_(link),
         router_(router),
         roster_(roster),
-        groups_(groups) {}
+        groups_(groups),
+        outages_(outages) {}
 
   // On any member. Requires a topology.
   void Admit(NodeId node, StoreId store);
@@ -41,7 +45,10 @@ class Steward {
   static constexpr Duration kDismissEvery = Duration::Milliseconds(250);
 
   Task<bool> RecordAndAdmit(NodeId node, StoreId store);
-  void ConfirmKey(NodeId node, StoreId store);
+  void ConfirmKey(NodeId node, StoreId store, uint64_t key_epoch);
+  void ChangeZone(NodeId node, StoreId store, const std::string& zone);
+  void Repair();
+  void Offer(v1::Topology next);
   void ChangeAddresses(NodeId node, const v1::Member& addresses);
 
   const NodeOptions& options_;
@@ -50,6 +57,8 @@ class Steward {
   Router& router_;
   const Roster& roster_;
   GroupTable& groups_;
+  const OutageWatch& outages_;
+  std::string last_note_;  // that was logged
   std::set<NodeId> admitting_;
   std::map<NodeId, Instant> dismissed_;
 };

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/command_table.h"
+#include "core/cluster/node/past_read.h"
 #include "core/cluster/node/write_room.h"
 #include "core/cluster/statement/access.h"
 
@@ -62,7 +63,7 @@ void ClientGate::Handle(v1::ClientRequest request, Reply reply, Backlog backlog,
     }
   }
   const bool forming = !groups_.HasMajorityOfPeers() && !GRAPHDB_MUTANT("rule-I1.forming");
-  if (request.has_admin()) {
+  if (request.has_admin() && request.at().empty()) {
     if (NeedsMore(request.admin(), forming)) return reply(Forming());
     if (!groups_.started()) reply = bootstrap_.AddReasonForWaiting(std::move(reply));
     admin_.Run(std::move(request), std::move(reply), std::move(backlog));
@@ -82,7 +83,13 @@ void ClientGate::Handle(v1::ClientRequest request, Reply reply, Backlog backlog,
   }
   if (!groups_.started() || !groups_.Find(kMetaGroup) || forming || groups_.map().empty())
     return reply(Forming());
-  clients_.Run(std::move(request), std::move(reply), std::move(backlog), principal.user);
+  if (request.at().empty()) {
+    return clients_.Run(std::move(request), std::move(reply), std::move(backlog), principal.user);
+  }
+  ResolvePastRead(context_, std::move(request), std::move(reply),
+                  [this, backlog, user = principal.user](v1::ClientRequest read, Reply answer) {
+                    clients_.Run(std::move(read), std::move(answer), backlog, user);
+                  });
 }
 
 }  // namespace graphdb::cluster

@@ -10,9 +10,12 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/admin.h"
+#include "core/cluster/backup/state.h"
 #include "core/cluster/members/membership.h"
+#include "core/cluster/members/outage_watch.h"
 #include "core/cluster/members/presence.h"
 #include "core/cluster/members/replica_keeper.h"
+#include "core/cluster/members/self_repair.h"
 #include "core/cluster/members/steward.h"
 #include "core/cluster/node/admission.h"
 #include "core/cluster/node/bootstrap.h"
@@ -62,9 +65,14 @@ class Node::Impl final : public PeerHandler,
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
+  v1::BackupStatus backup() const {
+    return backup::StatusOf(Meta(), env_.clock.WallUnixMilliseconds());
+  }
 
   // PeerHandler and ControlHost
   bool declines_leadership() const override { return drainer_.started() || !IsFit(); }
+  bool holds_version() const override;
+
   // PeerHandler
   void OnDeclines(NodeId from) override { membership_.NoteDeclines(from); }
   uint32_t newest_version() const override { return options_.newest_version; }
@@ -128,6 +136,12 @@ class Node::Impl final : public PeerHandler,
   void ExpectUsers(uint64_t revision) override { gate_.ExpectUsers(revision); }
   absl::Status ForceAlone(ShardId group, Term term, std::string command) override;
   txn::TransactionManager& transactions() override { return gateway_.transactions(); }
+  v1::UpgradeHold upgrade_hold() const override { return roster_.upgrade_hold(); }
+  void MergeHold(const v1::UpgradeHold& hold, absl::AnyInvocable<void()> saved) override {
+    roster_.MergeHold(hold, std::move(saved));
+  }
+  std::vector<v1::Outage> Outages() const override { return outages_.outages(); }
+  std::string RepairNote() const override;
 
  private:
   void Receive(NodeId from, absl::string_view message, bool has_key);
@@ -152,7 +166,8 @@ class Node::Impl final : public PeerHandler,
   Bootstrap bootstrap_{options_, env_, link_, identity_, *this};
   Admission admission_{options_, env_, link_, identity_, *this};
   Presence presence_{options_, env_, identity_, link_, roster_, groups_};
-  Steward steward_{options_, env_, link_, router_, roster_, groups_};
+  OutageWatch outages_{options_, env_};
+  Steward steward_{options_, env_, link_, router_, roster_, groups_, outages_};
   ReplicaKeeper keeper_{env_, router_, roster_, groups_};
   Membership membership_{options_, env_, router_};
   Upgrade upgrade_{options_, env_};
@@ -166,6 +181,7 @@ class Node::Impl final : public PeerHandler,
   raft::RecoveredLog recovered_;
   // A store id that a crash could still lose must not be known to any peer.
   bool store_unsaved_ = false;
+  bool started_as_member_ = false;
 };
 
 Node::Impl::Impl(NodeOptions options, env::Env& env)
@@ -202,6 +218,7 @@ absl::Status Node::Impl::Start() {
     identity_.peers = PeersText(options_);
   }
   ++identity_.starts;
+  started_as_member_ = identity_.state == Identity::State::kMember;
   roster_.Adopt();
   groups_.beats().Start();
   env_.network.SetReceiver(
@@ -302,8 +319,16 @@ void Node::Impl::SlowTick() {
     if (!drainer_.started()) membership_.Advance(group, Meta(), IsFit());
   });
   if (groups_.meta_host() == nullptr) return;
+  // A node that waits to be admitted is silent between its greetings.
+  outages_.Tick(Membership::kPeriod, [this](NodeId node) {
+    return Hears(node) && shard::FindMember(Meta(), node) != nullptr;
+  });
+  if (auto marks = groups_.meta_host()->marks().TakeDueRequest(LeadsMeta())) {
+    Spawn(router_.AskMeta(*std::move(marks)), [](const absl::StatusOr<v1::MetaResponse>&) {});
+  }
   if (LeadsMeta() && HasMajorityOfPeers()) {
-    if (const auto next = upgrade_.Next(Meta())) groups_.meta_host()->ProposeVersion(*next);
+    const std::optional<uint32_t> next = holds_version() ? std::nullopt : upgrade_.Next(Meta());
+    if (next.has_value()) groups_.meta_host()->ProposeVersion(*next);
     admin_.TickAsMetaLeader();
   }
   steward_.Tick();
@@ -352,6 +377,7 @@ void Node::Impl::OnStranger(NodeId from, const v1::PeerMessage& message) {
 
 void Node::Impl::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
   presence_.OnPresence(from, presence);
+  if (presence.has_own()) outages_.NoteProcess(from, presence.own().process());
   steward_.OnPresence(from, store, presence);
 }
 
@@ -412,6 +438,21 @@ absl::Status Node::Impl::ForceAlone(ShardId group, Term term, std::string comman
 bool Node::Impl::ready() const {
   return groups_.started() && !drainer_.started() && HasMajorityOfPeers() &&
          LeaderOf(kMetaGroup) != kNoNode && !Map().empty();
+}
+
+// A cluster that is being founded has no release to go back to, so upgrade.hold spares it.
+bool Node::Impl::holds_version() const {
+  const v1::UpgradeHold& hold = roster_.upgrade_hold();
+  const uint32_t reached = std::max(hold.finalized_version(), Meta().cluster_version());
+  const bool by_config =
+      options_.holds_upgrade && started_as_member_ && reached < options_.newest_version;
+  return (hold.revision() % 2 == 1 || by_config) && !GRAPHDB_MUTANT("rule-V2.holds");
+}
+
+std::string Node::Impl::RepairNote() const {
+  const RepairStep step =
+      NextRepairStep(Meta(), [this](NodeId node) { return outages_.SilenceOf(node); });
+  return step.next.has_value() ? "" : step.note;
 }
 
 std::string Node::Impl::Ailment() const {
@@ -477,6 +518,13 @@ StoreId Node::member_store() const { return impl_->member_store(); }
 bool Node::ready() const { return impl_->ready(); }
 std::string Node::Ailment() const { return impl_->Ailment(); }
 const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }
+v1::BackupStatus Node::backup() const { return impl_->backup(); }
+
+bool Node::holds_upgrade() const {
+  return impl_->holds_version() &&
+         impl_->Meta().cluster_version() < impl_->options().newest_version;
+}
+
 WorkStats Node::work() const { return impl_->gateway().work(); }
 
 AdjacencyStats Node::adjacency() const {

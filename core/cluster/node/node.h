@@ -75,6 +75,10 @@ class Node {
   const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;
   WorkStats work() const;
+  // As this node's replica of the meta group has it.
+  v1::BackupStatus backup() const;
+  // Whether it keeps the cluster version below that of its program.
+  bool holds_upgrade() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;
   // Those alone that have taken a step since the last call of this: the others are as they were.
   void VisitStepped(absl::FunctionRef<void(const GroupView&)> visit);

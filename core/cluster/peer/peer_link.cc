@@ -117,7 +117,8 @@ PeerFrame PeerLink::NewFrame() const {
   frame.store = identity_.store;
   frame.declines_leadership = handler_.declines_leadership();
   const uint32_t newest = handler_.newest_version();
-  if (newest > shard::kFirstClusterVersion) frame.newest_version = newest;
+  if (newest > shard::kFirstClusterVersion && !handler_.holds_version())
+    frame.newest_version = newest;
   return frame;
 }
 
@@ -144,6 +145,9 @@ void PeerLink::Send(NodeId to, v1::PeerMessage message) {
   message.set_store_id(own.store.value());
   message.set_declines_leadership(own.declines_leadership);
   message.set_newest_version(own.newest_version);
+  if (handler_.holds_version() && (message.has_hello() || message.has_hello_reply())) {
+    message.set_newest_version(handler_.newest_version());
+  }
   Transmit(to, message.SerializeAsString());
 }
 

@@ -46,6 +46,9 @@ class PeerHandler {
   // The newest cluster version that this program knows: said in every message where it is
   // not the first.
   virtual uint32_t newest_version() const = 0;
+  // While this is true, only a greeting says what the program knows. No leader of any release then
+  // raises the cluster version (rule V2).
+  virtual bool holds_version() const { return false; }
   // What `from` knows, with every message of this cluster, likewise before the rest.
   virtual void OnNewest(NodeId from, uint32_t newest) = 0;
   virtual void OnRaftMessage(NodeId from, absl::string_view bytes) = 0;

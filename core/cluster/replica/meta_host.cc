@@ -46,10 +46,29 @@ MetaHost::MetaHost(const NodeOptions& options, env::Env& env, const Identity& id
       leader_(env.kv, options.tuning.oracle_bound_window, options.tuning.oracle_queue_max) {}
 
 void MetaHost::Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness& witness) {
+  if (request.has_find_marks()) return reply(FindMarks(request.find_marks()));
+  const bool changes_catalog = request.has_put_schema() || request.has_put_users();
   const uint64_t id = ++last_request_;
   replies_.Insert(id, std::move(reply));
   const bool witnessed = request.has_get_timestamps() && group_.ReadIndexWith(witness).has_value();
   Step(shard::meta_event::Request{id, std::move(request), witnessed});
+  // The timestamp from which a backup has the change needs a time mark, also without any load.
+  if (changes_catalog && view_.backup().running()) {
+    v1::MetaRequest next;
+    next.mutable_get_timestamps()->set_count(1);
+    Serve(std::move(next), [](const v1::MetaResponse&) {});
+  }
+}
+
+v1::MetaResponse MetaHost::FindMarks(const v1::FindMarks& request) {
+  v1::MetaResponse response;
+  response.set_status(v1::SHARD_NOT_LEADER);
+  if (!serving()) return response;
+  absl::StatusOr<v1::FoundMarks> found = marks_.Find(request);
+  response.set_status(found.ok() ? v1::SHARD_OK : v1::SHARD_INVALID);
+  response.set_message(std::string(found.status().message()));
+  if (found.ok()) *response.mutable_marks() = *std::move(found);
+  return response;
 }
 
 void MetaHost::Propose(v1::MetaCommand command) {
@@ -161,6 +180,8 @@ void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
   Reply reply = std::move(*found);
   replies_.Erase(effect.id);
   if (effect.response.has_timestamps()) {
+    const v1::NumberBlock& block = effect.response.timestamps();
+    marks_.NoteIssued(Timestamp(block.first() + block.count() - 1));
     effect.response.mutable_timestamps()->set_id_floor(view_.id_floor());
     effect.response.mutable_timestamps()->set_schema_revision(view_.schema().revision());
     effect.response.mutable_timestamps()->set_cluster_version(view_.cluster_version());
@@ -203,6 +224,7 @@ void MetaHost::Applied(const raft::Entry& entry) {
 }
 
 void MetaHost::BecameLeader(Term term) {
+  marks_.BecameLeader();
   Step(shard::meta_event::BecameLeader{term});
   if (view_.cluster_id().empty()) ProposeFounding();
 }

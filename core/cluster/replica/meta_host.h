@@ -19,6 +19,7 @@
 #include "core/base/lookup_map.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/replica/group_host.h"
+#include "core/cluster/replica/mark_recorder.h"
 #include "core/cluster/replica/state_machine.h"
 #include "core/env/inbox.h"
 #include "core/shard/meta_leader.h"
@@ -44,6 +45,7 @@ class MetaHost final : public StateMachine {
   const v1::MetaStateView& view() const { return view_; }
   const shard::ShardMap& map() const { return map_; }
   bool serving() const { return leader_.leading(); }
+  MarkRecorder& marks() { return marks_; }
   const shard::TimestampOracle& oracle() const { return leader_.oracle(); }
   // Requests that wait for their answer.
   size_t unanswered() const { return replies_.size(); }
@@ -65,6 +67,7 @@ class MetaHost final : public StateMachine {
   void Carry(shard::meta_effect::Propose&& effect);
   void Carry(shard::meta_effect::ReadIndex&& effect);
   void ProposeFounding();
+  v1::MetaResponse FindMarks(const v1::FindMarks& request);
 
   const NodeOptions& options_;
   env::Env& env_;
@@ -76,6 +79,7 @@ class MetaHost final : public StateMachine {
   shard::MetaApplyResult result_;
   v1::MetaStateView view_;
   shard::ShardMap map_;
+  MarkRecorder marks_{options_, env_, view_};
 
   Inbox<shard::MetaEvent> inbox_;
   std::vector<shard::MetaEffect> effects_;  // of the step under way

@@ -27,7 +27,7 @@ static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <
 constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
 
 txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard,
-                                      storage::NodeCache* nodes) {
+                                      storage::NodeCache* nodes, const Router& router) {
   txn::ShardLeaderOptions out;
   out.shard = shard;
   out.nodes = nodes;
@@ -35,6 +35,11 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env,
   out.txn_life_periods = options.txn_life_periods;
   out.dedupe_retention_periods = options.tuning.dedupe_retention_periods;
   out.version_retention_periods = options.tuning.version_retention_periods;
+  out.read_floor_max = [&router] {
+    const v1::MetaStateView* const meta = router.KnownMeta();
+    const bool keeps = meta != nullptr && meta->past().keeps_versions();
+    return keeps ? Timestamp(meta->past().kept_from()) : kMaxTimestamp;
+  };
   out.collect_entries_max = options.tuning.collect_entries_max;
   out.queue_max = options.tuning.shard_queue_max;
   out.commit_ts_attempts_max = options.tuning.commit_ts_attempts_max;
@@ -68,7 +73,7 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       cache_(cache),
       nodes_(nodes),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
-      leader_(LeaderOptions(options, env, group.group(), &nodes), env.kv, cache) {}
+      leader_(LeaderOptions(options, env, group.group(), &nodes, router), env.kv, cache) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const v1::MetaStateView* const meta = router_.KnownMeta();

@@ -117,7 +117,7 @@ v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
 }
 
 bool Gateway::OnlyReads(const v1::ClientRequest& request) {
-  if (request.has_transaction()) return false;
+  if (request.has_transaction() || !request.at().empty()) return false;
   if (request.has_batch()) return txn::OnlyReads(request.batch());
   if (!request.has_query() || request.query().administrative_only()) return false;
   const PlanOr plan = PlanOf(request.query());

@@ -248,7 +248,8 @@ Task<v1::ClientResponse> QueryRun::Repeat(std::unique_ptr<QueryRun> run,
 txn::AsyncOr<std::string> QueryRun::ChooseAndExecute(txn::GraphTransaction& transaction) {
   // What is read from an image cannot be validated, and lacks the transaction's own writes.
   const bool defers = transaction.validates_reads();
-  if (hooks_.images == nullptr || reads_copy_ || (defers && !MayDefer(transaction))) {
+  if (hooks_.images == nullptr || reads_copy_ || transaction.reads_the_past() ||
+      (defers && !MayDefer(transaction))) {
     co_return co_await Execute(transaction, nullptr);
   }
   const Instant deadline = statement_.control()->deadline.value_or(hooks_.images->Now());
@@ -425,6 +426,7 @@ txn::RunRequest RunRequestOf(const v1::ClientRequest& request,
   how.attempt = request.attempt();
   how.read_only = !statement.may_write();
   how.read_at = Timestamp(request.routing().read_at());
+  how.past = txn::PastOf(request);
   how.control = statement.control();
   return how;
 }

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/mutant.h"
 #include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster {
@@ -15,7 +20,14 @@ using Nodes = std::vector<uint32_t>;
 class Layout {
  public:
   Layout(const std::vector<NodeId>& eligible, const v1::Topology& topology) {
-    for (const NodeId node : eligible) replicas_[node.value()] = 0;
+    std::map<std::string, uint32_t> named;
+    for (const NodeId node : eligible) {
+      const uint32_t number = node.value();
+      const std::string& zone = topology.members(static_cast<int>(number)).zone();
+      const bool alone = zone.empty() || GRAPHDB_MUTANT("rule-P5.zones-constrain");
+      zones_[number] = alone ? number : named.emplace(zone, number).first->second;
+      replicas_[number] = 0;
+    }
     for (const v1::Placement& placement : topology.shards()) {
       Nodes& nodes = shards_.emplace_back();
       for (const uint32_t node : placement.nodes()) {
@@ -29,29 +41,41 @@ class Layout {
     for (Nodes& nodes : shards_) {
       while (nodes.size() < copies) Add(EmptiestWithout(nodes), &nodes);
       while (nodes.size() > copies) {
-        const auto fullest = std::max_element(nodes.begin() + 1, nodes.end(), ByReplicas(*this));
+        const auto fullest = std::max_element(nodes.begin() + 1, nodes.end(), ByLoad{this, nodes});
         --replicas_[*fullest];
         nodes.erase(fullest);
+      }
+      while (!IsSpread(nodes)) {  // each move lowers the sum of the squares of the zones' counts
+        const auto crowded = std::max_element(nodes.rbegin(), nodes.rend(), ByLoad{this, nodes});
+        Move(&*crowded, EmptiestWithout(nodes));
       }
     }
   }
 
   void EvenOutReplicas() {
-    const auto fewer = [](const auto& a, const auto& b) { return a.second < b.second; };
-    for (;;) {  // each move lowers the sum of the squares of the counts
-      const auto [to, from] = std::minmax_element(replicas_.begin(), replicas_.end(), fewer);
-      if (from->second <= to->second + 1) return;
-      uint32_t* moved = nullptr;
-      for (Nodes& nodes : shards_) {
-        const auto held = absl::c_find(nodes, from->first);
-        if (held == nodes.end() || absl::c_linear_search(nodes, to->first)) continue;
-        moved = &*held;
-        if (held != nodes.begin()) break;
+    for (bool moved = true; moved;) {  // each move lowers the sum of the squares of the counts
+      moved = false;
+      Pairs blocked;
+      while (const auto pair = MostUneven(blocked)) {
+        uint32_t* const replica = Movable(pair->first, pair->second);
+        if (replica == nullptr) {
+          blocked.insert(*pair);
+        } else {
+          Move(replica, pair->second);
+          moved = true;
+        }
       }
-      *moved = to->first;
-      --from->second;
-      ++to->second;
     }
+  }
+
+  size_t CountCrowded() const {
+    return static_cast<size_t>(
+        absl::c_count_if(shards_, [this](const Nodes& nodes) { return !IsSpread(nodes); }));
+  }
+
+  NodeId NextNodeFor(int shard) const {
+    const Nodes& nodes = shards_[static_cast<size_t>(shard)];
+    return nodes.size() < replicas_.size() ? NodeId(EmptiestWithout(nodes)) : kNoNode;
   }
 
   void EvenOutLeaders() {
@@ -69,11 +93,60 @@ class Layout {
   }
 
  private:
-  struct ByReplicas {
-    explicit ByReplicas(const Layout& layout) : replicas(&layout.replicas_) {}
-    bool operator()(uint32_t a, uint32_t b) const { return replicas->at(a) < replicas->at(b); }
-    const std::map<uint32_t, size_t>* replicas;
+  using Pair = std::pair<uint32_t, uint32_t>;  // the node that gives a replica, and the taker
+  using Pairs = std::set<Pair>;
+
+  // Orders nodes by the replicas of one shard in their zones, and then by all their own replicas.
+  struct ByLoad {
+    bool operator()(uint32_t a, uint32_t b) const {
+      return std::pair(layout->InZoneOf(a, nodes), layout->replicas_.at(a)) <
+             std::pair(layout->InZoneOf(b, nodes), layout->replicas_.at(b));
+    }
+    const Layout* layout;
+    const Nodes& nodes;
   };
+
+  int64_t InZoneOf(uint32_t node, const Nodes& nodes) const {
+    const uint32_t zone = zones_.at(node);
+    return absl::c_count_if(nodes, [&](uint32_t other) { return zones_.at(other) == zone; });
+  }
+
+  bool IsSpread(const Nodes& nodes) const {
+    int64_t most = 0;
+    for (const uint32_t node : nodes) most = std::max(most, InZoneOf(node, nodes));
+    return most < 2 || nodes.size() == replicas_.size() ||
+           most < InZoneOf(EmptiestWithout(nodes), nodes) + 2;
+  }
+
+  std::optional<Pair> MostUneven(const Pairs& blocked) const {
+    std::vector<std::pair<size_t, uint32_t>> loads;
+    for (const auto& [node, count] : replicas_) loads.emplace_back(count, node);
+    absl::c_sort(loads);
+    for (auto from = loads.rbegin(); from != loads.rend(); ++from) {
+      for (auto to = loads.begin(); to->first + 1 < from->first; ++to) {
+        if (!blocked.contains({from->second, to->second})) return Pair(from->second, to->second);
+      }
+    }
+    return std::nullopt;
+  }
+
+  // A replica whose move leaves its shard as well spread, preferably not a leader; or null.
+  uint32_t* Movable(uint32_t from, uint32_t to) {
+    uint32_t* movable = nullptr;
+    for (Nodes& nodes : shards_) {
+      const auto held = absl::c_find(nodes, from);
+      if (held == nodes.end() || absl::c_linear_search(nodes, to)) continue;
+      if (zones_[from] != zones_[to] && InZoneOf(to, nodes) >= InZoneOf(from, nodes)) continue;
+      movable = &*held;
+      if (held != nodes.begin()) break;
+    }
+    return movable;
+  }
+
+  void Move(uint32_t* replica, uint32_t to) {
+    --replicas_[std::exchange(*replica, to)];
+    ++replicas_[to];
+  }
 
   void Add(uint32_t node, Nodes* nodes) {
     nodes->push_back(node);
@@ -85,7 +158,7 @@ class Layout {
     for (const auto& [node, count] : replicas_) {
       if (!absl::c_linear_search(nodes, node)) others.push_back(node);
     }
-    return *absl::c_min_element(others, ByReplicas(*this));
+    return *absl::c_min_element(others, ByLoad{this, nodes});
   }
 
   // Searches breadth first for a chain of shards that passes one leadership from `start` to a node
@@ -117,6 +190,7 @@ class Layout {
 
   std::vector<Nodes> shards_;
   std::map<uint32_t, size_t> replicas_;  // by eligible node
+  std::map<uint32_t, uint32_t> zones_;   // likewise: the first node of its zone
 };
 
 bool IsActive(const v1::MetaStateView& meta, uint32_t node) {
@@ -130,6 +204,29 @@ size_t MetaVotersMax(const v1::MetaStateView& meta) {
     return SIZE_MAX;
   }
   return std::max<size_t>(kMetaVoters, factor);
+}
+
+// The active members that should vote in the meta group.
+std::set<uint32_t> MetaVoters(const v1::MetaStateView& meta) {
+  // Each with the number of members before it in its zone, and its place among all.
+  std::vector<std::tuple<size_t, size_t, uint32_t>> order;
+  std::map<std::string, size_t> in_zone;
+  for (const v1::MetaMember& member : meta.members()) {
+    if (!IsActive(meta, member.node())) continue;
+    const std::string& zone = meta.topology().members(static_cast<int>(member.node())).zone();
+    order.emplace_back(in_zone[zone]++, order.size(), member.node());
+  }
+  size_t count = std::min(order.size(), MetaVotersMax(meta));
+  if (!in_zone.contains("") && MetaVotersMax(meta) != SIZE_MAX &&
+      !GRAPHDB_MUTANT("rule-P5.meta-voters")) {
+    absl::c_sort(order);
+    size_t safe = count;
+    while (safe > 0 && safe - (std::get<0>(order[safe - 1]) + 1) < MajorityOf(safe)) --safe;
+    if (safe > 0) count = safe;
+  }
+  std::set<uint32_t> voters;
+  for (size_t i = 0; i < count; ++i) voters.insert(std::get<2>(order[i]));
+  return voters;
 }
 
 }  // namespace
@@ -165,13 +262,20 @@ void Rebalance(const std::vector<NodeId>& eligible, bool even_out, v1::Topology*
   layout.Store(topology);
 }
 
+size_t CountCrowded(const std::vector<NodeId>& eligible, const v1::Topology& topology) {
+  return Layout(eligible, topology).CountCrowded();
+}
+
+NodeId NextNodeFor(const std::vector<NodeId>& eligible, const v1::Topology& topology, int shard) {
+  return Layout(eligible, topology).NextNodeFor(shard);
+}
+
 WantedReplicas Wanted(ShardId group, const v1::MetaStateView& meta) {
   WantedReplicas wanted;
   if (group == kMetaGroup) {
+    const std::set<uint32_t> voters = MetaVoters(meta);
     for (const v1::MetaMember& member : meta.members()) {
-      const bool votes =
-          IsActive(meta, member.node()) && wanted.voters.size() < MetaVotersMax(meta);
-      raft::MemberSet& set = votes ? wanted.voters : wanted.learners;
+      raft::MemberSet& set = voters.contains(member.node()) ? wanted.voters : wanted.learners;
       set[ReplicaId(member.store_id())] = NodeId(member.node());
     }
     return wanted;

@@ -24,10 +24,16 @@ using shard::MajorityOf;
 // holds every shard and shard i prefers node i mod n.
 v1::Topology FirstTopology(const NodeOptions& options, uint32_t replication_factor);
 
-// Gives each shard `topology->replication_factor()` of the `eligible` nodes. With `even_out`, also
-// moves replicas until the nodes' numbers differ by at most one. Preferred leaders are always
-// evened out. A second call changes nothing. Requires an eligible node.
+// Gives each shard `topology->replication_factor()` of the `eligible` nodes, spread over their
+// zones as evenly as possible (rule P5). A node without a zone is a zone of its own. With
+// `even_out`, also moves replicas until the nodes' numbers differ by at most one. Preferred leaders
+// are always evened out. A second call changes nothing. Requires an eligible node.
 void Rebalance(const std::vector<NodeId>& eligible, bool even_out, v1::Topology* topology);
+
+// The shards of which a replica could move to an eligible node in a zone that has two fewer.
+size_t CountCrowded(const std::vector<NodeId>& eligible, const v1::Topology& topology);
+// The eligible node that should receive another replica of the shard; kNoNode if all have one.
+NodeId NextNodeFor(const std::vector<NodeId>& eligible, const v1::Topology& topology, int shard);
 
 // The config that a group's leader works towards.
 struct WantedReplicas {
@@ -43,7 +49,8 @@ struct WantedReplicas {
 WantedReplicas Wanted(ShardId group, const v1::MetaStateView& meta);
 
 // The active members that joined first vote in the meta group: this many, or as many as the
-// replication factor if that is higher. The other active members stand by as learners.
+// replication factor if that is higher. The other active members stand by as learners. If all have
+// zones, they are taken from each zone in turn, and fewer vote if only then any zone may be lost.
 inline constexpr size_t kMetaVoters = 5;
 // The number of those that `config` has as learners.
 size_t CountStandbys(const raft::Config& config, const v1::MetaStateView& meta);

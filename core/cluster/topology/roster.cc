@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
@@ -52,8 +53,9 @@ void Roster::Adopt() {
   }
   *record.mutable_configured() = configured_;
   UpdateOptions();
+  if (record.has_upgrade_hold()) upgrade_hold_ = record.upgrade_hold();
   UpdateNetwork(v1::MetaStateView::default_instance());
-  env_.network.SetClusterKey(record.cluster_key());
+  env_.network.SetClusterKeys(record.cluster_key(), record.next_key());
 }
 
 void Roster::SaveNewKey() {
@@ -68,6 +70,7 @@ void Roster::Follow(const v1::MetaStateView& meta) {
                     (meta.key_enforced() && !record.key_enforced()) ||
                     meta.users().revision() > record.users_revision();
   if (!has_key()) TakeKey(meta);
+  if (meta.key_epoch() > record.key_epoch()) TakeRotatedKeys(meta);
   if (meta.topology().revision() > record.roster_revision()) TakeMembers(meta.topology());
   if (meta.topology().edited()) identity_.peers.clear();
   UpdateNetwork(meta);
@@ -84,7 +87,17 @@ void Roster::TakeKey(const v1::MetaStateView& meta) {
   *record.mutable_configured() = configured_;
   *record.mutable_roster() = configured_;
   key_unsaved_ = true;
-  env_.network.SetClusterKey(record.cluster_key());
+  env_.network.SetClusterKeys(record.cluster_key(), record.next_key());
+}
+
+void Roster::TakeRotatedKeys(const v1::MetaStateView& meta) {
+  v1::MemberRecord& record = identity_.record;
+  record.set_key_epoch(meta.key_epoch());
+  record.set_cluster_key(meta.cluster_key());
+  record.set_next_key(meta.next_key());
+  env_.network.SetClusterKeys(record.cluster_key(), record.next_key());
+  ++key_writes_;
+  Save([this] { --key_writes_; });
 }
 
 void Roster::TakeMembers(const v1::Topology& topology) {
@@ -146,6 +159,19 @@ void Roster::PutDropped(const v1::DroppedReplica& dropped, Saved saved) {
 
 void Roster::MarkOutdated(Saved saved) {
   identity_.record.set_outdated(true);
+  Save(std::move(saved));
+}
+
+void Roster::MergeHold(const v1::UpgradeHold& hold, Saved saved) {
+  const bool news = hold.revision() > upgrade_hold_.revision() ||
+                    hold.finalized_version() > upgrade_hold_.finalized_version();
+  if (!news && saved == nullptr) return;
+  upgrade_hold_.set_revision(std::max(upgrade_hold_.revision(), hold.revision()));
+  upgrade_hold_.set_finalized_version(
+      std::max(upgrade_hold_.finalized_version(), hold.finalized_version()));
+  if (saved == nullptr) saved = [] {};
+  if (!has_key() || GRAPHDB_MUTANT("rule-V2.hold-saved")) return saved();
+  *identity_.record.mutable_upgrade_hold() = upgrade_hold_;
   Save(std::move(saved));
 }
 

@@ -43,6 +43,11 @@ class Roster {
   bool has_key() const { return !record().cluster_key().empty(); }
   bool has_durable_key() const { return has_key() && !key_unsaved_; }
   bool IsRetired(NodeId node, StoreId store) const;
+  // 0 while the keys are being written.
+  uint64_t durable_key_epoch() const {
+    return has_durable_key() && key_writes_ == 0 ? record().key_epoch() : 0;
+  }
+  const v1::UpgradeHold& upgrade_hold() const { return upgrade_hold_; }
   bool IsRemoved(NodeId node) const { return options_.peers[node.value()].removed; }
   // Set if this node's config file has other addresses for it than the topology.
   std::optional<v1::Member> NewerOwnAddresses(const v1::MetaStateView& meta) const;
@@ -50,9 +55,13 @@ class Roster {
   // `saved` runs when the change is durable. If that fails, the node halts.
   void PutDropped(const v1::DroppedReplica& dropped, Saved saved);
   void MarkOutdated(Saved saved);
+  // Below cluster version 4 there is no record, and the hold lasts only as long as the process.
+  // `saved` may be null.
+  void MergeHold(const v1::UpgradeHold& hold, Saved saved);
 
  private:
   void TakeKey(const v1::MetaStateView& meta);
+  void TakeRotatedKeys(const v1::MetaStateView& meta);
   void TakeMembers(const v1::Topology& topology);
   void UpdateOptions();
   void UpdateNetwork(const v1::MetaStateView& meta);
@@ -65,6 +74,8 @@ class Roster {
   google::protobuf::RepeatedPtrField<v1::Member> configured_;
   std::vector<env::Network::Peer> network_peers_;  // as last set
   bool key_unsaved_ = false;
+  uint32_t key_writes_ = 0;  // of rotated keys, not yet durable
+  v1::UpgradeHold upgrade_hold_;
   bool writing_ = false;
   std::vector<Saved> waiting_;  // for the next write
 };

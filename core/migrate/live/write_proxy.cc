@@ -216,6 +216,7 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
 bool WriteProxy::Impl::Shifts(Request& request) {
   const uint32_t percent = routes_.ReadPercent();
   if (percent == 0 || request.message.has_begin() || request.message.has_admin()) return false;
+  if (!request.message.at().empty()) return false;
   const uint64_t session = request.message.session();
   const uint64_t draw = session == 0 ? random_.Next() : StreamSeed(session, "proxy.share", 0);
   if (draw % 100 >= percent) return false;

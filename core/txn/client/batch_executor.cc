@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
@@ -462,6 +463,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   run.attempt = request.attempt();
   run.read_only = OnlyReads(batch);
   run.read_at = Timestamp(request.routing().read_at());
+  run.past = PastOf(request);
   run.control = std::move(control);
   Attempted attempted;
   const TransactionManager::Body body = [&](GraphTransaction& txn) {
@@ -494,6 +496,12 @@ Task<v1::ClientResponse> ExecuteBatchStep(GraphTransaction& transaction,
   if (status.ok()) *response.mutable_batch() = std::move(attempted.result);
   if (!status.ok()) *response.mutable_error() = ToErrorInfo(status);
   co_return response;
+}
+
+Timestamp PastOf(const v1::ClientRequest& request) {
+  uint64_t timestamp = 0;
+  const bool given = !request.at().empty() && absl::SimpleAtoi(request.at(), &timestamp);
+  return Timestamp(given ? timestamp : 0);
 }
 
 }  // namespace graphdb::txn

@@ -24,6 +24,9 @@ inline constexpr int kBatchOpsMax = 10'000;  // batch.ops_max
 // Whether no operation of it writes.
 bool OnlyReads(const v1::BatchRequest& batch);
 
+// The request's `at`, which the node has turned into a timestamp; 0 if it has none.
+Timestamp PastOf(const v1::ClientRequest& request);
+
 // `awaited`: whether anybody still waits for the answer; asked before each attempt.
 Task<v1::ClientResponse> ExecuteBatch(
     TransactionManager& manager, v1::ClientRequest request,

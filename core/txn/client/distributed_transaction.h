@@ -81,6 +81,8 @@ class DistributedTransaction final : public GraphTransaction {
   DistributedTransaction(TransactionManager& manager, v1::TxnId identity, bool read_only = false);
   // The start timestamp is one that both sides of a live migration have applied completely.
   void ReadFromCopy() { copied_ = true; }
+  void ReadThePast() { past_ = true; }
+  bool reads_the_past() const override { return past_; }
 
   AsyncOr<std::vector<std::optional<graph::Node>>> GetNodes(std::vector<ElementId> ids) override;
   AsyncOr<std::vector<std::string>> GetNodeRecords(std::vector<ElementId> ids) override;
@@ -286,6 +288,7 @@ class DistributedTransaction final : public GraphTransaction {
   bool in_pieces_ = false;
   bool committed_ = false;
   bool copied_ = false;
+  bool past_ = false;
 };
 
 // Carries one coordinator's effects out over a client; lives until the last

@@ -189,6 +189,8 @@ class GraphTransaction {
   virtual size_t MemoryBytes() const { return 0; }
   // Whether a change of what it reads can make it conflict.
   virtual bool validates_reads() const { return false; }
+  // Whether a client has chosen its timestamp, which may lie far back.
+  virtual bool reads_the_past() const { return false; }
   virtual bool has_writes() const = 0;
   virtual AsyncOr<CommitOutcome> Commit() = 0;
   virtual Timestamp start_ts() const = 0;

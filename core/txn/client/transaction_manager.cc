@@ -130,7 +130,12 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
   if (request.read_at != Timestamp()) {
     if (!request.read_only) co_return absl::InvalidArgumentError("routing.read_at is for reads");
     identity.set_start_ts(request.read_at.value());
-    co_return co_await ReadCopy(std::move(identity), std::move(body));
+    co_return co_await ReadAt(std::move(identity), std::move(body), /*copied=*/true);
+  }
+  if (request.past != Timestamp()) {
+    if (!request.read_only) co_return absl::InvalidArgumentError("the past can only be read");
+    identity.set_start_ts(request.past.value());
+    co_return co_await ReadAt(std::move(identity), std::move(body), /*copied=*/false);
   }
   const bool fence = request.retry && !own;
   if (!fence || GRAPHDB_MUTANT("rule-T7.fence-first")) {
@@ -284,9 +289,9 @@ Task<bool> TransactionManager::AwaitTurn(uint32_t attempt, Duration took, Attemp
   co_return admitted;
 }
 
-AsyncOr<RunOutcome> TransactionManager::ReadCopy(v1::TxnId identity, Body body) {
+AsyncOr<RunOutcome> TransactionManager::ReadAt(v1::TxnId identity, Body body, bool copied) {
   DistributedTransaction txn(*this, std::move(identity), /*read_only=*/true);
-  txn.ReadFromCopy();
+  copied ? txn.ReadFromCopy() : txn.ReadThePast();
   absl::StatusOr<std::string> result = co_await body(txn);
   if (!result.ok()) co_return result.status();
   RunOutcome outcome;

@@ -91,6 +91,7 @@ struct RunRequest {
   // The body runs at most once, so a conflict is the caller's. Its snapshot is kept for up to
   // TransactionLimits::kept_life even if it only reads.
   bool once = false;
+  Timestamp past = {};  // with read_only: a timestamp of this database to read at; 0: the present
 };
 
 struct RunOutcome {
@@ -137,7 +138,7 @@ class TransactionManager {
   Task<bool> AwaitTurn(uint32_t attempt, Duration took, Attempts* attempts);
   void LeaveQueue(Attempts* attempts);
   AsyncOr<RunOutcome> RunOnce(v1::TxnId identity, Attempts* attempts);
-  AsyncOr<RunOutcome> ReadCopy(v1::TxnId identity, Body body);
+  AsyncOr<RunOutcome> ReadAt(v1::TxnId identity, Body body, bool copied);
   Duration Backoff(uint32_t attempt);
 
   ShardClient& client_;

@@ -1,5 +1,6 @@
 #include "core/txn/leader/control_requests.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -7,6 +8,12 @@
 #include "core/shard/change_log.h"
 
 namespace graphdb::txn {
+namespace {
+
+// A page is read on the event loop, so a reader that is far behind must not delay commits for long.
+constexpr size_t kPackedBytesMax = 256u << 10;
+
+}  // namespace
 
 void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor, uint64_t id,
                   const v1::ShardControl& control) {
@@ -16,6 +23,12 @@ void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor,
   }
   const bool of_indexes = control.has_schema() || control.has_build_step();
   if (of_indexes && replica.state().cluster_version < shard::kIndexClusterVersion) {
+    return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
+  const v1::HoldKind kind = control.take_hold().hold().kind();
+  const bool stands =
+      control.has_advance_hold() || kind == v1::HOLD_BACKUP || kind == v1::HOLD_FEED;
+  if (stands && replica.state().cluster_version < shard::kOperationsClusterVersion) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
   // Commits that are proposed later take a higher timestamp instead of being refused at apply.
@@ -39,13 +52,16 @@ void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor,
 void ServeChanges(LocalReplica& replica, uint64_t id, const v1::ReadChanges& range) {
   if (range.first() < replica.state().first_change)
     return replica.outbox().Reply(id, v1::SHARD_TOO_OLD);
-  absl::StatusOr<v1::ChangePage> page =
-      shard::ReadChanges(replica.options().shard, replica.engine(), range,
-                         {replica.options().read_entries_max, replica.options().read_bytes_max});
+  const auto read = range.packed() ? shard::ReadPackedChanges : shard::ReadChanges;
+  absl::StatusOr<v1::ChangePage> page = read(
+      replica.options().shard, replica.engine(), range,
+      {replica.options().read_entries_max,
+       std::min(replica.options().read_bytes_max, range.packed() ? kPackedBytesMax : SIZE_MAX)});
+  if (absl::IsUnavailable(page.status()) ||
+      (page.ok() && !range.packed() && page->records().empty()))
+    return replica.outbox().Reply(id, v1::SHARD_BUSY, "the records are not applied here");
   if (!page.ok())
     return replica.outbox().Reply(id, v1::SHARD_INVALID, std::string(page.status().message()));
-  if (page->records().empty())
-    return replica.outbox().Reply(id, v1::SHARD_BUSY, "the records are not applied here");
   v1::ShardResponse response;
   *response.mutable_changes() = *std::move(page);
   replica.outbox().Emit(shard_effect::Reply{id, std::move(response)});

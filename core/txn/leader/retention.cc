@@ -54,8 +54,11 @@ void Retention::ProposeFloors() {
   }
   const Timestamp dedupe = sample(replica_.options().dedupe_retention_periods);
   // Below the start_ts floor in any case.
-  const Timestamp read = sample(
+  Timestamp read = sample(
       std::max(replica_.options().txn_life_periods, replica_.options().version_retention_periods));
+  if (replica_.options().read_floor_max != nullptr && !GRAPHDB_MUTANT("rule-B5.keeps-versions")) {
+    read = std::min(read, replica_.options().read_floor_max());
+  }
   const bool held = replica_.state().versions_held_from != Timestamp() &&
                     replica_.state().versions_held_from <= replica_.state().read_floor;
   const bool collects =

@@ -76,6 +76,8 @@ struct ShardLeaderOptions {
   // Named limit "txn.version_retention": the read floor follows the oracle at this distance
   // or at that of txn.life, whichever is longer, in janitor periods. No request lives as long.
   uint32_t version_retention_periods = 1320;
+  // Returns the highest read floor that history.retention allows. Null: any.
+  std::function<Timestamp()> read_floor_max = nullptr;
   uint32_t collect_entries_max = 2'000;  // versions that one Collect looks at
 
   size_t queue_max = 4096;               // requests waiting; more are answered SHARD_BUSY

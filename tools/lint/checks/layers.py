@@ -39,7 +39,7 @@ _TOP = {
 _INNER = {
     "core/txn": [{"leader", "commit"}, {"client"}],
     "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"statement"},
-                     {"schema", "members", "live"}, {"admin"}, {"node"}],
+                     {"schema", "members", "live", "backup", "feed"}, {"admin"}, {"node"}],
 }
 _TESTING = "testing"
 # By visibility as well: the RocksDB lane may use prod's engine; a property test

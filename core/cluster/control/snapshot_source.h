@@ -15,7 +15,7 @@
 #include "core/env/task.h"
 #include "core/shard/shard_map.h"
 
-namespace graphdb::cluster {
+namespace graphdb::cluster::control {
 
 class SnapshotSource {
  public:
@@ -55,4 +55,4 @@ class SnapshotSource {
   std::string resume_;          // empty: at the begin of the range
 };
 
-}  // namespace graphdb::cluster
+}  // namespace graphdb::cluster::control

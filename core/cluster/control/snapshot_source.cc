@@ -1,4 +1,4 @@
-#include "core/cluster/admin/snapshot_source.h"
+#include "core/cluster/control/snapshot_source.h"
 
 #include <utility>
 
@@ -9,7 +9,7 @@
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 
-namespace graphdb::cluster {
+namespace graphdb::cluster::control {
 namespace {
 
 storage::KeyRange RangeOf(storage::Tag tag, const shard::SlotSpan& span) {
@@ -90,4 +90,4 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
   co_return absl::OkStatus();
 }
 
-}  // namespace graphdb::cluster
+}  // namespace graphdb::cluster::control

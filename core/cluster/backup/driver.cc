@@ -1,0 +1,113 @@
+#include "core/cluster/backup/driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace graphdb::cluster::backup {
+namespace {
+
+constexpr Duration kFirstPause = Duration::Milliseconds(200);
+constexpr Duration kLogPauseMax = Duration::Seconds(2);
+constexpr Duration kLongPauseMax = Duration::Seconds(30);
+constexpr int kDoublingsMax = 10;
+constexpr int kPutsMax = 4;
+// An election is no problem of the backup.
+constexpr int kFailuresBeforeReport = 2;
+constexpr size_t kProblemBytesMax = 600;
+
+Duration PauseAfter(int failures) {
+  return kFirstPause * (int64_t{1} << std::min(failures - 1, kDoublingsMax));
+}
+
+Task<bool> PauseBeforePut(const control::Context& context, v1::StandingHold hold, int failures) {
+  if (failures >= kPutsMax) co_return false;
+  (void)co_await context.router.Sleep(PauseAfter(failures));
+  co_return IsInCharge(context, hold);
+}
+
+}  // namespace
+
+bool IsInCharge(const control::Context& context, const v1::StandingHold& hold) {
+  const v1::BackupState& state = context.host.Meta().backup();
+  return context.host.LeaderOf(kMetaGroup) == context.options.self && state.running() &&
+         state.hold().id() == hold.id();
+}
+
+PieceWriter::Options WriterOptions(const control::Context& context, const v1::StandingHold& hold) {
+  return {context.options.history.backup_part_bytes,
+          [&context, hold](int failures) { return PauseBeforePut(context, hold, failures); }};
+}
+
+bool Driver::IsReady(const Activity& activity) const {
+  return !activity.running &&
+         (!activity.retry_at.has_value() || context_.env.clock.Monotonic() >= *activity.retry_at);
+}
+
+void Driver::Tick() {
+  const v1::MetaStateView& meta = context_.host.Meta();
+  const v1::BackupState& state = meta.backup();
+  if (!state.running() && !state.has_hold()) return;
+  const Instant now = context_.env.clock.Monotonic();
+  const Duration interval =
+      Duration::Milliseconds(static_cast<int64_t>(state.settings().flush_every_ms()));
+  const bool urgent = !state.running() || !state.has_hold() || log_.failures > 0 ||
+                      state.through().timestamp() == state.hold().begin();
+  // The interval may have been shortened.
+  const bool due = !flush_due_.has_value() || now >= *flush_due_ || now + interval < *flush_due_;
+  if (IsReady(log_) && (urgent || due)) {
+    // Counted from the last deadline, so that the delays of ticks do not add up.
+    const bool on_time =
+        flush_due_.has_value() && now >= *flush_due_ && now < *flush_due_ + interval;
+    flush_due_ = (on_time ? *flush_due_ : now) + interval;
+    Start(&log_, ShipLog(context_, progress_), kLogPauseMax);
+  }
+  if (IsFullSnapshotDue(context_.host.Meta()) && IsReady(full_)) {
+    Start(&full_, ShipFullSnapshot(context_, &progress_), kLongPauseMax);
+  }
+  if (IsPruningDue(context_.host.Meta()) && IsReady(pruning_)) {
+    Start(&pruning_, Prune(context_), kLongPauseMax);
+  }
+}
+
+void Driver::Start(Activity* activity, Task<absl::Status> work, Duration pause_max) {
+  activity->running = true;
+  Spawn(RunAndReport(activity, std::move(work), pause_max),
+        [activity](const absl::Status&) { activity->running = false; });
+}
+
+Task<absl::Status> Driver::RunAndReport(Activity* activity, Task<absl::Status> work,
+                                        Duration pause_max) {
+  const absl::Status status = co_await work;
+  activity->failures = status.ok() ? 0 : activity->failures + 1;
+  activity->retry_at.reset();
+  if (!status.ok()) {
+    const Duration pause = std::min(PauseAfter(activity->failures), pause_max);
+    activity->retry_at = context_.env.clock.Monotonic() + pause;
+    if (absl::IsCancelled(status) || activity->failures < kFailuresBeforeReport) co_return status;
+  }
+  std::string problem;
+  if (!status.ok()) {
+    problem =
+        absl::StrCat(context_.identity.node, ": ", status.message().substr(0, kProblemBytesMax));
+    // The field must be valid UTF-8, and a target's answer need not be.
+    std::replace_if(
+        problem.begin(), problem.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  }
+  v1::BackupState known = context_.host.Meta().backup();
+  const std::string before = *(known.*activity->problem)();
+  if (before == problem) co_return status;
+  if (before.empty() || problem.empty()) {
+    context_.env.log.Log(
+        status.ok() ? env::LogLevel::kInfo : env::LogLevel::kWarning, "backup",
+        status.ok() ? "the backup continues" : "the backup is delayed: " + problem);
+  }
+  const Edit report = [&](const v1::MetaStateView&, v1::BackupState* state) {
+    *(state->*activity->problem)() = problem;
+    return absl::OkStatus();
+  };
+  co_return (co_await Update(context_, context_.host.Meta(), report)).status();
+}
+
+}  // namespace graphdb::cluster::backup

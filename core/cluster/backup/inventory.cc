@@ -1,0 +1,79 @@
+#include "core/cluster/backup/inventory.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/base/status_macros.h"
+#include "core/cluster/backup/piece_reader.h"
+#include "core/cluster/backup/route.h"
+
+namespace graphdb::cluster::backup {
+namespace {
+
+bool IsExpired(const InventoryOptions& options, const Piece& piece) {
+  return options.is_expired != nullptr && options.is_expired(piece.history, piece.full, piece.to);
+}
+
+void Describe(const Chain& chain, v1::BackupInventory* inventory) {
+  for (const Stretch& stretch : StretchesOf(chain)) {
+    v1::BackupRange& range = *inventory->add_ranges();
+    range.set_history(stretch.full.history);
+    *range.mutable_first() = stretch.full.End();
+    *range.mutable_last() = stretch.last().End();
+    if (!stretch.hole.ok()) AddProblem(stretch.hole.message(), inventory);
+  }
+  for (const Piece& full : chain.fulls) {
+    v1::BackupSnapshot& snapshot = *inventory->add_snapshots();
+    snapshot.set_history(full.history);
+    *snapshot.mutable_moment() = full.End();
+    snapshot.set_bytes(full.bytes);
+  }
+}
+
+Task<absl::Status> Verify(env::ObjectStore& store, const InventoryOptions& options,
+                          const std::vector<Piece>& pieces, v1::BackupInventory* inventory) {
+  PieceReader reader(store, options.workers, pieces);
+  while (!reader.done()) {
+    const Piece& piece = pieces[reader.position()];
+    const absl::Status status = (co_await reader.Next()).status();
+    if (absl::IsDataLoss(status) || absl::IsFailedPrecondition(status)) {
+      if (options.refresh != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await options.refresh());
+      if (!IsExpired(options, piece)) AddProblem(status.message(), inventory);
+      reader.SkipPiece();
+    } else if (!status.ok()) {
+      co_return status;
+    }
+    inventory->set_pieces_verified(reader.position());
+    if (options.on_progress == nullptr) continue;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await options.on_progress(*inventory));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddProblem(absl::string_view problem, v1::BackupInventory* inventory) {
+  inventory->set_problem_count(inventory->problem_count() + 1);
+  if (inventory->problems_size() < kProblemsMax) inventory->add_problems(std::string(problem));
+}
+
+Task<absl::StatusOr<v1::BackupInventory>> TakeInventory(env::ObjectStore& store,
+                                                        InventoryOptions options) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<Chain> chains, co_await ListChains(store));
+  if (options.refresh != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await options.refresh());
+  v1::BackupInventory inventory;
+  std::vector<Piece> all;
+  for (Chain& chain : chains) {
+    for (std::vector<Piece>* const pieces : {&chain.fulls, &chain.logs}) {
+      std::erase_if(*pieces, [&options](const Piece& piece) { return IsExpired(options, piece); });
+      all.insert(all.end(), pieces->begin(), pieces->end());
+    }
+    Describe(chain, &inventory);
+  }
+  inventory.set_pieces(all.size());
+  for (const Piece& piece : all) inventory.set_bytes(inventory.bytes() + piece.bytes);
+  if (options.verify) GRAPHDB_CO_RETURN_IF_ERROR(co_await Verify(store, options, all, &inventory));
+  co_return inventory;
+}
+
+}  // namespace graphdb::cluster::backup

@@ -1,0 +1,54 @@
+// PieceReader: reads and verifies a list of pieces in order, and fetches ahead.
+//
+// Every error names the object: kDataLoss if it is missing, damaged or belongs elsewhere. After an
+// error, Next reads the same object again.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/cluster/backup/piece.h"
+#include "core/env/object_store.h"
+#include "core/env/task.h"
+#include "core/env/workers.h"
+#include "proto/backup.pb.h"
+
+namespace graphdb::cluster::backup {
+
+Task<absl::StatusOr<v1::BackupPiece>> ReadManifest(env::ObjectStore& store, Piece piece);
+
+class PieceReader {
+ public:
+  // `store` outlives the reader, and `workers` may be null.
+  PieceReader(env::ObjectStore& store, env::Workers* workers, std::vector<Piece> pieces);
+
+  bool done() const { return position_ == pieces_.size(); }
+  // The index of the piece that Next reads from.
+  size_t position() const { return position_; }
+  uint64_t fetched_bytes() const { return fetched_bytes_; }
+
+  // The data of one part or manifest. Requires !done().
+  Task<absl::StatusOr<std::string>> Next();
+  void SkipPiece();
+
+ private:
+  using Fetch = Completion<absl::StatusOr<std::string>>;
+
+  void FetchAhead();
+  Task<absl::StatusOr<std::string>> Take(std::string name);
+
+  env::ObjectStore& store_;
+  env::Workers* const workers_;
+  const std::vector<Piece> pieces_;
+  size_t position_ = 0;
+  std::optional<v1::BackupPiece> manifest_;  // of that piece, once it has been read
+  int parts_read_ = 0;
+  std::map<std::string, Fetch> fetches_;  // by the object's name
+  uint64_t fetched_bytes_ = 0;
+};
+
+}  // namespace graphdb::cluster::backup

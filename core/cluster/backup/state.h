@@ -1,0 +1,54 @@
+// The backup's state in the meta group, and the marker by which a node recognizes its target.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/cluster/control/context.h"
+#include "core/cluster/control/meta_cell.h"
+#include "core/env/object_store.h"
+#include "core/shard/time_marks.h"
+
+namespace graphdb::cluster::backup {
+
+using Edit = control::CellEdit<v1::BackupState>;
+using StoreRef = std::shared_ptr<env::ObjectStore>;
+
+inline Task<absl::StatusOr<v1::MetaStateView>> Update(const control::Context& context,
+                                                      v1::MetaStateView meta, Edit edit) {
+  return control::UpdateCell<v1::BackupState>(context, std::move(meta), std::move(edit));
+}
+
+v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms);
+
+// Whether the chain of the present hold has a full snapshot.
+bool HasBase(const v1::BackupState& state);
+// Call it after `through` or `fulls` has changed.
+void UpdateNewest(v1::BackupState* state);
+// The newest full snapshot that is older than the moments to keep; null if there is none. Nothing
+// before it is needed (rule B3).
+const v1::FullBackup* HorizonOf(const v1::MetaStateView& meta);
+// Whether no moment from the horizon on needs the piece.
+bool IsExpired(const v1::MetaStateView& meta, const std::string& history, bool full, Timestamp to);
+
+// Releases the hold and removes it from the state. With a `gap`, it also records that reason.
+Task<absl::StatusOr<v1::MetaStateView>> DropHold(const control::Context& context,
+                                                 v1::MetaStateView meta, std::string gap);
+
+absl::StatusOr<StoreRef> OpenStore(const control::Context& context, const std::string& url);
+// The marker shows that a node sees the same target as the others, and has the same key.
+std::string MarkerName(const std::string& token);
+Task<absl::Status> WriteMarker(StoreRef store, std::string token);
+// kNotFound if the target does not have it.
+Task<absl::Status> ReadMarker(StoreRef store, std::string token);
+
+// Returns the marks from the one that has `from` through the one that has `to`, as far as they are
+// known. The last one is at or above `to`. `clock_ms` receives a reading of PastState.clock_ms.
+Task<absl::StatusOr<std::vector<shard::TimeMark>>> ReadMarks(const control::Context& context,
+                                                             Timestamp from, Timestamp to,
+                                                             uint64_t* clock_ms);
+
+}  // namespace graphdb::cluster::backup

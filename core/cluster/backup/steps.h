@@ -1,0 +1,33 @@
+// The three activities of a continuous backup (docs/internals/backup.md). Each call does one piece
+// of work, may fail at any point, and does no harm on a node that has lost its leadership.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+
+#include "core/cluster/backup/piece_writer.h"
+#include "core/cluster/backup/state.h"
+#include "core/cluster/control/context.h"
+
+namespace graphdb::cluster::backup {
+
+// What the activities on one node tell each other.
+struct Progress {
+  uint64_t full_bytes = 0;  // stored of the running full snapshot
+};
+
+// Takes or drops the hold as needed, and stores the changes since the last piece (rule B2).
+Task<absl::Status> ShipLog(const control::Context& context, const Progress& progress);
+
+bool IsFullSnapshotDue(const v1::MetaStateView& meta);
+Task<absl::Status> ShipFullSnapshot(const control::Context& context, Progress* progress);
+
+bool IsPruningDue(const v1::MetaStateView& meta);
+Task<absl::Status> Prune(const control::Context& context);
+
+// Whether this node still leads the meta group, and the backup still has that hold.
+bool IsInCharge(const control::Context& context, const v1::StandingHold& hold);
+PieceWriter::Options WriterOptions(const control::Context& context, const v1::StandingHold& hold);
+
+}  // namespace graphdb::cluster::backup

@@ -1,0 +1,224 @@
+#include "core/cluster/feed/stream.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/cluster/control/past.h"
+#include "core/cluster/control/standing_hold.h"
+#include "core/cluster/feed/keeper.h"
+#include "core/cluster/feed/transaction_buffer.h"
+#include "core/env/workers.h"
+#include "core/shard/change_log.h"
+
+namespace graphdb::cluster::feed {
+namespace {
+
+// Each round adds an entry to the log of every shard, so an idle stream slows down.
+constexpr Duration kPauseMin = Duration::Milliseconds(50);
+constexpr Duration kPauseMax = Duration::Milliseconds(400);
+// A stream outlasts an election. After this time its client had better try another node.
+constexpr Duration kRetryFor = Duration::Seconds(10);
+constexpr size_t kHistoryBytes = 32;
+
+class Stream {
+ public:
+  explicit Stream(control::JobRef job) : job_(std::move(job)), context_(job_->context) {}
+
+  control::JobResult Run() {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Begin());
+    Instant succeeded = context_.env.clock.Monotonic();
+    for (Duration pause = kPauseMin;;) {  // ends with the client or its deadline
+      const uint64_t sent_before = batches_sent_;
+      const absl::Status status = co_await RunRound();
+      const Instant now = context_.env.clock.Monotonic();
+      if (status.ok()) succeeded = now;
+      const bool may_retry = absl::IsUnavailable(status) && now - succeeded < kRetryFor;
+      if (!status.ok() && !may_retry) co_return status;
+      if (status.ok() && job_->request.changes().until_now() && cursor_ >= now_) break;
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckMayGoOn());
+      pause = batches_sent_ > sent_before ? kPauseMin : std::min(pause * 2, kPauseMax);
+      if (status.ok() && batches_sent_ == sent_before) job_->caller.reply(CursorResponse());
+      if (!status.ok() || caught_up_) (void)co_await context_.router.Sleep(pause);
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await job_->WaitForCaller());
+    }
+    co_return CursorResponse();
+  }
+
+ private:
+  static absl::Status Gone(absl::string_view why) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the changes after that cursor are not kept, because ", why,
+                     "; start from `now`, and read the graph at the first cursor's timestamp"));
+  }
+
+  v1::ClientResponse CursorResponse() const {
+    v1::ClientResponse response;
+    response.mutable_admin()->mutable_changes()->set_cursor(CursorText(hold_.history(), cursor_));
+    return response;
+  }
+
+  // The client's role was checked against the users of that time.
+  absl::Status CheckMayGoOn() const {
+    const bool users_changed = context_.host.Meta().users().revision() != users_revision_;
+    if (!users_changed && !context_.host.draining()) return absl::OkStatus();
+    return absl::UnavailableError(
+        absl::StrCat(users_changed ? "the users have changed" : "the node is shutting down",
+                     "; continue from the last cursor"));
+  }
+
+  // Returns 0 for "now" and "oldest".
+  Task<absl::StatusOr<Timestamp>> ParseFrom(const v1::MetaStateView& meta) {
+    const std::string& from = job_->request.changes().from();
+    if (from.empty() || from == "now" || from == "oldest") co_return Timestamp();
+    uint64_t number = 0;
+    if (from.find(':') == kHistoryBytes &&
+        absl::SimpleAtoi(from.substr(kHistoryBytes + 1), &number) && number != 0) {
+      const std::string history = control::HistoryOf(meta).id;
+      if (from.compare(0, kHistoryBytes, history) == 0) co_return Timestamp(number);
+      co_return Gone(absl::StrCat("it belongs to history ",
+                                  absl::CHexEscape(from.substr(0, kHistoryBytes)),
+                                  " and this database has history ", history));
+    }
+    const absl::StatusOr<NamedMoment> moment = ParseMoment(from);
+    if (!moment.ok()) {
+      co_return absl::InvalidArgumentError(
+          absl::StrCat("from: ", moment.status().message(), ", a cursor, `now` or `oldest`"));
+    }
+    if (!moment->is_time()) co_return moment->timestamp;
+    co_return co_await control::ResolveMoment(context_, *moment);
+  }
+
+  Task<absl::Status> Begin() {
+    if (context_.options.history.changes_retention == Duration()) {
+      co_return absl::FailedPreconditionError(
+          "the change feed is disabled, because history.changes_retention is 0");
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await control::AwaitOperationsVersion(
+                                                            context_, "the change feed"));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(cursor_, co_await ParseFrom(meta));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await EnsureHold(context_, meta));
+    hold_ = meta.feed().hold();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(now_, co_await context_.router.GetTimestamp());
+    if (cursor_ > now_) {
+      co_return absl::FailedPreconditionError(absl::StrCat(
+          "timestamp ", cursor_.value(), " is in the future; the database is at ", now_.value()));
+    }
+    if (cursor_ == Timestamp() && job_->request.changes().from() != "oldest") {
+      cursor_ = now_;
+      job_->caller.reply(CursorResponse());
+    }
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> RunRound() {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await NoteUse(context_));
+    absl::StatusOr<control::ClosedLog> log = co_await control::CloseLog(context_, hold_);
+    if (absl::IsDataLoss(log.status())) co_return Gone(log.status().message());
+    GRAPHDB_CO_RETURN_IF_ERROR(log.status());
+    if (cursor_ == Timestamp()) cursor_ = log->changes_above;
+    if (cursor_ < log->changes_above && !GRAPHDB_MUTANT("rule-B6.no-gap")) {
+      GRAPHDB_COVER("feed.cursor_too_old");
+      co_return Gone(
+          absl::StrCat("the change log begins after timestamp ", log->changes_above.value()));
+    }
+    TransactionBuffer buffer(hold_.history(), cursor_, log->at,
+                             context_.options.history.feed_buffer_bytes);
+    // By shard: every commit up to this timestamp has been read.
+    std::vector<Timestamp> complete;
+    for (v1::ReadChanges& range : log->ranges) {
+      range.set_above(cursor_.value());
+      complete.push_back(range.first() < range.end() ? cursor_ : log->at);
+    }
+    for (;;) {  // each turn reads a page
+      const auto behind = std::min_element(complete.begin(), complete.end());
+      if (*behind >= buffer.to()) break;
+      const auto shard = static_cast<uint16_t>(behind - complete.begin());
+      v1::ReadChanges& range = log->ranges[shard];
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string page, co_await control::ReadChangePage(
+                                                              context_, ShardId(shard), &range));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await AddPage(page, &buffer, &*behind));
+      if (range.first() >= range.end()) *behind = log->at;
+      Timestamp through = *std::min_element(complete.begin(), complete.end());
+      if (GRAPHDB_MUTANT("rule-B6.all-shards")) through = *behind;
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Send(&buffer, std::min(through, buffer.to())));
+    }
+    caught_up_ = buffer.to() == log->at;
+    if (!caught_up_) GRAPHDB_COVER("feed.buffer_full");
+    cursor_ = std::max(cursor_, buffer.to());
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> AddPage(const std::string& page, TransactionBuffer* buffer,
+                             Timestamp* complete) {
+    if (page.empty()) co_return absl::OkStatus();
+    const auto add = [&] {
+      return shard::ForEachPackedChange(page, [&](const v1::ChangeRecord& record) {
+        buffer->Add(record);
+        *complete = std::max(*complete, Timestamp(record.resolved()));
+        return absl::OkStatus();
+      });
+    };
+    auto added = OnWorker(context_.env.workers, kLane, "feed.sort", add);
+    co_return co_await added;
+  }
+
+  Task<absl::Status> Send(TransactionBuffer* buffer, Timestamp through) {
+    if (through <= cursor_) co_return absl::OkStatus();
+    const size_t bytes = context_.options.tuning.snapshot_piece_bytes;
+    auto taken = OnWorker(context_.env.workers, kLane, "feed.encode",
+                          [=] { return buffer->Take(through, bytes); });
+    GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ChangeBatch> batches, co_await taken);
+    if (!batches.empty()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
+      const absl::Status same = control::CheckHistoryOf(hold_, meta);
+      if (!same.ok()) co_return Gone(same.message());
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckMayGoOn());
+    }
+    for (v1::ChangeBatch& batch : batches) {
+      v1::ClientResponse part;
+      *part.mutable_admin()->mutable_changes() = std::move(batch);
+      job_->caller.reply(std::move(part));
+      ++batches_sent_;
+      (void)co_await context_.router.Sleep(Duration());
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await job_->WaitForCaller());
+    }
+    cursor_ = through;
+    co_return absl::OkStatus();
+  }
+
+  static constexpr auto kLane = env::Workers::Lane::kBackground;
+
+  const control::JobRef job_;
+  const control::Context& context_;
+  const uint64_t users_revision_ = context_.host.Meta().users().revision();
+  v1::StandingHold hold_;
+  Timestamp now_;     // when the stream began
+  Timestamp cursor_;  // Every transaction through it has been sent. 0: the oldest that is kept.
+  uint64_t batches_sent_ = 0;
+  bool caught_up_ = true;
+};
+
+}  // namespace
+
+control::JobResult StreamChanges(control::JobRef job) {
+  const control::Context& context = job->context;
+  if (context.change_streams >= kStreamsMax) {
+    co_return absl::UnavailableError(absl::StrCat("changes.streams_max: this node serves ",
+                                                  kStreamsMax, " streams already; try another"));
+  }
+  ++context.change_streams;
+  Stream stream(job);
+  absl::StatusOr<v1::ClientResponse> last = co_await stream.Run();
+  --context.change_streams;
+  co_return last;
+}
+
+}  // namespace graphdb::cluster::feed

@@ -1,0 +1,113 @@
+#include "core/cluster/replica/mark_recorder.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "core/base/status_macros.h"
+#include "core/shard/cluster_version.h"
+#include "core/shard/meta_past.h"
+#include "core/txn/leader/shard_leader.h"
+
+namespace graphdb::cluster {
+namespace {
+
+constexpr Duration kStoreEvery = Duration::Seconds(1);
+// Reached only while marks cannot be stored; the older half is then dropped.
+constexpr size_t kUnsavedMarksMax = 60'000;
+
+}  // namespace
+
+void MarkRecorder::BecameLeader() {
+  clock_base_ms_ = meta_.past().clock_ms();
+  leads_since_ = env_.clock.Monotonic();
+}
+
+uint64_t MarkRecorder::ClockMs() const {
+  const Duration led = env_.clock.Monotonic() - leads_since_;
+  return clock_base_ms_ + static_cast<uint64_t>(led.milliseconds());
+}
+
+void MarkRecorder::NoteIssued(Timestamp last) {
+  const bool wanted = options_.history.retention > Duration() || meta_.backup().running() ||
+                      meta_.feed().has_hold();
+  if (!wanted || (!unsaved_.empty() && last <= unsaved_.back().timestamp)) return;
+  const int64_t now_ms = env_.clock.WallUnixMilliseconds();
+  if (!unsaved_.empty() && unsaved_.back().unix_ms == now_ms) unsaved_.pop_back();
+  if (unsaved_.size() >= kUnsavedMarksMax) {
+    unsaved_.erase(unsaved_.begin(), unsaved_.begin() + kUnsavedMarksMax / 2);
+  }
+  unsaved_.push_back({now_ms, last});
+}
+
+void MarkRecorder::ForgetStored() {
+  const auto is_stored = [this](const shard::TimeMark& mark) {
+    return mark.timestamp.value() <= meta_.past().last_timestamp();
+  };
+  unsaved_.erase(unsaved_.begin(),
+                 std::partition_point(unsaved_.begin(), unsaved_.end(), is_stored));
+}
+
+std::optional<v1::MetaRequest> MarkRecorder::TakeDueRequest(bool leads) {
+  ForgetStored();
+  const bool keeps = options_.history.retention > txn::ShardLeaderOptions().janitor_period *
+                                                      options_.tuning.version_retention_periods;
+  // Otherwise the shards would keep their versions for good after the retention was set to 0.
+  const bool frees_versions = leads && meta_.past().keeps_versions() && !keeps;
+  if (meta_.cluster_version() < shard::kOperationsClusterVersion ||
+      (unsaved_.empty() && !frees_versions)) {
+    return std::nullopt;
+  }
+  // A former leader sends its marks at once, because those of its successor would hide them.
+  const Instant now = env_.clock.Monotonic();
+  const bool deposed = sent_as_leader_ && !leads;
+  if (!deposed && sent_at_.has_value() && now - *sent_at_ < kStoreEvery) return std::nullopt;
+  sent_at_ = now;
+  sent_as_leader_ = leads;
+  v1::MetaRequest request;
+  v1::AddMarks& add = *request.mutable_add_marks();
+  add.mutable_block()->set_clock_ms(ClockMs());
+  *add.mutable_block()->mutable_marks() = shard::PackMarks(unsaved_);
+  add.set_retention_ms(static_cast<uint64_t>(options_.history.retention.milliseconds()));
+  add.set_keeps_versions(keeps);
+  return request;
+}
+
+absl::StatusOr<v1::FoundMarks> MarkRecorder::Find(const v1::FindMarks& request) {
+  ForgetStored();
+  const v1::PastState& past = meta_.past();
+  std::vector<shard::TimeMark> marks;
+  if (request.has_before_unix_ms()) {
+    std::optional<shard::TimeMark> mark = shard::LastMarkBefore(unsaved_, request.before_unix_ms());
+    if (!mark.has_value()) {
+      GRAPHDB_ASSIGN_OR_RETURN(mark,
+                               shard::StoredMarkBefore(env_.kv, past, request.before_unix_ms()));
+    }
+    if (mark.has_value()) marks.push_back(*mark);
+  } else if (request.has_from_timestamp()) {
+    const Timestamp from(request.from_timestamp());
+    if (from.value() <= past.last_timestamp()) {
+      GRAPHDB_ASSIGN_OR_RETURN(marks, shard::StoredMarksFrom(env_.kv, past, from));
+    }
+    if (marks.empty()) {
+      std::copy_if(unsaved_.begin(), unsaved_.end(), std::back_inserter(marks),
+                   [from](const shard::TimeMark& mark) { return mark.timestamp >= from; });
+    }
+  }
+  shard::TimeMark oldest;  // The past begins with the first mark that is stored.
+  if (past.next_block() > 0) {
+    GRAPHDB_ASSIGN_OR_RETURN(const auto block, shard::ReadMarkBlock(env_.kv, past.kept_block()));
+    oldest = block.front();
+  }
+  v1::FoundMarks found;
+  *found.mutable_marks() = shard::PackMarks(marks);
+  found.set_last_timestamp(unsaved_.empty() ? past.last_timestamp()
+                                            : unsaved_.back().timestamp.value());
+  found.mutable_oldest()->set_timestamp(oldest.timestamp.value());
+  found.mutable_oldest()->set_unix_ms(oldest.unix_ms);
+  found.set_now_unix_ms(env_.clock.WallUnixMilliseconds());
+  found.set_clock_ms(std::max(ClockMs(), past.clock_ms()));
+  found.set_replaced_at(std::max(meta_.history().forked_at(), meta_.copy().floor()));
+  return found;
+}
+
+}  // namespace graphdb::cluster

@@ -1,0 +1,48 @@
+// MarkRecorder: notes when the oracle on this node issues which timestamps, and has the meta group
+// store these time marks once a second (rule B5).
+//
+// The marks of the last second are lost if the node crashes. A time in that second then stands for
+// the last stored mark, which is earlier.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/cluster/api/node_options.h"
+#include "core/env/env.h"
+#include "core/shard/time_marks.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::cluster {
+
+class MarkRecorder {
+ public:
+  // `meta` is this node's view. All outlive the recorder.
+  MarkRecorder(const NodeOptions& options, env::Env& env, const v1::MetaStateView& meta)
+      : options_(options), env_(env), meta_(meta) {}
+
+  void BecameLeader();
+  void NoteIssued(Timestamp last);
+  // The request that stores the unsaved marks, if one is due. A former leader sends it, too.
+  std::optional<v1::MetaRequest> TakeDueRequest(bool leads);
+  absl::StatusOr<v1::FoundMarks> Find(const v1::FindMarks& request);
+
+ private:
+  uint64_t ClockMs() const;
+  void ForgetStored();
+
+  const NodeOptions& options_;
+  env::Env& env_;
+  const v1::MetaStateView& meta_;
+  std::vector<shard::TimeMark> unsaved_;
+  // PastState.clock_ms when this node became the leader.
+  uint64_t clock_base_ms_ = 0;
+  Instant leads_since_;
+  std::optional<Instant> sent_at_;
+  bool sent_as_leader_ = true;
+};
+
+}  // namespace graphdb::cluster
