@@ -248,15 +248,38 @@ absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue p
                                           bool read_only) {
   GRAPHDB_ASSIGN_OR_RETURN(v1::ClientRequest request,
                            QueryOf(text, std::move(parameters), read_only));
+  return RunQuery(std::move(request));
+}
+
+absl::StatusOr<QueryResult> Client::QueryAt(std::string at, absl::string_view text,
+                                            v1::MapValue parameters) {
+  if (at.empty() || FirstInvalidUtf8(at))
+    return absl::InvalidArgumentError("at: expected an RFC 3339 time or a commit timestamp");
+  GRAPHDB_ASSIGN_OR_RETURN(v1::ClientRequest request,
+                           QueryOf(text, std::move(parameters), /*read_only=*/true));
+  request.set_at(std::move(at));
+  return RunQuery(std::move(request));
+}
+
+absl::Status Client::PastIgnored() {
+  return absl::FailedPreconditionError("this server version cannot read the past; upgrade it");
+}
+
+absl::StatusOr<QueryResult> Client::RunQuery(v1::ClientRequest request) {
+  const bool read_only = request.query().read_only();
+  const bool asks_for_past = !request.at().empty();
+  bool of_the_past = false;
   QueryResult result;
   uint64_t attempt = 0;  // whose rows are in the result
   const absl::Status status =
       Call(std::move(request), !read_only, [&](const v1::ClientResponse& response) {
         if (std::exchange(attempt, stats_.attempts) != stats_.attempts) result = QueryResult();
         AddResponse(response, &result);
+        of_the_past = response.of_the_past();
         return true;
       });
   if (!status.ok()) return status;
+  if (asks_for_past && !of_the_past) return PastIgnored();
   return result;
 }
 

@@ -58,6 +58,7 @@ struct ClientOptions {
 struct TransactionOptions {
   bool read_only = false;
   Duration timeout = Duration::Seconds(600);  // of the whole transaction; the server allows no more
+  std::string at = {};  // as in Client::QueryAt; the transaction then only reads
 };
 
 class Transaction;
@@ -90,6 +91,9 @@ class Client {
   // `read_only`: a statement that writes is refused (READ_ONLY).
   absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters,
                                     bool read_only);
+  // Reads the graph as it was at a time in RFC 3339 form, or at a commit timestamp in digits.
+  absl::StatusOr<QueryResult> QueryAt(std::string at, absl::string_view text,
+                                      v1::MapValue parameters = {});
   absl::StatusOr<v1::ClientResponse> Batch(v1::BatchRequest batch);
   // Transactions of several statements (transaction.h). Transact commits if `body` succeeds, and
   // runs it again after retryable errors until ClientOptions::timeout has passed.
@@ -125,6 +129,9 @@ class Client {
 
   static absl::StatusOr<v1::ClientRequest> QueryOf(absl::string_view text, v1::MapValue parameters,
                                                    bool read_only);
+  absl::StatusOr<QueryResult> RunQuery(v1::ClientRequest request);
+  // The error for an answer from the present to a request for the past.
+  static absl::Status PastIgnored();
   static void AddResponse(const v1::ClientResponse& response, QueryResult* result);
   static absl::Status Cancelled(bool may_have_written);
   bool IsCancelled() const;

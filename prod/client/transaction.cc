@@ -41,7 +41,8 @@ Transaction::Transaction(Client* client, std::string address, const TransactionO
                          Attempt* attempt)
     : client_(client), address_(std::move(address)), session_(client->random_.Next() | 1) {
   v1::ClientRequest request;
-  request.mutable_begin()->set_read_only(options.read_only);
+  request.mutable_begin()->set_read_only(options.read_only || !options.at.empty());
+  request.set_at(options.at);
   request.set_session(session_);
   request.set_sequence(1);
   request.set_timeout_ms(
@@ -52,12 +53,19 @@ Transaction::Transaction(Client* client, std::string address, const TransactionO
   holder_ = std::async(std::launch::async, [this, request, timeout = options.timeout + kWayBack,
                                             begun = std::move(begun)]() mutable {
     bool told = false;
+    bool past_ignored = false;
     const auto on_response = [&](const v1::ClientResponse& response) {
+      past_ignored = !told && !request.at().empty() && !response.of_the_past();
+      if (past_ignored) return false;
       if (!std::exchange(told, true)) begun.set_value(response.transaction_id());
       return true;
     };
     Attempt ended = client_->transport_->CallUnlessCancelled(address_, request, timeout,
                                                              on_response, &holding_);
+    if (past_ignored) {
+      ended.error = prod::ToErrorInfo(Client::PastIgnored());
+      ended.said_by_node = true;
+    }
     if (!told) begun.set_value("");
     return ended;
   });

@@ -13,6 +13,7 @@
 #include "prod/config/cross_checks.h"
 #include "prod/config/import_urls.h"
 #include "prod/config/machine.h"
+#include "prod/config/operations_sections.h"
 #include "prod/config/units.h"
 #include "prod/config/yaml_section.h"
 
@@ -191,6 +192,14 @@ std::string DescribeTls(const TlsConfig& tls) {
   return absl::StrCat("TLS with ", tls.cert_file, tls.ca_file.empty() ? "" : ", CA ", tls.ca_file);
 }
 
+std::string ShareableText(const YAML::Node& document) {
+  YAML::Node copy = YAML::Clone(document);
+  copy.remove("query.import_urls");
+  if (document["query"].IsDefined() && document["query"].IsMap())
+    copy["query"].remove("import_urls");
+  return YAML::Dump(copy) + "\n";
+}
+
 absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& file) {
   GRAPHDB_ASSIGN_OR_RETURN(const YAML::Node document, LoadYaml(text, file, FileKind::kNode));
   Config config;
@@ -213,6 +222,7 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   if (storage.present()) ReadStorage(storage, &mistakes, &config.storage);
   ReadMetrics(metrics, &config.metrics);
   ReadHolds(root.Section("holds"), &config.holds);
+  ReadOperationsSections(root, &config);
   const YamlSection query = root.Section("query");
   config.resources = ReadResources(storage, query);
   query.String("import_dir", &config.import_dir);
@@ -236,6 +246,7 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   if (!mistakes.empty()) return mistakes.ToStatus();
   config.places = mistakes.places();
   config.warnings = mistakes.warnings();
+  config.shareable_text = ShareableText(document);
   return config;
 }
 
@@ -409,6 +420,7 @@ std::string Describe(const Config& config) {
   absl::StrAppend(&out, "holds     retention ", FormatSeconds(config.holds.retention_seconds),
                   ", lease ", FormatSeconds(config.holds.lease_seconds), ", budget ",
                   FormatBytes(config.holds.budget_bytes), "\n");
+  out += DescribeOperations(config);
   if (config.migration_tls.enabled) {
     absl::StrAppend(&out, "migration ", DescribeClientTls(config.migration_tls), "\n");
   }

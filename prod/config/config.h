@@ -122,6 +122,23 @@ struct HoldsConfig {
   uint64_t budget_bytes = uint64_t{10} << 30;
 };
 
+struct HistoryConfig {
+  uint64_t retention_seconds = 600;                          // 0: the past cannot be read
+  uint64_t changes_retention_seconds = uint64_t{24} * 3600;  // 0: there is no change feed
+};
+
+// Every field may be empty.
+struct BackupConfig {
+  std::string key_file;
+  std::string s3_endpoint;  // "http://host[:port]" or "https://host[:port]"
+  std::string s3_region;
+  std::string s3_credentials_file;
+  std::string s3_ca_file;
+};
+
+// Whether it is a valid value of backup.s3.endpoint.
+bool IsEndpoint(absl::string_view url);
+
 // The defaults depend on the machine (machine.h).
 struct ResourcesConfig {
   uint64_t block_cache_bytes = 0;     // storage.block_cache
@@ -136,6 +153,7 @@ struct ResourcesConfig {
 struct Config {
   std::string file;
   std::string node_id;
+  std::string zone;       // node.zone; may be empty
   std::string bind_addr;  // may be empty
   std::optional<RaftConfig> raft;
   GrpcConfig grpc;
@@ -145,6 +163,9 @@ struct Config {
   StorageConfig storage;
   MetricsConfig metrics;
   HoldsConfig holds;
+  HistoryConfig history;
+  BackupConfig backup;
+  bool holds_upgrade = false;  // upgrade.hold
   ResourcesConfig resources;
   ClientTlsConfig migration_tls;  // towards the source of a live migration
   LoginConfig migration_login;
@@ -154,6 +175,8 @@ struct Config {
 
   uint32_t node_index = 0;
   std::vector<std::string> client_addresses;
+  // The file without its comments and without query.import_urls, which may contain tokens.
+  std::string shareable_text;
 
   std::map<std::string, std::string> places;  // "FILE:LINE:COLUMN" of each key that is given
   std::vector<std::string> warnings;  // Valid settings that are probably not what was intended.

@@ -1,4 +1,4 @@
-// Durations and sizes as they are written in the config file. Private to prod/config.
+// Durations and sizes as they are written in the config file and in flags.
 //
 //   ParseSeconds("48h")   ->  172800
 //   ParseBytes("10GiB")   ->  10737418240

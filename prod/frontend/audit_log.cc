@@ -28,6 +28,9 @@ bool IsAudited(const v1::AdminRequest& request) {
   if (request.has_migrate())
     return !migrate.has_status() && !migrate.has_route() && !migrate.has_audit();
   if (request.has_membership()) return !members.has_list() && !members.balance().dry_run();
+  if (request.has_upgrade()) return !request.upgrade().has_status();
+  if (request.has_key()) return request.key().rotate_generation() != 0;
+  if (request.has_backup()) return request.backup().has_stop();
   return request.has_snapshot() || request.has_read_only() || request.has_compact_log() ||
          request.hold().has_release() || request.recover().apply() || request.repair().apply();
 }
@@ -36,6 +39,13 @@ bool IsAudited(const v1::AdminRequest& request) {
 
 std::optional<std::string> AuditedAction(const v1::AdminRequest& request) {
   if (request.has_user() && !request.user().has_list()) return WithoutHash(request.user());
+  if (request.backup().has_start()) {
+    // A URL with credentials is refused, but its record must not keep them.
+    v1::AdminRequest shown = request;
+    std::string& url = *shown.mutable_backup()->mutable_start()->mutable_url();
+    if (!url.starts_with("file:") && url.find_first_of("@?") != std::string::npos) url = "...";
+    return shown.ShortDebugString();
+  }
   if (request.has_import() && !request.import().has_batch()) {
     const auto* const step =
         v1::ImportRequest::descriptor()->FindFieldByNumber(request.import().step_case());

@@ -37,6 +37,24 @@ void AddRaft(const v1::RaftStats& raft, Families* out) {
              static_cast<double>(raft.log_segments()));
 }
 
+// A cluster that has never had a backup, or whose backup was stopped, has only the first family.
+void AddBackup(const v1::BackupStatus& backup, Families* out) {
+  out->Gauge("graphdb_backup_running", "1 while a continuous backup is running",
+             backup.running() ? 1 : 0);
+  if (!backup.running()) return;
+  out->Gauge("graphdb_backup_restorable", "1 once the first full snapshot is complete",
+             backup.has_newest() ? 1 : 0);
+  out->Gauge("graphdb_backup_age_seconds",
+             "Age of the newest restorable moment, or else time since the backup was started",
+             static_cast<double>(backup.age_ms()) / 1e3);
+  out->Gauge("graphdb_backup_flush_interval_seconds", "The value of --flush-every",
+             static_cast<double>(backup.settings().flush_every_ms()) / 1e3);
+  out->Gauge("graphdb_backup_failing", "1 while the backup is retrying after an error",
+             backup.problem().empty() ? 0 : 1);
+  out->Counter("graphdb_backup_gaps_total", "Times that the backup had to begin again",
+               static_cast<double>(backup.gaps()));
+}
+
 void AddWork(const Sample& sample, Families* out) {
   out->Gauge("graphdb_requests_running", "Statements and batches that this node is running",
              static_cast<double>(sample.requests_running));
@@ -115,6 +133,9 @@ std::string SampleText(const Sample& sample) {
   out.Gauge("graphdb_adjacency_cache_bytes", "Bytes of the adjacency lists in the cache",
             static_cast<double>(sample.adjacency_bytes));
   AddWork(sample, &out);
+  AddBackup(sample.backup, &out);
+  out.Gauge("graphdb_upgrade_held", "1 while this node holds the cluster version back",
+            sample.holds_upgrade ? 1 : 0);
   AddMigration(sample.migration, &out);
   return out.ToString();
 }

@@ -47,6 +47,8 @@ struct Sample {
   bool write_stall = false;
   std::string ailment;  // why clients should prefer another node; may be empty
   uint64_t peers_configured = 0;
+  bool holds_upgrade = false;
+  v1::BackupStatus backup;
   v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };
 

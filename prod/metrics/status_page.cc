@@ -8,8 +8,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
 
 namespace graphdb::prod {
 namespace {
@@ -121,6 +123,53 @@ std::string Moves(const StatusView& view) {
   return out + "</ul>\n";
 }
 
+std::string Zones(const v1::ClusterStatus& cluster) {
+  std::string out;
+  if (!cluster.zones().empty())
+    out =
+        "<h2>Zones</h2>\n<div class=scroll><table id=zones><tr><th>Zone<th>Nodes<th>If it fails\n";
+  for (const v1::ZoneStatus& zone : cluster.zones()) {
+    absl::StrAppend(&out, "<tr><th>", zone.name().empty() ? "(none)" : Text(zone.name()), "<td>",
+                    Text(absl::StrJoin(zone.nodes(), ", ")),
+                    zone.groups_lost().empty()
+                        ? "<td class=good>the cluster keeps serving\n"
+                        : absl::StrCat("<td class=bad>no majority in ", zone.groups_lost_size(),
+                                       " of ", cluster.num_shards() + 1, " groups\n"));
+  }
+  if (!out.empty()) out += "</table></div>\n";
+  if (!cluster.repair_note().empty())
+    absl::StrAppend(&out, "<p class=bad>Automatic repair: ", Text(cluster.repair_note()), "</p>\n");
+  return out;
+}
+
+std::string TimeOf(const v1::Moment& moment) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMillis(moment.unix_ms()),
+                          absl::UTCTimeZone());
+}
+
+std::string Backup(const StatusView& view) {
+  const v1::BackupStatus& backup = view.backup;
+  std::string out = "<h2>Backup</h2>\n<p id=backup>";
+  if (!backup.has_settings()) return out + "No continuous backup has been started.</p>\n";
+  const bool failing = !backup.problem().empty();
+  absl::StrAppend(&out, backup.running() && !failing ? "<b class=good>" : "<b class=bad>",
+                  backup.running() ? (failing ? "Failing" : "Running") : "Stopped", "</b>",
+                  view.shows_backup_target ? ", to " + Text(backup.settings().url()) : "",
+                  backup.encrypted() ? ", encrypted. " : ". ");
+  if (backup.has_newest()) {
+    absl::StrAppend(&out, "The newest restorable moment is ", TimeOf(backup.newest()), ", ",
+                    backup.age_ms() / 1000, " s ago. The last full snapshot is of ",
+                    TimeOf(backup.last_full()), ".</p>\n");
+  } else {
+    out += "Nothing can be restored until the first full snapshot is complete.</p>\n";
+  }
+  if (!failing) return out;
+  return absl::StrCat(
+      out, "<p class=bad>",
+      view.shows_backup_target ? Text(backup.problem()) : "Run graphdb-cli backup status.",
+      "</p>\n");
+}
+
 std::string Migration(const v1::MigrationStatus& status) {
   if (status.phase() == v1::MIGRATION_NONE) return "";
   std::string out =
@@ -198,21 +247,21 @@ std::string Chart(const char* title, const std::deque<History::Point>& history,
 
 std::string StatusPage(const StatusView& view) {
   const std::string node = Text(view.node);
-  return absl::StrCat(kHead, "<title>", node, " - GraphDB</title></head><body>\n<h1>GraphDB ", node,
-                      "</h1>\n<p id=state>",
-                      view.problem.empty()
-                          ? "<b class=good>Ready</b>"
-                          : absl::StrCat("<b class=bad>Not ready: ", Text(view.problem), "</b>"),
-                      " <span class=quiet>&middot; version ", Text(view.version),
-                      view.cluster.cluster_id().empty()
-                          ? ""
-                          : absl::StrCat(" &middot; cluster ", Text(view.cluster.cluster_id())),
-                      "</span></p>\n", Nodes(view), Shards(view), Moves(view),
-                      Migration(view.migration), "<h2>Load on this node</h2>\n<div class=charts>",
-                      Chart("Requests per second", view.history, &History::Load::per_second),
-                      Chart("99th percentile latency in ms", view.history, &History::Load::p99_ms),
-                      "</div>\n<p class=quiet><a href=metrics>Metrics</a> &middot; This page "
-                      "reloads every 5 seconds.</p>\n</body></html>\n");
+  return absl::StrCat(
+      kHead, "<title>", node, " - GraphDB</title></head><body>\n<h1>GraphDB ", node,
+      "</h1>\n<p id=state>",
+      view.problem.empty() ? "<b class=good>Ready</b>"
+                           : absl::StrCat("<b class=bad>Not ready: ", Text(view.problem), "</b>"),
+      " <span class=quiet>&middot; version ", Text(view.version),
+      view.cluster.cluster_id().empty()
+          ? ""
+          : absl::StrCat(" &middot; cluster ", Text(view.cluster.cluster_id())),
+      "</span></p>\n", Nodes(view), Zones(view.cluster), Shards(view), Moves(view), Backup(view),
+      Migration(view.migration), "<h2>Load on this node</h2>\n<div class=charts>",
+      Chart("Requests per second", view.history, &History::Load::per_second),
+      Chart("99th percentile latency in ms", view.history, &History::Load::p99_ms),
+      "</div>\n<p class=quiet><a href=metrics>Metrics</a> &middot; This page "
+      "reloads every 5 seconds.</p>\n</body></html>\n");
 }
 
 }  // namespace graphdb::prod

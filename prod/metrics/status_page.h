@@ -19,6 +19,8 @@ struct StatusView {
   v1::ClusterStatus cluster;
   v1::MembershipState members;
   v1::MigrationStatus migration;
+  v1::BackupStatus backup;
+  bool shows_backup_target = false;  // and the errors, which may name it
   std::deque<History::Point> history;
 };
 

@@ -13,10 +13,11 @@ static_assert(static_cast<int>(env::LogLevel::kDebug) == v1::SEVERITY_DEBUG &&
               static_cast<int>(env::LogLevel::kError) == v1::SEVERITY_ERROR);
 
 OperatorService::OperatorService(EventLoop* loop, MetricsSource metrics,
-                                 ConnectivitySource connectivity)
+                                 ConnectivitySource connectivity, DiagnosticsSource diagnostics)
     : loop_(loop),
       metrics_(std::move(metrics)),
       connectivity_(std::move(connectivity)),
+      diagnostics_(std::move(diagnostics)),
       process_(Entropy64()) {}
 
 std::string OperatorService::Serialize(v1::OperatorAnswer answer) const {
@@ -46,6 +47,14 @@ void OperatorService::Answer(const std::string& question, Done done) {
       return;
     case v1::OperatorQuestion::kConnectivity:
       Connectivity(std::move(done));
+      return;
+    case v1::OperatorQuestion::kDiagnostics:
+      // This takes a new sample, which the diagnostics then contain.
+      metrics_([this, done = std::move(done)](const v1::MetricsAnswer&) mutable {
+        v1::OperatorAnswer answer;
+        *answer.mutable_diagnostics() = diagnostics_();
+        done(Serialize(std::move(answer)));
+      });
       return;
     case v1::OperatorQuestion::QUESTION_NOT_SET:
       done(Error("this server version does not support the command; upgrade the node"));

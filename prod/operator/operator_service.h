@@ -29,8 +29,10 @@ class OperatorService {
   using Done = absl::AnyInvocable<void(std::string)>;
   using MetricsSource = std::function<void(absl::AnyInvocable<void(v1::MetricsAnswer)>)>;
   using ConnectivitySource = std::function<ConnectivityOptions()>;
+  using DiagnosticsSource = std::function<v1::DiagnosticsAnswer()>;
 
-  OperatorService(EventLoop* loop, MetricsSource metrics, ConnectivitySource connectivity);
+  OperatorService(EventLoop* loop, MetricsSource metrics, ConnectivitySource connectivity,
+                  DiagnosticsSource diagnostics);
 
   // Calls `done` with a serialised OperatorAnswer.
   void Answer(const std::string& question, Done done);
@@ -45,6 +47,7 @@ class OperatorService {
   EventLoop* const loop_;
   const MetricsSource metrics_;
   const ConnectivitySource connectivity_;
+  const DiagnosticsSource diagnostics_;
   const uint64_t process_;
   std::vector<Done> waiting_;
   std::future<void> round_;  // last, so that its destructor waits before the others are destroyed

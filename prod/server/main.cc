@@ -49,6 +49,7 @@ constexpr char kRestoreExamples[] = R"(
 Examples:
   graphdb restore --snapshot /backup/graph.json --data-dir /var/lib/graphdb/data
   graphdb restore --snapshot /backup/delta.json --data-dir /var/lib/graphdb/data --incremental
+  graphdb restore --from s3://b/graph --at 2026-01-02T15:04:05Z --data-dir /var/lib/graphdb/data
 
 Restore on the node that has raft.bootstrap: true, before its first start.)";
 
@@ -273,6 +274,7 @@ int Main(int argc, char** argv) {
   } catch (const CLI::ParseError& e) {
     return app.exit(e) == 0 ? kOk : kUsage;
   }
+  if (!restore.backup.config_file.has_value()) restore.backup.config_file = flags.config;
   if (restoring->parsed()) return Restore(restore);
   if (installing->parsed()) return Report(install::Install(install, std::cout));
   if (licenses->parsed()) return PrintLicenses();

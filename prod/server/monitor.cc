@@ -28,6 +28,8 @@ double Seconds(Duration duration) { return static_cast<double>(duration.nanoseco
 void AddNode(const cluster::Node& node, Sample* sample) {
   sample->ready = node.ready();
   sample->ailment = node.Ailment();
+  sample->backup = node.backup();
+  sample->holds_upgrade = node.holds_upgrade();
   const auto member = [](const cluster::PeerSpec& peer) { return !peer.removed; };
   sample->peers_configured = static_cast<uint64_t>(
       std::max<int64_t>(std::count_if(node.peers().begin(), node.peers().end(), member) - 1, 0));
@@ -143,8 +145,10 @@ void Monitor::CollectView(const std::function<void(StatusView)>& done) {
   const auto arrived = [view, done, missing = std::make_shared<int>(4)] {
     if (--*missing == 0) done(*view);
   };
-  Collect([view, arrived](const Sample& sample) {
+  Collect([this, view, arrived](const Sample& sample) {
     view->problem = Problem(sample);
+    view->backup = sample.backup;
+    view->shows_backup_target = !in_.node->has_users();
     arrived();
   });
   v1::AdminRequest request;
@@ -214,6 +218,10 @@ std::string Monitor::MetricsText() {
       done(true);
     });
   });
+  return LastMetricsText();
+}
+
+std::string Monitor::LastMetricsText() {
   Sample sample;
   {
     const std::lock_guard<std::mutex> lock(mutex_);

@@ -47,6 +47,8 @@ class Monitor {
   HttpServer::Pages Pages();
   // Answers in a later event.
   void Metrics(absl::AnyInvocable<void(v1::MetricsAnswer)> done);
+  // The page /metrics with the last sample. Any thread.
+  std::string LastMetricsText();
 
  private:
   using Answer = std::function<void(const v1::AdminResponse&)>;

@@ -36,6 +36,12 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
   options.holds.lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
   options.holds.budget_bytes = config.holds.budget_bytes;
+  options.history.retention =
+      Duration::Seconds(static_cast<int64_t>(config.history.retention_seconds));
+  options.history.changes_retention =
+      Duration::Seconds(static_cast<int64_t>(config.history.changes_retention_seconds));
+  options.zone = config.zone;
+  options.holds_upgrade = config.holds_upgrade;
   migrate::FillNodeSeams(absl::StrCat("graphdb ", VersionOf(config)), &options);
   if (config.bolt.has_value()) options.bolt_address = config.bolt->advertised_addr.ToString();
   options.security_warnings = config::SecurityWarnings(config);

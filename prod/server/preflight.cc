@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "prod/backup/targets.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/disk_space.h"
 #include "prod/server/endpoints.h"
@@ -159,6 +160,7 @@ absl::Status CheckFolders(const config::Config& config) {
 
 absl::StatusOr<TlsMaterial> CheckMachine(const config::Config& config) {
   GRAPHDB_ASSIGN_OR_RETURN(TlsMaterial tls, LoadTls(config));
+  GRAPHDB_RETURN_IF_ERROR(backup::CheckSecretFiles(config));
   GRAPHDB_RETURN_IF_ERROR(CheckBindAddress(config));
   GRAPHDB_RETURN_IF_ERROR(CheckFolders(config));
   return tls;

@@ -14,6 +14,7 @@
 #include "prod/env/file_import_source.h"
 #include "prod/env/system_clock.h"
 #include "prod/rocks/sst_bulk_load.h"
+#include "prod/server/restore_backup.h"
 #include "prod/server/restore_target.h"
 #include "prod/terminal/plural.h"
 #include "prod/terminal/progress.h"
@@ -48,14 +49,6 @@ class Phases {
   uint64_t done_ = 0;
   std::optional<terminal::Progress> line_;
 };
-
-// Returns the text of the snapshot or delta, which the restore reads once from start to end.
-absl::StatusOr<std::unique_ptr<env::ImportSource>> OpenInput(const RestoreOptions& options,
-                                                             Phases& phases) {
-  return FileImportSource::Open(
-      options.snapshot_file,
-      [&phases](uint64_t bytes, std::optional<double> fraction) { phases.Read(bytes, fraction); });
-}
 
 absl::Status About(absl::string_view subject, const absl::Status& status) {
   return absl::Status(status.code(), absl::StrCat(subject, ": ", status.message()));
@@ -110,12 +103,9 @@ std::string UsersWarning(const RestoreOptions& options, const migrate::SnapshotH
       marker.users.empty() ? kOpen : "the folder keeps the users of the earlier files");
 }
 
-}  // namespace
-
-absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options) {
-  Phases phases;
-  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<env::ImportSource> source,
-                           OpenInput(options, phases));
+// `source` is the text of a snapshot or delta, which is read once from start to end.
+absl::StatusOr<std::string> RestoreFrom(const RestoreOptions& options, env::ImportSource& source,
+                                        migrate::LaterChanges* changes, Phases& phases) {
   SystemClock clock;
   EventLoop loop(&clock);
   const Restore* running = nullptr;
@@ -147,26 +137,49 @@ absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options) {
     phases.Count("Checking", done, total);
   };
   absl::StatusOr<RestoreMarker> marker;
-  const auto restore = std::make_shared<Restore>(Restore::Ports{*source, *target, load, loop},
-                                                 std::move(restore_options),
-                                                 [&](absl::StatusOr<RestoreMarker> result) {
-                                                   marker = std::move(result);
-                                                   loop.Stop();
-                                                 });
+  const auto restore = std::make_shared<Restore>(
+      Restore::Ports{source, *target, load, loop, changes}, std::move(restore_options),
+      [&](absl::StatusOr<RestoreMarker> result) {
+        marker = std::move(result);
+        loop.Stop();
+      });
   running = restore.get();
   restore->Start();
   loop.Run();
   loop.DropAll();
 
   if (!marker.ok()) {
-    return About(
-        restore->file_at_fault() ? options.snapshot_file : "--data-dir: " + options.data_dir,
-        marker.status());
+    const std::string& input = changes == nullptr ? options.snapshot_file : options.backup.url;
+    return About(restore->file_at_fault() ? input : "--data-dir: " + options.data_dir,
+                 marker.status());
   }
   GRAPHDB_RETURN_IF_ERROR(target->Finish(*marker));
   const std::string warning = UsersWarning(options, restore->header(), *marker);
   if (!warning.empty() && options.warn != nullptr) options.warn(warning);
   return Report(options, *restore, *marker, target->damage());
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> RestoreSnapshot(const RestoreOptions& options) {
+  Phases phases;
+  if (options.backup.url.empty()) {
+    const auto show = [&phases](uint64_t bytes, std::optional<double> fraction) {
+      phases.Read(bytes, fraction);
+    };
+    GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<env::ImportSource> file,
+                             FileImportSource::Open(options.snapshot_file, show));
+    return RestoreFrom(options, *file, nullptr, phases);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<BackupInput> input, BackupInput::Open(options));
+  migrate::BackupSource& source = input->source();
+  source.set_on_progress([&phases](uint64_t done, uint64_t bytes) {
+    phases.Read(done, static_cast<double>(done) / static_cast<double>(std::max(bytes, done + 1)));
+  });
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string report, RestoreFrom(options, source, &source, phases));
+  if (!source.route().warning.empty() && options.warn != nullptr)
+    options.warn(source.route().warning);
+  return input->Describe() + report;
 }
 
 }  // namespace graphdb::prod

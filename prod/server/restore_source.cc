@@ -22,6 +22,14 @@ std::string DefaultTempDir(const std::string& data_dir) {
 }  // namespace
 
 absl::StatusOr<std::string> RestoreFromSource(RestoreOptions options) {
+  if (!options.backup.url.empty()) {
+    milestone2::Options allowed;
+    allowed.key_file = options.milestone2.key_file;
+    if (options.milestone2 == allowed) return RestoreSnapshot(options);
+    return absl::InvalidArgumentError(
+        "--from cannot be used with the flags for data of the original Milestone 2, except "
+        "--key-file");
+  }
   const std::string source = options.snapshot_file;
   if (!milestone2::IsMilestone2Data(source, options.milestone2)) {
     std::error_code error;

@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/node/node.h"
 #include "core/env/env.h"
+#include "prod/backup/targets.h"
 #include "prod/bolt/server.h"
 #include "prod/env/os_random.h"
 #include "prod/env/posix_disk.h"
@@ -90,6 +91,7 @@ struct Server::Impl {
   std::unique_ptr<GrpcNetwork> grpc_network;
   std::unique_ptr<GrpcRemote> remote;
   std::optional<ThreadPool> workers;
+  backup::Targets backup_targets{config.backup, &loop};
   std::optional<env::Env> env;
   std::unique_ptr<OperatorService> operator_service;
   std::unique_ptr<cluster::Node> node;
@@ -263,7 +265,14 @@ MachineSample Server::Impl::LookAtMachine() {
 absl::Status Server::Impl::StartNode() {
   operator_service = std::make_unique<OperatorService>(
       &loop, [this](auto done) { monitor->Metrics(std::move(done)); },
-      [this] { return ConnectivityOptionsOf(config, tls->Get(), node->peers()); });
+      [this] { return ConnectivityOptionsOf(config, tls->Get(), node->peers()); },
+      [this] {
+        v1::DiagnosticsAnswer answer;
+        answer.set_version(VersionOf(config));
+        answer.set_config(config.shareable_text);
+        answer.set_metrics(monitor->LastMetricsText());
+        return answer;
+      });
   cluster::NodeOptions options = NodeOptionsOf(config);
   options.procedures = procedures;
   options.min_free_bytes = space->min_free();
@@ -330,6 +339,7 @@ Server::~Server() {
   if (impl_->bolt_server != nullptr) impl_->bolt_server->Stop();
   if (impl_->workers.has_value()) impl_->workers->Stop();
   if (impl_->login_worker.has_value()) impl_->login_worker->Stop();
+  impl_->backup_targets.Stop();
   impl_->loop.DropAll();
   if (impl_->remote != nullptr) impl_->remote->Stop();
   if (impl_->http != nullptr) impl_->http.reset();
@@ -362,7 +372,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   impl.env.emplace(env::Env{
       impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random, impl.log, impl.process,
       impl.remote.get(), &*impl.workers,
-      config.import_dir.empty() && config.import_urls.empty() ? nullptr : &impl.import_folder});
+      config.import_dir.empty() && config.import_urls.empty() ? nullptr : &impl.import_folder,
+      &impl.backup_targets});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices());
   impl.WatchReadiness();

@@ -155,3 +155,39 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The two sides of the live migration return different results"
+      - alert: GraphDBBackupOld
+        expr: >-
+          min by (job) (graphdb_backup_age_seconds - 2 * graphdb_backup_flush_interval_seconds) > 60
+          and max by (job) (graphdb_backup_restorable) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The newest moment that the backup can restore is more than a minute overdue"
+      - alert: GraphDBBackupFails
+        expr: >-
+          max by (job) (graphdb_backup_failing) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup keeps failing; see graphdb-cli backup status"
+      - alert: GraphDBBackupIncomplete
+        expr: >-
+          max by (job) (graphdb_backup_restorable) == 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup has no complete full snapshot after 6 hours"
+      - alert: GraphDBBackupGap
+        expr: >-
+          max by (job) (increase(graphdb_backup_gaps_total[1h])) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup had to begin again, so a period cannot be restored"
+      - alert: GraphDBUpgradeHeld
+        expr: >-
+          max by (job) (graphdb_upgrade_held) == 1
+        for: 7d
+        labels: {severity: warning}
+        annotations:
+          summary: "An upgrade has not been finalized for a week"

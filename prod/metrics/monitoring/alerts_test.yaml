@@ -26,3 +26,24 @@ tests:
         exp_alerts:
           - exp_labels: {job: graphdb, severity: warning}
             exp_annotations: {summary: The 99th percentile of writes is above 50 ms}
+  - interval: 1m
+    input_series:
+      - series: graphdb_backup_age_seconds{job="graphdb", instance="a"}
+        values: 3 4 2 3 4 64+60x10
+      # A node that is cut off does not learn of newer moments.
+      - series: graphdb_backup_age_seconds{job="graphdb", instance="b"}
+        values: 1000+60x15
+      - series: graphdb_backup_flush_interval_seconds{job="graphdb", instance="a"}
+        values: 5+0x15
+      - series: graphdb_backup_flush_interval_seconds{job="graphdb", instance="b"}
+        values: 5+0x15
+      - series: graphdb_backup_restorable{job="graphdb", instance="a"}
+        values: 1+0x15
+    alert_rule_test:
+      - {eval_time: 5m, alertname: GraphDBBackupOld, exp_alerts: []}
+      - eval_time: 10m
+        alertname: GraphDBBackupOld
+        exp_alerts:
+          - exp_labels: {job: graphdb, severity: critical}
+            exp_annotations:
+              summary: The newest moment that the backup can restore is more than a minute overdue

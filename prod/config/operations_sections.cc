@@ -1,0 +1,69 @@
+#include "prod/config/operations_sections.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "prod/config/units.h"
+
+namespace graphdb::config {
+namespace {
+
+constexpr size_t kNameBytesMax = 64;
+constexpr uint64_t kRetentionSecondsMax = uint64_t{30} * 86400;
+
+void ReadName(const YamlSection& section, const std::string& key, std::string* out) {
+  section.String(key, out);
+  const auto allowed = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
+  };
+  if (out->size() > kNameBytesMax || !absl::c_all_of(*out, allowed))
+    section.AddValue(key, "at most 64 letters, digits, '.', '-' and '_'");
+}
+
+void ReadBackup(const YamlSection& backup, BackupConfig* out) {
+  backup.String("key_file", &out->key_file);
+  const YamlSection s3 = backup.Section("s3");
+  s3.String("endpoint", &out->s3_endpoint);
+  if (!out->s3_endpoint.empty() && !IsEndpoint(out->s3_endpoint))
+    s3.AddValue("endpoint", "an address without a path, such as https://s3.example.com:9000");
+  ReadName(s3, "region", &out->s3_region);
+  s3.String("credentials_file", &out->s3_credentials_file);
+  s3.String("ca_file", &out->s3_ca_file);
+}
+
+}  // namespace
+
+bool IsEndpoint(absl::string_view url) {
+  if (!absl::ConsumePrefix(&url, "https://") && !absl::ConsumePrefix(&url, "http://")) return false;
+  absl::ConsumeSuffix(&url, "/");
+  return ParseHostPort(url).ok() || ParseHostPort(absl::StrCat(url, ":1")).ok();
+}
+
+void ReadOperationsSections(const YamlSection& root, Config* config) {
+  ReadName(root.Section("node"), "zone", &config->zone);
+  const YamlSection history = root.Section("history");
+  history.Seconds("retention", 0, kRetentionSecondsMax, &config->history.retention_seconds);
+  history.Seconds("changes_retention", 0, kRetentionSecondsMax,
+                  &config->history.changes_retention_seconds);
+  ReadBackup(root.Section("backup"), &config->backup);
+  root.Section("upgrade").Boolean("hold", &config->holds_upgrade);
+}
+
+std::string DescribeOperations(const Config& config) {
+  std::string out;
+  if (!config.zone.empty()) absl::StrAppend(&out, "zone      ", config.zone, "\n");
+  if (config.places.contains("history.retention") ||
+      config.places.contains("history.changes_retention")) {
+    absl::StrAppend(&out, "history   versions ", FormatSeconds(config.history.retention_seconds),
+                    ", changes ", FormatSeconds(config.history.changes_retention_seconds), "\n");
+  }
+  if (!config.backup.key_file.empty())
+    absl::StrAppend(&out, "backup    encrypted with ", config.backup.key_file, "\n");
+  if (!config.backup.s3_endpoint.empty())
+    absl::StrAppend(&out, "backup    S3 at ", config.backup.s3_endpoint, "\n");
+  if (config.holds_upgrade) out += "upgrade   held until `cluster upgrade finalize`\n";
+  return out;
+}
+
+}  // namespace graphdb::config
