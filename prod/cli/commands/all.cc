@@ -1,11 +1,15 @@
 #include "prod/cli/commands/all.h"
 
 #include "prod/cli/check_queries/command.h"
+#include "prod/cli/commands/backup.h"
 #include "prod/cli/commands/cert.h"
+#include "prod/cli/commands/changes.h"
 #include "prod/cli/commands/cluster.h"
+#include "prod/cli/commands/cluster_key.h"
 #include "prod/cli/commands/compare.h"
 #include "prod/cli/commands/connectivity.h"
 #include "prod/cli/commands/context.h"
+#include "prod/cli/commands/debug.h"
 #include "prod/cli/commands/export.h"
 #include "prod/cli/commands/hold.h"
 #include "prod/cli/commands/import.h"
@@ -22,6 +26,7 @@
 #include "prod/cli/commands/shard_validate.h"
 #include "prod/cli/commands/snapshot.h"
 #include "prod/cli/commands/stats.h"
+#include "prod/cli/commands/upgrade.h"
 #include "prod/cli/commands/user.h"
 #include "prod/cli/load_test/command.h"
 #include "prod/cli/migrate/commands.h"
@@ -33,11 +38,14 @@ CommandSet AllCommands() {
   CommandSet set;
   AddQueryCommands(&set);
   AddShellCommand(&set);
+  AddChangesCommand(&set);
   AddCheckQueriesCommand(&set);
   AddStatsCommand(&set);
   AddClusterCommands(&set);
   AddConnectivityCommand(&set);
   AddRecoverCommand(&set);
+  AddUpgradeCommands(&set);
+  AddClusterKeyCommands(&set);
   AddNodeCommands(&set);
   AddShardCommands(&set);
   AddShardMoveCommands(&set);
@@ -46,7 +54,9 @@ CommandSet AllCommands() {
   AddRaftCommands(&set);
   AddLogsCommand(&set);
   AddMetricsCommand(&set);
+  AddDebugCommands(&set);
   AddLoadCommand(&set);
+  AddBackupCommands(&set);
   AddSnapshotCommands(&set);
   AddExportCommand(&set);
   AddImportCommand(&set);

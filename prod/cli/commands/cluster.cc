@@ -4,6 +4,7 @@
 #include <memory>
 #include <thread>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -47,6 +48,53 @@ std::string MigrationRemark(const v1::MigrationRoute& route) {
                       route.migration_id());
 }
 
+std::string GroupsText(const v1::ZoneStatus& zone) {
+  return absl::StrJoin(zone.groups_lost(), ",", [](std::string* out, uint32_t group) {
+    out->append(group == UINT16_MAX ? "meta" : absl::StrCat(group));
+  });
+}
+
+bool SurvivesZoneLoss(const v1::ClusterStatus& status) {
+  return absl::c_all_of(status.zones(),
+                        [](const auto& zone) { return zone.groups_lost().empty(); });
+}
+
+// These appear only after an operator has configured the feature.
+void AddOperationsRemarks(const v1::ClusterStatus& status, std::vector<std::string>* lines) {
+  if (!status.zones().empty()) {
+    const auto describe = [](std::string* out, const v1::ZoneStatus& zone) {
+      absl::StrAppend(out, OrDash(zone.name()), " (", absl::StrJoin(zone.nodes(), ", "), ")");
+    };
+    lines->push_back(absl::StrCat(
+        "Zones: ", absl::StrJoin(status.zones(), ", ", describe),
+        "; survives the loss of any one zone: ", SurvivesZoneLoss(status) ? "yes" : "no"));
+  }
+  for (const v1::ZoneStatus& zone : status.zones()) {
+    if (zone.groups_lost().empty()) continue;
+    lines->push_back(absl::StrCat("Without zone ", OrDash(zone.name()),
+                                  ", these groups have no majority: ", GroupsText(zone)));
+  }
+  if (!status.repair_note().empty()) lines->push_back("Automatic repair: " + status.repair_note());
+  if (absl::c_any_of(status.nodes(), [](const auto& node) { return node.holds_version(); })) {
+    lines->push_back(absl::StrCat("Upgrade: cluster version ", status.cluster_version(),
+                                  " is held until `cluster upgrade finalize`"));
+  }
+}
+
+void AddZones(const v1::ClusterStatus& status, Json* out) {
+  (*out)["survives_zone_loss"] = status.zones().empty() ? Json() : Json(SurvivesZoneLoss(status));
+  Json& zones = (*out)["zones"] = Json::array();
+  for (const v1::ZoneStatus& zone : status.zones()) {
+    std::vector<uint32_t> shards = List(zone.groups_lost());
+    const bool meta = std::erase(shards, uint32_t{UINT16_MAX}) > 0;
+    zones.push_back({{"zone", zone.name()},
+                     {"nodes", List(zone.nodes())},
+                     {"shards_lost", shards},
+                     {"meta_group_lost", meta}});
+  }
+  (*out)["repair_note"] = status.repair_note();
+}
+
 // The lines below the table. There are none for a healthy cluster that accepts writes.
 std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
   std::vector<std::string> lines;
@@ -65,6 +113,7 @@ std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
             ? "Read-only: yes, waiting for running writes to finish"
             : absl::StrCat("Read-only: yes, fence timestamp ", fence.fence_timestamp()));
   }
+  AddOperationsRemarks(status, &lines);
   if (status.has_migration()) lines.push_back(MigrationRemark(status.migration()));
   const v1::CopyOrigin& origin = status.origin();
   if (origin.importing()) {
@@ -188,6 +237,7 @@ Json StatusJson(const v1::ClusterStatus& status) {
   out["num_shards"] = status.num_shards();
   out["preferred_leaders"] = status.preferred_leaders();
   AddMigrationState(status, &out);
+  AddZones(status, &out);
   out["nodes"] = Json::array();
   for (const v1::NodeStatus& node : status.nodes()) {
     Json line;
@@ -200,13 +250,15 @@ Json StatusJson(const v1::ClusterStatus& status) {
     line["groups_voting"] = node.groups_voting();
     line["note"] = node.note();
     line["security_warnings"] = List(node.security_warnings());
+    line["zone"] = node.zone();
+    line["holds_version"] = node.holds_version();
     out["nodes"].push_back(std::move(line));
   }
   return out;
 }
 
 void AddClusterCommands(CommandSet* set) {
-  set->AddGroup("cluster", "Check the health and the network of the cluster.");
+  set->AddGroup("cluster", "Check the cluster, control its upgrades, and replace its key.");
   const auto wait = std::make_shared<bool>(false);
   set->Add(
       {.name = "cluster status",

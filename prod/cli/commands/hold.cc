@@ -20,6 +20,8 @@ using Json = nlohmann::ordered_json;
 std::string KindText(const v1::HoldInfo& hold) {
   if (hold.kind() == v1::HOLD_SNAPSHOT) return "snapshot";
   if (hold.kind() == v1::HOLD_MIGRATION) return "migration";
+  if (hold.kind() == v1::HOLD_BACKUP) return "backup";
+  if (hold.kind() == v1::HOLD_FEED) return "feed";
   return hold.kind() == v1::HOLD_DELTA ? "delta" : "reader";
 }
 
@@ -34,8 +36,13 @@ std::string CreatedText(const v1::HoldInfo& hold) {
                           absl::UTCTimeZone());
 }
 
+bool Expires(const v1::HoldInfo& hold) {
+  return hold.kind() != v1::HOLD_MIGRATION && hold.kind() != v1::HOLD_BACKUP &&
+         hold.kind() != v1::HOLD_FEED;
+}
+
 std::string RemainingText(const v1::HoldInfo& hold) {
-  if (hold.kind() == v1::HOLD_MIGRATION) return "-";
+  if (!Expires(hold)) return "-";
   const uint64_t seconds = hold.remaining_ms() / 1000;
   if (seconds < 60) return absl::StrCat(seconds, " s");
   if (seconds < 3600) return absl::StrCat(seconds / 60, " min");
@@ -47,7 +54,7 @@ Json HoldJson(const v1::HoldInfo& hold) {
           {"kind", KindText(hold)},
           {"timestamp", hold.timestamp()},
           {"created", CreatedText(hold)},
-          {"remaining_ms", hold.kind() == v1::HOLD_MIGRATION ? Json() : Json(hold.remaining_ms())},
+          {"remaining_ms", Expires(hold) ? Json(hold.remaining_ms()) : Json()},
           {"keeps_changes", hold.keeps_changes() && hold.lost().empty()},
           {"keeps_versions", hold.keeps_versions() && hold.lost().empty()},
           {"bytes", hold.bytes()},

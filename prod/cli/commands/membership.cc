@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/period.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
 
@@ -40,32 +41,18 @@ Json MovesJson(const google::protobuf::RepeatedPtrField<v1::ReplicaMove>& moves)
   return out;
 }
 
-Json StateJson(const v1::MembershipState& state) {
-  Json out = {{"replication_factor",
-               state.replication_factor() == 0 ? Json() : Json(state.replication_factor())},
-              {"settled", IsSettled(state)},
-              {"changed", state.changed()},
-              {"moves", MovesJson(state.moves())},
-              {"leader_moves", MovesJson(state.leader_moves())},
-              {"nodes", Json::array()},
-              {"shards", Json::array()}};
+// Empty while automatic repair is disabled and has left no node drained.
+std::string RepairText(const v1::MembershipState& state) {
+  std::string text;
+  if (state.repair_after_ms() != 0) {
+    text = absl::StrCat("Automatic repair: after a node has been down for ",
+                        PeriodText(state.repair_after_ms()), "\n");
+  }
   for (const v1::MemberInfo& node : state.nodes()) {
-    out["nodes"].push_back({{"node", node.name()},
-                            {"state", StateText(node)},
-                            {"raft_address", node.raft_address()},
-                            {"client_address", node.client_address()},
-                            {"replicas", node.replicas()},
-                            {"target_replicas", node.target_replicas()},
-                            {"preferred_leaders", node.preferred_leaders()}});
+    if (!node.drained_by_repair()) continue;
+    absl::StrAppend(&text, node.name(), " was drained by automatic repair, until it returns\n");
   }
-  for (const v1::ShardPlacement& shard : state.shards()) {
-    out["shards"].push_back({{"shard", shard.shard()},
-                             {"settled", shard.settled()},
-                             {"target", List(shard.target())},
-                             {"voters", List(shard.voters())},
-                             {"learners", List(shard.learners())}});
-  }
-  return out;
+  return text;
 }
 
 std::string ProgressText(const v1::MembershipState& state) {
@@ -89,6 +76,38 @@ const v1::MemberInfo* FindMember(const v1::MembershipState& state, const std::st
 
 bool IsSettled(const v1::MembershipState& state) { return Unsettled(state) == 0; }
 
+Json MembersJson(const v1::MembershipState& state) {
+  Json out = {
+      {"replication_factor",
+       state.replication_factor() == 0 ? Json() : Json(state.replication_factor())},
+      {"settled", IsSettled(state)},
+      {"changed", state.changed()},
+      {"repair_after_ms", state.repair_after_ms() == 0 ? Json() : Json(state.repair_after_ms())},
+      {"moves", MovesJson(state.moves())},
+      {"leader_moves", MovesJson(state.leader_moves())},
+      {"nodes", Json::array()},
+      {"shards", Json::array()}};
+  for (const v1::MemberInfo& node : state.nodes()) {
+    out["nodes"].push_back({{"node", node.name()},
+                            {"state", StateText(node)},
+                            {"raft_address", node.raft_address()},
+                            {"client_address", node.client_address()},
+                            {"replicas", node.replicas()},
+                            {"target_replicas", node.target_replicas()},
+                            {"preferred_leaders", node.preferred_leaders()},
+                            {"zone", node.zone()},
+                            {"drained_by_repair", node.drained_by_repair()}});
+  }
+  for (const v1::ShardPlacement& shard : state.shards()) {
+    out["shards"].push_back({{"shard", shard.shard()},
+                             {"settled", shard.settled()},
+                             {"target", List(shard.target())},
+                             {"voters", List(shard.voters())},
+                             {"learners", List(shard.learners())}});
+  }
+  return out;
+}
+
 std::string MembersText(const v1::MembershipState& state) {
   Table table({{"Node", 12},
                {"State", 9},
@@ -106,7 +125,7 @@ std::string MembersText(const v1::MembershipState& state) {
   return absl::StrCat(
       table.ToString(), "Replication factor: ",
       state.replication_factor() == 0 ? "every node" : absl::StrCat(state.replication_factor()),
-      "; ", ProgressText(state), "\n");
+      "; ", ProgressText(state), "\n", RepairText(state));
 }
 
 absl::Status Membership::Send(const v1::MembershipRequest& request) {
@@ -177,7 +196,7 @@ ExitCode Membership::Wait(absl::FunctionRef<bool(const v1::MembershipState&)> do
 
 ExitCode Membership::Print(const std::string& text) const {
   if (call_->json()) {
-    PrintJson(StateJson(state_), call_->console());
+    PrintJson(MembersJson(state_), call_->console());
   } else {
     call_->console().out << text;
   }

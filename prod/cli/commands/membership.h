@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "nlohmann/json_fwd.hpp"
 #include "prod/cli/invocation.h"
 #include "proto/client.pb.h"
 
@@ -17,6 +18,7 @@ const v1::MemberInfo* FindMember(const v1::MembershipState& state, const std::st
 // Every replica is where it should be.
 bool IsSettled(const v1::MembershipState& state);
 std::string MembersText(const v1::MembershipState& state);
+nlohmann::ordered_json MembersJson(const v1::MembershipState& state);
 
 // Each method prints its own errors and returns the command's exit status.
 class Membership {

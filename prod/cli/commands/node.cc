@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "prod/cli/commands/membership.h"
+#include "prod/cli/period.h"
 #include "prod/cli/text.h"
 #include "prod/config/config.h"
 
@@ -133,6 +134,35 @@ ExitCode Remove(Invocation& call, const NodeFlags& flags) {
                    " has been removed. Disable its service; its data folders can be deleted.\n"));
 }
 
+// `after` is null to disable it.
+ExitCode SetAutoRepair(Invocation& call, const std::string* after) {
+  const absl::StatusOr<uint64_t> ms = after == nullptr ? 0 : ParsePeriod("--after", *after);
+  if (!ms.ok()) return Fail(kUsage, ms.status().message(), call.console());
+  Membership members(&call);
+  v1::MembershipRequest request;
+  request.set_repair_after_ms(*ms);
+  if (const ExitCode code = members.Ask(request); code != kOk) return code;
+  return members.Print(MembersText(members.state()) +
+                       (*ms == 0 ? "Automatic repair: disabled\n" : ""));
+}
+
+void AddAutoRepairCommands(CommandSet* set) {
+  const auto after = std::make_shared<std::string>("10m");
+  set->AddGroup("node auto-repair", "Rebuild the replicas of a node that stays down.");
+  set->Add({.name = "node auto-repair enable",
+            .summary = "Move the replicas of a node that stays down to the other nodes.",
+            .details = "The node receives replicas again when it returns. Nothing is moved while\n"
+                       "several nodes are down, or if no other node can take the replicas.",
+            .examples = {"node auto-repair enable --after 15m"},
+            .options = {{"--after", "How long the node must be down (default: 10m)", after.get(),
+                         "PERIOD"}},
+            .run = [after](Invocation& call) { return SetAutoRepair(call, after.get()); }});
+  set->Add({.name = "node auto-repair disable",
+            .summary = "Leave the replicas of a node that is down where they are.",
+            .examples = {"node auto-repair disable"},
+            .run = [](Invocation& call) { return SetAutoRepair(call, nullptr); }});
+}
+
 }  // namespace
 
 void AddNodeCommands(CommandSet* set) {
@@ -192,6 +222,7 @@ void AddNodeCommands(CommandSet* set) {
             .examples = {"node remove node5"},
             .options = {name},
             .run = with(Remove)});
+  AddAutoRepairCommands(set);
 }
 
 }  // namespace graphdb::cli

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/api/moment.h"
 #include "prod/cli/commands/interrupt.h"
 #include "prod/cli/invocation.h"
 #include "prod/cli/parameters.h"
@@ -36,6 +37,7 @@ constexpr std::string_view kAbsent("\0", 1);
 struct Flags {
   std::string statement{kAbsent};
   std::string file{kAbsent};
+  std::string at{kAbsent};
   std::vector<std::string> parameters;
   bool read_only = false;
   std::string request_id = kNoRequestId;
@@ -138,7 +140,8 @@ class Runner {
       guard.emplace(call_, InterruptGuard::Write{*id, statement.text, advice, place});
     }
     absl::StatusOr<client::QueryResult> result =
-        client_->Query(statement.text, parameters_, flags_.read_only);
+        flags_.at == kAbsent ? client_->Query(statement.text, parameters_, flags_.read_only)
+                             : client_->QueryAt(flags_.at, statement.text, parameters_);
     guard.reset();
     if (!result.ok()) return ReportFailure(result.status(), statement, number, advice);
     printer_.Print({*std::move(result), std::move(profile_)});
@@ -154,7 +157,7 @@ class Runner {
                                      statement.Locate(error.message())));
     }
     const ExitCode code = Report(prod::ToStatus(error), console);
-    if (error.reason() == v1::READ_ONLY) {
+    if (error.reason() == v1::READ_ONLY && flags_.at == kAbsent) {
       console.err << "`query` only reads; use `graphdb-cli exec` for statements that write.\n";
     }
     if (number > 1 && !flags_.read_only) {
@@ -197,6 +200,10 @@ absl::StatusOr<std::vector<ScriptStatement>> StatementsOf(const Flags& flags) {
 
 ExitCode Run(Invocation& call, const Flags& flags) {
   const Console& console = call.console();
+  if (flags.at != kAbsent) {
+    const absl::Status valid = cluster::ParseMoment(flags.at).status();
+    if (!valid.ok()) return Fail(kUsage, absl::StrCat("--at: ", valid.message()), console);
+  }
   absl::StatusOr<v1::MapValue> parameters = ParseParameters(flags.parameters);
   if (!parameters.ok()) return Fail(kUsage, parameters.status().message(), console);
   const absl::StatusOr<std::vector<ScriptStatement>> statements = StatementsOf(flags);
@@ -227,12 +234,17 @@ std::vector<Option> StatementOptions(Flags* flags) {
 void AddQueryCommands(CommandSet* set) {
   const auto query = std::make_shared<Flags>();
   query->read_only = true;
+  std::vector<Option> query_options = StatementOptions(query.get());
+  query_options.push_back({"--at",
+                           "Read the graph as it was at an RFC 3339 time or commit timestamp",
+                           &query->at, "TIME"});
   set->Add({.name = "query",
             .summary = "Run a read-only Cypher statement or script.",
             .examples = {R"(query "MATCH (n:Person {name: 'Alice'}) RETURN n")",
                          "query 'MATCH (n) WHERE n.age > $age RETURN n' --param age=42",
+                         "query --at 2026-01-02T15:04:05Z 'MATCH (n) RETURN count(n)'",
                          "query --format csv 'MATCH (n:Person) RETURN n.name, n.age' >people.csv"},
-            .options = StatementOptions(query.get()),
+            .options = std::move(query_options),
             .formats = {"table", "json", "csv"},
             .run = [query](Invocation& call) { return Run(call, *query); }});
   const auto exec = std::make_shared<Flags>();

@@ -1,0 +1,235 @@
+#include "prod/cli/commands/backup.h"
+
+#include <chrono>
+#include <memory>
+#include <string_view>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/base/utf8.h"
+#include "core/cluster/backup/inventory.h"
+#include "nlohmann/json.hpp"
+#include "prod/backup/targets.h"
+#include "prod/cli/commands/backup_report.h"
+#include "prod/cli/invocation.h"
+#include "prod/cli/period.h"
+#include "prod/terminal/progress.h"
+
+namespace graphdb::cli {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr auto kPollEvery = std::chrono::milliseconds(100);
+constexpr auto kReportEvery = std::chrono::seconds(15);
+// No argument can contain a zero byte, so this differs from an empty one.
+constexpr std::string_view kAbsent("\0", 1);
+
+struct Flags {
+  std::string to;
+  std::string full_every{kAbsent};
+  std::string keep{kAbsent};
+  std::string flush_every{kAbsent};
+  bool wait_current = false;
+  std::string from{kAbsent};
+  std::string key_file;
+};
+
+ExitCode Print(const Invocation& call, const v1::BackupStatus& status) {
+  if (call.json()) {
+    PrintJson(BackupJson(status), call.console());
+  } else {
+    call.console().out << BackupText(status);
+  }
+  return kOk;
+}
+
+ExitCode AskAndPrint(Invocation& call, const v1::AdminRequest& request) {
+  v1::AdminResponse response;
+  const ExitCode code = call.Admin(request, &response);
+  return code == kOk ? Print(call, response.backup()) : code;
+}
+
+absl::StatusOr<v1::StartBackup> SettingsOf(const Flags& flags) {
+  if (FirstInvalidUtf8(flags.to)) return absl::InvalidArgumentError("--to: it is not valid UTF-8");
+  if (!flags.to.starts_with("file:") && backup::ShownUrl(flags.to) != flags.to) {
+    return absl::InvalidArgumentError(
+        "--to: the URL cannot have credentials or options; set them under backup.s3 in the config "
+        "of each node");
+  }
+  const auto period = [](const char* flag, const std::string& text) -> absl::StatusOr<uint64_t> {
+    return text == kAbsent ? 0 : ParsePeriod(flag, text);
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t full_ms, period("--full-every", flags.full_every));
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t keep_ms, period("--keep", flags.keep));
+  GRAPHDB_ASSIGN_OR_RETURN(const uint64_t flush_ms, period("--flush-every", flags.flush_every));
+  v1::StartBackup settings;
+  settings.set_url(flags.to);
+  settings.set_full_every_ms(full_ms);
+  settings.set_keep_ms(keep_ms);
+  settings.set_flush_every_ms(flush_ms);
+  return settings;
+}
+
+ExitCode Start(Invocation& call, const Flags& flags) {
+  const absl::StatusOr<v1::StartBackup> settings = SettingsOf(flags);
+  if (!settings.ok()) return Fail(kUsage, settings.status().message(), call.console());
+  v1::AdminRequest request;
+  *request.mutable_backup()->mutable_start() = *settings;
+  return AskAndPrint(call, request);
+}
+
+ExitCode Stop(Invocation& call, const Flags& /*flags*/) {
+  v1::AdminRequest request;
+  request.mutable_backup()->set_stop(true);
+  return AskAndPrint(call, request);
+}
+
+ExitCode Status(Invocation& call, const Flags& flags) {
+  v1::AdminRequest request;
+  request.mutable_backup()->set_status(true);
+  if (!flags.wait_current) return AskAndPrint(call, request);
+  client::Client* const client = call.Connect();
+  if (client == nullptr) return kUsage;
+  const Console& console = call.console();
+  const Clock::time_point begun = Clock::now();
+  Clock::time_point reported = begun;
+  for (uint64_t present = 0;; std::this_thread::sleep_for(kPollEvery)) {
+    const absl::StatusOr<v1::AdminResponse> answer = client->Admin(request);
+    if (!answer.ok()) return Report(answer.status(), console);
+    const v1::BackupStatus& status = answer->backup();
+    if (present == 0) present = status.present();
+    if (status.newest().timestamp() >= present) return Print(call, status);
+    if (!status.running())
+      return Fail(kRefused, "no backup is running; see `graphdb-cli backup start`", console);
+    const std::optional<int64_t> limit = call.flags().timeout_s;
+    if (limit.has_value() && Clock::now() - begun >= std::chrono::seconds(*limit)) {
+      PrintError(absl::StrCat("the backup is not current after ", *limit, " s"), console);
+      console.err << BackupText(status);
+      return kUnavailable;
+    }
+    if (Clock::now() - reported < kReportEvery) continue;
+    reported = Clock::now();
+    PrintError("waiting for the backup" + (status.problem().empty() ? "" : ": " + status.problem()),
+               console);
+  }
+}
+
+void Show(const v1::BackupInventory& inventory, terminal::Progress* progress) {
+  if (inventory.pieces() == 0 || inventory.pieces_verified() == 0) return;
+  progress->Update(inventory.pieces_verified(), static_cast<double>(inventory.pieces_verified()) /
+                                                    static_cast<double>(inventory.pieces()));
+}
+
+Task<absl::Status> Succeed() { co_return absl::OkStatus(); }
+
+absl::StatusOr<v1::BackupInventory> InspectTarget(const Invocation& call, const Flags& flags,
+                                                  bool verify) {
+  GRAPHDB_ASSIGN_OR_RETURN(config::BackupConfig settings,
+                           backup::OfflineSettings(call.flags().config, flags.key_file));
+  backup::Targets targets(std::move(settings), nullptr);
+  GRAPHDB_ASSIGN_OR_RETURN(const auto store, targets.Open(flags.from));
+  terminal::Progress progress("Verifying", "pieces");
+  cluster::backup::InventoryOptions options;
+  options.verify = verify;
+  options.on_progress = [&progress](const v1::BackupInventory& inventory) {
+    Show(inventory, &progress);
+    return Succeed();
+  };
+  return env::RunBlocking(cluster::backup::TakeInventory(*store, std::move(options)),
+                          [&targets] { targets.Pump(); });
+}
+
+absl::StatusOr<v1::BackupInventory> InspectThroughNode(client::Client& client, bool verify) {
+  v1::AdminRequest request;
+  request.mutable_backup()->set_list(true);
+  if (verify) request.mutable_backup()->set_verify(true);
+  terminal::Progress progress("Verifying", "pieces");
+  v1::BackupInventory inventory;
+  GRAPHDB_RETURN_IF_ERROR(client.AdminStream(request, [&](const v1::AdminResponse& response) {
+    inventory = response.backup_inventory();
+    Show(inventory, &progress);
+    return true;
+  }));
+  return inventory;
+}
+
+ExitCode Inspect(Invocation& call, const Flags& flags, bool verify) {
+  const Console& console = call.console();
+  absl::StatusOr<v1::BackupInventory> inventory;
+  if (flags.from != kAbsent) {
+    inventory = InspectTarget(call, flags, verify);
+    if (!inventory.ok()) {
+      return Fail(prod::ExitCodeOf(inventory.status()),
+                  absl::StrCat(backup::ShownUrl(flags.from), ": ", inventory.status().message()),
+                  console);
+    }
+  } else {
+    if (!flags.key_file.empty()) return Fail(kUsage, "--backup-key-file needs --from", console);
+    client::Client* const client = call.Connect({.long_running = true});
+    if (client == nullptr) return kUsage;
+    inventory = InspectThroughNode(*client, verify);
+    if (!inventory.ok()) return Report(inventory.status(), console);
+  }
+  if (call.json()) {
+    PrintJson(InventoryJson(*inventory), console);
+  } else {
+    console.out << InventoryText(*inventory, verify);
+  }
+  return verify && (inventory->problem_count() > 0 || inventory->ranges().empty()) ? kRefused : kOk;
+}
+
+}  // namespace
+
+void AddBackupCommands(CommandSet* set) {
+  const auto flags = std::make_shared<Flags>();
+  const auto with = [flags](auto run, auto... more) {
+    return [=](Invocation& call) { return run(call, *flags, more...); };
+  };
+  const std::vector<Option> target = {
+      {"--from", "Read this target directly, without a node", &flags->from, "URL"},
+      {"--backup-key-file", "With --from: the keys of an encrypted backup", &flags->key_file,
+       "FILE"}};
+  set->AddGroup("backup", "Back up the database continuously to a folder or an S3 bucket.");
+  set->Add({.name = "backup start",
+            .summary = "Start the continuous backup, or change its schedule.",
+            .details =
+                "The cluster writes full snapshots and its change log, and continues after any\n"
+                "crash. Every node must reach the target, so a folder has to be shared.",
+            .examples = {"backup start --to s3://bucket/graph",
+                         "backup start --to file:///mnt/backup/graph --full-every 12h --keep 30d"},
+            .options = {{"--to", "file:///PATH or s3://BUCKET/PREFIX", &flags->to, "URL",
+                         /*required=*/true},
+                        {"--full-every", "Time between full snapshots (default: 1d)",
+                         &flags->full_every, "PERIOD"},
+                        {"--keep", "How long each moment stays restorable (default: 7d)",
+                         &flags->keep, "PERIOD"},
+                        {"--flush-every", "Time between pieces of the log (default: 5s)",
+                         &flags->flush_every, "PERIOD"}},
+            .run = with(Start)});
+  set->Add({.name = "backup status",
+            .summary = "Show the newest moment that can be restored, and any problem.",
+            .examples = {"backup status", "backup status --wait-current --timeout 60"},
+            .options = {{"--wait-current", "Wait until every write so far can be restored",
+                         &flags->wait_current}},
+            .run = with(Status)});
+  set->Add({.name = "backup list",
+            .summary = "List the periods that can be restored, and the full snapshots.",
+            .examples = {"backup list", "backup list --from s3://bucket/graph"},
+            .options = target,
+            .run = with(Inspect, false)});
+  set->Add({.name = "backup verify",
+            .summary = "Read every piece, and name those that are missing, damaged or foreign.",
+            .details = "The exit status is 1 if there is a problem, or nothing to restore.",
+            .examples = {"backup verify", "backup verify --from file:///mnt/backup/graph"},
+            .options = target,
+            .run = with(Inspect, true)});
+  set->Add({.name = "backup stop",
+            .summary = "Stop the backup, and leave the target as it is.",
+            .details = "Run `backup status --wait-current` first to include the latest writes.",
+            .examples = {"backup stop"},
+            .run = with(Stop)});
+}
+
+}  // namespace graphdb::cli
