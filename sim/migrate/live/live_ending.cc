@@ -165,6 +165,7 @@ bool Ending::CheckFollower() {
            });
   };
   if (!sides_.Poll("the follower to catch up", caught_up) || changed()) return false;
+  const Timestamp newest = parts_.history.newest_commit();
   // The follower's timestamp may still be too old for the primary, or older than the damage.
   if (!Verify(parts_) || watch_.state().verification().differences() != 0 ||
       !watch_.Differences(kMaxTimestamp).empty()) {
@@ -172,6 +173,8 @@ bool Ending::CheckFollower() {
     return false;
   }
   if (inspects_ && (!InspectHold(parts_) || changed())) return false;
+  // A write whose client has given up may commit even now. The follower then has to catch up again.
+  if (parts_.history.newest_commit() != newest) return false;
   watch_.CheckDigests();
   LedgerGraph graph;
   return sides_.Check(Side::kCluster, parts_.history.Check(&graph)) && CheckGraph(follower, graph);
