@@ -25,6 +25,11 @@ void UseServerLimits(NodeKnobs* knobs) {
   knobs->piece_keys = server.tuning.piece_keys;
 }
 
+// Zones may leave a node without a vote in the meta group.
+bool HasZones(const Layout& layout) {
+  return absl::c_any_of(layout.nodes, [](const NodeSettings& node) { return !node.zone.empty(); });
+}
+
 void Configure(Side side, const Layout& layout, cluster::NodeOptions* node) {
   // Only a node that is added later has itself among its peers.
   const bool added = node->self.value() >= layout.size();
@@ -46,6 +51,8 @@ void Configure(Side side, const Layout& layout, cluster::NodeOptions* node) {
   node->holds.retention = given.hold_retention.value_or(server.holds.retention);
   node->holds.lease = given.hold_lease.value_or(server.holds.lease);
   node->holds.budget_bytes = given.hold_budget_bytes.value_or(server.holds.budget_bytes);
+  node->history.retention = given.history_retention.value_or(node->history.retention);
+  node->zone = given.zone;
 }
 
 }  // namespace
@@ -56,7 +63,8 @@ Deployment::Deployment(const System& system, const Case& run, RunTrace trace)
       sides_(run.seed, SetupOf(Side::kSource), SetupOf(Side::kCluster), std::move(trace)) {
   sides_.world(Side::kCluster)
       .SetReshaping(run.change == Change::kAddNode || run.change == Change::kReplaceNode ||
-                    system.cluster.replication_factor < system.cluster.size());
+                    system.cluster.replication_factor < system.cluster.size() ||
+                    HasZones(system.cluster));
   if (run.change == Change::kLiveMigration) return;
   // MigrationWatch applies only to a live migration, so its listeners are replaced.
   for (const Side side : kBothSides) {

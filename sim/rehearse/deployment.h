@@ -29,6 +29,7 @@ class Deployment {
   Deployment(const System& system, const Case& run, RunTrace trace);
 
   const Case& run() const { return run_; }
+  const System& system() const { return system_; }
   const Layout& layout(Side side) const {
     return side == Side::kSource ? system_.source : system_.cluster;
   }

@@ -88,6 +88,38 @@ constexpr std::string (Fault::*kFaultKinds[])() = {
     &Fault::CutPower, &Fault::Kill,           &Fault::Isolate,     &Fault::Stall,
     &Fault::SlowDisk, &Fault::DisturbNetwork, &Fault::LoseAnswers, &Fault::KillProxy};
 
+void NoteFault(Deployment& deployment, uint32_t number, const std::string& what, Duration length) {
+  const std::string text = absl::StrCat(what, " for ", DurationText(length));
+  deployment.sides().SayFault(text);
+  deployment.timeline().push_back({Entry::Kind::kFault, number, deployment.elapsed(), text});
+}
+
+// The bundle does not say whether a node that restarted had lost its power.
+void Replay(Deployment& deployment, uint32_t number, const Outage& outage, Random random) {
+  const NodeId node(outage.node);
+  if (!deployment.sides().world(Side::kCluster).Up(node) || !deployment.sides().faults_on()) return;
+  Fault fault(deployment, Side::kCluster, node, outage.length);
+  const auto crash = random.Chance(1, 2) ? &Fault::CutPower : &Fault::Kill;
+  NoteFault(deployment, number, (fault.*(outage.crash ? crash : &Fault::Isolate))(), outage.length);
+}
+
+// The seed shifts the whole sequence against the requests.
+Duration ScheduleOutages(Deployment& deployment, const std::vector<Outage>& outages) {
+  Random shift_random(StreamSeed(deployment.run().seed, "rehearse.outages", 0));
+  const Duration shift = DuringNextBurst(shift_random.UniformDuration(kFaultPeriod), shift_random);
+  Duration end;
+  for (uint32_t number = 1; number <= outages.size(); ++number) {
+    if (!Selects(deployment.run().faults, number)) continue;
+    const Outage& outage = outages[number - 1];
+    const Random random(StreamSeed(deployment.run().seed, "rehearse.fault", number));
+    deployment.sides().After(
+        shift + outage.at, "rehearse.fault",
+        [&deployment, number, &outage, random] { Replay(deployment, number, outage, random); });
+    end = std::max(end, shift + outage.at + outage.length);
+  }
+  return end;
+}
+
 void Strike(Deployment& deployment, uint32_t number, Random random) {
   std::vector<std::pair<Side, NodeId>> members;
   for (const Side side : kBothSides) {
@@ -101,15 +133,13 @@ void Strike(Deployment& deployment, uint32_t number, Random random) {
   const Duration length = Duration::Milliseconds(random.Between(kFaultMsMin, kFaultMsMax));
   const auto kind = kFaultKinds[random.Below(std::size(kFaultKinds))];
   const auto [side, node] = members[random.Below(members.size())];
-  const std::string text =
-      absl::StrCat((Fault(deployment, side, node, length).*kind)(), " for ", DurationText(length));
-  deployment.sides().SayFault(text);
-  deployment.timeline().push_back({Entry::Kind::kFault, number, deployment.elapsed(), text});
+  NoteFault(deployment, number, (Fault(deployment, side, node, length).*kind)(), length);
 }
 
 }  // namespace
 
-void ScheduleFaults(Deployment& deployment) {
+Duration ScheduleFaults(Deployment& deployment) {
+  if (deployment.system().outages) return ScheduleOutages(deployment, *deployment.system().outages);
   for (uint32_t number = 1; number <= kFaultsMax; ++number) {
     if (!Selects(deployment.run().faults, number)) continue;
     Random random(StreamSeed(deployment.run().seed, "rehearse.fault", number));
@@ -118,6 +148,7 @@ void ScheduleFaults(Deployment& deployment) {
     deployment.sides().After(at, "rehearse.fault",
                              [&deployment, number, random] { Strike(deployment, number, random); });
   }
+  return Duration();
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -7,7 +7,8 @@
 
 namespace graphdb::sim::rehearse {
 
-// Schedules the faults that the case selects. None begins after Sides::EndFaults.
-void ScheduleFaults(Deployment& deployment);
+// Schedules the faults that the case selects. None begins after Sides::EndFaults. Returns how long
+// the load has to last for them, which is 0 unless they are the outages of a bundle.
+Duration ScheduleFaults(Deployment& deployment);
 
 }  // namespace graphdb::sim::rehearse

@@ -44,6 +44,8 @@ struct NodeSettings {
   std::optional<Duration> hold_retention;
   std::optional<Duration> hold_lease;
   std::optional<uint64_t> hold_budget_bytes;
+  std::optional<Duration> history_retention;
+  std::string zone;
 };
 
 inline constexpr uint32_t kSimulatedNodesMax = 8;
@@ -60,12 +62,22 @@ struct Layout {
   std::string file = {};    // the first config file that describes it, if any
 };
 
+// An outage of an incident bundle, in the time of the load.
+struct Outage {
+  uint32_t node = 0;  // an index of the cluster's nodes
+  Duration at;
+  Duration length;
+  bool crash = false;  // otherwise the node is cut off
+};
+
 struct System {
   Layout cluster = {.nodes = std::vector<NodeSettings>(3), .shards = 3};
   Layout source = {.nodes = std::vector<NodeSettings>(1), .standalone = true};  // of a migration
   std::optional<GraphSample> graph;
   std::vector<Statement> statements;
   std::vector<Statement> invariants;
+  // If set, these replace the random faults. At most kFaultsMax, in order.
+  std::optional<std::vector<Outage>> outages;
 };
 
 // Faults and requests are numbered from 1. The seed and the number alone determine each of them, so

@@ -46,8 +46,10 @@ class Rehearsal {
   bool RunLoad() {
     deployment_.BeginLoad();
     clients_.StartLoad();
-    ScheduleFaults(deployment_);
+    const Duration faults_end = ScheduleFaults(deployment_);
     if (!PerformChange(deployment_, clients_)) return false;
+    if (faults_end > deployment_.elapsed() && !sides_.For(faults_end - deployment_.elapsed()))
+      return false;
     sides_.EndFaults();
     return deployment_.AwaitHealthy(Side::kCluster) && sides_.For(kLoadAfterFaults) &&
            clients_.StopLoad();

@@ -72,6 +72,8 @@ CommandSpec Rehearse() {
           {"--snapshot", "FILE", "Snapshot or export to start from (default: an empty graph)"},
           {"--sample", "N", "Most nodes and relationships to take from it (default: 5000)"},
           {"--config", "FILE", "Config file of a node; may be repeated"},
+          {"--bundle", "FILE",
+           "Take the nodes, settings and outages from `graphdb-cli debug bundle`"},
           {"--seeds", "A..B", "Run every seed from A to B in parallel"},
           {"--seed", "N", "Run one seed and print its timeline"},
           {"--junit", "FILE", "Write a JUnit XML report"},
@@ -98,6 +100,7 @@ CommandSpec Rehearse() {
 Examples:
   graphdb-sim rehearse --change upgrade --statements app.cypher --seeds 1..20
   graphdb-sim rehearse --change none --statements app.cypher --snapshot graph.json --seed 1
+  graphdb-sim rehearse --bundle incident.json
 
 Exit status: 0 passed, 1 a run failed, 2 usage error or bad file, 3 a run was undecided.)help"};
 }

@@ -37,6 +37,7 @@ struct RehearseArguments {
   std::string statements;
   std::string invariants;
   std::string snapshot;
+  std::string bundle;
   std::vector<std::string> configs;
   std::string junit;
   uint32_t sample = kDefaultSampleElements;
@@ -68,6 +69,7 @@ absl::Status TakeRehearseOption(const std::string& option, const std::string& va
   std::string& path = option == "--statements"   ? out->statements
                       : option == "--invariants" ? out->invariants
                       : option == "--snapshot"   ? out->snapshot
+                      : option == "--bundle"     ? out->bundle
                       : option == "--junit"      ? out->junit
                                                  : out->configs.emplace_back();
   if (std::exchange(path, value).empty()) return absl::OkStatus();
@@ -77,7 +79,8 @@ absl::Status TakeRehearseOption(const std::string& option, const std::string& va
 GivenOptions InputFilesOf(const RehearseArguments& arguments) {
   GivenOptions files = {{"--statements", arguments.statements},
                         {"--invariants", arguments.invariants},
-                        {"--snapshot", arguments.snapshot}};
+                        {"--snapshot", arguments.snapshot},
+                        {"--bundle", arguments.bundle}};
   for (const std::string& path : arguments.configs) files.push_back({"--config", path});
   std::erase_if(files, [](const GivenOption& file) { return file.value.empty(); });
   return files;
@@ -87,19 +90,25 @@ absl::StatusOr<RehearseArguments> ParseRehearseArguments(const GivenOptions& arg
   RehearseArguments out;
   const std::set<std::string> own = {"--change", "--statements", "--invariants", "--snapshot",
                                      "--config", "--junit",      "--sample",     "--shrink",
-                                     "--faults", "--requests"};
+                                     "--faults", "--requests",   "--bundle"};
   const auto take = [&out](const std::string& option, const std::string& value) {
     return TakeRehearseOption(option, value, &out);
   };
   GRAPHDB_ASSIGN_OR_RETURN(GivenOptions others, TakeOptions(args, own, take));
   others.insert(others.begin(), {{"--swarm", ""}, {"--log", "none"}});
+  const auto is_seed = [](const GivenOption& given) {
+    return given.name.starts_with("--seed") && given.name != "--seed-timeout";
+  };
+  if (!out.bundle.empty() && absl::c_none_of(args, is_seed)) others.push_back({"--seeds", "1..10"});
   GRAPHDB_ASSIGN_OR_RETURN(out.common, ParseArguments("run", others));
   Arguments& common = out.common;
   const bool has_change =
       absl::c_any_of(args, [](auto& given) { return given.name == "--change"; });
-  if (!has_change || out.statements.empty() || !(common.many || common.seed_given)) {
+  if (out.bundle.empty() &&
+      (!has_change || out.statements.empty() || !(common.many || common.seed_given))) {
     return absl::InvalidArgumentError(
-        "rehearse requires --change, --statements and --seeds; see 'graphdb-sim rehearse --help'");
+        "rehearse requires --change, --statements and --seeds, or --bundle; see "
+        "'graphdb-sim rehearse --help'");
   }
   if (common.many && common.log != LogDetail::kNone) {
     return absl::InvalidArgumentError("--log requires a single --seed");
@@ -151,13 +160,20 @@ class RehearseCommand {
   // Returns the head of the report.
   absl::StatusOr<std::string> Load() {
     GRAPHDB_ASSIGN_OR_RETURN(system_.statements,
-                             ReadScript(arguments_.statements, ScriptKind::kStatements));
+                             arguments_.statements.empty()
+                                 ? DefaultStatements()
+                                 : ReadScript(arguments_.statements, ScriptKind::kStatements));
     if (!arguments_.invariants.empty()) {
       GRAPHDB_ASSIGN_OR_RETURN(system_.invariants,
                                ReadScript(arguments_.invariants, ScriptKind::kInvariants));
     }
-    GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> notes,
+    GRAPHDB_ASSIGN_OR_RETURN(std::vector<std::string> notes,
                              ReadConfigs(arguments_.configs, arguments_.run.change, &system_));
+    if (!arguments_.bundle.empty()) {
+      GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> more,
+                               ReadBundle(arguments_.bundle, arguments_.run.change, &system_));
+      notes.insert(notes.end(), more.begin(), more.end());
+    }
     if (!arguments_.snapshot.empty()) {
       GRAPHDB_ASSIGN_OR_RETURN(system_.graph, ReadSnapshot(arguments_.snapshot, arguments_.sample));
     }

@@ -43,6 +43,26 @@ EOF
 
 bank=(--statements bank.cypher --invariants invariants.cypher)
 
+# A bundle of version 1 with one crash and one overlapping partition, an hour after another crash.
+test_bundle() {
+  cat >bundle.json <<'JSON'
+{"format": "graphdb-bundle", "version": 1, "members": {"replication_factor": 3}, "nodes": [],
+ "cluster": {"num_shards": 2, "nodes": [{"node": "a", "zone": "x"}, {"node": "b", "zone": "x"},
+                                        {"node": "c", "zone": "y"}, {"node": "d", "zone": "z"}]},
+ "outages": [
+  {"node": "a", "began": "2026-01-02T10:00:00Z", "ended": "2026-01-02T10:00:02Z",
+   "restarted": true},
+  {"node": "c", "began": "2026-01-02T11:00:00Z", "ended": "2026-01-02T11:00:03Z"},
+  {"node": "d", "began": "2026-01-02T11:00:01Z", "ended": null}]}
+JSON
+  expect 0 'on 4 nodes with 2 shards' none --bundle bundle.json --seed 1
+  printed 'fault 1: node1 (loses power|is killed.*) for 2s$'
+  printed 'fault 2: node3 is cut off .* for 3s$'
+  printed 'fault 3: node4 (loses power|is killed.*) for 6s$'
+  sed -i 's/"version": 1/"version": 2/' bundle.json
+  expect 2 'bundle.json: version: expected 1' none --bundle bundle.json
+}
+
 test_changes() {
   local change
   for change in none upgrade add-node replace-node standard-migration live-migration; do
@@ -162,6 +182,7 @@ test_bad_input() {
   expect 2 'can be written' none "${bank[@]}" --seed 1 --junit no/such.xml
 }
 
+test_bundle
 test_changes
 test_configs
 test_broken_invariant

@@ -1,6 +1,7 @@
 #include "sim/tool/user_files/user_files.h"
 
 #include <filesystem>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -14,13 +15,16 @@
 #include "prod/cli/script.h"
 #include "prod/config/config.h"
 #include "prod/files/text_input.h"
+#include "sim/tool/user_files/bundle.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
 
-constexpr absl::string_view kModeledKeys[] = {"holds.budget",
+constexpr absl::string_view kModeledKeys[] = {"history.retention",
+                                              "holds.budget",
                                               "holds.lease",
                                               "holds.retention",
+                                              "node.zone",
                                               "node_id",
                                               "query.memory_budget",
                                               "raft.bootstrap",
@@ -31,6 +35,23 @@ constexpr absl::string_view kModeledKeys[] = {"holds.budget",
                                               "sharding.replication_factor",
                                               "storage.cache_size",
                                               "storage.node_cache"};
+
+constexpr size_t kBundleBytesMax = size_t{64} << 20;
+
+constexpr char kDefaultScript[] = R"(
+// @setup
+UNWIND range(1, 20) AS id CREATE (:Rehearsal {id: id, count: 0});
+
+// @name write
+// @param a = integer(1, 20)
+// @param b = integer(1, 20)
+MATCH (a:Rehearsal {id: $a}), (b:Rehearsal {id: $b})
+SET a.count = a.count + 1 MERGE (a)-[:REHEARSED]->(b) RETURN a.count;
+
+// @name read
+// @param a = integer(1, 20)
+MATCH (a:Rehearsal {id: $a}) OPTIONAL MATCH (a)-[r]-() RETURN a.count, count(r);
+)";
 
 template <typename... Parts>
 absl::Status Invalid(const std::string& place, const Parts&... parts) {
@@ -68,6 +89,9 @@ NodeSettings SettingsOf(const config::Config& config) {
   node.hold_retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));
   node.hold_lease = Duration::Seconds(static_cast<int64_t>(config.holds.lease_seconds));
   node.hold_budget_bytes = config.holds.budget_bytes;
+  node.history_retention =
+      Duration::Seconds(static_cast<int64_t>(config.history.retention_seconds));
+  node.zone = config.zone;
   // The defaults of these two depend on the machine, and a run must not.
   if (config.places.contains("storage.node_cache")) {
     node.node_cache_bytes = config.resources.node_cache_bytes;
@@ -134,6 +158,49 @@ void AddUnmodeledKeys(const config::Config& config, std::set<std::string>* keys)
   }
 }
 
+// The members come from the cluster's state, because raft.peers may be out of date. A node that did
+// not answer gets the settings of the first that did.
+absl::StatusOr<Layout> LayoutOf(const Bundle& bundle, const std::string& path,
+                                std::set<std::string>* unmodeled) {
+  std::map<std::string, NodeSettings> settings;
+  Layout layout{.nodes = {}, .shards = bundle.shards, .file = path};
+  NodeSettings first;
+  for (const Bundle::Node& node : bundle.nodes) {
+    if (node.config.empty()) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const config::Config config,
+                             config::ParseConfig(node.config, absl::StrCat(path, ": ", node.name)));
+    AddUnmodeledKeys(config, unmodeled);
+    if (settings.empty()) {
+      first = SettingsOf(config);
+      layout.standalone = config.milestone2() && bundle.nodes.size() == 1;
+      layout.replication_factor = config.replication_factor;
+    }
+    settings[node.name] = SettingsOf(config);
+  }
+  layout.replication_factor = bundle.replication_factor.value_or(layout.replication_factor);
+  for (const Bundle::Node& node : bundle.nodes) {
+    NodeSettings& own = layout.nodes.emplace_back(settings.emplace(node.name, first).first->second);
+    if (!node.zone.empty() || node.config.empty()) own.zone = node.zone;
+  }
+  return layout;
+}
+
+absl::StatusOr<std::vector<Statement>> Compile(const std::string& path, absl::string_view text,
+                                               ScriptKind kind) {
+  ScriptFile file{path, absl::StrReplaceAll(text, {{"\r\n", "\n"}}), {}};
+  absl::c_replace(file.text, '\r', '\n');
+  const auto statements = cli::SplitScript(file.text, cli::ShellCommands::kAllowed);
+  if (!statements.ok()) return NamingFile(path, statements.status());
+  for (const cli::ScriptStatement& statement : *statements) {
+    if (statement.text.starts_with(':')) {
+      return Invalid(path, "line ", statement.line, ": shell commands such as :begin cannot be ",
+                     "rehearsed; each statement is a transaction of its own");
+    }
+    file.statements.push_back(statement.text);
+  }
+  return CompileScript(file, kind);
+}
+
 absl::Status CheckLayoutAllows(Change change, const Layout& layout) {
   const std::string& file = layout.file;
   constexpr uint32_t kReplicasToLoseOne = 3;
@@ -159,18 +226,7 @@ absl::StatusOr<std::vector<Statement>> ReadScript(const std::string& path, Scrip
                                                    " bytes; pass the data with --snapshot"));
   });
   if (!read.ok()) return NamingFile(path, read);
-  ScriptFile file{path, absl::StrReplaceAll(text, {{"\r\n", "\n"}}), {}};
-  absl::c_replace(file.text, '\r', '\n');
-  const auto statements = cli::SplitScript(file.text, cli::ShellCommands::kAllowed);
-  if (!statements.ok()) return NamingFile(path, statements.status());
-  for (const cli::ScriptStatement& statement : *statements) {
-    if (statement.text.starts_with(':')) {
-      return Invalid(path, "line ", statement.line, ": shell commands such as :begin cannot be ",
-                     "rehearsed; each statement is a transaction of its own");
-    }
-    file.statements.push_back(statement.text);
-  }
-  return CompileScript(file, kind);
+  return Compile(path, text, kind);
 }
 
 absl::StatusOr<GraphSample> ReadSnapshot(const std::string& path, uint64_t elements_max) {
@@ -202,6 +258,45 @@ absl::StatusOr<std::vector<std::string>> ReadConfigs(const std::vector<std::stri
     GRAPHDB_RETURN_IF_ERROR(CheckLayoutAllows(change, system->cluster));
   }
   return notes;
+}
+
+absl::StatusOr<std::vector<std::string>> ReadBundle(const std::string& path, Change change,
+                                                    System* system) {
+  std::string text;
+  const absl::Status read = ReadBytes(path, [&text](absl::string_view bytes) {
+    absl::StrAppend(&text, bytes);
+    if (text.size() <= kBundleBytesMax) return absl::OkStatus();
+    return absl::InvalidArgumentError("the bundle has more than 64 MiB");
+  });
+  if (!read.ok()) return NamingFile(path, read);
+  const absl::StatusOr<Bundle> bundle = ParseBundle(text);
+  if (!bundle.ok()) return NamingFile(path, bundle.status());
+  std::set<std::string> keys;
+  GRAPHDB_ASSIGN_OR_RETURN(const Layout layout, LayoutOf(*bundle, path, &keys));
+  const bool is_source = layout.standalone && IsMigration(change);
+  Layout& place = is_source ? system->source : system->cluster;
+  if (!place.file.empty()) return Invalid(place.file, "the bundle already describes these nodes");
+  place = layout;
+  GRAPHDB_RETURN_IF_ERROR(CheckLayoutAllows(change, system->cluster));
+  std::vector<std::string> notes = {"bundle:"};
+  for (size_t i = 0; i < bundle->nodes.size(); ++i) {
+    const std::string& zone = layout.nodes[i].zone;
+    absl::StrAppend(&notes[0], i == 0 ? " node" : ", node", i + 1, " is ", bundle->nodes[i].name,
+                    zone.empty() ? "" : " in ", zone);
+  }
+  if (!bundle->outages.empty()) system->outages = bundle->outages;
+  notes.push_back(absl::StrCat("outages: ", bundle->outages.size(),
+                               bundle->outages.empty() ? ", so the faults are random" : ""));
+  if (bundle->outages_left_out > 0) {
+    absl::StrAppend(&notes.back(), "; left out ", bundle->outages_left_out,
+                    " that are older or of other nodes");
+  }
+  if (!keys.empty()) notes.push_back("not modeled: " + absl::StrJoin(keys, ", "));
+  return notes;
+}
+
+std::vector<Statement> DefaultStatements() {
+  return Compile("the built-in statements", kDefaultScript, ScriptKind::kStatements).value();
 }
 
 std::string Printable(absl::string_view text) {

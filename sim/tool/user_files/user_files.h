@@ -22,6 +22,12 @@ absl::StatusOr<GraphSample> ReadSnapshot(const std::string& path, uint64_t eleme
 absl::StatusOr<std::vector<std::string>> ReadConfigs(const std::vector<std::string>& paths,
                                                      Change change, System* system);
 
+// Sets the cluster and the outages of `system`. Returns notes, as above.
+absl::StatusOr<std::vector<std::string>> ReadBundle(const std::string& path, Change change,
+                                                    System* system);
+// The load of a bundle's rehearsal if the user gives no statements.
+std::vector<Statement> DefaultStatements();
+
 // Escapes invalid UTF-8 and control characters other than LF.
 std::string Printable(absl::string_view text);
 
