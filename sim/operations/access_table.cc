@@ -43,6 +43,9 @@ constexpr Row kRows[] = {
     {kReader, "admin { stats { counts_only: true } }"},
     {kReader, "admin { membership { list: true } }"},
     {kReader, "admin { migrate { route: true } }"},
+    {kReader, "admin { backup { status: true } }"},
+    {kReader, "admin { upgrade { status: true } }"},
+    {kReader, "admin { changes { from: 'never' } }", v1::SEMANTIC},
     {kWriter, "query { text: 'CREATE (:Drill)' }"},
     {kWriter, "query { text: 'CREATE (:Drill)' read_only: true }", v1::READ_ONLY},
     {kWriter, "query { text: 'DROP INDEX drill IF EXISTS' }"},
@@ -72,6 +75,13 @@ constexpr Row kRows[] = {
     Denied("admin { migrate { abort: true } }"),
     Denied("admin { migration_link: '' }"),
     Denied("admin { repair {} }"),
+    Denied("admin { backup { start { url: 'x' } } }"),
+    Denied("admin { backup { stop: true } }"),
+    Denied("admin { backup { verify: true } }"),
+    Denied("admin { upgrade { hold: true } }"),
+    Denied("admin { upgrade { finalize: true } }"),
+    Denied("admin { key { rotate_generation: 1 } }"),
+    Denied("admin { membership { repair_after_ms: 5000 } }"),
 };
 
 void CheckRow(Console& console, const Row& row, const std::string& user, v1::Role role) {

@@ -203,6 +203,11 @@ void Console::HealNetwork() {
   world_.fabric().SetProfile(LinkProfile());
 }
 
+void Console::Calm() {
+  HealNetwork();
+  world_.StartWhoIsDown();
+}
+
 // --- Calls --------------------------------------------------------------------
 
 v1::ClientRequest Console::Complete(v1::ClientRequest request) {

@@ -90,6 +90,8 @@ class Console {
   void Cut(NodeId from, NodeId to);
   void Isolate(NodeId node);
   void HealNetwork();
+  // Heals the network and starts the nodes that are down.
+  void Calm();
 
   // Adds the credentials and a session of its own.
   v1::ClientRequest Complete(v1::ClientRequest request);

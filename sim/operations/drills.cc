@@ -24,6 +24,9 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kRebuild, .oracle = "rebuild", .run = &DrillRebuild},
     {.drill = Drill::kTransfer, .oracle = "transfer", .run = &DrillTransfer},
     {.drill = Drill::kStatements, .oracle = "statements", .run = &DrillStatements},
+    {.drill = Drill::kBackup, .oracle = "backup", .run = &DrillBackup},
+    {.drill = Drill::kZones, .oracle = "zones", .run = &DrillZones},
+    {.drill = Drill::kUpgrade, .oracle = "upgrade-hold", .run = &DrillUpgrade},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.

@@ -25,5 +25,8 @@ void DrillRecover(Console& console);
 void DrillRebuild(Console& console);
 void DrillTransfer(Console& console);
 void DrillStatements(Console& console);
+void DrillBackup(Console& console);
+void DrillZones(Console& console);
+void DrillUpgrade(Console& console);
 
 }  // namespace graphdb::sim

@@ -50,6 +50,15 @@ TEST(DrillsTest, TheProductPassesEveryDrill) {
   }
 }
 
+TEST(DrillsTest, TheProductPassesTheDrillsOfOperations) {
+  for (const Drill drill : {Drill::kBackup, Drill::kZones, Drill::kUpgrade}) {
+    for (uint64_t seed = 1; seed <= 9; ++seed) {
+      EXPECT_EQ(Verdict(drill, seed), "")
+          << "drill " << static_cast<int>(drill) << ", seed " << seed;
+    }
+  }
+}
+
 TEST(DrillsTest, PlantedBugsAreNoticed) {
   EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.recovery-forks"));
   EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.delta-same-history"));

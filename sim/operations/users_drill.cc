@@ -71,7 +71,7 @@ class UsersDrill {
     Execute(Add(kRoot, v1::ROLE_ADMIN));
     AddConcurrently();
     for (uint64_t steps = 4 + console_.rng().Below(5); steps > 0 && console_.ok(); --steps) Step();
-    Calm();
+    console_.Calm();
     if (console_.rng().Chance(1, 4)) ReplaceANode();
     CheckRoles();
     RemoveAll();
@@ -115,11 +115,6 @@ class UsersDrill {
                static_cast<v1::Role>(console_.rng().Between(v1::ROLE_READER, v1::ROLE_ADMIN)));
   }
 
-  void Calm() {
-    console_.HealNetwork();
-    world_.StartWhoIsDown();
-  }
-
   // The first attempt meets faults. Later ones follow until the outcome is certain.
   void Step() {
     console_.Disturb();
@@ -131,11 +126,11 @@ class UsersDrill {
       console_.Disturb();
     }
     console_.RunUntil(Duration::Seconds(2), [&call] { return call->has_value(); });
-    if (!call->has_value()) Calm();
+    if (!call->has_value()) console_.Calm();
     CallResult result = console_.Await(call);
     const bool repeated = IsTransient(result);
     if (repeated) {
-      Calm();
+      console_.Calm();
       result = console_.Settle(request);
     }
     Judge(request.admin().user(), result, repeated);

@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "sim/env/mutants_on.h"
+#include "sim/history/history_clients.h"
 #include "sim/operations/drills.h"
 #include "sim/run/engine_equality.h"
 #include "sim/run/index_check.h"
@@ -119,6 +120,7 @@ class Run final : public PresentRun {
     }
     driver_.StartLoad();
     stepper_.reshaper().Start();
+    if (forms_cluster_) history_.Start();
     const Duration lull = std::min(options_.lull, options_.duration);
     if (!stepper_.StepFor(options_.duration - lull)) return false;
     driver_.StopLoad();
@@ -136,6 +138,7 @@ class Run final : public PresentRun {
                [&] { return driver_.final_done(); })) {
       return false;
     }
+    if (!HistoryCatchesUp()) return false;
     const auto counts = [this](NodeId node) { return Counts(node); };
     // What dead gateways left behind the shards settle by themselves (rule T6).
     if (!Until("resolved all transactions", options_.final_limit,
@@ -145,6 +148,25 @@ class Run final : public PresentRun {
     if (!SwitchesVersion() || !ComesToRest()) return false;
     return Until("settled", options_.final_limit, [&] { return observer_.Settled(counts); }) &&
            NoMistakenMember();
+  }
+
+  bool HistoryCatchesUp() {
+    history_.Finish();
+    if (history_.done()) return true;
+    const Waited waited = stepper_.WaitFor(options_.final_limit * 2, [&] {
+      return history_.done() || history_.violation().has_value();
+    });
+    if (waited == Waited::kEnded) return false;
+    if (history_.violation()) return Fail(*history_.violation());
+    if (waited == Waited::kMet) return true;
+    if (EndsUnrecoverable()) return false;
+    // A cluster that has never been complete does not reach the version that they need.
+    if (!LeftOut().empty() && absl::StrContains(history_.last_error(), "needs cluster version"))
+      return true;
+    return Fail("liveness",
+                absl::StrCat("the backup, the change feed or a read of the past has not caught up; "
+                             "last error: ",
+                             history_.last_error(), observer_.Describe()));
   }
 
   bool RegainsItsShape() {
@@ -294,8 +316,10 @@ class Run final : public PresentRun {
     const std::vector<NodeId> judged = Judged();
     if (judged.empty()) return true;
     const env::KvReader& engine = *world_.engine(judged.front());
-    const auto violation = observer_.transactions().Check(engine, observer_.collected().versions(),
-                                                          driver_.writes(), driver_.counts());
+    const CollectWatch::Versions& collected = observer_.collected().versions();
+    auto violation =
+        observer_.transactions().Check(engine, collected, driver_.writes(), driver_.counts());
+    if (!violation) violation = history_.Judge(engine, collected);
     return !violation || Fail(*violation);
   }
 
@@ -454,6 +478,7 @@ class Run final : public PresentRun {
   RunResult& result_;
   Driver driver_;
   Liveness liveness_;
+  HistoryClients history_{world_};
   bool forms_cluster_ = true;
   bool served_while_forming_ = false;
 };

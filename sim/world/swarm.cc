@@ -544,6 +544,7 @@ void DropStatements(RunOptions* options) {
   options->migration.reset();
   options->reshape_mean = Duration();
   options->replication_factor = 0;
+  options->backup_keep = Duration();
   // A toy tells one request from another by its session.
   options->clients.anonymous_ppm = 0;
   options->clients.stepwise_ppm = 0;

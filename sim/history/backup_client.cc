@@ -1,0 +1,137 @@
+#include "sim/history/backup_client.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr Duration kPollEveryMax = Duration::Seconds(2);
+// Long runs restore less often after so many.
+constexpr size_t kEagerRestores = 12;
+
+// The clocks of the nodes may be fast by a twentieth.
+Duration SurelyKept(const World& world) { return world.options().backup_keep * 9 / 10; }
+
+// Whether the meta group has had a single leader, whose clock nobody has set. The first one leads
+// term 2.
+bool HasOneClock(const World& world) {
+  Term newest;
+  for (uint32_t node = 0; node < world.options().nodes; ++node) {
+    world.VisitReplicas(NodeId(node), [&newest](const ReplicaView& view) {
+      if (view.group == kMetaGroup) newest = std::max(newest, view.term);
+    });
+  }
+  return newest <= Term(2) &&
+         !world.fault_counts().contains(std::string(FaultKindName(FaultKind::kStepWall)));
+}
+
+}  // namespace
+
+Task<v1::AdminResponse> BackupClient::Insist(v1::BackupRequest request) {
+  v1::ClientRequest whole;
+  *whole.mutable_admin()->mutable_backup() = request;
+  for (;;) {  // the run's limits end it
+    const Duration asked = caller_.world().now();
+    auto call = caller_.Call(whole);
+    const CallResult result = co_await call;
+    if (caller_.Accept(result, "backup")) {
+      const v1::AdminResponse& answer = result.response.admin();
+      if (answer.has_backup()) caller_.issued[asked] = Timestamp(answer.backup().present());
+      co_return answer;
+    }
+    (void)co_await caller_.Pause(Duration::Milliseconds(500));
+  }
+}
+
+Task<bool> BackupClient::Run() {
+  Random& rng = caller_.rng();
+  v1::BackupRequest request;
+  v1::StartBackup& start = *request.mutable_start();
+  start.set_url(kBucketUrl);
+  start.set_keep_ms(std::max<int64_t>(caller_.world().options().backup_keep.milliseconds(), 1000));
+  start.set_full_every_ms(rng.Chance(1, 4) ? 3'600'000 : rng.Between(2'000, 8'000));
+  start.set_flush_every_ms(rng.Between(400, 2'000));
+  caller_.world().bucket().store.page_objects = size_t{1} << rng.Between(1, 8);
+  (void)co_await Insist(request);
+  request.set_status(true);
+  for (uint64_t goal = 0;;) {  // the run's limits end it
+    (void)co_await caller_.Pause(kPollEveryMax);
+    const bool finishing = caller_.finishing;
+    const v1::AdminResponse answer = co_await Insist(request);
+    const v1::BackupStatus& status = answer.backup();
+    if (finishing && goal == 0) goal = status.present();
+    const bool current = goal != 0 && status.newest().timestamp() >= goal;
+    const bool eager = !finishing && restored_.size() < kEagerRestores;
+    if (current || eager || rng.Chance(1, 8)) CheckTarget(status);
+    if (current) break;
+  }
+  request.set_verify(true);
+  const v1::AdminResponse verified = co_await Insist(request);
+  for (const std::string& problem : verified.backup_inventory().problems())
+    Fail("`backup verify` reports: " + problem);
+  request.set_stop(true);
+  (void)co_await Insist(request);
+  co_return true;
+}
+
+void BackupClient::CheckTarget(const v1::BackupStatus& status) {
+  if (!status.running()) return Fail("the backup has stopped by itself");
+  if (status.gaps() > 0) return Fail("the backup has a gap: " + status.last_gap());
+  if (!status.has_newest()) return;
+  if (first_full_ == Timestamp()) first_full_ = Timestamp(status.last_full().timestamp());
+  Random& rng = caller_.rng();
+  const Timestamp newest(status.newest().timestamp());
+  const Timestamp kept = caller_.IssuedWithin(SurelyKept(caller_.world()));
+  const Timestamp oldest = std::max(kept, first_full_);
+  Timestamp at;
+  if (kept != Timestamp() && oldest <= newest && rng.Chance(4, 5)) {
+    const uint64_t span = rng.Chance(1, 3) ? 0 : newest.value() - oldest.value();
+    at = Timestamp(oldest.value() + rng.Below(span + 1));
+  }
+  absl::StatusOr<Restored> restored = RestoreMoment(caller_.world().bucket().store, at);
+  const std::string what =
+      at == Timestamp() ? "the newest moment" : absl::StrCat("timestamp ", at.value());
+  if (!restored.ok())
+    return Fail(absl::StrCat("cannot restore ", what, ": ", restored.status().message()));
+  const Timestamp reached = restored->marker.to_seq;
+  if (at == Timestamp() ? reached < newest : reached != at) {
+    return Fail(absl::StrCat("a restore of ", what, " has timestamp ", reached.value(),
+                             "; the status promises ", newest.value()));
+  }
+  restored_.push_back(*std::move(restored));
+  // Both moments must lie strictly inside what can be restored.
+  if (kept != Timestamp() && earlier_.timestamp() > oldest.value() &&
+      earlier_.unix_ms() + 1 < status.newest().unix_ms()) {
+    CheckTime(earlier_);
+  }
+  earlier_ = status.newest();
+}
+
+void BackupClient::CheckTime(const v1::Moment& moment) {
+  for (const int64_t later_ms : {0, 1}) {
+    // If the clock may have gone back, a time also stands for its later occurrence.
+    if (later_ms == 0 && !HasOneClock(caller_.world())) continue;
+    const absl::StatusOr<Timestamp> at =
+        TimestampOfTime(caller_.world().bucket().store, moment.unix_ms() + later_ms);
+    // The millisecond of the oldest full snapshot itself precedes what can be restored.
+    if (at.ok() ? (at->value() >= moment.timestamp()) == (later_ms == 1) : later_ms == 0) continue;
+    Fail(absl::StrCat("timestamp ", moment.timestamp(), " has the time ", moment.unix_ms(),
+                      ", but a restore to ", moment.unix_ms() + later_ms, " gives ",
+                      at.ok() ? absl::StrCat(at->value()) : at.status().ToString()));
+  }
+}
+
+MaybeViolation BackupClient::Judge(const VersionHistory& model) const {
+  for (const Restored& restored : restored_) {
+    const Timestamp at = restored.marker.to_seq;
+    const std::string difference = Difference(restored.graph, model.At(at));
+    if (difference.empty()) continue;
+    return Violation{"backup",
+                     absl::StrCat("restored to timestamp ", at.value(), ": ", difference)};
+  }
+  return std::nullopt;
+}
+
+}  // namespace graphdb::sim

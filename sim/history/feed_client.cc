@@ -1,0 +1,76 @@
+#include "sim/history/feed_client.h"
+
+#include <set>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+
+namespace graphdb::sim {
+
+Task<bool> FeedClient::Run() {
+  for (;;) {  // the run's limits end it
+    const bool finishing = caller_.finishing;
+    v1::ClientRequest request;
+    request.mutable_admin()->mutable_changes()->set_from(cursor_);
+    request.mutable_admin()->mutable_changes()->set_until_now(finishing ||
+                                                              caller_.rng().Chance(1, 2));
+    partial_.Clear();
+    World::Reader reader;
+    reader.on_part = [this](const v1::ClientResponse& part) { Take(part.admin().changes()); };
+    reader.backlog = [] { return size_t{0}; };
+    auto call = caller_.Call(request, std::move(reader));
+    const CallResult result = co_await call;
+    if (caller_.Accept(result, "feed")) {
+      Take(result.response.admin().changes());
+      if (finishing) co_return true;
+    }
+    (void)co_await caller_.Pause(Duration::Seconds(3));
+  }
+}
+
+void FeedClient::Take(const v1::ChangeBatch& batch) {
+  for (const v1::ChangedTransaction& part : batch.transactions()) {
+    partial_.MergeFrom(part);
+    if (part.cursor().empty()) continue;
+    if (part.commit_timestamp() <= last_.value()) {
+      caller_.Fail(Violation{"feed", absl::StrCat("commit ", part.commit_timestamp(),
+                                                  " arrived after the cursor ", cursor_)});
+    }
+    received_.push_back(partial_);
+    partial_.Clear();
+    MoveTo(part.cursor());
+  }
+  if (!batch.cursor().empty()) MoveTo(batch.cursor());
+}
+
+void FeedClient::MoveTo(const std::string& cursor) {
+  uint64_t at = 0;
+  if (!absl::SimpleAtoi(cursor.substr(cursor.find(':') + 1), &at) || at < last_.value())
+    return caller_.Fail(Violation{"feed", absl::StrCat("cursor ", cursor, " follows ", cursor_)});
+  cursor_ = cursor;
+  last_ = Timestamp(at);
+  if (first_ == Timestamp()) first_ = last_;
+}
+
+MaybeViolation FeedClient::Judge(const VersionHistory& model) const {
+  std::map<Timestamp, std::multiset<std::string>> expected;
+  for (const auto& [at, writes] : model.Commits(first_, last_)) {
+    for (const auto& [key, version] : writes)
+      expected[at].insert(ElementOf(key, version).SerializeAsString());
+  }
+  for (const v1::ChangedTransaction& transaction : received_) {
+    std::multiset<std::string> found;
+    for (const v1::ElementChange& change : transaction.changes())
+      found.insert(change.SerializeAsString());
+    const auto commit = expected.extract(Timestamp(transaction.commit_timestamp()));
+    if (!commit.empty() && commit.mapped() == found) continue;
+    return Violation{
+        "feed",
+        absl::StrCat("a transaction differs from its ", commit.empty() ? 0 : commit.mapped().size(),
+                     " versions: ", transaction.ShortDebugString().substr(0, 1000))};
+  }
+  if (expected.empty()) return std::nullopt;
+  return Violation{"feed", absl::StrCat("commit ", expected.begin()->first.value(), " is missing")};
+}
+
+}  // namespace graphdb::sim
