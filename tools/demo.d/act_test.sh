@@ -8,5 +8,5 @@ mkdir -p "$DEMO_TMP"
 unset XML_OUTPUT_FILE
 "$1" </dev/null && exit 0
 echo "FAILED at: $(cat "$DEMO_TMP/step")"
-tail -n 20 "$DEMO_TMP"/{,live/,data/}*/log 2>/dev/null
+tail -n 20 "$DEMO_TMP"/{,live/,data/,backup/}*/log 2>/dev/null
 exit 1

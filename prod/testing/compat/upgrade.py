@@ -11,6 +11,7 @@ import copy
 import itertools
 import sys
 import threading
+import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -21,7 +22,8 @@ from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # no
                                          expect_equal, retry)
 
 _OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5}
-_NEW_CLUSTER_VERSION = 8
+_NEW_CLUSTER_VERSION = 9
+_SWITCH_SECONDS = 5  # within which a version that is not held would rise
 _FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
 
 
@@ -115,6 +117,8 @@ def roll(old: Cluster, new: Cluster, old_version: int, writers: list[Writer], wr
         node.stop()
         keep_writing()
         node.server = side.programs.server
+        old.more = lambda _: {"upgrade": {"hold": True}} if side is new else {}
+        old.configure(node)
         node.start()
         old.wait_healthy(*old.nodes)
         keep_writing()
@@ -127,6 +131,12 @@ def roll(old: Cluster, new: Cluster, old_version: int, writers: list[Writer], wr
         replace(node, side)
     expect_equal("cluster version with one old node", cluster_version(new, third), old_version)
     replace(first, new)
+    new.cli("cluster", "upgrade", "hold")
+    for side in (old, new):
+        time.sleep(_SWITCH_SECONDS)
+        expect_equal("held cluster version", cluster_version(new, third), old_version)
+        replace(first, side)
+    new.cli("cluster", "upgrade", "finalize")
     wait_for_version(new, _NEW_CLUSTER_VERSION)
     keep_writing()
 

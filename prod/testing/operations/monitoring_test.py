@@ -41,7 +41,7 @@ class MonitoringTest(ClusterTest):
         return subprocess.run(
             ["chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--no-proxy-server",
              "--disable-dev-shm-usage", "--disable-background-networking",
-             f"--user-data-dir={folder}", "--window-size=1200,1100", f"--screenshot={picture}",
+             f"--user-data-dir={folder}", "--window-size=1200,1300", f"--screenshot={picture}",
              "--dump-dom", f"http://{node.metrics}/"],
             env={**os.environ, "HOME": str(folder), "TMPDIR": "/tmp"},
             capture_output=True, text=True, check=True, timeout=120).stdout
@@ -60,6 +60,7 @@ class MonitoringTest(ClusterTest):
         old.cli("exec", "UNWIND range(1, 3000) AS i CREATE (:P {i: i})")
         new.cli("migrate", "start", "--source", old.addresses())
         new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
+        new.cli("backup", "start", "--to", f"file:{self.folder()}")  # fails until the cutover
         node = new.nodes[0]
         eventually("the migration is seen", lambda: "migration_lag" in get(node, "/metrics")[1])
         text = get(node, "/metrics")[1]
@@ -75,10 +76,26 @@ class MonitoringTest(ClusterTest):
                    lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6)
         page = self.browse(node, "status")
         self.assertEqual(len(re.findall(r'class="leader"', page)), 6)
-        for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline"):
+        for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline",
+                     "not the primary"):
             self.assertIn(part, page)
         self.assertNotRegex(page, r"<script|\bsrc=|https?://")
         self.promtool("check", "metrics", stdin=text)
+
+    def test_the_page_shows_zones_and_the_backup(self):
+        cluster = self.cluster(shards=6)
+        cluster.more = lambda node: {"node": {"zone": f"zone-{node.name[-1]}"}}
+        cluster.start()
+        cluster.cli("backup", "start", "--to", f"file:{self.folder()}/<b>")
+        self.writer(cluster)
+        cluster.cli("--timeout", 90, "backup", "status", "--wait-current")
+        node = cluster.nodes[1]
+        eventually("each zone may fail", lambda: get(node, "/")[1].count("keeps serving") == 3)
+        page = self.browse(node, "backup")
+        for part in ("zone-3", ">Running<", "/&lt;b&gt;", "The newest restorable moment is 20"):
+            self.assertIn(part, page)
+        cluster.nodes[2].kill()
+        eventually("no other zone may", lambda: get(node, "/")[1].count("no majority in") == 2)
 
 
 if __name__ == "__main__":
