@@ -162,7 +162,9 @@ class ChartTest(Case):
         self.container = container
         secrets = {one["name"]: host.folder / "secrets" / one["secret"]["secretName"]
                    for one in pod["volumes"]}
-        environment = {one["name"]: one["value"].replace("$$", "$") for one in container["env"]}
+        # A variable that refers to a label which the pod lacks is empty.
+        environment = {one["name"]: one.get("value", "").replace("$$", "$")
+                       for one in container["env"]}
         return [Spec(f"{name}-{i}", f"{name}-{i}.{stateful['serviceName']}.db.svc.cluster.local",
                      environment,
                      {one["mountPath"]: secrets.get(one["name"]) or host.volume(f"{name}-{i}")

@@ -32,6 +32,11 @@ tls:
   # that of the metrics.
   existingSecret: ""
 
+backup:
+  # A Secret that is mounted at /run/secrets/backup, for the config keys backup.key_file and
+  # backup.s3.credentials_file.
+  existingSecret: ""
+
 spread:
   # DoNotSchedule or ScheduleAnyway. With the first, every machine needs the zone label.
   zones: ScheduleAnyway

@@ -53,6 +53,10 @@ spec:
               value: {{ .Values.shards | quote }}
             - name: GRAPHDB__SHARDING__REPLICATION_FACTOR
               value: {{ min .Values.replicationFactor .Values.nodes | quote }}
+            # Empty, and so without effect, if the pod lacks the label.
+            - name: GRAPHDB__NODE__ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             {{- if .Values.tls.existingSecret }}
             - name: GRAPHDB_TLS_DIR
               value: /run/secrets/tls
@@ -89,11 +93,18 @@ spec:
             {{- if .Values.tls.existingSecret }}
             - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
             {{- end }}
+            {{- if .Values.backup.existingSecret }}
+            - {name: backup, mountPath: /run/secrets/backup, readOnly: true}
+            {{- end }}
       volumes:
         - name: secrets
           secret: {secretName: {{ include "graphdb.secret" . | quote }}, defaultMode: 0440}
         {{- with .Values.tls.existingSecret }}
         - name: tls
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.backup.existingSecret }}
+        - name: backup
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
         {{- end }}
   volumeClaimTemplates:
