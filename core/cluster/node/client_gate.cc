@@ -86,7 +86,14 @@ void ClientGate::Handle(v1::ClientRequest request, Reply reply, Backlog backlog,
   if (request.at().empty()) {
     return clients_.Run(std::move(request), std::move(reply), std::move(backlog), principal.user);
   }
-  ResolvePastRead(context_, std::move(request), std::move(reply),
+  // An open transaction does not delay a drain, so only its first response is awaited.
+  ++past_reads_;
+  Reply counted = [this, reply = std::move(reply),
+                   first = true](v1::ClientResponse response) mutable {
+    if (std::exchange(first, false)) --past_reads_;
+    reply(std::move(response));
+  };
+  ResolvePastRead(context_, std::move(request), std::move(counted),
                   [this, backlog, user = principal.user](v1::ClientRequest read, Reply answer) {
                     clients_.Run(std::move(read), std::move(answer), backlog, user);
                   });

@@ -45,6 +45,8 @@ class ClientGate {
   void ExpectUsers(uint64_t revision);
   // False while this node knows that its list of users is out of date.
   bool KnowsUsers() const;
+  // Reads of the past that have had no response. The gateway may not know of them yet.
+  size_t past_reads() const { return past_reads_; }
 
  private:
   v1::ClientResponse Forming() const;
@@ -61,6 +63,7 @@ class ClientGate {
   const Drainer& drainer_;
   live::ClientEntry clients_;
   uint64_t users_expected_ = 0;
+  size_t past_reads_ = 0;
 };
 
 }  // namespace graphdb::cluster

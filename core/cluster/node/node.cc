@@ -477,7 +477,7 @@ bool Node::Impl::HandOver() {
     GroupHost& group = *groups_.Find(id);
     if (group.is_leader()) leads |= membership_.HandAway(group, Meta());
   }
-  return !leads && gateway_.running() == 0;
+  return !leads && gateway_.running() == 0 && gate_.past_reads() == 0;
 }
 
 void Node::Impl::HandLeadership(ShardId group, NodeId to) {
