@@ -28,9 +28,7 @@ class Caller {
     // With small pages on slow links, a request takes long.
     request.set_timeout_ms(static_cast<uint32_t>(finishing ? 20'000 : rng_.Between(2'000, 6'000)));
     Completion<CallResult> answer;
-    world_.Stream(kReliableClient,
-                  NodeId(static_cast<uint32_t>(rng_.Below(world_.options().nodes))), request,
-                  std::move(reader),
+    world_.Stream(kReliableClient, DrawGateway(), request, std::move(reader),
                   [answer](CallResult result) mutable { answer.Resolve(std::move(result)); });
     return answer;
   }
@@ -73,6 +71,15 @@ class Caller {
   MaybeViolation violation;
 
  private:
+  // In the end, no time is spent on the nodes that stay down or cut off.
+  NodeId DrawGateway() {
+    const uint32_t nodes = world_.options().nodes;
+    auto node = static_cast<uint32_t>(rng_.Below(nodes));
+    for (uint32_t i = 0; finishing && i < nodes && world_.Faulty(NodeId(node)); ++i)
+      node = (node + 1) % nodes;
+    return NodeId(node);
+  }
+
   World& world_;
   Random rng_;
 };

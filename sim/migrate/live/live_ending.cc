@@ -81,6 +81,8 @@ bool Ending::DriveToTheEnd() {
     return !terminals_.busy_in_background() && sides_.now() > parts_.network.late_until();
   };
   if (!sides_.Until("the second terminal", quiet)) return false;
+  // A `start` that has outlived its call may still begin another migration.
+  if (HasEnded(watch_.state()) && !sides_.For(Duration::Seconds(1))) return false;
   for (int commands = 0; !HasEnded(watch_.state()); ++commands) {
     if (commands == kCommandsMax) {
       const std::optional<v1::MigrationStatus> status = terminals_.Status();
