@@ -45,7 +45,7 @@ std::string Refusal(const v1::MetaStateView& meta, const Definitions& file) {
   return std::string(CheckOwnIndexes(meta, graph::ToProto(file)).message());
 }
 
-TEST(CarriedIndexesTest, AFileHasTheConstraintsThatWereschema::InForceThroughout) {
+TEST(CarriedIndexesTest, AFileHasTheConstraintsThatWereInForceThroughout) {
   const Definitions both = {Index("i"), Unique("u")};
   EXPECT_EQ(schema::InForceThroughout(SchemaOf(both), SchemaOf(both)), both);
   for (const v1::Schema& before : {v1::Schema(), SchemaOf(both, v1::INDEX_VALIDATING),
