@@ -293,7 +293,8 @@ def main(sim):
     with tempfile.TemporaryDirectory(prefix="page") as folder:
         pages = [make_page(sim, folder, OPERATIONS, "write-skew", "is prepared here"),
                  make_page(sim, folder, PROTOCOL, "FAILED leadership")]
-        halt = make_page(sim, folder, HALT, " halted: DATA_LOSS: ", "times, restarted")
+        halt = make_page(sim, folder, HALT, " halted: DATA_LOSS: ", "times, restarted",
+                         "cluster state:")
         browser = Browser(folder)
         try:
             browser.open(halt, *SIZES[0])
