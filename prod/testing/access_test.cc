@@ -94,15 +94,33 @@ std::vector<Case> Cases() {
       {"Delete", "node {}", v1::ROLE_WRITER}};
   for (const char* text :
        {"cluster_status {}", "stats {}", "raft_stats {}", "shard_map {}", "check_shard_map {}",
-        "migrate { status: true }", "migrate { route: true }", "membership { list: true }"}) {
+        "migrate { status: true }", "migrate { route: true }", "membership { list: true }",
+        "backup { status: true }", "upgrade { status: true }", "changes { until_now: true }"}) {
     cases.push_back({"Admin", absl::StrCat("admin { ", text, " }"), v1::ROLE_READER});
   }
-  for (const char* text :
-       {"snapshot {}", "read_only {}", "hold { list: true }", "import { run: 1 abort: true }",
-        "scan {}", "compact_log {}", "ask_nodes {}", "migrate { abort: true }",
-        "migrate { audit: true }", "migration_link: ''", "membership { drain: 'x' }",
-        "membership { balance {} }", "user { list: true }", "user { remove: 'x' }",
-        "user { set_password { name: 'x' } }", "recover { lost: 'x' }", "repair { apply: true }"}) {
+  for (const char* text : {"snapshot {}",
+                           "read_only {}",
+                           "hold { list: true }",
+                           "import { run: 1 abort: true }",
+                           "scan {}",
+                           "compact_log {}",
+                           "ask_nodes {}",
+                           "migrate { abort: true }",
+                           "migrate { audit: true }",
+                           "migration_link: ''",
+                           "membership { drain: 'x' }",
+                           "membership { balance {} }",
+                           "user { list: true }",
+                           "user { remove: 'x' }",
+                           "user { set_password { name: 'x' } }",
+                           "recover { lost: 'x' }",
+                           "repair { apply: true }",
+                           "backup { start { url: 'x' } }",
+                           "backup { stop: true }",
+                           "backup { verify: true }",
+                           "upgrade { hold: true }",
+                           "upgrade { finalize: true }",
+                           "key {}"}) {
     cases.push_back({"Admin", absl::StrCat("admin { ", text, " }"), v1::ROLE_ADMIN});
   }
   return cases;
