@@ -1,7 +1,14 @@
 """The build macros of GraphDB: the same warnings and checks everywhere."""
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
+load("//tools/precompiled:choice.bzl", "choose_compilation")
 load(":joined_sources.bzl", "graphdb_joined_sources")
+
+# Debian's Abseil is built with g++, whose names of some templates differ from those of clang 18 on.
+ABI_COPTS = select({
+    "//tools/bazel:gcc": [],
+    "//conditions:default": ["-fclang-abi-compat=17"],
+})
 
 _WARNINGS = [
     "-Wall",
@@ -14,51 +21,48 @@ _WARNINGS = [
 ]
 
 # NDEBUG switches off assert() in the libraries, never GRAPHDB_CHECK.
-_COPTS = _WARNINGS + [
-    "-Wno-error=array-bounds",
-    "-Wno-error=maybe-uninitialized",
-    "-Wno-error=stringop-overflow",
-    "-Wno-error=stringop-overread",
-]
+_COPTS = _WARNINGS + ABI_COPTS + select({
+    "//tools/bazel:gcc": [
+        "-Wno-error=array-bounds",
+        "-Wno-error=maybe-uninitialized",
+        "-Wno-error=stringop-overflow",
+        "-Wno-error=stringop-overread",
+    ],
+    # std::stable_sort of libstdc++ uses what libstdc++ itself calls deprecated.
+    "//conditions:default": ["-Wno-deprecated-declarations"],
+})
 
 # What ships loses no bit by accident; tests may.
-_PRODUCT_COPTS = _COPTS + ["-Wconversion"]
+_PRODUCT_COPTS = _COPTS + ["-Wconversion", "-Wno-sign-conversion"]
 
-# The sources of tests compile faster with these options. The libraries that they test keep -O2.
-TEST_COPTS = [
-    "-O1",
-    "-g0",
-]
-
-def _compiled(name, srcs, copts, deps, hdrs = [], testonly = False, is_test = False):
+def _compiled(name, srcs, copts, deps, hdrs = [], testonly = False, optimize = True):
     """Returns `srcs`, `copts` and `deps` for a target, with the shortcuts of a fast build.
 
     A fast build joins the sources into few units, which start from a precompiled header.
     """
     if not [src for src in srcs if src.endswith(".cc")]:
         return {"srcs": srcs, "copts": copts, "deps": deps}
-    precompiled = "for_tests" if is_test else "common"
+
+    # Test code needs unwinding in every layer, because rapidcheck throws.
+    chosen = choose_compilation(name, ("prod" if optimize else "test") if testonly else None)
     graphdb_joined_sources(
         name = name + "_joined",
         srcs = srcs,
         hdrs = hdrs,
-        prelude = "tools/bazel/%s/headers.h" % precompiled,
+        prelude = chosen.label,
         deps = deps,
         tags = ["manual"],
-        testonly = testonly or is_test,
+        testonly = testonly,
         visibility = ["//visibility:private"],
     )
-
-    # g++ takes the sources in a unit for headers, in which it warns of an unnamed namespace. The
-    # source lint forbids those in real headers.
-    fast_copts = ["-Wno-subobject-linkage"] + (TEST_COPTS if is_test else [])
     return {
-        "srcs": _if_fast([":" + name + "_joined"], srcs),
-        "copts": copts + _if_fast(fast_copts),
-        "deps": deps + _if_fast(["//tools/bazel:" + precompiled]),
+        "srcs": if_fast([":" + name + "_joined"], srcs),
+        "copts": copts + if_fast(chosen.copts),
+        "deps": deps + if_fast([chosen.label]),
     }
 
-def _if_fast(value, otherwise = []):
+def if_fast(value, otherwise = []):
+    """Selects `value` in a fast build."""
     return select({"//tools/bazel:fast_build": value, "//conditions:default": otherwise})
 
 def _symbol_lint(name):
@@ -97,10 +101,13 @@ def graphdb_cc_binary(name, srcs = [], copts = [], deps = [], testonly = False, 
     kwargs.update(_compiled(name, srcs, _COPTS + copts, deps, testonly = testonly))
     cc_binary(name = name, testonly = testonly, **kwargs)
 
-def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", main = True, **kwargs):
-    """A GoogleTest binary; gtest_main is linked unless main = False."""
+def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", main = True, optimize = False, **kwargs):
+    """A GoogleTest binary; gtest_main is linked unless main = False.
+
+    Its own sources are optimized only with optimize = True, which pays if it computes for long.
+    """
     extra = ["//tools/third_party:gtest_main"] if main else ["//tools/third_party:gtest"]
-    kwargs.update(_compiled(name, srcs, _COPTS + copts, deps + extra, is_test = True))
+    kwargs.update(_compiled(name, srcs, _COPTS + copts, deps + extra, testonly = True, optimize = optimize))
     cc_test(name = name, size = size, **kwargs)
 
 def graphdb_property_test(name, deps = [], size = "medium", **kwargs):

@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 """Joins C++ sources into fewer translation units, so that their headers are compiled once.
 
-    join_sources.py PRELUDE SOURCE OUTPUT [SOURCE OUTPUT]...
+    join_sources.py PRELUDE FOLDER SOURCE...
 
-Each unit begins by including the header PRELUDE, and is written to the OUTPUT of its first source.
-The outputs of its other sources are empty. Paths are relative to the root of the repository.
+Each unit is written to FOLDER, and is named after its first source. PRELUDE is the header that the
+compiler reads before each unit. Paths are relative to the root of the repository.
 
 Joining must not change what a name refers to. Two sources therefore share a unit only if neither
 mentions a name that is private to the other, and if the project headers of one do not declare a
 name that is private to the other. They must not both declare a public name, such as `main`. A
-source with a directive other than #include stays alone.
+source with a directive other than #include stays alone. A source is refused if only PRELUDE brings
+another declaration of one of its private names into it.
 """
 
 import functools
@@ -22,7 +23,7 @@ sys.dont_write_bytecode = True
 import cpp_names  # noqa: E402
 
 # A larger unit saves little more in a cold build, and makes the build after an edit slower.
-UNIT_BYTES_MAX = 100_000
+UNIT_BYTES_MAX = 200_000
 
 _INCLUDE = re.compile(r'^#include (?:<[^>]+>|"([^"]+\.h)")', re.MULTILINE)
 _OTHER_DIRECTIVE = re.compile(r"^#(?!include )\s*[a-z]", re.MULTILINE)
@@ -72,13 +73,16 @@ class Source:
 
     def _disturbs(self, other: "Source") -> bool:
         for found in self._private:
-            scoped = (found.namespace, found.name)
             if (found.name in other._mentioned and other._has_code_in(found.namespace)
                     and (found.namespace, found.alias) not in other._aliases):
                 return True
-            if scoped in other._from_headers and scoped not in self._from_headers:
-                return True
-        return self._alone or bool(self._public & other._public)
+        return self._alone or bool(self._public & other._public
+                                   or self.clashes_with_headers_of(other))
+
+    def clashes_with_headers_of(self, other: "Source") -> set[str]:
+        """Returns the private names that headers of `other`, but none of its own, declare."""
+        private = {(found.namespace, found.name) for found in self._private}
+        return {name for _, name in (private & other._from_headers) - self._from_headers}
 
     def can_join(self, other: "Source") -> bool:
         return not self._disturbs(other) and not other._disturbs(self)
@@ -105,21 +109,26 @@ def _includes_of(unit: list[Source]) -> str:
                    for source in unit for match in _INCLUDE.finditer(source.text))
 
 
-def unit_text(prelude: str, unit: list[Source]) -> str:
+def unit_text(unit: list[Source]) -> str:
     """Diagnostics, __FILE__ and debug information name the original files and lines."""
     bodies = "".join(f'#line 1 "{source.path}"\n{source.text}\n' for source in unit)
-    return f'#include "{prelude}"\n{_includes_of(unit) if len(unit) > 1 else ""}{bodies}'
+    return (_includes_of(unit) if len(unit) > 1 else "") + bodies
 
 
 def main(arguments: list[str]) -> int:
-    if len(arguments) < 3 or len(arguments) % 2 == 0:
+    if len(arguments) < 3:
         print(__doc__, file=sys.stderr)
         return 2
-    outputs = dict(zip(arguments[1::2], arguments[2::2]))
-    units = form_units([Source(Path(), path) for path in outputs])
-    texts = {unit[0].path: unit_text(arguments[0], unit) for unit in units}
-    for path, output in outputs.items():
-        Path(output).write_text(texts.get(path, ""), encoding="utf-8")
+    prelude, folder = Source(Path(), arguments[0]), Path(arguments[1])
+    sources = [Source(Path(), path) for path in arguments[2:]]
+    clashes = [f"{source.path}: rename {name}, which a header of {prelude.path} declares too"
+               for source in sources for name in sorted(source.clashes_with_headers_of(prelude))]
+    if clashes:
+        print("\n".join(clashes), file=sys.stderr)
+        return 1
+    folder.mkdir(parents=True, exist_ok=True)
+    for unit in form_units(sources):
+        (folder / unit[0].path.replace("/", "-")).write_text(unit_text(unit), encoding="utf-8")
     return 0
 
 

@@ -1,6 +1,13 @@
-"""Precompiles the library headers that nearly every source includes. Only g++ uses the result."""
+"""Precompiles a header with clang."""
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
+
+# The result holds no timestamps, and paths relative to the root. Every clone can therefore take it
+# from the cache, and Bazel recognizes the headers that the compiler reports as read.
+_WORKING_FOLDER = "/proc/self/cwd"
+_RELOCATABLE = ["-Xclang", "-fno-pch-timestamp", "--relocatable-pch", "-isysroot", _WORKING_FOLDER]
+
+PrecompiledInfo = provider(fields = {"source": "The header that was precompiled."})
 
 def _precompiled_header(ctx):
     toolchain = find_cpp_toolchain(ctx)
@@ -22,30 +29,32 @@ def _precompiled_header(ctx):
         ),
     )
 
-    # It looks for NAME.gch beside NAME, and reads NAME itself if that does not fit.
-    header = ctx.actions.declare_file(ctx.label.name + "/headers.h")
-    compiled = ctx.actions.declare_file(ctx.label.name + "/headers.h.gch")
-    ctx.actions.write(header, "".join(["#include <%s>\n" % name for name in ctx.attr.headers]))
+    included = depset(transitive = [dep[CcInfo].compilation_context.headers for dep in ctx.attr.deps])
+    headers = [ctx.file.src] + [file for file in included.to_list() if file.extension != "pch"]
+    compiled = ctx.actions.declare_file(ctx.label.name + ".pch")
     ctx.actions.run(
         executable = cc_common.get_tool_for_action(
             feature_configuration = features,
             action_name = "c++-compile",
         ),
-        arguments = options + ["-x", "c++-header", header.path, "-o", compiled.path],
-        inputs = [header],
+        arguments = options + ["-iquote", ".", "-iquote", ctx.bin_dir.path, "-w"] +
+                    _RELOCATABLE + ["-fpch-instantiate-templates"] +
+                    ["-x", "c++-header", ctx.file.src.path, "-o", compiled.path],
+        env = dict(ctx.configuration.default_shell_env, PWD = _WORKING_FOLDER),
+        inputs = headers,
         outputs = [compiled],
         mnemonic = "PrecompileHeader",
-        use_default_shell_env = True,
     )
-    context = cc_common.create_compilation_context(headers = depset([header, compiled]))
-    return [CcInfo(compilation_context = context)]
+    context = cc_common.create_compilation_context(headers = depset(headers + [compiled]))
+    return [CcInfo(compilation_context = context), PrecompiledInfo(source = ctx.file.src)]
 
 graphdb_precompiled_header = rule(
-    doc = "Makes NAME/headers.h, which includes `headers`, and its precompiled form.",
+    doc = "Makes NAME.pch from `src`. It provides the headers of `deps`, but does not link them.",
     implementation = _precompiled_header,
     attrs = {
         "copts": attr.string_list(),
-        "headers": attr.string_list(),
+        "deps": attr.label_list(providers = [CcInfo]),
+        "src": attr.label(allow_single_file = [".h"], mandatory = True),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
     },
     fragments = ["cpp"],

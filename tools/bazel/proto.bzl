@@ -1,6 +1,8 @@
 """Protobuf and gRPC code from Debian's protoc, without rules_proto's toolchain."""
 
 load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tools/precompiled:choice.bzl", "choose_compilation")
+load(":defs.bzl", "ABI_COPTS", "if_fast")
 
 def graphdb_proto_library(name, src, deps = [], import_srcs = [], visibility = ["//:core_clients"]):
     """Messages of one .proto file; include as "proto/x.pb.h"."""
@@ -11,13 +13,14 @@ def graphdb_proto_library(name, src, deps = [], import_srcs = [], visibility = [
         outs = [base + ".pb.h", base + ".pb.cc"],
         cmd = "protoc -I. --cpp_out=$(GENDIR) $(location %s)" % src,
     )
+    chosen = choose_compilation(name, "libraries")
     cc_library(
         name = name,
         srcs = [base + ".pb.cc"],
         hdrs = [base + ".pb.h"],
-        copts = ["-w"],
+        copts = ["-w"] + ABI_COPTS + if_fast(chosen.copts),
         linkstatic = True,
-        deps = deps + ["//tools/third_party:protobuf"],
+        deps = deps + ["//tools/third_party:protobuf"] + if_fast([chosen.label]),
         visibility = visibility,
     )
 
@@ -35,7 +38,7 @@ def graphdb_grpc_library(name, src, deps, import_srcs = [], visibility = ["//:co
         name = name,
         srcs = [base + ".grpc.pb.cc"],
         hdrs = [base + ".grpc.pb.h"],
-        copts = ["-w"],
+        copts = ["-w"] + ABI_COPTS,
         linkstatic = True,
         deps = deps + ["//tools/third_party:grpc"],
         visibility = visibility,
