@@ -1,4 +1,4 @@
-#include "prod/cli/script.h"
+#include "prod/files/script.h"
 
 #include <algorithm>
 #include <optional>
@@ -12,7 +12,7 @@
 #include "core/base/utf8.h"
 #include "prod/files/text_input.h"
 
-namespace graphdb::cli {
+namespace graphdb::prod {
 namespace {
 
 constexpr size_t kNone = absl::string_view::npos;
@@ -101,7 +101,7 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text,
                                                          ShellCommands commands) {
   Positions positions(text);
   if (const std::optional<size_t> bad = FirstInvalidUtf8(text)) {
-    return positions.Error(*bad, absl::StrCat("the text is not UTF-8; ", prod::kEncodingAdvice));
+    return positions.Error(*bad, absl::StrCat("the text is not UTF-8; ", kEncodingAdvice));
   }
   std::vector<ScriptStatement> statements;
   size_t begin = kNone;
@@ -145,7 +145,7 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text,
 absl::StatusOr<std::vector<ScriptStatement>> ReadScript(const std::string& path,
                                                         const std::string& encoding,
                                                         size_t bytes_max, ShellCommands commands) {
-  prod::TextInput input(path, encoding, prod::TextInput::kOnce);
+  TextInput input(path, encoding, TextInput::kOnce);
   std::string text;
   for (;;) {  // each round consumes input
     GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, input.Next());
@@ -163,4 +163,4 @@ absl::StatusOr<std::vector<ScriptStatement>> ReadScript(const std::string& path,
   return absl::DataLossError(absl::StrCat(input.name(), ": ", statements.status().message()));
 }
 
-}  // namespace graphdb::cli
+}  // namespace graphdb::prod

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace graphdb::cli {
+namespace graphdb::prod {
 
 inline constexpr size_t kScriptBytesMax = size_t{256} << 20;  // script.bytes_max
 
@@ -36,4 +36,4 @@ absl::StatusOr<std::vector<ScriptStatement>> ReadScript(
     const std::string& path, const std::string& encoding, size_t bytes_max = kScriptBytesMax,
     ShellCommands commands = ShellCommands::kRefused);
 
-}  // namespace graphdb::cli
+}  // namespace graphdb::prod

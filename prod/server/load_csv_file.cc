@@ -7,7 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
-#include "prod/cli/csv_import/row_reader.h"
+#include "prod/files/csv/row_reader.h"
 #include "prod/files/text_input.h"
 #include "prod/server/load_csv_layout.h"
 
@@ -29,10 +29,10 @@ class LoadCsvFile final : public env::CsvFile {
   }
 
   absl::StatusOr<bool> Next(Row* row) override {
-    const absl::StatusOr<const cli::csv::Row*> next = reader_.Next();
+    const absl::StatusOr<const csv::Row*> next = reader_.Next();
     if (!next.ok()) return Named(next.status());
     if (*next == nullptr) return false;
-    const cli::csv::Row& cells = **next;
+    const csv::Row& cells = **next;
     position_ = {.line = cells.line(), .row = cells.number()};
     row->assign(cells.size(), std::nullopt);
     for (size_t i = 0; i < cells.size(); ++i) {
@@ -57,7 +57,7 @@ class LoadCsvFile final : public env::CsvFile {
 
   const std::string name_;
   TextInput input_;
-  cli::csv::RowReader reader_{&input_};
+  csv::RowReader reader_{&input_};
   std::vector<Remark> remarks_;
   Position position_;
 };

@@ -7,13 +7,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "prod/cli/csv_import/shape.h"
+#include "prod/files/csv/shape.h"
 #include "prod/terminal/plural.h"
 
 namespace graphdb::prod {
 namespace {
 
-using cli::csv::Shape;
+using csv::Shape;
 using RemarkKind = env::CsvFile::Remark::Kind;
 
 // The text as it looks with one separator.
@@ -34,23 +34,23 @@ size_t FindHeader(absl::Span<const Shape> rows) {
   const auto wide = absl::c_find_if(rows, [](const Shape& row) { return row.extent > 1; });
   const auto has_value = [](const Shape& row) { return row.extent > 0; };
   const auto index = static_cast<size_t>(wide - rows.begin());
-  const bool titled = wide != rows.end() && absl::c_any_of(rows.subspan(index + 1), has_value) &&
-                      static_cast<size_t>(absl::c_count_if(rows.first(index), has_value)) <=
-                          cli::csv::kTitleLinesMax &&
-                      cli::csv::FormTable(rows.subspan(index), 2);
+  const bool titled =
+      wide != rows.end() && absl::c_any_of(rows.subspan(index + 1), has_value) &&
+      static_cast<size_t>(absl::c_count_if(rows.first(index), has_value)) <= csv::kTitleLinesMax &&
+      csv::FormTable(rows.subspan(index), 2);
   return titled ? index : static_cast<size_t>(first - rows.begin());
 }
 
 Table TableOf(absl::string_view text, char delimiter, bool has_header) {
-  const std::vector<Shape> rows = cli::csv::ShapesOf(text, delimiter);
+  const std::vector<Shape> rows = csv::ShapesOf(text, delimiter);
   if (rows.empty()) return {.delimiter = delimiter, .begin = text.data()};
   const size_t index = has_header ? FindHeader(rows) : 0;
-  return {.delimiter = delimiter,
-          .begin = rows[index].text.data(),
-          .rows_above = index,
-          .width = rows[index].cells,
-          .regular =
-              rows[index].cells > 1 && cli::csv::FormTable(absl::MakeSpan(rows).subspan(index), 2)};
+  return {
+      .delimiter = delimiter,
+      .begin = rows[index].text.data(),
+      .rows_above = index,
+      .width = rows[index].cells,
+      .regular = rows[index].cells > 1 && csv::FormTable(absl::MakeSpan(rows).subspan(index), 2)};
 }
 
 bool IsMorePlausible(const Table& a, const Table& b) {
@@ -106,7 +106,7 @@ LoadCsvLayout DetectLoadCsvLayout(absl::string_view name, absl::string_view head
   LoadCsvLayout result;
   absl::string_view text = head;
   const absl::string_view first_line = head.substr(0, head.find_first_of("\r\n"));
-  if (const char declared = cli::csv::DeclaredDelimiter(first_line); declared != 0) {
+  if (const char declared = csv::DeclaredDelimiter(first_line); declared != 0) {
     text.remove_prefix(first_line.size());
     format.delimiter = format.delimiter.value_or(declared);
     result.remarks.push_back(

@@ -13,12 +13,12 @@
 
 #include "absl/strings/string_view.h"
 #include "core/env/csv_files.h"
-#include "prod/cli/csv_import/layout.h"
+#include "prod/files/csv/layout.h"
 
 namespace graphdb::prod {
 
 struct LoadCsvLayout {
-  cli::csv::Layout layout;
+  csv::Layout layout;
   std::vector<env::CsvFile::Remark> remarks;
 };
 

@@ -11,7 +11,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "prod/cli/check_queries/query_log.h"
-#include "prod/cli/script.h"
+#include "prod/files/script.h"
 #include "prod/files/text_input.h"
 
 namespace graphdb::cli {
@@ -33,7 +33,7 @@ class Tally {
     if (kind == LogEntry::Kind::kStarted) ++found->second.started;
     if (kind == LogEntry::Kind::kEnded) ++found->second.ended;
     if (kind == LogEntry::Kind::kFailed) ++found->second.failed;
-    if (bytes_ <= kScriptBytesMax) return absl::OkStatus();
+    if (bytes_ <= prod::kScriptBytesMax) return absl::OkStatus();
     return absl::ResourceExhaustedError("its distinct statements exceed 256 MiB; split it");
   }
 
@@ -126,11 +126,11 @@ absl::Status ReadLog(Parts& input, std::string text, Tally& tally) {
 }
 
 absl::Status ReadStatements(Parts& input, std::string text, Tally& tally) {
-  GRAPHDB_RETURN_IF_ERROR(input.ReadBeyond(kScriptBytesMax, &text));
+  GRAPHDB_RETURN_IF_ERROR(input.ReadBeyond(prod::kScriptBytesMax, &text));
   if (input.has_more()) return absl::ResourceExhaustedError("the script exceeds 256 MiB; split it");
-  GRAPHDB_ASSIGN_OR_RETURN(std::vector<ScriptStatement> statements,
-                           SplitScript(text, ShellCommands::kAllowed));
-  for (ScriptStatement& statement : statements) {
+  GRAPHDB_ASSIGN_OR_RETURN(std::vector<prod::ScriptStatement> statements,
+                           prod::SplitScript(text, prod::ShellCommands::kAllowed));
+  for (prod::ScriptStatement& statement : statements) {
     if (absl::StartsWith(statement.text, ":")) continue;
     GRAPHDB_RETURN_IF_ERROR(
         tally.Add(std::move(statement.text), statement.line, LogEntry::Kind::kEnded));

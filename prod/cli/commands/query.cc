@@ -21,8 +21,8 @@
 #include "prod/cli/parameters.h"
 #include "prod/cli/request_id.h"
 #include "prod/cli/result_output.h"
-#include "prod/cli/script.h"
 #include "prod/cli/text.h"
+#include "prod/files/script.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::cli {
@@ -97,7 +97,7 @@ class Runner {
             call.console(), call.flags().format, flags.script(),
             {.guard_formulas = !flags.verbatim, .escape_control = isatty(STDOUT_FILENO) != 0}) {}
 
-  ExitCode RunAll(const std::vector<ScriptStatement>& statements) {
+  ExitCode RunAll(const std::vector<prod::ScriptStatement>& statements) {
     const auto keep_profile = [this](const v1::ClientResponse& response) {
       profile_ = List(response.rows().profile());
     };
@@ -126,7 +126,7 @@ class Runner {
     return id;
   }
 
-  ExitCode Run(const ScriptStatement& statement, size_t number) {
+  ExitCode Run(const prod::ScriptStatement& statement, size_t number) {
     std::string advice;
     std::optional<InterruptGuard> guard;
     if (!flags_.read_only) {
@@ -148,7 +148,7 @@ class Runner {
     return kOk;
   }
 
-  ExitCode ReportFailure(const absl::Status& status, const ScriptStatement& statement,
+  ExitCode ReportFailure(const absl::Status& status, const prod::ScriptStatement& statement,
                          size_t number, const std::string& advice) const {
     const Console& console = call_.console();
     v1::ErrorInfo error = prod::ToErrorInfo(status);
@@ -178,16 +178,16 @@ class Runner {
   std::vector<v1::OperatorProfile> profile_;
 };
 
-absl::StatusOr<std::vector<ScriptStatement>> StatementsOf(const Flags& flags) {
+absl::StatusOr<std::vector<prod::ScriptStatement>> StatementsOf(const Flags& flags) {
   constexpr char kNoStatement[] = "expected a statement, --file FILE or a script on standard input";
   if (!flags.script() && flags.file != kAbsent) {
     return absl::InvalidArgumentError("a statement and --file cannot be used together");
   }
   const bool implied = flags.script() && flags.file == kAbsent;
   if (implied && isatty(STDIN_FILENO) != 0) return absl::InvalidArgumentError(kNoStatement);
-  std::vector<ScriptStatement> statements = {{.text = flags.statement}};
+  std::vector<prod::ScriptStatement> statements = {{.text = flags.statement}};
   if (flags.script()) {
-    GRAPHDB_ASSIGN_OR_RETURN(statements, ReadScript(flags.path(), flags.encoding));
+    GRAPHDB_ASSIGN_OR_RETURN(statements, prod::ReadScript(flags.path(), flags.encoding));
   }
   if (implied && statements.empty()) return absl::InvalidArgumentError(kNoStatement);
   if (static_cast<size_t>(flags.from_statement) <= std::max<size_t>(statements.size(), 1)) {
@@ -206,7 +206,7 @@ ExitCode Run(Invocation& call, const Flags& flags) {
   }
   absl::StatusOr<v1::MapValue> parameters = ParseParameters(flags.parameters);
   if (!parameters.ok()) return Fail(kUsage, parameters.status().message(), console);
-  const absl::StatusOr<std::vector<ScriptStatement>> statements = StatementsOf(flags);
+  const absl::StatusOr<std::vector<prod::ScriptStatement>> statements = StatementsOf(flags);
   if (!statements.ok()) {
     return Fail(prod::ExitCodeOf(statements.status()), statements.status().message(), console);
   }
@@ -222,7 +222,7 @@ std::vector<Option> StatementOptions(Flags* flags) {
       {"--param", "Value of $NAME, as JSON or else as a string; repeatable", &flags->parameters,
        "NAME=VALUE"},
       {"--from-statement", "Begin with this statement of the script", &flags->from_statement, "N",
-       false, Option::Range{1, kScriptBytesMax}},
+       false, Option::Range{1, prod::kScriptBytesMax}},
       {"--encoding", "Encoding of a script that is not Unicode, such as windows-1252",
        &flags->encoding, "NAME"},
       {"--verbatim", "In CSV, put no apostrophe before text that looks like a formula",

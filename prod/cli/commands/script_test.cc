@@ -1,5 +1,5 @@
 // Checks how scripts are split and run, and how results are printed, against a fake node.
-#include "prod/cli/script.h"
+#include "prod/files/script.h"
 
 #include <fstream>
 
@@ -17,10 +17,11 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 std::vector<std::string> Split(const std::string& text) {
-  const absl::StatusOr<std::vector<ScriptStatement>> statements = SplitScript(text);
+  const absl::StatusOr<std::vector<prod::ScriptStatement>> statements = prod::SplitScript(text);
   if (!statements.ok()) return {std::string(statements.status().message())};
   std::vector<std::string> texts;
-  for (const ScriptStatement& s : *statements) texts.push_back(absl::StrCat(s.line, " ", s.text));
+  for (const prod::ScriptStatement& s : *statements)
+    texts.push_back(absl::StrCat(s.line, " ", s.text));
   return texts;
 }
 
@@ -64,8 +65,8 @@ class RunScriptTest : public ::testing::Test {
 };
 
 TEST_F(RunScriptTest, TheSizeIsLimited) {
-  EXPECT_TRUE(ReadScript(Write("A;B;"), "", 4).ok());
-  EXPECT_THAT(std::string(ReadScript(file_, "", 3).status().message()),
+  EXPECT_TRUE(prod::ReadScript(Write("A;B;"), "", 4).ok());
+  EXPECT_THAT(std::string(prod::ReadScript(file_, "", 3).status().message()),
               HasSubstr("script.bytes_max"));
 }
 

@@ -58,7 +58,7 @@ bool RepeatsHeader(const Row& row, absl::string_view header, bool first_in_file)
 }
 
 // What the layout of a header makes the import assume.
-std::vector<std::string> NotesOn(const Layout& layout) {
+std::vector<std::string> NotesOn(const prod::csv::Layout& layout) {
   std::vector<std::string> notes;
   if (layout.title_lines > 0) {
     notes.push_back(absl::StrCat("skipped ", terminal::Counted(layout.title_lines, "line"),
@@ -140,7 +140,7 @@ void FileSet::AddSecondReading(const Group& nodes) {
   group.second_reading = true;
 }
 
-absl::Status FileSet::ReadHeader(const Row& row, const Layout& layout, Group* group) {
+absl::Status FileSet::ReadHeader(const Row& row, const prod::csv::Layout& layout, Group* group) {
   group->layout = layout;
   group->header = row.bytes();
   group->apoc = ApocHeader::Recognize(row);
@@ -179,10 +179,10 @@ absl::Status FileSet::TakeRow(const Group& group, const prod::TextInput& file, c
 
 absl::Status FileSet::ReadFile(Group* group, prod::TextInput* file, const RowHandler& handle) {
   const bool has_header = !group->layout.has_value();
-  RowReader reader(file);
+  prod::csv::RowReader reader(file);
   GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view head, reader.ReadHead());
-  const Layout layout =
-      DetectLayout(head, options_.delimiter, has_header ? nullptr : &*group->layout);
+  const prod::csv::Layout layout =
+      prod::csv::DetectLayout(head, options_.delimiter, has_header ? nullptr : &*group->layout);
   reader.Start(layout);
   Skipped blank;
   Skipped repeated;

@@ -86,7 +86,7 @@ class FileSet {
     // Whether an earlier group has read the same files for their nodes.
     bool second_reading = false;
     // Of the header, once this pass has read it.
-    std::optional<Layout> layout;
+    std::optional<prod::csv::Layout> layout;
     std::string header;
   };
   // Where a batch ends, as Check has found it.
@@ -101,7 +101,7 @@ class FileSet {
   absl::Status ReadFile(Group* group, prod::TextInput* file, const RowHandler& handle);
   absl::Status TakeRow(const Group& group, const prod::TextInput& file, const Row& row,
                        const RowHandler& handle);
-  absl::Status ReadHeader(const Row& row, const Layout& layout, Group* group);
+  absl::Status ReadHeader(const Row& row, const prod::csv::Layout& layout, Group* group);
   // Makes sure that a group reads the relationships in the files of `nodes`.
   void AddSecondReading(const Group& nodes);
   absl::Status CheckGroup(size_t index, terminal::Progress* progress);

@@ -284,11 +284,12 @@ TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
 TEST_F(FileSetTest, RowsAndBatchesAreBounded) {
   std::string text = "n\n";
   for (size_t i = 0; i <= kBatchRowsMax; ++i) text += "1\n";
-  Read(text + std::string(kRowBytesMax - 100, 'x') + "\n1\n");
+  Read(text + std::string(prod::csv::kRowBytesMax - 100, 'x') + "\n1\n");
   EXPECT_THAT(sizes_, ElementsAre(kBatchRowsMax, 1, 1, 1));
-  EXPECT_THAT(Read("s\n" + std::string(kRowBytesMax + 1, 'x')), HasSubstr("import.row_bytes_max"));
+  EXPECT_THAT(Read("s\n" + std::string(prod::csv::kRowBytesMax + 1, 'x')),
+              HasSubstr("import.row_bytes_max"));
   text = "l:float[]\n1";
-  while (text.size() < kRowBytesMax / 4) text += ";1";
+  while (text.size() < prod::csv::kRowBytesMax / 4) text += ";1";
   EXPECT_THAT(Read(text), HasSubstr("import.row_bytes_max"));
 }
 

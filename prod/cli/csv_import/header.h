@@ -12,9 +12,11 @@
 
 #include "absl/status/statusor.h"
 #include "prod/cli/csv_import/cell.h"
-#include "prod/cli/csv_import/row_reader.h"
+#include "prod/files/csv/row_reader.h"
 
 namespace graphdb::cli::csv {
+
+using prod::csv::Row;
 
 enum class Kind : uint8_t { kNodes, kRelationships };
 enum class Role : uint8_t {

@@ -179,13 +179,13 @@ absl::Status RowConverter::ParseValue(const Row& row, size_t index, v1::Value* v
 }
 
 absl::Status RowConverter::CheckSize(const Row& row, uint32_t number) {
-  if (Weight(row) * kGrowthMax <= kRowBytesMax) return absl::OkStatus();
+  if (Weight(row) * kGrowthMax <= prod::csv::kRowBytesMax) return absl::OkStatus();
   v1::ElementOp op;
   GRAPHDB_RETURN_IF_ERROR(Convert(row, number, 0, &op));
-  if (op.ByteSizeLong() <= kRowBytesMax) return absl::OkStatus();
+  if (op.ByteSizeLong() <= prod::csv::kRowBytesMax) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(": the row's values take ", op.ByteSizeLong(),
                                           " bytes, which exceeds limit import.row_bytes_max (",
-                                          kRowBytesMax, ")"));
+                                          prod::csv::kRowBytesMax, ")"));
 }
 
 absl::Status RowConverter::CheckCell(const Row& row, size_t index) {

@@ -40,8 +40,8 @@ std::string PrepareHistory(const Console& console) {
 }
 
 bool IsComplete(absl::string_view text) {
-  const absl::StatusOr<std::vector<ScriptStatement>> statements =
-      SplitScript(text, ShellCommands::kAllowed);
+  const absl::StatusOr<std::vector<prod::ScriptStatement>> statements =
+      prod::SplitScript(text, prod::ShellCommands::kAllowed);
   return statements.ok() && (statements->empty() || statements->back().terminated);
 }
 
@@ -63,8 +63,8 @@ void Converse(Invocation& call, Shell& shell, client::Cancellation& cancellation
       return;
     }
     cancellation.Reset();
-    const absl::StatusOr<std::vector<ScriptStatement>> statements =
-        SplitScript(*text, ShellCommands::kAllowed);
+    const absl::StatusOr<std::vector<prod::ScriptStatement>> statements =
+        prod::SplitScript(*text, prod::ShellCommands::kAllowed);
     if (statements.ok()) shell.Run(*statements, "");
     if (!statements.ok()) PrintError(statements.status().message(), call.console());
     graph.Forget();
@@ -84,8 +84,8 @@ ExitCode Run(Invocation& call, bool history) {
     shell.Finish();
     return kOk;
   }
-  const absl::StatusOr<std::vector<ScriptStatement>> statements =
-      ReadScript("-", "", kScriptBytesMax, ShellCommands::kAllowed);
+  const absl::StatusOr<std::vector<prod::ScriptStatement>> statements =
+      prod::ReadScript("-", "", prod::kScriptBytesMax, prod::ShellCommands::kAllowed);
   if (!statements.ok()) {
     return Fail(prod::ExitCodeOf(statements.status()), statements.status().message(),
                 call.console());

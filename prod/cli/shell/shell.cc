@@ -60,8 +60,8 @@ Shell::Shell(Invocation& call, client::Client* client, client::Cancellation* can
              bool timing)
     : call_(call), client_(client), cancellation_(cancellation), timing_(timing) {}
 
-ExitCode Shell::Run(const std::vector<ScriptStatement>& statements, const std::string& file) {
-  for (const ScriptStatement& statement : statements) {
+ExitCode Shell::Run(const std::vector<prod::ScriptStatement>& statements, const std::string& file) {
+  for (const prod::ScriptStatement& statement : statements) {
     if (exited_) break;
     if (cancellation_->cancelled()) return Fail(kRefused, "interrupted", call_.console());
     const bool command = absl::StartsWith(statement.text, ":");
@@ -212,8 +212,9 @@ absl::Status Shell::Source(absl::string_view argument) {
   if (source_depth_ == kSourceDepthMax) {
     return Misuse(absl::StrCat(":source is nested more than ", kSourceDepthMax, " times"));
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<ScriptStatement> statements,
-                           ReadScript(path, "", kScriptBytesMax, ShellCommands::kAllowed));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const std::vector<prod::ScriptStatement> statements,
+      prod::ReadScript(path, "", prod::kScriptBytesMax, prod::ShellCommands::kAllowed));
   ++source_depth_;
   source_code_ = Run(statements, path);
   --source_depth_;

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "prod/cli/invocation.h"
-#include "prod/cli/script.h"
 #include "prod/client/transaction.h"
+#include "prod/files/script.h"
 
 namespace graphdb::cli {
 
@@ -20,7 +20,7 @@ class Shell {
   Shell(Invocation& call, client::Client* client, client::Cancellation* cancellation, bool timing);
 
   // Stops at the first error. `file` is for error messages, and empty for typed input.
-  ExitCode Run(const std::vector<ScriptStatement>& statements, const std::string& file);
+  ExitCode Run(const std::vector<prod::ScriptStatement>& statements, const std::string& file);
   // Rolls back a transaction that is still open, which is an error.
   ExitCode Finish();
 

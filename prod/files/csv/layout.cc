@@ -1,4 +1,4 @@
-#include "prod/cli/csv_import/layout.h"
+#include "prod/files/csv/layout.h"
 
 #include <algorithm>
 #include <string>
@@ -9,9 +9,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "prod/cli/csv_import/shape.h"
+#include "prod/files/csv/shape.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::prod::csv {
 namespace {
 
 // Of two that are equally frequent, the earlier is less likely to be part of a name.
@@ -142,4 +142,4 @@ Layout DetectLayout(absl::string_view head, char delimiter, const Layout* header
   return layout;
 }
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::prod::csv

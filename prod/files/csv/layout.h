@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::prod::csv {
 
 inline constexpr size_t kTitleLinesMax = 10;  // csv.title_lines_max
 
@@ -30,4 +30,4 @@ Layout DetectLayout(absl::string_view head, char delimiter, const Layout* header
 // The delimiter that a line such as `sep=;` declares, or 0.
 char DeclaredDelimiter(absl::string_view line);
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::prod::csv

@@ -1,4 +1,4 @@
-#include "prod/cli/csv_import/row_reader.h"
+#include "prod/files/csv/row_reader.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::prod::csv {
 namespace {
 
 constexpr size_t kHeadBytes = 64u << 10;
@@ -25,7 +25,7 @@ bool Row::IsBlank() const {
   return true;
 }
 
-RowReader::RowReader(prod::TextInput* input) : input_(input) {
+RowReader::RowReader(TextInput* input) : input_(input) {
   const int error = csv_init(&parser_, kStrict);
   GRAPHDB_CHECK_EQ(error, 0);
   csv_set_blk_size(&parser_, kHeadBytes);
@@ -136,4 +136,4 @@ absl::StatusOr<const Row*> RowReader::Next() {
   }
 }
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::prod::csv

@@ -13,10 +13,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "prod/cli/csv_import/layout.h"
+#include "prod/files/csv/layout.h"
 #include "prod/files/text_input.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::prod::csv {
 
 inline constexpr size_t kRowBytesMax = size_t{4} << 20;  // import.row_bytes_max
 
@@ -52,7 +52,7 @@ class Row {
 class RowReader {
  public:
   // `input` outlives the reader.
-  explicit RowReader(prod::TextInput* input);
+  explicit RowReader(TextInput* input);
   ~RowReader();
   RowReader(const RowReader&) = delete;
   RowReader& operator=(const RowReader&) = delete;
@@ -74,7 +74,7 @@ class RowReader {
   absl::StatusOr<const Row*> Finish();
   absl::Status Error(absl::string_view problem) const;
 
-  prod::TextInput* const input_;
+  TextInput* const input_;
   csv_parser parser_{};
   std::string head_;
   absl::string_view pending_;
@@ -86,4 +86,4 @@ class RowReader {
   Row row_;
 };
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::prod::csv

@@ -1,9 +1,9 @@
-#include "prod/cli/csv_import/shape.h"
+#include "prod/files/csv/shape.h"
 
 #include <algorithm>
 #include <string>
 
-namespace graphdb::cli::csv {
+namespace graphdb::prod::csv {
 namespace {
 
 // A quoted value is recognized after every usual separator, so that the separators within it do
@@ -55,4 +55,4 @@ bool FormTable(absl::Span<const Shape> rows, size_t cells_min) {
   return others == 0 || fitting > others;
 }
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::prod::csv

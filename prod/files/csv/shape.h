@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::prod::csv {
 
 inline constexpr size_t kShapesMax = 100;
 
@@ -26,4 +26,4 @@ std::vector<Shape> ShapesOf(absl::string_view text, char delimiter);
 // right of the first row's cells. Blank rows do not count; without other rows, the result is true.
 bool FormTable(absl::Span<const Shape> rows, size_t cells_min);
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::prod::csv

@@ -12,8 +12,8 @@
 #include "absl/strings/str_split.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
-#include "prod/cli/script.h"
 #include "prod/config/config.h"
+#include "prod/files/script.h"
 #include "prod/files/text_input.h"
 #include "sim/tool/user_files/bundle.h"
 
@@ -189,9 +189,9 @@ absl::StatusOr<std::vector<Statement>> Compile(const std::string& path, absl::st
                                                ScriptKind kind) {
   ScriptFile file{path, absl::StrReplaceAll(text, {{"\r\n", "\n"}}), {}};
   absl::c_replace(file.text, '\r', '\n');
-  const auto statements = cli::SplitScript(file.text, cli::ShellCommands::kAllowed);
+  const auto statements = prod::SplitScript(file.text, prod::ShellCommands::kAllowed);
   if (!statements.ok()) return NamingFile(path, statements.status());
-  for (const cli::ScriptStatement& statement : *statements) {
+  for (const prod::ScriptStatement& statement : *statements) {
     if (statement.text.starts_with(':')) {
       return Invalid(path, "line ", statement.line, ": shell commands such as :begin cannot be ",
                      "rehearsed; each statement is a transaction of its own");

@@ -52,10 +52,12 @@ _EXCEPTIONS = [
 # tool may use the package that does so, which keeps them out of every simulated run.
 _USER_FILES = "sim/tool/user_files"
 _FILE_READERS = {
-    "prod/cli/script.h": "//prod/cli:script",
     "prod/config/config.h": "//prod/config",
+    "prod/files/script.h": "//prod/files:text_input",
     "prod/files/text_input.h": "//prod/files:text_input",
 }
+# The rest of prod may use the code of graphdb-cli only in tests.
+_CLI = re.compile(r"prod/cli(/.*)?")
 _OURS = re.compile(r"(core|sim|prod|proto|bench|fuzz|scenarios)/")
 _PROD_ONLY = re.compile(r'#\s*include\s*["<](rocksdb/|grpc|yaml-cpp/|spdlog/|CLI/|httplib'
                         r'|prometheus/|openssl/|boost/)')
@@ -94,7 +96,7 @@ def _allowed_inside(user, used, is_test):
 
 def _name(user, used):
     """What a finding calls `user`: its layer, or its package if `used` is in the same layer."""
-    if used == _USER_FILES:
+    if used == _USER_FILES or layer(user) == layer(used) == "prod":
         return user
     return f"{layer(user)}/{_inner(user)}" if layer(user) == layer(used) else layer(user)
 
@@ -103,6 +105,8 @@ def allowed(user, used, is_test):
     """May the package `user` depend on the package `used`?"""
     if used == _USER_FILES:
         return user in ("sim/tool", _USER_FILES)
+    if layer(user) == "prod" and _CLI.fullmatch(used):
+        return is_test or bool(_CLI.fullmatch(user))
     if layer(user) == layer(used):
         return _allowed_inside(user, used, is_test)
     for who, what, tests_only in _EXCEPTIONS:

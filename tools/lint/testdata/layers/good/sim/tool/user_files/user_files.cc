@@ -1,1 +1,1 @@
-#include "prod/cli/script.h"
+#include "prod/files/script.h"

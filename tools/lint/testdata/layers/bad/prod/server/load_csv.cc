@@ -1,0 +1,1 @@
+#include "prod/cli/csv_import/header.h"

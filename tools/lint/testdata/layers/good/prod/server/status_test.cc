@@ -1,0 +1,1 @@
+#include "prod/cli/table.h"
