@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "benchmark/benchmark.h"
 #include "core/base/check.h"
-#include "core/cypher/parser.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/parser/parser.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/string_view.h"
 #include "core/base/check.h"
-#include "core/cypher/error.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/value/error.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const absl::string_view text(reinterpret_cast<const char*>(data), size);

@@ -1,4 +1,4 @@
-#include "core/cypher/fragment.h"
+#include "core/cypher/api/fragment.h"
 
 #include <memory>
 #include <optional>
@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/datum_proto.h"
-#include "core/cypher/fragment_format.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/datum_proto.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/runtime/fragment_format.h"
 
 namespace graphdb::cypher {
 namespace {

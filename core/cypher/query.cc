@@ -1,4 +1,4 @@
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 
 #include <algorithm>
 #include <cmath>
@@ -8,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/execution.h"
-#include "core/cypher/operators/operator.h"
-#include "core/cypher/parser.h"
-#include "core/cypher/planner.h"
-#include "core/cypher/planner_passes.h"
-#include "core/cypher/semantics.h"
+#include "core/cypher/binder/semantics.h"
+#include "core/cypher/optimizer/passes.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/parser/parser.h"
+#include "core/cypher/planner/planner.h"
+#include "core/cypher/runtime/execution.h"
+#include "core/cypher/runtime/operator.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -1,6 +1,6 @@
 // What the text scenarios can't say: parsing at the limits, values and their
 // order, plans shared by executions, yields, memory.
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 
 #include <cmath>
 #include <limits>
@@ -10,12 +10,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/datum_proto.h"
-#include "core/cypher/parser.h"
-#include "core/cypher/plan_cache.h"
-#include "core/cypher/procedures.h"
+#include "core/cypher/api/datum_proto.h"
+#include "core/cypher/api/plan_cache.h"
+#include "core/cypher/api/procedures.h"
+#include "core/cypher/parser/parser.h"
 #include "core/cypher/testing/run_query.h"
+#include "core/cypher/value/compare.h"
 #include "gtest/gtest.h"
 
 namespace graphdb::cypher {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "sim/rehearse/model_graph.h"
 
 namespace graphdb::sim::rehearse {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/datum_proto.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/datum_proto.h"
+#include "core/cypher/api/query.h"
 #include "core/graph/proto_convert.h"
 
 namespace graphdb::sim::rehearse {

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/lexer.h"
-#include "core/cypher/parser.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/parser/lexer.h"
+#include "core/cypher/parser/parser.h"
 
 namespace graphdb::sim::rehearse {
 namespace {

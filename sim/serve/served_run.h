@@ -15,7 +15,7 @@
 #include <memory>
 #include <string>
 
-#include "core/cypher/plan_cache.h"
+#include "core/cypher/api/plan_cache.h"
 #include "sim/bolt/connection.h"
 #include "sim/serve/deployment.h"
 #include "sim/serve/fault_deck.h"

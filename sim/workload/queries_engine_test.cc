@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "core/cypher/datum_proto.h"
+#include "core/cypher/api/datum_proto.h"
 #include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
 #include "sim/workload/queries.h"

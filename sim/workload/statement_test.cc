@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "sim/workload/expression_draw.h"
 #include "sim/workload/queries.h"
 

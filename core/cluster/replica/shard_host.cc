@@ -9,7 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/topology/placement.h"
-#include "core/cypher/fragment.h"
+#include "core/cypher/api/fragment.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
 #include "core/shard/shard_state_machine.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/control/schema_store.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/schema_rules.h"
 
 namespace graphdb::cluster::schema {

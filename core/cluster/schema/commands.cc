@@ -14,7 +14,7 @@
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/schema/advance.h"
 #include "core/cluster/schema/await.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"

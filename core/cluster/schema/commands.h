@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "core/cluster/control/context.h"
-#include "core/cypher/system_commands.h"
+#include "core/cypher/api/system_commands.h"
 #include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster::schema {

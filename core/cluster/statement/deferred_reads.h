@@ -13,7 +13,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "core/txn/client/graph_transaction.h"
 #include "proto/client.pb.h"
 

@@ -9,7 +9,7 @@
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
 #include "core/cluster/statement/server_info.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 #include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster {

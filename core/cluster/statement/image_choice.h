@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/cluster/statement/image_cache.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "core/env/task.h"
 
 namespace graphdb::cluster::statement {

@@ -11,7 +11,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster::statement {

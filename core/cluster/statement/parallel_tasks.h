@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "core/env/task.h"
 #include "core/env/workers.h"
 

@@ -15,9 +15,9 @@
 #include "core/cluster/statement/parallel_tasks.h"
 #include "core/cluster/statement/result_stream.h"
 #include "core/cluster/statement/worker_transaction.h"
-#include "core/cypher/datum_proto.h"
-#include "core/cypher/error.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/datum_proto.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/value/error.h"
 #include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster {

@@ -18,7 +18,7 @@
 #include "core/cluster/statement/deferred_reads.h"
 #include "core/cluster/statement/image_choice.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
 #include "core/txn/client/transaction_manager.h"

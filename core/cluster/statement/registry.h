@@ -15,7 +15,7 @@
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/system_commands.h"
+#include "core/cypher/api/system_commands.h"
 #include "core/env/env.h"
 #include "proto/peer.pb.h"
 

@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/datum_proto.h"
+#include "core/cypher/api/datum_proto.h"
 
 namespace graphdb::cluster::statement {
 namespace {

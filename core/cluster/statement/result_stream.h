@@ -15,7 +15,7 @@
 
 #include "core/cluster/api/tuning.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster::statement {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/cluster/control/context.h"
-#include "core/cypher/server_info.h"
+#include "core/cypher/api/server_info.h"
 
 namespace graphdb::cluster::statement {
 

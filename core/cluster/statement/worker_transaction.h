@@ -13,7 +13,7 @@
 
 #include "core/cluster/statement/baton.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/system_commands.h"
+#include "core/cypher/api/system_commands.h"
 #include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cluster::statement {

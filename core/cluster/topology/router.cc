@@ -7,7 +7,7 @@
 #include "core/base/buggify.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
-#include "core/cypher/fragment.h"
+#include "core/cypher/api/fragment.h"
 
 namespace graphdb::cluster {
 

@@ -1,5 +1,5 @@
 // Counters is declared in query.h. Procedures add them up too, and are linked before the engine.
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 
 namespace graphdb::cypher {
 

@@ -1,10 +1,10 @@
-#include "core/cypher/datum_proto.h"
+#include "core/cypher/api/datum_proto.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/proto_convert.h"
 
 namespace graphdb::cypher {

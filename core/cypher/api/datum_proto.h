@@ -5,8 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/cypher/datum.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/value/datum.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cypher {

@@ -22,7 +22,7 @@
 #include "absl/strings/string_view.h"
 #include "core/base/lookup_map.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 
 namespace graphdb::cypher {
 

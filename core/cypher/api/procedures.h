@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/datum.h"
-#include "core/cypher/static_type.h"
+#include "core/cypher/value/datum.h"
+#include "core/cypher/value/static_type.h"
 
 namespace graphdb::cypher {
 

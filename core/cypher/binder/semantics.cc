@@ -1,11 +1,11 @@
-#include "core/cypher/semantics.h"
+#include "core/cypher/binder/semantics.h"
 
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/semantics_internal.h"
+#include "core/cypher/binder/semantics_internal.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/limits.h"
-#include "core/cypher/procedures.h"
+#include "core/cypher/api/procedures.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/value/limits.h"
 
 namespace graphdb::cypher {
 

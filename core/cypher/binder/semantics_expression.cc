@@ -7,10 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/semantics_internal.h"
+#include "core/cypher/binder/semantics_internal.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -15,11 +15,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/limits.h"
-#include "core/cypher/procedures.h"
-#include "core/cypher/semantics.h"
-#include "core/cypher/signature.h"
+#include "core/cypher/api/procedures.h"
+#include "core/cypher/binder/semantics.h"
+#include "core/cypher/expression/signature.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/value/limits.h"
 
 namespace graphdb::cypher {
 

@@ -2,8 +2,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/semantics_internal.h"
+#include "core/cypher/binder/semantics_internal.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

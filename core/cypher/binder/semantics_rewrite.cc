@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/semantics_internal.h"
+#include "core/cypher/binder/semantics_internal.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/cypher/planner_pattern.h"
+#include "core/cypher/cost/pattern.h"
 
 namespace graphdb::cypher {
 namespace {

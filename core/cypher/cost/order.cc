@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/cypher/planner_pattern.h"
+#include "core/cypher/cost/pattern.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -1,9 +1,9 @@
-#include "core/cypher/planner_pattern.h"
+#include "core/cypher/cost/pattern.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 #include "core/graph/codec.h"
 
 namespace graphdb::cypher {

@@ -1,5 +1,5 @@
 // What the planner knows about one pattern, and the order in which it is matched.
-// planner_pattern.cc collects the conditions, and planner_order.cc chooses by estimated cost.
+// cost/pattern.cc collects the conditions, and cost/order.cc chooses by estimated cost.
 //
 // Plain data and pure functions.
 #pragma once
@@ -12,8 +12,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/planner_statistics.h"
+#include "core/cypher/cost/statistics.h"
+#include "core/cypher/parser/ast.h"
 
 namespace graphdb::cypher {
 

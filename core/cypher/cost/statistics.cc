@@ -1,4 +1,4 @@
-#include "core/cypher/planner_statistics.h"
+#include "core/cypher/cost/statistics.h"
 
 #include <algorithm>
 

@@ -1,11 +1,11 @@
-#include "core/cypher/arguments.h"
+#include "core/cypher/expression/arguments.h"
 
 #include <string>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -6,8 +6,8 @@
 #include <cstddef>
 
 #include "absl/status/statusor.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/signature.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/expression/signature.h"
 
 namespace graphdb::cypher {
 

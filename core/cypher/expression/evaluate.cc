@@ -1,4 +1,4 @@
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
 
 #include <algorithm>
 #include <optional>
@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/regex.h"
-#include "core/cypher/temporal_fields.h"
-#include "core/cypher/text_search.h"
-#include "core/cypher/value_size.h"
-#include "core/cypher/value_type.h"
+#include "core/cypher/expression/regex.h"
+#include "core/cypher/expression/temporal_fields.h"
+#include "core/cypher/expression/text_search.h"
+#include "core/cypher/expression/value_size.h"
+#include "core/cypher/value/error.h"
+#include "core/cypher/value/value_type.h"
 #include "core/graph/codec.h"
 #include "core/graph/duration.h"
 #include "core/storage/image/graph_image.h"

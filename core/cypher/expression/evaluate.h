@@ -11,9 +11,9 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher {
 

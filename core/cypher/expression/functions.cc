@@ -1,4 +1,4 @@
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 
 #include <algorithm>
 #include <array>
@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
-#include "core/cypher/value_size.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/value_size.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/value/error.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {

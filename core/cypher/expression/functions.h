@@ -15,9 +15,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/cypher/datum.h"
-#include "core/cypher/limits.h"
-#include "core/cypher/signature.h"
+#include "core/cypher/expression/signature.h"
+#include "core/cypher/value/datum.h"
+#include "core/cypher/value/limits.h"
 #include "core/env/random.h"
 
 namespace graphdb::image {

@@ -1,4 +1,4 @@
-#include "core/cypher/regex.h"
+#include "core/cypher/expression/regex.h"
 
 #include <re2/re2.h>
 
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher {
 

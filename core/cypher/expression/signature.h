@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/cypher/static_type.h"
+#include "core/cypher/value/static_type.h"
 
 namespace graphdb::cypher {
 

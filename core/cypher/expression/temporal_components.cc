@@ -5,8 +5,8 @@
 #include "absl/numeric/int128.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/cypher/error.h"
-#include "core/cypher/temporal_fields.h"
+#include "core/cypher/expression/temporal_fields.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/calendar.h"
 #include "core/graph/temporal_text.h"
 

@@ -1,4 +1,4 @@
-#include "core/cypher/temporal_fields.h"
+#include "core/cypher/expression/temporal_fields.h"
 
 #include <algorithm>
 #include <initializer_list>
@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/calendar.h"
 #include "core/graph/duration.h"
 #include "core/graph/temporal_math.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 #include "core/graph/temporal.h"
 #include "core/graph/time_zone.h"
 

@@ -1,7 +1,7 @@
-#include "core/cypher/value_size.h"
+#include "core/cypher/expression/value_size.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -8,8 +8,8 @@
 #include <cstddef>
 
 #include "absl/status/status.h"
-#include "core/cypher/datum.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
 

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher {
 namespace library {

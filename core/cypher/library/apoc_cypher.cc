@@ -8,11 +8,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/lexer.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/parser/lexer.h"
 
 namespace graphdb::cypher {
 namespace library {

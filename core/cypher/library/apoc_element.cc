@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/relationship_filter.h"
 #include "core/cypher/library/values.h"
 

@@ -5,12 +5,12 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/import_location.h"
+#include "core/cypher/library/import_location.h"
 #include "core/cypher/library/json.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/value/error.h"
 #include "core/env/csv_files.h"
 
 namespace graphdb::cypher {

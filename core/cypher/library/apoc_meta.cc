@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/survey.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
 
 namespace graphdb::cypher {
 namespace library {

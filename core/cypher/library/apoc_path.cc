@@ -8,12 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/library/path_expander.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
 
 namespace graphdb::cypher {
 namespace library {

@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/regex.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
-#include "core/cypher/regex.h"
 
 namespace graphdb::cypher {
 namespace library {

@@ -7,13 +7,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
-#include "core/cypher/lexer.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
+#include "core/cypher/library/schema_rows.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
-#include "core/cypher/schema_rows.h"
+#include "core/cypher/parser/lexer.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace library {

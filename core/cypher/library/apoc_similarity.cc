@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/unicode_text.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/unicode_text.h"
 
 namespace graphdb::cypher {
 namespace library {

@@ -15,13 +15,13 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/regex.h"
+#include "core/cypher/expression/text_search.h"
+#include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/text_format.h"
+#include "core/cypher/library/unicode_text.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/regex.h"
-#include "core/cypher/text_search.h"
-#include "core/cypher/unicode_text.h"
 
 namespace graphdb::cypher {
 namespace library {

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
 
 namespace graphdb::cypher {
 namespace library {

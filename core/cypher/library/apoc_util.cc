@@ -10,13 +10,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/text_format.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace library {

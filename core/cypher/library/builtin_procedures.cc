@@ -1,4 +1,4 @@
-#include "core/cypher/builtin_procedures.h"
+#include "core/cypher/library/builtin_procedures.h"
 
 #include "absl/strings/match.h"
 #include "core/cypher/library/procedure_tables.h"

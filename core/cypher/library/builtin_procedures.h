@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/signature.h"
+#include "core/cypher/expression/signature.h"
 #include "core/env/task.h"
 
 namespace graphdb::cypher {

@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/index_calls.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace library {

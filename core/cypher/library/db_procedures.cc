@@ -9,13 +9,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
+#include "core/cypher/library/server_rows.h"
 #include "core/cypher/library/survey.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/procedure_call.h"
-#include "core/cypher/server_rows.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace library {

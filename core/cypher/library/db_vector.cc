@@ -11,12 +11,12 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
-#include "core/cypher/index_options.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/index_calls.h"
+#include "core/cypher/library/index_options.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace library {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/values.h"
 
 namespace graphdb::cypher::library {

@@ -4,7 +4,7 @@
 // One thread at a time.
 #pragma once
 
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/library/procedure_call.h"
 
 namespace graphdb::cypher::library {
 

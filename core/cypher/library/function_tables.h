@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/types/span.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher {
 

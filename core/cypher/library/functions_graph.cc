@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/value/error.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {

@@ -9,10 +9,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
-#include "core/cypher/temporal_pattern.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/temporal_pattern.h"
+#include "core/cypher/value/compare.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

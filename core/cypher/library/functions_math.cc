@@ -14,8 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

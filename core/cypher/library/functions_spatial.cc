@@ -6,10 +6,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/function_tables.h"
-#include "core/cypher/temporal_fields.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/temporal_fields.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/point.h"
 
 namespace graphdb::cypher {

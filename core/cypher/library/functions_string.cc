@@ -8,10 +8,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
-#include "core/cypher/text_search.h"
-#include "core/cypher/unicode_text.h"
+#include "core/cypher/expression/text_search.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/unicode_text.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/function_tables.h"
-#include "core/cypher/unicode_text.h"
-#include "core/cypher/value_type.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/unicode_text.h"
+#include "core/cypher/value/error.h"
+#include "core/cypher/value/value_type.h"
 
 namespace graphdb::cypher {
 namespace {

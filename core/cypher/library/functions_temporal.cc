@@ -3,9 +3,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/function_tables.h"
-#include "core/cypher/temporal_fields.h"
+#include "core/cypher/expression/temporal_fields.h"
+#include "core/cypher/library/function_tables.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/calendar.h"
 #include "core/graph/temporal_math.h"
 #include "core/graph/temporal_text.h"

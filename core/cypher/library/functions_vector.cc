@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/function_tables.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/function_tables.h"
 #include "core/graph/vector.h"
 
 namespace graphdb::cypher {

@@ -1,4 +1,4 @@
-#include "core/cypher/import_location.h"
+#include "core/cypher/library/import_location.h"
 
 #include <algorithm>
 

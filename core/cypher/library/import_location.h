@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 #include "core/env/csv_files.h"
 
 namespace graphdb::cypher {

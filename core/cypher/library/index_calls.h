@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/library/procedure_call.h"
 #include "core/graph/schema.h"
 #include "core/graph/text/ranking.h"
 

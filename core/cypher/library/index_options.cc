@@ -1,4 +1,4 @@
-#include "core/cypher/index_options.h"
+#include "core/cypher/library/index_options.h"
 
 #include <string>
 #include <utility>
@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/schema_rules.h"
 #include "core/graph/text/analyzer.h"
 #include "core/graph/vector.h"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 #include "core/graph/schema.h"
 
 namespace graphdb::cypher {

@@ -12,10 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/temporal_fields.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/point.h"
 
 // NOLINTBEGIN(misc-no-recursion): the depth of a value is limited.

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher::library {
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cypher/builtin_procedures.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_procedures.h"
 #include "core/cypher/testing/run_query.h"
 #include "core/shard/planted.h"
 #include "gtest/gtest.h"

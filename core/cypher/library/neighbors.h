@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/relationship_filter.h"
-#include "core/cypher/procedure_call.h"
 
 namespace graphdb::cypher::library {
 

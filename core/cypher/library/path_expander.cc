@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/elements.h"
 #include "core/cypher/library/values.h"
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/types/span.h"
-#include "core/cypher/builtin_procedures.h"
+#include "core/cypher/library/builtin_procedures.h"
 
 namespace graphdb::cypher {
 

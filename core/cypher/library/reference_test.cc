@@ -10,8 +10,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/cypher/builtin_procedures.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_procedures.h"
 #include "gtest/gtest.h"
 
 namespace graphdb::cypher {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/cypher/lexer.h"
+#include "core/cypher/parser/lexer.h"
 
 namespace graphdb::cypher::library {
 

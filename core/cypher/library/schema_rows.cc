@@ -1,12 +1,12 @@
-#include "core/cypher/schema_rows.h"
+#include "core/cypher/library/schema_rows.h"
 
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cypher/index_options.h"
-#include "core/cypher/lexer.h"
+#include "core/cypher/library/index_options.h"
+#include "core/cypher/parser/lexer.h"
 #include "core/graph/property_type.h"
 
 namespace graphdb::cypher {

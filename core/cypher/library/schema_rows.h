@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "core/cypher/datum.h"
-#include "core/cypher/system_commands.h"
+#include "core/cypher/api/system_commands.h"
+#include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
 

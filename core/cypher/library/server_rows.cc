@@ -1,12 +1,12 @@
-#include "core/cypher/server_rows.h"
+#include "core/cypher/library/server_rows.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "core/cypher/builtin_procedures.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_procedures.h"
 
 namespace graphdb::cypher {
 namespace {

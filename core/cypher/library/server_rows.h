@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/cypher/datum.h"
-#include "core/cypher/server_info.h"
+#include "core/cypher/api/server_info.h"
+#include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
 

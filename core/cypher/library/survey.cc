@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/lexer.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/parser/lexer.h"
 
 namespace graphdb::cypher::library {
 namespace {

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/library/procedure_call.h"
 
 namespace graphdb::cypher::library {
 

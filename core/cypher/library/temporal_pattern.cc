@@ -1,4 +1,4 @@
-#include "core/cypher/temporal_pattern.h"
+#include "core/cypher/library/temporal_pattern.h"
 
 #include <algorithm>
 #include <cstdlib>

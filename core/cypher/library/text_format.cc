@@ -10,9 +10,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/unicode_text.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/unicode_text.h"
 
 namespace graphdb::cypher::library {
 namespace {

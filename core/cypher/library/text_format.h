@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher::library {
 

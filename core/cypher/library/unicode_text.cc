@@ -1,4 +1,4 @@
-#include "core/cypher/unicode_text.h"
+#include "core/cypher/library/unicode_text.h"
 
 #include <unicode/bytestream.h>
 #include <unicode/casemap.h>
@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "core/base/check.h"
 #include "core/base/utf8.h"
-#include "core/cypher/lexer.h"
+#include "core/cypher/parser/lexer.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/lookup_map.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher::library {
 

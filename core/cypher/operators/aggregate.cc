@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/columns/evaluate_columns.h"
-#include "core/cypher/columns/group_table.h"
-#include "core/cypher/error.h"
 #include "core/cypher/operators/aggregator.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/parallel.h"
+#include "core/cypher/runtime/columns/evaluate_columns.h"
+#include "core/cypher/runtime/columns/group_table.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/temporal_fields.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/expression/temporal_fields.h"
+#include "core/cypher/value/compare.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/duration.h"
 
 namespace graphdb::cypher {

@@ -11,9 +11,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/columns/group_table.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/columns/group_table.h"
+#include "core/cypher/runtime/execution.h"
 
 namespace graphdb::cypher {
 

@@ -7,10 +7,10 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/arguments.h"
-#include "core/cypher/error.h"
-#include "core/cypher/operators/operator.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/operators/rebinder.h"
+#include "core/cypher/runtime/operator.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "core/cypher/builtin_procedures.h"
-#include "core/cypher/execution.h"
-#include "core/cypher/plan_cache.h"
-#include "core/cypher/procedure_call.h"
+#include "core/cypher/api/plan_cache.h"
+#include "core/cypher/library/builtin_procedures.h"
+#include "core/cypher/library/procedure_call.h"
+#include "core/cypher/runtime/execution.h"
 
 namespace graphdb::cypher {
 

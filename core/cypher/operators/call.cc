@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/builtin_call.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/columns/group_table.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/runtime/columns/group_table.h"
 
 namespace graphdb::cypher {
 namespace {

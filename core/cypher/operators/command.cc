@@ -7,12 +7,12 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/index_options.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/library/index_options.h"
+#include "core/cypher/library/schema_rows.h"
+#include "core/cypher/library/server_rows.h"
 #include "core/cypher/operators/nodes.h"
-#include "core/cypher/schema_rows.h"
-#include "core/cypher/server_rows.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
 #include "core/cypher/operators/hops.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 

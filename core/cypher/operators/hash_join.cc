@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/columns/evaluate_columns.h"
-#include "core/cypher/columns/group_table.h"
+#include "core/cypher/runtime/columns/evaluate_columns.h"
+#include "core/cypher/runtime/columns/group_table.h"
 
 namespace graphdb::cypher {
 

@@ -21,8 +21,8 @@
 
 #include "absl/status/status.h"
 #include "core/base/lookup_map.h"
-#include "core/cypher/execution.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/runtime/execution.h"
 #include "core/env/task.h"
 
 namespace graphdb::cypher {

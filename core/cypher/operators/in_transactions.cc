@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

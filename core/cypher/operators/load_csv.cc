@@ -12,10 +12,10 @@
 #include "core/base/status_macros.h"
 #include "core/base/units_row.h"
 #include "core/base/utf8.h"
-#include "core/cypher/error.h"
-#include "core/cypher/import_location.h"
+#include "core/cypher/library/import_location.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/writer.h"
+#include "core/cypher/value/error.h"
 #include "core/env/csv_files.h"
 
 namespace graphdb::cypher {

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/cypher/ast.h"
-#include "core/cypher/operators/operator.h"
-#include "core/cypher/procedures.h"
+#include "core/cypher/api/procedures.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/operator.h"
 
 namespace graphdb::cypher {
 
@@ -80,7 +80,7 @@ struct CountNode : PlanNode {
 struct FragmentNode : PlanNode {
   PlanPtr local;
   const NodeSearchNode* search = nullptr;  // in `local`
-  std::string program;                     // core/cypher/fragment_format.h
+  std::string program;                     // core/cypher/runtime/fragment_format.h
   std::vector<const Expr*> values;         // of its parameters $0, $1 and so on
   std::vector<int> slots;                  // of its columns
   // If there is a limit, a page needs to give only its first skip + limit rows.

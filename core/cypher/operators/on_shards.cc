@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/datum_proto.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/fragment_format.h"
+#include "core/cypher/api/datum_proto.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/search.h"
+#include "core/cypher/runtime/fragment_format.h"
 
 namespace graphdb::cypher {
 namespace {

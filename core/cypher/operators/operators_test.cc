@@ -5,7 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cypher/fragment.h"
+#include "core/cypher/api/fragment.h"
 #include "core/cypher/testing/run_query.h"
 #include "gtest/gtest.h"
 #include "proto/client.pb.h"

@@ -16,8 +16,8 @@
 #include <memory>
 
 #include "absl/status/status.h"
-#include "core/cypher/columns/columns.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/runtime/columns/columns.h"
 #include "core/env/task.h"
 
 namespace graphdb::cypher {

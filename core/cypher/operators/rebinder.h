@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/runtime/execution.h"
 
 namespace graphdb::cypher {
 

@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/nodes.h"
 
 namespace graphdb::cypher {

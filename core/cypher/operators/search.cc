@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/value/compare.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

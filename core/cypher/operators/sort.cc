@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/columns/evaluate_columns.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/parallel.h"
+#include "core/cypher/runtime/columns/evaluate_columns.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher {
 namespace {

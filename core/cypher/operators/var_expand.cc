@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/trails.h"
+#include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/error.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/writer.h"
+#include "core/cypher/value/compare.h"
+#include "core/cypher/value/error.h"
 #include "core/txn/client/delete_in_parts.h"
 
 namespace graphdb::cypher {

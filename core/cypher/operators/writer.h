@@ -10,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/execution.h"
 #include "core/env/task.h"
 
 namespace graphdb::cypher {

@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "core/cypher/fragment_format.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/parser.h"
-#include "core/cypher/planner_passes.h"
-#include "core/cypher/semantics.h"
+#include "core/cypher/binder/semantics.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/optimizer/passes.h"
+#include "core/cypher/parser/parser.h"
+#include "core/cypher/runtime/fragment_format.h"
 
 namespace graphdb::cypher {
 namespace {

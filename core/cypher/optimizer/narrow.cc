@@ -3,10 +3,10 @@
 #include <map>
 #include <utility>
 
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 #include "core/cypher/operators/aggregator.h"
 #include "core/cypher/operators/writer.h"
-#include "core/cypher/planner_passes.h"
+#include "core/cypher/optimizer/passes.h"
 
 namespace graphdb::cypher {
 namespace {

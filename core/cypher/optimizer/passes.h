@@ -3,8 +3,8 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include "core/cypher/cost/pattern.h"
 #include "core/cypher/operators/nodes.h"
-#include "core/cypher/planner_pattern.h"
 
 namespace graphdb::cypher {
 
@@ -31,7 +31,7 @@ bool RunsOnShards(const Expr& expr, int slot, const ExpandNode* hop);
 // combinations give weights where all later operators take them.
 void NarrowHops(PlanNode& root, bool writes, bool of_image);
 
-// Sets ConsumerNode::split in a plan for an image (planner_parallel.cc).
+// Sets ConsumerNode::split in a plan for an image (optimizer/splits.cc).
 void ChooseSplits(PlanNode& root, const Limits& limits);
 
 // What a plan reads of the graph.

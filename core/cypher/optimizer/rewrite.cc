@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "core/cypher/functions.h"
-#include "core/cypher/planner_passes.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/optimizer/passes.h"
 
 namespace graphdb::cypher {
 namespace {

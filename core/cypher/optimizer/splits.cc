@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/cypher/planner_passes.h"
+#include "core/cypher/optimizer/passes.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/cypher/ast.h"
+#include "core/cypher/parser/ast.h"
 
 #include <algorithm>
 

@@ -18,7 +18,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 #include "core/graph/schema.h"
 
 namespace graphdb::cypher {

@@ -1,4 +1,4 @@
-#include "core/cypher/lexer.h"
+#include "core/cypher/parser/lexer.h"
 
 #include <algorithm>
 #include <charconv>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -18,7 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/token.h"
+#include "core/cypher/parser/token.h"
 
 namespace graphdb::cypher {
 

@@ -1,13 +1,13 @@
-#include "core/cypher/parser.h"
+#include "core/cypher/parser/parser.h"
 
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/lexer.h"
-#include "core/cypher/parser_internal.h"
+#include "core/cypher/parser/lexer.h"
+#include "core/cypher/parser/parser_internal.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 

@@ -16,8 +16,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/limits.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/value/limits.h"
 
 namespace graphdb::cypher {
 

@@ -4,8 +4,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/parser_internal.h"
+#include "core/cypher/parser/parser_internal.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

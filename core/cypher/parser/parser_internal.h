@@ -16,11 +16,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/limits.h"
-#include "core/cypher/parser.h"
-#include "core/cypher/token.h"
-#include "core/cypher/value_type.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/parser/parser.h"
+#include "core/cypher/parser/token.h"
+#include "core/cypher/value/limits.h"
+#include "core/cypher/value/value_type.h"
 
 namespace graphdb::cypher {
 

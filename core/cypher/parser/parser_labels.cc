@@ -10,8 +10,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/parser_internal.h"
+#include "core/cypher/parser/parser_internal.h"
+#include "core/cypher/value/error.h"
 
 // NOLINTBEGIN(misc-no-recursion): NestingGuard limits the depth.
 namespace graphdb::cypher {

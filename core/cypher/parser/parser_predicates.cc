@@ -7,7 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/parser_internal.h"
+#include "core/cypher/parser/parser_internal.h"
 
 // NOLINTBEGIN(misc-no-recursion): NestingGuard limits the depth.
 namespace graphdb::cypher {

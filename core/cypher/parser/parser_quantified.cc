@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/lexer.h"
-#include "core/cypher/parser_internal.h"
+#include "core/cypher/parser/lexer.h"
+#include "core/cypher/parser/parser_internal.h"
+#include "core/cypher/value/error.h"
 
 // NOLINTBEGIN(misc-no-recursion): NestingGuard limits the depth.
 namespace graphdb::cypher {

@@ -3,8 +3,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/error.h"
-#include "core/cypher/parser_internal.h"
+#include "core/cypher/parser/parser_internal.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/property_type.h"
 
 namespace graphdb::cypher {

@@ -1,14 +1,14 @@
-#include "core/cypher/planner.h"
+#include "core/cypher/planner/planner.h"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/cypher/error.h"
 #include "core/cypher/operators/writer.h"
-#include "core/cypher/planner_internal.h"
-#include "core/cypher/planner_passes.h"
+#include "core/cypher/optimizer/passes.h"
+#include "core/cypher/planner/planner_internal.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -1,8 +1,8 @@
 // MakePlan: from an analyzed statement to a tree of plan nodes.
 //
 // Clauses become operators in the order in which they are written. Within a pattern, the start
-// points and hops are ordered by estimated cost (planner_pattern.h), and each condition is tested
-// as soon as its variables are bound. The passes of planner_passes.h then improve the plan.
+// points and hops are ordered by estimated cost (cost/pattern.h), and each condition is tested
+// as soon as its variables are bound. The passes of optimizer/passes.h then improve the plan.
 //
 // Pure function; thread-safe.
 #pragma once
@@ -10,10 +10,10 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/operators/operator.h"
-#include "core/cypher/procedures.h"
-#include "core/cypher/semantics.h"
+#include "core/cypher/api/procedures.h"
+#include "core/cypher/binder/semantics.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/operator.h"
 
 namespace graphdb::cypher {
 

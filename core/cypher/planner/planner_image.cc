@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "core/base/buggify.h"
-#include "core/cypher/functions.h"
+#include "core/cypher/expression/functions.h"
 #include "core/cypher/operators/aggregator.h"
-#include "core/cypher/planner_internal.h"
-#include "core/cypher/planner_passes.h"
+#include "core/cypher/optimizer/passes.h"
+#include "core/cypher/planner/planner_internal.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/cypher/ast.h"
+#include "core/cypher/cost/pattern.h"
 #include "core/cypher/operators/nodes.h"
-#include "core/cypher/planner.h"
-#include "core/cypher/planner_pattern.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/planner/planner.h"
 
 namespace graphdb::cypher {
 

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/cypher/error.h"
-#include "core/cypher/functions.h"
-#include "core/cypher/planner_internal.h"
+#include "core/cypher/expression/functions.h"
+#include "core/cypher/planner/planner_internal.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -1,7 +1,7 @@
 // Quantified paths and the selectors of shortest paths.
 #include <utility>
 
-#include "core/cypher/planner_internal.h"
+#include "core/cypher/planner/planner_internal.h"
 
 // NOLINTBEGIN(misc-no-recursion): the nesting of a statement is limited.
 namespace graphdb::cypher {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/cypher/operators/writer.h"
-#include "core/cypher/planner_internal.h"
-#include "core/cypher/planner_passes.h"
+#include "core/cypher/optimizer/passes.h"
+#include "core/cypher/planner/planner_internal.h"
 
 namespace graphdb::cypher {
 

@@ -1,4 +1,4 @@
-#include "core/cypher/execution.h"
+#include "core/cypher/runtime/execution.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/columns/list_sets.h"
-#include "core/cypher/error.h"
-#include "core/cypher/operators/operator.h"
+#include "core/cypher/runtime/columns/list_sets.h"
+#include "core/cypher/runtime/operator.h"
+#include "core/cypher/value/error.h"
 #include "core/graph/codec.h"
 
 namespace graphdb::cypher {

@@ -1,4 +1,4 @@
-#include "core/cypher/operators/operator.h"
+#include "core/cypher/runtime/operator.h"
 
 #include <utility>
 

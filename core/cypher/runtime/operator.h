@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
-#include "core/cypher/columns/columns.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/runtime/columns/columns.h"
+#include "core/cypher/runtime/execution.h"
 #include "core/env/task.h"
 #include "core/txn/client/graph_transaction.h"
 

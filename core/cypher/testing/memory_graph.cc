@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/cypher/fragment.h"
+#include "core/cypher/api/fragment.h"
 
 namespace graphdb::cypher {
 namespace {

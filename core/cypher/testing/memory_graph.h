@@ -24,7 +24,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cypher/system_commands.h"
+#include "core/cypher/api/system_commands.h"
 #include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::cypher {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "core/cypher/testing/memory_graph.h"
 #include "core/storage/image/graph_image.h"
 

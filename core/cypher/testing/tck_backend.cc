@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/datum_proto.h"
+#include "core/cypher/api/datum_proto.h"
 #include "core/cypher/testing/memory_image.h"
 #include "core/graph/proto_convert.h"
 

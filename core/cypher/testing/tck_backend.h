@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/cypher/procedures.h"
+#include "core/cypher/api/procedures.h"
 #include "core/cypher/testing/run_query.h"
 #include "proto/client.pb.h"
 

@@ -15,11 +15,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/error.h"
-#include "core/cypher/procedures.h"
+#include "core/cypher/api/procedures.h"
 #include "core/cypher/testing/run_query.h"
 #include "core/cypher/testing/tck_value.h"
+#include "core/cypher/value/compare.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/cypher/compare.h"
+#include "core/cypher/value/compare.h"
 
 #include <algorithm>
 #include <cmath>

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
 

@@ -1,4 +1,4 @@
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "core/cypher/error.h"
+#include "core/cypher/value/error.h"
 
 #include <algorithm>
 #include <vector>

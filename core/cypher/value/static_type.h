@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
 

@@ -1,4 +1,4 @@
-#include "core/cypher/value_type.h"
+#include "core/cypher/value/value_type.h"
 
 #include <algorithm>
 #include <utility>

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
 

@@ -11,7 +11,7 @@
 #include "core/client/safe_retry.h"
 #include "core/client/wire.h"
 #include "core/cluster/api/client_call.h"
-#include "core/cypher/plan_cache.h"
+#include "core/cypher/api/plan_cache.h"
 #include "core/migrate/live/proxy_transactions.h"
 #include "core/migrate/live/route_poller.h"
 #include "core/migrate/live/route_table.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/escape.h"
-#include "core/cypher/query.h"
+#include "core/cypher/api/query.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/check_queries/query_file.h"
 #include "prod/cli/invocation.h"

@@ -1,4 +1,4 @@
-#include "core/cypher/columns/columns.h"
+#include "core/cypher/runtime/columns/columns.h"
 
 #include <algorithm>
 #include <cmath>
@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/error.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/runtime/execution.h"
+#include "core/cypher/value/compare.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {

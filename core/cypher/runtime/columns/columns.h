@@ -19,7 +19,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/cypher/datum.h"
+#include "core/cypher/value/datum.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/cypher/columns/kernels.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/runtime/columns/kernels.h"
 
 namespace graphdb::cypher::kernels {
 namespace {

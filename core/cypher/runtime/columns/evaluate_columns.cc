@@ -1,4 +1,4 @@
-#include "core/cypher/columns/evaluate_columns.h"
+#include "core/cypher/runtime/columns/evaluate_columns.h"
 
 #include <algorithm>
 #include <list>
@@ -8,9 +8,9 @@
 
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
-#include "core/cypher/columns/kernels.h"
-#include "core/cypher/columns/list_sets.h"
-#include "core/cypher/evaluate.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/runtime/columns/kernels.h"
+#include "core/cypher/runtime/columns/list_sets.h"
 
 namespace graphdb::cypher {
 namespace {

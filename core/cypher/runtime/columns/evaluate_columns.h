@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/columns/columns.h"
-#include "core/cypher/columns/group_table.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/columns/columns.h"
+#include "core/cypher/runtime/columns/group_table.h"
+#include "core/cypher/runtime/execution.h"
 #include "core/env/task.h"
 
 namespace graphdb::cypher {

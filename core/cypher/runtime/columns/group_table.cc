@@ -1,10 +1,10 @@
-#include "core/cypher/columns/group_table.h"
+#include "core/cypher/runtime/columns/group_table.h"
 
 #include <cmath>
 #include <limits>
 #include <utility>
 
-#include "core/cypher/compare.h"
+#include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher {
 namespace {

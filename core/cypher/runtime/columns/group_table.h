@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "core/cypher/columns/columns.h"
-#include "core/cypher/columns/text_numbers.h"
+#include "core/cypher/runtime/columns/columns.h"
+#include "core/cypher/runtime/columns/text_numbers.h"
 
 namespace graphdb::cypher {
 

@@ -1,4 +1,4 @@
-#include "core/cypher/columns/kernels.h"
+#include "core/cypher/runtime/columns/kernels.h"
 
 #include <algorithm>
 #include <cmath>
@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "core/cypher/compare.h"
-#include "core/cypher/evaluate.h"
-#include "core/cypher/text_search.h"
+#include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/text_search.h"
+#include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher::kernels {
 namespace {

@@ -13,9 +13,9 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/cypher/ast.h"
-#include "core/cypher/columns/columns.h"
-#include "core/cypher/columns/group_table.h"
+#include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/columns/columns.h"
+#include "core/cypher/runtime/columns/group_table.h"
 
 namespace graphdb::cypher::kernels {
 

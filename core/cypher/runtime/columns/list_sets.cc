@@ -1,4 +1,4 @@
-#include "core/cypher/columns/list_sets.h"
+#include "core/cypher/runtime/columns/list_sets.h"
 
 #include <cmath>
 #include <utility>

@@ -8,9 +8,9 @@
 #include <deque>
 #include <optional>
 
-#include "core/cypher/columns/columns.h"
-#include "core/cypher/columns/group_table.h"
-#include "core/cypher/execution.h"
+#include "core/cypher/runtime/columns/columns.h"
+#include "core/cypher/runtime/columns/group_table.h"
+#include "core/cypher/runtime/execution.h"
 
 namespace graphdb::cypher {
 

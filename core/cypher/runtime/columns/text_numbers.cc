@@ -1,4 +1,4 @@
-#include "core/cypher/columns/text_numbers.h"
+#include "core/cypher/runtime/columns/text_numbers.h"
 
 #include <algorithm>
 #include <utility>
