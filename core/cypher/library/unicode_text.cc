@@ -98,8 +98,5 @@ bool IsLetterOrDigit(char32_t code_point) {
   return u_isalnum(static_cast<UChar32>(code_point)) != 0;
 }
 bool IsUpperCase(char32_t code_point) { return u_isupper(static_cast<UChar32>(code_point)) != 0; }
-bool IsCombiningMark(char32_t code_point) {
-  return u_charType(static_cast<UChar32>(code_point)) == U_NON_SPACING_MARK;
-}
 
 }  // namespace graphdb::cypher

@@ -27,6 +27,5 @@ std::u32string CodePointsOf(absl::string_view text);
 std::string TextOf(std::u32string_view code_points);
 bool IsLetterOrDigit(char32_t code_point);
 bool IsUpperCase(char32_t code_point);
-bool IsCombiningMark(char32_t code_point);
 
 }  // namespace graphdb::cypher
