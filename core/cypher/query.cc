@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/binder/semantics.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/optimizer/passes.h"
 #include "core/cypher/parser/ast.h"
 #include "core/cypher/parser/parser.h"

@@ -10,6 +10,7 @@
 #include "core/cypher/binder/semantics_internal.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -66,8 +67,8 @@ bool HoldsPattern(const Expr& expr) {
 bool HasAggregate(const Expr& expr) {
   if (expr.kind == ExprKind::kCountStar) return true;
   if (expr.kind == ExprKind::kFunction) {
-    const int index = FindFunction(expr.name);
-    if (index >= 0 && FunctionAt(index).kind == FunctionKind::kAggregate) return true;
+    const FunctionSpec* const function = FindFunction(expr.name);
+    if (function != nullptr && function->kind == FunctionKind::kAggregate) return true;
   }
   for (const ExprPtr& arg : expr.args) {
     if (arg != nullptr && HasAggregate(*arg)) return true;
@@ -309,8 +310,10 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
     return Check(expr);
   }
   expr.function = FindFunction(expr.name);
-  if (expr.function < 0) return UnknownName("SyntaxError", "function", expr.name, expr.begin);
-  const FunctionSpec& spec = FunctionAt(expr.function);
+  if (expr.function == nullptr) {
+    return UnknownName("SyntaxError", "function", expr.name, expr.begin);
+  }
+  const FunctionSpec& spec = *expr.function;
   GRAPHDB_RETURN_IF_ERROR(WithOffset(
       CheckArgumentCount(spec.signature, expr.args.size(), spec.first_value), expr.begin));
   if (spec.body == nullptr && spec.kind == FunctionKind::kScalar && !expr.distinct) {
@@ -351,7 +354,7 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
 }
 
 bool Analyzer::MayReadClock(const Expr& call, const StaticType& last) {
-  const FunctionSpec& spec = FunctionAt(call.function);
+  const FunctionSpec& spec = *call.function;
   if (spec.clock != ClockUse::kByDefault) return spec.clock == ClockUse::kAlways;
   if (call.args.size() == spec.signature.required) return true;
   const Expr& argument = *call.args.back();
@@ -384,7 +387,7 @@ Analyzer::TypeOr Analyzer::CheckAggregate(Expr& expr) {
     if (i == 0) argument = type;
   }
   if (expr.kind == ExprKind::kCountStar) return TypeOf(kIntegerBit);
-  const FunctionSpec& spec = FunctionAt(expr.function);
+  const FunctionSpec& spec = *expr.function;
   // The others depend on the order of the rows, if only through the rounding of floats.
   const bool sums_integers =
       spec.name == "sum" && (argument.mask | kNullBit) == (kIntegerBit | kNullBit);

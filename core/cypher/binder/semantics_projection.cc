@@ -11,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/binder/semantics_internal.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -27,8 +28,8 @@ ExprPtr SlotExpr(int slot, const Expr& at) {
 
 bool IsAggregateCall(const Expr& expr) {
   return expr.kind == ExprKind::kCountStar ||
-         (expr.kind == ExprKind::kFunction && expr.function >= 0 &&
-          FunctionAt(expr.function).kind == FunctionKind::kAggregate);
+         (expr.kind == ExprKind::kFunction && expr.function != nullptr &&
+          expr.function->kind == FunctionKind::kAggregate);
 }
 
 // Variables and properties of them: what may be repeated beside an aggregate.
@@ -276,8 +277,9 @@ absl::Status Analyzer::SubstituteProjected(ExprPtr& expr, ProjectionClause& proj
     }
   }
   // What an aggregation is over are the rows before, not the columns.
-  const int function = expr->kind == ExprKind::kFunction ? FindFunction(expr->name) : -1;
-  if (function >= 0 && FunctionAt(function).kind == FunctionKind::kAggregate) {
+  const FunctionSpec* const function =
+      expr->kind == ExprKind::kFunction ? FindFunction(expr->name) : nullptr;
+  if (function != nullptr && function->kind == FunctionKind::kAggregate) {
     return absl::OkStatus();
   }
   // Only the whole expression may mean what a column's name was before: `n.x AS n ORDER BY n.x`.
@@ -296,7 +298,7 @@ absl::Status Analyzer::SubstituteProjected(ExprPtr& expr, ProjectionClause& proj
 absl::Status Analyzer::SubstituteAggregates(ExprPtr& expr, ProjectionClause& projection) {
   if (HasAggregate(*expr) &&
       (expr->kind == ExprKind::kCountStar || expr->kind == ExprKind::kFunction)) {
-    expr->function = expr->kind == ExprKind::kFunction ? FindFunction(expr->name) : -1;
+    expr->function = expr->kind == ExprKind::kFunction ? FindFunction(expr->name) : nullptr;
     if (IsAggregateCall(*expr)) {
       const auto it = std::find_if(projection.aggregations.begin(), projection.aggregations.end(),
                                    [&](const ExprPtr& call) { return SameExpr(*call, *expr); });

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cypher/binder/semantics_internal.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -40,9 +41,10 @@ void MoveProperties(ExprPtr& properties, const Expr& element, ExprPtr& where) {
 }
 
 bool IsAggregate(const Expr& expr) {
-  const int function = expr.kind == ExprKind::kFunction ? FindFunction(expr.name) : -1;
+  const FunctionSpec* const function =
+      expr.kind == ExprKind::kFunction ? FindFunction(expr.name) : nullptr;
   return expr.kind == ExprKind::kCountStar ||
-         (function >= 0 && FunctionAt(function).kind == FunctionKind::kAggregate);
+         (function != nullptr && function->kind == FunctionKind::kAggregate);
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.

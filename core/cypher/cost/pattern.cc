@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/graph/codec.h"
 
 namespace graphdb::cypher {
@@ -66,7 +67,7 @@ ExprPtr PropertyTest(int slot, const Expr& map, size_t i) {
 
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
 bool Guards(const Expr& expr) {
-  if (expr.kind == ExprKind::kFunction && FunctionAt(expr.function).guards) return true;
+  if (expr.kind == ExprKind::kFunction && expr.function->guards) return true;
   return std::any_of(expr.args.begin(), expr.args.end(),
                      [](const ExprPtr& arg) { return arg != nullptr && Guards(*arg); });
 }
@@ -246,10 +247,10 @@ class Collector {
       case ExprKind::kContains:
         return NoteSubstring(*test.args[0], *test.args[1]);
       case ExprKind::kFunction:
-        if (FunctionAt(test.function).name == "point.withinBBox") {
+        if (test.function->name == "point.withinBBox") {
           NoteRegion(*test.args[0], {test.args[1].get(), test.args[2].get(), /*is_box=*/true});
         }
-        if (FunctionAt(test.function).name != "exists") return;
+        if (test.function->name != "exists") return;
         [[fallthrough]];
       case ExprKind::kIsNotNull:
         return NoteProperty(*test.args[0], Kind::kExists, nullptr);
@@ -289,7 +290,7 @@ class Collector {
 
   static bool IsDistance(const Expr& expr) {
     if (expr.kind != ExprKind::kFunction) return false;
-    const absl::string_view name = FunctionAt(expr.function).name;
+    const absl::string_view name = expr.function->name;
     return name == "point.distance" || name == "distance";
   }
 
@@ -311,7 +312,7 @@ class Collector {
 
   void NoteId(const Expr& id, Kind kind, const Expr& value) {
     if (id.kind != ExprKind::kFunction) return;
-    const absl::string_view function = FunctionAt(id.function).name;
+    const absl::string_view function = id.function->name;
     PatternNode* node = function == "id" || function == "elementId" ? NodeOf(*id.args[0]) : nullptr;
     if (node == nullptr) return;
     NodeTest test;
@@ -382,7 +383,7 @@ bool NeedsPlan(const Expr& expr) {
 }
 
 bool Draws(const Expr& expr) {
-  if (expr.kind == ExprKind::kFunction && FunctionAt(expr.function).random) return true;
+  if (expr.kind == ExprKind::kFunction && expr.function->random) return true;
   return std::any_of(expr.args.begin(), expr.args.end(),
                      [](const ExprPtr& arg) { return arg != nullptr && Draws(*arg); });
 }

@@ -305,7 +305,7 @@ Result EvaluateMapProjection(const Expr& expr, Datum* row, EvalContext& context)
 }
 
 Result EvaluateFunction(const Expr& expr, Datum* row, EvalContext& context) {
-  const FunctionSpec& spec = FunctionAt(expr.function);
+  const FunctionSpec& spec = *expr.function;
   constexpr size_t kFew = 4;
   Datum few[kFew];
   DatumList many;

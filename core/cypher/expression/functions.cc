@@ -3,64 +3,15 @@
 #include <algorithm>
 #include <array>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/value_size.h"
-#include "core/cypher/library/function_tables.h"
 #include "core/cypher/value/error.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
-
-constexpr FunctionSpec Aggregate(absl::string_view signature, absl::string_view description) {
-  FunctionSpec spec("Aggregating", signature, description, nullptr, kOnShards);
-  spec.kind = FunctionKind::kAggregate;
-  return spec;
-}
-
-constexpr FunctionSpec kAggregates[] = {
-    Aggregate("count(input :: ANY) :: INTEGER",
-              "The number of values that are not null. count(*) counts rows."),
-    Aggregate("sum(input :: ANY) :: ANY", "The sum of numbers or durations."),
-    Aggregate("avg(input :: ANY) :: ANY", "The mean of numbers or durations."),
-    Aggregate("min(input :: ANY) :: ANY", "The least value."),
-    Aggregate("max(input :: ANY) :: ANY", "The greatest value."),
-    Aggregate("collect(input :: ANY) :: LIST<ANY>", "A list of the values that are not null."),
-    Aggregate("stDev(input :: INTEGER | FLOAT) :: INTEGER | FLOAT",
-              "The standard deviation of a sample."),
-    Aggregate("stDevP(input :: INTEGER | FLOAT) :: INTEGER | FLOAT",
-              "The standard deviation of a population."),
-    Aggregate("percentileCont(input :: INTEGER | FLOAT, percentile :: FLOAT) :: ANY",
-              "A percentile between 0.0 and 1.0, interpolated between two values."),
-    Aggregate("percentileDisc(input :: INTEGER | FLOAT, percentile :: FLOAT) :: ANY",
-              "The value that is nearest to a percentile between 0.0 and 1.0."),
-};
-
-absl::Span<const FunctionSpec> Aggregates() { return kAggregates; }
-
-using Part = absl::Span<const FunctionSpec> (*)();
-constexpr Part kParts[] = {Aggregates,
-                           GraphFunctions,
-                           ListFunctions,
-                           StringFunctions,
-                           MathFunctions,
-                           TemporalFunctions,
-                           SpatialFunctions,
-                           SyntaxFunctions,
-                           VectorFunctions,
-                           ApocCollFunctions,
-                           ApocMapFunctions,
-                           ApocTextFunctions,
-                           ApocSimilarityFunctions,
-                           ApocConvertFunctions,
-                           ApocDateFunctions,
-                           ApocElementFunctions,
-                           ApocUtilFunctions,
-                           ApocAggFunctions};
 
 absl::Status CheckResult(const Datum& result, const EvalContext& context) {
   if (result.is_string() && result.string().size() > context.limits->string_bytes_max) {
@@ -79,34 +30,6 @@ absl::Status BadArgument(absl::string_view function, const Datum& got) {
                       absl::StrCat(function, " can't take ", WithArticle(got.kind())));
 }
 
-int FindFunction(absl::string_view name) {
-  int index = 0;
-  for (const Part part : kParts) {
-    for (const FunctionSpec& spec : part()) {
-      if (absl::EqualsIgnoreCase(spec.name, name)) return index;
-      ++index;
-    }
-  }
-  return -1;
-}
-
-const FunctionSpec& FunctionAt(int index) {
-  auto left = static_cast<size_t>(index);
-  for (const Part part : kParts) {
-    const absl::Span<const FunctionSpec> specs = part();
-    if (left < specs.size()) return specs[left];
-    left -= specs.size();
-  }
-  GRAPHDB_CHECK(false) << "no function " << index;
-  __builtin_unreachable();
-}
-
-int FunctionCount() {
-  size_t count = 0;
-  for (const Part part : kParts) count += part().size();
-  return static_cast<int>(count);
-}
-
 absl::StatusOr<Datum> CallFunction(const FunctionSpec& spec, EvalContext& context,
                                    const Datum* args, size_t count) {
   if (!spec.binds) return spec.body(context, args, count);
@@ -123,14 +46,6 @@ absl::StatusOr<Datum> CallFunction(const FunctionSpec& spec, EvalContext& contex
   GRAPHDB_RETURN_IF_ERROR(CheckResult(result, context));
   if (!spec.shares) GRAPHDB_RETURN_IF_ERROR(Reserve(context, result.MemoryBytes()));
   return result;
-}
-
-absl::StatusOr<absl::string_view> FunctionExpansion(absl::string_view name, size_t arguments) {
-  // Only library functions have one, and all of these have a namespace.
-  const int index = absl::StrContains(name, '.') ? FindFunction(name) : -1;
-  if (index < 0 || FunctionAt(index).expansion.empty()) return absl::string_view();
-  GRAPHDB_RETURN_IF_ERROR(CheckArgumentCount(FunctionAt(index).signature, arguments));
-  return FunctionAt(index).expansion;
 }
 
 absl::Status CheckArgumentCount(const Signature& signature, size_t count, bool any_more) {

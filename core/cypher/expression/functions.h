@@ -1,8 +1,5 @@
-// The table of functions. One row has a function's signature, its documentation and its body, and
-// SHOW FUNCTIONS and docs/reference/functions.md come from it.
-//
-// A new scalar function is a row in functions_*.cc or library/*.cc. An aggregating one is a row in
-// functions.cc and an Aggregator.
+// What a function is, how it is called, and what its body may use. The functions themselves are in
+// library/builtin_functions.h.
 //
 // Pure; thread-safe.
 #pragma once
@@ -79,10 +76,12 @@ absl::Status Reserve(EvalContext& context, size_t bytes);
 // The value of a property, copied and counted.
 absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property);
 
-// labels(node).
-absl::StatusOr<Datum> LabelsOf(EvalContext& context, const Datum& node);
+// labels(value).
+absl::StatusOr<Datum> LabelsOf(EvalContext& context, const Datum& value);
 // The labels or types that a string names, or a list of strings and of such lists.
 absl::StatusOr<std::vector<std::string>> DynamicNames(const Datum& value);
+// keys(value).
+absl::StatusOr<Datum> AllKeys(EvalContext& context, const Datum& value);
 // properties(value).
 absl::StatusOr<Datum> AllProperties(EvalContext& context, const Datum& value);
 
@@ -181,13 +180,6 @@ absl::StatusOr<Datum> CallFunction(const FunctionSpec& spec, EvalContext& contex
 // The error of a function for an argument of the wrong kind.
 absl::Status BadArgument(absl::string_view function, const Datum& got);
 
-// Index in the table, or -1; the case of letters doesn't matter.
-int FindFunction(absl::string_view name);
-const FunctionSpec& FunctionAt(int index);
-int FunctionCount();
-
-// As ExpansionOf in parser.h.
-absl::StatusOr<absl::string_view> FunctionExpansion(absl::string_view name, size_t arguments);
 // A SyntaxError without a position, unless a call may have so many arguments.
 absl::Status CheckArgumentCount(const Signature& signature, size_t count, bool any_more = false);
 

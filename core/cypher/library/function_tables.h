@@ -1,4 +1,4 @@
-// The parts of the table of functions (functions.h).
+// The parts of the table of functions (builtin_functions.h).
 #pragma once
 
 #include "absl/types/span.h"

@@ -6,25 +6,11 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/value/error.h"
-#include "core/storage/image/graph_image.h"
 
 namespace graphdb::cypher {
 namespace {
 
 using Result = absl::StatusOr<Datum>;
-
-// `room` receives a node that is read from the image.
-absl::StatusOr<const graph::Node*> WholeNode(EvalContext& context, const NodeRef& node,
-                                             graph::Node* room) {
-  if (node->deleted) return DeletedError("node");
-  if (node->fetched) return &node->node;
-  const std::optional<uint32_t> number = NumberInImage(context, *node);
-  if (!number.has_value() || !context.image->node_properties.complete()) {
-    return NeedsFetch(context, node);
-  }
-  *room = context.image->NodeAt(*number);
-  return room;
-}
 
 Result Id(EvalContext&, const Datum* args, size_t) {
   if (args[0].is_node()) {
@@ -42,66 +28,20 @@ Result ElementIdText(EvalContext& context, const Datum* args, size_t count) {
   return Datum::String(id.ToString());
 }
 
-Result Labels(EvalContext& context, const Datum* args, size_t) {
-  if (!args[0].is_node()) return BadArgument("labels()", args[0]);
-  const NodeRef& node = args[0].node();
-  const std::optional<uint32_t> number = NumberInImage(context, *node);
-  if (node->deleted) return DeletedError("node");
-  if (!node->fetched && !number.has_value()) return NeedsFetch(context, node);
-  const std::vector<std::string>& names =
-      node->fetched ? node->node.labels
-                    : context.image->nodes.set(context.image->nodes.SetOf(*number)).labels;
-  DatumList labels;
-  for (const std::string& label : names) labels.push_back(Datum::String(label));
-  return Datum::List(std::move(labels));
-}
-
 Result Type(EvalContext&, const Datum* args, size_t) {
   if (!args[0].is_relationship()) return BadArgument("type()", args[0]);
   return Datum::String(args[0].relationship()->relationship.type);
 }
 
-absl::StatusOr<const graph::PropertyMap*> PropertiesOf(EvalContext& context, const Datum& element,
-                                                       graph::Node* room) {
-  if (element.is_node()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const graph::Node* node, WholeNode(context, element.node(), room));
-    return &node->properties;
-  }
-  if (element.relationship()->deleted) return DeletedError("relationship");
-  return &element.relationship()->relationship.properties;
+Result Labels(EvalContext& context, const Datum* args, size_t) {
+  return LabelsOf(context, args[0]);
 }
 
 Result Properties(EvalContext& context, const Datum* args, size_t) {
-  if (args[0].is_map()) return args[0];
-  if (!args[0].is_node() && !args[0].is_relationship()) {
-    return BadArgument("properties()", args[0]);
-  }
-  graph::Node room;
-  GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap* properties,
-                           PropertiesOf(context, args[0], &room));
-  DatumMap map;
-  for (const auto& [key, value] : *properties) {
-    GRAPHDB_ASSIGN_OR_RETURN(map[key], CopyOf(context, value));
-  }
-  return Datum::Map(std::move(map));
+  return AllProperties(context, args[0]);
 }
 
-Result Keys(EvalContext& context, const Datum* args, size_t) {
-  DatumList keys;
-  if (args[0].is_map()) {
-    for (const auto& [key, value] : args[0].map()) keys.push_back(Datum::String(key));
-  } else if (args[0].is_node() || args[0].is_relationship()) {
-    graph::Node room;
-    GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap* properties,
-                             PropertiesOf(context, args[0], &room));
-    for (const auto& [key, value] : *properties) keys.push_back(Datum::String(key));
-  } else {
-    return BadArgument("keys()", args[0]);
-  }
-  Datum list = Datum::List(std::move(keys));
-  GRAPHDB_RETURN_IF_ERROR(Reserve(context, list.MemoryBytes()));
-  return list;
-}
+Result Keys(EvalContext& context, const Datum* args, size_t) { return AllKeys(context, args[0]); }
 
 Result Length(EvalContext&, const Datum* args, size_t) {
   if (!args[0].is_path()) return BadArgument("length()", args[0]);
@@ -168,12 +108,6 @@ constexpr FunctionSpec kSpecs[] = {
 };
 
 }  // namespace
-
-Result LabelsOf(EvalContext& context, const Datum& node) { return Labels(context, &node, 1); }
-
-Result AllProperties(EvalContext& context, const Datum& value) {
-  return Properties(context, &value, 1);
-}
 
 absl::Span<const FunctionSpec> GraphFunctions() { return kSpecs; }
 

@@ -16,22 +16,6 @@ namespace {
 
 using Result = absl::StatusOr<Datum>;
 
-// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
-absl::Status AppendNames(const Datum& value, std::vector<std::string>& names) {
-  if (value.is_list()) {
-    for (const Datum& item : value.list()) GRAPHDB_RETURN_IF_ERROR(AppendNames(item, names));
-    return absl::OkStatus();
-  }
-  if (!value.is_string() || value.string().empty()) {
-    return RuntimeError(
-        "TypeError", "InvalidArgumentType",
-        absl::StrCat("a label, type or key must be a string that is not empty, but is ",
-                     value.is_string() ? "''" : WithArticle(value.kind())));
-  }
-  names.push_back(value.string());
-  return absl::OkStatus();
-}
-
 // Sorted.
 absl::StatusOr<std::vector<std::string>> LabelsOrType(EvalContext& context, const Datum& element) {
   if (element.is_relationship()) return std::vector{element.relationship()->relationship.type};
@@ -103,12 +87,6 @@ constexpr FunctionSpec kSpecs[] = {
 };
 
 }  // namespace
-
-absl::StatusOr<std::vector<std::string>> DynamicNames(const Datum& value) {
-  std::vector<std::string> names;
-  GRAPHDB_RETURN_IF_ERROR(AppendNames(value, names));
-  return names;
-}
 
 absl::Span<const FunctionSpec> SyntaxFunctions() { return kSpecs; }
 

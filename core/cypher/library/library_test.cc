@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/library/builtin_procedures.h"
 #include "core/cypher/testing/run_query.h"
 #include "core/shard/planted.h"
@@ -109,8 +110,8 @@ void CallOften(const Signature& signature, absl::string_view before, absl::strin
 }
 
 TEST(LibraryTest, FunctionsTakeAnyValue) {
-  for (int i = 0; i < FunctionCount(); ++i) {
-    const FunctionSpec& spec = FunctionAt(i);
+  for (const FunctionSpec* function : BuiltinFunctions()) {
+    const FunctionSpec& spec = *function;
     const bool has_own_syntax =
         spec.body == nullptr && spec.expansion.empty() && spec.kind == FunctionKind::kScalar;
     if (!spec.unlisted && !has_own_syntax) CallOften(spec.signature, "RETURN ", " AS x");

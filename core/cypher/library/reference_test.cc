@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/library/builtin_procedures.h"
 #include "gtest/gtest.h"
 
@@ -48,8 +49,8 @@ void ExpectPage(const std::string& path, std::string page, absl::string_view tab
 
 TEST(ReferenceTest, Functions) {
   Sections sections;
-  for (int i = 0; i < FunctionCount(); ++i) {
-    const FunctionSpec& spec = FunctionAt(i);
+  for (const FunctionSpec* function : BuiltinFunctions()) {
+    const FunctionSpec& spec = *function;
     if (spec.unlisted) continue;
     const bool of_apoc = absl::StartsWith(spec.name, "apoc.");
     auto& rows = sections[of_apoc ? PackageOf(spec.name) : std::string(spec.category)];

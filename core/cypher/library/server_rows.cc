@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/library/builtin_procedures.h"
 
 namespace graphdb::cypher {
@@ -125,8 +126,8 @@ std::vector<DatumMap> ProcedureRows() {
 
 std::vector<DatumMap> FunctionRows(bool built_in, bool of_library) {
   std::vector<DatumMap> rows;
-  for (int i = 0; i < FunctionCount(); ++i) {
-    const FunctionSpec& spec = FunctionAt(i);
+  for (const FunctionSpec* function : BuiltinFunctions()) {
+    const FunctionSpec& spec = *function;
     const bool is_built_in = !absl::StartsWith(spec.name, "apoc.");
     if (spec.unlisted || !(is_built_in ? built_in : of_library)) continue;
     DatumMap& row = rows.emplace_back(CallableRow(spec.signature, spec.description, true));

@@ -392,7 +392,7 @@ std::unique_ptr<Aggregator> Each(State initial) {
 }
 
 absl::string_view NameOf(const Expr& call) {
-  return call.kind == ExprKind::kCountStar ? "count" : FunctionAt(call.function).name;
+  return call.kind == ExprKind::kCountStar ? "count" : call.function->name;
 }
 
 std::unique_ptr<Aggregator> NewPlain(absl::string_view name) {

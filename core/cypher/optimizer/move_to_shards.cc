@@ -104,7 +104,7 @@ class Printer {
     if (parent->kind != ExprKind::kFunction) {
       return holds == Holds::kNode && parent->kind == ExprKind::kHasLabels;
     }
-    const FunctionSpec& function = FunctionAt(parent->function);
+    const FunctionSpec& function = *parent->function;
     if (holds == Holds::kNode) return TakesNode(function);
     return function.name == "count" || function.name == "type" || function.name == "id" ||
            function.name == "elementId";
@@ -161,10 +161,10 @@ class Printer {
       case ExprKind::kCountStar:
         return "count(*)";
       case ExprKind::kFunction:
-        if (FunctionAt(expr.function).random || !FunctionAt(expr.function).on_shards) {
+        if (expr.function->random || !expr.function->on_shards) {
           return Refuse();
         }
-        return absl::StrCat(FunctionAt(expr.function).name, "(", absl::StrJoin(args, ", "), ")");
+        return absl::StrCat(expr.function->name, "(", absl::StrJoin(args, ", "), ")");
       case ExprKind::kCase:
         return Case(expr, args);
       default:

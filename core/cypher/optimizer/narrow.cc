@@ -41,13 +41,13 @@ bool ReadsOnlyShape(const Expr& expr) {
     return expr.kind == ExprKind::kComparison || expr.kind == ExprKind::kIsNull ||
            expr.kind == ExprKind::kIsNotNull || expr.kind == ExprKind::kHasLabels;
   }
-  return std::find(std::begin(kFunctions), std::end(kFunctions), FunctionAt(expr.function).name) !=
+  return std::find(std::begin(kFunctions), std::end(kFunctions), expr.function->name) !=
          std::end(kFunctions);
 }
 
 bool IgnoresRepeats(const Expr* call) {
   if (call->kind == ExprKind::kCountStar) return false;
-  const absl::string_view name = FunctionAt(call->function).name;
+  const absl::string_view name = call->function->name;
   return call->distinct || name == "min" || name == "max";
 }
 
@@ -90,7 +90,7 @@ class Narrower {
       return demand.Add(expr->slot, Use::kFull);
     }
     if (expr->planned) demand.Add(expr->result_slot, Use::kFull);
-    draws_ = draws_ || (expr->kind == ExprKind::kFunction && FunctionAt(expr->function).random);
+    draws_ = draws_ || (expr->kind == ExprKind::kFunction && expr->function->random);
     const Use of_arguments = ReadsOnlyShape(*expr) ? Use::kShape : Use::kFull;
     for (const ExprPtr& arg : expr->args) Read(arg.get(), demand, of_arguments);
   }
@@ -146,7 +146,7 @@ class Narrower {
     for (const Expr* call : aggregate.calls) {
       demand.weights = demand.weights && TakesWeights(*call);
       const bool counts_variable = of_image_ && call->kind == ExprKind::kFunction &&
-                                   !call->distinct && FunctionAt(call->function).name == "count" &&
+                                   !call->distinct && call->function->name == "count" &&
                                    IsVariable(*call->args[0]);
       counts_variable ? demand.Add(call->args[0]->slot, Use::kPresence) : Read(call, demand);
     }

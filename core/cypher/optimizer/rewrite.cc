@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/optimizer/passes.h"
 
 namespace graphdb::cypher {
@@ -130,8 +131,7 @@ std::vector<txn::CountSpec> CountedBy(const Chain& chain) {
   for (const Expr* call : aggregate->calls) {
     if (call->kind == ExprKind::kCountStar) continue;
     const Expr& argument = *call->args[0];
-    if (FunctionAt(call->function).name != "count" || !IsVariable(argument) ||
-        argument.slot != counted) {
+    if (call->function->name != "count" || !IsVariable(argument) || argument.slot != counted) {
       return {};
     }
   }
@@ -170,8 +170,7 @@ ExprPtr CallOf(absl::string_view function, ExprPtr argument, const Expr& at) {
 // The calls whose results NewMerger combines to that of `call`; none if that is not possible.
 std::vector<ExprPtr> PartsOf(const Expr& call) {
   std::vector<ExprPtr> parts;
-  const absl::string_view name =
-      call.kind == ExprKind::kCountStar ? "count" : FunctionAt(call.function).name;
+  const absl::string_view name = call.kind == ExprKind::kCountStar ? "count" : call.function->name;
   if (call.distinct) return parts;
   if (name == "count" || name == "sum" || name == "min" || name == "max") {
     parts.push_back(Clone(call));

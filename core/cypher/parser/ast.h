@@ -26,6 +26,7 @@ namespace graphdb::cypher {
 struct BuiltinProcedure;
 struct Expr;
 using ExprPtr = std::unique_ptr<Expr>;
+struct FunctionSpec;
 struct PathPattern;
 struct Query;
 struct RepeatedPattern;
@@ -110,7 +111,7 @@ struct Expr {
   // plan computes it into result_slot (of a quantifier: its predicate's values).
   bool planned = false;
   int result_slot = kNoSlot;
-  int function = -1;  // index in the function table
+  const FunctionSpec* function = nullptr;  // set by the binder
   Datum literal;
   std::string name;
   std::vector<std::string> names;

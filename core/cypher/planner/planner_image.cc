@@ -56,8 +56,8 @@ std::optional<std::set<int>> ReadBeforeCounting(absl::Span<const Clause> clauses
     for (const ExprPtr& call : projection->aggregations) {
       if (!TakesWeights(*call)) return std::nullopt;
       if (call->kind == ExprKind::kCountStar) continue;
-      const bool counts_variable = !call->distinct && IsVariable(*call->args[0]) &&
-                                   FunctionAt(call->function).name == "count";
+      const bool counts_variable =
+          !call->distinct && IsVariable(*call->args[0]) && call->function->name == "count";
       if (!counts_variable) AppendNeeds(*call, slots);
     }
     for (const ReturnItem& item : projection->items) {

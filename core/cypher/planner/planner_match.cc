@@ -41,7 +41,7 @@ bool ReadsPath(const Expr& expr, const PathPattern& path) {
 
 // Whether it is `function` of the variable in `slot`.
 bool IsCall(const Expr& expr, absl::string_view function, int slot) {
-  return expr.kind == ExprKind::kFunction && FunctionAt(expr.function).name == function &&
+  return expr.kind == ExprKind::kFunction && expr.function->name == function &&
          IsVariable(*expr.args[0]) && expr.args[0]->slot == slot;
 }
 

@@ -39,7 +39,7 @@ void AppendSlots(const Expr& expr, std::vector<int>* slots) {
 bool IsSameOnAllRows(const Expr& expr) {
   if (expr.kind == ExprKind::kOuter) return true;
   if (expr.slot != kNoSlot || expr.kind == ExprKind::kCountStar) return false;
-  if (expr.kind == ExprKind::kFunction && FunctionAt(expr.function).random) return false;
+  if (expr.kind == ExprKind::kFunction && expr.function->random) return false;
   return std::all_of(expr.args.begin(), expr.args.end(),
                      [](const ExprPtr& arg) { return arg == nullptr || IsSameOnAllRows(*arg); });
 }
@@ -130,7 +130,7 @@ class KernelEvaluator {
       case ExprKind::kCase:
         return Case(expr, args);
       case ExprKind::kFunction:
-        return Function(FunctionAt(expr.function), args);
+        return Function(*expr.function, args);
       default:
         return Fold(expr, args);
     }
