@@ -365,10 +365,6 @@ bool ClauseMayRead(const Clause& clause, int slot) {
 
 }  // namespace
 
-bool IsVariable(const Expr& expr) {
-  return expr.kind == ExprKind::kVariable || expr.kind == ExprKind::kSlot;
-}
-
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
 bool ReadsVariable(const Expr& expr) {
   return IsVariable(expr) ||

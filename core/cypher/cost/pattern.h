@@ -93,7 +93,6 @@ bool MayRead(const Expr& expr, int slot);
 bool Draws(const Expr& expr);
 // Whether it holds a pattern or a subquery, which a plan has to compute first.
 bool NeedsPlan(const Expr& expr);
-bool IsVariable(const Expr& expr);
 bool ReadsVariable(const Expr& expr);
 // The direction of a hop as seen from one of its ends.
 graph::Direction DirectionFrom(const RelationshipPattern& relationship, bool from_left);

@@ -12,13 +12,19 @@
 
 #include "core/cypher/api/procedures.h"
 #include "core/cypher/parser/ast.h"
+#include "core/cypher/runtime/demand.h"
 #include "core/cypher/runtime/operator.h"
 
 namespace graphdb::cypher {
 
 #define GRAPHDB_PLAN_NODE_METHODS                                           \
   std::unique_ptr<Operator> Open(ExecutionContext& context) const override; \
+  void DeclareReads(DemandWalk& walk, Demand& demand) override;             \
   std::string Describe() const override
+
+// For a node that does nothing of what GraphAccess lists.
+#define GRAPHDB_PLAIN_ACCESS \
+  GraphAccess graph_access() const override { return {}; }
 
 #define GRAPHDB_PARALLELISM(value) \
   Parallelism parallelism() const override { return Parallelism::value; }
@@ -27,6 +33,7 @@ namespace graphdb::cypher {
 struct SingleRowNode : PlanNode {
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // The rows that the Apply with this id gives to its inner plan.
@@ -34,6 +41,7 @@ struct ArgumentNode : PlanNode {
   int id = 0;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // For each input row, the elements (with `label`, unless it is empty) in `slot`. With `properties`,
@@ -64,8 +72,12 @@ struct SearchNode : PlanNode {
 };
 
 // They are apart, because only a search for nodes may be ordered or moved to the shards.
-struct NodeSearchNode : SearchNode {};
-struct RelationshipSearchNode : SearchNode {};
+struct NodeSearchNode : SearchNode {
+  GraphAccess graph_access() const override;
+};
+struct RelationshipSearchNode : SearchNode {
+  GRAPHDB_PLAIN_ACCESS
+};
 
 // One row with the counts that the shards maintain, or the rows of `fallback` if they have none.
 struct CountNode : PlanNode {
@@ -73,6 +85,7 @@ struct CountNode : PlanNode {
   std::vector<int> slots;
   PlanPtr fallback;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // The rows of `local`, a search and operators on its nodes, computed by the shards page by page.
@@ -89,15 +102,7 @@ struct FragmentNode : PlanNode {
   bool sorts = false;
   bool expands = false;  // `local` has a hop from the nodes
   GRAPHDB_PLAN_NODE_METHODS;
-};
-
-// How much of a relationship, a list of relationships or a path the later operators read.
-enum class Use : uint8_t {
-  kNone,      // the slot stays null
-  kPresence,  // only whether it is null: the slot may hold true instead
-  kIdentity,  // only to exclude it from other hops: the slot holds ids as integers
-  kShape,     // everything but the properties of relationships
-  kFull,
+  GraphAccess graph_access() const override;
 };
 
 // For each input row, the nodes whose id is equal to the value of `ids`, or to
@@ -110,6 +115,7 @@ struct NodeByIdNode : PlanNode {
   bool text = false;  // it is elementId() that is equal
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // One hop. Where `into` is set, `to_slot` is bound and the hop has to end there.
@@ -125,6 +131,7 @@ struct ExpandNode : PlanNode {
   bool binds_end = true;
   bool distinct_ends = false;  // only the set of end nodes matters
   GRAPHDB_PLAN_NODE_METHODS;
+  GraphAccess graph_access() const override;
 };
 
 // The nodes of the image that have all of `labels`. It has no input.
@@ -133,6 +140,7 @@ struct ImageScanNode : PlanNode {
   std::vector<std::string> labels;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // One hop through the adjacency lists of the image.
@@ -162,6 +170,7 @@ struct HashJoinNode : PlanNode {
   std::vector<ExprPtr> owned;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // Replaces rows that are equal in the slots that are read later by one, whose weight is their sum
@@ -171,6 +180,7 @@ struct CombineNode : PlanNode {
   bool weighs = false;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // `min` to `max` hops, relationships not repeated; binds the list of them.
@@ -192,6 +202,7 @@ struct VarExpandNode : PlanNode {
   bool both_ends = false;   // with `into`: prunes by the distances from the far end
   bool reach_only = false;  // each end node once per row is enough
   GRAPHDB_PLAN_NODE_METHODS;
+  GraphAccess graph_access() const override;
   GRAPHDB_PARALLELISM(kByRows)
 };
 
@@ -226,6 +237,7 @@ struct RepeatNode : PlanNode {
   bool reversed = false;  // walked from the right end of the pattern
   std::vector<int> unlike;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // For each input row, those matches of the second child that the path's selector chooses.
@@ -233,6 +245,7 @@ struct SelectPathsNode : PlanNode {
   const PathPattern* path = nullptr;
   int argument = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // The ends of a relationship that is bound already.
@@ -247,6 +260,7 @@ struct EndpointsNode : PlanNode {
   std::vector<int> unlike;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // A path value from the elements of its pattern.
@@ -257,6 +271,7 @@ struct PathBuildNode : PlanNode {
   bool unused = false;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct FilterNode : PlanNode {
@@ -264,6 +279,7 @@ struct FilterNode : PlanNode {
   std::vector<ExprPtr> owned;  // those the planner made
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // Rows of a new layout; `exprs` are evaluated on the rows before.
@@ -273,6 +289,7 @@ struct ProjectNode : PlanNode {
   std::vector<ExprPtr> owned;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // An operator that reads all of its input, which parallel tasks may compute (parallel.h).
@@ -289,6 +306,7 @@ struct AggregateNode : ConsumerNode {
   std::vector<ExprPtr> owned;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // Rows that differ in the first `columns` slots.
@@ -296,6 +314,7 @@ struct DistinctNode : ConsumerNode {
   size_t columns = 0;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct SortNode : ConsumerNode {
@@ -304,6 +323,7 @@ struct SortNode : ConsumerNode {
   bool after_ordered_search = false;  // it holds only the rows whose order the index leaves open
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct PaginateNode : PlanNode {
@@ -312,6 +332,7 @@ struct PaginateNode : PlanNode {
   bool drains = false;  // it reads all of its input, which has effects
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct UnwindNode : PlanNode {
@@ -319,6 +340,7 @@ struct UnwindNode : PlanNode {
   int slot = 0;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // Runs the second child on the rows of the first, all rows of a batch at once:
@@ -341,17 +363,20 @@ struct ApplyNode : PlanNode {
   const Query* query = nullptr;  // of exists { }, count { } and collect { }
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct CreateNode : PlanNode {
   std::vector<const PathPattern*> paths;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct SetNode : PlanNode {
   const std::vector<SetItem>* items = nullptr;
   bool remove = false;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct DeleteNode : PlanNode {
@@ -359,6 +384,7 @@ struct DeleteNode : PlanNode {
   std::vector<const Expr*> targets;
   uint32_t offset = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // The second child matches the pattern for one row.
@@ -375,18 +401,21 @@ struct MergeNode : PlanNode {
   bool batched = false;   // the pattern is one node with properties: a batch is searched at once
   bool by_pairs = false;  // likewise for one relationship between two bound nodes
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct UnionNode : PlanNode {
   size_t columns = 0;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct CallNode : PlanNode {
   const Procedure* procedure = nullptr;  // null: a built-in one
   const CallClause* call = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // Runs the second child once for each row of the first.
@@ -400,6 +429,7 @@ struct SubqueryNode : PlanNode {
   const InTransactions* batches = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // Runs the second child once for each item of each row.
@@ -407,6 +437,7 @@ struct ForeachNode : PlanNode {
   const ForeachClause* loop = nullptr;
   int argument = 0;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 // The second child computes the patterns inside reduce() for one item.
@@ -415,19 +446,23 @@ struct ReduceNode : PlanNode {
   int argument = 0;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct LoadCsvNode : PlanNode {
   const LoadCsvClause* load = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 struct CommandNode : PlanNode {
   const CommandClause* command = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
+  GRAPHDB_PLAIN_ACCESS
 };
 
 #undef GRAPHDB_PARALLELISM
+#undef GRAPHDB_PLAIN_ACCESS
 #undef GRAPHDB_PLAN_NODE_METHODS
 
 }  // namespace graphdb::cypher

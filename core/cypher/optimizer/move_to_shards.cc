@@ -194,6 +194,13 @@ bool IsValid(const std::string& program) {
   return statement.ok() && Analyze(**statement, limits, nullptr).ok();
 }
 
+// Whether a program can express the operator. Only the last one may compute new columns.
+bool IsPrintable(PlanNode* node, bool last) {
+  if (As<ProjectNode>(node) != nullptr || As<AggregateNode>(node) != nullptr) return last;
+  return As<NodeSearchNode>(node) != nullptr || As<FilterNode>(node) != nullptr ||
+         As<ExpandNode>(node) != nullptr;
+}
+
 struct Outputs {
   std::vector<const Expr*> exprs;
   std::vector<int> slots;
@@ -263,6 +270,7 @@ bool MoveToShards(PlanPtr& plan, const FragmentContext& context) {
   auto fragment = std::make_unique<FragmentNode>();
   std::vector<PlanNode*> steps;
   for (PlanNode* node = plan.get(); fragment->search == nullptr; node = node->children[0].get()) {
+    if (!IsPrintable(node, node == plan.get())) return false;
     steps.insert(steps.begin(), node);
     fragment->search = As<NodeSearchNode>(node);
   }

@@ -1,5 +1,8 @@
 // Passes over a finished plan. None of them changes the result of the statement.
 //
+// A pass learns what a node reads from the node itself. It may test for a type of node only if
+// every other type stays correct without that test.
+//
 // Pure functions; thread-safe.
 #pragma once
 

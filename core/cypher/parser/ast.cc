@@ -146,4 +146,8 @@ bool SameExpr(const Expr& a, const Expr& b) {
   return true;
 }
 
+bool IsVariable(const Expr& expr) {
+  return expr.kind == ExprKind::kVariable || expr.kind == ExprKind::kSlot;
+}
+
 }  // namespace graphdb::cypher

@@ -451,4 +451,6 @@ struct Statement {
   Query query;
 };
 
+bool IsVariable(const Expr& expr);
+
 }  // namespace graphdb::cypher

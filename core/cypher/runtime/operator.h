@@ -2,7 +2,8 @@
 //
 // A PlanNode is what the planner makes: immutable, shared by executions. Open
 // makes the Operator that holds the state of one execution. To add an operator:
-// a PlanNode in nodes.h, its body in a file of its own, a place in the planner.
+// a PlanNode in operators/nodes.h, its body in a file of its own, what it reads
+// in operators/reads.cc, and a place in the planner.
 //
 // Invariants:
 //   1. Next and NextColumns fill `out` with at least one row and return true,
@@ -20,6 +21,7 @@
 #include <vector>
 
 #include "core/cypher/runtime/columns/columns.h"
+#include "core/cypher/runtime/demand.h"
 #include "core/cypher/runtime/execution.h"
 #include "core/env/task.h"
 #include "core/txn/client/graph_transaction.h"
@@ -56,11 +58,26 @@ enum class Parallelism : uint8_t {
   kByRows,  // also on a part of its input
 };
 
+// The reads of the graph that decide whether a statement can and should use the read cache.
+struct GraphAccess {
+  bool scans = false;                    // it searches the shards for nodes without an index
+  double scanned_nodes = 0;              // an estimate, if it scans
+  bool ordered_search = false;           // it reads only as much of an index as is asked for
+  bool relationship_properties = false;  // of the relationships that it follows
+};
+
 class PlanNode {
  public:
   virtual ~PlanNode() = default;
   virtual std::unique_ptr<Operator> Open(ExecutionContext& context) const = 0;
   virtual std::string Describe() const = 0;
+  // Changes `demand` from what is read of this node's rows to what is read of its input: takes out
+  // the slots that it fills, and adds those that it reads. It must walk its inner plans, and set
+  // Demand::counts if repeated rows change its effect. It may note what it need not compute, so
+  // this is called only during planning.
+  virtual void DeclareReads(DemandWalk& walk, Demand& demand) = 0;
+  // What it reads itself, without its children.
+  virtual GraphAccess graph_access() const = 0;
   virtual Parallelism parallelism() const { return Parallelism::kNone; }
 
   size_t width = 0;                                 // of the rows it gives
