@@ -32,6 +32,14 @@ def _check_targets(path, targets):
             yield Finding(path, target.line, "network", "the build never downloads")
 
 
+def _package_of(tree, source):
+    """The nearest folder above a source that has a BUILD file."""
+    folder = posixpath.dirname(source)
+    while folder and not tree.exists(posixpath.join(folder, "BUILD.bazel")):
+        folder = posixpath.dirname(folder)
+    return folder
+
+
 def _check_orphans(tree, path, targets):
     """A source that no target names is never compiled: dead, or a forgotten test."""
     package = posixpath.dirname(path)
@@ -42,8 +50,9 @@ def _check_orphans(tree, path, targets):
     named |= {target.arguments.get("src") for target in targets}
     text = tree.text(path)
     for source in tree.paths:
-        if posixpath.dirname(source) == package and source.endswith((".h", ".cc", ".proto")):
-            name = posixpath.basename(source)
+        if (source.startswith(package) and source.endswith((".h", ".cc", ".proto"))
+                and _package_of(tree, source) == package):
+            name = source[len(package):].lstrip("/")
             if name not in named and f'"{name}"' not in text:
                 yield Finding(source, 1, "orphan", f"no target of {path} names it")
 

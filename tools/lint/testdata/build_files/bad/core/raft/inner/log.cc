@@ -1,0 +1,1 @@
+// The target names only the log.cc of the folder above.
