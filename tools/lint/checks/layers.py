@@ -38,10 +38,14 @@ _TOP = {
 # row. `testing` may use all of them, and only tests may use it.
 _INNER = {
     "core/txn": [{"leader", "commit"}, {"client"}],
+    "core/cypher": [{"value"}, {"api"}, {"parser"}, {"expression"}, {"library"}, {"binder"},
+                    {"cost"}, {"runtime"}, {"operators"}, {"optimizer"}, {"planner"}, {""}],
     "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"statement"},
                      {"schema", "members", "live", "backup", "feed"}, {"admin"}, {"node"}],
 }
 _TESTING = "testing"
+# "" above is the layer's own folder. It holds only the entry points and tests.
+_ROOT_FILES = re.compile(r"core/cypher/(BUILD\.bazel|query\.cc|fragment\.cc|\w+_test\.cc)")
 # By visibility as well: the RocksDB lane may use prod's engine; a property test
 # of migrate is run by the simulator.
 _EXCEPTIONS = [
@@ -98,7 +102,7 @@ def _name(user, used):
     """What a finding calls `user`: its layer, or its package if `used` is in the same layer."""
     if used == _USER_FILES or layer(user) == layer(used) == "prod":
         return user
-    return f"{layer(user)}/{_inner(user)}" if layer(user) == layer(used) else layer(user)
+    return "/".join(user.split("/")[:3]) if layer(user) == layer(used) else layer(user)
 
 
 def allowed(user, used, is_test):
@@ -181,7 +185,8 @@ def _check_known(tree):
             yield Finding(path, 1, "layer", "a package of core that the layer law doesn't know")
     for path in tree.select(r"core/.*(\.h|\.cc|/BUILD\.bazel)"):
         package = posixpath.dirname(path)
-        if layer(package) in _INNER and _row(package) is None:
+        is_loose = package in _INNER and not _ROOT_FILES.fullmatch(path)
+        if is_loose or (layer(package) in _INNER and _row(package) is None):
             yield Finding(path, 1, "layer", f"not in a known package of {layer(package)}")
 
 

@@ -1,0 +1,2 @@
+const Spec* Find(int id) { return nullptr; }
+void Cache::Clear() {}

@@ -1,0 +1,4 @@
+class Cache {
+  void Clear();
+};
+const Spec* Find(int id);

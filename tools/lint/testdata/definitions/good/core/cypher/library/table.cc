@@ -1,0 +1,3 @@
+namespace {
+int Find() { return 0; }
+}  // namespace

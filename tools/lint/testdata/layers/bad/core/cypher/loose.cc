@@ -1,0 +1,1 @@
+#include "core/cypher/value/datum.h"

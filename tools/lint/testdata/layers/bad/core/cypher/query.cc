@@ -1,0 +1,1 @@
+#include "core/cypher/testing/run_query.h"

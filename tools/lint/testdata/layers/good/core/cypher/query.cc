@@ -1,0 +1,1 @@
+#include "core/cypher/planner/planner.h"
