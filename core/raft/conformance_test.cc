@@ -377,7 +377,7 @@ class Interaction {
     } else if (c.verb == "forget-leader") {
       group.ForgetLeader();
     } else if (c.verb == "report-unreachable") {
-      group.ReportUnreachable(nodes.at(1));
+      GroupTestPeer::ForceProbing(&group, nodes.at(1));
     } else if (c.verb == "compact") {
       cluster_->FlushEngine(first);
       cluster_->Compact(first, LogIndex(c.Number(1)));

@@ -233,8 +233,6 @@ class Group {
   // snapshot needs the entries. REQUIRES: through <= applied.
   void Compact(LogIndex through);
   void ReportSnapshot(ReplicaId peer, bool ok);
-  // The connection to the peer broke: go back to probing.
-  void ReportUnreachable(ReplicaId peer);
 
   // --- what to do. TakeReady never returns the same thing twice.
   bool HasReady() const;

@@ -242,14 +242,6 @@ void Group::ReportSnapshot(ReplicaId peer, bool ok) {
   Checked();
 }
 
-void Group::ReportUnreachable(ReplicaId peer) {
-  const auto it = progress_.find(peer);
-  if (it == progress_.end() || it->second.state() != ProgressState::kReplicate) return;
-  it->second.BecomeProbe();
-  it->second.PauseUntilAnswer();
-  Checked();
-}
-
 // True if the follower lacks an entry that it had acknowledged before the append was sent. The
 // acknowledgement may have been a late one of a replica that has since been moved away and back.
 bool Group::HasLostEntries(const Progress& progress, const Message& rejection) const {

@@ -123,7 +123,7 @@ class Run {
       cluster_.FlushEngine(id);
       cluster_.Compact(id, m.applied);
     } else {
-      m.group->ReportUnreachable(Any());
+      GroupTestPeer::ForceProbing(m.group.get(), Any());
       m.group->ReportSnapshot(Any(), rng_.Chance(1, 2));
     }
   }

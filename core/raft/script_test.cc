@@ -169,7 +169,7 @@ class Player {
     if (c.verb == "forget") {
       group.ForgetLeader();
     } else if (c.verb == "unreachable") {
-      group.ReportUnreachable(ReplicaId(c.Number(1)));
+      GroupTestPeer::ForceProbing(&group, ReplicaId(c.Number(1)));
     } else if (c.verb == "snapshot-failed") {
       group.ReportSnapshot(ReplicaId(c.Number(1)), false);
     } else {

@@ -28,13 +28,8 @@ class SimCsvFiles final : public env::CsvFiles {
     return std::make_unique<File>(found->second);
   }
 
-  void PutText(const std::string& path, std::string text) { texts_[path] = std::move(text); }
-
-  absl::StatusOr<std::string> ReadText(const std::string& path, size_t bytes_max) override {
-    const auto found = texts_.find(path);
-    if (found == texts_.end()) return absl::NotFoundError(path + ": no such file");
-    if (found->second.size() > bytes_max) return absl::ResourceExhaustedError(path + ": too large");
-    return found->second;
+  absl::StatusOr<std::string> ReadText(const std::string& path, size_t) override {
+    return absl::NotFoundError(path + ": no such file");
   }
 
  private:
@@ -57,7 +52,6 @@ class SimCsvFiles final : public env::CsvFiles {
   };
 
   std::map<std::string, File> files_;
-  std::map<std::string, std::string> texts_;
 };
 
 }  // namespace graphdb::sim

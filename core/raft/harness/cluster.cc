@@ -10,6 +10,14 @@
 
 namespace graphdb::raft {
 
+void GroupTestPeer::ForceProbing(Group* group, ReplicaId peer) {
+  const auto it = group->progress_.find(peer);
+  if (it == group->progress_.end() || it->second.state() != ProgressState::kReplicate) return;
+  it->second.BecomeProbe();
+  it->second.PauseUntilAnswer();
+  group->Checked();
+}
+
 bool GroupTestPeer::CampaignBluntly(Group* group, bool pre_vote, bool force) {
   if (!group->MayCampaign()) return false;
   if (pre_vote) {

@@ -36,6 +36,8 @@ class GroupTestPeer {
   // Campaigns without pre-vote and ignoring leader stickiness, as etcd's core
   // does with those features switched off.
   static bool CampaignBluntly(Group* group, bool pre_vote, bool force);
+  // Makes a leader probe a peer to which it was replicating, as etcd's "report-unreachable" does.
+  static void ForceProbing(Group* group, ReplicaId peer);
   static void SetElectionDeadline(Group* group, Instant deadline) {
     group->election_deadline_ = deadline;
   }
