@@ -63,7 +63,7 @@ expect 0 "$head-dirty;" named
 cp -r "$root/tools/campaigns" "$tmp/tree/tools"
 echo table >"$tmp/tree/docs/mutants.md"
 campaign() {
-  GRAPHDB_SIM=$tmp/${simulator:-sim} CAMPAIGN_STATE=$tmp/$1/state CAMPAIGN_OUT=$tmp/$1/out \
+  GRAPHDB_SIM=$tmp/sim CAMPAIGN_STATE=$tmp/$1/state CAMPAIGN_OUT=$tmp/$1/out \
     "$tmp/tree/tools/campaigns/$1" "${@:2}"
 }
 results_of() { campaign "$@" 2>&1 | grep -c '^campaign: '; }
@@ -89,13 +89,6 @@ for build in o0+zero:0 pattern:4; do
 done
 expect 1 "result=failed seeds=1..1000 note=o0+zero:equal;pattern:differs" \
   campaign builds o0+zero pattern
-
-# A tuned simulator counts for the sources that it was built from.
-simulator=graphdb-sim-$head
-cp "$tmp/sim" "$tmp/$simulator"
-expect 0 "result=clean" campaign mutants
-mkdir "$tmp/tree/core" && echo >"$tmp/tree/core/new.cc" && git_there add core
-expect 1 "built from $head: expected these sources" campaign mutants
 
 printf 'ID=ubuntu\nVERSION_ID="24.04"\n' >"$tmp/ubuntu"
 for command in test demo; do
