@@ -6,6 +6,9 @@
 #include <cstdint>
 #include <limits>
 
+static_assert(GOOGLE_PROTOBUF_VERSION / 1000 == 3021,
+              "WireFormatLite is internal to protobuf 3.21; review its use for another version");
+
 namespace graphdb::client {
 
 bool DecodeResponse(absl::string_view bytes, v1::ClientResponse* response) {

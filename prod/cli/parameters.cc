@@ -28,7 +28,7 @@ class NumberCheck : public nlohmann::json::json_sax_t {
     return text.find_first_of(".eE") != string_t::npos || TooLarge(text);
   }
   bool parse_error(size_t, const std::string& token,
-                   const nlohmann::detail::exception& error) override {
+                   const nlohmann::json::exception& error) override {
     constexpr int kNumberOverflow = 406;
     text_ = error.id != kNumberOverflow;
     if (!text_) {

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/client/wire.h"
 #include "prod/rpc/errors.h"
+#include "prod/rpc/grpc_version.h"
 #include "prod/rpc/tls_diagnosis.h"
 
 namespace graphdb::client {

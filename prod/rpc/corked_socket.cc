@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "prod/rpc/grpc_version.h"
 
 namespace graphdb::prod {
 namespace {

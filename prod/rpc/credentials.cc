@@ -21,6 +21,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "prod/rpc/grpc_version.h"
 
 namespace graphdb::prod {
 namespace {

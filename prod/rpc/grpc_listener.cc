@@ -25,6 +25,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
+#include "prod/rpc/grpc_version.h"
 
 namespace graphdb::prod {
 namespace {

@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/client/wire.h"
 #include "prod/rpc/errors.h"
+#include "prod/rpc/grpc_version.h"
 #include "prod/rpc/queue_tag.h"
 
 namespace graphdb::prod {

@@ -10,6 +10,9 @@
 
 #include "absl/algorithm/container.h"
 
+static_assert(GOOGLE_PROTOBUF_VERSION / 1000 == 3021,
+              "WireFormatLite is internal to protobuf 3.21; review its use for another version");
+
 namespace graphdb::prod {
 namespace {
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "prod/rpc/grpc_version.h"
 #include "prod/rpc/service_rules.h"
 
 namespace graphdb::prod {

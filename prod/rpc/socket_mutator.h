@@ -3,6 +3,8 @@
 
 #include <grpc/support/sync.h>
 
+#include "prod/rpc/grpc_version.h"
+
 // NOLINTBEGIN(readability-identifier-naming): the names are gRPC's.
 struct grpc_socket_mutator;
 struct grpc_mutate_socket_info {

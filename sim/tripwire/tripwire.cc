@@ -12,7 +12,11 @@
 #include <cstring>
 #include <ctime>
 
+#include "absl/base/config.h"
 #include "absl/strings/internal/cordz_functions.h"
+
+static_assert(ABSL_LTS_RELEASE_VERSION == 20220623 || ABSL_LTS_RELEASE_VERSION == 20240722,
+              "set_cordz_mean_interval is internal to Abseil; review its use for another version");
 
 namespace graphdb::sim {
 namespace {
