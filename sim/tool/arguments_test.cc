@@ -184,12 +184,22 @@ TEST(WireTest, AResultSurvivesThePipe) {
   result.clients.multi_shard = 5;
   result.faults = {{"crash", 2}};
   result.cover = {{"toy.b", 9}};
+  result.attachment = "\xff is not UTF-8";
+  result.operations = {7, 0};
+  result.constellations = {0xffffffffu};
+  result.tape = {{ChoiceKind::kTie, ActorId(1), ActorId(2), 3}};
+  result.moments = {{4, {Trigger::Kind::kElects, ShardId(5), 6}, Duration::Seconds(7)}};
   const std::string bytes = EncodeResult(result);
   RunResult back;
   ASSERT_TRUE(DecodeResult(bytes, &back));
   EXPECT_EQ(EncodeResult(back), bytes);
   EXPECT_EQ(back.trace_hash, result.trace_hash);
   EXPECT_EQ(back.faults, result.faults);
+  EXPECT_EQ(back.attachment, result.attachment);
+  EXPECT_EQ(back.operations, result.operations);
+  EXPECT_EQ(back.constellations, result.constellations);
+  EXPECT_EQ(back.tape, result.tape);
+  EXPECT_EQ(back.moments.at(0).trigger, result.moments.at(0).trigger);
   for (size_t n = 0; n < bytes.size(); ++n) {
     RunResult torn;
     EXPECT_FALSE(DecodeResult(bytes.substr(0, n), &torn));

@@ -1,195 +1,129 @@
 #include "sim/tool/wire.h"
 
+#include <array>
 #include <map>
-#include <vector>
 
-#include "core/base/coding.h"
+#include "sim/tool/wire.pb.h"
 
 namespace graphdb::sim {
 namespace {
 
 using Counts = std::map<std::string, uint64_t>;
+using CountMessages = google::protobuf::RepeatedPtrField<wire_proto::Count>;
 
 // The plain numbers of a result, in one order for both directions.
-template <typename Result, typename Visit>
-void VisitNumbers(Result& r, Visit visit) {
-  visit(r.seed);
-  visit(r.events);
-  visit(r.trace_hash);
-  visit(r.clients.requests);
-  visit(r.clients.acknowledged);
-  visit(r.clients.failed);
-  visit(r.clients.unknown);
-  visit(r.clients.conflicts);
-  visit(r.clients.attempts);
-  visit(r.clients.retried);
-  visit(r.clients.multi_shard);
-  visit(r.network.sent);
-  visit(r.network.bytes);
-  visit(r.network.delivered);
-  visit(r.network.dropped);
-  visit(r.network.cut);
-  visit(r.network.overflowed);
-  visit(r.network.duplicated);
-  visit(r.network.late);
-  visit(r.network.copied);
-  visit(r.network.reset);
-  visit(r.leader_changes);
-  visit(r.conflicts);
-  visit(r.self_halts);
-  visit(r.commits_observed);
+auto NumbersOf(auto& r) {
+  return std::array{&r.seed,
+                    &r.events,
+                    &r.trace_hash,
+                    &r.clients.requests,
+                    &r.clients.acknowledged,
+                    &r.clients.failed,
+                    &r.clients.unknown,
+                    &r.clients.conflicts,
+                    &r.clients.attempts,
+                    &r.clients.retried,
+                    &r.clients.multi_shard,
+                    &r.network.sent,
+                    &r.network.bytes,
+                    &r.network.delivered,
+                    &r.network.dropped,
+                    &r.network.cut,
+                    &r.network.overflowed,
+                    &r.network.duplicated,
+                    &r.network.late,
+                    &r.network.copied,
+                    &r.network.reset,
+                    &r.leader_changes,
+                    &r.conflicts,
+                    &r.self_halts,
+                    &r.commits_observed};
 }
 
-void PutCounts(std::string* out, const Counts& counts) {
-  PutVarint64(out, counts.size());
+void PutCounts(const Counts& counts, CountMessages* out) {
   for (const auto& [name, count] : counts) {
-    PutBytes(out, name);
-    PutVarint64(out, count);
+    wire_proto::Count* added = out->Add();
+    added->set_name(name);
+    added->set_count(count);
   }
 }
 
-bool ReadCounts(ByteReader* in, Counts* counts) {
-  uint64_t size = 0;
-  if (!in->Varint64(&size)) return false;
-  for (uint64_t i = 0; i < size; ++i) {
-    absl::string_view name;
-    uint64_t count = 0;
-    if (!in->Bytes(&name) || !in->Varint64(&count)) return false;
-    counts->emplace(std::string(name), count);
-  }
-  return true;
-}
-
-bool ReadPatterns(ByteReader* in, std::vector<uint32_t>* patterns) {
-  uint64_t size = 0;
-  if (!in->Varint64(&size)) return false;
-  for (uint64_t i = 0; i < size; ++i) {
-    uint32_t pattern = 0;
-    if (!in->Fixed32(&pattern)) return false;
-    patterns->push_back(pattern);
-  }
-  return true;
-}
-
-void PutTape(std::string* out, const Tape& tape) {
-  PutVarint64(out, tape.size());
-  for (const Choice& choice : tape) {
-    PutVarint64(out, static_cast<uint64_t>(choice.kind));
-    PutVarint64(out, choice.who.value());
-    PutVarint64(out, choice.to.value());
-    PutVarint64(out, choice.number);
-  }
-}
-
-bool ReadTape(ByteReader* in, Tape* tape) {
-  uint64_t size = 0;
-  if (!in->Varint64(&size)) return false;
-  for (uint64_t i = 0; i < size; ++i) {
-    uint64_t kind = 0, who = 0, to = 0, number = 0;
-    if (!in->Varint64(&kind) || !in->Varint64(&who) || !in->Varint64(&to) ||
-        !in->Varint64(&number) || kind >= kChoiceKindCount) {
-      return false;
-    }
-    tape->push_back({static_cast<ChoiceKind>(kind), ActorId(static_cast<uint32_t>(who)),
-                     ActorId(static_cast<uint32_t>(to)), number});
-  }
-  return true;
-}
-
-void PutMoments(std::string* out, const std::vector<FaultMoment>& moments) {
-  PutVarint64(out, moments.size());
-  for (const FaultMoment& moment : moments) {
-    PutVarint64(out, moment.action);
-    PutVarint64(out, static_cast<uint64_t>(moment.trigger.kind));
-    PutVarint64(out, moment.trigger.group.value());
-    PutVarint64(out, moment.trigger.count);
-    PutVarint64(out, static_cast<uint64_t>(moment.since.nanoseconds()));
-  }
-}
-
-bool ReadMoments(ByteReader* in, std::vector<FaultMoment>* moments) {
-  uint64_t size = 0;
-  if (!in->Varint64(&size)) return false;
-  for (uint64_t i = 0; i < size; ++i) {
-    FaultMoment moment;
-    uint64_t action = 0, kind = 0, group = 0, since = 0;
-    if (!in->Varint64(&action) || !in->Varint64(&kind) || !in->Varint64(&group) ||
-        !in->Varint64(&moment.trigger.count) || !in->Varint64(&since) ||
-        kind >= kTriggerKindCount) {
-      return false;
-    }
-    moment.action = static_cast<uint32_t>(action);
-    moment.trigger.kind = static_cast<Trigger::Kind>(kind);
-    moment.trigger.group = ShardId(static_cast<uint16_t>(group));
-    moment.since = Duration::Nanoseconds(static_cast<int64_t>(since));
-    moments->push_back(moment);
-  }
-  return true;
-}
-
-void PutNumbers(std::string* out, const std::vector<uint64_t>& numbers) {
-  PutVarint64(out, numbers.size());
-  for (const uint64_t number : numbers) PutVarint64(out, number);
-}
-
-bool ReadNumbers(ByteReader* in, std::vector<uint64_t>* numbers) {
-  uint64_t size = 0;
-  if (!in->Varint64(&size)) return false;
-  for (uint64_t i = 0; i < size; ++i) {
-    uint64_t number = 0;
-    if (!in->Varint64(&number)) return false;
-    numbers->push_back(number);
-  }
-  return true;
+Counts ReadCounts(const CountMessages& in) {
+  Counts counts;
+  for (const wire_proto::Count& entry : in) counts.emplace(entry.name(), entry.count());
+  return counts;
 }
 
 }  // namespace
 
 std::string EncodeResult(const RunResult& result) {
-  std::string out;
-  VisitNumbers(result, [&](uint64_t number) { PutVarint64(&out, number); });
-  PutVarint64(&out, static_cast<uint64_t>(result.verdict));
-  PutVarint64(&out, static_cast<uint64_t>(result.virtual_time.nanoseconds()));
-  PutVarint64(&out, static_cast<uint64_t>(result.slowest_ack.nanoseconds()));
-  PutBytes(&out, result.oracle);
-  PutBytes(&out, result.message);
-  PutBytes(&out, result.left_out);
-  PutBytes(&out, result.unrecoverable);
-  PutCounts(&out, result.excused);
-  PutCounts(&out, result.faults);
-  PutCounts(&out, result.cover);
-  PutVarint64(&out, result.constellations.size());
-  for (const uint32_t pattern : result.constellations) PutFixed32(&out, pattern);
-  PutNumbers(&out, result.operations);
-  PutTape(&out, result.tape);
-  PutMoments(&out, result.moments);
-  PutBytes(&out, result.attachment);
-  return out;
+  wire_proto::Result out;
+  for (const uint64_t* number : NumbersOf(result)) out.add_numbers(*number);
+  out.set_verdict(static_cast<uint32_t>(result.verdict));
+  out.set_virtual_time_ns(result.virtual_time.nanoseconds());
+  out.set_slowest_ack_ns(result.slowest_ack.nanoseconds());
+  out.set_oracle(result.oracle);
+  out.set_message(result.message);
+  out.set_left_out(result.left_out);
+  out.set_unrecoverable(result.unrecoverable);
+  out.set_attachment(result.attachment);
+  PutCounts(result.excused, out.mutable_excused());
+  PutCounts(result.faults, out.mutable_faults());
+  PutCounts(result.cover, out.mutable_cover());
+  out.mutable_constellations()->Add(result.constellations.begin(), result.constellations.end());
+  out.mutable_operations()->Add(result.operations.begin(), result.operations.end());
+  for (const Choice& choice : result.tape) {
+    wire_proto::Choice* added = out.add_tape();
+    added->set_kind(static_cast<uint32_t>(choice.kind));
+    added->set_who(choice.who.value());
+    added->set_to(choice.to.value());
+    added->set_number(choice.number);
+  }
+  for (const FaultMoment& moment : result.moments) {
+    wire_proto::Moment* added = out.add_moments();
+    added->set_action(moment.action);
+    added->set_kind(static_cast<uint32_t>(moment.trigger.kind));
+    added->set_shard(moment.trigger.group.value());
+    added->set_count(moment.trigger.count);
+    added->set_since_ns(moment.since.nanoseconds());
+  }
+  return out.SerializeAsString();
 }
 
 bool DecodeResult(absl::string_view bytes, RunResult* result) {
-  ByteReader in(bytes);
-  bool good = true;
-  VisitNumbers(*result, [&](uint64_t& number) { good = good && in.Varint64(&number); });
-  uint64_t verdict = 0, time = 0, slowest_ack = 0;
-  absl::string_view oracle, message, left_out, unrecoverable, attachment;
-  good = good && in.Varint64(&verdict) && in.Varint64(&time) && in.Varint64(&slowest_ack) &&
-         in.Bytes(&oracle) && in.Bytes(&message) && in.Bytes(&left_out) &&
-         in.Bytes(&unrecoverable) && ReadCounts(&in, &result->excused) &&
-         ReadCounts(&in, &result->faults) && ReadCounts(&in, &result->cover) &&
-         ReadPatterns(&in, &result->constellations) && ReadNumbers(&in, &result->operations) &&
-         ReadTape(&in, &result->tape) && ReadMoments(&in, &result->moments) &&
-         in.Bytes(&attachment);
-  if (!good || verdict > 2) return false;
-  result->verdict = static_cast<RunResult::Verdict>(verdict);
-  result->virtual_time = Duration::Nanoseconds(static_cast<int64_t>(time));
-  result->slowest_ack = Duration::Nanoseconds(static_cast<int64_t>(slowest_ack));
-  result->oracle = std::string(oracle);
-  result->message = std::string(message);
-  result->left_out = std::string(left_out);
-  result->unrecoverable = std::string(unrecoverable);
-  result->attachment = std::string(attachment);
-  return in.empty();
+  wire_proto::Result in;
+  const auto numbers = NumbersOf(*result);
+  if (!in.ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())) ||
+      !in.IsInitialized() || in.verdict() > 2 || in.numbers_size() != std::ssize(numbers)) {
+    return false;
+  }
+  int next = 0;
+  for (uint64_t* number : numbers) *number = in.numbers(next++);
+  result->verdict = static_cast<RunResult::Verdict>(in.verdict());
+  result->virtual_time = Duration::Nanoseconds(in.virtual_time_ns());
+  result->slowest_ack = Duration::Nanoseconds(in.slowest_ack_ns());
+  result->oracle = in.oracle();
+  result->message = in.message();
+  result->left_out = in.left_out();
+  result->unrecoverable = in.unrecoverable();
+  result->attachment = in.attachment();
+  result->excused = ReadCounts(in.excused());
+  result->faults = ReadCounts(in.faults());
+  result->cover = ReadCounts(in.cover());
+  result->constellations.assign(in.constellations().begin(), in.constellations().end());
+  result->operations.assign(in.operations().begin(), in.operations().end());
+  for (const wire_proto::Choice& choice : in.tape()) {
+    if (choice.kind() >= kChoiceKindCount) return false;
+    result->tape.push_back({static_cast<ChoiceKind>(choice.kind()), ActorId(choice.who()),
+                            ActorId(choice.to()), choice.number()});
+  }
+  for (const wire_proto::Moment& moment : in.moments()) {
+    if (moment.kind() >= kTriggerKindCount) return false;
+    const Trigger trigger{static_cast<Trigger::Kind>(moment.kind()),
+                          ShardId(static_cast<uint16_t>(moment.shard())), moment.count()};
+    result->moments.push_back({moment.action(), trigger, Duration::Nanoseconds(moment.since_ns())});
+  }
+  return true;
 }
 
 }  // namespace graphdb::sim
