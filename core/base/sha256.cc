@@ -6,8 +6,8 @@
 
 #include "absl/strings/escaping.h"
 
-// Not every supported version of clang can ask for the SHA instructions at run time.
-#if defined(__x86_64__) && !defined(__clang__)
+// Older versions of clang cannot ask for the SHA instructions at run time.
+#if defined(__x86_64__) && (!defined(__clang__) || __clang_major__ >= 19)
 #define GRAPHDB_SHA_INSTRUCTIONS
 #include <immintrin.h>
 #endif
