@@ -1,5 +1,6 @@
 // Sha256: the hash of FIPS 180-4, for what a person compares with other tools
-// (snapshot files). Core links no crypto library.
+// (snapshot files). Unlike libmd, it uses the processor's SHA instructions;
+// bench/handwritten_benchmark.cc compares the two.
 //
 //   Sha256 hash; hash.Update(a); hash.Update(b);
 //   std::string hex = hash.Finish().ToHex();

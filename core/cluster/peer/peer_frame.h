@@ -1,6 +1,6 @@
 // PeerFrame: what nearly every PeerMessage (proto/peer.proto) holds, Raft's messages or one half
 // of a call, as plain values. The generated code, which is slow to make, move and destroy so
-// many, reads and writes all others.
+// many, reads and writes all others. bench/handwritten_benchmark.cc compares the two.
 //
 //   network.Send(to, EncodeFrame({.cluster_id = id, .store = store, .raft = {bytes}}));
 //   PeerFrame frame;
