@@ -157,11 +157,16 @@ packages() { with_stand_ins bash -c ". '$root/tools/setup'; setup_packages $*"; 
 expect 0 $'recommends git zip\napt-get' packages git nginx zip
 expect 0 $'recommends nginx\n/bin/true\nupdate-rc.d nginx disable' packages nginx
 
-# The service starts the program that was installed with it. Any file stands for the programs.
+# The service starts the program that was installed with it. A blank commit field stands for it.
+{ printf '@(#)graphdb-commit=' && head -c 61 /dev/zero; } >"$tmp/blank"
 stand_in dpkg-query 'echo installed'
-stand_in bazel "[ \"\$1\" != cquery ] || echo tools/dev"
+stand_in bazel "[ \"\$1\" != cquery ] || echo $tmp/blank"
 unit=$tmp/usr/lib/systemd/system/graphdb.service
 expect 0 "$unit" with_stand_ins "$root/tools/dev" install "$tmp/usr/bin"
+commit=$(git -C "$root" rev-parse --short=12 HEAD 2>/dev/null) || commit=unknown
+for program in graphdb{,-cli,-write-proxy,-sim}; do
+  expect 0 "commit=$commit" strings "$tmp/usr/bin/$program"
+done
 expect 0 "ExecStart=$tmp/usr/bin/graphdb --config" cat "$unit"
 expect 0 "ExecStart=$tmp/usr/bin/graphdb --milestone2" cat "${unit%.service}-milestone2.service"
 expect 2 "expected one folder" "$root/tools/dev" package

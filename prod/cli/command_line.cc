@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/base/build_commit.h"
 #include "core/base/escape.h"
 #include "core/base/program_version.h"
 #include "prod/config/nearest.h"
@@ -110,6 +111,7 @@ class Parser {
       return {};
     } catch (const CLI::CallForVersion& version) {
       out_ << version.what() << "\n";
+      err_ << BuildCommitLine();
       return {};
     } catch (const CLI::ParseError& error) {
       const std::vector<std::string> unknown = app_.remaining(true);

@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/build_commit.h"
 #include "core/base/program_version.h"
 #include "prod/config/nearest.h"
 #include "prod/config/proxy_config.h"
@@ -109,6 +110,8 @@ int Main(int argc, char** argv) {
   }
   if (flags.version) {
     std::printf("%s v%s\n", kProgram, kProgramVersion);
+    std::fflush(stdout);
+    std::fputs(BuildCommitLine().c_str(), stderr);
     return kOk;
   }
   const absl::StatusOr<config::ProxyConfig> config = LoadConfig(flags);

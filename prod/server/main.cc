@@ -16,6 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/build_commit.h"
 #include "core/base/program_version.h"
 #include "prod/config/config.h"
 #include "prod/config/nearest.h"
@@ -91,6 +92,8 @@ int PrintVersion(const Flags& flags) {
   if (!milestone2.ok()) return Report(milestone2.status());
   std::printf("graphdb v%s (milestone %d)\n", *milestone2 ? kMilestone2Version : kProgramVersion,
               *milestone2 ? 2 : 3);
+  std::fflush(stdout);
+  std::fputs(BuildCommitLine().c_str(), stderr);
   return kOk;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/build_commit.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/known_mutants.h"
@@ -213,7 +214,8 @@ absl::StatusOr<Arguments> ParseArguments(absl::string_view command, const GivenO
 std::string CommitOr(const std::string& given) {
   if (!given.empty()) return given;
   const char* commit = std::getenv("GRAPHDB_COMMIT");
-  return commit == nullptr || *commit == '\0' ? kUnknownCommit : commit;
+  if (commit != nullptr && *commit != '\0') return commit;
+  return BuildCommit().empty() ? kUnknownCommit : BuildCommit();
 }
 
 absl::Status CheckCommit(const Arguments& arguments) {

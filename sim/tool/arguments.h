@@ -54,7 +54,7 @@ struct Arguments {
 // InvalidArgument: names the argument, its value and what was expected.
 absl::StatusOr<Arguments> ParseArguments(absl::string_view command, const GivenOptions& args);
 
-// What --commit says this program is of, else $GRAPHDB_COMMIT, else kUnknownCommit.
+// The value of --commit, else $GRAPHDB_COMMIT, else BuildCommit(), else kUnknownCommit.
 std::string CommitOr(const std::string& given);
 
 // FailedPrecondition where the run is of another commit than this program, or this

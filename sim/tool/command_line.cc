@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/build_commit.h"
 #include "core/base/nearest.h"
 #include "core/base/program_version.h"
 #include "core/base/status_macros.h"
@@ -101,6 +102,7 @@ absl::StatusOr<CommandLine> Parse(const std::vector<std::string>& args) {
     return line;
   } catch (const CLI::CallForVersion& version) {  // LINT-OK(exception): as above
     line.text = absl::StrCat(version.what(), "\n");
+    line.note = BuildCommitLine();
     return line;
   } catch (const CLI::ParseError& error) {  // LINT-OK(exception): as above
     const absl::string_view what = error.what();

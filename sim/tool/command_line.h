@@ -20,6 +20,7 @@ using GivenOptions = std::vector<GivenOption>;
 
 struct CommandLine {
   std::string text;  // The help or the version, if one was asked for. No command runs then.
+  std::string note;  // For standard error, after `text`.
   std::string command;
   GivenOptions options;
   GivenOptions second_run;  // For diverge: the options after "--", or else the same options again.

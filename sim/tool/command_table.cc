@@ -8,7 +8,8 @@ namespace {
 
 constexpr char kMutateHelp[] = "Plant the bug with this ID (see docs/mutants.md)";
 constexpr char kJobsHelp[] = "Number of worker processes (default: all cores)";
-constexpr char kCommitHelp[] = "Commit that this program was built from (default: $GRAPHDB_COMMIT)";
+constexpr char kCommitHelp[] =
+    "Commit that this program was built from (default: $GRAPHDB_COMMIT, or as in --version)";
 constexpr char kTimeoutHelp[] = "Wall time after which a seed is undecided (default: 600)";
 
 // The options that say which run is meant.

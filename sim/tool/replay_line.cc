@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/build_commit.h"
 
 namespace graphdb::sim {
 namespace {
@@ -27,8 +28,9 @@ std::string ReplayProgram() {
 std::string ReplayCommitOption(const std::string& commit) {
   const std::string word = commit.empty() ? kUnknownCommit : ShellWord(commit);
   if (!CheckoutCommand().empty()) return " --at " + word;
-  // An installed program does not know its commit, so it would refuse --at.
-  return word == kUnknownCommit ? "" : " --commit " + word;
+  if (word == kUnknownCommit) return "";
+  // The program would refuse --at for a commit that it was only told of.
+  return (commit == BuildCommit() ? " --at " : " --commit ") + word;
 }
 
 std::string ShellWord(absl::string_view word) {

@@ -369,6 +369,8 @@ int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statemen
   if (!line.ok()) return Complain(line.status().message());
   if (!line->text.empty()) {
     std::printf("%s", line->text.c_str());
+    std::fflush(stdout);
+    std::fputs(line->note.c_str(), stderr);
     return kClean;
   }
   const MessageDescriber describer = describe ? describe : MessageDescriber(&EscapedBytes);

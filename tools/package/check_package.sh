@@ -6,6 +6,7 @@
 # It installs the single file into a root folder that has only libc, libstdc++ and libgcc, and
 # there it starts a single node, writes, takes a snapshot, restores it into a cluster and queries
 # that. Then it installs and removes the Debian package in another root folder.
+# If PACKAGED_COMMIT is set, every program must name that commit.
 #
 # For root, the programs run in a chroot with a private network. Without that privilege they run
 # directly and as one user; the list of files that the server has mapped then shows that it uses
@@ -225,7 +226,7 @@ check_hand_over() {
 }
 
 check_deb() {
-  local target=$scratch/debian
+  local target=$scratch/debian program
   mkdir -p "$target"/var/lib/dpkg/{info,updates}
   touch "$target/var/lib/dpkg/status"
   local dpkg=(dpkg --root="$target" --log="$scratch/dpkg.log" --force-script-chrootless
@@ -236,6 +237,9 @@ check_deb() {
   check_units "$target" /usr
   expect 0 "graphdb-cli" "$target/usr/bin/graphdb-cli" --version
   expect 0 "graphdb-write-proxy" "$target/usr/bin/graphdb-write-proxy" --version
+  for program in "$single_file" "$target"/usr/bin/graphdb{,-cli,-write-proxy,-sim}; do
+    expect 0 "${PACKAGED_COMMIT:+commit $PACKAGED_COMMIT}" "$program" --version
+  done
   # The simulator is run in the bare root folder too, with the tzdata that the package depends on.
   mkdir -p "$root/usr/share"
   cp -a /usr/share/zoneinfo "$root/usr/share/"

@@ -5,6 +5,15 @@ set -eu
 here=$(dirname "$0")
 folder=$(mktemp -d "${TEST_TMPDIR:-/tmp}/dist.XXXXXX")
 trap 'rm -rf "$folder"' EXIT
-python3 -B "$here/make_package.py" "$@" "$folder"
+export PACKAGED_COMMIT=0123456789ab-dirty
+options=()
+for option in "$@"; do
+  if [[ $option != --launcher=* ]]; then
+    "$here/stamp.py" "$PACKAGED_COMMIT" "${option#*=}" "$folder/.${option##*/}"
+    option=${option%%=*}=$folder/.${option##*/}
+  fi
+  options+=("$option")
+done
+python3 -B "$here/make_package.py" "${options[@]}" "$folder"
 "$here/check_package.sh" "$folder"
 "$here/testing/containers_test.py" "$folder" ImageTest ComposeTest

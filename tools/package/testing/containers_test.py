@@ -89,6 +89,9 @@ class ImageTest(Case):
         node = self.single("single", GRAPHDB__QUERY__READ_CACHE="32MiB")
         self.await_ready(node)
         self.assertRegex(Path(f"/proc/{node.pid()}/status").read_text(), r"Uid:\t10001\t")
+        if commit := os.environ.get("PACKAGED_COMMIT"):
+            for program in "graphdb", "graphdb-cli", "graphdb-write-proxy":
+                self.assertIn(f"commit {commit}\n", node.execute(program, "--version").stdout)
         self.assertIn("33554432B", self.cli(node, "query", "SHOW SETTINGS 'query.read_cache'"))
         self.cli(node, "exec", "CREATE (:Item {at: datetime('2020-06-01T00:00[Europe/Zurich]')})")
         self.assertEqual(node.stop(), 0, node.log())
