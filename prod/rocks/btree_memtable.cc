@@ -1,5 +1,7 @@
 #include "prod/rocks/btree_memtable.h"
 
+#include <rocksdb/version.h>
+
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -13,6 +15,12 @@
 
 #include "absl/container/btree_set.h"
 #include "core/base/coding.h"
+
+// RocksDB's interface does not promise the layout of an entry, the way in which MemTableRep::Get
+// obtains its iterator, or who frees an iterator. Check all three before accepting another version.
+static_assert((ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8) ||
+                  (ROCKSDB_MAJOR == 9 && ROCKSDB_MINOR == 10),
+              "the memtable depends on the internals of RocksDB 7.8 and 9.10");
 
 namespace graphdb::prod {
 namespace {

@@ -283,7 +283,9 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   table.partition_filters = true;
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
+  // RocksDB 7.8 must be able to read the files, whatever the defaults of a later version are.
   table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return out;
 }
