@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <functional>
 #include <mutex>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -17,6 +18,10 @@
 
 namespace graphdb::prod {
 namespace {
+
+constexpr std::string_view kLibraryVersion = CPPHTTPLIB_VERSION;
+static_assert(kLibraryVersion.starts_with("0.11.") || kLibraryVersion.starts_with("0.18."),
+              "BoundedServer overrides a private method of cpp-httplib 0.11 and 0.18");
 
 constexpr int kThreads = 4;
 constexpr int kConnectionsMax = 32;
@@ -37,7 +42,10 @@ void Say(const absl::Status& status, httplib::Response* response) {
 // makes the accepting thread wait, so that further connections stay in the kernel's queue.
 class BoundedPool final : public httplib::TaskQueue {
  public:
-  void enqueue(std::function<void()> serve) override {
+  // void in cpp-httplib 0.11. In 0.18 it says whether the connection was accepted.
+  using Accepted = decltype(std::declval<httplib::TaskQueue&>().enqueue(nullptr));
+
+  Accepted enqueue(std::function<void()> serve) override {
     std::unique_lock<std::mutex> lock(mutex_);
     ++open_;
     pool_.enqueue([this, serve = std::move(serve)] {
@@ -47,6 +55,7 @@ class BoundedPool final : public httplib::TaskQueue {
       closed_.notify_one();
     });
     closed_.wait(lock, [this] { return open_ < kConnectionsMax; });
+    return static_cast<Accepted>(true);
   }
   void shutdown() override { pool_.shutdown(); }
 
@@ -111,6 +120,16 @@ class BoundedServer final : public httplib::Server {
     return request.method == "GET" || request.method == "HEAD";
   }
 
+  // cpp-httplib 0.18 also takes the addresses of both ends.
+  template <typename Self, typename... Rest>
+  static bool Process(Self& self, httplib::Stream& stream, Rest&&... rest) {
+    if constexpr (kLibraryVersion.starts_with("0.11.")) {
+      return self.process_request(stream, rest...);
+    } else {
+      return self.process_request(stream, "", 0, "", 0, rest...);
+    }
+  }
+
   bool process_and_close_socket(socket_t socket) override {
     bool open = true;
     for (int left = kRequestsPerConnectionMax; open && left > 0; --left) {
@@ -122,7 +141,7 @@ class BoundedServer final : public httplib::Server {
         request.ranges.clear();
         complete = OnlyReads(request);
       };
-      open = process_request(stream, left == 1, closed, prepare) && complete && !closed;
+      open = Process(*this, stream, left == 1, closed, prepare) && complete && !closed;
     }
     shutdown(socket, SHUT_RDWR);
     close(socket);
