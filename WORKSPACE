@@ -1,6 +1,31 @@
 # Every repository is local: the build needs the network for nothing once
-# Debian's packages are installed (docs/HACKING.md).
+# tools/setup has run (docs/HACKING.md).
 workspace(name = "graphdb")
+
+load("//tools/third_party:repositories.bzl", "abseil_flags", "text_libraries")
+
+ABSL_MODULES = [
+    "absl_btree",
+    "absl_cord",
+    "absl_flat_hash_map",
+    "absl_statusor",
+    "absl_str_format",
+    "absl_synchronization",
+    "absl_time",
+]
+
+abseil_flags(
+    name = "abseil_flags",
+    modules = {
+        "ABSL": ABSL_MODULES,
+        "ABSL_OF_SERVER": ABSL_MODULES + [
+            "grpc++",
+            "re2",
+        ],
+    },
+)
+
+text_libraries(name = "text_libraries")
 
 local_repository(
     name = "rules_cc",

@@ -20,7 +20,9 @@
 #include "core/base/hash128.h"
 #include "core/base/utf8.h"
 
+#ifndef __clang_analyzer__  // clang-tidy reads the system's headers
 static_assert(U_ICU_VERSION_MAJOR_NUM == 72, "another ICU needs a new kAnalyzerVersion");
+#endif
 
 namespace graphdb::text {
 namespace {

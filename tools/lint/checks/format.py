@@ -1,4 +1,4 @@
-"""clang-format 14 agrees with every C++ file."""
+"""clang-format 19 agrees with every C++ file."""
 
 import os
 import re
@@ -7,7 +7,7 @@ import subprocess
 
 from tree import Finding
 
-_TOOL = "clang-format-14"
+_TOOL = "clang-format-19"
 
 
 def check(tree):
