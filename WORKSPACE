@@ -2,6 +2,7 @@
 # tools/setup has run (docs/HACKING.md).
 workspace(name = "graphdb")
 
+load("//tools/bazel:package_versions.bzl", "package_versions")
 load("//tools/third_party:repositories.bzl", "abseil_flags", "text_libraries")
 
 ABSL_MODULES = [
@@ -26,6 +27,21 @@ abseil_flags(
 )
 
 text_libraries(name = "text_libraries")
+
+# clang refuses a precompiled header after an update of itself or of a header in it.
+package_versions(
+    name = "precompiled_packages",
+    packages = [
+        "clang-19",
+        "libabsl-dev",
+        "libc6-dev",
+        "libgtest-dev",
+        "libprotobuf-dev",
+        "libstdc++-*-dev",
+        "linux-libc-dev",
+        "nlohmann-json3-dev",
+    ],
+)
 
 local_repository(
     name = "rules_cc",

@@ -41,7 +41,7 @@ def _precompiled_header(ctx):
                     _RELOCATABLE + ["-fpch-instantiate-templates"] +
                     ["-x", "c++-header", ctx.file.src.path, "-o", compiled.path],
         env = dict(ctx.configuration.default_shell_env, PWD = _WORKING_FOLDER),
-        inputs = headers,
+        inputs = headers + ctx.files._versions,
         outputs = [compiled],
         mnemonic = "PrecompileHeader",
     )
@@ -56,6 +56,7 @@ graphdb_precompiled_header = rule(
         "deps": attr.label_list(providers = [CcInfo]),
         "src": attr.label(allow_single_file = [".h"], mandatory = True),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
+        "_versions": attr.label(default = "@precompiled_packages//:versions.txt", allow_files = True),
     },
     fragments = ["cpp"],
     toolchains = ["@bazel_tools//tools/cpp:toolchain_type"],

@@ -7,6 +7,7 @@ _NO_UNWINDING = ["-fignore-exceptions"]
 # The options that a precompiled header and its users must share.
 PRECOMPILED_COPTS = {
     "cluster": _NO_UNWINDING,
+    "cypher": _NO_UNWINDING,
     "graph": _NO_UNWINDING,
     "libraries": _NO_UNWINDING,
     "prod": [],
@@ -26,6 +27,7 @@ _HEADERS = {
     "core/cluster/node": "cluster",
     "core/cluster/schema": "cluster",
     "core/cluster/statement": "cluster",
+    "core/cypher": "cypher",
     "core/env": "libraries",
     "core/graph:graph": "libraries",
     "core/raft": "libraries",

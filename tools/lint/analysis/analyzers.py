@@ -79,7 +79,7 @@ class Analyzer:
 
 class ClangTidy(Analyzer):
     name = "clang-tidy"
-    program = "clang-tidy-14"
+    program = "clang-tidy-19"
 
     def takes(self, path: str) -> bool:
         return path.endswith((".cc", ".h"))
@@ -103,7 +103,7 @@ class ClangTidy(Analyzer):
         return [".clang-tidy", *sorted(self._new_headers(path))]
 
     def prepare(self) -> None:
-        protos = sorted(f"{folder}/{file.name}" for folder in ("proto", "bench")
+        protos = sorted(f"{folder}/{file.name}" for folder in ("proto", "bench", "sim/tool")
                         for file in self.root.glob(f"{folder}/*.proto"))
         content = "\0".join([_ZONE_NAMES, *(path + self.text(path) for path in protos)])
         self._generated = self.cache / f"proto-{hashlib.sha256(content.encode()).hexdigest()}"
