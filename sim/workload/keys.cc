@@ -165,10 +165,12 @@ class KeysWorkload final : public Workload {
                     any, 0);
       case kUnlabelKey:
         return Fill("MATCH (n:#L {key: #A}) REMOVE n:#L", any, 0);
-      case kCreateKeys:
+      case kCreateKeys: {
+        const auto second = kFirstCreated + rng.Below(kFirstInitial - kFirstCreated);
         return Fill(rng.Chance(3, 4) ? "CREATE (:#L {key: #A})"
                                      : "CREATE (:#L {key: #A}), (n:#L) SET n.key = #B",
-                    created, kFirstCreated + rng.Below(kFirstInitial - kFirstCreated));
+                    created, second);
+      }
       case kCreateUnlessPartner:
         return Fill(rng.Chance(2, 3) ? "OPTIONAL MATCH (p:#L {key: #B}) WITH p WHERE p IS NULL "
                                        "MERGE (:#L {key: #A})"
