@@ -44,7 +44,7 @@ std::string Part(int64_t amount, const char* unit) {
   return amount == 0 ? "" : absl::StrCat(amount, unit);
 }
 
-std::string DurationText(const Time& value) {
+std::string IsoDurationText(const Time& value) {
   const bool negative = value.seconds() < 0;
   const bool borrows = negative && value.nanos() > 0;
   const int64_t seconds = value.seconds() + (borrows ? 1 : 0);
@@ -69,7 +69,7 @@ std::string ClockText(int64_t seconds, int32_t nanos) {
 // A field that the kind does not use is shown if it is set, so that no expected text matches.
 std::string TemporalText(const Time& value) {
   const Time::Kind kind = value.kind();
-  if (kind == Time::DURATION) return DurationText(value);
+  if (kind == Time::DURATION) return IsoDurationText(value);
   const bool has_date = (kind != Time::TIME && kind != Time::LOCAL_TIME) || value.days() != 0;
   std::string text = Part(value.months(), " months ");
   if (has_date) {

@@ -77,7 +77,7 @@ bool IsSound(const Names& names, const v1::MapValue& properties) {
          });
 }
 
-uint64_t NodeOf(const v1::ElementOp& op) {
+uint64_t ModelNodeOf(const v1::ElementOp& op) {
   if (op.has_get_node()) return op.get_node().id();
   if (op.has_update_node()) return op.update_node().id();
   return op.has_add_integer() ? op.add_integer().id() : op.append_to_list().id();
@@ -268,7 +268,7 @@ ElementsModel::Verdict ElementsModel::CarryOne(int place) {
   if (op.has_expand()) return ListEdges(op.expand(), place);
   const bool of_edge = op.has_get_edge() || op.has_update_edge() || op.has_delete_edge();
   if (of_edge) return ChangeEdge(op, place);
-  const auto found = region_.nodes.find(NodeOf(op));
+  const auto found = region_.nodes.find(ModelNodeOf(op));
   if (op.has_get_node()) {
     v1::ElementResult expected;
     if (found != region_.nodes.end()) *expected.mutable_node() = found->second;

@@ -54,7 +54,7 @@ NaiveMap PropertiesOf(const v1::MapValue& properties) {
   return map;
 }
 
-NaiveValue NodeOf(const v1::NodeValue& node) {
+NaiveValue ResultNodeOf(const v1::NodeValue& node) {
   NaiveMap shown = PropertiesOf(node.properties());
   NaiveList labels;
   for (const std::string& label : node.labels()) labels.push_back(NaiveValue::Text(label));
@@ -82,7 +82,7 @@ bool Connected(const v1::PathValue& path) {
 }
 
 NaiveValue CellOf(const v1::Value& value) {
-  if (value.has_node_value()) return NodeOf(value.node_value());
+  if (value.has_node_value()) return ResultNodeOf(value.node_value());
   if (value.has_relationship_value()) return EdgeOf(value.relationship_value());
   NaiveList parts;
   if (value.has_list_value()) {
@@ -93,7 +93,7 @@ NaiveValue CellOf(const v1::Value& value) {
   const v1::PathValue& path = value.path_value();
   if (!Connected(path)) return NaiveValue::Text("a path whose elements are not connected");
   for (int i = 0; i < path.nodes_size(); ++i) {
-    parts.push_back(NodeOf(path.nodes(i)));
+    parts.push_back(ResultNodeOf(path.nodes(i)));
     if (i < path.relationships_size()) parts.push_back(EdgeOf(path.relationships(i)));
   }
   return NaiveValue::List(std::move(parts));

@@ -30,17 +30,18 @@ class JoinSourcesTest(unittest.TestCase):
 
     def join(self, *texts):
         """Returns the number of units."""
-        arguments = []
-        for number, text in enumerate(texts):
-            (self.root / f"{number}.cc").write_text(text)
-            arguments += [f"{number}.cc", f"unit{number}.cc"]
-        subprocess.run([_JOIN, "prelude.h", *arguments], cwd=self.root, check=True)
-        self.units = arguments[1::2]
-        return sum(bool((self.root / unit).read_text()) for unit in self.units)
+        sources = [f"{number}.cc" for number in range(len(texts))]
+        for source, text in zip(sources, texts):
+            (self.root / source).write_text(text)
+        folder = Path(tempfile.mkdtemp(dir=self.root))
+        subprocess.run([_JOIN, "prelude.h", folder, *sources], cwd=self.root, check=True,
+                       stderr=subprocess.PIPE, text=True)
+        self.units = sorted(folder.iterdir())
+        return len(self.units)
 
     def output(self):
-        subprocess.run(["g++", "-std=c++20", *self.units, "-o", "program"], cwd=self.root,
-                       check=True)
+        subprocess.run(["g++", "-std=c++20", "-iquote.", "-include", "prelude.h", *self.units,
+                        "-o", "program"], cwd=self.root, check=True)
         return subprocess.check_output([self.root / "program"], text=True)
 
     def test_a_unit_keeps_the_file_names_and_lines_of_its_sources(self):
@@ -60,6 +61,15 @@ class JoinSourcesTest(unittest.TestCase):
         (self.root / "inner.h").write_text("#pragma once\n" + public("int Pick(int);"))
         self.join(private("int Pick(long) { return 2; }") + _MAIN, '#include "pick.h"\n')
         self.assertEqual("2", self.output())
+
+    def test_a_source_is_refused_if_the_prelude_could_capture_its_call(self):
+        (self.root / "prelude.h").write_text('#include "pick.h"\n')
+        (self.root / "pick.h").write_text("#pragma once\n" + public("int Pick(int);"))
+        source = private("int Pick(long) { return 2; }") + _MAIN
+        with self.assertRaises(subprocess.CalledProcessError) as refusal:
+            self.join(source)
+        self.assertIn("0.cc: rename Pick", refusal.exception.stderr)
+        self.assertEqual(1, self.join('#include "pick.h"\n' + source))
 
     def test_every_kind_of_private_name_keeps_a_source_that_mentions_it_apart(self):
         user = public("int Use() { return sizeof(X); }")
@@ -102,7 +112,7 @@ class JoinSourcesTest(unittest.TestCase):
         self.assertEqual(2, self.join("int main() {}\n", "int main() {}\n"))
 
     def test_a_unit_has_a_limited_size(self):
-        self.assertEqual(2, self.join(*["// A comment.\n" * 3000] * 3))
+        self.assertEqual(2, self.join(*["// A comment.\n" * 6000] * 3))
 
 
 if __name__ == "__main__":

@@ -77,7 +77,7 @@ Result OfRows(EvalContext& context, const Datum* args, size_t count) {
   return InvalidArgument("apoc.agg", "an argument is missing");
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocAggFunctions[] = {
     Expanded("apoc.agg.first(value :: ANY) :: ANY",
              "Aggregates to the first value that is not null.", "head(collect($0[0]))"),
     Expanded("apoc.agg.last(value :: ANY) :: ANY", "Aggregates to the last value that is not null.",
@@ -109,6 +109,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocAggFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocAggFunctions() { return library::kApocAggFunctions; }
 
 }  // namespace graphdb::cypher

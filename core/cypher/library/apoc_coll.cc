@@ -363,7 +363,7 @@ Result RandomItem(EvalContext& context, const Datum* args, size_t) {
   return args[0].list().empty() ? Datum() : args[0].list()[drawn % args[0].list().size()];
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocCollFunctions[] = {
     Apoc("apoc.coll.avg(coll :: LIST<INTEGER | FLOAT | NULL>) :: FLOAT",
          "The mean of the numbers, or null if there are none.", Sum<true>),
     Apoc("apoc.coll.combinations(coll :: LIST<ANY>, minSelect :: INTEGER, maxSelect = -1 :: "
@@ -464,6 +464,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocCollFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocCollFunctions() { return library::kApocCollFunctions; }
 
 }  // namespace graphdb::cypher

@@ -60,7 +60,7 @@ Result Only(EvalContext&, const Datum* args, size_t) {
   return args[0].kind() == kKind ? args[0] : Datum();
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocConvertFunctions[] = {
     Apoc("apoc.convert.fromJsonList(list :: STRING, path = \"\" :: STRING) :: LIST<ANY>",
          "The list that a JSON text has, or has at a path such as $.a[0].b.",
          FromJson<Datum::Kind::kList>),
@@ -92,6 +92,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocConvertFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocConvertFunctions() { return library::kApocConvertFunctions; }
 
 }  // namespace graphdb::cypher

@@ -94,7 +94,7 @@ Task<absl::Status> DeleteNodes(ProcedureCall& call) {
       call, call.Query("UNWIND $0 AS n WITH DISTINCT n DETACH DELETE n RETURN count(*)", nodes));
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocCreateProcedures[] = {
     {"apoc.create.addLabels(nodes :: ANY, labels :: LIST<STRING>) :: (node :: NODE)",
      ProcedureMode::kWrite, "Adds labels to nodes, which may be given by their ids.",
      Change<true, kAddLabels, 2>},
@@ -158,6 +158,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocCreateProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocCreateProcedures() { return library::kApocCreateProcedures; }
 
 }  // namespace graphdb::cypher

@@ -225,7 +225,7 @@ Task<absl::Status> Commit(ProcedureCall& call) {
                         Datum::Map({}), Datum::Boolean(false)});
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocCypherProcedures[] = {
     {"apoc.case(conditionals :: LIST<ANY>, elseQuery = \"\" :: STRING, params = {} :: MAP) :: "
      "(value :: MAP)",
      ProcedureMode::kRead,
@@ -268,6 +268,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocCypherProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocCypherProcedures() { return library::kApocCypherProcedures; }
 
 }  // namespace graphdb::cypher

@@ -159,7 +159,7 @@ Result ToZoned(EvalContext&, const Datum* args, size_t) {
   return ParsedInstant(args[0], args[1], args[2]);
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocDateFunctions[] = {
     Apoc("apoc.date.add(time :: INTEGER | FLOAT, unit :: STRING, addValue :: INTEGER | FLOAT, "
          "addUnit :: STRING) :: INTEGER",
          "Adds a time in one unit to a time in another.", Add),
@@ -194,6 +194,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocDateFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocDateFunctions() { return library::kApocDateFunctions; }
 
 }  // namespace graphdb::cypher

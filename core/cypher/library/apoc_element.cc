@@ -155,7 +155,7 @@ Result CombinePaths(EvalContext&, const Datum* args, size_t) {
   "() WHERE graphdb.follows(`hop `, `node `, `arguments `[1]) | type(`hop `)]] | " result          \
   "][0]][0]][0]"
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocElementFunctions[] = {
     Apoc("apoc.any.properties(object :: MAP, keys = null :: LIST<STRING>) :: MAP",
          "The properties of a node, a relationship or a map, or only some of them.", Properties),
     Apoc("apoc.any.property(object :: MAP | NODE | RELATIONSHIP, key :: STRING) :: ANY",
@@ -215,6 +215,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocElementFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocElementFunctions() { return library::kApocElementFunctions; }
 
 }  // namespace graphdb::cypher

@@ -90,7 +90,7 @@ Task<absl::Status> ImportJson(ProcedureCall& call) {
   co_return call.Yield({call[0], nodes.rows[0][0], relationships.rows[0][0]});
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocLoadProcedures[] = {
     {"apoc.import.json(url :: STRING, config = {} :: MAP) :: (file :: STRING, nodes :: INTEGER, "
      "relationships :: INTEGER)",
      ProcedureMode::kWrite,
@@ -112,6 +112,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocLoadProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocLoadProcedures() { return library::kApocLoadProcedures; }
 
 }  // namespace graphdb::cypher

@@ -197,7 +197,7 @@ Result SortedProperties(EvalContext&, const Datum* args, size_t) {
   return Datum::List(std::move(pairs));
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocMapFunctions[] = {
     Apoc("apoc.map.clean(map :: MAP, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
          "The map without these keys, these values and nulls.", Clean),
     Apoc("apoc.map.flatten(map :: MAP, delimiter = \".\" :: STRING) :: MAP",
@@ -251,6 +251,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocMapFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocMapFunctions() { return library::kApocMapFunctions; }
 
 }  // namespace graphdb::cypher

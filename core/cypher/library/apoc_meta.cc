@@ -241,7 +241,7 @@ Task<absl::Status> RelationshipTypeProperties(ProcedureCall& call) {
   co_return absl::OkStatus();
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocMetaProcedures[] = {
     {"apoc.meta.data(config = {} :: MAP) :: (label :: STRING, property :: STRING, count :: "
      "INTEGER, unique :: BOOLEAN, index :: BOOLEAN, existence :: BOOLEAN, type :: STRING, array :: "
      "BOOLEAN, sample :: LIST<ANY>, left :: INTEGER, right :: INTEGER, other :: LIST<STRING>, "
@@ -288,6 +288,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocMetaProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocMetaProcedures() { return library::kApocMetaProcedures; }
 
 }  // namespace graphdb::cypher

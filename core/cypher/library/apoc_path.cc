@@ -157,7 +157,7 @@ Task<absl::Status> Dijkstra(ProcedureCall& call) {
   co_return co_await search.Find();
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocPathProcedures[] = {
     {"apoc.algo.allSimplePaths(startNode :: NODE, endNode :: NODE, relTypesAndDirections :: "
      "STRING, maxNodes :: INTEGER) :: (path :: PATH)",
      ProcedureMode::kRead,
@@ -194,6 +194,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocPathProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocPathProcedures() { return library::kApocPathProcedures; }
 
 }  // namespace graphdb::cypher

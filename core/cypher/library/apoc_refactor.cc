@@ -201,7 +201,7 @@ Task<absl::Status> MergeRelationships(ProcedureCall& call) {
   " CREATE (a)-[r:$(type)]->(b) SET r = old DELETE old " \
   "RETURN id(old), r, null"
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocRefactorProcedures[] = {
     {"apoc.refactor.mergeNodes(nodes :: LIST<NODE>, config = {} :: MAP) :: (node :: NODE)",
      ProcedureMode::kWrite,
      "Moves the labels, properties and relationships of all nodes to the first, and deletes the "
@@ -245,6 +245,8 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocRefactorProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocRefactorProcedures() {
+  return library::kApocRefactorProcedures;
+}
 
 }  // namespace graphdb::cypher

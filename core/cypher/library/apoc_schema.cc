@@ -129,7 +129,7 @@ Task<absl::Status> DistinctValues(ProcedureCall& call) {
   co_return call.Yield(std::move(found.rows[0]));
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocSchemaProcedures[] = {
     {"apoc.schema.assert(indexes :: MAP | NULL, constraints :: MAP | NULL, dropExisting = true :: "
      "BOOLEAN) :: (label :: ANY, key :: STRING, keys :: LIST<STRING>, unique :: BOOLEAN, action :: "
      "STRING)",
@@ -158,6 +158,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocSchemaProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocSchemaProcedures() { return library::kApocSchemaProcedures; }
 
 }  // namespace graphdb::cypher

@@ -139,7 +139,7 @@ Result SorensenDice(EvalContext& context, const Datum* args, size_t) {
   return Datum::Float(Share(2 * common.size(), a.size() + b.size()));
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocSimilarityFunctions[] = {
     Apoc("apoc.text.distance(text1 :: STRING, text2 :: STRING) :: INTEGER",
          "The same as apoc.text.levenshteinDistance().", Levenshtein),
     Apoc("apoc.text.fuzzyMatch(text1 :: STRING, text2 :: STRING) :: BOOLEAN",
@@ -164,6 +164,8 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocSimilarityFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocSimilarityFunctions() {
+  return library::kApocSimilarityFunctions;
+}
 
 }  // namespace graphdb::cypher

@@ -5,38 +5,32 @@ namespace graphdb::cypher {
 namespace library {
 namespace {
 
-#define GRAPHDB_ATOMIC(name, argument, description, value)                                     \
-  {                                                                                            \
-    "apoc.atomic." name "(container :: NODE | RELATIONSHIP, propertyName :: STRING, " argument \
-    ", retryAttempts = 5 :: INTEGER) :: (container :: ANY, property :: STRING, oldValue :: "   \
-    "ANY, newValue :: ANY)",                                                                   \
-        ProcedureMode::kWrite, description,                                                    \
-        "WITH $0 AS e WITH e, e[$1] AS old SET e[$1] = " value " RETURN e, $1, old, e[$1]"     \
-  }
+#define GRAPHDB_ATOMIC(name, argument, description, value)                                    \
+  {"apoc.atomic." name "(container :: NODE | RELATIONSHIP, propertyName :: STRING, " argument \
+   ", retryAttempts = 5 :: INTEGER) :: (container :: ANY, property :: STRING, oldValue :: "   \
+   "ANY, newValue :: ANY)",                                                                   \
+   ProcedureMode::kWrite, description,                                                        \
+   "WITH $0 AS e WITH e, e[$1] AS old SET e[$1] = " value " RETURN e, $1, old, e[$1]"}
 
-#define GRAPHDB_NEIGHBORS(name, description, condition)                                       \
-  {                                                                                           \
-    "apoc.neighbors." name                                                                    \
-    "(node :: NODE, relTypes = \"\" :: STRING, distance = 1 :: "                              \
-    "INTEGER) :: (node :: NODE)",                                                             \
-        ProcedureMode::kRead, description,                                                    \
-        "CALL apoc.path.spanningTree($0, {relationshipFilter: $1, maxLevel: $2}) YIELD path " \
-        "WHERE 0 < length(path) " condition " $2 RETURN last(nodes(path))"                    \
-  }
+#define GRAPHDB_NEIGHBORS(name, description, condition)                                  \
+  {"apoc.neighbors." name                                                                \
+   "(node :: NODE, relTypes = \"\" :: STRING, distance = 1 :: "                          \
+   "INTEGER) :: (node :: NODE)",                                                         \
+   ProcedureMode::kRead, description,                                                    \
+   "CALL apoc.path.spanningTree($0, {relationshipFilter: $1, maxLevel: $2}) YIELD path " \
+   "WHERE 0 < length(path) " condition " $2 RETURN last(nodes(path))"}
 
 // `change` applies to `e`, which `pattern` binds unless the third argument lists the elements.
-#define GRAPHDB_RENAME(name, items, description, pattern, condition, change)                     \
-  {                                                                                              \
-    "apoc.refactor.rename." name "(oldName :: STRING, newName :: STRING, " items                 \
-    ", config = {} :: MAP) :: (batches :: INTEGER, total :: INTEGER, committedOperations :: "    \
-    "INTEGER, failedOperations :: INTEGER)",                                                     \
-        ProcedureMode::kWrite, description " It runs in the statement's transaction.",           \
-        "CALL () { UNWIND $2 AS e RETURN e UNION WITH 1 AS all WHERE isEmpty($2) MATCH " pattern \
-        " RETURN e } WITH e WHERE $0 <> $1 AND " condition " " change                            \
-        " WITH count(*) AS n RETURN 1, n, n AS committed, 0"                                     \
-  }
+#define GRAPHDB_RENAME(name, items, description, pattern, condition, change)                 \
+  {"apoc.refactor.rename." name "(oldName :: STRING, newName :: STRING, " items              \
+   ", config = {} :: MAP) :: (batches :: INTEGER, total :: INTEGER, committedOperations :: " \
+   "INTEGER, failedOperations :: INTEGER)",                                                  \
+   ProcedureMode::kWrite, description " It runs in the statement's transaction.",            \
+   "CALL () { UNWIND $2 AS e RETURN e UNION WITH 1 AS all WHERE isEmpty($2) MATCH " pattern  \
+   " RETURN e } WITH e WHERE $0 <> $1 AND " condition " " change                             \
+   " WITH count(*) AS n RETURN 1, n, n AS committed, 0"}
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocStatementsProcedures[] = {
     {"apoc.algo.cover(nodes :: ANY) :: (rel :: RELATIONSHIP)", ProcedureMode::kRead,
      "The relationships between some nodes.",
      "CALL apoc.nodes.get($0) YIELD node WITH collect(DISTINCT node) AS nodes WITH nodes, "
@@ -92,6 +86,8 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocStatementProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocStatementProcedures() {
+  return library::kApocStatementsProcedures;
+}
 
 }  // namespace graphdb::cypher

@@ -346,7 +346,7 @@ Result RandomText(EvalContext& context, const Datum* args, size_t) {
   return Text(TextOf(chosen));
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocTextFunctions[] = {
     Apoc("apoc.text.base64Decode(text :: STRING) :: STRING", "Decodes Base64.", Base64Decode),
     Apoc("apoc.text.base64Encode(text :: STRING) :: STRING", "Encodes a string in Base64.",
          Base64Encode<false>),
@@ -424,6 +424,6 @@ constexpr FunctionSpec kSpecs[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocTextFunctions() { return library::kSpecs; }
+absl::Span<const FunctionSpec> ApocTextFunctions() { return library::kApocTextFunctions; }
 
 }  // namespace graphdb::cypher

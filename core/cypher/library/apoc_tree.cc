@@ -64,7 +64,7 @@ Task<absl::Status> ToTree(ProcedureCall& call) {
   co_return absl::OkStatus();
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocTreeProcedures[] = {
     {"apoc.convert.toTree(paths :: LIST<PATH>, lowerCaseRels = true :: BOOLEAN, config = {} :: "
      "MAP) :: (value :: MAP)",
      ProcedureMode::kRead,
@@ -77,6 +77,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> ApocTreeProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> ApocTreeProcedures() { return library::kApocTreeProcedures; }
 
 }  // namespace graphdb::cypher

@@ -66,7 +66,7 @@ Result Digest(EvalContext&, const Datum* args, size_t) {
 
 Result Version(EvalContext&, const Datum*, size_t) { return Text("5.26.0"); }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kApocUtilFunctions[] = {
     Apoc("apoc.util.md5(values :: LIST<ANY>) :: STRING",
          "The MD5 digest of the joined values, in hexadecimal.", Digest<MD5Data>),
     Apoc("apoc.util.sha1(values :: LIST<ANY>) :: STRING",
@@ -82,7 +82,7 @@ constexpr FunctionSpec kSpecs[] = {
     Apoc("apoc.version() :: STRING", "The release of APOC that GraphDB follows.", Version),
 };
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kApocUtilProcedures[] = {
     {"apoc.util.sleep(duration :: INTEGER | FLOAT)", ProcedureMode::kRead,
      "Waits for so many milliseconds.", Sleep, kRepeatable},
     {"apoc.util.validate(predicate :: BOOLEAN | NULL, message :: STRING | NULL, params :: "
@@ -94,7 +94,7 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const FunctionSpec> ApocUtilFunctions() { return library::kSpecs; }
-absl::Span<const BuiltinProcedure> ApocUtilProcedures() { return library::kProcedures; }
+absl::Span<const FunctionSpec> ApocUtilFunctions() { return library::kApocUtilFunctions; }
+absl::Span<const BuiltinProcedure> ApocUtilProcedures() { return library::kApocUtilProcedures; }
 
 }  // namespace graphdb::cypher

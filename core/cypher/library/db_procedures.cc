@@ -108,7 +108,7 @@ Task<absl::Status> Overview(ProcedureCall& call) {
   co_return absl::OkStatus();
 }
 
-constexpr BuiltinProcedure kProcedures[] = {
+constexpr BuiltinProcedure kDbProcedures[] = {
     {"db.awaitIndex(indexName :: STRING, timeOutSeconds = 300 :: INTEGER | FLOAT | STRING)",
      ProcedureMode::kRead,
      "Waits until an index is online. It fails after the time, or if the index is that of a "
@@ -193,6 +193,6 @@ constexpr BuiltinProcedure kProcedures[] = {
 }  // namespace
 }  // namespace library
 
-absl::Span<const BuiltinProcedure> DbProcedures() { return library::kProcedures; }
+absl::Span<const BuiltinProcedure> DbProcedures() { return library::kDbProcedures; }
 
 }  // namespace graphdb::cypher

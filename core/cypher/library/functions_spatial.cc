@@ -75,7 +75,7 @@ Result WithinBox(EvalContext&, const Datum* args, size_t) {
                         point.z <= high.z);
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kSpatialFunctions[] = {
     {"Spatial", "point(input :: MAP | NODE | RELATIONSHIP | POINT) :: POINT",
      "A point from its coordinates. Other properties of a node or relationship are ignored.",
      MakePoint},
@@ -90,6 +90,6 @@ constexpr FunctionSpec kSpecs[] = {
 
 }  // namespace
 
-absl::Span<const FunctionSpec> SpatialFunctions() { return kSpecs; }
+absl::Span<const FunctionSpec> SpatialFunctions() { return kSpatialFunctions; }
 
 }  // namespace graphdb::cypher

@@ -58,7 +58,7 @@ Result TypeName(EvalContext&, const Datum* args, size_t) {
   return Datum::String(ValueType::Of(args[0]).Text());
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kSyntaxFunctions[] = {
     Bound("Scalar", "valueType(input :: ANY) :: STRING",
           "The most precise type of a value, such as INTEGER NOT NULL.", TypeName),
     Bound("", "graphdb.hasAllLabels(element :: NODE | RELATIONSHIP, names :: ANY) :: BOOLEAN", "",
@@ -88,6 +88,6 @@ constexpr FunctionSpec kSpecs[] = {
 
 }  // namespace
 
-absl::Span<const FunctionSpec> SyntaxFunctions() { return kSpecs; }
+absl::Span<const FunctionSpec> SyntaxFunctions() { return kSyntaxFunctions; }
 
 }  // namespace graphdb::cypher

@@ -87,7 +87,7 @@ Result Between(EvalContext&, const Datum* args, size_t) {
   return TemporalResult(graph::DurationBetween(args[0].temporal(), args[1].temporal(), kUnit));
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kTemporalFunctions[] = {
     {"Temporal", "date([input :: STRING | MAP | DATE]) :: DATE",
      "A date, from text, from fields or from another temporal value. By default, the present one.",
      Make<Kind::kDate>, kClockByDefault},
@@ -178,6 +178,6 @@ constexpr FunctionSpec kSpecs[] = {
 
 }  // namespace
 
-absl::Span<const FunctionSpec> TemporalFunctions() { return kSpecs; }
+absl::Span<const FunctionSpec> TemporalFunctions() { return kTemporalFunctions; }
 
 }  // namespace graphdb::cypher

@@ -47,7 +47,7 @@ Result Euclidean(EvalContext&, const Datum* args, size_t) {
   return Datum::Float(graph::EuclideanSimilarity(both[0], both[1]));
 }
 
-constexpr FunctionSpec kSpecs[] = {
+constexpr FunctionSpec kVectorFunctions[] = {
     Bound(
         "Vector",
         "vector.similarity.cosine(a :: LIST<INTEGER | FLOAT>, b :: LIST<INTEGER | FLOAT>) :: FLOAT",
@@ -60,6 +60,6 @@ constexpr FunctionSpec kSpecs[] = {
 
 }  // namespace
 
-absl::Span<const FunctionSpec> VectorFunctions() { return kSpecs; }
+absl::Span<const FunctionSpec> VectorFunctions() { return kVectorFunctions; }
 
 }  // namespace graphdb::cypher
