@@ -49,9 +49,14 @@ def update_exempt(root: Path, release: str) -> None:
         return subprocess.run(["git", *arguments], cwd=root, stdout=subprocess.PIPE, text=True,
                               check=True).stdout.splitlines()
 
-    paths = set(git("ls-tree", "-r", "--name-only", release))
-    renames = git("diff", "--find-renames", "-l0", "--diff-filter=R", "--name-status", release)
-    paths |= {line.split("\t")[2] for line in renames}
+    paths = set(git("ls-tree", "-r", "--name-only", release)) | exempt_files(root)
+    # Each move is followed, because a file may no longer resemble that of the release.
+    moves = ("--find-renames", "-l0", "--diff-filter=R", "--name-status")
+    committed = git("log", "--reverse", "--format=", *moves, f"{release}..")
+    for line in filter(None, committed + git("diff", *moves, "HEAD")):
+        _, old, new = line.split("\t")
+        if old in paths:
+            paths.add(new)
     analyzers = [kind(root, root, set()) for kind in ANALYZERS]
     kept = [path for path in Tree(root).paths
             if path in paths and any(analyzer.takes(path) for analyzer in analyzers)]

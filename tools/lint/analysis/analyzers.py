@@ -1,5 +1,6 @@
 """The external analyzers: which files each takes, what its result depends on, how it runs."""
 
+import functools
 import hashlib
 import os
 import re
@@ -18,7 +19,7 @@ _PYTHON = re.compile(r"#!.*\bpython")
 _PYTHON_TEST = re.compile(r"test_.*|.*_test(?:\.py)?|.*selftest\.py")
 _DIAGNOSTIC = re.compile(r"^(?=(?:\S+:\d+:\d+: )?(?:warning|error): )", re.MULTILINE)
 _CLASH = re.compile(r"error: .*(?:redefinition|ambiguous|conflict|differ|redeclar)")
-_GROUP_BYTES_MAX = 300_000
+_GROUP_BYTES_MAX = 600_000
 
 
 class Analyzer:
@@ -84,19 +85,23 @@ class ClangTidy(Analyzer):
     def takes(self, path: str) -> bool:
         return path.endswith((".cc", ".h"))
 
+    @functools.cache
+    def _included(self, path: str) -> set[str]:
+        return set(_INCLUDE.findall(self.text(path)))
+
     def _new_headers(self, path: str) -> set[str]:
         seen: set[str] = set()
         waiting = [path]
         while waiting:
-            included = set(_INCLUDE.findall(self.text(waiting.pop()))) - seen
+            included = self._included(waiting.pop()) - seen
             seen |= included
             waiting += included
         return seen & self.new
 
     def units(self, paths: list[str]) -> list[str]:
-        # A header is checked with the sources that include it, and alone only without one.
-        covered = {header for path in paths if path.endswith(".cc")
-                   for header in self._new_headers(path)}
+        # A header is checked with the files that include it, and alone only without one.
+        covered = {header for path in paths for header in self._new_headers(path)
+                   if path not in self._new_headers(header)}
         return [path for path in paths if path not in covered]
 
     def inputs(self, path: str) -> list[str]:
@@ -166,8 +171,8 @@ class ClangTidy(Analyzer):
         diagnostics = [text for text in _DIAGNOSTIC.split(result.stdout) if text.strip()]
         if result.returncode != 0 and (result.returncode < 0 or not diagnostics):
             return result.stderr.strip() or f"exit status {result.returncode}"
-        # The build decides what compiles: clang 14 rejects parts of C++20 that g++ accepts, and
-        # still analyzes the rest. A missing header, however, leaves nothing to analyze.
+        # The build decides what compiles: it has each target's options, and clang-tidy continues
+        # after an error. A missing header, however, leaves nothing to analyze.
         return "".join(text for text in diagnostics
                        if "[clang-diagnostic-error]" not in text or "file not found" in text
                        ).replace(f"{self.root}/", "").strip()
