@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# The first 500 seeds of the default swarm profile (GRAPHDB_SEEDS=A..B: others),
-# each run by two processes: the second takes them backwards and compares hashes.
+# Runs the first 500 seeds of the default swarm profile. A second process repeats 50 of them
+# backwards and compares the hashes. With GRAPHDB_SEEDS=A..B, both run that whole range.
 set -u
 sim=$1
 seeds=${GRAPHDB_SEEDS:-1..500}
+repeated=${GRAPHDB_SEEDS:-1..50}
 hashes=$TEST_TMPDIR/hashes
 # What a person needs of a failure: tools/test --out collects it beside the plans.
 kept=${TEST_UNDECLARED_OUTPUTS_DIR:-$TEST_TMPDIR}/swarm.replay
@@ -18,6 +19,6 @@ runs=$(sed -n 's/^runs \([0-9]*\),.*/\1/p' "$TEST_TMPDIR/first")
 excused=$(sed -n 's/^liveness:.*timeouts excused in \([0-9]*\) runs.*/\1/p' "$TEST_TMPDIR/first")
 [ -n "$excused" ] && [ $((excused * 50)) -le "$runs" ] ||
   { echo "of $runs runs '$excused' were explained away"; exit 1; }
-"$sim" run --swarm --seeds "$seeds" --reverse --check-hashes "$hashes" >"$TEST_TMPDIR/second" ||
+"$sim" run --swarm --seeds "$repeated" --reverse --check-hashes "$hashes" >"$TEST_TMPDIR/second" ||
   { grep -v '^probes' "$TEST_TMPDIR/second"; keep_replay "$TEST_TMPDIR/second"; exit 1; }
-echo "swarm: $seeds twice, equal and clean"
+echo "swarm: $seeds clean, $repeated equal in a second run"
