@@ -81,7 +81,7 @@ stand_in sim 'echo "$@"; echo "mutants: up to 5 seeds of each base, 0 not found 
 expect 0 "--forget" campaign mutants
 
 # One build whose traces differ is enough.
-expect 2 "'o3': expected clang, o0" campaign builds o0+o3
+expect 2 "'o3': expected gcc, clang, o0" campaign builds o0+o3
 for build in o0+zero:0 pattern:4; do
   mkdir -p "$tmp/builds/state/${build%:*}"
   stand_in "builds/state/${build%:*}/graphdb-sim" \
