@@ -7,12 +7,15 @@ import subprocess
 import tempfile
 from typing import Iterable
 
-# Every Debian 12 system has these packages. All other libraries are carried in the file.
+# Every Debian system has these packages. All other libraries are carried in the file.
 BASE_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6")
 # These are compiled into the programs, so the dynamic linker does not report them.
-COMPILED_IN_PACKAGES = ("libabsl-dev", "libboost1.81-dev", "libcli11-dev", "libgrpc-dev",
-                        "libprotobuf-dev", "libre2-dev", "librocksdb-dev", "libstemmer-dev",
-                        "nlohmann-json3-dev")
+COMPILED_IN_PACKAGES = ("libabsl-dev", "libcli11-dev", "libgrpc-dev", "libprotobuf-dev",
+                        "libre2-dev", "librocksdb-dev", "nlohmann-json3-dev")
+# Boost is compiled in too. The name of its package depends on the Debian release.
+BOOST_HEADER = pathlib.Path("/usr/include/boost/version.hpp")
+# These are compiled in from Debian 12, whichever versions are installed.
+PINNED_PACKAGES = ("libicu-dev", "libstemmer-dev")
 
 
 class PackageError(Exception):
@@ -62,13 +65,25 @@ def carried_libraries(program: pathlib.Path) -> list[Library]:
             if package not in BASE_PACKAGES]
 
 
+def source_and_copyright(package: str) -> tuple[str, str]:
+    if package not in PINNED_PACKAGES:
+        source = run("dpkg-query", "--show", "--showformat=${source:Package}/${source:Version}/\n",
+                     package).splitlines()[0]
+        return source, pathlib.Path("/usr/share/doc", package, "copyright").read_text("utf-8")
+    for outputs in ".", "bazel-bin":  # in a test, and in a clone
+        if (notice := pathlib.Path(outputs, "tools/third_party/notices", package)).exists():
+            source, _, text = notice.read_text("utf-8").partition("\n")
+            return source, text
+    raise PackageError(f"the licence of {package} is missing; "
+                       "run tools/dev build //tools/third_party:text_notices")
+
+
 def notices(own_license: pathlib.Path, packages: Iterable[str]) -> bytes:
     """GraphDB's licence, each package's copyright file, and the licences that those refer to."""
     sections = [("GraphDB", own_license.read_text(encoding="utf-8"))]
-    for package in sorted({*packages, *COMPILED_IN_PACKAGES}):
-        source = run("dpkg-query", "--show", "--showformat=${source:Package}/${source:Version}/\n",
-                     package).splitlines()[0]
-        text = pathlib.Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8")
+    boost = packages_of([BOOST_HEADER])
+    for package in sorted({*packages, *boost, *COMPILED_IN_PACKAGES, *PINNED_PACKAGES}):
+        source, text = source_and_copyright(package)
         sections.append((f"{package}, unmodified from Debian\n"
                          f"Source code: https://snapshot.debian.org/package/{source}", text))
     for path in sorted(pathlib.Path("/usr/share/common-licenses").iterdir()):

@@ -50,7 +50,8 @@ run() { (inside "$@"); }
 
 make_bare_root() {
   local library
-  mkdir -p "$root"/{proc,backup}
+  mkdir -p "$root"/{proc,backup,usr/lib,usr/lib64}
+  ln -s usr/lib usr/lib64 "$root"
   while read -r library; do
     install -D "$library" "$root$library"
   done < <(dpkg-query --listfiles libc6 libstdc++6 libgcc-s1 |
@@ -64,7 +65,8 @@ check_single_file() {
   (cd "$package" && sha256sum --check --quiet "$single_file.sha256")
   expect 0 "graphdb install" "$single_file" install --help
   "$single_file" licenses >notices
-  for notice in librocksdb libgrpc libssl libcli11 /usr/share/common-licenses/Apache-2.0; do
+  for notice in librocksdb libgrpc libssl libcli11 libboost libicu-dev libstemmer-dev \
+    /usr/share/common-licenses/Apache-2.0; do
     grep -q "^$notice" notices || fail "the licence notices lack $notice"
   done
   head -c 1000000 "$single_file" >truncated

@@ -25,7 +25,8 @@ Version: {version}
 Architecture: {architecture}
 Maintainer: GraphDB maintainers <maintainers@graphdb.invalid>
 Installed-Size: {kibibytes}
-Depends: libc6 (>= 2.36), libgcc-s1, libstdc++6 (>= 12), passwd, tzdata
+Depends: libc6 (>= {libc}), libgcc-s1, libstdc++6 (>= {libstdcxx}), passwd, tzdata
+Recommends: tzdata-legacy
 Section: database
 Priority: optional
 Description: distributed graph database
@@ -57,7 +58,9 @@ def write_deb(folder: pathlib.Path, single_file: pathlib.Path, libraries: list[b
         put(stage / "usr/lib/systemd/system" / unit.name,
             unit.read_bytes().replace(b"/usr/local/bin", b"/usr/bin"))
     kibibytes = sum(path.lstat().st_size for path in stage.rglob("*")) // 1024
-    control = CONTROL.format(version=version, architecture=architecture, kibibytes=kibibytes)
+    control = CONTROL.format(version=version, architecture=architecture, kibibytes=kibibytes,
+                             libc=bundle.run("getconf", "GNU_LIBC_VERSION").split()[-1],
+                             libstdcxx=bundle.run("g++", "-dumpversion").strip())
     put(stage / "DEBIAN/control", control.encode())
     for script in ("postinst", "prerm", "postrm"):
         put(stage / "DEBIAN" / script, (HERE / "debian" / script).read_bytes(), 0o755)
