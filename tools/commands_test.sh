@@ -4,29 +4,8 @@
 # Method: the real scripts, with stand-ins for the machine's programs in PATH.
 set -u
 root=$(dirname "$(dirname "$(realpath "$0")")")
-tmp=$(mktemp -d)
-trap 'rm -rf "$tmp"' EXIT
-failures=0
-
-# expect STATUS TEXT COMMAND...: runs it and compares status and output.
-expect() {
-  local wanted=$1 text=$2 output status
-  shift 2
-  output=$("$@" </dev/null 2>&1)
-  status=$?
-  if [ "$status" -ne "$wanted" ] || [[ $output != *"$text"* ]]; then
-    echo "WRONG: $* ended with $status, expected $wanted and '$text' in:"
-    echo "$output" | head -n 12
-    failures=$((failures + 1))
-  fi
-}
-
-# stand_in NAME BODY: a program NAME for the runs that use with_stand_ins.
-stand_in() {
-  printf '#!/bin/sh\n%s\n' "$2" >"$tmp/$1"
-  chmod +x "$tmp/$1"
-}
-with_stand_ins() { env PATH="$tmp:$PATH" "$@"; }
+# shellcheck source=tools/command_checks.sh
+. "$root/tools/command_checks.sh"
 
 expect 2 "needs a value" "$root/tools/test" --only
 expect 2 "expected A..B" "$root/tools/test" --seeds 7
@@ -68,6 +47,7 @@ campaign() {
 }
 results_of() { campaign "$@" 2>&1 | grep -c '^campaign: '; }
 expect 2 "'9..1': expected FIRST..LAST" campaign rocks 9..1
+expect 2 "'all': expected root, demo" campaign debian13 all
 expect 2 "'soon': expected a number of seconds" campaign blackbox soon
 expect 2 "--seed '-1': expected" campaign blackbox 20 --seed -1
 expect 2 "got '--seed'" campaign blackbox --seed
@@ -92,8 +72,9 @@ expect 1 "result=failed seeds=1..1000 note=o0+zero:equal;pattern:differs" \
 
 printf 'ID=ubuntu\nVERSION_ID="24.04"\n' >"$tmp/ubuntu"
 for command in test demo; do
-  expect 2 "needs Debian 12" env OS_RELEASE_FILE="$tmp/ubuntu" "$root/tools/$command"
-  expect 2 "needs Debian 12" env OS_RELEASE_FILE="$tmp/none" "$root/tools/$command"
+  stand_in docker 'exit 1' && stand_in podman 'exit 1'
+  expect 2 "needs Debian 12" with_stand_ins OS_RELEASE_FILE="$tmp/ubuntu" "$root/tools/$command"
+  expect 2 "needs Debian 12" with_stand_ins OS_RELEASE_FILE="$tmp/none" "$root/tools/$command"
 done
 
 # A library that no target of tools/third_party names is installed for nobody.
