@@ -122,7 +122,7 @@ absl::StatusOr<std::string> RestoreFrom(const RestoreOptions& options, env::Impo
 
   SstBulkLoad::Options load_options;
   load_options.folder = target->staging_folder();
-  load_options.ingest = [&target](const auto& files) { return target->Ingest(files); };
+  load_options.ingest = [&target](const auto& files) { return target->IngestFiles(files); };
   load_options.on_progress = [&phases](uint64_t done, uint64_t total) {
     phases.Count("Writing", done, total);
   };

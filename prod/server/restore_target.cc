@@ -145,7 +145,7 @@ absl::Status RestoreTarget::Finish(const storage::RestoreMarker& marker) {
   return absl::OkStatus();
 }
 
-absl::Status RestoreTarget::Ingest(const std::vector<std::string>& files) {
+absl::Status RestoreTarget::IngestFiles(const std::vector<std::string>& files) {
   GRAPHDB_CHECK(engine_ != nullptr);
   return engine_->Ingest(files);
 }

@@ -49,7 +49,7 @@ class RestoreTarget final : public env::KvEngine {
   // The source and timestamp that the folder's own marker records.
   std::optional<storage::RestoreMarker> RecordedOrigin() const;
 
-  absl::Status Ingest(const std::vector<std::string>& files);
+  absl::Status IngestFiles(const std::vector<std::string>& files);
   // `marker` is what the engine durably holds after a successful restore.
   absl::Status Finish(const storage::RestoreMarker& marker);
 

@@ -50,8 +50,8 @@ constexpr Definition kFocuses[] = {kFullText, kVector, kRange, kRange, kExistenc
 
 constexpr const char* kCreates[kDefinitions] = {
     "FULLTEXT INDEX <INDEX> FOR <ALL> ON EACH [e.text, e.title]",
-    "VECTOR INDEX <INDEX> FOR <ALL> ON e.vector OPTIONS {indexConfig: {`vector.dimensions`: 3, "
-    "`vector.similarity_function`: '<SIMILARITY>'}}",
+    ("VECTOR INDEX <INDEX> FOR <ALL> ON e.vector OPTIONS {indexConfig: {`vector.dimensions`: 3, "
+     "`vector.similarity_function`: '<SIMILARITY>'}}"),
     "INDEX <INDEX> FOR <ALL> ON (e.key)",
     "TEXT INDEX <INDEX> FOR <ALL> ON (e.text)",
     "POINT INDEX <INDEX> FOR <ALL> ON (e.at)",

@@ -7,8 +7,11 @@
 #include "nlohmann/json.hpp"
 
 namespace graphdb::cli {
+namespace {
 
 using Json = nlohmann::ordered_json;
+
+}  // namespace
 
 std::string IndexLines(const std::vector<graph::IndexDefinition>& definitions,
                        absl::string_view before, absl::string_view after) {
