@@ -24,7 +24,7 @@ struct DurationSum {
 
 // A unit of length: the part that it is added to, and its nanoseconds.
 struct DurationUnit {
-  absl::int128 DurationSum::*part;
+  absl::int128 DurationSum::* part;
   int64_t nanos;
 };
 

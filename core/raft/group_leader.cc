@@ -129,9 +129,8 @@ void Group::ServeReads() {
         return it == progress_.end() ? Round(0) : it->second.round_answered;
       },
       kEndOfRounds);
-  reads_.Confirm(reached, [this](ReadId id, LogIndex index) {
-    reads_done_.push_back({id, index});
-  });
+  reads_.Confirm(reached,
+                 [this](ReadId id, LogIndex index) { reads_done_.push_back({id, index}); });
 }
 
 absl::Status Group::ReadIndex(ReadId id) {

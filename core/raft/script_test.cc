@@ -310,8 +310,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"rule-L2.veto", "deposed_leader_told"}),
     [](const auto& p) {
       std::string name = p.param.mutant;
-      std::replace_if(
-          name.begin(), name.end(), [](char c) { return c == '.' || c == '-'; }, '_');
+      std::replace_if(name.begin(), name.end(), [](char c) { return c == '.' || c == '-'; }, '_');
       return name;
     });
 

@@ -102,7 +102,7 @@ class FolderStore final : public BlockingStore {
     const fs::path path = root_ / name;
     const File file(std::fopen(path.c_str(), "re"), std::fclose);
     if (file == nullptr && errno == ENOENT) return absl::NotFoundError("no such file");
-    struct stat info {};
+    struct stat info{};
     if (file == nullptr || fstat(fileno(file.get()), &info) != 0) return Failed("read", path);
     if (static_cast<size_t>(info.st_size) > env::kObjectBytesMax)
       return absl::DataLossError("backup.object_bytes_max: it is larger than any piece");
@@ -153,7 +153,7 @@ class FolderStore final : public BlockingStore {
     for (const std::string& name : names) {
       page->more = page->objects.size() >= kPageObjects;
       if (page->more) break;
-      struct stat info {};
+      struct stat info{};
       if (name.back() == '/') {
         const bool is_due = name > after || absl::StartsWith(after, name);
         if (is_due && std::count(name.begin(), name.end(), '/') <= kDepthMax)

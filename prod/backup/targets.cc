@@ -17,7 +17,7 @@ namespace {
 using Outcome = CallPool::Outcome;
 
 template <typename T>
-Outcome OutcomeOf(absl::StatusOr<T> result, T Outcome::*field) {
+Outcome OutcomeOf(absl::StatusOr<T> result, T Outcome::* field) {
   Outcome outcome{result.status()};
   if (result.ok()) outcome.*field = *std::move(result);
   return outcome;
@@ -61,7 +61,7 @@ class PooledStore final : public env::ObjectStore {
   }
 
   template <typename T>
-  Completion<absl::StatusOr<T>> Run(T Outcome::*field, CallPool::Work work) {
+  Completion<absl::StatusOr<T>> Run(T Outcome::* field, CallPool::Work work) {
     Completion<absl::StatusOr<T>> done;
     pool_->Run(std::move(work), [done, field](Outcome outcome) mutable {
       done.Resolve(outcome.status.ok() ? absl::StatusOr<T>(std::move(outcome.*field))

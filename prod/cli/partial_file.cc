@@ -29,11 +29,11 @@ void RemoveAndEnd(int signal) {
 
 void WatchSignals(const std::string& name) {
   on_signal = name.c_str();
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = RemoveAndEnd;
   action.sa_flags = SA_RESETHAND;
   for (const int signal : {SIGHUP, SIGINT, SIGTERM}) {
-    struct sigaction before {};
+    struct sigaction before{};
     const bool ignored = sigaction(signal, nullptr, &before) == 0 && before.sa_handler == SIG_IGN;
     if (!ignored) sigaction(signal, &action, nullptr);
   }
@@ -76,7 +76,7 @@ absl::Status PartialFile::CheckName() const {
   if (path_.empty()) {
     return absl::InvalidArgumentError("file: got '', expected the name of a new file");
   }
-  struct stat info {};
+  struct stat info{};
   if (lstat(path_.c_str(), &info) == 0) {
     if (!S_ISDIR(info.st_mode)) return Exists();
     return absl::InvalidArgumentError(

@@ -49,8 +49,7 @@ TEST(ThreadPoolTest, AReadDoesNotWaitForAllQueuedStatements) {
   ThreadPool pool(&loop, 1);
   std::latch queued(1);
   std::string order;
-  pool.Run(
-      Lane::kStatement, "test.first", [&] { queued.wait(); }, [] {});
+  pool.Run(Lane::kStatement, "test.first", [&] { queued.wait(); }, [] {});
   for (const char job : std::string("sssr")) {
     pool.Run(
         job == 'r' ? Lane::kRead : Lane::kStatement, "test.job", [] {},

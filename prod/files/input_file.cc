@@ -29,7 +29,7 @@ absl::StatusOr<std::unique_ptr<InputFile>> InputFile::Open(const std::string& pa
                                             "; expected a readable file"));
   }
   std::unique_ptr<InputFile> file(new InputFile(name, descriptor));
-  struct stat info {};
+  struct stat info{};
   if (fstat(descriptor, &info) != 0) {
     return absl::UnavailableError(absl::StrCat(name, ": cannot be read: ", std::strerror(errno)));
   }

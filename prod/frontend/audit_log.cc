@@ -84,7 +84,7 @@ void AuditLog::Write(const Record& record) {
     if (file_ == nullptr) {
       spdlog::file_event_handlers events;
       events.after_open = [](const std::string&, std::FILE* file) {
-        struct stat info {};
+        struct stat info{};
         if (fstat(fileno(file), &info) == 0 && S_ISREG(info.st_mode) && info.st_size == 0)
           fchmod(fileno(file), 0600);
       };

@@ -36,7 +36,7 @@ absl::Status CannotHandOver(const fs::path& path) {
 
 // `fd` was opened with O_PATH, so the checks and the change apply to the same file.
 absl::Status HandOverOpened(int fd, const fs::path& path, Owner owner, int depth) {
-  struct stat status {};
+  struct stat status{};
   if (fd < 0 || fstat(fd, &status) != 0) return CannotHandOver(path);
   const bool is_folder = S_ISDIR(status.st_mode);
   if (!is_folder && !(S_ISREG(status.st_mode) && status.st_nlink == 1)) return absl::OkStatus();
@@ -95,7 +95,7 @@ std::optional<Owner> UnprivilegedOwnerOf(const fs::path& folder) {
   std::error_code error;
   fs::path path = fs::weakly_canonical(fs::absolute(folder, error), error);
   if (!path.has_filename()) path = path.parent_path();
-  struct stat status {};
+  struct stat status{};
   if (stat(path.c_str(), &status) == 0 && status.st_uid != 0) {
     return Owner{status.st_uid, status.st_gid};
   }

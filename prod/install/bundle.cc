@@ -25,7 +25,7 @@ std::runtime_error Damaged() {
 }  // namespace
 
 Bundle::Bundle(const std::string& path) : file_(open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-  struct stat status {};
+  struct stat status{};
   if (!file_.valid() || fstat(file_.get(), &status) != 0) {
     throw std::system_error(errno, std::generic_category(), "cannot read " + path);
   }

@@ -201,7 +201,7 @@ double AxisTop(double value) {
 }
 
 std::string Chart(const char* title, const std::deque<History::Point>& history,
-                  double History::Load::*value) {
+                  double History::Load::* value) {
   constexpr int kLeft = 56;
   constexpr int kRight = 476;
   constexpr int kBottom = 130;

@@ -21,8 +21,7 @@ std::string OneValue(int tag, const std::string& data) {
   return SnapshotJson({NodeJson(1, Property("p", tag, data))}, {});
 }
 std::string SmallGraph() {
-  return SnapshotJson({NodeJson(1, Property("ü🙂", 0, "x")), NodeJson(2)},
-                      {EdgeJson(1, {1, 2})});
+  return SnapshotJson({NodeJson(1, Property("ü🙂", 0, "x")), NodeJson(2)}, {EdgeJson(1, {1, 2})});
 }
 
 TEST_F(ConvertTest, ConvertsEveryTypeOfValue) {

@@ -38,7 +38,7 @@ void RemoveAbandoned(const std::string& parent) {
     if (!absl::StartsWith(entry->path().filename().string(), kPrefix)) continue;
     const int lock = Lock(entry->path(), LOCK_EX | LOCK_NB);
     if (lock < 0) continue;
-    struct stat info {};
+    struct stat info{};
     std::error_code ignored;
     if (fstat(lock, &info) == 0 && info.st_uid == geteuid() &&
         faccessat(lock, kMarker, F_OK, 0) == 0) {

@@ -32,7 +32,7 @@ void AddSides(const ProxySample& sample, Families* out) {
     out->Add(name, help, MetricType::Gauge, {{"side", "source"}}, source ? 1 : 0);
     out->Add(name, help, MetricType::Gauge, {{"side", "cluster"}}, cluster ? 1 : 0);
   };
-  const auto count = [&](const char* name, const char* help, uint64_t ProxySideCounters::*field) {
+  const auto count = [&](const char* name, const char* help, uint64_t ProxySideCounters::* field) {
     out->Add(name, help, MetricType::Counter, {{"side", "source"}},
              static_cast<double>(sample.counters.source.*field));
     out->Add(name, help, MetricType::Counter, {{"side", "cluster"}},

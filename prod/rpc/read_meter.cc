@@ -59,7 +59,7 @@ ssize_t ReceiveFromKernel(int descriptor, msghdr* message, int flags) {
 }  // namespace
 
 ino_t SocketInode(int descriptor) {
-  struct stat info {};
+  struct stat info{};
   return fstat(descriptor, &info) == 0 && S_ISSOCK(info.st_mode) ? info.st_ino : 0;
 }
 

@@ -22,15 +22,15 @@ struct Space {
 };
 
 Space SpaceOf(const std::string& folder) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   // Some file systems do not count blocks.
   if (statvfs(folder.c_str(), &disk) != 0 || disk.f_blocks == 0) return {};
   return {disk.f_blocks * disk.f_frsize, disk.f_bavail * disk.f_frsize};
 }
 
 bool OnOneDevice(const std::string& a, const std::string& b) {
-  struct stat first {};
-  struct stat second {};
+  struct stat first{};
+  struct stat second{};
   return stat(a.c_str(), &first) == 0 && stat(b.c_str(), &second) == 0 &&
          first.st_dev == second.st_dev;
 }

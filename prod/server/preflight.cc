@@ -63,7 +63,7 @@ absl::Status CheckFolder(const config::Config& config, const char* key, const st
 }
 
 absl::Status CheckRoom(const config::Config& config, const char* key, const std::string& folder) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   // A folder that does not exist yet will be on the file system of the nearest one above it.
   for (std::filesystem::path path = Whole(folder); statvfs(path.c_str(), &disk) != 0;
        path = path.parent_path()) {

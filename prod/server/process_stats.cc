@@ -26,7 +26,7 @@ uint64_t DiskBytes(const std::vector<std::string>& folders) {
     if (dir == nullptr) continue;
     int files = 0;
     while (const dirent* entry = readdir(dir)) {
-      struct stat info {};
+      struct stat info{};
       if (fstatat(dirfd(dir), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) continue;
       if (S_ISREG(info.st_mode)) total += static_cast<uint64_t>(info.st_blocks) * kBlockBytes;
       if (++files >= kFilesMax) break;

@@ -65,7 +65,7 @@ struct Server::Impl {
   void Handle(v1::ClientRequest request, ClientService::Reply reply, ClientService::Backlog backlog,
               const cluster::Principal& principal);
   // Null stays null.
-  std::optional<ServerTls> Reloading(std::optional<ServerTls> TlsMaterial::*port);
+  std::optional<ServerTls> Reloading(std::optional<ServerTls> TlsMaterial::* port);
   void AddPorts(Sample* sample) const;
   MachineSample LookAtMachine();
   void WatchReadiness();
@@ -138,7 +138,7 @@ absl::Status Server::Impl::OpenStorage() {
   return absl::OkStatus();
 }
 
-std::optional<ServerTls> Server::Impl::Reloading(std::optional<ServerTls> TlsMaterial::*port) {
+std::optional<ServerTls> Server::Impl::Reloading(std::optional<ServerTls> TlsMaterial::* port) {
   std::optional<ServerTls> first = tls->Get().*port;
   if (first.has_value()) first->reload = [this, port] { return *(tls->Get().*port); };
   return first;
@@ -362,8 +362,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
   for (const std::string& warning : StartWarnings(config, tls)) {
     impl.log.Log(env::LogLevel::kWarning, "security", warning);
   }
-  impl.tls.emplace(
-      tls, [&impl] { return LoadTls(impl.config); }, &impl.log);
+  impl.tls.emplace(tls, [&impl] { return LoadTls(impl.config); }, &impl.log);
   GRAPHDB_RETURN_IF_ERROR(impl.OpenStorage());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenNetwork());
   env::Network& network =

@@ -217,9 +217,7 @@ constexpr NaiveFunction kTruths[] = {
     Nullable("($0 IN $1)", kB, {kS, kW},
              [](C&, const V* a) { return a[1].is_null() ? V() : In(a[0], Lst(a[1])); }),
     Nullable("($0 IN [$1, $2])", kB, {kX, kX, kX},
-             [](C&, const V* a) {
-               return In(a[0], {a[1], a[2]});
-             }),
+             [](C&, const V* a) { return In(a[0], {a[1], a[2]}); }),
     Nullable("($0 IS NULL)", kB, {kX}, [](C&, const V* a) { return V::Boolean(a[0].is_null()); }),
     Nullable("($0 IS NOT NULL)", kB, {kX},
              [](C&, const V* a) { return V::Boolean(!a[0].is_null()); }),

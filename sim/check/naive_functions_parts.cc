@@ -220,10 +220,7 @@ constexpr NaiveFunction kTextsAndLists[] = {
     Row("split($0, $1)", kW, {kS, kS}, [](C&, const V* a) { return Split(Txt(a[0]), Txt(a[1])); }),
     Row("split($0 + ',', ',')", kW, {kS},
         [](C&, const V* a) { return Split(Txt(a[0]) + ",", ","); }),
-    Nullable("[$0, $1]", kW, {kS, kS},
-             [](C&, const V* a) {
-               return V::List({a[0], a[1]});
-             }),
+    Nullable("[$0, $1]", kW, {kS, kS}, [](C&, const V* a) { return V::List({a[0], a[1]}); }),
     Row("reverse($0)", kW, {kW},
         [](C&, const V* a) { return V::List(NaiveList(Lst(a[0]).rbegin(), Lst(a[0]).rend())); }),
     Row("size($0)", kI, {kS}, [](C&, const V* a) { return V::Of(Size(Txt(a[0]))); }),
@@ -235,9 +232,7 @@ constexpr NaiveFunction kTextsAndLists[] = {
     Row("last($0)", kI, {kL}, [](C&, const V* a) { return At(Lst(a[0]), -1); }),
     Row("$0[$1]", kI, {kL, kI}, [](C&, const V* a) { return At(Lst(a[0]), Int(a[1])); }),
     Nullable("[$0, $1, $2]", kL, {kI, kI, kI},
-             [](C&, const V* a) {
-               return V::List({a[0], a[1], a[2]});
-             }),
+             [](C&, const V* a) { return V::List({a[0], a[1], a[2]}); }),
     Row("tail($0)", kL, {kL}, [](C&, const V* a) { return Slice(Lst(a[0]), 1, INT32_MAX); }),
     Row("reverse($0)", kL, {kL},
         [](C&, const V* a) { return V::List(NaiveList(Lst(a[0]).rbegin(), Lst(a[0]).rend())); }),
@@ -288,19 +283,14 @@ constexpr NaiveFunction kOfAnything[] = {
     Nullable("coalesce($0, $1)", kI, {kI, kI}, FirstOf),
     Nullable("coalesce($0, $1)", kS, {kS, kS}, FirstOf),
     Nullable("coalesce($0, $1, $2)", kX, {kX, kX, kX}, FirstOfThree),
-    Nullable("[$0, $1]", kX, {kX, kX},
-             [](C&, const V* a) {
-               return V::List({a[0], a[1]});
-             }),
+    Nullable("[$0, $1]", kX, {kX, kX}, [](C&, const V* a) { return V::List({a[0], a[1]}); }),
     Nullable("{a: $0, b: $1}.b", kI, {kI, kI}, [](C&, const V* a) { return a[1]; }),
     Nullable("{a: $0}['a']", kX, {kX}, [](C&, const V* a) { return a[0]; }),
     Nullable("({a: $0} = {a: $1})", kB, {kX, kX},
              [](C&, const V* a) { return From(NaiveEquals(a[0], a[1])); }),
     Nullable("({a: $0} = {b: $1})", kB, {kX, kX}, [](C&, const V*) { return V::Boolean(false); }),
     Nullable("keys({b: $0, a: $1})", kW, {kX, kX},
-             [](C&, const V*) {
-               return V::List({V::Text("a"), V::Text("b")});
-             }),
+             [](C&, const V*) { return V::List({V::Text("a"), V::Text("b")}); }),
     Row("labels($0)", kW, {T::kNode},
         [](C& c, const V* a) { return Texts(NodeOf(c, a[0]).labels); }),
     Row("$0:!X", kB, {T::kNode},
@@ -339,9 +329,7 @@ constexpr NaiveFunction kOfAnything[] = {
              [](C&, const V* a) { return From(NaiveEquals(a[0], a[1])); }),
     // Maps that SET takes; null takes a property away.
     Nullable("{a: $0, s: $1, x: $2}", T::kMap, {kI, kS, kX},
-             [](C&, const V* a) {
-               return V::Map({{"a", a[0]}, {"s", a[1]}, {"x", a[2]}});
-             }),
+             [](C&, const V* a) { return V::Map({{"a", a[0]}, {"s", a[1]}, {"x", a[2]}}); }),
     Nullable("{k: $0.k, b: $1, f: $2}", T::kMap, {T::kNode, kI, kF},
              [](C&, const V* a) {
                const NaiveNode* node = a[0].As<NaiveNode>();

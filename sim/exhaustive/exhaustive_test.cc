@@ -35,7 +35,7 @@ TEST(ExhaustiveTest, SeesAllOfASmallScopeAndTheSameEachTime) {
 
 TEST(ExhaustiveTest, EachAllowanceAddsRuns) {
   const uint64_t states = SearchAll(Small(), kStatesMax).states;
-  for (uint32_t Scope::*allowance :
+  for (uint32_t Scope::* allowance :
        {&Scope::crashes, &Scope::drops, &Scope::overtakings, &Scope::stalls, &Scope::beats}) {
     Scope scope = Small();
     scope.elections = 1;
@@ -85,7 +85,7 @@ TEST_P(ExhaustiveMutantTest, IsFound) {
 constexpr Scope kCalm = {.elections = 1, .entries = 0, .crashes = 0, .drops = 0};
 constexpr Scope kTwoTerms = {.entries = 0, .crashes = 0, .drops = 0};
 
-Scope With(Scope scope, uint32_t Scope::*allowance, uint32_t Scope::*another = nullptr) {
+Scope With(Scope scope, uint32_t Scope::* allowance, uint32_t Scope::* another = nullptr) {
   ++(scope.*allowance);
   if (another != nullptr) ++(scope.*another);
   return scope;

@@ -84,7 +84,7 @@ BaseResult ParseBase(absl::string_view cell) {
 }
 
 // In the order of their columns.
-constexpr ShrinkResult::Count ShrinkResult::*kCounts[] = {
+constexpr ShrinkResult::Count ShrinkResult::* kCounts[] = {
     &ShrinkResult::faults, &ShrinkResult::tape, &ShrinkResult::operations};
 
 // "61 to 2".
@@ -113,7 +113,7 @@ double Median(std::vector<double> values) {
 
 // In percent, over those that had any before.
 double MedianGone(const std::vector<ShrinkResult>& shrunk,
-                  ShrinkResult::Count ShrinkResult::*what) {
+                  ShrinkResult::Count ShrinkResult::* what) {
   std::vector<double> gone;
   for (const ShrinkResult& one : shrunk) {
     const auto [before, after] = one.*what;

@@ -84,7 +84,7 @@ class Fault {
   FaultAction end_;
 };
 
-constexpr std::string (Fault::*kFaultKinds[])() = {
+constexpr std::string (Fault::* kFaultKinds[])() = {
     &Fault::CutPower, &Fault::Kill,           &Fault::Isolate,     &Fault::Stall,
     &Fault::SlowDisk, &Fault::DisturbNetwork, &Fault::LoseAnswers, &Fault::KillProxy};
 

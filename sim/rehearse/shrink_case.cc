@@ -38,7 +38,7 @@ class CaseShrinker {
   }
 
   // A run that died of a failed check has no timeline, so all that was selected counts.
-  std::vector<uint32_t> Occurred(Selection Case::*field, Entry::Kind kind, uint32_t most) const {
+  std::vector<uint32_t> Occurred(Selection Case::* field, Entry::Kind kind, uint32_t most) const {
     std::vector<uint32_t> numbers;
     for (uint32_t number = 1; best_.result.oracle == "check" && number <= most; ++number) {
       if (Selects(best_.run.*field, number)) numbers.push_back(number);
@@ -50,7 +50,7 @@ class CaseShrinker {
   }
 
   // Tries to remove ever shorter runs of consecutive items.
-  bool Reduce(Selection Case::*field, Entry::Kind kind, uint32_t most) {
+  bool Reduce(Selection Case::* field, Entry::Kind kind, uint32_t most) {
     std::vector<uint32_t> numbers = Occurred(field, kind, most);
     const size_t before = numbers.size();
     for (size_t length = before; length > 0; length = std::min(length / 2, numbers.size())) {

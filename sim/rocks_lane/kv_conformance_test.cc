@@ -297,10 +297,8 @@ rc::Gen<std::vector<Op>> Sequences() {
                                                    {5, Op::kCheck},
                                                    {4, Op::kCrash}});
   const auto op = rc::gen::apply(
-      [](int k, uint16_t shard, uint32_t a, uint32_t b) {
-        return Op{k, shard, a, b};
-      },
-      kind, rc::gen::inRange<uint16_t>(0, kShards), rc::gen::inRange<uint32_t>(0, 1000),
+      [](int k, uint16_t shard, uint32_t a, uint32_t b) { return Op{k, shard, a, b}; }, kind,
+      rc::gen::inRange<uint16_t>(0, kShards), rc::gen::inRange<uint32_t>(0, 1000),
       rc::gen::inRange<uint32_t>(0, 1000));
   return rc::gen::container<std::vector<Op>>(op);
 }

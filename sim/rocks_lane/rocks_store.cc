@@ -25,9 +25,8 @@ class RocksEngine final : public SimEngine {
          .env = env});
     GRAPHDB_CHECK_OK(kv.status());
     kv_ = *std::move(kv);
-    kv_->SetDurableListener([this](ShardId shard, LogIndex index) {
-      durable_.push_back({shard, index});
-    });
+    kv_->SetDurableListener(
+        [this](ShardId shard, LogIndex index) { durable_.push_back({shard, index}); });
   }
   // RocksDB would flush on its way out.
   ~RocksEngine() override {

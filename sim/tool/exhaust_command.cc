@@ -22,7 +22,7 @@ constexpr int kHolds = 0, kFails = 1, kUsage = 2, kCutOff = 3;
 
 struct ScopeOption {
   const char* name;
-  uint32_t Scope::*field;
+  uint32_t Scope::* field;
   uint32_t least;
   uint32_t most;
 };

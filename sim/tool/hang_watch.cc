@@ -29,7 +29,7 @@ void OnTick(int) {
 
 void WatchForHangs() {
   g_last_event.reset();
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = OnTick;
   action.sa_flags = SA_RESTART;
   GRAPHDB_CHECK(sigaction(SIGVTALRM, &action, nullptr) == 0);

@@ -229,9 +229,7 @@ constexpr WriteClause kWrites[] = {
     {"MATCH (p) WHERE id(p) = <P> REMOVE p:<L>",
      [](Graph* g, const Args& a) { g->nodes.at(a.p).labels.erase(a.label); }},
     {"CREATE (:<L> {tag: <N>, <x>: <V>, y: <Y>})",
-     [](Graph* g, const Args& a) {
-       g->nodes[a.number] = {{a.label}, a.v, a.u};
-     }},
+     [](Graph* g, const Args& a) { g->nodes[a.number] = {{a.label}, a.v, a.u}; }},
     {"MERGE (n:<L> {<x>: <V>}) ON CREATE SET n.tag = <N>",
      [](Graph* g, const Args& a) {
        if (FindByX(*g, a).empty()) g->nodes[a.number] = {{a.label}, a.v, {}};
@@ -245,9 +243,7 @@ constexpr WriteClause kWrites[] = {
     {"MATCH (n:<L>) WHERE n.tag >= <Poles> DETACH DELETE n",
      [](Graph* g, const Args& a) { DetachDelete(g, FindAll(*g, a)); }},
     {"MATCH (p), (q) WHERE id(p) = <P> AND id(q) = <Q> CREATE (p)-[:<T> {weight: <W>}]->(q)",
-     [](Graph* g, const Args& a) {
-       g->relationships.insert({a.p, a.q, a.type, a.u});
-     }},
+     [](Graph* g, const Args& a) { g->relationships.insert({a.p, a.q, a.type, a.u}); }},
     {"MATCH (p), (q) WHERE id(p) = <P> AND id(q) = <Q> MERGE (p)-[r:<T>]->(q) "
      "ON CREATE SET r.weight = <W>",
      [](Graph* g, const Args& a) {

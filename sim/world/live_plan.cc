@@ -31,7 +31,7 @@ constexpr absl::string_view kWhoNames[] = {"source", "leader", "other",   "clust
 
 struct Number {
   absl::string_view name;
-  uint32_t LivePlan::*member;
+  uint32_t LivePlan::* member;
   uint32_t least;
   uint32_t most;
 };

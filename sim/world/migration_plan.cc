@@ -64,7 +64,7 @@ std::map<std::string, uint32_t*> Numbers(MigrationPlan* plan) {
 template <typename T>
 struct Field {
   absl::string_view name;
-  T MigrationPlan::*member;
+  T MigrationPlan::* member;
 };
 
 constexpr Field<bool> kFlags[] = {{"start_unfinished", &MigrationPlan::start_unfinished},

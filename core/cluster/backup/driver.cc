@@ -92,8 +92,7 @@ Task<absl::Status> Driver::RunAndReport(Activity* activity, Task<absl::Status> w
     problem =
         absl::StrCat(context_.identity.node, ": ", status.message().substr(0, kProblemBytesMax));
     // The field must be valid UTF-8, and a target's answer need not be.
-    std::replace_if(
-        problem.begin(), problem.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+    std::replace_if(problem.begin(), problem.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   }
   v1::BackupState known = context_.host.Meta().backup();
   const std::string before = *(known.*activity->problem)();

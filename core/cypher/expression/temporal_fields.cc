@@ -42,7 +42,7 @@ struct Fields {
 
 struct NumberField {
   absl::string_view name;
-  Field Fields::*member;
+  Field Fields::* member;
   bool (*applies)(Kind);
 };
 constexpr bool IsDateTime(Kind kind) { return kind == Kind::kDateTime; }

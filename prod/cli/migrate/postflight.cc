@@ -101,7 +101,7 @@ class Observation {
     return writes_;
   }
 
-  Finding Latency(Operations Activity::*kind, double limit_ms) {
+  Finding Latency(Operations Activity::* kind, double limit_ms) {
     const absl::StatusOr<Activity>& total = Observe();
     if (!total.ok()) return NotMeasured(total.status());
     const Operations& operations = (*total).*kind;

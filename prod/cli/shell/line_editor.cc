@@ -66,8 +66,7 @@ LineEditor::LineEditor(Options options) : options_(std::move(options)), history_
   el_set(editor_, EL_EDITOR, "emacs");
   el_set(editor_, EL_SIGNAL, 1);
   el_set(editor_, EL_HIST, history, history_);
-  el_set(
-      editor_, EL_PROMPT, +[](EditLine* editor) { return Of(editor)->prompt_.data(); });
+  el_set(editor_, EL_PROMPT, +[](EditLine* editor) { return Of(editor)->prompt_.data(); });
   // While a statement is edited, Ctrl-C is a key instead of a signal.
   el_set(editor_, EL_SETTY, "-d", "-intr", nullptr);
   for (const auto& [keys, function] : {std::pair{kAccept, L"ed-newline"},

@@ -98,9 +98,8 @@ void Journal::AfterEvent(World& world, Duration now) {
 
 void Journal::LookAtNode(World& world, Db db, NodeId node) {
   if (const auto* program = dynamic_cast<const RaftReplicas*>(world.program(node))) {
-    program->VisitRaft([&](ShardId group, const raft::Group& raft) {
-      LookAtReplica({db, node, group}, raft);
-    });
+    program->VisitRaft(
+        [&](ShardId group, const raft::Group& raft) { LookAtReplica({db, node, group}, raft); });
   }
   const bool restarted = !IsNodeActor(world.loop().last_ran());
   for (auto it = known_.lower_bound({db, node, ShardId(0)}); it != known_.end(); ++it) {
