@@ -22,7 +22,7 @@ class Declaration(NamedTuple):
     name: str  # Empty if it introduces no name, as the definition of a method does not.
     namespace: str  # The enclosing named namespaces, such as "graphdb::raft".
     private: bool  # Whether other translation units cannot refer to it.
-    alias: str  # The text of a using-declaration or alias, which C++ allows to be repeated.
+    alias: str  # The scope and text of a using-declaration or alias, which may be repeated.
 
 
 def tokenize(text: str) -> list[str]:
@@ -113,7 +113,8 @@ def declarations(tokens: list[str]) -> Iterator[Declaration]:
             if head and head[0] not in ",:)":  # Otherwise a constructor's initializers continue.
                 forward = head[0] in _TYPE_KEYWORDS and token == ";"
                 private = "" in namespaces or (head[0] in _PRIVATE_KEYWORDS and not forward)
-                alias = " ".join(head) if head[0] in ("using", "namespace") else ""
+                # In another scope, the same alias would shadow the first instead of repeating it.
+                alias = " ".join(namespaces + head) if head[0] in ("using", "namespace") else ""
                 for name in _names_in(head, tokens[position:end]) or [""]:
                     yield Declaration(name, "::".join(filter(None, namespaces)), private, alias)
             start = position = end

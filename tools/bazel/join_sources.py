@@ -6,11 +6,11 @@
 Each unit is written to FOLDER, and is named after its first source. PRELUDE is the header that the
 compiler reads before each unit. Paths are relative to the root of the repository.
 
-Joining must not change what a name refers to. Two sources therefore share a unit only if neither
-mentions a name that is private to the other, and if the project headers of one do not declare a
-name that is private to the other. They must not both declare a public name, such as `main`. A
-source with a directive other than #include stays alone. A source is refused if only PRELUDE brings
-another declaration of one of its private names into it.
+Joining must not change what a name refers to. A source therefore follows another in a unit only if
+it mentions no name that is private to the earlier one, and if neither declares a private name of
+the other, itself or in its project headers. They must not both declare a public name, such as
+`main`. A source with a directive other than #include stays alone. A source is refused if only
+PRELUDE brings another declaration of one of its private names into it.
 """
 
 import functools
@@ -71,21 +71,29 @@ class Source:
     def _has_code_in(self, namespace: str) -> bool:
         return not namespace or any(own.startswith(namespace + "::") for own in self._namespaces)
 
-    def _disturbs(self, other: "Source") -> bool:
-        for found in self._private:
-            if (found.name in other._mentioned and other._has_code_in(found.namespace)
-                    and (found.namespace, found.alias) not in other._aliases):
-                return True
-        return self._alone or bool(self._public & other._public
-                                   or self.clashes_with_headers_of(other))
+    def can_precede(self, other: "Source") -> bool:
+        """Whether `other` means the same if it sees the private names of this source."""
+        return not any(found.name in other._mentioned and other._has_code_in(found.namespace)
+                       and (found.namespace, found.alias) not in other._aliases
+                       for found in self._private)
 
     def clashes_with_headers_of(self, other: "Source") -> set[str]:
         """Returns the private names that headers of `other`, but none of its own, declare."""
         private = {(found.namespace, found.name) for found in self._private}
         return {name for _, name in (private & other._from_headers) - self._from_headers}
 
-    def can_join(self, other: "Source") -> bool:
-        return not self._disturbs(other) and not other._disturbs(self)
+    def _excludes(self, other: "Source") -> bool:
+        shared = {found.name for found in self._private} & {found.name for found in other._public}
+        return self._alone or bool(shared or self._public & other._public
+                                   or self.clashes_with_headers_of(other))
+
+    def place_in(self, unit: list["Source"]) -> int | None:
+        """Returns the last position at which this source can be inserted, if there is one."""
+        if any(self._excludes(member) or member._excludes(self) for member in unit):
+            return None
+        place = next((place for place, member in enumerate(unit) if not member.can_precede(self)),
+                     len(unit))
+        return place if all(self.can_precede(member) for member in unit[place:]) else None
 
 
 def form_units(sources: list[Source], bytes_max: int = UNIT_BYTES_MAX) -> list[list[Source]]:
@@ -94,8 +102,8 @@ def form_units(sources: list[Source], bytes_max: int = UNIT_BYTES_MAX) -> list[l
     for source in sources:
         for unit in units:
             size = sum(len(member.text) for member in unit) + len(source.text)
-            if size <= bytes_max and all(source.can_join(member) for member in unit):
-                unit.append(source)
+            if size <= bytes_max and (place := source.place_in(unit)) is not None:
+                unit.insert(place, source)
                 break
         else:
             units.append([source])

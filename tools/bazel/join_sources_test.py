@@ -39,6 +39,13 @@ class JoinSourcesTest(unittest.TestCase):
         self.units = sorted(folder.iterdir())
         return len(self.units)
 
+    def assert_hidden(self, declaring, user):
+        """The user is in another unit or comes first, whatever the order of the arguments."""
+        for texts in (declaring, user), (user, declaring):
+            if self.join(*texts) == 1:
+                unit = self.units[0].read_text()
+                self.assertLess(unit.index(user), unit.index(declaring))
+
     def output(self):
         subprocess.run(["g++", "-std=c++20", "-iquote.", "-include", "prelude.h", *self.units,
                         "-o", "program"], cwd=self.root, check=True)
@@ -56,6 +63,15 @@ class JoinSourcesTest(unittest.TestCase):
                   private("int Pick(long) { return 2; }") + _MAIN)
         self.assertEqual("2", self.output())
 
+    def test_a_public_function_does_not_capture_a_call_of_a_private_one(self):
+        self.join(public("int Pick(int) { return 1; }"),
+                  private("int Pick(long) { return 2; }") + _MAIN)
+        self.assertEqual("2", self.output())
+
+    def test_a_source_joins_before_the_private_name_that_it_mentions(self):
+        self.assertEqual(1, self.join(private("int Pick(int) { return 1; }"),
+                                      public("int F(int Pick) { return Pick; }")))
+
     def test_a_header_of_another_source_does_not_capture_a_call(self):
         (self.root / "pick.h").write_text('#pragma once\n#include "inner.h"\n')
         (self.root / "inner.h").write_text("#pragma once\n" + public("int Pick(int);"))
@@ -71,7 +87,7 @@ class JoinSourcesTest(unittest.TestCase):
         self.assertIn("0.cc: rename Pick", refusal.exception.stderr)
         self.assertEqual(1, self.join('#include "pick.h"\n' + source))
 
-    def test_every_kind_of_private_name_keeps_a_source_that_mentions_it_apart(self):
+    def test_every_kind_of_private_name_is_hidden_from_a_source_that_mentions_it(self):
         user = public("int Use() { return sizeof(X); }")
         for text in (
                 private("struct X { int y; };"), private("class X final : public Y<int> {};"),
@@ -89,8 +105,7 @@ class JoinSourcesTest(unittest.TestCase):
                 public("using X = int;"), public("using b::X;"), public("namespace X = b::c;"),
                 "#define X int\n"):
             with self.subTest(text):
-                self.assertEqual(2, self.join(text, user))
-                self.assertEqual(2, self.join(user, text))
+                self.assert_hidden(text, user)
 
     def test_names_that_cannot_meet_do_not_keep_sources_apart(self):
         for text, other in (
@@ -103,10 +118,10 @@ class JoinSourcesTest(unittest.TestCase):
                 self.assertEqual(1, self.join(text, other))
 
     def test_a_private_name_is_visible_in_a_nested_namespace(self):
-        self.assertEqual(2, self.join(private("int X();"), public("int y = X();", "a::b")))
+        self.assert_hidden(private("int X();"), public("int y = X();", "a::b"))
 
     def test_a_using_directive_does_not_reach_a_source_without_it(self):
-        self.assertEqual(2, self.join(public("using namespace b;"), public("int F();")))
+        self.assert_hidden(public("using namespace b;"), public("int F();"))
 
     def test_two_programs_stay_apart(self):
         self.assertEqual(2, self.join("int main() {}\n", "int main() {}\n"))

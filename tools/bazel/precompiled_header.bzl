@@ -7,7 +7,11 @@ load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 _WORKING_FOLDER = "/proc/self/cwd"
 _RELOCATABLE = ["-Xclang", "-fno-pch-timestamp", "--relocatable-pch", "-isysroot", _WORKING_FOLDER]
 
-PrecompiledInfo = provider(fields = {"source": "The header that was precompiled."})
+PrecompiledInfo = provider(fields = {
+    "chain": "The precompiled file, followed by those that it continues.",
+    "copts": "Its options.",
+    "source": "The header that was precompiled.",
+})
 
 def _precompiled_header(ctx):
     toolchain = find_cpp_toolchain(ctx)
@@ -32,6 +36,10 @@ def _precompiled_header(ctx):
     included = depset(transitive = [dep[CcInfo].compilation_context.headers for dep in ctx.attr.deps])
     headers = [ctx.file.src] + [file for file in included.to_list() if file.extension != "pch"]
     compiled = ctx.actions.declare_file(ctx.label.name + ".pch")
+
+    # A dependency that was precompiled with the same options is continued instead of parsed again.
+    bases = [dep[PrecompiledInfo] for dep in ctx.attr.deps if PrecompiledInfo in dep]
+    chain = bases[0].chain if bases and bases[0].copts == ctx.attr.copts else []
     ctx.actions.run(
         executable = cc_common.get_tool_for_action(
             feature_configuration = features,
@@ -39,14 +47,18 @@ def _precompiled_header(ctx):
         ),
         arguments = options + ["-iquote", ".", "-iquote", ctx.bin_dir.path, "-w"] +
                     _RELOCATABLE + ["-fpch-instantiate-templates"] +
+                    (["-include-pch", chain[0].path] if chain else []) +
                     ["-x", "c++-header", ctx.file.src.path, "-o", compiled.path],
         env = dict(ctx.configuration.default_shell_env, PWD = _WORKING_FOLDER),
-        inputs = headers + ctx.files._versions,
+        inputs = headers + chain + ctx.files._versions,
         outputs = [compiled],
         mnemonic = "PrecompileHeader",
     )
-    context = cc_common.create_compilation_context(headers = depset(headers + [compiled]))
-    return [CcInfo(compilation_context = context), PrecompiledInfo(source = ctx.file.src)]
+    context = cc_common.create_compilation_context(headers = depset(headers + [compiled] + chain))
+    return [
+        CcInfo(compilation_context = context),
+        PrecompiledInfo(chain = [compiled] + chain, copts = ctx.attr.copts, source = ctx.file.src),
+    ]
 
 graphdb_precompiled_header = rule(
     doc = "Makes NAME.pch from `src`. It provides the headers of `deps`, but does not link them.",

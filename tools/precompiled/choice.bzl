@@ -11,6 +11,7 @@ PRECOMPILED_COPTS = {
     "graph": _NO_UNWINDING,
     "libraries": _NO_UNWINDING,
     "prod": [],
+    "run": _NO_UNWINDING,
     "sim": _NO_UNWINDING,
     "test": ["-O0"],
 }
@@ -35,10 +36,15 @@ _HEADERS = {
     "sim/bolt": "graph",
     "sim/check": "graph",
     "sim/env": "libraries",
+    "sim/migrate/live": "run",
+    "sim/migrate:migration_run": "run",
+    "sim/rehearse:rehearse": "run",
     "sim/rocks_lane": "prod",
+    "sim/serve": "run",
     "sim/tool/port": "prod",
     "sim/tool/user_files": "prod",
     "sim/tool:command_line": "prod",
+    "sim/tool:tool": "run",
     "sim/tripwire": "libraries",
     "sim/world": "graph",
     "sim/world:cluster_program": "cluster",
@@ -56,6 +62,7 @@ _RARELY_RUN = [
     "prod/config",
     "prod/install",
     "prod/operator",
+    "prod/proxy:graphdb-write-proxy",
     "prod/server:main",
     "prod/testing",
     "sim/explain",
@@ -67,7 +74,9 @@ _RARELY_RUN = [
     "sim/tool:tool",
     "tools",
 ]
-_LITTLE_INLINING = [
+_LITTLE_OPTIMIZATION = [
+    "-O1",
+    "-mllvm=-fast-isel",
     "-mllvm=-inline-threshold=25",
     "-mllvm=-inlinehint-threshold=25",
 ]
@@ -85,6 +94,6 @@ def choose_compilation(name, header = None):
     rarely_run = [scope for scope in scopes if scope in _RARELY_RUN]
     return struct(
         label = "//tools/precompiled:" + header,
-        copts = PRECOMPILED_COPTS[header] + (_LITTLE_INLINING if rarely_run else []) +
+        copts = (_LITTLE_OPTIMIZATION if rarely_run else []) + PRECOMPILED_COPTS[header] +
                 ["-isysroot", ".", "-include-pch", "$(BINDIR)/tools/precompiled/%s.pch" % header],
     )
