@@ -1,36 +1,42 @@
 #!/usr/bin/env python3
 """Opens what a release wrote with the current programs.
 
-    compat_test.py CASE FIXTURE-FOLDER GRAPHDB GRAPHDB-CLI
+    compat_test.py --bin DIR [--bin DIR]... FIXTURE-FOLDER [CASE]...
 
-Each case requires the digest and the elements that the release reported, then writes,
-kills the nodes and requires the same graph after a restart. If the release had indexes,
-constraints and users, they must still work.
+The folders DIR hold graphdb, graphdb-cli and graphdb-sim. FIXTURE-FOLDER is any output of
+make_fixtures.py, and by default every case runs for which it has a file.
+
+A case requires the digest and the elements that the release reported, then writes, kills the
+nodes and requires the same graph after a restart. Indexes, constraints, users, feeds and backups
+must give the answers that follow from what was written.
 """
 
+import argparse
 import contextlib
 import errno
 import json
-import lzma
 import os
+import re
 import shutil
 import socket
+import subprocess
 import sys
-import tarfile
-import tempfile
 from pathlib import Path
+from typing import Any, Callable
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from prod.testing.compat import features  # noqa: E402
+from prod.testing.compat import (analyzers, archives, features, history, kinds,  # noqa: E402
+                                 operations)
 from prod.testing.launcher.nodes import (Cluster, Failure, Programs, attempt,  # noqa: E402
                                          expect_equal, retry, run)
 
 # Before cluster version 4, the peer addresses are part of a node's identity, so the cluster of
 # da933b8 opens only under the addresses that it was written with. No other test uses these hosts.
-_FIRST_RELEASE = "da933b8"
 _FIRST_RELEASE_PEERS = ["127.93.59.81:17933", "127.93.59.82:17933", "127.93.59.83:17933"]
+_HELD_CLUSTER_VERSION = 5
+_EXIT_REPLAY_DIFFERS = 4
 
 
 @contextlib.contextmanager
@@ -55,11 +61,27 @@ def stored_addresses(cluster):
         yield
 
 
+def has(expected: dict[str, Any], part: str) -> bool:
+    return part in expected.get("parts", [])
+
+
+def start(cluster: Cluster, expected: dict[str, Any]) -> None:
+    cluster.env.update(features.ADMIN if has(expected, "users") else {})
+    cluster.start()
+
+
+def expect_match(text: str, pattern: str) -> None:
+    if not re.search(pattern, text):
+        raise Failure(f"got {text!r}, expected a match of {pattern!r}")
+
+
 def expect_state(cluster, expected):
     state = cluster.content()
     if "indexes" in expected:
         state.update(features.definitions(cluster))
     for name, value in expected.items():
+        if name == "parts":
+            continue
         # As text, so that 1 differs from 1.0 and 0.0 from -0.0.
         expect_equal(name, json.dumps(state[name]), json.dumps(value))
 
@@ -68,6 +90,10 @@ def check(cluster, expected):
     expect_state(cluster, expected)
     if "indexes" in expected:
         features.check_indexes_and_values(cluster)
+    if has(expected, "kinds"):
+        kinds.check(cluster)
+    if has(expected, "analyzers"):
+        analyzers.check(cluster)
 
     cluster.cli("exec", "MATCH (a:Stop {number: 2}) SET a.seen = true "
                 "CREATE (a)-[:AFTER]->(:Upgraded {number: 100})")
@@ -79,37 +105,43 @@ def check(cluster, expected):
     expect_equal("graph after a restart", cluster.content(), written)
     expect_equal("the new relationship", cluster.rows(
         "MATCH (a)-[:AFTER]->(b:Upgraded) RETURN a.seen, b.number"), [[True, 100]])
+    if has(expected, "users"):
+        features.check_users(cluster)
 
 
 def lasting_parts(snapshot):
     """Returns what two snapshots of one graph have in common, with the records as they are."""
     header, *lines = snapshot.split("\n")
     fields = json.loads(header)
-    return ([fields.get(name) for name in ("ver", "min_reader", "required_features", "indexes")],
+    return ([fields.get(name)
+             for name in ("ver", "min_reader", "required_features", "indexes", "users")],
             [line for line in lines if line.startswith(('{"r":"n"', '{"r":"e"'))])
 
 
 class Cases:
-    def __init__(self, fixtures, programs, folder):
-        self.fixtures = fixtures
-        self.programs = programs
-        self.folder = folder
-        self.expected = json.loads(lzma.decompress((fixtures / "expected.json.xz").read_bytes()))
+    """Each public method opens the file of its name."""
 
-    def _unpack(self, name):
-        with tarfile.open(self.fixtures / f"{name}.tar.xz") as tar:
-            tar.extractall(self.folder)
+    def __init__(self, fixtures: Path, find_program: Callable[[str], Path], folder: Path) -> None:
+        self.fixtures = fixtures
+        self.programs = Programs(find_program("graphdb"), find_program("graphdb-cli"))
+        self.find_program = find_program
+        self.folder = folder
+        self.expected = archives.read_expected(fixtures)
+
+    def _unpack(self, name: str, below: str = "") -> None:
+        archives.unpack(self.fixtures / f"{name}.tar.xz", self.folder / below)
 
     def _reopen(self, name, size):
         self._unpack(name)
         cluster = Cluster(self.folder, self.programs, size)
-        first = self.fixtures.name == _FIRST_RELEASE
+        first = "indexes" not in self.expected[name]
+        # The first two releases list no parts.
+        expected = {"parts": [] if first else ["users"], **self.expected[name]}
         with stored_addresses(cluster) if first and size > 1 else contextlib.nullcontext(), cluster:
-            cluster.env.update({} if first else features.ADMIN)
-            cluster.start()
-            check(cluster, self.expected[name])
-            if not first:
-                features.check_users(cluster)
+            start(cluster, expected)
+            if has(expected, "kinds"):
+                features.expect_unique_keys(cluster, "ONLINE")
+            check(cluster, expected)
 
     def single(self):
         self._reopen("single", size=1)
@@ -117,23 +149,34 @@ class Cases:
     def cluster(self):
         self._reopen("cluster", size=3)
 
-    def restored(self):
-        self._unpack("restored")
-        with Cluster(self.folder, self.programs) as cluster:
-            cluster.start()
-            check(cluster, self.expected["single"])
+    def _found(self, name: str, expected: dict[str, Any], size: int) -> None:
+        self._unpack(name)
+        with Cluster(self.folder, self.programs, size) as cluster:
+            start(cluster, expected)
+            check(cluster, expected)
+
+    def restored(self) -> None:
+        self._found("restored", self.expected["single"], size=3)
+
+    def restored_users(self) -> None:
+        self._found("restored_users", self.expected["restored_users"], size=1)
 
     def snapshot(self):
-        file = self.folder / "snapshot.jsonl"
-        file.write_bytes(lzma.decompress((self.fixtures / "snapshot.jsonl.xz").read_bytes()))
+        file = archives.decompress(self.fixtures / "snapshot.jsonl.xz", self.folder)
+        again, expected = self.folder / "again.jsonl", self.expected["single"]
         run(self.programs.cli, "snapshot", "verify", file)
         with Cluster(self.folder, self.programs, size=1) as cluster:
             cluster.nodes[0].restore(file)
-            cluster.start()
+            start(cluster, expected)
             features.definitions(cluster)
-            expect_equal("the snapshot written again", lasting_parts(cluster.cli("export")),
+            if has(expected, "users"):
+                expect_match(file.read_text(), r'"required_features":\["index_kinds","users"\]')
+                cluster.cli("snapshot", "create", again)
+            else:
+                again.write_text(cluster.cli("export"))
+            expect_equal("the snapshot written again", lasting_parts(again.read_text()),
                          lasting_parts(file.read_text()))
-            check(cluster, self.expected["single"])
+            check(cluster, expected)
 
     def chain(self):
         """Each file leads to the state in which it was written, and none can be left out."""
@@ -149,7 +192,7 @@ class Cases:
                 expect_equal(gap.stderr, "snapshot create --incremental" in gap.stderr, True)
             with Cluster(self.folder / file.stem, self.programs, size=1) as cluster:
                 shutil.copytree(restoring.home / "data", cluster.nodes[0].home / "data")
-                cluster.start()
+                start(cluster, expected)
                 (check if file == files[-1] else expect_state)(cluster, expected)
 
     def members(self):
@@ -187,12 +230,126 @@ class Cases:
     def streaming(self):
         self._finish_migration("streaming")
 
+    def held(self) -> None:
+        """No config key holds the version here, so the stored hold must."""
+        self._unpack("held")
+        newer = "CREATE TEXT INDEX newer FOR (e:Entry) ON (e.text)"
+        with Cluster(self.folder, self.programs) as cluster:
+            start(cluster, self.expected["held"])
+            expect_state(cluster, self.expected["held"])
+            history.expect_entries(cluster, history.BEFORE_MOMENT)
+            features.expect_unique_keys(cluster, "UNAVAILABLE")
+            features.expect_refused(cluster.attempt("exec", newer), "cluster version")
+            status = cluster.json("cluster", "upgrade", "status")
+            expect_equal("the held version", (status["cluster_version"], status["held"]),
+                         (_HELD_CLUSTER_VERSION, True))
+            cluster.cli("--timeout", 90, "cluster", "upgrade", "finalize")
+            features.wait_for_unique_keys(cluster)
+            check(cluster, self.expected["held"])
+            cluster.cli("exec", newer)
 
-def main():
-    case, fixtures, server, cli = sys.argv[1], *map(Path, sys.argv[2:])
-    with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder:
-        getattr(Cases(fixtures, Programs(server, cli), Path(folder)), case)()
-    print(f"{case} of {fixtures.name}: ok")
+    def _restore_backup(self, name: str, *flags: object) -> subprocess.CompletedProcess[str]:
+        """Fills the first node of the cluster `name`, without the config of this machine."""
+        cluster = Cluster(self.folder / name, self.programs, size=1)
+        node, = cluster.nodes
+        cluster.configure(node)
+        return attempt(self.programs.server, "restore", "--from", f"file:{self.folder}/backup",
+                       "--config", node.config_file, "--data-dir", node.home / "data", *flags)
+
+    def _expect_restored(self, name: str, graph: dict[str, Any], *flags: object) -> None:
+        result = self._restore_backup(name, *flags)
+        expect_equal(result.stderr, result.returncode, 0)
+        expect_match(result.stdout, f"digest {graph['digest']}")
+
+    def operations(self) -> None:
+        """The feed, the readable past and the backup continue where the release left them."""
+        self._unpack("operations")
+        self._unpack("backup", below="backup")
+        moment = self.expected["backup"]["moment"]
+        with Cluster(self.folder, self.programs, len(operations.ZONES),
+                     operations.SHARDS) as cluster:
+            operations.start_and_check_settings(cluster)
+            expect_state(cluster, self.expected["backup"]["graph"])
+            history.write(cluster, history.AFTER_UPGRADE)
+            status = operations.wait_for_backup(cluster)
+            expect_equal("gaps of the backup", status["gaps"], 0)
+            expect_equal("the full snapshot is that of the release",
+                         status["last_full"]["timestamp"] < moment["timestamp"], True)
+            history.expect_feed(cluster, moment, history.AFTER_MOMENT + history.AFTER_UPGRADE)
+            for at in ("timestamp", "time"):
+                history.expect_entries(cluster, history.BEFORE_MOMENT, "--at", moment[at])
+            cluster.cli("backup", "verify")
+            self._expect_restored("continued", cluster.digest())
+
+    def _check_backup(self, expected: dict[str, Any], *flags: object) -> None:
+        moment, graph = expected["moment"], expected["graph"]
+        for at in ("timestamp", "time"):
+            self._expect_restored(at, moment["graph"], "--at", moment[at], *flags)
+        with Cluster(self.folder / "time", self.programs, size=1) as cluster:
+            cluster.start()
+            history.expect_entries(cluster, history.BEFORE_MOMENT)
+        self._expect_restored("newest", graph, *flags)
+        with Cluster(self.folder / "newest", self.programs, size=1) as cluster:
+            start(cluster, graph)
+            history.expect_entries(cluster, history.BEFORE_MOMENT + history.AFTER_MOMENT)
+            check(cluster, graph)
+
+    def backup(self) -> None:
+        self._unpack("backup", below="backup")
+        self._check_backup(self.expected["backup"])
+
+    def encrypted_backup(self) -> None:
+        self._unpack("encrypted_backup", below="backup")
+        keys = self.folder / "keys"
+        features.expect_refused(self._restore_backup("refused"), "no key was given", status=2)
+        for key in operations.BACKUP_KEYS:
+            keys.write_text(key)
+            features.expect_refused(self._restore_backup("refused", "--key-file", keys),
+                                    "a key that is not in", status=2)
+        keys.write_text("\n".join(operations.BACKUP_KEYS))
+        self._check_backup(self.expected["encrypted_backup"], "--key-file", keys)
+
+    def bundle(self) -> None:
+        file = archives.decompress(self.fixtures / "bundle.json.xz", self.folder)
+        report = run(self.find_program("graphdb-sim"), "rehearse", "--bundle", file, "--seed", 1)
+        expect_match(report, f"on {len(operations.ZONES)} nodes with {operations.SHARDS} shards")
+        for name, zone in operations.ZONES.items():
+            expect_match(report, f"{name} is {name} in {zone}")
+        expect_match(report, f"{operations.RESTARTED_NODE} (is killed|loses power)")
+
+    def recording(self) -> None:
+        """Another build must read the whole file, but may refuse to repeat the run."""
+        file = archives.decompress(self.fixtures / "recording.txt.xz", self.folder)
+        result = attempt(self.find_program("graphdb-sim"), "serve", "--replay", file, "--verbose")
+        if result.returncode == 0:
+            expect_match(result.stdout, re.escape(operations.RECORDED_STATEMENT))
+        else:
+            features.expect_refused(result, "another version of graphdb-sim wrote it",
+                                    status=_EXIT_REPLAY_DIFFERS)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--bin", type=os.path.abspath, action="append", required=True)
+    parser.add_argument("fixtures", type=lambda path: Path(path).absolute())
+    parser.add_argument("cases", nargs="*", default=[])
+    options = parser.parse_args()
+    fixtures = options.fixtures
+    if not (fixtures / "expected.json.xz").is_file():
+        parser.error(f"{fixtures} has no expected.json.xz; expected the output of make_fixtures.py")
+    stored = sorted({file.name.split(".")[0] for file in fixtures.glob("*.xz")} - {"expected"})
+    cases = options.cases or stored
+    if not cases or not set(cases) <= set(stored) & vars(Cases).keys():
+        parser.error(f"cannot run the cases {cases}; {fixtures} has files for {stored}")
+
+    def find(program: str) -> Path:
+        return Path(shutil.which(program, path=os.pathsep.join(options.bin))
+                    or parser.error(f"--bin: no folder holds {program}"))
+
+    for case in cases:
+        with archives.scratch_folder() as folder:
+            getattr(Cases(fixtures, find, folder), case)()
+        print(f"{case} of {fixtures.name}: ok", flush=True)
 
 
 if __name__ == "__main__":

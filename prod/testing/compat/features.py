@@ -54,6 +54,12 @@ def execute(cluster: Cluster, statements: list[str]) -> None:
     cluster.cli("exec", stdin=";\n".join(statements))
 
 
+def query_all(cluster: Cluster, queries: list[str]) -> dict[str, Any]:
+    """Returns the rows of each query, and starts the CLI only once."""
+    results = cluster.json("query", stdin=";\n".join(queries))
+    return {query: result["rows"] for query, result in zip(queries, results, strict=True)}
+
+
 def create_users(cluster: Cluster) -> None:
     """Later commands run as the admin."""
     cluster.env.update(ADMIN)
@@ -73,6 +79,16 @@ def definitions(cluster: Cluster) -> dict[str, Any]:
                                " ORDER BY name") for kind in ("indexes", "constraints")}
 
 
+def expect_unique_keys(cluster: Cluster, state: str) -> None:
+    expect_equal("states of the unique keys", cluster.rows(
+        "SHOW CONSTRAINTS YIELD type, keyState WHERE type IN ['UNIQUENESS', 'NODE_KEY']"
+        " RETURN DISTINCT keyState"), [[state]])
+
+
+def wait_for_unique_keys(cluster: Cluster) -> None:
+    retry(_BUILD_SECONDS, lambda: expect_unique_keys(cluster, "ONLINE"))
+
+
 def placement(cluster: Cluster) -> dict[str, Any]:
     state = cluster.settle()
     return {"members": {node["node"]: node["state"] for node in state["nodes"]},
@@ -80,10 +96,10 @@ def placement(cluster: Cluster) -> dict[str, Any]:
             "replication_factor": state["replication_factor"]}
 
 
-def expect_refused(result: subprocess.CompletedProcess[str], reason: str) -> None:
-    if result.returncode != 1 or reason not in result.stderr:
+def expect_refused(result: subprocess.CompletedProcess[str], reason: str, status: int = 1) -> None:
+    if result.returncode != status or reason not in result.stderr:
         raise Failure(f"{' '.join(result.args)}: got exit status {result.returncode} and "
-                      f"{result.stderr!r}, expected 1 and {reason!r}")
+                      f"{result.stderr!r}, expected {status} and {reason!r}")
 
 
 def check_indexes_and_values(cluster: Cluster) -> None:

@@ -3,33 +3,38 @@
 
     make_fixtures.py --bin DIR --out prod/testing/compat/COMMIT
 
-DIR holds graphdb and graphdb-cli of the release. The script also needs protoc and curl,
-because only the gRPC API can write a bytes value. All data is invented.
+DIR holds graphdb, graphdb-cli and graphdb-sim of the release. The script also needs protoc and
+curl, because only the gRPC API can write a bytes value. All data is invented.
 docs/formats/README.md describes the files.
 """
 
 import argparse
+import functools
 import json
 import lzma
 import shutil
 import struct
 import subprocess
 import sys
-import tarfile
-import tempfile
 from pathlib import Path
 from typing import Any, Callable
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from prod.testing.compat import features  # noqa: E402
+from prod.testing.compat import (analyzers, archives, features, history, kinds,  # noqa: E402
+                                 operations)
+from prod.testing.compat.archives import pack  # noqa: E402
+from prod.testing.drivers import wire_client as wire  # noqa: E402
 from prod.testing.launcher.nodes import Cluster, Programs, eventually, expect_equal  # noqa: E402
 
 _ROOT = Path(__file__).resolve().parents[3]
 # A node may try the addresses in its folders before it learns the new ones. No test listens here.
 _HOST = "127.93.59.90"
 _BACKFILL_KEYS_PER_SECOND = 20
+_FLUSHES_UNTIL_COMPACTION = 4
+# The held upgrade begins with the cluster of this release, which has a lower cluster version.
+_EARLIER_RELEASE = _ROOT / "prod/testing/compat/a48dfe6"
 
 _FIRST_WRITES = [
     "CREATE (:Values:Sample {yes: true, no: false, zero: 0, max: 9223372036854775807,"
@@ -78,15 +83,19 @@ def write_first_graph(cluster: Cluster) -> None:
 
 def write_first_half(cluster: Cluster) -> None:
     write_first_graph(cluster)
-    features.execute(cluster, features.TEMPORAL_WRITES + features.FIRST_DEFINITIONS)
+    features.execute(cluster, features.TEMPORAL_WRITES + features.FIRST_DEFINITIONS
+                     + kinds.FIRST_STATEMENTS)
+    features.wait_for_unique_keys(cluster)
 
 
 def write_second_half(cluster: Cluster) -> None:
-    features.execute(cluster, _LATER_WRITES + features.LATER_DEFINITIONS)
+    features.execute(cluster, _LATER_WRITES + features.LATER_DEFINITIONS + kinds.LATER_STATEMENTS)
+    features.wait_for_unique_keys(cluster)
 
 
-def describe(cluster: Cluster) -> dict[str, Any]:
-    return {**features.definitions(cluster), **cluster.content()}
+def describe(cluster: Cluster, *parts: str) -> dict[str, Any]:
+    """`parts` tells compat_test.py which of users, kinds and analyzers the database has."""
+    return {"parts": parts, **features.definitions(cluster), **cluster.content()}
 
 
 def new_cluster(folder: Path, programs: Programs, size: int, shards: int = 3) -> Cluster:
@@ -96,54 +105,50 @@ def new_cluster(folder: Path, programs: Programs, size: int, shards: int = 3) ->
     return cluster
 
 
-def pack(folder: Path, archive: Path) -> None:
-    def without_machine_details(member: tarfile.TarInfo) -> tarfile.TarInfo | None:
-        name = Path(member.name).name
-        if name in ("config.yaml", "stderr.log", "LOG") or name.startswith("LOG.old"):
-            return None
-        member.uid = member.gid = member.mtime = 0
-        member.uname = member.gname = ""
-        return member
-
-    with tarfile.open(archive, "w:xz") as tar:
-        for home in sorted(folder.iterdir()):
-            tar.add(home, home.name, filter=without_machine_details)
-
-
 def make_single(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
-    """A node that stopped in order, its snapshot, a chain of deltas, and a restored folder."""
+    """A node that stopped in order, its snapshot, a chain of deltas, and restored folders."""
     snapshot, chain = scratch / "snapshot.jsonl", scratch / "chain"
     chain.mkdir()
     files: list[Path] = []
     states = []
     with new_cluster(scratch / "single", programs, size=1) as cluster:
-        def extend_chain() -> None:
+        def extend_chain(*parts: str) -> None:
             base = ["--incremental", "--base", str(files[-1])] if files else []
             files.append(chain / f"{len(files)}.jsonl")
             cluster.cli("snapshot", "create", files[-1], *base)
-            states.append(describe(cluster))
+            states.append(describe(cluster, *parts))
 
         cluster.start()
         write_first_graph(cluster)
         eventually("the node can keep holds",
                    lambda: cluster.attempt("readonly", "disable").returncode == 0)
         extend_chain()
-        for statements in (features.TEMPORAL_WRITES, features.FIRST_DEFINITIONS + _LATER_WRITES,
-                           features.LATER_DEFINITIONS):
+        for statements in (features.TEMPORAL_WRITES, features.FIRST_DEFINITIONS + _LATER_WRITES):
             features.execute(cluster, statements)
             extend_chain()
+        features.execute(cluster, features.LATER_DEFINITIONS)
         features.create_users(cluster)
+        extend_chain("users")
+        features.execute(cluster, kinds.FIRST_STATEMENTS + kinds.LATER_STATEMENTS)
+        expect_equal("the analyzers", sorted(name for name, in cluster.rows(
+            "CALL db.index.fulltext.listAvailableAnalyzers() YIELD analyzer RETURN analyzer")),
+            sorted(analyzers.SAMPLES))
+        analyzers.create(cluster)
+        features.wait_for_unique_keys(cluster)
+        extend_chain("users", "kinds", "analyzers")
         cluster.cli("snapshot", "create", snapshot)
         cluster.stop()
     pack(cluster.folder, out / "single.tar.xz")
     pack(chain, out / "chain.tar.xz")
-    (out / "snapshot.jsonl.xz").write_bytes(lzma.compress(snapshot.read_bytes()))
+    archives.compress(snapshot, out)
     restored = Cluster(scratch / "restored", programs, size=1)
     restored.nodes[0].restore(files[0])
-    for delta in files[1:]:
+    for delta in files[1:-1]:
         restored.nodes[0].restore(delta, "--incremental")
-    pack(restored.folder, out / "restored.tar.xz")
-    return {"single": states[-1], "chain": states}
+    pack(restored.folder, out / "restored_users.tar.xz")  # restore marker 4
+    restored.nodes[0].restore(files[-1], "--incremental")
+    pack(restored.folder, out / "restored.tar.xz")  # restore marker 5
+    return {"single": states[-1], "restored_users": states[-2], "chain": states}
 
 
 def make_cluster(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
@@ -151,12 +156,13 @@ def make_cluster(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]
     with new_cluster(scratch / "cluster", programs, size=3) as cluster:
         cluster.start()
         write_first_half(cluster)
+        analyzers.create(cluster)
         features.create_users(cluster)
         cluster.stop()
         cluster.start()
         flushed = sorted(cluster.folder.rglob("*.sst"))
         write_second_half(cluster)
-        state = describe(cluster)
+        state = describe(cluster, "users", "kinds", "analyzers")
     # The engine has no write-ahead log: without a new table file it has lost the later writes.
     expect_equal("table files after the kill", sorted(cluster.folder.rglob("*.sst")), flushed)
     expect_equal("engines with table files", len({path.parent for path in flushed}), 3)
@@ -185,7 +191,7 @@ def make_members(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]
         cluster.settle()
         cluster.cli("shard", "balance")
         write_second_half(cluster)
-        state = {"placement": features.placement(cluster), "members": describe(cluster)}
+        state = {"placement": features.placement(cluster), "members": describe(cluster, "kinds")}
     pack(cluster.folder, out / "members.tar.xz")
     return state
 
@@ -203,7 +209,7 @@ def make_migration(name: str, begin: Callable[[Cluster, Cluster], None], program
         expect_equal("the phase", status["phase"], name)
         target.kill()
         write_second_half(source)
-        state = {"migration_id": status["migration_id"], "graph": describe(source)}
+        state = {"migration_id": status["migration_id"], "graph": describe(source, "kinds")}
     pack(scratch / name, out / f"{name}.tar.xz")
     return {name: state}
 
@@ -222,18 +228,124 @@ def copy_and_follow(source: Cluster, target: Cluster) -> None:
     target.cli("migrate", "verify")
 
 
+def make_held(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
+    """All nodes of an earlier release were upgraded, and a command holds the cluster version."""
+    archives.unpack(_EARLIER_RELEASE / "cluster.tar.xz", scratch / "held")
+    with new_cluster(scratch / "held", programs, size=3) as cluster:
+        inherited = list(cluster.folder.rglob("*.sst"))
+        cluster.env.update(features.ADMIN)
+        cluster.more = lambda _: {"upgrade": {"hold": True}}
+        cluster.start()
+        cluster.cli("cluster", "upgrade", "hold")
+        history.write(cluster, history.BEFORE_MOMENT)
+        # The inherited table files name their host. Each stop adds a file, until all are merged.
+        for _ in range(_FLUSHES_UNTIL_COMPACTION):
+            cluster.stop()
+            cluster.start()
+        eventually("the table files are merged", lambda: not any(map(Path.exists, inherited)))
+        state = describe(cluster, "users")
+        cluster.stop()
+    pack(cluster.folder, out / "held.tar.xz")
+    return {"held": state}
+
+
+def write_until_moment(cluster: Cluster, target: Path) -> dict[str, Any]:
+    """The first half is in the backup's full snapshot, and the rest is only in its log."""
+    write_first_half(cluster)
+    operations.start_backup(cluster, target)
+    write_second_half(cluster)
+    return {**history.write_until_moment(cluster), "graph": describe(cluster, "kinds")}
+
+
+def make_operations(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
+    """A cluster in zones that was killed with a running backup and feed, and its bundle."""
+    with new_cluster(scratch / "operations", programs, len(operations.ZONES),
+                     operations.SHARDS) as cluster:
+        cluster.more = operations.zone_config
+        cluster.start()
+        operations.wait_for_zones(cluster)
+        cluster.settle()
+        operations.change_settings(cluster)
+        moment = write_until_moment(cluster, scratch / "backup")
+        operations.wait_for_backup(cluster)
+        restarted, = (node for node in cluster.nodes if node.name == operations.RESTARTED_NODE)
+        restarted.kill()
+        history.write(cluster, history.AFTER_MOMENT)
+        restarted.start()
+        cluster.wait_healthy(restarted)
+        state = {"moment": moment, "graph": describe(cluster, "kinds")}
+        operations.wait_for_backup(cluster)
+        cluster.cli("debug", "bundle", scratch / "bundle.json")
+    pack(cluster.folder, out / "operations.tar.xz")
+    pack(scratch / "backup", out / "backup.tar.xz")
+    archives.compress(scratch / "bundle.json", out)
+    return {"backup": state}
+
+
+def make_encrypted_backup(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
+    """After the moment, the key was changed and users were added."""
+    keys, target = scratch / "keys", scratch / "encrypted_backup"
+    keys.write_text(operations.BACKUP_KEYS[0])
+    with new_cluster(scratch / "encrypting", programs, size=1) as cluster:
+        cluster.more = lambda _: {"backup": {"key_file": str(keys)}}
+        cluster.start()
+        moment = write_until_moment(cluster, target)
+        keys.write_text("\n".join(reversed(operations.BACKUP_KEYS)))
+        history.write(cluster, history.AFTER_MOMENT)
+        features.create_users(cluster)
+        state = {"moment": moment, "graph": describe(cluster, "users", "kinds")}
+        operations.wait_for_backup(cluster)
+        cluster.cli("backup", "stop")
+    pack(target, out / "encrypted_backup.tar.xz")
+    return {"encrypted_backup": state}
+
+
+def make_recording(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
+    """A served run in which one client wrote once."""
+    file = scratch / "recording.txt"
+    with subprocess.Popen([programs.server.with_name("graphdb-sim"), "serve", "--faults", "none",
+                           "--bolt", "127.0.0.1:0", "--seed", "7", "--record", file],
+                          stdout=subprocess.PIPE, text=True) as simulator:
+        try:
+            ready = next(line for line in simulator.stdout or () if "listening on" in line)
+            client = wire.WireClient(ready.split("bolt://")[1].split()[0])
+            client.shake_hands()
+            client.send(wire.hello() + wire.logon("", "") + wire.run(operations.RECORDED_STATEMENT)
+                        + wire.PULL)
+            expect_equal("answers", client.tags(4), [wire.SUCCESS] * 4)
+            client.close()
+        finally:
+            simulator.terminate()
+            output = simulator.communicate()[0]
+    expect_equal(output, simulator.returncode, 0)
+    archives.compress(file, out)
+    return {}
+
+
+_MAKERS: list[Callable[[Programs, Path, Path], dict[str, Any]]] = [
+    make_single, make_cluster, make_members,
+    functools.partial(make_migration, "backfilling", copy_a_part),
+    functools.partial(make_migration, "streaming", copy_and_follow),
+    make_held, make_operations, make_encrypted_backup, make_recording,
+]
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin", type=Path, required=True)
     parser.add_argument("--out", type=Path, required=True)
     options = parser.parse_args()
-    options.out.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory() as scratch:
-        where = Programs.in_folder(options.bin), Path(scratch), options.out
-        expected = {**make_single(*where), **make_cluster(*where), **make_members(*where),
-                    **make_migration("backfilling", copy_a_part, *where),
-                    **make_migration("streaming", copy_and_follow, *where)}
-    (options.out / "expected.json.xz").write_bytes(lzma.compress(json.dumps(expected).encode()))
+    for name in ("graphdb", "graphdb-cli", "graphdb-sim"):
+        if not (options.bin / name).is_file():
+            parser.error(f"--bin: {options.bin} does not hold {name}")
+    archives.hide_host_and_user()
+    programs, out = Programs.in_folder(options.bin.absolute()), options.out.absolute()
+    out.mkdir(parents=True, exist_ok=True)
+    expected = {}
+    for make in _MAKERS:
+        with archives.scratch_folder() as scratch:
+            expected.update(make(programs, scratch, out))
+    (out / "expected.json.xz").write_bytes(lzma.compress(json.dumps(expected).encode()))
     for name in ("single", "cluster", "members"):
         content = expected[name]
         print(f"{name}: {content['nodes']} nodes, {content['edges']} edges, {content['digest']}")
