@@ -17,14 +17,15 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from prod.testing.compat import features  # noqa: E402
+from prod.testing.compat import analyzers, features, kinds  # noqa: E402
 from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # noqa: E402
                                          expect_equal, retry)
 
-_OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5}
+_OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5, "775458e": 9}
 _NEW_CLUSTER_VERSION = 9
 _SWITCH_SECONDS = 5  # within which a version that is not held would rise
 _FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
+_KINDS_CLUSTER_VERSION = 8  # the same for kinds.py and analyzers.py
 
 
 def with_cli(cluster: Cluster, programs: Programs) -> Cluster:
@@ -161,6 +162,10 @@ def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
         # Both programs then maintain and search an index while they run side by side.
         old.cli("exec", "CREATE CONSTRAINT FOR (a:OldClient) REQUIRE a.number IS UNIQUE")
         features.create_users(old)
+    has_kinds = old_version >= _KINDS_CLUSTER_VERSION
+    if has_kinds:
+        features.execute(old, kinds.FIRST_STATEMENTS + kinds.LATER_STATEMENTS)
+        analyzers.create(old)
     writers = [Writer(old, "OldClient"), Writer(new, "NewClient")]
     for writer in writers:
         writer.start()
@@ -176,6 +181,9 @@ def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
     if has_features:
         features.check_indexes_and_values(new)
         features.check_users(new)
+    if has_kinds:
+        kinds.check(new)
+        analyzers.check(new)
     check_old_cli(old, new)
     before = new.digest()
     new.kill()
