@@ -17,7 +17,8 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr NodeId kFounder(0), kLast(2);
+constexpr NodeId kFounder(0);
+constexpr NodeId kLast(2);
 
 class UpgradeTest : public ::testing::Test {
  protected:
