@@ -74,7 +74,7 @@ absl::StatusOr<std::string> FindYoungNode(NodePoller* poller, Duration window) {
   for (const NodeReply& reply : replies) {
     const uint64_t uptime_ms = reply.answer.metrics().uptime_ms();
     if (uptime_ms >= static_cast<uint64_t>(window.milliseconds())) continue;
-    return absl::StrCat(reply.node, " has been running for only ", PeriodText(uptime_ms));
+    return absl::StrCat(reply.node, " has been running for only ", ElapsedText(uptime_ms));
   }
   return std::string();
 }

@@ -241,7 +241,7 @@ ExitCode Run(Invocation& call, const PostflightFlags& flags) {
   BothSides sides(&call, *status, SourceTarget(flags.source, *status));
   Observation seen(cluster, &poller, *period, !absl::c_linear_search(flags.skip, "writes"));
   const auto text = [](Duration time) {
-    return PeriodText(static_cast<uint64_t>(time.milliseconds()));
+    return ElapsedText(static_cast<uint64_t>(time.milliseconds()));
   };
   std::vector<ChecklistLine> lines = {{"health", "All nodes are healthy", "all nodes healthy",
                                        "run `cluster status`, and start the missing nodes",

@@ -46,17 +46,17 @@ bool KnowsLag(const v1::MigrationStatus& status) { return status.synced() || sta
 std::string LagText(const v1::MigrationStatus& status) {
   if (!KnowsLag(status)) return "unknown";
   // The count is as of the follower's last round, which may be long ago.
-  if (!status.synced() && status.lag_records() == 0) return PeriodText(status.lag_ms());
+  if (!status.synced() && status.lag_records() == 0) return ElapsedText(status.lag_ms());
   return absl::StrCat(status.synced() ? "" : "at least ",
                       CountText(static_cast<int64_t>(status.lag_records()), "record"), ", ",
-                      PeriodText(status.lag_ms()));
+                      ElapsedText(status.lag_ms()));
 }
 
 std::string RemainingText(const v1::MigrationStatus& status) {
   if (status.synced()) return "none";
   const bool advances = !status.paused() && status.phase() != v1::MIGRATION_STOPPED;
   if (status.remaining_ms() == 0 || !advances) return "unknown";
-  return "about " + PeriodText(status.remaining_ms());
+  return "about " + ElapsedText(status.remaining_ms());
 }
 
 std::string ReadsText(const v1::MigrationStatus& status) {
@@ -64,7 +64,7 @@ std::string ReadsText(const v1::MigrationStatus& status) {
   std::string text = absl::StrCat(status.read_percent(), "% on the cluster");
   if (!status.schedule().empty()) {
     absl::StrAppend(&text, ", then ", absl::StrJoin(status.schedule(), "%, "), "% (next step in ",
-                    PeriodText(status.next_step_ms()), ")");
+                    ElapsedText(status.next_step_ms()), ")");
   }
   absl::StrAppend(&text, "; ", status.reads_compared(), " compared, ", status.read_mismatches(),
                   " mismatched");
@@ -113,7 +113,7 @@ std::string PhaseText(v1::MigrationPhase phase) {
   return absl::AsciiStrToLower(absl::StripPrefix(v1::MigrationPhase_Name(phase), "MIGRATION_"));
 }
 
-std::string PeriodText(uint64_t ms) {
+std::string ElapsedText(uint64_t ms) {
   const uint64_t seconds = ms / 1000;
   if (seconds < 10 && (seconds == 0 || ms % 1000 != 0)) return absl::StrCat(ms, " ms");
   if (seconds < 120) return absl::StrCat(seconds, " s");

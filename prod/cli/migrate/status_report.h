@@ -14,7 +14,7 @@ namespace graphdb::cli {
 // For example "streaming".
 std::string PhaseText(v1::MigrationPhase phase);
 // For example "250 ms", "12 s" or "2 h 5 min".
-std::string PeriodText(uint64_t ms);
+std::string ElapsedText(uint64_t ms);
 // One line without its end, for example "backfilling, 10 of 40 keys (25.0%)".
 std::string MigrationSummary(const v1::MigrationStatus& status);
 
