@@ -57,7 +57,7 @@ def _further_variables(head: list[str]) -> list[str]:
             continue
         if head[position] == ",":
             words = [word for word in head[position + 1:] if word not in "*&"] + [","]
-            if words[0].isidentifier() and words[1] in ("=", ",", "["):
+            if words[0].isidentifier() and words[1] in ("=", ",", "[", "("):
                 names.append(words[0])
         position += 1
     return names
@@ -87,8 +87,7 @@ def _names_in(head: list[str], body: list[str]) -> list[str]:
         return []
     if not head[position - 1].isidentifier():
         return []
-    is_function = head[position:position + 1] == ["("]
-    return [head[position - 1]] + ([] if is_function else _further_variables(head[position:]))
+    return [head[position - 1]] + _further_variables(head[position:])
 
 
 def declarations(tokens: list[str]) -> Iterator[Declaration]:

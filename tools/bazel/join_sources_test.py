@@ -94,7 +94,7 @@ class JoinSourcesTest(unittest.TestCase):
                 private("enum class X : int { kA };"), private("enum Y { kA = 1, X };"),
                 private("int X = 3;"), private("const char* const X[] = {};"),
                 private("constexpr int a = F(1, 2), X = 3;"), private("int X, b;"),
-                private("int a, *X;"),
+                private("int a, *X;"), private("constexpr Id a(0), X(2);"),
                 private("std::map<int, Y<int>> X{};"), private("std::function<void(int)> X;"),
                 private("template <typename T = int>\nT X(T t) { return t; }"),
                 private("[[nodiscard]] Y<Z> X(int a = {}) { return {}; }"),
