@@ -35,7 +35,7 @@ _COPTS = _WARNINGS + ABI_COPTS + select({
 # What ships loses no bit by accident; tests may.
 _PRODUCT_COPTS = _COPTS + ["-Wconversion", "-Wno-sign-conversion"]
 
-def _compiled(name, srcs, copts, deps, hdrs = [], testonly = False, optimize = True):
+def _compiled(name, srcs, copts, deps, hdrs = [], testonly = False, optimize = True, link_all = True):
     """Returns `srcs`, `copts` and `deps` for a target, with the shortcuts of a fast build.
 
     A fast build joins the sources into few units, which start from a precompiled header.
@@ -49,6 +49,7 @@ def _compiled(name, srcs, copts, deps, hdrs = [], testonly = False, optimize = T
         name = name + "_joined",
         srcs = srcs,
         hdrs = hdrs,
+        link_all = link_all,
         prelude = chosen.label,
         deps = deps,
         tags = ["manual"],
@@ -85,7 +86,8 @@ def _symbol_lint(name):
 def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):
     """A library; one of core has its symbols checked as well."""
     copts = (_COPTS if testonly else _PRODUCT_COPTS) + copts
-    kwargs.update(_compiled(name, srcs, copts, deps, kwargs.get("hdrs", []), testonly))
+    hdrs, link_all = kwargs.get("hdrs", []), kwargs.get("alwayslink", False)
+    kwargs.update(_compiled(name, srcs, copts, deps, hdrs, testonly, link_all = link_all))
     cc_library(
         name = name,
         linkstatic = True,

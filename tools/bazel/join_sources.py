@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Joins C++ sources into fewer translation units, so that their headers are compiled once.
 
-    join_sources.py PRELUDE FOLDER SOURCE...
+    join_sources.py [--pad] PRELUDE FOLDER SOURCE...
 
 Each unit is written to FOLDER, and is named after its first source. PRELUDE is the header that the
-compiler reads before each unit. Paths are relative to the root of the repository.
+compiler reads before each unit. Paths are relative to the root of the repository. With --pad, an
+empty file is written for each of the other sources.
 
 Joining must not change what a name refers to. A source therefore follows another in a unit only if
 it mentions no name that is private to the earlier one, and if neither declares a private name of
@@ -124,6 +125,8 @@ def unit_text(unit: list[Source]) -> str:
 
 
 def main(arguments: list[str]) -> int:
+    pad = "--pad" in arguments
+    arguments = [argument for argument in arguments if argument != "--pad"]
     if len(arguments) < 3:
         print(__doc__, file=sys.stderr)
         return 2
@@ -135,8 +138,10 @@ def main(arguments: list[str]) -> int:
         print("\n".join(clashes), file=sys.stderr)
         return 1
     folder.mkdir(parents=True, exist_ok=True)
-    for unit in form_units(sources):
-        (folder / unit[0].path.replace("/", "-")).write_text(unit_text(unit), encoding="utf-8")
+    texts = {source.path: "" for source in sources if pad}
+    texts |= {unit[0].path: unit_text(unit) for unit in form_units(sources)}
+    for path, text in texts.items():
+        (folder / path.replace("/", "-")).write_text(text, encoding="utf-8")
     return 0
 
 
