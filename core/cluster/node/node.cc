@@ -333,7 +333,7 @@ void Node::Impl::SlowTick() {
   }
   steward_.Tick();
   if (HasMajorityOfPeers()) keeper_.Tick();
-  groups_.TickShards(upgrade_.OfShards(Meta()));
+  groups_.TickShards(upgrade_.OfShards(Meta(), router_.ClusterVersion()));
 }
 
 // ---- peers -----------------------------------------------------------------

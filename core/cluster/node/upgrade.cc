@@ -1,5 +1,7 @@
 #include "core/cluster/node/upgrade.h"
 
+#include <algorithm>
+
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/shard/cluster_version.h"
@@ -45,9 +47,11 @@ std::optional<uint32_t> Upgrade::Next(const v1::MetaStateView& meta) {
   return next;
 }
 
-uint32_t Upgrade::OfShards(const v1::MetaStateView& meta) const {
+uint32_t Upgrade::OfShards(const v1::MetaStateView& meta, uint32_t reported) const {
   if (GRAPHDB_MUTANT("upgrade.shard-before-meta")) return options_.newest_version;
-  return shard::VersionOf(meta.cluster_version());
+  const uint32_t applied = shard::VersionOf(meta.cluster_version());
+  if (GRAPHDB_MUTANT("upgrade.follows-reported")) return applied;
+  return std::max(applied, std::min(reported, options_.newest_version));
 }
 
 }  // namespace graphdb::cluster

@@ -38,8 +38,9 @@ class Upgrade {
   // The version to propose in meta now; not the same one again before kTryEvery is over.
   // REQUIRES: meta is led here, and the cluster is formed.
   std::optional<uint32_t> Next(const v1::MetaStateView& meta);
-  // What the shards led here have to follow to.
-  uint32_t OfShards(const v1::MetaStateView& meta) const;
+  // The version that the shards led here must reach. `reported` has come from the meta group's
+  // leader, possibly through another node, so it also rises while this node's `meta` is cut off.
+  uint32_t OfShards(const v1::MetaStateView& meta, uint32_t reported) const;
 
  private:
   struct Said {
