@@ -230,6 +230,8 @@ absl::Status GroupHost::ProposeConfig(const raft::Config& target) {
 
 absl::Status GroupHost::TransferLeader(ReplicaId target) {
   if (raft_ == nullptr || halted_) return absl::FailedPreconditionError("group is not running");
+  if (announced_ && !raft_->transferring()) machine_->BeforeTransfer();
+  if (halted_) return absl::FailedPreconditionError("group is not running");
   if (!pumping_) raft_->Tick(env_.clock.Monotonic());
   const absl::Status status = raft_->TransferLeader(target);
   Pump();

@@ -1,7 +1,6 @@
 #include "core/cluster/replica/mark_recorder.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "core/base/status_macros.h"
 #include "core/shard/cluster_version.h"
@@ -27,10 +26,22 @@ uint64_t MarkRecorder::ClockMs() const {
   return clock_base_ms_ + static_cast<uint64_t>(led.milliseconds());
 }
 
+bool MarkRecorder::IsWanted() const {
+  return options_.history.retention > Duration() || meta_.backup().running() ||
+         meta_.feed().has_hold();
+}
+
+bool MarkRecorder::stores() const {
+  return IsWanted() && meta_.cluster_version() >= shard::kOperationsClusterVersion;
+}
+
+bool MarkRecorder::KeepsVersions() const {
+  return options_.history.retention >
+         txn::ShardLeaderOptions().janitor_period * options_.tuning.version_retention_periods;
+}
+
 void MarkRecorder::NoteIssued(Timestamp last) {
-  const bool wanted = options_.history.retention > Duration() || meta_.backup().running() ||
-                      meta_.feed().has_hold();
-  if (!wanted || (!unsaved_.empty() && last <= unsaved_.back().timestamp)) return;
+  if (!IsWanted() || (!unsaved_.empty() && last <= unsaved_.back().timestamp)) return;
   const int64_t now_ms = env_.clock.WallUnixMilliseconds();
   if (!unsaved_.empty() && unsaved_.back().unix_ms == now_ms) unsaved_.pop_back();
   if (unsaved_.size() >= kUnsavedMarksMax) {
@@ -49,10 +60,8 @@ void MarkRecorder::ForgetStored() {
 
 std::optional<v1::MetaRequest> MarkRecorder::TakeDueRequest(bool leads) {
   ForgetStored();
-  const bool keeps = options_.history.retention > txn::ShardLeaderOptions().janitor_period *
-                                                      options_.tuning.version_retention_periods;
   // Otherwise the shards would keep their versions for good after the retention was set to 0.
-  const bool frees_versions = leads && meta_.past().keeps_versions() && !keeps;
+  const bool frees_versions = leads && meta_.past().keeps_versions() && !KeepsVersions();
   if (meta_.cluster_version() < shard::kOperationsClusterVersion ||
       (unsaved_.empty() && !frees_versions)) {
     return std::nullopt;
@@ -61,14 +70,24 @@ std::optional<v1::MetaRequest> MarkRecorder::TakeDueRequest(bool leads) {
   const Instant now = env_.clock.Monotonic();
   const bool deposed = sent_as_leader_ && !leads;
   if (!deposed && sent_at_.has_value() && now - *sent_at_ < kStoreEvery) return std::nullopt;
-  sent_at_ = now;
+  return TakeRequest(leads);
+}
+
+std::optional<v1::MetaRequest> MarkRecorder::TakeUnsaved() {
+  ForgetStored();
+  if (!stores() || unsaved_.empty()) return std::nullopt;
+  return TakeRequest(/*leads=*/true);
+}
+
+v1::MetaRequest MarkRecorder::TakeRequest(bool leads) {
+  sent_at_ = env_.clock.Monotonic();
   sent_as_leader_ = leads;
   v1::MetaRequest request;
   v1::AddMarks& add = *request.mutable_add_marks();
   add.mutable_block()->set_clock_ms(ClockMs());
   *add.mutable_block()->mutable_marks() = shard::PackMarks(unsaved_);
   add.set_retention_ms(static_cast<uint64_t>(options_.history.retention.milliseconds()));
-  add.set_keeps_versions(keeps);
+  add.set_keeps_versions(KeepsVersions());
   return request;
 }
 
@@ -87,10 +106,6 @@ absl::StatusOr<v1::FoundMarks> MarkRecorder::Find(const v1::FindMarks& request) 
     const Timestamp from(request.from_timestamp());
     if (from.value() <= past.last_timestamp()) {
       GRAPHDB_ASSIGN_OR_RETURN(marks, shard::StoredMarksFrom(env_.kv, past, from));
-    }
-    if (marks.empty()) {
-      std::copy_if(unsaved_.begin(), unsaved_.end(), std::back_inserter(marks),
-                   [from](const shard::TimeMark& mark) { return mark.timestamp >= from; });
     }
   }
   shard::TimeMark oldest;  // The past begins with the first mark that is stored.

@@ -1,8 +1,8 @@
 // MarkRecorder: notes when the oracle on this node issues which timestamps, and has the meta group
 // store these time marks once a second (rule B5).
 //
-// The marks of the last second are lost if the node crashes. A time in that second then stands for
-// the last stored mark, which is earlier.
+// The marks of the last second are lost if the node loses its leadership without a transfer. A time
+// in that second then stands for the last stored mark, which is earlier.
 //
 // Deterministic thread only.
 #pragma once
@@ -28,9 +28,17 @@ class MarkRecorder {
   void NoteIssued(Timestamp last);
   // The request that stores the unsaved marks, if one is due. A former leader sends it, too.
   std::optional<v1::MetaRequest> TakeDueRequest(bool leads);
+  // The same for a leader that cannot wait. Unset if there is nothing to store.
+  std::optional<v1::MetaRequest> TakeUnsaved();
+  // A search from a timestamp finds only stored marks.
   absl::StatusOr<v1::FoundMarks> Find(const v1::FindMarks& request);
+  // Whether the timestamps that are issued now get stored marks.
+  bool stores() const;
 
  private:
+  bool IsWanted() const;
+  bool KeepsVersions() const;
+  v1::MetaRequest TakeRequest(bool leads);
   uint64_t ClockMs() const;
   void ForgetStored();
 

@@ -46,7 +46,7 @@ MetaHost::MetaHost(const NodeOptions& options, env::Env& env, const Identity& id
       leader_(env.kv, options.tuning.oracle_bound_window, options.tuning.oracle_queue_max) {}
 
 void MetaHost::Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness& witness) {
-  if (request.has_find_marks()) return reply(FindMarks(request.find_marks()));
+  if (request.has_find_marks()) return ServeMarks(request.find_marks(), std::move(reply));
   const bool changes_catalog = request.has_put_schema() || request.has_put_users();
   const uint64_t id = ++last_request_;
   replies_.Insert(id, std::move(reply));
@@ -58,6 +58,19 @@ void MetaHost::Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness
     next.mutable_get_timestamps()->set_count(1);
     Serve(std::move(next), [](const v1::MetaResponse&) {});
   }
+}
+
+// A backup gets only stored marks, so that the pieces of different leaders agree on every time.
+void MetaHost::ServeMarks(const v1::FindMarks& request, Reply reply) {
+  std::optional<v1::MetaRequest> store;
+  if (serving() && request.from_timestamp() > view_.past().last_timestamp()) {
+    store = marks_.TakeUnsaved();
+  }
+  if (!store.has_value()) return reply(FindMarks(request));
+  Serve(*std::move(store),
+        [this, request, reply = std::move(reply)](const v1::MetaResponse& stored) mutable {
+          reply(stored.status() == v1::SHARD_OK ? FindMarks(request) : stored);
+        });
 }
 
 v1::MetaResponse MetaHost::FindMarks(const v1::FindMarks& request) {
@@ -186,6 +199,12 @@ void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
     effect.response.mutable_timestamps()->set_schema_revision(view_.schema().revision());
     effect.response.mutable_timestamps()->set_cluster_version(view_.cluster_version());
     effect.response.mutable_timestamps()->set_users_revision(view_.users().revision());
+    // No mark can be stored during a transfer, so the caller must get its timestamps again.
+    if (marks_.stores() && group_.raft()->transferring() &&
+        !GRAPHDB_MUTANT("rule-B5.transfer-issues-nothing")) {
+      effect.response.Clear();
+      effect.response.set_status(v1::SHARD_NOT_LEADER);
+    }
   }
   reply(std::move(effect.response));
 }
@@ -227,6 +246,11 @@ void MetaHost::BecameLeader(Term term) {
   marks_.BecameLeader();
   Step(shard::meta_event::BecameLeader{term});
   if (view_.cluster_id().empty()) ProposeFounding();
+}
+
+void MetaHost::BeforeTransfer() {
+  if (GRAPHDB_MUTANT("rule-B5.transfer-stores-marks")) return;
+  if (auto store = marks_.TakeUnsaved()) Serve(*std::move(store), [](const v1::MetaResponse&) {});
 }
 
 void MetaHost::LostLeadership(Term term) { Step(shard::meta_event::LostLeadership{}); }

@@ -54,6 +54,7 @@ class MetaHost final : public StateMachine {
   void Advance(const raft::Entry& entry, env::KvBatch* batch) override;
   void Applied(const raft::Entry& entry) override;
   void BecameLeader(Term term) override;
+  void BeforeTransfer() override;
   void LostLeadership(Term term) override;
   void ReadReady(raft::ReadId id, LogIndex index) override;
   void ReadFailed(raft::ReadId id) override;
@@ -67,6 +68,7 @@ class MetaHost final : public StateMachine {
   void Carry(shard::meta_effect::Propose&& effect);
   void Carry(shard::meta_effect::ReadIndex&& effect);
   void ProposeFounding();
+  void ServeMarks(const v1::FindMarks& request, Reply reply);
   v1::MetaResponse FindMarks(const v1::FindMarks& request);
 
   const NodeOptions& options_;

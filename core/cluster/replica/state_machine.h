@@ -31,6 +31,8 @@ class StateMachine {
   virtual void Applied(const raft::Entry& entry) = 0;
 
   virtual void BecameLeader(Term term) = 0;
+  // The leader is about to hand over. Its successor will have what it proposes now.
+  virtual void BeforeTransfer() {}
   virtual void LostLeadership(Term term) = 0;
   virtual void ReadReady(raft::ReadId id, LogIndex index) = 0;
   virtual void ReadFailed(raft::ReadId id) = 0;
