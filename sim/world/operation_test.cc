@@ -125,6 +125,22 @@ class OperationTest : public ::testing::Test {
   uint64_t written_ = 0;
 };
 
+TEST_F(OperationTest, ANodeThatHasReturnedIsReachableWhenAnotherOneFails) {
+  Begin();
+  v1::ClientRequest status;
+  status.mutable_admin()->mutable_cluster_status();
+  const auto health_of_node2 = [&] {
+    const v1::ClientResponse answer = Ask(NodeId(0), status, Duration::Seconds(10)).value();
+    return answer.admin().cluster_status().nodes(1).health();
+  };
+  Strike(FaultKind::kCrash, NodeId(1));
+  ASSERT_EQ(health_of_node2(), v1::UNREACHABLE);
+  Strike(FaultKind::kRestart, NodeId(1));
+  RunFor(Duration::Seconds(1));
+  Strike(FaultKind::kCrash, NodeId(2));
+  EXPECT_NE(health_of_node2(), v1::UNREACHABLE);
+}
+
 // --- Draining -----------------------------------------------------------------
 
 class DrainTest : public OperationTest {

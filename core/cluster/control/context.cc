@@ -19,7 +19,8 @@ Task<NodeAnswer> Context::AskNode(NodeId node, v1::NodeRequest request, Duration
   if (node.value() >= options.peers.size() || options.peers[node.value()].removed) {
     co_return absl::NotFoundError("the node is not a member");
   }
-  const CallResult answer = co_await router.ReachNode(node, request.SerializeAsString(), timeout);
+  const auto ask = request.has_status() ? &Router::ProbeNode : &Router::ReachNode;
+  const CallResult answer = co_await (router.*ask)(node, request.SerializeAsString(), timeout);
   if (!answer.ok()) co_return answer.status();
   if (!answer->status.ok()) co_return answer->status;
   v1::NodeResponse response;

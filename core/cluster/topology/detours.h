@@ -29,6 +29,8 @@ class Detours {
   // Whether `to` answered a call, by way of `helper` (kNoNode: straight). After one that
   // brought no answer of `to` another helper's turn comes.
   void Note(NodeId to, NodeId helper, bool answered);
+  // Whether the last direct call to that node got no answer.
+  bool Avoids(NodeId to) const { return silent_.contains(to); }
 
  private:
   struct Silence {

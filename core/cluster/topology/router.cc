@@ -105,6 +105,21 @@ Task<CallResult> Router::ReachNode(NodeId node, std::string body, Duration timeo
   co_return answer;
 }
 
+Task<CallResult> Router::ProbeNode(NodeId node, std::string body, Duration timeout) {
+  if (!detours_.Avoids(node)) co_return co_await ReachNode(node, std::move(body), timeout);
+  Completion<CallResult> first;
+  Spawn(Await(CallNode(node, kNodeGroup, body, timeout)),
+        [this, node, first](CallResult direct) mutable {
+          if (!direct.ok()) return;
+          detours_.Note(node, kNoNode, /*answered=*/true);
+          if (!first.resolved()) first.Resolve(std::move(direct));
+        });
+  Spawn(ReachNode(node, std::move(body), timeout), [first](CallResult relayed) mutable {
+    if (!first.resolved()) first.Resolve(std::move(relayed));
+  });
+  co_return co_await first;
+}
+
 void Router::PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> reply) {
   const ShardId group = request.group;
   const bool to_node = group == kNodeGroup;

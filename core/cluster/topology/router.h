@@ -90,6 +90,9 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<v1::MetaResponse>> AskMeta(v1::MetaRequest request);
   // A request to the node itself, by way of another one where it is silent.
   Task<CallResult> ReachNode(NodeId node, std::string body, Duration timeout);
+  // The same for a cheap request that may run twice. During a detour it also takes the direct
+  // link, so a node that has returned answers even if the node in between has just failed.
+  Task<CallResult> ProbeNode(NodeId node, std::string body, Duration timeout);
   // For a node that has no way to the leader of the request's group, or to the node meant.
   void PassOn(RpcRequest request, absl::AnyInvocable<void(RpcResponse)> reply);
 
