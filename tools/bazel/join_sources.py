@@ -10,8 +10,8 @@ empty file is written for each of the other sources.
 Joining must not change what a name refers to. A source therefore follows another in a unit only if
 it mentions no name that is private to the earlier one, and if neither declares a private name of
 the other, itself or in its project headers. They must not both declare a public name, such as
-`main`. A source with a directive other than #include stays alone. A source is refused if only
-PRELUDE brings another declaration of one of its private names into it.
+`main`. A source stays alone if one of its directives could affect another source. A source is
+refused if only PRELUDE brings another declaration of one of its private names into it.
 """
 
 import functools
@@ -27,7 +27,8 @@ import cpp_names  # noqa: E402
 UNIT_BYTES_MAX = 200_000
 
 _INCLUDE = re.compile(r'^#include (?:<[^>]+>|"([^"]+\.h)")', re.MULTILINE)
-_OTHER_DIRECTIVE = re.compile(r"^#(?!include )\s*[a-z]", re.MULTILINE)
+# The kernel's headers redefine types of the C library.
+_OTHER_DIRECTIVE = re.compile(r"^#(?!include (?!<linux/)|pragma once)\s*[a-z]", re.MULTILINE)
 
 
 @functools.cache
@@ -47,6 +48,15 @@ def _declared(path: Path) -> set[tuple[str, str]]:
             for found in cpp_names.declarations(cpp_names.tokenize(_text(path)))}
 
 
+def _without_local_macros(text: str) -> str:
+    """Removes the directives of macros that are defined and undefined after the last #include."""
+    head, include, tail = text.rpartition("#include")
+    for name in re.findall(r"^#undef (\w+)$", tail, re.MULTILINE):
+        tail = re.sub(rf"^#define {name}\b(.*?)^#undef {name}$", r"\1", tail,
+                      flags=re.MULTILINE | re.DOTALL)
+    return head + include + tail
+
+
 class Source:
     """What decides whether a source file can share a unit with another."""
 
@@ -54,7 +64,7 @@ class Source:
         self.path = path
         self.text = _text(root / path)
         tokens = cpp_names.tokenize(self.text)
-        self._alone = bool(_OTHER_DIRECTIVE.search(self.text))
+        self._alone = bool(_OTHER_DIRECTIVE.search(_without_local_macros(self.text)))
         declarations = set(cpp_names.declarations(tokens))
         self._namespaces = {found.namespace + "::" for found in declarations}
         self._private = {found for found in declarations if found.private and found.name}

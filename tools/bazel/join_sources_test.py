@@ -123,6 +123,16 @@ class JoinSourcesTest(unittest.TestCase):
     def test_a_using_directive_does_not_reach_a_source_without_it(self):
         self.assert_hidden(public("using namespace b;"), public("int F();"))
 
+    def test_a_source_with_a_header_of_the_kernel_stays_alone(self):
+        self.assertEqual(2, self.join("#include <linux/tcp.h>\n", "#include <netinet/tcp.h>\n"))
+
+    def test_only_a_macro_that_reaches_no_other_file_allows_joining(self):
+        for text, units in (("#define X 1\n#undef X\n", 1), ("#undef X\n#define X 1\n", 2),
+                            ("#define X 1\n#include <map>\n#undef X\n", 2),
+                            ("#define X 1\n#define Y 1\n#undef X\n", 2)):
+            with self.subTest(text):
+                self.assertEqual(units, self.join(text, public("int F();")))
+
     def test_two_programs_stay_apart(self):
         self.assertEqual(2, self.join("int main() {}\n", "int main() {}\n"))
 

@@ -21,12 +21,12 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kPollEvery = std::chrono::milliseconds(100);
+constexpr auto kPollBackupEvery = std::chrono::milliseconds(100);
 constexpr auto kReportEvery = std::chrono::seconds(15);
 // No argument can contain a zero byte, so this differs from an empty one.
 constexpr std::string_view kAbsent("\0", 1);
 
-struct Flags {
+struct BackupFlags {
   std::string to;
   std::string full_every{kAbsent};
   std::string keep{kAbsent};
@@ -36,7 +36,7 @@ struct Flags {
   std::string key_file;
 };
 
-ExitCode Print(const Invocation& call, const v1::BackupStatus& status) {
+ExitCode PrintBackup(const Invocation& call, const v1::BackupStatus& status) {
   if (call.json()) {
     PrintJson(BackupJson(status), call.console());
   } else {
@@ -48,10 +48,10 @@ ExitCode Print(const Invocation& call, const v1::BackupStatus& status) {
 ExitCode AskAndPrint(Invocation& call, const v1::AdminRequest& request) {
   v1::AdminResponse response;
   const ExitCode code = call.Admin(request, &response);
-  return code == kOk ? Print(call, response.backup()) : code;
+  return code == kOk ? PrintBackup(call, response.backup()) : code;
 }
 
-absl::StatusOr<v1::StartBackup> SettingsOf(const Flags& flags) {
+absl::StatusOr<v1::StartBackup> SettingsOf(const BackupFlags& flags) {
   if (FirstInvalidUtf8(flags.to)) return absl::InvalidArgumentError("--to: it is not valid UTF-8");
   if (!flags.to.starts_with("file:") && backup::ShownUrl(flags.to) != flags.to) {
     return absl::InvalidArgumentError(
@@ -72,7 +72,7 @@ absl::StatusOr<v1::StartBackup> SettingsOf(const Flags& flags) {
   return settings;
 }
 
-ExitCode Start(Invocation& call, const Flags& flags) {
+ExitCode Start(Invocation& call, const BackupFlags& flags) {
   const absl::StatusOr<v1::StartBackup> settings = SettingsOf(flags);
   if (!settings.ok()) return Fail(kUsage, settings.status().message(), call.console());
   v1::AdminRequest request;
@@ -80,13 +80,13 @@ ExitCode Start(Invocation& call, const Flags& flags) {
   return AskAndPrint(call, request);
 }
 
-ExitCode Stop(Invocation& call, const Flags& /*flags*/) {
+ExitCode Stop(Invocation& call, const BackupFlags& /*flags*/) {
   v1::AdminRequest request;
   request.mutable_backup()->set_stop(true);
   return AskAndPrint(call, request);
 }
 
-ExitCode Status(Invocation& call, const Flags& flags) {
+ExitCode Status(Invocation& call, const BackupFlags& flags) {
   v1::AdminRequest request;
   request.mutable_backup()->set_status(true);
   if (!flags.wait_current) return AskAndPrint(call, request);
@@ -95,12 +95,12 @@ ExitCode Status(Invocation& call, const Flags& flags) {
   const Console& console = call.console();
   const Clock::time_point begun = Clock::now();
   Clock::time_point reported = begun;
-  for (uint64_t present = 0;; std::this_thread::sleep_for(kPollEvery)) {
+  for (uint64_t present = 0;; std::this_thread::sleep_for(kPollBackupEvery)) {
     const absl::StatusOr<v1::AdminResponse> answer = client->Admin(request);
     if (!answer.ok()) return Report(answer.status(), console);
     const v1::BackupStatus& status = answer->backup();
     if (present == 0) present = status.present();
-    if (status.newest().timestamp() >= present) return Print(call, status);
+    if (status.newest().timestamp() >= present) return PrintBackup(call, status);
     if (!status.running())
       return Fail(kRefused, "no backup is running; see `graphdb-cli backup start`", console);
     const std::optional<int64_t> limit = call.flags().timeout_s;
@@ -124,7 +124,7 @@ void Show(const v1::BackupInventory& inventory, terminal::Progress* progress) {
 
 Task<absl::Status> Succeed() { co_return absl::OkStatus(); }
 
-absl::StatusOr<v1::BackupInventory> InspectTarget(const Invocation& call, const Flags& flags,
+absl::StatusOr<v1::BackupInventory> InspectTarget(const Invocation& call, const BackupFlags& flags,
                                                   bool verify) {
   GRAPHDB_ASSIGN_OR_RETURN(config::BackupConfig settings,
                            backup::OfflineSettings(call.flags().config, flags.key_file));
@@ -155,7 +155,7 @@ absl::StatusOr<v1::BackupInventory> InspectThroughNode(client::Client& client, b
   return inventory;
 }
 
-ExitCode Inspect(Invocation& call, const Flags& flags, bool verify) {
+ExitCode Inspect(Invocation& call, const BackupFlags& flags, bool verify) {
   const Console& console = call.console();
   absl::StatusOr<v1::BackupInventory> inventory;
   if (flags.from != kAbsent) {
@@ -183,7 +183,7 @@ ExitCode Inspect(Invocation& call, const Flags& flags, bool verify) {
 }  // namespace
 
 void AddBackupCommands(CommandSet* set) {
-  const auto flags = std::make_shared<Flags>();
+  const auto flags = std::make_shared<BackupFlags>();
   const auto with = [flags](auto run, auto... more) {
     return [=](Invocation& call) { return run(call, *flags, more...); };
   };

@@ -126,7 +126,7 @@ absl::StatusOr<std::string> Create(const CertFlags& flags, Use use, const std::s
   return pair.cert_pem;
 }
 
-ExitCode Run(const Invocation& call, const CertFlags& flags, Use use) {
+ExitCode RunCertCommand(const Invocation& call, const CertFlags& flags, Use use) {
   const std::string stem =
       std::filesystem::path(flags.folder) / (use == Use::kAuthority ? "ca" : flags.name);
   const absl::StatusOr<std::string> pem = Create(flags, use, stem);
@@ -150,7 +150,7 @@ ExitCode Run(const Invocation& call, const CertFlags& flags, Use use) {
 void AddCertCommands(CommandSet* set) {
   const auto flags = std::make_shared<CertFlags>();
   const auto run = [flags](Use use) {
-    return [flags, use](Invocation& call) { return Run(call, *flags, use); };
+    return [flags, use](Invocation& call) { return RunCertCommand(call, *flags, use); };
   };
   const Option folder{"--dir", "Folder of the CA and the new files (default: .)", &flags->folder,
                       "DIR"};

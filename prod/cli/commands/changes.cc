@@ -18,7 +18,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr auto kPauseBeforeResuming = std::chrono::milliseconds(100);
 
-struct Flags {
+struct ChangesFlags {
   std::string from = "now";
   bool until_now = false;
 };
@@ -30,7 +30,7 @@ v1::Value ValueOf(const v1::ElementChange& change) {
   return value;
 }
 
-void Print(const v1::ChangedTransaction& transaction, const Console& console) {
+void PrintTransaction(const v1::ChangedTransaction& transaction, const Console& console) {
   Json changes = Json::array();
   if (console.format == Format::kTable) {
     console.out << "commit " << transaction.commit_timestamp() << ", cursor "
@@ -78,7 +78,7 @@ class Follower {
     for (const v1::ChangedTransaction& part : batch.transactions()) {
       partial_.MergeFrom(part);
       if (part.cursor().empty()) continue;
-      Print(partial_, console_);
+      PrintTransaction(partial_, console_);
       cursor_ = part.cursor();
       partial_.Clear();
     }
@@ -92,7 +92,7 @@ class Follower {
   bool advanced_ = false;  // in the last call of Follow
 };
 
-ExitCode Changes(Invocation& call, const Flags& flags) {
+ExitCode Changes(Invocation& call, const ChangesFlags& flags) {
   const Console console{call.console().out, call.console().err,
                         call.json() ? Format::kJsonLines : Format::kTable};
   // With an unset shell variable, a consumer would silently skip to the present.
@@ -117,7 +117,7 @@ ExitCode Changes(Invocation& call, const Flags& flags) {
 }  // namespace
 
 void AddChangesCommand(CommandSet* set) {
-  const auto flags = std::make_shared<Flags>();
+  const auto flags = std::make_shared<ChangesFlags>();
   set->Add({.name = "changes",
             .summary = "Print committed transactions in commit order, as they happen.",
             .details =

@@ -13,7 +13,7 @@
 namespace graphdb::cli {
 namespace {
 
-constexpr auto kPollEvery = std::chrono::milliseconds(100);
+constexpr auto kPollKeyEvery = std::chrono::milliseconds(100);
 
 std::string KeyText(const v1::KeyState& key) {
   std::string text = absl::StrCat("the cluster key is of generation ", key.generation());
@@ -22,7 +22,7 @@ std::string KeyText(const v1::KeyState& key) {
   return absl::StrCat(text, "; waiting for ", absl::StrJoin(key.waiting_for(), ", "));
 }
 
-ExitCode Run(Invocation& call, bool rotate) {
+ExitCode RunKeyCommand(Invocation& call, bool rotate) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
   const Console& console = call.console();
@@ -39,7 +39,7 @@ ExitCode Run(Invocation& call, bool rotate) {
           KeyText(answer->key()) + ". The old key stays valid until every member has the new one",
           console);
     }
-    std::this_thread::sleep_for(kPollEvery);
+    std::this_thread::sleep_for(kPollKeyEvery);
     answer = client->Admin(request);
   }
   if (!answer.ok()) return Report(answer.status(), console);
@@ -62,14 +62,14 @@ void AddClusterKeyCommands(CommandSet* set) {
   set->Add({.name = "cluster key status",
             .summary = "Show the generation of the key, and whether it is being replaced.",
             .examples = {"cluster key status"},
-            .run = [](Invocation& call) { return Run(call, false); }});
+            .run = [](Invocation& call) { return RunKeyCommand(call, false); }});
   set->Add({.name = "cluster key rotate",
             .summary = "Replace the key without downtime, and wait for that.",
             .details =
                 "It completes when every member has stored the new key, even if the command\n"
                 "has been interrupted. From then on, the old key is refused.",
             .examples = {"cluster key rotate"},
-            .run = [](Invocation& call) { return Run(call, true); }});
+            .run = [](Invocation& call) { return RunKeyCommand(call, true); }});
 }
 
 }  // namespace graphdb::cli

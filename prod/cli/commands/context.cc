@@ -45,7 +45,7 @@ ExitCode Failed(const Invocation& call, const absl::Status& status) {
   return Fail(prod::ExitCodeOf(status), status.message(), call.console());
 }
 
-ExitCode Print(const Invocation& call, const std::string& name, const Context& context) {
+ExitCode PrintContext(const Invocation& call, const std::string& name, const Context& context) {
   if (call.json()) {
     PrintJson(ToJson(name, context), call.console());
   } else {
@@ -83,7 +83,7 @@ ExitCode Set(const Invocation& call, const std::string& name) {
     (*contexts)[name] = *context;
     return absl::OkStatus();
   });
-  return stored.ok() ? Print(call, name, *context) : Failed(call, stored);
+  return stored.ok() ? PrintContext(call, name, *context) : Failed(call, stored);
 }
 
 ExitCode ListAll(const Invocation& call) {
@@ -104,7 +104,7 @@ ExitCode Show(const Invocation& call, const std::string& name) {
   if (!contexts.ok()) return Failed(call, contexts.status());
   const auto found = contexts->find(name);
   if (found == contexts->end()) return Failed(call, NoSuchContext(*contexts, name));
-  return Print(call, name, found->second);
+  return PrintContext(call, name, found->second);
 }
 
 ExitCode Delete(const Invocation& call, const std::string& name) {

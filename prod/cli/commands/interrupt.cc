@@ -22,7 +22,7 @@ sem_t wake;
 std::atomic<int> first_signal{0};
 std::atomic<const std::string*> unsettled_advice{nullptr};
 
-void Print(absl::string_view text) {
+void PrintFromHandler(absl::string_view text) {
   [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, text.data(), text.size());
 }
 
@@ -37,7 +37,8 @@ void OnSignal(int signal) {
     sem_post(&wake);
     return;
   }
-  if (const std::string* const advice = unsettled_advice.exchange(nullptr)) Print(*advice);
+  if (const std::string* const advice = unsettled_advice.exchange(nullptr))
+    PrintFromHandler(*advice);
   EndBy(signal);
 }
 
@@ -70,9 +71,9 @@ void InterruptGuard::AwaitSignal() {
 
 void InterruptGuard::SettleIfSignalled() {
   if (first_signal == 0) return;
-  Print("graphdb-cli: interrupted\n");
+  PrintFromHandler("graphdb-cli: interrupted\n");
   const std::string outcome = Settle();
-  if (unsettled_advice.exchange(nullptr) != nullptr) Print(outcome);
+  if (unsettled_advice.exchange(nullptr) != nullptr) PrintFromHandler(outcome);
   EndBy(first_signal);
 }
 

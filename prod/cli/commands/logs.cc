@@ -23,13 +23,13 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr auto kPollEvery = std::chrono::milliseconds(500);
-constexpr Duration kNodeTimeout = Duration::Seconds(2);
+constexpr auto kPollLogsEvery = std::chrono::milliseconds(500);
+constexpr Duration kLogsTimeout = Duration::Seconds(2);
 // While following, a node that stops answering is soon replaced by another.
 constexpr Duration kFollowCallTimeout = Duration::Seconds(5);
 constexpr const char* kLevels[] = {"debug", "info", "warning", "error"};  // by LogSeverity
 
-struct Flags {
+struct LogsFlags {
   bool follow = false;
   std::string level = "info";
   std::string since;
@@ -61,7 +61,7 @@ absl::StatusOr<absl::Time> ParseSince(const std::string& text) {
       "', expected an age such as 90s, 15m, 2h or 1d, or a time such as 2026-01-02T15:04:05Z"));
 }
 
-absl::StatusOr<v1::OperatorQuestion> QuestionOf(const Flags& flags) {
+absl::StatusOr<v1::OperatorQuestion> QuestionOf(const LogsFlags& flags) {
   GRAPHDB_ASSIGN_OR_RETURN(const v1::LogSeverity least, ParseLevel(flags.level));
   GRAPHDB_ASSIGN_OR_RETURN(const absl::Time since, ParseSince(flags.since));
   v1::OperatorQuestion question;
@@ -131,7 +131,7 @@ ExitCode Follow(NodePoller& poller, v1::OperatorQuestion question, std::vector<N
     }
     question.mutable_logs()->clear_cursors();
     for (const auto& entry : cursors) *question.mutable_logs()->add_cursors() = entry.second;
-    std::this_thread::sleep_for(kPollEvery);
+    std::this_thread::sleep_for(kPollLogsEvery);
     absl::StatusOr<std::vector<NodeReply>> next = poller.Ask(question);
     if (next.ok()) {
       replies = *std::move(next);
@@ -144,7 +144,7 @@ ExitCode Follow(NodePoller& poller, v1::OperatorQuestion question, std::vector<N
   }
 }
 
-ExitCode Logs(Invocation& call, const Flags& flags) {
+ExitCode Logs(Invocation& call, const LogsFlags& flags) {
   const Console& console = call.console();
   const absl::StatusOr<v1::OperatorQuestion> question = QuestionOf(flags);
   if (!question.ok()) return Fail(kUsage, question.status().message(), console);
@@ -152,7 +152,7 @@ ExitCode Logs(Invocation& call, const Flags& flags) {
   if (flags.follow && !call.flags().timeout_s.has_value()) options.timeout = kFollowCallTimeout;
   client::Client* const client = call.Connect(options);
   if (client == nullptr) return kUsage;
-  NodePoller poller(&call, client, kNodeTimeout);
+  NodePoller poller(&call, client, kLogsTimeout);
   absl::StatusOr<std::vector<NodeReply>> replies = poller.Ask(*question);
   if (!replies.ok()) return Report(replies.status(), console);
   poller.AskMissingDirectly(*question, &*replies);
@@ -174,7 +174,7 @@ ExitCode Logs(Invocation& call, const Flags& flags) {
 }  // namespace
 
 void AddLogsCommand(CommandSet* set) {
-  const auto flags = std::make_shared<Flags>();
+  const auto flags = std::make_shared<LogsFlags>();
   set->Add(
       {.name = "logs",
        .summary = "Show the recent log lines of all nodes, merged by time.",

@@ -21,10 +21,10 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr Duration kNodeTimeout = Duration::Seconds(2);
+constexpr Duration kMetricsTimeout = Duration::Seconds(2);
 constexpr Duration kWatchCallTimeout = Duration::Seconds(5);
 
-struct Flags {
+struct MetricsFlags {
   bool watch = false;
   double interval_s = 2;
   int64_t count = 0;
@@ -66,7 +66,7 @@ std::string ToText(const std::vector<Activity>& all) {
                       Verdict("Write", all.back().writes, kWriteTargetMs), notes);
 }
 
-Json ToJson(const Operations& operations, double target_ms) {
+Json ActivityJson(const Operations& operations, double target_ms) {
   const std::optional<double> p99 = operations.P99Ms();
   return {{"count", operations.count},
           {"per_second", operations.per_second},
@@ -75,33 +75,33 @@ Json ToJson(const Operations& operations, double target_ms) {
           {"within_target", p99.has_value() ? Json(*p99 <= target_ms) : Json(nullptr)}};
 }
 
-Json ToJson(const Activity& node) {
+Json ActivityJson(const Activity& node) {
   if (!node.error.empty()) return {{"node", node.name}, {"error", node.error}};
   return {{"node", node.name},
-          {"reads", ToJson(node.reads, kReadTargetMs)},
-          {"writes", ToJson(node.writes, kWriteTargetMs)},
+          {"reads", ActivityJson(node.reads, kReadTargetMs)},
+          {"writes", ActivityJson(node.writes, kWriteTargetMs)},
           {"errors_per_second", node.errors_per_second},
           {"cache_hit_rate", node.cache_lookups == 0 ? Json(nullptr) : Json(node.HitRate())},
           {"elections", node.elections},
           {"memory_bytes", node.memory_bytes}};
 }
 
-Json ToJson(const std::vector<Activity>& all) {
-  Json out = {{"nodes", Json::array()}, {"total", ToJson(all.back())}};
+Json ActivityJson(const std::vector<Activity>& all) {
+  Json out = {{"nodes", Json::array()}, {"total", ActivityJson(all.back())}};
   out["total"].erase("node");
-  for (size_t i = 0; i + 1 < all.size(); ++i) out["nodes"].push_back(ToJson(all[i]));
+  for (size_t i = 0; i + 1 < all.size(); ++i) out["nodes"].push_back(ActivityJson(all[i]));
   return out;
 }
 
-void Print(const std::vector<NodeReply>& now,
-           const std::map<std::string, v1::OperatorAnswer>& before, const Flags& flags,
-           const Console& console) {
+void PrintActivity(const std::vector<NodeReply>& now,
+                   const std::map<std::string, v1::OperatorAnswer>& before,
+                   const MetricsFlags& flags, const Console& console) {
   const std::string time = TimeText(std::time(nullptr));
   if (console.format != Format::kTable) {
     PrintJson({{"time", time},
                {"interval_seconds", flags.interval_s},
-               {"interval", ToJson(ActivityBetween(before, now))},
-               {"since_start", ToJson(ActivityBetween({}, now))}},
+               {"interval", ActivityJson(ActivityBetween(before, now))},
+               {"since_start", ActivityJson(ActivityBetween({}, now))}},
               {console.out, console.err, flags.watch ? Format::kJsonLines : console.format});
     return;
   }
@@ -110,14 +110,14 @@ void Print(const std::vector<NodeReply>& now,
   if (!flags.watch) console.out << "Since each node started\n" << ToText(ActivityBetween({}, now));
 }
 
-ExitCode Metrics(Invocation& call, const Flags& flags) {
+ExitCode Metrics(Invocation& call, const MetricsFlags& flags) {
   const Console& console = call.console();
   if (flags.count > 0 && !flags.watch) return Fail(kUsage, "--count needs --watch", console);
   ConnectOptions options;
   if (flags.watch && !call.flags().timeout_s.has_value()) options.timeout = kWatchCallTimeout;
   client::Client* const client = call.Connect(options);
   if (client == nullptr) return kUsage;
-  NodePoller poller(&call, client, kNodeTimeout);
+  NodePoller poller(&call, client, kMetricsTimeout);
   v1::OperatorQuestion question;
   question.mutable_metrics();
   std::map<std::string, v1::OperatorAnswer> before;
@@ -127,7 +127,7 @@ ExitCode Metrics(Invocation& call, const Flags& flags) {
     if (!now.ok() && (sample == 0 || !flags.watch)) return Report(now.status(), console);
     bool complete = now.ok();
     if (now.ok()) {
-      if (sample > 0) Print(*now, before, flags, console);
+      if (sample > 0) PrintActivity(*now, before, flags, console);
       for (const NodeReply& reply : *now) {
         if (reply.error.empty()) before[reply.node] = reply.answer;
         complete = complete && reply.error.empty();
@@ -144,7 +144,7 @@ ExitCode Metrics(Invocation& call, const Flags& flags) {
 }  // namespace
 
 void AddMetricsCommand(CommandSet* set) {
-  const auto flags = std::make_shared<Flags>();
+  const auto flags = std::make_shared<MetricsFlags>();
   set->Add({.name = "metrics",
             .summary = "Show request rates, latency, cache hit rate and elections of all nodes.",
             .details = "The 99th percentile of latency is rounded up to a histogram bucket and\n"

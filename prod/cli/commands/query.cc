@@ -105,7 +105,7 @@ class Runner {
     if (client_ == nullptr) return kUsage;
     ExitCode code = kOk;
     for (size_t number = first(); number <= statements.size() && code == kOk; ++number) {
-      code = Run(statements[number - 1], number);
+      code = RunQueryCommand(statements[number - 1], number);
     }
     printer_.Finish();
     return code;
@@ -126,7 +126,7 @@ class Runner {
     return id;
   }
 
-  ExitCode Run(const prod::ScriptStatement& statement, size_t number) {
+  ExitCode RunQueryCommand(const prod::ScriptStatement& statement, size_t number) {
     std::string advice;
     std::optional<InterruptGuard> guard;
     if (!flags_.read_only) {
@@ -198,7 +198,7 @@ absl::StatusOr<std::vector<prod::ScriptStatement>> StatementsOf(const Flags& fla
                                                  statements.size()));
 }
 
-ExitCode Run(Invocation& call, const Flags& flags) {
+ExitCode RunQueryCommand(Invocation& call, const Flags& flags) {
   const Console& console = call.console();
   if (flags.at != kAbsent) {
     const absl::Status valid = cluster::ParseMoment(flags.at).status();
@@ -246,7 +246,7 @@ void AddQueryCommands(CommandSet* set) {
                          "query --format csv 'MATCH (n:Person) RETURN n.name, n.age' >people.csv"},
             .options = std::move(query_options),
             .formats = {"table", "json", "csv"},
-            .run = [query](Invocation& call) { return Run(call, *query); }});
+            .run = [query](Invocation& call) { return RunQueryCommand(call, *query); }});
   const auto exec = std::make_shared<Flags>();
   std::vector<Option> options = StatementOptions(exec.get());
   options.push_back(
@@ -261,7 +261,7 @@ void AddQueryCommands(CommandSet* set) {
                          "exec --file movies.cypher"},
             .options = std::move(options),
             .formats = {"table", "json", "csv"},
-            .run = [exec](Invocation& call) { return Run(call, *exec); }});
+            .run = [exec](Invocation& call) { return RunQueryCommand(call, *exec); }});
 }
 
 }  // namespace graphdb::cli

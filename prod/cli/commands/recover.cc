@@ -46,7 +46,8 @@ std::string PlanText(const v1::RecoveryPlan& plan) {
   return table.ToString() + kWhatMayBeLost;
 }
 
-ExitCode Print(const Invocation& call, const v1::RecoveryPlan& plan, const std::string& text) {
+ExitCode PrintRecovery(const Invocation& call, const v1::RecoveryPlan& plan,
+                       const std::string& text) {
   if (!call.json()) {
     call.console().out << text;
     return kOk;
@@ -93,17 +94,18 @@ ExitCode Recover(Invocation& call, const RecoverFlags& flags) {
   ExitCode code = call.Admin(request, &response);
   if (code != kOk) return code;
   if (response.recovery().groups().empty()) {
-    return Print(call, response.recovery(),
-                 "Every group has a majority, so nothing was changed. Use `graphdb-cli node "
-                 "replace`\nor `node remove` for each lost node.\n");
+    return PrintRecovery(
+        call, response.recovery(),
+        "Every group has a majority, so nothing was changed. Use `graphdb-cli node "
+        "replace`\nor `node remove` for each lost node.\n");
   }
-  if (flags.dry_run) return Print(call, response.recovery(), PlanText(response.recovery()));
+  if (flags.dry_run) return PrintRecovery(call, response.recovery(), PlanText(response.recovery()));
   call.console().err << PlanText(response.recovery());
   if (!flags.confirmed) code = Confirm(call.console());
   request.mutable_recover()->set_apply(true);
   if (code == kOk) code = call.Admin(request, &response);
   if (code != kOk) return code;
-  return Print(
+  return PrintRecovery(
       call, response.recovery(),
       "The cluster has been recovered. Run `graphdb-cli shard repair` now: statements can fail\n"
       "on a relationship that was lost in part. Then start each lost node on an empty disk, or\n"

@@ -34,7 +34,7 @@ std::string PlanText(const v1::MembershipState& state) {
   return table.ToString();
 }
 
-ExitCode Run(Invocation& call, const MoveFlags& flags, const v1::MembershipRequest& request) {
+ExitCode RunMove(Invocation& call, const MoveFlags& flags, const v1::MembershipRequest& request) {
   Membership members(&call);
   ExitCode code = members.Ask(request);
   if (code != kOk) return code;
@@ -49,7 +49,7 @@ ExitCode Move(Invocation& call, const MoveFlags& flags) {
   request.mutable_move()->set_shard(static_cast<uint32_t>(flags.shard));
   request.mutable_move()->set_from(flags.from);
   request.mutable_move()->set_to(flags.to);
-  return Run(call, flags, request);
+  return RunMove(call, flags, request);
 }
 
 ExitCode Balance(Invocation& call, const MoveFlags& flags) {
@@ -65,7 +65,7 @@ ExitCode Balance(Invocation& call, const MoveFlags& flags) {
   request.mutable_balance()->set_dry_run(flags.dry_run);
   request.mutable_balance()->set_replication_factor(factor);
   request.mutable_balance()->set_on_every_node(all);
-  return Run(call, flags, request);
+  return RunMove(call, flags, request);
 }
 
 }  // namespace

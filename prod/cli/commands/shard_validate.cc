@@ -91,7 +91,7 @@ std::string Lines(const char* prefix, const std::vector<std::string>& lines) {
   return out;
 }
 
-void Print(const v1::Stats& stats, const Validation& result, const Console& console) {
+void PrintValidation(const v1::Stats& stats, const Validation& result, const Console& console) {
   Table table({{"Shard", 0},
                {"Leader", 12},
                {"Nodes", 8},
@@ -168,7 +168,7 @@ ExitCode ValidateShards(Invocation& call) {
                 call.console());
   }
   const Validation result = Evaluate(stats);
-  Print(stats, result, call.console());
+  PrintValidation(stats, result, call.console());
   return Conclude(result.problems.size(), result.not_checked.size(), "replica", call.console());
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr auto kPollEvery = std::chrono::milliseconds(100);
+constexpr auto kPollUpgradeEvery = std::chrono::milliseconds(100);
 
 uint32_t NewestOf(const v1::UpgradeState& state) {
   uint32_t newest = 0;
@@ -23,7 +23,7 @@ uint32_t NewestOf(const v1::UpgradeState& state) {
   return newest;
 }
 
-ExitCode Print(const Invocation& call, const v1::UpgradeState& state) {
+ExitCode PrintUpgrade(const Invocation& call, const v1::UpgradeState& state) {
   const bool held =
       absl::c_any_of(state.nodes(), [](const auto& one) { return one.holds_version(); });
   Json nodes = Json::array();
@@ -50,7 +50,7 @@ ExitCode Print(const Invocation& call, const v1::UpgradeState& state) {
   return kOk;
 }
 
-ExitCode Run(Invocation& call, void (v1::UpgradeRequest::*action)(bool)) {
+ExitCode RunUpgradeCommand(Invocation& call, void (v1::UpgradeRequest::*action)(bool)) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
   v1::AdminRequest request;
@@ -58,11 +58,11 @@ ExitCode Run(Invocation& call, void (v1::UpgradeRequest::*action)(bool)) {
   const bool waits = request.upgrade().has_finalize();
   const auto deadline =
       std::chrono::steady_clock::now() + std::chrono::milliseconds(call.timeout().milliseconds());
-  for (;; std::this_thread::sleep_for(kPollEvery)) {
+  for (;; std::this_thread::sleep_for(kPollUpgradeEvery)) {
     const absl::StatusOr<v1::AdminResponse> answer = client->Admin(request);
     if (!answer.ok()) return Report(answer.status(), call.console());
     const v1::UpgradeState& state = answer->upgrade();
-    if (!waits || state.cluster_version() >= NewestOf(state)) return Print(call, state);
+    if (!waits || state.cluster_version() >= NewestOf(state)) return PrintUpgrade(call, state);
     if (std::chrono::steady_clock::now() >= deadline) {
       return Fail(kUnavailable,
                   "the hold has ended, but the version has not risen yet; see `cluster status`",
@@ -76,7 +76,7 @@ ExitCode Run(Invocation& call, void (v1::UpgradeRequest::*action)(bool)) {
 
 void AddUpgradeCommands(CommandSet* set) {
   const auto run = [](void (v1::UpgradeRequest::*action)(bool)) {
-    return [action](Invocation& call) { return Run(call, action); };
+    return [action](Invocation& call) { return RunUpgradeCommand(call, action); };
   };
   set->AddGroup("cluster upgrade", "Keep the way back to the previous release open.");
   set->Add({.name = "cluster upgrade status",

@@ -54,7 +54,7 @@ absl::StatusOr<std::string> ReadHash(const UserFlags& flags) {
   return security::HashPassword(password);
 }
 
-ExitCode Run(Invocation& call, const v1::UserRequest& request, const std::string& done) {
+ExitCode RunUserCommand(Invocation& call, const v1::UserRequest& request, const std::string& done) {
   v1::AdminRequest whole;
   *whole.mutable_user() = request;
   v1::AdminResponse response;
@@ -105,8 +105,9 @@ ExitCode Change(Invocation& call, const UserFlags& flags, bool add) {
   const absl::StatusOr<std::string> hash = ReadHash(flags);
   if (!hash.ok()) return Fail(kUsage, hash.status().message(), call.console());
   change->set_password_hash(*hash);
-  return Run(call, request,
-             absl::StrCat(add ? "Added user " : "Changed the password of ", flags.name, ".\n"));
+  return RunUserCommand(
+      call, request,
+      absl::StrCat(add ? "Added user " : "Changed the password of ", flags.name, ".\n"));
 }
 
 }  // namespace
@@ -142,7 +143,8 @@ void AddUserCommands(CommandSet* set) {
             .run = [flags](Invocation& call) {
               v1::UserRequest request;
               request.set_remove(flags->name);
-              return Run(call, request, absl::StrCat("Removed user ", flags->name, ".\n"));
+              return RunUserCommand(call, request,
+                                    absl::StrCat("Removed user ", flags->name, ".\n"));
             }});
   set->Add({.name = "user list",
             .summary = "List the users and their roles.",
@@ -150,7 +152,7 @@ void AddUserCommands(CommandSet* set) {
             .run = [](Invocation& call) {
               v1::UserRequest request;
               request.set_list(true);
-              return Run(call, request, "");
+              return RunUserCommand(call, request, "");
             }});
 }
 
