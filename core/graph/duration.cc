@@ -61,11 +61,11 @@ absl::StatusOr<Temporal> MakeDuration(const DurationSum& sum) {
   const absl::int128 time = sum.time + day_nanos % kNanosPerDay;
   const absl::int128 seconds = FloorDivide(time, kNanosPerSecond);
   if (!Fits(months) || !Fits(days) || !Fits(seconds)) return TooLong();
-  const Temporal duration{.kind = TemporalKind::kDuration,
-                          .months = static_cast<int64_t>(months),
-                          .days = static_cast<int64_t>(days),
-                          .seconds = static_cast<int64_t>(seconds),
-                          .nanos = static_cast<int32_t>(time - seconds * kNanosPerSecond)};
+  Temporal duration{.kind = TemporalKind::kDuration,
+                    .months = static_cast<int64_t>(months),
+                    .days = static_cast<int64_t>(days),
+                    .seconds = static_cast<int64_t>(seconds),
+                    .nanos = static_cast<int32_t>(time - seconds * kNanosPerSecond)};
   GRAPHDB_RETURN_IF_ERROR(CheckTemporal(duration));
   return duration;
 }

@@ -72,7 +72,7 @@ absl::StatusOr<Temporal> AddDuration(const Temporal& value, const Temporal& dura
   }
   const absl::int128 nanos = EpochNanos(moved) + elapsed;
   const absl::int128 seconds = FloorDivide(nanos, kNanosPerSecond);
-  const Temporal result =
+  Temporal result =
       Narrow(AtInstant(static_cast<int64_t>(seconds),
                        static_cast<int32_t>(nanos - seconds * kNanosPerSecond), ZoneOf(moved)),
              value.kind);

@@ -38,7 +38,7 @@ absl::StatusOr<std::string> CanonicalHost(const std::string& host) {
 
 // Returns the origin as a browser writes it in the Origin header (RFC 6454, section 6.2).
 absl::StatusOr<std::string> ParseOrigin(absl::string_view written) {
-  const std::string text = absl::AsciiStrToLower(written);
+  std::string text = absl::AsciiStrToLower(written);
   if (text == "*") return text;
   if (text == "null" || absl::StartsWith(text, "file:")) {
     return absl::InvalidArgumentError(

@@ -102,7 +102,7 @@ Latency ProbeRaft(const ConnectivityOptions& options, const ConnectivityOptions:
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   if (!options.source_host.empty()) {
-    const absl::Status bound = SetSourceAddress(options.source_host, &arguments);
+    absl::Status bound = SetSourceAddress(options.source_host, &arguments);
     if (!bound.ok()) return bound;
   }
   const auto stub = v1::PeerService::NewStub(grpc::CreateCustomChannel(

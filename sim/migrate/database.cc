@@ -273,7 +273,7 @@ bool Database::CheckControlState() {
   const RunOptions& options = stage_.world().options();
   if (options.version < shard::kMigrationClusterVersion) return true;
   if (!WaitForNewestVersion()) return false;
-  for (uint16_t shard = 0; shard < options.shards; ++shard) {
+  for (uint16_t shard = 0; shard < static_cast<uint16_t>(options.shards); ++shard) {
     const auto state = shard::LoadShardState(ShardId(shard), *stage_.world().engine(NodeId(0)));
     if (state.ok() && state->write_fence.enabled() == read_only_) continue;
     return stage_.Fail("fence", absl::StrCat("shard ", shard, " is ", read_only_ ? "not " : "",

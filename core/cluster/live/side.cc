@@ -197,7 +197,7 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
   *control.mutable_digest_step() = step;
   control.mutable_digest_step()->set_entries_max(entry_keys);
   control::ShardControls controls;
-  for (uint16_t number = 0; number < shards; ++number) {
+  for (uint16_t number = 0; number < static_cast<uint16_t>(shards); ++number) {
     if (shard == 0 || shard == number + 1u) controls.emplace_back(ShardId(number), control);
   }
   v1::SideReply reply;

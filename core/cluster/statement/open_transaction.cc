@@ -98,13 +98,13 @@ absl::StatusOr<OpenTransactions::OpenRef> OpenTransactions::Advance(const v1::Tr
     return absl::AbortedError(
         "the transaction is not open on this node: it has ended, failed or timed out");
   }
-  const OpenRef open = found->second;
+  OpenRef open = found->second;
   ++open->steps;
   const bool in_order =
       ref.step() == 0 || ref.step() == open->steps || GRAPHDB_MUTANT("rule-T9.steps-in-order");
   if (open->running_step == nullptr && in_order) return open;
   GRAPHDB_COVER("txn.step_out_of_order");
-  const absl::Status refusal = absl::AbortedError(
+  absl::Status refusal = absl::AbortedError(
       "the transaction was rolled back, because its requests did not arrive one after the other");
   End(open, refusal);
   return refusal;

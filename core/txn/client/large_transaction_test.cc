@@ -111,7 +111,7 @@ class Cluster : public ToyCluster {
     return found;
   }
   bool AnyPrepared() {
-    for (uint16_t s = 0; s < options().shards; ++s) {
+    for (uint16_t s = 0; s < static_cast<uint16_t>(options().shards); ++s) {
       const storage::KeyRange range = shard::PreparedRange(ShardId(s));
       if (engine(s).Iterate(range.begin, range.end)->Valid()) return true;
     }

@@ -147,7 +147,7 @@ absl::StatusOr<QueryFile> ReadQueryFile(const std::string& path, const std::stri
   GRAPHDB_RETURN_IF_ERROR(parts.ReadBeyond(kSampleBytes, &text));
   Tally tally;
   const auto read = IsLog(text) ? ReadLog : ReadStatements;
-  const absl::Status status = read(parts, std::move(text), tally);
+  absl::Status status = read(parts, std::move(text), tally);
   if (status.ok()) return tally.Take();
   if (absl::StartsWith(status.message(), input.name())) return status;
   return absl::Status(status.code(), absl::StrCat(input.name(), ": ", status.message()));

@@ -199,7 +199,7 @@ absl::StatusOr<uint64_t> WriteAll(const Job& job, csv::ImportState state) {
   std::optional<uint64_t> skipped_at_first;
   for (;;) {  // each round commits a batch
     uint64_t skipped = 0;
-    const absl::Status status = WriteBatches(job, state, &skipped);
+    absl::Status status = WriteBatches(job, state, &skipped);
     if (status.ok()) return skipped_at_first.value_or(skipped);
     skipped_at_first = skipped_at_first.value_or(skipped);
     const ExitCode code = prod::ExitCodeOfAnswer(status);

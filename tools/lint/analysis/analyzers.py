@@ -80,8 +80,7 @@ class Analyzer:
 
 class ClangTidy(Analyzer):
     name = "clang-tidy"
-    # The default version of Debian 12, or else that of Debian 13.
-    program = "clang-tidy-14" if shutil.which("clang-tidy-14") else "clang-tidy-19"
+    program = "clang-tidy-19"
 
     def takes(self, path: str) -> bool:
         return path.endswith((".cc", ".h"))
