@@ -44,7 +44,7 @@ class LoginsTest(ClusterTest):
         if "GRAPHDB_DRIVERS" not in os.environ:
             self.skipTest("skipped: the drivers are installed by tools/test")
         # With these settings, the resident size follows the allocations closely.
-        os.environ.setdefault("MALLOC_CONF", "thp:never,dirty_decay_ms:0")
+        os.environ["MALLOC_CONF"] = "thp:never,dirty_decay_ms:0"
 
     def with_users(self, cluster, *names):
         cluster.start()

@@ -27,6 +27,7 @@ class Analyzer:
 
     name = ""
     program = ""
+    environment: dict[str, str] = {}
 
     def __init__(self, root: Path, cache: Path, new: set[str]) -> None:
         self.root = root
@@ -68,7 +69,7 @@ class Analyzer:
     def _run(self, arguments: list[str]) -> subprocess.CompletedProcess[str]:
         return subprocess.run([self.program, *arguments], cwd=self.root,
                               stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8",
-                              errors="replace", check=False)
+                              errors="replace", env=os.environ | self.environment, check=False)
 
     def findings(self, path: str) -> str:
         """Returns the program's complaints, or "" if the file is clean."""
@@ -81,6 +82,8 @@ class Analyzer:
 class ClangTidy(Analyzer):
     name = "clang-tidy"
     program = "clang-tidy-19"
+    # Faster, as for the compiler in .bazelrc.
+    environment = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always"}
 
     def takes(self, path: str) -> bool:
         return path.endswith((".cc", ".h"))
