@@ -1,6 +1,7 @@
 #include "sim/shrink/pieces.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -58,6 +59,16 @@ void DropNodes(NodeId first_gone, FaultPlan* plan) {
     if (action.kind == FaultKind::kPartition) return !ShrinkGroups(first_gone, &action);
     return Names(action, first_gone);
   });
+}
+
+// Without a lasting majority every cluster fails, which would pass for the original failure.
+void KeepMajority(uint32_t nodes, FaultPlan* plan) {
+  std::set<NodeId> lost;
+  for (const FaultAction& action : *plan) {
+    if (action.forever) lost.insert(*action.forever);
+  }
+  if (2 * lost.size() < nodes) return;
+  std::erase_if(*plan, [](const FaultAction& action) { return action.forever.has_value(); });
 }
 
 void FoldShards(uint32_t shards, FaultPlan* plan) {
@@ -294,6 +305,7 @@ RunOptions WithNodes(const RunOptions& options, uint32_t nodes) {
   less.founder = std::min(less.founder, nodes);
   const NodeId first_gone(nodes);
   DropNodes(first_gone, &less.plan);
+  KeepMajority(nodes, &less.plan);
   DropNodes(first_gone, &less.forming_plan);
   std::erase_if(less.slow_links, [&](const SlowLink& link) {
     return link.from >= first_gone || link.to >= first_gone;

@@ -255,5 +255,15 @@ TEST(PiecesTest, NodesThatAreGoneAreNamedNowhere) {
   }
 }
 
+TEST(FewerNodesTest, APermanentFaultStaysOnlyWhileAMajorityIsLeft) {
+  RunOptions options;
+  options.nodes = 5;
+  FaultAction& crash = options.plan.emplace_back();
+  crash.kind = FaultKind::kCrash;
+  crash.forever = crash.target.node = NodeId(1);
+  EXPECT_EQ(WithNodes(options, 3).plan.size(), 1u);
+  EXPECT_EQ(WithNodes(options, 2).plan.size(), 0u);
+}
+
 }  // namespace
 }  // namespace graphdb::sim
