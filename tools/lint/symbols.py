@@ -68,6 +68,7 @@ def banned_calls(archive):
     for name, symbols in objects.items():
         for fields in symbols:
             symbol = re.sub(r"@.*", "", fields[0])
+            symbol = re.sub(r"^__(\w+)_(?:chk|2)$", r"\1", symbol)  # renamed by _FORTIFY_SOURCE
             for rule, pattern in _BANNED:
                 if pattern.fullmatch(symbol):
                     yield f"{archive}({name}): [{rule}] calls {symbol}"
