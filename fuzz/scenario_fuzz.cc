@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/base/check.h"
-#include "sim/world/scenario.h"
+#include "sim/scenario/scenario.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using graphdb::sim::ParseScenario;

@@ -23,9 +23,9 @@
 #include "gtest/gtest.h"
 #include "rapidcheck.h"
 #include "sim/env/mutants_on.h"
-#include "sim/migrate/migration_run.h"
-#include "sim/world/live_draw.h"
-#include "sim/world/migration_draw.h"
+#include "sim/run/migration_run.h"
+#include "sim/swarm/live_draw.h"
+#include "sim/swarm/migration_draw.h"
 
 namespace graphdb::sim {
 namespace {

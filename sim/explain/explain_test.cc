@@ -9,7 +9,7 @@
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

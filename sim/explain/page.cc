@@ -16,7 +16,7 @@
 #include "sim/explain/failure.h"
 #include "sim/explain/page_parts.h"
 #include "sim/explain/story.h"
-#include "sim/world/fault_plan.h"
+#include "sim/scenario/fault_plan.h"
 
 namespace graphdb::sim {
 namespace {

@@ -13,8 +13,8 @@
 #include "sim/env/trace_log.h"
 #include "sim/explain/brief.h"
 #include "sim/explain/node_events.h"
-#include "sim/workload/batches.h"
-#include "sim/world/fault_plan.h"
+#include "sim/model/batches.h"
+#include "sim/scenario/fault_plan.h"
 
 namespace graphdb::sim {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "sim/history/caller.h"
-#include "sim/history/restored.h"
+#include "sim/model/restored.h"
 
 namespace graphdb::sim {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "sim/history/caller.h"
-#include "sim/history/version_history.h"
+#include "sim/model/version_history.h"
 
 namespace graphdb::sim {
 

@@ -11,13 +11,13 @@
 #include <string>
 #include <utility>
 
-#include "sim/migrate/live/live_history.h"
-#include "sim/migrate/live/migration_watch.h"
-#include "sim/migrate/live/proxies.h"
-#include "sim/migrate/live/remote_network.h"
-#include "sim/migrate/live/sides.h"
-#include "sim/migrate/live/terminals.h"
-#include "sim/migrate/restore_program.h"
+#include "sim/procedures/live/live_history.h"
+#include "sim/procedures/live/migration_watch.h"
+#include "sim/deployment/proxies.h"
+#include "sim/deployment/remote_network.h"
+#include "sim/deployment/deployment.h"
+#include "sim/procedures/live/terminals.h"
+#include "sim/world/restore_program.h"
 #include "sim/rehearse/plan.h"
 #include "sim/rehearse/timeline.h"
 

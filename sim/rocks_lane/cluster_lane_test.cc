@@ -14,7 +14,7 @@
 #include "sim/rocks_lane/rocks_store.h"
 #include "sim/run/run.h"
 #include "sim/world/cluster_program.h"
-#include "sim/world/swarm.h"
+#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/generators.h"
 
 namespace graphdb::sim {

@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/workload/session.h"
+#include "sim/client/session.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {

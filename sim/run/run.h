@@ -31,9 +31,9 @@
 #include "sim/env/event_loop.h"
 #include "sim/env/sim_fabric.h"
 #include "sim/env/trace_log.h"
-#include "sim/workload/session.h"
+#include "sim/client/session.h"
 #include "sim/world/program.h"
-#include "sim/world/run_options.h"
+#include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
 
@@ -88,7 +88,7 @@ struct RunTrace {
   bool tape = false;           // record it
 };
 
-// Not of a migration: ExecuteAnyRun (sim/migrate/any_run.h) knows both.
+// Not of a migration: ExecuteAnyRun (sim/run/any_run.h) knows both.
 RunResult ExecuteRun(const RunOptions& options, const ProgramFactory& factory, RunTrace trace);
 
 // What a run under way is asked when its process dies of it.

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sim/run/toy_store.h"
-#include "sim/world/swarm.h"
+#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

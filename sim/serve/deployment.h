@@ -12,10 +12,10 @@
 #include <optional>
 #include <string>
 
-#include "sim/migrate/live/committed_state.h"
-#include "sim/migrate/live/proxies.h"
-#include "sim/migrate/live/remote_network.h"
-#include "sim/migrate/live/sides.h"
+#include "sim/model/committed_state.h"
+#include "sim/deployment/proxies.h"
+#include "sim/deployment/remote_network.h"
+#include "sim/deployment/deployment.h"
 #include "sim/serve/fault_deck.h"
 #include "sim/serve/input.h"
 

@@ -17,7 +17,7 @@
 #include "sim/bolt/exchange.h"
 #include "sim/check/list_append.h"
 #include "sim/serve/recording_file.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
-#include "sim/world/option_table.h"
+#include "sim/scenario/option_table.h"
 
 namespace graphdb::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "sim/world/run_options.h"
+#include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
 

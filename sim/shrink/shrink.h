@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/world/run_options.h"
+#include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "sim/shrink/pieces.h"
-#include "sim/world/swarm.h"
+#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include "sim/tool/explore_command.h"
 #include "sim/tool/run_spec.h"
 #include "sim/tool/wire.h"
-#include "sim/world/swarm.h"
+#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

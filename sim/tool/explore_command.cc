@@ -16,7 +16,7 @@
 #include "nlohmann/json.hpp"
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
-#include "sim/migrate/any_run.h"
+#include "sim/run/any_run.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/explore_arguments.h"
@@ -26,8 +26,8 @@
 #include "sim/tool/shrink_run.h"
 #include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/world/scenario.h"
-#include "sim/world/swarm.h"
+#include "sim/scenario/scenario.h"
+#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
-#include "sim/migrate/any_run.h"
+#include "sim/run/any_run.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/report.h"

@@ -23,7 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "sim/explore/journal.h"
-#include "sim/world/scenario.h"
+#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 

@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/coding.h"
-#include "sim/migrate/any_run.h"
+#include "sim/run/any_run.h"
 #include "sim/tool/campaign.h"
 #include "sim/tripwire/tripwire.h"
 

@@ -9,9 +9,9 @@
 #include "sim/mutants/known_mutants.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/text_file.h"
-#include "sim/world/line_reader.h"
-#include "sim/world/live_draw.h"
-#include "sim/world/swarm.h"
+#include "sim/scenario/line_reader.h"
+#include "sim/swarm/live_draw.h"
+#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/command_line.h"
-#include "sim/world/scenario.h"
+#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 

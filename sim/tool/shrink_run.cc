@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/check.h"
-#include "sim/migrate/any_run.h"
+#include "sim/run/any_run.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/replay_line.h"
 #include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/world/scenario.h"
+#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 namespace {

@@ -21,7 +21,7 @@
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
-#include "sim/migrate/any_run.h"
+#include "sim/run/any_run.h"
 #include "sim/run/run.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/bisect_command.h"
@@ -43,7 +43,7 @@
 #include "sim/tool/serve_command.h"
 #include "sim/tool/shrink_command.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/world/scenario.h"
+#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 namespace {

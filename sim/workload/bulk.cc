@@ -4,7 +4,7 @@
 #include <string>
 
 #include "sim/check/ledger.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/generators.h"
 
 namespace graphdb::sim {

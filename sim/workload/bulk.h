@@ -1,9 +1,9 @@
 // BulkWorkload: transactions of one to many new nodes, some of them with long texts or many
-// reads, of which a run's limits refuse the largest (DrawLimits in sim/world/swarm.cc). Looks
+// reads, of which a run's limits refuse the largest (DrawLimits in sim/swarm/swarm.cc). Looks
 // at the first and the last node of each: both are there, or neither.
 //
 // What it does not see: which limit refused; that no more was written than the limit
-// allows (sim/run/txn_watch.h); the nodes between.
+// allows (sim/oracles/txn_watch.h); the nodes between.
 //
 // Deterministic thread only.
 #pragma once

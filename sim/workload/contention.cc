@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "sim/workload/batches.h"
-#include "sim/world/fault_plan.h"
+#include "sim/model/batches.h"
+#include "sim/scenario/fault_plan.h"
 
 namespace graphdb::sim {
 namespace {

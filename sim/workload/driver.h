@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "sim/check/time_order.h"
-#include "sim/workload/session.h"
+#include "sim/client/session.h"
 #include "sim/workload/workload.h"
 #include "sim/world/world.h"
 

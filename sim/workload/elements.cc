@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/storage/slots.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/judge_answer.h"
 
 namespace graphdb::sim {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

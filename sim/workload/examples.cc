@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "sim/examples/drawn_cases.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

@@ -18,7 +18,7 @@
 #include "sim/examples/case_file.h"
 #include "sim/examples/trial.h"
 #include "sim/workload/workload.h"
-#include "sim/world/run_options.h"
+#include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
 

@@ -8,7 +8,7 @@
 #include "sim/check/bank.h"
 #include "sim/check/list_append.h"
 #include "sim/check/register.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/bulk.h"
 #include "sim/workload/contention.h"
 #include "sim/workload/edges.h"

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "sim/check/naive_constants.h"
+#include "sim/model/naive_constants.h"
 
 namespace graphdb::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "core/env/random.h"
-#include "sim/check/naive_value.h"
+#include "sim/model/naive_value.h"
 
 namespace graphdb::sim {
 

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/judge_answer.h"
 
 namespace graphdb::sim {

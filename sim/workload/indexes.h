@@ -8,7 +8,7 @@
 // In each window of time the clients also give their nodes the same value of a new property, while
 // a constraint on it is being created. Either the constraint or all but one of them must fail.
 //
-// What it does not see: wrong index entries that no search meets (sim/run/index_check.h).
+// What it does not see: wrong index entries that no search meets (sim/oracles/index_check.h).
 //
 // Deterministic thread only.
 #pragma once

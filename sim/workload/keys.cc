@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

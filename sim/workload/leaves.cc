@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/check/ledger.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/generators.h"
 
 namespace graphdb::sim {

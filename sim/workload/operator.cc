@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/shard/cluster_version.h"
 #include "core/storage/slots.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/generators.h"
 #include "sim/workload/judge_answer.h"
-#include "sim/workload/snapshot_graph.h"
+#include "sim/model/snapshot_graph.h"
 
 namespace graphdb::sim {
 namespace {

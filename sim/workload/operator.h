@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/workload/graph_ledger.h"
+#include "sim/model/graph_ledger.h"
 #include "sim/workload/workload.h"
 
 namespace graphdb::sim {

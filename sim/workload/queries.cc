@@ -9,7 +9,7 @@
 #include "sim/workload/index_values.h"
 #include "sim/workload/judge_answer.h"
 #include "sim/workload/search_draw.h"
-#include "sim/workload/statement_draw.h"
+#include "sim/statements/statement_draw.h"
 
 namespace graphdb::sim {
 namespace {

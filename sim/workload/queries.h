@@ -15,7 +15,7 @@
 // operators of the read cache. It also repeats some of them with a plain plan.
 //
 // What it does not see: races between clients (the other workloads are for
-// that); what the naive query doesn't know (sim/check/naive_query.h); ids.
+// that); what the naive query doesn't know (sim/model/naive_query.h); ids.
 //
 // Deterministic thread only.
 #pragma once
@@ -25,9 +25,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/naive_graph.h"
-#include "sim/check/naive_schema.h"
-#include "sim/workload/statement.h"
+#include "sim/model/naive_graph.h"
+#include "sim/model/naive_schema.h"
+#include "sim/statements/statement.h"
 #include "sim/workload/workload.h"
 
 namespace graphdb::sim {

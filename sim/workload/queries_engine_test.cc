@@ -10,7 +10,7 @@
 #include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
 #include "sim/workload/queries.h"
-#include "sim/workload/spelling.h"
+#include "sim/statements/spelling.h"
 
 namespace graphdb::sim {
 namespace {

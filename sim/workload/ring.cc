@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/check/ring.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "core/storage/slots.h"
-#include "sim/workload/batches.h"
+#include "sim/model/batches.h"
 #include "sim/workload/judge_answer.h"
 #include "sim/workload/search_question.h"
 

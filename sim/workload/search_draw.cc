@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sim/workload/statement_draw.h"
-#include "sim/workload/statement_parts.h"
+#include "sim/statements/statement_draw.h"
+#include "sim/statements/statement_parts.h"
 
 namespace graphdb::sim {
 namespace {

@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/naive_schema.h"
-#include "sim/workload/expression_draw.h"
+#include "sim/model/naive_schema.h"
+#include "sim/statements/expression_draw.h"
 #include "sim/workload/index_values.h"
-#include "sim/workload/statement.h"
+#include "sim/statements/statement.h"
 
 namespace graphdb::sim {
 

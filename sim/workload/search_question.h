@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/env/random.h"
-#include "sim/check/naive_search.h"
+#include "sim/model/naive_search.h"
 
 namespace graphdb::sim {
 

@@ -1,11 +1,11 @@
-#include "sim/workload/statement.h"
+#include "sim/statements/statement.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
 #include "core/cypher/api/query.h"
-#include "sim/workload/expression_draw.h"
+#include "sim/statements/expression_draw.h"
 #include "sim/workload/queries.h"
 
 namespace graphdb::sim {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "sim/world/fault_plan.h"
+#include "sim/scenario/fault_plan.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {

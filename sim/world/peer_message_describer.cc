@@ -11,7 +11,7 @@
 #include "core/raft/describe.h"
 #include "proto/peer.pb.h"
 #include "proto/shard.pb.h"
-#include "sim/world/fault_plan.h"
+#include "sim/scenario/fault_plan.h"
 
 namespace graphdb::sim {
 namespace {

@@ -20,7 +20,7 @@
 #include "core/env/env.h"
 #include "proto/client.pb.h"
 #include "sim/check/raft_safety.h"
-#include "sim/world/run_options.h"
+#include "sim/scenario/run_options.h"
 
 namespace graphdb::v1 {
 class TxnPart;

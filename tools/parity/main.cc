@@ -18,7 +18,7 @@
 #include "prod/testing/process.h"
 #include "sim/run/run.h"
 #include "sim/world/cluster_program.h"
-#include "sim/world/scenario.h"
+#include "sim/scenario/scenario.h"
 #include "tools/parity/real_run.h"
 
 namespace graphdb::parity {

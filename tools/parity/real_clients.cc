@@ -8,7 +8,7 @@
 #include "core/env/random.h"
 #include "prod/rpc/errors.h"
 #include "sim/workload/driver.h"
-#include "sim/workload/session.h"
+#include "sim/client/session.h"
 
 namespace graphdb::parity {
 namespace {

@@ -20,7 +20,7 @@
 #include "absl/status/status.h"
 #include "prod/client/client.h"
 #include "sim/workload/workload.h"
-#include "sim/world/run_options.h"
+#include "sim/scenario/run_options.h"
 
 namespace graphdb::parity {
 

@@ -12,7 +12,7 @@
 #include "core/storage/packed_versions.h"
 #include "core/storage/restore_marker.h"
 #include "sim/explain/cause/inquiry.h"
-#include "sim/run/key_elements.h"
+#include "sim/oracles/key_elements.h"
 
 namespace graphdb::sim::cause {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/shard/shard_map.h"
 #include "core/storage/mvcc.h"
 #include "sim/explain/cause/inquiry.h"
-#include "sim/run/index_check.h"
+#include "sim/oracles/index_check.h"
 
 namespace graphdb::sim::cause {
 namespace {

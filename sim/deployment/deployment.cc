@@ -1,0 +1,207 @@
+#include "sim/deployment/deployment.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sim/oracles/collect_watch.h"
+#include "sim/oracles/engine_equality.h"
+#include "sim/oracles/index_check.h"
+#include "sim/oracles/intents.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr Duration kPoll = Duration::Milliseconds(20);
+
+ActorId AsSource(ActorId actor) {
+  return IsNodeActor(actor) ? SourceActor(NodeOf(actor).value()) : actor;
+}
+
+}  // namespace
+
+void Sides::SourceRecorder::On(const TraceEvent& event) {
+  TraceEvent renamed = event;
+  renamed.actor = AsSource(event.actor);
+  renamed.peer = AsSource(event.peer);
+  renamed.group = SourceGroup(event.group);
+  std::string text;
+  if (event.kind == TraceEvent::Kind::kFault) {
+    text = absl::StrCat(event.text, " (source)");
+    renamed.text = text;
+  }
+  joined_->SwitchTo(1, Duration());
+  joined_->On(renamed);
+  joined_->SwitchTo(0, Duration());
+}
+
+Sides::Sides(uint64_t seed, Setup source, Setup cluster, RunTrace trace)
+    : seed_(seed),
+      trace_(JoinTrace(std::move(trace))),
+      source_trace_(TraceOfSource()),
+      cluster_(cluster.options, std::move(cluster.factory), trace_),
+      source_(source.options, std::move(source.factory), source_trace_, &cluster_.world().loop()) {
+  source_.world().trace().NameNodesAsSource();
+  cluster_.Activate(this, Duration());
+}
+
+RunTrace Sides::JoinTrace(RunTrace trace) {
+  if (trace.recorder != nullptr) trace.recorder = &joined_.emplace(*trace.recorder);
+  return trace;
+}
+
+RunTrace Sides::TraceOfSource() {
+  RunTrace trace;
+  trace.detail = trace_.detail;
+  if (joined_.has_value()) trace.recorder = &source_recorder_;
+  if (trace_.sink) trace.sink = [this](absl::string_view line) { trace_.sink(line); };
+  if (trace_.after_event) trace.after_event = [this](EventLoop& ran) { trace_.after_event(ran); };
+  if (trace_.stop) trace.stop = [this](Duration time) { return trace_.stop(time); };
+  return trace;
+}
+
+void Sides::EndFaults() {
+  if (!std::exchange(faults_on_, false)) return;
+  for (const Side side : kBothSides) {
+    if (world(side).faults_on()) world(side).EndFaults();
+  }
+}
+
+bool Sides::AwaitReshaper() {
+  const Duration end = now() + Reshaper::kLimit;
+  while (!ended() && !reshaper().done()) {
+    if (now() > end) return FailToProgress(reshaper().Describe());
+    Step();
+  }
+  return !ended();
+}
+
+bool Sides::Form() {
+  for (const Side side : kBothSides) world(side).StartAll();
+  const auto formed = [this](Side side) {
+    return observer(side).versions().Switched() &&
+           observer(side).Settled([](NodeId) { return true; });
+  };
+  return Poll("both sides to form", [&] { return absl::c_all_of(kBothSides, formed); });
+}
+
+bool Sides::CheckReplicas(Side side) {
+  World& nodes = world(side);
+  Observer& watch = observer(side);
+  const auto all = [](NodeId) { return true; };
+  const auto settled = [&] { return !watch.AnyUnresolved(all) && watch.Settled(all); };
+  if (!Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
+      !Check(side, watch.CompareLogs())) {
+    return false;
+  }
+  for (uint32_t n = 1; n < nodes.options().nodes; ++n) {
+    if (!Check(side, CompareEngines(nodes, NodeId(0), NodeId(n)))) return false;
+  }
+  const env::KvReader& engine = *nodes.engine(NodeId(0));
+  return Check(side, CheckIntents(engine, nodes.options().shards)) &&
+         Check(side, CheckIndexes(engine, nodes.options().shards)) &&
+         Check(side, CheckCollectDue(engine, nodes.options().shards));
+}
+
+RunResult Sides::SoFar() {
+  cluster_.Collect();
+  source_.Collect();
+  RunResult result = cluster_.result();
+  const RunResult& other = source_.result();
+  result.seed = seed_;
+  for (const auto& [kind, count] : other.faults) result.faults[kind] += count;
+  result.self_halts += other.self_halts;
+  result.commits_observed += other.commits_observed;
+  result.leader_changes = cluster_.observer().leaders_seen() + source_.observer().leaders_seen();
+  if (!verdict_.has_value()) return result;
+  result.verdict = verdict_->verdict;
+  result.oracle = verdict_->oracle;
+  result.message = verdict_->message;
+  result.clue = verdict_->clue;
+  return result;
+}
+
+bool Sides::TakeVerdict(Side side) {
+  if (ended()) return false;
+  verdict_ = StepperOf(side).result();
+  if (side == Side::kCluster) return false;
+  verdict_->message = "on the source: " + verdict_->message;
+  verdict_->clue.nodes.clear();
+  verdict_->clue.halted_at.reset();
+  for (ShardId& group : verdict_->clue.groups) group = SourceGroup(group);
+  return false;
+}
+
+bool Sides::Check(Side side, const MaybeViolation& violation) {
+  if (ended() || !violation) return !ended();
+  StepperOf(side).Fail(*violation);
+  return TakeVerdict(side);
+}
+
+bool Sides::Fail(const Violation& violation) { return Check(Side::kCluster, violation); }
+
+bool Sides::Fail(absl::string_view oracle, absl::string_view message) {
+  return Fail(Violation{std::string(oracle), std::string(message)});
+}
+
+bool Sides::FailToProgress(absl::string_view message) {
+  return Fail("liveness",
+              absl::StrCat(message, "\n    on the source:", source_.observer().Describe(),
+                           "\n    on the cluster:", cluster_.observer().Describe()));
+}
+
+bool Sides::Step() {
+  if (ended()) return false;
+  const bool of_source = outside().loop().NextLoop() == &source_.world().loop();
+  const Side side = of_source ? Side::kSource : Side::kCluster;
+  Stepper* const next = &StepperOf(side);
+  if (std::exchange(active_, next) != next) next->Activate(this, Duration());
+  return next->Step() ? !ended() : TakeVerdict(side);
+}
+
+void Sides::After(Duration delay, const char* kind, EventLoop::Callback action) {
+  EventLoop& events = outside().loop();
+  events.After(delay, events.LifeOf(kWorldActor), kind, std::move(action));
+}
+
+bool Sides::For(Duration time) {
+  const Duration end = now() + time;
+  After(time, "stage.wait", [] {});
+  while (now() < end) {
+    if (!Step()) return false;
+  }
+  return !ended();
+}
+
+bool Sides::Until(absl::string_view what, absl::FunctionRef<bool()> condition) {
+  const Duration end = now() + kLimit;
+  while (!ended() && !condition()) {
+    if (now() > end) {
+      return FailToProgress(
+          absl::StrCat("timed out after ", DurationText(kLimit), " waiting for ", what));
+    }
+    Step();
+  }
+  return !ended();
+}
+
+bool Sides::Poll(absl::string_view what, absl::FunctionRef<bool()> condition) {
+  Duration next;
+  return Until(what, [&] {
+    if (now() < next) return false;
+    next = now() + kPoll;
+    return condition();
+  });
+}
+
+void Sides::SayStep(absl::string_view text) {
+  if (outside().trace().enabled()) SayFault(absl::StrCat("operator: ", text));
+}
+
+void Sides::SayFault(absl::string_view text) {
+  if (!outside().trace().enabled()) return;
+  outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "plan", text);
+  outside().Record(TraceEvent::Kind::kFault, kWorldActor, 0, text);
+}
+
+}  // namespace graphdb::sim

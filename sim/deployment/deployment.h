@@ -1,0 +1,114 @@
+// Sides: the two worlds of a live migration. They run at the same time on one event queue, each
+// under its own stepper, so both have every oracle of an ordinary run. Clients, proxies and the
+// operator are actors of the cluster's world.
+//
+// Invariants:
+//   1. A call that returns false has ended the run, and the first verdict is kept.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "sim/deployment/joined_recorder.h"
+#include "sim/run/run.h"
+#include "sim/deployment/stepper.h"
+
+namespace graphdb::sim {
+
+enum class Side : uint8_t { kSource, kCluster };
+inline constexpr Side kBothSides[] = {Side::kSource, Side::kCluster};
+inline Side OtherSide(Side side) { return side == Side::kSource ? Side::kCluster : Side::kSource; }
+inline const char* SideName(Side side) {
+  return side == Side::kSource ? "the source" : "the cluster";
+}
+
+class Sides final : public PresentRun {
+ public:
+  struct Setup {
+    RunOptions options;
+    ProgramFactory factory;
+  };
+  // Without faults, nothing may take longer.
+  static constexpr Duration kLimit = Duration::Seconds(60);
+
+  Sides(uint64_t seed, Setup source, Setup cluster, RunTrace trace);
+
+  World& world(Side side) { return StepperOf(side).world(); }
+  Observer& observer(Side side) { return StepperOf(side).observer(); }
+  // The world of the clients, the proxies and the operator.
+  World& outside() { return cluster_.world(); }
+  Duration now() { return outside().now(); }
+  bool faults_on() const { return faults_on_; }
+  void EndFaults();
+  // Changes the members of the cluster, if the options say so, until the faults end.
+  Reshaper& reshaper() { return cluster_.reshaper(); }
+  bool AwaitReshaper();
+  // Starts all nodes, and steps until both sides have the newest cluster version.
+  bool Form();
+  // Steps until the replicas have settled, and checks their logs and engines.
+  bool CheckReplicas(Side side);
+
+  uint64_t seed() const override { return seed_; }
+  EventLoop& loop() override { return active_->world().loop(); }
+  std::optional<uint64_t> event_under_way() const override { return active_->event_under_way(); }
+  // The verdict, and the counters of both worlds together.
+  RunResult SoFar() override;
+
+  bool ended() const { return verdict_.has_value(); }
+  // These may also be called during an event.
+  bool Fail(const Violation& violation);
+  bool Fail(absl::string_view oracle, absl::string_view message);
+  // True if there is no violation. The violation's nodes and groups are those of `side`.
+  bool Check(Side side, const MaybeViolation& violation);
+  // A failure of liveness, with the state of both sides.
+  bool FailToProgress(absl::string_view message);
+
+  bool Step();
+  bool For(Duration time);
+  // Steps until the condition holds, which is evaluated after every event.
+  bool Until(absl::string_view what, absl::FunctionRef<bool()> condition);
+  // The same for a condition that is costly.
+  bool Poll(absl::string_view what, absl::FunctionRef<bool()> condition);
+  // Runs `action` after `delay` as an event of the world itself.
+  void After(Duration delay, const char* kind, EventLoop::Callback action);
+
+  // Announces a phase, which a timeline shows as a band.
+  void SayPhase(absl::string_view phase) { cluster_.Say(phase); }
+  // Lines of the trace, which a recording shows among the faults.
+  void SayFault(absl::string_view text);
+  void SayStep(absl::string_view text);  // of the operator
+
+ private:
+  // Gives the source's nodes and groups their own numbers in the recording.
+  class SourceRecorder final : public Recorder {
+   public:
+    explicit SourceRecorder(std::optional<JoinedRecorder>& joined) : joined_(joined) {}
+    void On(const TraceEvent& event) override;
+
+   private:
+    std::optional<JoinedRecorder>& joined_;
+  };
+
+  RunTrace JoinTrace(RunTrace trace);
+  RunTrace TraceOfSource();
+  Stepper& StepperOf(Side side) { return side == Side::kSource ? source_ : cluster_; }
+  bool TakeVerdict(Side side);
+
+  const uint64_t seed_;
+  std::optional<JoinedRecorder> joined_;
+  SourceRecorder source_recorder_{joined_};
+  RunTrace trace_;
+  RunTrace source_trace_;
+  Stepper cluster_;
+  Stepper source_;
+  Stepper* active_ = &cluster_;
+  std::optional<RunResult> verdict_;
+  bool faults_on_ = true;
+};
+
+}  // namespace graphdb::sim

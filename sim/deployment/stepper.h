@@ -1,0 +1,90 @@
+// Stepper: one simulated world and the loop that runs it. Every kind of run steps its worlds
+// through this class, so that all runs get the same oracles, buggify sites, crashes after rare
+// paths and limits.
+//
+//   Stepper stepper(options, factory, trace);
+//   stepper.Activate(this, Duration());
+//   stepper.world().StartAll();
+//   if (!stepper.StepFor(Duration::Seconds(5))) return stepper.result();
+//
+// Invariants:
+//   1. A call that returns false or kEnded has set the verdict.
+//   2. Only the stepper that was activated last may step, because buggify and the coverage
+//      listener belong to the process.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "sim/env/buggify.h"
+#include "sim/oracles/answer_watch.h"
+#include "sim/oracles/observer.h"
+#include "sim/procedures/drills/reshaper.h"
+#include "sim/run/run.h"
+#include "sim/world/world.h"
+
+namespace graphdb::sim {
+
+class Stepper {
+ public:
+  enum class Waited : uint8_t { kMet, kTooLong, kEnded };
+
+  // `trace` outlives the stepper. `shared` is as in World's constructor.
+  Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& trace,
+          EventLoop* shared = nullptr);
+  ~Stepper();
+
+  // Connects the process's hooks to this world. `elsewhere` is the virtual time that the run has
+  // spent in other worlds.
+  void Activate(PresentRun* run, Duration elsewhere);
+  // For toy programs, which may leave their clients waiting.
+  void AllowUnansweredRequests() { checks_answers_ = false; }
+
+  World& world() { return world_; }
+  Observer& observer() { return observer_; }
+  Reshaper& reshaper() { return reshaper_; }
+  RunResult& result() { return result_; }
+  bool ended() const { return result_.verdict != RunResult::Verdict::kOk; }
+  std::optional<uint64_t> event_under_way() const { return event_under_way_; }
+
+  // Dispatches one event and runs the oracles.
+  bool Step();
+  // Dispatches the events that are due within `time`.
+  bool StepFor(Duration time);
+  // Steps until the condition holds. The condition may be costly, so it is polled.
+  Waited WaitFor(Duration limit, absl::FunctionRef<bool()> condition);
+
+  // These set the verdict and return false.
+  bool Fail(const Violation& violation);
+  bool Fail(absl::string_view oracle, absl::string_view message);
+
+  // Announces the next phase in the trace and the recording.
+  void Say(absl::string_view phase);
+  // Copies the counters of the world and the observer into the result.
+  void Collect();
+
+ private:
+  bool GiveUp(absl::string_view reason, absl::string_view message);
+  bool CheckEventRate();
+  MaybeViolation RunPeriodicOracles();
+
+  RunTrace& trace_;
+  World world_;
+  Buggify buggify_;
+  Observer observer_;
+  AnswerWatch answers_;
+  Reshaper reshaper_{world_};
+  RunResult result_;
+  std::optional<uint64_t> event_under_way_;  // also read by a signal handler
+  Duration elsewhere_;
+  Duration next_periodic_check_;
+  Duration storm_window_end_;
+  uint64_t storm_window_begin_ = 0;
+  bool checks_answers_ = true;
+};
+
+}  // namespace graphdb::sim

@@ -1,0 +1,111 @@
+#include "sim/oracles/version_watch.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace graphdb::sim {
+namespace {
+
+Violation Wrong(std::string message) { return Violation{"version", std::move(message)}; }
+
+}  // namespace
+
+MaybeViolation VersionWatch::OnSwitchOfMeta(uint32_t version) const {
+  for (const NodeId member : members_) {
+    if (world_.KnownVersion(member) >= version) continue;
+    return Wrong(absl::StrCat("meta switches to version ", version, ", but ", NodeName(member),
+                              " has never run a program that supports it"));
+  }
+  return std::nullopt;
+}
+
+MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
+                                         const DecisionView& decision) {
+  if (decision.member) members_.insert(*decision.member);
+  if (decision.version == 0) return std::nullopt;
+  Group& seen = groups_[group];
+  if (decision.version <= seen.version) return std::nullopt;  // proposed twice
+  // A cluster may be founded at any version.
+  if (decision.version != seen.version + 1 && !decision.founds) {
+    return Wrong(absl::StrCat(GroupName(group), " switches from version ", seen.version, " to ",
+                              decision.version));
+  }
+  if (group != kMetaGroup && decision.version > groups_[kMetaGroup].version) {
+    return Wrong(absl::StrCat(GroupName(group), " switches to version ", decision.version,
+                              ", meta is at ", groups_[kMetaGroup].version));
+  }
+  seen = Group{decision.version, index};
+  return group == kMetaGroup ? OnSwitchOfMeta(decision.version) : std::nullopt;
+}
+
+MaybeViolation VersionWatch::Look(NodeId node, const ReplicaView& view) {
+  const uint32_t program = world_.ProgramVersion(node);
+  const auto group = groups_.find(view.group);
+  if (group == groups_.end() || group->second.version <= program) return std::nullopt;
+  if (view.applied < group->second.since) return std::nullopt;
+  return Wrong(absl::StrCat(NodeName(node), " supports cluster versions up to ", program,
+                            " but keeps applying ", GroupName(view.group), " at version ",
+                            group->second.version));
+}
+
+MaybeViolation VersionWatch::LookAtProposals(NodeId node, const ReplicaView& view,
+                                             absl::FunctionRef<bool(NodeId member)> hears) {
+  // What it took over it need not answer for.
+  LogIndex& judged = judged_.emplace(view.term, view.last).first->second;
+  judged = std::max(judged, view.first.Prev());
+  while (judged < view.last) {
+    judged = judged.Next();
+    const uint32_t version = view.decision(judged).version;
+    if (version == 0) continue;
+    for (const NodeId member : members_) {
+      const uint32_t program = world_.ProgramVersion(member);
+      if (member == node || program >= version || !hears(member)) continue;
+      return Wrong(absl::StrCat(NodeName(node), " proposes version ", version, " although ",
+                                NodeName(member), " reports that it supports versions only up to ",
+                                program));
+    }
+  }
+  return std::nullopt;
+}
+
+// Whoever stops over the entry that it has just seen committed leaves no view of that. Of
+// those that made a majority with it one holds the entry, or is down too.
+bool VersionWatch::MayHaveSwitched(NodeId stopped, uint32_t beyond) const {
+  const uint32_t nodes = world_.options().nodes;
+  uint32_t without = 0;
+  for (uint32_t n = 0; n < nodes; ++n) {
+    bool holds = false;
+    bool looked = false;
+    world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      if (view.group != kMetaGroup) return;
+      looked = true;
+      for (LogIndex i = std::max(view.commit.Next(), view.first); i <= view.last; i = i.Next()) {
+        holds |= view.decision(i).version > beyond;
+      }
+    });
+    if (holds) return true;
+    if (looked && NodeId(n) != stopped) ++without;
+  }
+  return without <= (nodes - 1) / 2;
+}
+
+MaybeViolation VersionWatch::OnTooOld(const World::TooOld& stopped) const {
+  const auto meta = groups_.find(kMetaGroup);
+  const uint32_t version =
+      meta == groups_.end() ? shard::kFirstClusterVersion : meta->second.version;
+  if (version > stopped.version) return std::nullopt;
+  if (MayHaveSwitched(stopped.node, stopped.version)) return std::nullopt;
+  return Wrong(absl::StrCat(NodeName(stopped.node), " stopped as too old, but it supports version ",
+                            stopped.version, " and meta is at version ", version));
+}
+
+bool VersionWatch::Switched() const {
+  const uint32_t newest = world_.options().version + (world_.upgrades() ? 1 : 0);
+  if (newest == shard::kFirstClusterVersion) return true;
+  if (groups_.size() != world_.options().shards + 1) return false;
+  return std::all_of(groups_.begin(), groups_.end(),
+                     [newest](const auto& group) { return group.second.version == newest; });
+}
+
+}  // namespace graphdb::sim

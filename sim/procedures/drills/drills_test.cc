@@ -1,0 +1,109 @@
+// Runs every drill on a cluster without load, and checks that the drills notice planted bugs.
+#include "sim/procedures/drills/drills.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/match.h"
+#include "sim/env/mutants_on.h"
+#include "sim/procedures/drills/access_table.h"
+#include "sim/procedures/drills/procedures.h"
+#include "sim/world/cluster_program.h"
+
+namespace graphdb::sim {
+namespace {
+
+RunOptions Options(Drill drill, uint64_t seed) {
+  RunOptions options;
+  options.seed = seed;
+  options.nodes = seed % 3 == 0 ? 5 : 3;
+  options.version = shard::kNewestClusterVersion;
+  options.drill = drill;
+  return options;
+}
+
+std::string Verdict(Drill drill, uint64_t seed, const std::string& mutant = "") {
+  SetActiveMutant(mutant);
+  World world(Options(drill, seed), ClusterProgramFactory());
+  world.StartAll();
+  world.EndFaults();
+  const MaybeViolation violation = RunDrill(world);
+  SetActiveMutant("");
+  return violation ? violation->oracle + ": " + violation->message : "";
+}
+
+bool Finds(Drill drill, const std::string& mutant) {
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    if (!Verdict(drill, seed, mutant).empty()) return true;
+  }
+  return false;
+}
+
+TEST(DrillsTest, TheProductPassesEveryDrill) {
+  for (const Drill drill : {Drill::kUsers, Drill::kMembers, Drill::kRecover, Drill::kRebuild,
+                            Drill::kTransfer, Drill::kStatements}) {
+    for (uint64_t seed = 1; seed <= 20; ++seed) {
+      EXPECT_EQ(Verdict(drill, seed), "")
+          << "drill " << static_cast<int>(drill) << ", seed " << seed;
+    }
+  }
+}
+
+TEST(DrillsTest, TheProductPassesTheDrillsOfOperations) {
+  for (const Drill drill : {Drill::kBackup, Drill::kZones, Drill::kUpgrade}) {
+    for (uint64_t seed = 1; seed <= 9; ++seed) {
+      EXPECT_EQ(Verdict(drill, seed), "")
+          << "drill " << static_cast<int>(drill) << ", seed " << seed;
+    }
+  }
+}
+
+TEST(DrillsTest, PlantedBugsAreNoticed) {
+  EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.recovery-forks"));
+  EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.delta-same-history"));
+  EXPECT_TRUE(Finds(Drill::kRebuild, "rule-P4.outdated-stops"));
+}
+
+// The last node hears of a change of users from its peers, but never receives it from the leader.
+// Returns false if it leads the meta group or receives the change after an election.
+bool LoseAChangeOfUsers(Console& console, NodeId survivor) {
+  const NodeId leader = console.world().LeaderOf(kMetaGroup).value_or(survivor);
+  if (leader == survivor) return false;
+  console.Cut(leader, survivor);
+  console.Send(NodeId(1 - leader.value()), AdminCommand("user { remove: 'ada' }"));
+  console.RunFor(Duration::Milliseconds(200));
+  for (const NodeId node : console.AllBut(survivor)) console.Crash(node);
+  console.HealNetwork();
+  const CallResult result = console.Call(survivor, AdminCommand("raft_stats {}"));
+  return absl::StrContains(result.response.error().message(), "is catching up");
+}
+
+// The advice of docs/operating/nodes.md for a survivor that refuses every client.
+TEST(DrillsTest, ASurvivorThatHasLostAChangeOfUsersCanBeRecoveredAfterARestart) {
+  int recovered = 0;
+  for (const uint64_t seed : {1, 2, 4, 5, 7, 8}) {
+    World world(Options(Drill::kNone, seed), ClusterProgramFactory());
+    world.StartAll();
+    Console console(world, "users");
+    console.LogIn("root");
+    AwaitWhole(console);
+    console.Insist(AdminCommand("user { add { name: 'root' role: ROLE_ADMIN } }"));
+    console.Insist(AdminCommand("user { add { name: 'ada' role: ROLE_READER } }"));
+    console.RunFor(Duration::Seconds(2));
+    const NodeId survivor(2);
+    if (!LoseAChangeOfUsers(console, survivor)) continue;
+    console.Reboot(survivor);
+    console.SetGateways({survivor});
+    console.Insist(AdminCommand("recover { lost: 'node1' lost: 'node2' apply: true }"));
+    console.Insist(AdminCommand("user { remove: 'ada' }"));
+    console.Insist(Statement("MATCH (n) RETURN count(n)"));
+    console.ExpectRefusal(As("ada", Statement("RETURN 1")), v1::NOT_LOGGED_IN, "");
+    EXPECT_EQ(console.violation().value_or(Violation()).message, "") << "seed " << seed;
+    ++recovered;
+  }
+  EXPECT_GT(recovered, 0);
+}
+
+}  // namespace
+}  // namespace graphdb::sim

@@ -1,0 +1,378 @@
+#include "sim/procedures/drills/restore_trial.h"
+
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/cover.h"
+#include "core/migrate/snapshot_reader.h"
+#include "core/migrate/snapshot_writer.h"
+#include "core/migrate/verify.h"
+#include "core/shard/import_target.h"
+#include "core/storage/keys.h"
+#include "core/storage/restore_marker.h"
+#include "sim/model/batches.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr NodeId kOnly{0};
+constexpr uint32_t kClient = 0;
+constexpr Duration kLimit = Duration::Seconds(60);
+constexpr Duration kPause = Duration::Milliseconds(50);
+constexpr Duration kStartsFor = Duration::Milliseconds(300);
+constexpr int kNodesRead = 30;
+constexpr char kRestoredAdmin[] = "restored";
+
+RunOptions OptionsOf(const RunOptions& run) {
+  RunOptions options;
+  options.name = "restored";
+  options.seed = StreamSeed(run.seed, "restored", 0);
+  options.nodes = 1;
+  options.shards = 1 + static_cast<uint32_t>(options.seed % 4);
+  options.knobs = run.knobs;
+  options.version = shard::kNewestClusterVersion;  // the file may have indexes
+  return options;
+}
+
+// False: the time is over before the condition holds.
+bool StepUntil(World& world, Duration limit, absl::FunctionRef<bool()> condition) {
+  const Duration end = world.loop().now() + limit;
+  while (!condition()) {
+    if (world.loop().now() > end || !world.Step()) return false;
+  }
+  return true;
+}
+
+// Of another graph, which `cluster` may have held before: a ring, in the order of its keys.
+std::string OtherSnapshot(const std::string& cluster, uint64_t nodes) {
+  migrate::SnapshotHeader header;
+  header.cluster = cluster;
+  header.snapshot_id = std::string(32, 'a');
+  header.to_seq = Timestamp(1);
+  std::map<std::string, graph::Node> sorted_nodes;
+  std::map<std::string, graph::Relationship> sorted_edges;
+  for (uint64_t i = 1; i <= nodes; ++i) {
+    graph::Node node;
+    node.id = ElementId(i);
+    const ElementId next(i % nodes + 1);
+    const graph::Relationship edge{RelationshipId(i), "NEXT", node.id, next, {}};
+    sorted_nodes[storage::NodeKey(node.id)] = std::move(node);
+    sorted_edges[storage::OutKey(edge)] = edge;
+  }
+  migrate::SnapshotWriter writer(header);
+  for (const auto& [key, node] : sorted_nodes) {
+    GRAPHDB_CHECK(writer.Add(node, header.to_seq).ok());
+  }
+  for (const auto& [key, edge] : sorted_edges) {
+    GRAPHDB_CHECK(writer.Add(edge, header.to_seq).ok());
+  }
+  writer.Finish();
+  return writer.TakeOutput();
+}
+
+// The swarm's clusters have no users. A file that does not verify is returned as it is.
+std::string WithAdmin(const std::string& file) {
+  struct Sink final : migrate::SnapshotSink {
+    absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
+      migrate::SnapshotHeader changed = header;
+      changed.users.emplace().push_back({kRestoredAdmin, graph::UserRecord::Role::kAdmin, ""});
+      writer.emplace(changed);
+      return absl::OkStatus();
+    }
+    absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
+      return writer->Add(record);
+    }
+    std::optional<migrate::SnapshotWriter> writer;
+  } sink;
+  migrate::SnapshotReader reader(&sink);
+  if (!reader.Feed(file).ok() || !reader.Finish().ok()) return file;
+  sink.writer->Finish();
+  return sink.writer->TakeOutput();
+}
+
+// Removes a version of an element or gives it another value. Returns false if there is none.
+bool DamageGraph(env::KvEngine& engine, Random& rng) {
+  std::vector<std::string> keys;
+  for (const storage::KeyRange& range : shard::VersionRanges(storage::SlotSet::All())) {
+    for (auto it = engine.Iterate(range.begin, range.end); it->Valid(); it->Next()) {
+      keys.emplace_back(it->key());
+    }
+  }
+  if (keys.empty()) return false;
+  env::KvBatch batch;
+  const std::string& key = keys[rng.Below(keys.size())];
+  rng.Chance(2, 3) ? batch.Delete(key) : batch.Put(key, "damaged");
+  GRAPHDB_CHECK_OK(engine.Write(kMetaGroup, LogIndex(0), std::move(batch)));
+  return true;
+}
+
+Violation Wrong(absl::string_view what) { return Violation{"restore", std::string(what)}; }
+
+}  // namespace
+
+std::optional<v1::ClientResponse> AskUntilAnswered(World& world, NodeId node,
+                                                   const v1::ClientRequest& request) {
+  const Duration end = world.loop().now() + kLimit;
+  while (world.loop().now() < end) {
+    const auto answer = std::make_shared<std::optional<CallResult>>();
+    world.Call(kClient, node, request, /*write=*/false,
+               [answer](CallResult result) { *answer = std::move(result); });
+    if (!StepUntil(world, kLimit, [&] { return answer->has_value(); })) return std::nullopt;
+    const bool answered = (*answer)->kind == CallResult::Kind::kAnswered;
+    if (answered && (*answer)->response.error().code() == 0) return std::move((*answer)->response);
+    StepUntil(world, kPause, [] { return false; });
+  }
+  return std::nullopt;
+}
+
+RestoreTrial::RestoreTrial(const RunOptions& run, const ProgramFactory& factory, std::string file)
+    : with_user_(StreamSeed(run.seed, "restore.users", 0) % 2 == 0),
+      file_(with_user_ ? WithAdmin(file) : std::move(file)),
+      rng_(StreamSeed(run.seed, "restore.trial", 0)),
+      world_(OptionsOf(run), [this, factory](const ProgramOptions& options, env::Env& env) {
+        return Make(factory, options, env);
+      }) {
+  job_.batch = uint32_t{1} << rng_.Between(1, 9);
+  // Now and then the file can't be read; it is tried again.
+  if (rng_.Chance(1, 2)) job_.read_error_percent = rng_.Chance(1, 2) ? 3 : 30;
+  job_.rng = Random(StreamSeed(run.seed, "restore.reads", 0));
+}
+
+// Without a marker there is nothing that a node should not start on.
+std::unique_ptr<Program> RestoreTrial::Make(const ProgramFactory& factory,
+                                            const ProgramOptions& options, env::Env& env) {
+  damages_ = damages_ && DamageGraph(env.kv, rng_);
+  if (runs_ == Runs::kRestore) return MakeRestoreProgram(&job_, env);
+  const auto marker = storage::ReadRestoreMarker(env.kv);
+  const bool marked = marker.ok() && marker->has_value();
+  holds_a_graph_ = marked && (*marker)->state == storage::RestoreMarker::State::kComplete;
+  if (runs_ == Runs::kNodeIfMarked && !marked) return MakeIdleProgram();
+  return factory(options, env);
+}
+
+void RestoreTrial::Start(Runs runs) {
+  runs_ = runs;
+  job_.result.reset();
+  FaultAction start;
+  start.kind = FaultKind::kRestart;
+  start.target.node = kOnly;
+  world_.Apply(start);
+}
+
+void RestoreTrial::CutPower() {
+  FaultAction crash;
+  crash.kind = FaultKind::kCrash;
+  crash.target.node = kOnly;
+  crash.power = true;
+  world_.Apply(crash);
+}
+
+MaybeViolation RestoreTrial::RestoreDamaged() {
+  std::string flipped = file_;
+  char& byte = flipped[rng_.Below(flipped.size())];
+  byte = static_cast<char>(byte ^ (1 << rng_.Below(8)));
+  if (auto violation = RestoreToItsEnd(flipped)) return violation;
+  if (job_.result->ok()) return Wrong("restore accepted a snapshot file with a flipped bit");
+  // Each of its lines is whole, and often no more than the last one is missing.
+  const size_t within = rng_.Chance(1, 2) ? file_.size() - 2 : rng_.Below(file_.size() - 1);
+  const std::string cut = file_.substr(0, file_.rfind('\n', within) + 1);
+  if (auto violation = RestoreToItsEnd(cut)) return violation;
+  if (job_.result->ok()) return Wrong("restore accepted a truncated snapshot file");
+  return std::nullopt;
+}
+
+void RestoreTrial::RestoreCutShort(const std::string& file) {
+  job_.file = file;
+  Start(Runs::kRestore);
+  const uint64_t steps = 4 * (file.size() / LimitsOf(job_).piece_bytes) + 30;
+  uint64_t left = rng_.Below(steps);
+  StepUntil(world_, kLimit, [&] { return left-- == 0 || job_.result.has_value(); });
+  CutPower();
+  Start(Runs::kNodeIfMarked);
+  StepUntil(world_, kStartsFor, [] { return false; });
+  CutPower();
+}
+
+MaybeViolation RestoreTrial::RestoreToItsEnd(const std::string& file) {
+  job_.file = file;
+  Start(Runs::kRestore);
+  const bool ended = StepUntil(world_, kLimit, [this] { return job_.result.has_value(); });
+  CutPower();
+  if (ended) return std::nullopt;
+  return Wrong("a restore did not finish");
+}
+
+MaybeViolation RestoreTrial::RestoreWhole() {
+  if (auto violation = RestoreToItsEnd(file_)) return violation;
+  if (job_.result->ok()) return std::nullopt;
+  return Wrong(absl::StrCat("refused: ", job_.result->status().ToString()));
+}
+
+// Into the folder of a finished restore: the same file changes nothing, another is refused.
+MaybeViolation RestoreTrial::RestoreAgain() {
+  const bool same = rng_.Chance(1, 3);
+  if (auto violation = RestoreToItsEnd(same ? file_ : other_file_)) return violation;
+  if (job_.result->ok() == same) return std::nullopt;
+  return Wrong(same ? "restore refused to repeat the same snapshot"
+                    : "restore accepted a different snapshot into a restored data folder");
+}
+
+MaybeViolation RestoreTrial::ExpectRefusal(const std::string& file, absl::string_view words) {
+  if (auto violation = RestoreToItsEnd(file)) return violation;
+  const absl::Status& status = job_.result->status();
+  if (absl::IsFailedPrecondition(status) && absl::StrContains(status.message(), words)) {
+    return std::nullopt;
+  }
+  return Wrong(absl::StrCat("restore should have refused a file with '", words,
+                            "', but says: ", status.ToString()));
+}
+
+// `restore --force-consistency` on the folder of a finished restore replaces the graph exactly if
+// it is damaged. It does not go back to an older snapshot, nor change to another source.
+MaybeViolation RestoreTrial::ForceConsistency() {
+  const migrate::SnapshotHeader header = ReadSnapshot(file_)->summary.header;
+  job_.incremental = true;
+  if (auto violation = ExpectRefusal(file_, "not a delta")) return violation;
+  job_.incremental = false;
+  job_.force_consistency = true;
+  const bool own = rng_.Chance(1, 2);
+  const bool refusable = !own || (header.history.id.empty() && header.to_seq > Timestamp(1));
+  if (refusable) {
+    const std::string other = OtherSnapshot(own ? header.cluster : std::string(32, 'c'), 2);
+    if (auto violation = ExpectRefusal(other, own ? "older snapshot" : "an empty folder")) {
+      return violation;
+    }
+  }
+  damages_ = rng_.Chance(2, 3);
+  if (auto violation = RestoreWhole()) return violation;
+  const bool damaged = std::exchange(damages_, false);
+  if (damaged) GRAPHDB_COVER("run.restore_repaired");
+  using Result = migrate::Restore::Outcome;
+  if (job_.outcome == (damaged ? Result::kRepaired : Result::kUnchanged)) return std::nullopt;
+  return Wrong(damaged ? "restore --force-consistency did not repair a damaged graph"
+                       : "restore --force-consistency replaced an intact graph");
+}
+
+std::optional<v1::ClientResponse> RestoreTrial::Ask(v1::ClientRequest request) {
+  if (with_user_) request.mutable_credentials()->set_user(kRestoredAdmin);
+  return AskUntilAnswered(world_, kOnly, request);
+}
+
+// Rule A4: from the start of the node, a stranger gets only errors, and in the end a refusal.
+MaybeViolation RestoreTrial::JudgeAccess() {
+  v1::ClientRequest request;
+  request.mutable_admin()->mutable_raft_stats();
+  const Duration end = world_.loop().now() + kLimit;
+  while (world_.loop().now() < end) {
+    const auto answer = std::make_shared<std::optional<CallResult>>();
+    world_.Call(kClient, kOnly, request, /*write=*/false,
+                [answer](CallResult result) { *answer = std::move(result); });
+    if (!StepUntil(world_, kLimit, [&] { return answer->has_value(); })) break;
+    if ((*answer)->kind == CallResult::Kind::kAnswered) {
+      const v1::ErrorInfo& error = (*answer)->response.error();
+      if (error.code() == 0) return Wrong("the restored cluster served a client without a login");
+      if (error.reason() == v1::NOT_LOGGED_IN) return std::nullopt;
+    }
+    StepUntil(world_, kPause, [] { return false; });
+  }
+  return Wrong("the restored cluster did not ask for a login");
+}
+
+// Through the API: each node's lists lie in other places than a snapshot reads.
+MaybeViolation RestoreTrial::JudgeReads(const SnapshotGraph& expected) {
+  v1::ClientRequest request;
+  v1::BatchRequest* batch = request.mutable_batch();
+  for (const auto& [id, node] : expected.graph.nodes) {
+    if (batch->ops_size() >= 3 * kNodesRead) break;
+    AddGetNode(batch, id);
+    AddExpand(batch, id, v1::OUTGOING);
+    AddExpand(batch, id, v1::INCOMING);
+  }
+  const auto answer = Ask(request);
+  if (!answer) return Wrong("the restored cluster did not answer a read");
+  const std::string difference = CompareReads(*batch, answer->batch(), expected.graph);
+  if (difference.empty()) return std::nullopt;
+  return Wrong(absl::StrCat("read: ", difference));
+}
+
+// Rule M1: what comes is newer than the snapshot, and has ids of its own.
+MaybeViolation RestoreTrial::JudgeNews(const SnapshotGraph& expected) {
+  v1::ClientRequest request;
+  AddCreateNode(request.mutable_batch(), /*id=*/0, "New");
+  const auto answer = Ask(request);
+  if (!answer) return Wrong("the restored cluster did not accept a write");
+  const migrate::SnapshotHeader& header = expected.summary.header;
+  if (answer->commit_timestamp() <= header.to_seq.value()) {
+    return Wrong(
+        absl::StrCat("the restored cluster committed at timestamp ", answer->commit_timestamp(),
+                     ", which is not above the snapshot's timestamp ", header.to_seq.value()));
+  }
+  const uint64_t id = ResultAt(answer->batch(), 0).node().id();
+  if (id > header.id_bound && expected.graph.nodes.count(id) == 0) return std::nullopt;
+  return Wrong(absl::StrCat("the restored cluster assigned node id ", id,
+                            ", but the source had assigned ids up to ", header.id_bound));
+}
+
+MaybeViolation RestoreTrial::Judge() {
+  const absl::StatusOr<SnapshotGraph> expected = ReadSnapshot(file_);
+  if (!expected.ok()) return Wrong(expected.status().ToString());
+  if (with_user_) {
+    if (auto violation = JudgeAccess()) return violation;
+  }
+  v1::ClientRequest request;
+  request.mutable_admin()->mutable_snapshot();
+  const auto answer = Ask(request);
+  if (!answer) return Wrong("the restored cluster did not produce a snapshot");
+  const absl::StatusOr<SnapshotGraph> found = ReadSnapshot(answer->admin().snapshot().data());
+  if (!found.ok()) return Wrong(found.status().ToString());
+  const std::string difference = Difference(found->graph, expected->graph);
+  if (!difference.empty()) return Wrong(difference);
+  const graph::History& history = found->summary.header.history;
+  const std::string& source = migrate::HistoryId(expected->summary.header);
+  if (history.id == source || history.parent != source) {
+    return Wrong(
+        "the restored cluster did not begin a history that names the file's as its parent");
+  }
+  if (auto violation = JudgeReads(*expected)) return violation;
+  return JudgeNews(*expected);
+}
+
+MaybeViolation RestoreTrial::Run() {
+  const auto read = [this](uint64_t offset, uint64_t bytes) -> absl::StatusOr<std::string> {
+    return offset < file_.size() ? file_.substr(offset, bytes) : std::string();
+  };
+  const auto verified = migrate::VerifySnapshot(read);
+  if (!verified.ok()) return Wrong(absl::StrCat("verify: ", verified.status().ToString()));
+  const bool own = rng_.Chance(3, 4);
+  const std::string cluster = own ? verified->header.cluster : std::string(32, 'c');
+  other_file_ = OtherSnapshot(cluster, 1 + rng_.Below(40));
+  const uint64_t before = rng_.Below(4);
+  if (before == 0) {
+    if (auto violation = RestoreDamaged()) return violation;
+  }
+  if (before == 1) RestoreCutShort(file_);
+  if (before == 2) RestoreCutShort(other_file_);
+  // What is unfinished gives way to another file; a graph has to be taken away.
+  if (before == 2 && holds_a_graph_) {
+    world_.Wipe(kOnly);
+    CutPower();
+  }
+  if (auto violation = RestoreWhole()) return violation;
+  if (rng_.Chance(1, 2)) {
+    if (auto violation = RestoreAgain()) return violation;
+  }
+  // A node that has run on the folder rules a repair out.
+  if (!(before == 1 && holds_a_graph_) && rng_.Chance(2, 3)) {
+    if (auto violation = ForceConsistency()) return violation;
+  }
+  GRAPHDB_COVER("run.restored");
+  Start(Runs::kNode);
+  return Judge();
+}
+
+}  // namespace graphdb::sim

@@ -1,0 +1,328 @@
+// What a gateway does with the statements that it runs: open transactions and unread results that
+// outlast their timeouts, SHOW TRANSACTIONS, TERMINATE TRANSACTION, the memory budget, and the
+// counters that the server exports.
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/procedures.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr uint64_t kBudgetBytes = 1u << 20;
+// A request takes eight times its size. One of these fits the budget, but two do not.
+constexpr size_t kLargeRequestBytes = kBudgetBytes / 16;
+constexpr int64_t kRows = 800;  // more than a node leaves to the connection without waiting
+constexpr Duration kTransactionTimeout = Duration::Milliseconds(1500);
+constexpr Duration kDefaultTimeout = Duration::Seconds(10);
+constexpr Duration kPromptly = Duration::Milliseconds(300);
+
+// A request whose client reads its responses only when the drill lets it.
+struct Stream {
+  std::optional<size_t> unread = 0;  // unset: the client has gone
+  std::string transaction;
+  int64_t rows = 0;
+  Duration sent;
+  Duration ended;
+  Console::Pending last = std::make_shared<std::optional<CallResult>>();
+};
+using StreamRef = std::shared_ptr<Stream>;
+
+v1::ClientRequest ManyRows() {
+  return Statement(absl::StrCat("UNWIND range(1, ", kRows, ") AS i RETURN i"));
+}
+
+v1::ClientRequest Padded(v1::ClientRequest request, size_t bytes) {
+  v1::MapEntry* const entry = request.mutable_query()->mutable_parameters()->add_entries();
+  entry->set_key("padding");
+  entry->mutable_value()->set_string_value(std::string(bytes, 'x'));
+  return request;
+}
+
+class StatementsDrill {
+ public:
+  explicit StatementsDrill(Console& console)
+      : console_(console), world_(console.world()), gateway_(console.DrawNode()) {}
+
+  void Run() {
+    // The restart also ends what the run's clients have left open.
+    world_.config_changes(gateway_).memory_budget_bytes = kBudgetBytes;
+    console_.Reboot(gateway_);
+    AwaitWhole(console_);
+    // The transactions update this node. A new node could conflict with an id that a client chose.
+    console_.Insist(Statement("MERGE (:DrillSlot)"));
+    for (int i = 0; i < 4; ++i) EndATransaction();
+    for (int i = 0; i < 2; ++i) StallAReader();
+    ExceedTheBudget();
+    CheckOtherAnswers();
+    console_.RunFor(kPromptly);
+    if (!console_.ok()) return;
+    const cluster::WorkStats work = Work();
+    console_.Expect(
+        work.running == 0 && work.waiting_for_memory == 0 && work.memory_bytes == 0 &&
+            work.memory_budget_bytes == kBudgetBytes &&
+            work.memory_bytes_peak >= kBudgetBytes / 2 && work.memory_bytes_peak <= kBudgetBytes,
+        absl::StrCat("an idle gateway reports ", work.running, " requests with ", work.memory_bytes,
+                     " bytes, and a peak of ", work.memory_bytes_peak),
+        {.nodes = {gateway_}});
+  }
+
+ private:
+  cluster::WorkStats Work() {
+    const Program* const program = world_.program(gateway_);
+    return program == nullptr ? cluster::WorkStats() : program->Server().work;
+  }
+
+  StreamRef Open(const v1::ClientRequest& request, size_t unread) {
+    StreamRef stream = std::make_shared<Stream>();
+    stream->unread = unread;
+    stream->sent = world_.now();
+    World::Reader reader;
+    reader.backlog = [stream] { return stream->unread; };
+    reader.on_part = [stream](const v1::ClientResponse& part) {
+      stream->transaction += part.transaction_id();
+      stream->rows += part.rows().rows_size();
+    };
+    world_.Stream(kReliableClient, gateway_, console_.Complete(request), std::move(reader),
+                  [stream, &world = world_](CallResult result) {
+                    stream->rows += result.response.rows().rows_size();
+                    stream->ended = world.now();
+                    *stream->last = std::move(result);
+                  });
+    return stream;
+  }
+
+  // The gateway's clock may be off by a twentieth.
+  void ExpectEndAfter(const Stream& stream, Duration time) {
+    const Duration took = stream.ended - stream.sent;
+    console_.Expect(took >= time - time / 16 && took <= time + time / 16 + kPromptly,
+                    absl::StrCat("a request ended after ", took.milliseconds(), " ms instead of ",
+                                 time.milliseconds()),
+                    {.nodes = {gateway_}});
+  }
+
+  // Another node must list the statement once. Returns its id.
+  std::string ExpectListed(const Stream& stream, const std::string& text,
+                           const std::string& status) {
+    const CallResult result =
+        console_.Settle(Statement("SHOW TRANSACTIONS YIELD transactionId, node, currentQuery, "
+                                  "status, elapsedTime, estimatedUsedHeapMemory"));
+    const int64_t elapsed_ms = (world_.now() - stream.sent).milliseconds();
+    std::string id;
+    int matches = 0;
+    for (const v1::Row& row : result.response.rows().rows()) {
+      if (row.values(1).string_value() != NodeName(gateway_) ||
+          row.values(2).string_value() != text || row.values(3).string_value() != status) {
+        continue;
+      }
+      id = row.values(0).string_value();
+      const int64_t shown_ms = row.values(4).int_value();
+      const bool timely = shown_ms <= elapsed_ms + elapsed_ms / 16 &&
+                          shown_ms >= elapsed_ms / 2 - kPromptly.milliseconds() / 3;
+      const bool holds_memory = row.values(5).int_value() > 0;
+      matches += timely && holds_memory == (status != "Waiting for memory") ? 1 : 2;
+    }
+    console_.ExpectAnswer(matches == 1,
+                          absl::StrCat("SHOW TRANSACTIONS does not list `", text, "` as ", status),
+                          result);
+    return id;
+  }
+
+  void Terminate(const std::string& id, const std::string& outcome) {
+    const CallResult result =
+        console_.Settle(Statement(absl::StrCat("TERMINATE TRANSACTION '", id, "'")));
+    const auto& rows = result.response.rows().rows();
+    console_.ExpectAnswer(rows.size() == 1 && rows[0].values(0).string_value() == id &&
+                              rows[0].values(1).string_value() == outcome,
+                          absl::StrCat("TERMINATE TRANSACTION does not answer '", outcome, "'"),
+                          result);
+  }
+
+  CallResult Step(const Stream& begun, v1::ClientRequest request, uint64_t step) {
+    request.mutable_transaction()->set_id(begun.transaction);
+    request.mutable_transaction()->set_step(step);
+    return console_.Call(gateway_, request);
+  }
+
+  void EndATransaction() {
+    console_.Note("open a transaction");
+    v1::ClientRequest request;
+    const bool read_only = console_.rng().Chance(1, 8);
+    request.mutable_begin()->set_read_only(read_only);
+    request.set_timeout_ms(static_cast<uint32_t>(kTransactionTimeout.milliseconds()));
+    const StreamRef begun = Open(request, 0);
+    console_.RunUntil(Console::kPatience,
+                      [&] { return !begun->transaction.empty() || begun->last->has_value(); });
+    const CallResult written =
+        Step(*begun, Statement(absl::StrCat("MATCH (d:DrillSlot) SET d.drill = ", ++writes_)), 1);
+    if (read_only) {
+      console_.ExpectError(written, v1::READ_ONLY, "its transaction is read-only");
+      console_.ExpectError(console_.Await(begun->last), v1::CONFLICT, "a statement failed");
+    } else {
+      console_.ExpectAnswer(Succeeded(written), "a step of a transaction failed", written);
+    }
+    const bool commits = !read_only && console_.rng().Chance(1, 7);
+    if (!read_only && !commits) Interrupt(*begun);
+    request.mutable_commit();
+    const CallResult committed = Step(*begun, request, 2);
+    if (commits) {
+      console_.ExpectAnswer(Succeeded(committed) && Succeeded(console_.Await(begun->last)),
+                            "a commit failed", committed);
+    } else {
+      console_.ExpectError(committed, v1::CONFLICT, "is not open on this node");
+    }
+    const CallResult found = console_.Settle(
+        Statement(absl::StrCat("MATCH (d:DrillSlot {drill: ", writes_, "}) RETURN 1")));
+    console_.ExpectAnswer(found.response.rows().rows_size() == (commits ? 1 : 0),
+                          "a transaction has another effect than was reported", found);
+  }
+
+  void Interrupt(Stream& begun) {
+    const std::string id = ExpectListed(begun, "BEGIN", "Running");
+    const uint64_t stopped_before = Work().stopped_total;
+    const uint64_t dice = console_.rng().Below(6);
+    v1::ClientRequest request;
+    if (dice == 0) {
+      GRAPHDB_COVER("drill.idle_transaction");
+      console_.ExpectError(console_.Await(begun.last), v1::TIMED_OUT,
+                           "the transaction timed out after 1500 ms; it had no effect");
+      ExpectEndAfter(begun, kTransactionTimeout);
+    } else if (dice == 1) {
+      console_.Pause(gateway_, kTransactionTimeout * 2);
+      console_.ExpectError(console_.Await(begun.last), v1::TIMED_OUT, "it had no effect");
+      AwaitWhole(console_);
+    } else if (dice == 2) {
+      Terminate(id, "Transaction terminated.");
+      console_.ExpectError(console_.Await(begun.last), v1::TERMINATED, "it had no effect");
+    } else if (dice == 3) {
+      begun.unread.reset();
+      console_.ExpectError(console_.Await(begun.last), v1::TIMED_OUT, "lost its client");
+    } else if (dice == 4) {
+      console_.ExpectError(Step(begun, Statement("RETURN 1"), 3), v1::CONFLICT,
+                           "one after the other");
+      console_.ExpectError(console_.Await(begun.last), v1::CONFLICT, "one after the other");
+    } else {
+      request.mutable_rollback();
+      const CallResult rolled_back = Step(begun, request, 0);
+      console_.ExpectAnswer(Succeeded(rolled_back) && Succeeded(console_.Await(begun.last)),
+                            "a rollback failed", rolled_back);
+    }
+    console_.RunFor(Console::kPoll);
+    console_.Expect(Work().stopped_total == stopped_before + (dice < 4 ? 1 : 0),
+                    "the count of stopped requests is wrong", {.nodes = {gateway_}});
+    Terminate(id, "Transaction not found.");
+  }
+
+  void ExpectAllRows(const Stream& stream) {
+    const CallResult result = console_.Await(stream.last);
+    console_.ExpectAnswer(Succeeded(result) && stream.rows == kRows,
+                          "a slow reader did not get its whole result", result);
+  }
+
+  void StallAReader() {
+    console_.Note("leave a result unread");
+    const uint64_t dice = console_.rng().Below(8);
+    const uint64_t slow_before = Work().slow_total;
+    v1::ClientRequest request = ManyRows();
+    if (dice < 3) request.set_timeout_ms(static_cast<uint32_t>(kTransactionTimeout.milliseconds()));
+    const StreamRef stream = Open(request, SIZE_MAX);
+    console_.RunFor(kPromptly);
+    const std::string id = ExpectListed(*stream, request.query().text(), "Waiting for the client");
+    if (dice < 3) {
+      console_.ExpectError(console_.Await(stream->last), v1::TIMED_OUT,
+                           "the read timed out after 1500 ms while it waited for the client");
+      ExpectEndAfter(*stream, kTransactionTimeout);
+    } else if (dice < 5) {
+      Terminate(id, "Transaction terminated.");
+      console_.ExpectError(console_.Await(stream->last), v1::TERMINATED, "the read was stopped");
+    } else {
+      // The default timeout does not count the time in which the client does not read.
+      if (dice == 5) console_.RunFor(kDefaultTimeout + kDefaultTimeout / 8);
+      stream->unread = 0;
+      ExpectAllRows(*stream);
+    }
+    console_.RunFor(Console::kPoll);
+    const Duration took = stream->ended - stream->sent;
+    if (took > kPromptly * 3 && took < kPromptly * 4) return;  // too near to the threshold of 1 s
+    console_.Expect(Work().slow_total == slow_before + (took > Duration::Seconds(1) ? 1 : 0),
+                    "the count of slow statements is wrong", {.nodes = {gateway_}});
+  }
+
+  void ExceedTheBudget() {
+    console_.Note("exceed the memory budget");
+    const uint64_t refusals_before = Work().memory_refusals_total;
+    // An eighth of the budget is kept for small requests.
+    console_.ExpectError(
+        console_.Settle(Padded(Statement("RETURN 1"), kBudgetBytes / 8 * 15 / 16), gateway_),
+        v1::LIMIT, "query.memory_budget");
+    console_.Expect(Work().memory_refusals_total == refusals_before + 1,
+                    "the count of refused requests is wrong", {.nodes = {gateway_}});
+    const StreamRef first = Open(Padded(ManyRows(), kLargeRequestBytes), SIZE_MAX);
+    console_.RunFor(kPromptly);
+    v1::ClientRequest request = Padded(ManyRows(), kLargeRequestBytes);
+    const bool gives_up = console_.rng().Chance(1, 3);
+    if (gives_up) request.set_timeout_ms(static_cast<uint32_t>(kTransactionTimeout.milliseconds()));
+    const StreamRef second = Open(request, 0);
+    console_.RunFor(kPromptly);
+    ExpectListed(*second, request.query().text(), "Waiting for memory");
+    console_.Insist(Statement("RETURN 1"), gateway_);
+    console_.Expect(Work().waiting_for_memory == 1 && Work().running == 2,
+                    "the count of waiting requests is wrong", {.nodes = {gateway_}});
+    if (gives_up)
+      console_.ExpectError(console_.Await(second->last), v1::TIMED_OUT, "while it waited for room");
+    first->unread = 0;
+    ExpectAllRows(*first);
+    if (!gives_up) ExpectAllRows(*second);
+    const v1::ClientRequest hoarder =
+        Padded(Statement("UNWIND range(1, 200) AS i RETURN collect(toString(i) + $padding)"),
+               kBudgetBytes / 64);
+    console_.ExpectError(console_.Settle(hoarder, gateway_), v1::LIMIT, "query.memory_budget");
+  }
+
+  void CheckOtherAnswers() {
+    console_.Note("check the other parts of answers");
+    const std::pair<const char*, v1::StatementKind> kinds[] = {
+        {"RETURN 1", v1::STATEMENT_READ},
+        {"EXPLAIN CREATE (:Drill)", v1::STATEMENT_EXPLAIN},
+        {"CREATE (:Drill)", v1::STATEMENT_WRITE},
+        {"CREATE (:Drill) RETURN 1", v1::STATEMENT_READ_WRITE},
+        {"DROP INDEX drill IF EXISTS", v1::STATEMENT_SCHEMA}};
+    for (const auto& [text, kind] : kinds) {
+      const CallResult result = console_.Settle(Statement(text));
+      console_.ExpectAnswer(result.response.statement_kind() == kind,
+                            "the kind of a statement is wrong", result);
+    }
+    const CallResult profiled = console_.Settle(Statement("PROFILE UNWIND [1, 2] AS i RETURN i"));
+    const auto& profile = profiled.response.rows().profile();
+    console_.ExpectAnswer(!profile.empty() && profile[0].rows() == 2,
+                          "PROFILE does not count the rows", profiled);
+    world_.csv_files().Put("drill.csv", {{"a", " b"}, {"1", "2"}});
+    const CallResult loaded = console_.Settle(
+        Statement("LOAD CSV WITH HEADERS FROM 'file:///drill.csv' AS row RETURN row.a"));
+    const auto& notifications = loaded.response.rows().notifications();
+    console_.ExpectAnswer(
+        notifications.size() == 1 && notifications[0].code() == "CsvSpacesInHeader",
+        "a notification is missing", loaded);
+    v1::ClientRequest on_system = Statement("MATCH (n) RETURN n");
+    on_system.mutable_query()->set_administrative_only(true);
+    console_.ExpectRefusal(on_system, v1::SEMANTIC, "only administrative commands");
+    console_.ExpectRefusal(v1::ClientRequest(), v1::SEMANTIC, "a request holds");
+  }
+
+  Console& console_;
+  World& world_;
+  const NodeId gateway_;
+  int64_t writes_ = 0;
+};
+
+}  // namespace
+
+void DrillStatements(Console& console) { StatementsDrill(console).Run(); }
+
+}  // namespace graphdb::sim

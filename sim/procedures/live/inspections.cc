@@ -1,0 +1,201 @@
+#include "sim/procedures/live/inspections.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sim/procedures/migration/bad_requests.h"
+#include "sim/procedures/live/event_rules.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Action = LiveStep::Action;
+
+constexpr Duration kPause = Duration::Milliseconds(100);
+constexpr uint32_t kScheduleMs = 150;
+// With a shorter wait, the follower may be too slow for every shifted read.
+constexpr uint32_t kSufficientReadWaitMs = 250;
+constexpr size_t kBadRequestsAtOnce = 8;
+
+// Repeats `attempt` until it returns true, or the migration is no longer in the same stream.
+bool Eventually(LiveParts& parts, absl::string_view what, absl::FunctionRef<bool()> attempt) {
+  const v1::LiveState& state = parts.watch.state();
+  const uint64_t epoch = state.epoch();
+  const Duration end = parts.sides.now() + Sides::kLimit;
+  while (!attempt() && parts.sides.For(kPause)) {
+    if (state.epoch() != epoch || state.paused() || state.phase() == v1::MIGRATION_STOPPED) break;
+    if (parts.sides.now() > end) {
+      return parts.sides.FailToProgress(absl::StrCat("timed out waiting for ", what));
+    }
+  }
+  return !parts.sides.ended();
+}
+
+std::vector<v1::HoldInfo> MigrationHolds(LiveParts& parts, Side side) {
+  v1::AdminRequest request;
+  request.mutable_hold()->set_list(true);
+  const v1::AdminResponse list =
+      parts.terminals.Require(side, request).value_or(v1::AdminResponse());
+  std::vector<v1::HoldInfo> holds;
+  for (const v1::HoldInfo& hold : list.holds().holds()) {
+    if (hold.kind() == v1::HOLD_MIGRATION) holds.push_back(hold);
+  }
+  return holds;
+}
+
+// Sends a request that must be refused if the migration stays in its epoch and phase.
+bool ExpectRefusal(LiveParts& parts, Side side, const BadRequest& bad) {
+  const v1::LiveState before = parts.watch.state();
+  const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(side, bad.request);
+  const v1::LiveState& after = parts.watch.state();
+  if (!answer || after.epoch() != before.epoch() || after.phase() != before.phase()) {
+    return !parts.sides.ended();
+  }
+  return parts.sides.Check(Side::kCluster, CheckRefused(bad, answer->error()));
+}
+
+// Requests that are valid, but not for this side or at this time.
+bool MisuseSides(LiveParts& parts) {
+  const v1::LiveState state = parts.watch.state();
+  if (state.phase() != v1::MIGRATION_STREAMING || parts.watch.RolesAreChanging()) return true;
+  const auto refusal = [](absl::string_view words) {
+    return BadRequest{{}, absl::StatusCode::kFailedPrecondition, std::string(words)};
+  };
+  BadRequest stale = refusal("older than the follower's copy");
+  stale.request.mutable_migrate()->mutable_verified()->set_timestamp(
+      std::max(state.stream().base(), state.stream().progress().copy_at()) - 1);
+  BadRequest elsewhere = refusal("is running");
+  elsewhere.request.mutable_migrate()->set_start("nowhere:1");
+  BadRequest other_id = refusal("nothing was changed");
+  other_id.request.mutable_read_only()->set_arbiter_lost("another");
+  // A late copy of these would have an effect in another state.
+  if (parts.plan.late_percent != 0) return ExpectRefusal(parts, Side::kSource, other_id);
+  return ExpectRefusal(parts, Side::kCluster, stale) &&
+         ExpectRefusal(parts, Side::kCluster, elsewhere) &&
+         ExpectRefusal(parts, Side::kSource, other_id);
+}
+
+// A comparison at the very timestamp at which the copy begins is accepted, once there is a copy.
+bool RecordEarliestComparison(LiveParts& parts) {
+  const v1::LiveState state = parts.watch.state();
+  if (!IsRunning(state) || IsKnownToDiffer(state)) return true;
+  v1::AdminRequest request;
+  request.mutable_migrate()->mutable_verified()->set_timestamp(
+      std::max(state.stream().base(), state.stream().progress().copy_at()));
+  const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(Side::kCluster, request);
+  if (!answer || parts.watch.state().epoch() != state.epoch() ||
+      !state.stream().progress().copy_done()) {
+    return !parts.sides.ended();
+  }
+  return (answer->error().code() == 0 && parts.watch.state().has_verification()) ||
+         parts.sides.Fail("command", "a comparison of the complete copy was not recorded: " +
+                                         answer->error().message());
+}
+
+// `migrate start` with another spelling of the source's addresses.
+bool MoveSource(LiveParts& parts) {
+  if (!IsRunning(parts.watch.state()) || parts.plan.late_percent != 0) return true;
+  const std::string first = Host::Node(Side::kSource, 0).address();
+  std::vector<std::string> addresses;
+  for (const Host host : parts.network.NodesOf(Side::kSource)) addresses.push_back(host.address());
+  addresses.push_back(first);
+  v1::AdminRequest request;
+  request.mutable_migrate()->set_start(absl::StrJoin(addresses, ", "));
+  const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(Side::kCluster, request);
+  if (!answer || answer->error().code() != 0) return !parts.sides.ended();
+  return absl::c_any_of(parts.watch.states(),
+                        [&](const v1::LiveState& state) {
+                          return state.source() == request.migrate().start();
+                        }) ||
+         parts.sides.Fail("command", "`start` succeeded, but the source's address is unchanged");
+}
+
+bool InspectAudit(LiveParts& parts) {
+  v1::AdminRequest request;
+  request.mutable_migrate()->set_audit(true);
+  const std::optional<v1::AdminResponse> answer = parts.terminals.Require(Side::kCluster, request);
+  if (!answer) return false;
+  const auto same = [](const auto& a, const auto& b) {
+    return a.SerializeAsString() == b.SerializeAsString();
+  };
+  const v1::LiveState& state = parts.watch.state();
+  return (absl::c_equal(answer->migrate().audit(), state.audit(), same) &&
+          answer->migrate().audit_base_hash() == state.audit_base_hash()) ||
+         parts.sides.Fail("audit", "`migrate audit` does not return the stored log");
+}
+
+}  // namespace
+
+bool MisuseCommands(LiveParts& parts) {
+  parts.sides.SayStep("sends invalid requests");
+  const std::vector<BadRequest> all = MalformedRequests();
+  Random random(StreamSeed(parts.sides.seed(), "live.misuse", parts.history.size()));
+  for (size_t i = 0; i < kBadRequestsAtOnce; ++i) {
+    if (!ExpectRefusal(parts, Side::kCluster, all[random.Below(all.size())])) return false;
+  }
+  return MisuseSides(parts) && RecordEarliestComparison(parts) &&
+         (random.Chance(1, 2) || MoveSource(parts));
+}
+
+bool InspectShiftedReads(LiveParts& parts) {
+  const v1::LiveState& state = parts.watch.state();
+  const auto accepted = [&](Action action, uint32_t number) {
+    const std::optional<v1::ClientResponse> answer = parts.terminals.Command(action, number);
+    return answer && answer->error().code() == 0;
+  };
+  const Duration begun = parts.sides.now();
+  if (!accepted(Action::kSchedule, kScheduleMs) ||
+      !Eventually(parts, "the schedule to end", [&] { return state.schedule().empty(); })) {
+    return !parts.sides.ended();
+  }
+  // It has two intervals; the nodes' clocks may be fast.
+  if (state.read_percent() == 100 &&
+      parts.sides.now() - begun < Duration::Milliseconds(kScheduleMs * 3 / 2)) {
+    return parts.sides.Fail("command", "a schedule did not wait for its intervals");
+  }
+  if (parts.plan.read_wait_ms < kSufficientReadWaitMs || !accepted(Action::kShift, 100)) {
+    return !parts.sides.ended();
+  }
+  const uint64_t shifted = parts.proxies.at(0).counters().shifted_reads;
+  const uint64_t compared = state.reads_compared();
+  const v1::BatchRequest read = ReadsOf({IdOf(FixedNode::kAnchor)}, 1)[0];
+  return Eventually(parts, "a read to be shifted and compared", [&] {
+    const bool served = parts.proxies.at(0).counters().shifted_reads > shifted;
+    return state.read_percent() != 100 || (served && state.reads_compared() > compared) ||
+           parts.clients.Run(read, /*write=*/false, {Host::Kind::kProxy, 0}) == nullptr;
+  });
+}
+
+bool InspectHold(LiveParts& parts) {
+  return Eventually(parts, "the migration's hold to release what the follower has", [&] {
+    const std::vector<v1::HoldInfo> holds = MigrationHolds(parts, parts.watch.primary());
+    return holds.size() == 1 && holds[0].bytes() == 0 && !holds[0].keeps_versions();
+  });
+}
+
+bool InspectEnd(LiveParts& parts) {
+  if (!InspectAudit(parts)) return false;
+  if (!MigrationHolds(parts, parts.watch.primary()).empty()) {
+    return parts.sides.Fail("hold", "the primary still has the hold of a migration that has ended");
+  }
+  const bool cut_over = parts.watch.primary() == Side::kCluster;
+  return Eventually(parts, "every proxy to report the final state", [&] {
+    for (uint32_t number = 0; number < parts.proxies.count(); ++number) {
+      const migrate::WriteProxy& proxy = parts.proxies.at(number);
+      const migrate::WriteProxyView view = proxy.View();
+      if ((view.primary == migrate::ProxySide::kCluster) != cut_over || view.read_percent != 0 ||
+          !view.source_reachable || !view.cluster_reachable || !view.proxy_address.empty() ||
+          proxy.counters().held_now != 0 || !view.status.has_value() ||
+          view.status->phase() != parts.watch.state().phase()) {
+        return false;
+      }
+    }
+    return true;
+  });
+}
+
+}  // namespace graphdb::sim

@@ -1,0 +1,25 @@
+// Inspections: what a thorough operator checks in a live migration besides the graph. Each function
+// returns false if the run has ended.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "sim/procedures/live/live_parts.h"
+
+namespace graphdb::sim {
+
+// Sends requests that are invalid or go to the wrong process, and checks each refusal. It may be
+// called in any state.
+bool MisuseCommands(LiveParts& parts);
+
+// These require that the faults have ended.
+
+// A schedule reaches its end in time, and shifted reads are served and compared by the cluster.
+// Requires a cluster that follows and is synced.
+bool InspectShiftedReads(LiveParts& parts);
+// The primary's hold lets go of what the follower has. Requires stopped clients.
+bool InspectHold(LiveParts& parts);
+// After the end, the audit log, the holds and the proxies' views are as the state requires.
+bool InspectEnd(LiveParts& parts);
+
+}  // namespace graphdb::sim

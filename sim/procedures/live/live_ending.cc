@@ -1,0 +1,313 @@
+#include "sim/procedures/live/live_ending.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/procedures/live/inspections.h"
+#include "sim/procedures/live/live_schema.h"
+#include "sim/procedures/live/operator_tasks.h"
+#include "sim/procedures/migration/migration_file.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Action = LiveStep::Action;
+
+// Commands of the faulty period may still be running and undo some of the operator's.
+constexpr int kCommandsMax = 25;
+constexpr Duration kSyncLimit = Duration::Seconds(5);
+constexpr Duration kPause = Duration::Milliseconds(100);
+constexpr Duration kProxyStall = Duration::Seconds(1);
+constexpr size_t kNodesPerRead = 14;
+
+class Ending {
+ public:
+  explicit Ending(LiveParts& parts)
+      : parts_(parts), sides_(parts.sides), watch_(parts.watch), terminals_(parts.terminals) {}
+
+  bool Run();
+
+ private:
+  bool StopClients();
+  bool DriveToTheEnd();
+  void TakeNextStep();
+  bool CheckFollower();
+  bool AbortAndReuse();
+  bool LeaveLostCluster();
+  bool CheckReturningCluster();
+  bool CheckService();
+  bool CheckRefusesWrites(Side side);
+  bool CheckGraph(Side side, const LedgerGraph& graph);
+  bool CheckDelta(const LedgerGraph& graph);
+
+  LiveParts& parts_;
+  Sides& sides_;
+  MigrationWatch& watch_;
+  Terminals& terminals_;
+  const bool reuses_ =
+      std::any_of(parts_.plan.steps.begin(), parts_.plan.steps.end(),
+                  [](const LiveStep& step) { return step.action == Action::kReuse; });
+  const bool aborts_ = reuses_ || parts_.plan.end_abort;
+  const bool inspects_ = parts_.migration.inspect;
+  bool reads_inspected_ = false;
+};
+
+bool Ending::Run() {
+  parts_.schema.Stop();
+  if (!sides_.Until("the last change of an index", [&] { return parts_.schema.idle(); }))
+    return false;
+  if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
+    return false;
+  }
+  if (inspects_ && !InspectEnd(parts_)) return false;
+  LedgerGraph graph;
+  if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
+  if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
+  watch_.CheckDigests();
+  return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) &&
+         sides_.CheckReplicas(Side::kSource) && sides_.CheckReplicas(Side::kCluster);
+}
+
+bool Ending::StopClients() {
+  parts_.clients.Stop();
+  return sides_.Until("the clients' last answers", [&] { return parts_.clients.idle(); }) &&
+         sides_.For(std::max(parts_.network.late_until() - sides_.now(), Duration()));
+}
+
+bool Ending::DriveToTheEnd() {
+  const auto quiet = [&] {
+    return !terminals_.busy_in_background() && sides_.now() > parts_.network.late_until();
+  };
+  if (!sides_.Until("the second terminal", quiet)) return false;
+  // A `start` that has outlived its call may still begin another migration.
+  if (HasEnded(watch_.state()) && !sides_.For(Duration::Seconds(1))) return false;
+  for (int commands = 0; !HasEnded(watch_.state()); ++commands) {
+    if (commands == kCommandsMax) {
+      const std::optional<v1::MigrationStatus> status = terminals_.Status();
+      return status && sides_.FailToProgress(absl::StrCat("the migration does not come to an end: ",
+                                                          status->ShortDebugString()));
+    }
+    TakeNextStep();
+    if (sides_.ended()) return false;
+  }
+  return sides_.Until("both sides to have their final roles",
+                      [&] { return watch_.state().settled(); });
+}
+
+void Ending::TakeNextStep() {
+  const v1::LiveState& state = watch_.state();
+  if (state.phase() == v1::MIGRATION_NONE) {
+    VacateCluster(parts_);
+    terminals_.Command(Action::kStart);
+    sides_.For(kPause);
+  } else if (state.throttle() != 0) {
+    terminals_.Command(Action::kThrottle, 0);
+  } else if (state.phase() == v1::MIGRATION_STOPPED || state.diverged() ||
+             state.verification().differences() != 0) {
+    // Under load, a small budget may never be enough.
+    if (parts_.migration.hold_bytes != 0) StopClients();
+    terminals_.Command(Action::kRepair);
+  } else if (state.paused()) {
+    terminals_.Command(Action::kResume);
+  } else if (state.read_mismatches() != 0) {
+    if (!Verify(parts_)) sides_.For(kPause);
+  } else if (!AwaitSync(parts_, kSyncLimit)) {
+    StopClients();  // they may write faster than the smallest pages can carry
+  } else if (inspects_ && !state.cluster_is_primary() && !std::exchange(reads_inspected_, true)) {
+    if (StopClients() && InspectShiftedReads(parts_)) parts_.clients.Start();
+  } else if (state.cluster_is_primary() == aborts_) {
+    parts_.clients.Hurry();
+    terminals_.Command(aborts_ ? Action::kRollback : Action::kCutover);
+  } else if (CheckFollower()) {
+    if (reuses_) {
+      AbortAndReuse();
+    } else {
+      terminals_.Command(aborts_ ? Action::kAbort : Action::kFinalize);
+    }
+  }
+}
+
+// A stalled proxy misses all of this, and then sends a read to a cluster whose copy is out of date.
+bool Ending::AbortAndReuse() {
+  if (!terminals_.Command(Action::kShift, 100) ||
+      !sides_.For(migrate::WriteProxyOptions().poll_interval + kPause)) {
+    return false;
+  }
+  parts_.proxies.Stall(0, kProxyStall);
+  if (!terminals_.Command(Action::kAbort) || watch_.state().phase() != v1::MIGRATION_ABORTED ||
+      !sides_.Until("the abort to be settled", [&] { return watch_.state().settled(); })) {
+    return false;
+  }
+  sides_.SayStep("runs `readonly disable --arbiter-lost` on the cluster");
+  watch_.DetachCluster();
+  v1::AdminRequest request;
+  request.mutable_read_only()->set_arbiter_lost(watch_.state().migration_id());
+  const v1::BatchRequest read = ReadsOf({IdOf(FixedNode::kAnchor)}, 1)[0];
+  return terminals_.Require(Side::kCluster, request) &&
+         parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true,
+                                Host::Node(Side::kSource, 0)) &&
+         parts_.clients.Require(read, /*write=*/false, {Host::Kind::kProxy, 0});
+}
+
+// With the clients stopped, the follower catches up completely and has the ledger's graph.
+bool Ending::CheckFollower() {
+  if (!StopClients()) return false;
+  const uint64_t epoch = watch_.state().epoch();
+  const Side follower = OtherSide(watch_.primary());
+  const auto changed = [&] {
+    const v1::LiveState& state = watch_.state();
+    return state.epoch() != epoch || state.paused() || state.phase() != v1::MIGRATION_STREAMING;
+  };
+  const auto caught_up = [&] {
+    const std::vector<v1::ShardStateRecord>& shards = watch_.committed(follower).shards();
+    return changed() || std::all_of(shards.begin(), shards.end(), [&](const auto& shard) {
+             return shard.live().through() >= parts_.history.newest_commit().value();
+           });
+  };
+  if (!sides_.Poll("the follower to catch up", caught_up) || changed()) return false;
+  const Timestamp newest = parts_.history.newest_commit();
+  // The follower's timestamp may still be too old for the primary, or older than the damage.
+  if (!Verify(parts_) || watch_.state().verification().differences() != 0 ||
+      !watch_.Differences(kMaxTimestamp).empty()) {
+    sides_.For(kPause);
+    return false;
+  }
+  if (inspects_ && (!InspectHold(parts_) || changed())) return false;
+  // A write whose client has given up may commit even now. The follower then has to catch up again.
+  if (parts_.history.newest_commit() != newest) return false;
+  watch_.CheckDigests();
+  LedgerGraph graph;
+  return sides_.Check(Side::kCluster, parts_.history.Check(&graph)) && CheckGraph(follower, graph);
+}
+
+bool Ending::LeaveLostCluster() {
+  const v1::LiveState last = watch_.state();
+  watch_.AllowAbandonment();
+  parts_.history.LoseCluster();
+  v1::AdminRequest request;
+  request.mutable_hold()->set_list(true);
+  // With every shard available, the command does not have to be repeated.
+  if (!terminals_.Require(Side::kSource, request)) return false;
+  sides_.SayStep("runs `readonly disable --arbiter-lost`");
+  request.mutable_read_only()->set_arbiter_lost(last.migration_id());
+  const Duration begun = sides_.now();
+  const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
+  if (!answer.has_value()) return false;
+  const bool copies = last.phase() == v1::MIGRATION_BACKFILLING ||
+                      last.phase() == v1::MIGRATION_STOPPED || last.stream().base() == 0;
+  if (answer->error().code() != 0) {
+    if (answer->error().reason() != v1::WRONG_STATE || !copies) {
+      return sides_.Fail("refusal", "--arbiter-lost was refused: " + answer->error().message());
+    }
+    // The source has no role yet or no complete graph. Fortunately the cluster comes back.
+    terminals_.set_cluster_lost(false);
+    sides_.world(Side::kCluster).StartWhoIsDown();
+    return DriveToTheEnd();
+  }
+  // A fenced source does not know that the cutover was decided, and has no write of the cluster.
+  uint64_t kept = answer->admin().read_only().kept_through();
+  if (kept == 0 && last.cluster_is_primary()) kept = last.last_switch().fence_timestamp();
+  sides_.SayStep(absl::StrCat("the source keeps the cluster's writes through timestamp ", kept));
+  if (kept != 0) parts_.history.KeepThrough(Timestamp(kept), begun);
+  const Host source = Host::Node(Side::kSource, 0);
+  return parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, source) &&
+         StopClients() && CheckReturningCluster();
+}
+
+bool Ending::CheckReturningCluster() {
+  sides_.SayFault("the lost cluster returns");
+  terminals_.set_cluster_lost(false);
+  sides_.world(Side::kCluster).StartWhoIsDown();
+  return sides_.Until("the cluster to notice that the source has left", [&] {
+    return watch_.state().phase() == v1::MIGRATION_ABORTED && watch_.state().settled();
+  });
+}
+
+// Each proxy and each node of the primary serves, and the other side does not.
+bool Ending::CheckService() {
+  if (!StopClients()) return false;
+  std::vector<Host> hosts = parts_.network.NodesOf(watch_.primary());
+  for (uint32_t proxy = 0; proxy < parts_.proxies.count(); ++proxy) {
+    hosts.push_back({Host::Kind::kProxy, proxy});
+  }
+  for (const Host host : hosts) {
+    if (!parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host)) return false;
+    if (parts_.plan.transaction_percent != 0 &&
+        !parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host,
+                                /*in_steps=*/true)) {
+      return false;
+    }
+  }
+  for (const v1::BatchRequest& batch : ReadsOf(parts_.clients.NodeIds(), kNodesPerRead)) {
+    if (!parts_.clients.Require(batch, /*write=*/false, hosts.back())) return false;
+  }
+  return !watch_.cluster_attached() || CheckRefusesWrites(OtherSide(watch_.primary()));
+}
+
+bool Ending::CheckRefusesWrites(Side side) {
+  const Duration end = sides_.now() + Sides::kLimit;
+  for (;;) {
+    const LiveHistory::Request* const write =
+        parts_.clients.Run(parts_.clients.AnchorUpdate(), /*write=*/true, Host::Node(side, 0));
+    if (write == nullptr) return false;
+    const v1::ErrorInfo& error = write->response.error();
+    const std::optional<Host> named = parts_.network.HostAt(error.leader_hint());
+    if (error.reason() == v1::WRITES_DISABLED && named == Host::Node(OtherSide(side), 0))
+      return true;
+    if (error.code() == 0 || sides_.now() > end) {
+      return sides_.Fail("fence",
+                         absl::StrCat("at the end ", SideName(side),
+                                      " does not refuse a write with the primary's address: ",
+                                      error.code() == 0 ? "it succeeds" : error.message()));
+    }
+    if (!sides_.For(kPause)) return false;
+  }
+}
+
+bool Ending::CheckGraph(Side side, const LedgerGraph& graph) {
+  v1::AdminRequest request;
+  request.mutable_stats()->set_digest(true);
+  request.mutable_stats()->set_structure(true);
+  const std::optional<v1::AdminResponse> answer = terminals_.Require(side, request);
+  if (!answer.has_value()) return false;
+  const v1::Stats& stats = answer->stats();
+  const storage::GraphDigest digest = graph.Digest();
+  if (stats.digest() != digest.exact.ToHex()) {
+    return sides_.Fail("graph-ledger",
+                       absl::StrCat("at the end ", SideName(side), " has ", stats.nodes(),
+                                    " nodes, ", stats.edges(), " relationships and digest ",
+                                    stats.digest(), "; the ledger has ", digest.nodes, ", ",
+                                    digest.edges, " and ", digest.exact.ToHex()));
+  }
+  return stats.halves_equal() ||
+         sides_.Fail("graph-ledger",
+                     absl::StrCat("a relationship is stored incompletely on ", SideName(side)));
+}
+
+// The source's change log lacks what it received as a follower, so it may refuse the delta.
+bool Ending::CheckDelta(const LedgerGraph& graph) {
+  if (parts_.first_snapshot.empty() || watch_.primary() != Side::kSource) return true;
+  const absl::StatusOr<MigrationFile> base = ReadMigrationFile(parts_.first_snapshot);
+  if (!base.ok()) return sides_.Fail("snapshot", base.status().message());
+  v1::AdminRequest request;
+  request.mutable_snapshot()->set_incremental(true);
+  request.mutable_snapshot()->set_base_id(base->id);
+  const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
+  if (!answer.has_value() || answer->error().code() != 0) return answer.has_value();
+  const absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->admin().snapshot().data());
+  if (!delta.ok()) return sides_.Fail("delta", delta.status().message());
+  Clue clue;
+  const std::string difference = Difference(
+      Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue.elements);
+  return difference.empty() ||
+         sides_.Fail(Violation{
+             "delta", "a snapshot with its delta differs from the ledger: " + difference, clue});
+}
+
+}  // namespace
+
+bool EndMigration(LiveParts& parts) { return Ending(parts).Run(); }
+
+}  // namespace graphdb::sim

@@ -1,0 +1,71 @@
+#include "sim/procedures/live/live_parts.h"
+
+#include <utility>
+
+#include "sim/procedures/live/live_schema.h"
+#include "sim/world/cluster_program.h"
+
+namespace graphdb::sim {
+namespace {
+
+cluster::LiveOptions LiveOptionsOf(const LivePlan& plan) {
+  cluster::LiveOptions live;
+  live.page_keys = plan.page_keys;
+  live.digest_keys = plan.digest_keys;
+  live.retry_records = plan.retry_records;
+  live.pull_bytes = plan.pull_bytes;
+  live.pull_period = Duration::Milliseconds(plan.pull_ms);
+  live.checkpoint_period = Duration::Milliseconds(plan.checkpoint_ms);
+  live.read_wait = Duration::Milliseconds(plan.read_wait_ms);
+  live.switch_max = Duration::Milliseconds(plan.switch_ms);
+  return live;
+}
+
+// The oracle begins where that of a much older or younger database would be.
+void StartOracleAt(uint64_t timestamp, cluster::NodeOptions* options) {
+  options->founding_state = [timestamp, read = options->founding_state](const env::KvReader& kv) {
+    absl::StatusOr<cluster::FoundingState> state = read(kv);
+    if (state.ok()) state->oracle_bound += timestamp;
+    return state;
+  };
+}
+
+}  // namespace
+
+LiveParts::LiveParts(const RunOptions& source, const RunOptions& cluster, RunTrace trace)
+    : migration(*cluster.migration),
+      plan(LivePlanOf(migration)),
+      sides(migration.seed, {source, NodesOf(Side::kSource)}, {cluster, NodesOf(Side::kCluster)},
+            std::move(trace)),
+      network(sides, {.lost_percent = migration.lost_percent,
+                      .late_percent = plan.late_percent,
+                      .broken_percent = plan.broken_percent}),
+      watch(sides, history),
+      proxies(sides, network, plan),
+      clients(sides, network, watch, history, migration),
+      terminals(sides, network, watch, plan.ask_laggard != 0),
+      schema(sides.outside(), migration.seed, migration.schema_ms,
+             SendToEitherSide(network, watch)) {}
+
+ProgramFactory LiveParts::NodesOf(Side side) {
+  const ProgramFactory nodes =
+      EditedClusterProgramFactory([this, side](cluster::NodeOptions* node) {
+        for (uint32_t n = 0; n < node->peers.size(); ++n) {
+          node->peers[n].name = ActorName(Host::Node(side, n).actor());
+          node->peers[n].client_address = Host::Node(side, n).address();
+        }
+        node->snapshot_page_entries = migration.page;
+        if (migration.hold_bytes != 0) node->holds.budget_bytes = migration.hold_bytes;
+        if (migration.lease_ms != 0) {
+          node->holds.lease = node->holds.retention = Duration::Milliseconds(migration.lease_ms);
+        }
+        node->live = LiveOptionsOf(plan);
+        StartOracleAt(side == Side::kSource ? plan.source_oracle : plan.cluster_oracle, node);
+      });
+  return [this, side, nodes](const ProgramOptions& options, env::Env& env) {
+    env.remote = &network.RemoteOf(Host::Node(side, options.self.value()));
+    return nodes(options, env);
+  };
+}
+
+}  // namespace graphdb::sim

@@ -1,0 +1,39 @@
+// LiveParts: everything that exists in a run of a live migration, connected.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <string>
+
+#include "sim/procedures/live/live_clients.h"
+#include "sim/procedures/live/live_history.h"
+#include "sim/procedures/live/migration_watch.h"
+#include "sim/deployment/proxies.h"
+#include "sim/deployment/remote_network.h"
+#include "sim/deployment/deployment.h"
+#include "sim/procedures/live/terminals.h"
+#include "sim/procedures/migration/schema_changes.h"
+
+namespace graphdb::sim {
+
+struct LiveParts {
+  // Both options hold the plan.
+  LiveParts(const RunOptions& source, const RunOptions& cluster, RunTrace trace);
+
+  const MigrationPlan migration;
+  const LivePlan plan;
+  Sides sides;
+  RemoteNetwork network;
+  LiveHistory history;
+  MigrationWatch watch;
+  Proxies proxies;
+  LiveClients clients;
+  Terminals terminals;
+  SchemaChanges schema;
+  std::string first_snapshot;  // of the source; empty if the operator has taken none
+
+ private:
+  ProgramFactory NodesOf(Side side);
+};
+
+}  // namespace graphdb::sim

@@ -1,0 +1,297 @@
+#include "sim/procedures/live/migration_watch.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/coding.h"
+#include "core/base/hash128.h"
+#include "core/graph/element_digest.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
+#include "sim/procedures/live/event_rules.h"
+#include "sim/oracles/key_elements.h"
+
+namespace graphdb::sim {
+namespace {
+
+// Computing a digest reads the whole shard.
+constexpr uint64_t kEntriesPerDigestCheck = 32;
+
+Clue ClueOf(Side side, ShardId shard) {
+  return {.groups = {side == Side::kSource ? SourceGroup(shard) : shard}};
+}
+
+std::string NameOf(Side side, ShardId shard) {
+  return absl::StrCat("shard ", shard.value(), " of ", SideName(side));
+}
+
+}  // namespace
+
+MigrationWatch::MigrationWatch(Sides& sides, LiveHistory& history)
+    : sides_(sides),
+      history_(history),
+      source_(sides.world(Side::kSource).options().shards),
+      cluster_(sides.world(Side::kCluster).options().shards) {
+  for (const Side side : kBothSides) {
+    sides.world(side).SetApplyListener(
+        [this, side](ShardId group, LogIndex index, const env::KvBatch& batch) {
+          OnBatch(side, group, index, batch);
+        });
+  }
+}
+
+void MigrationWatch::AllowDamage(std::string key) {
+  damaged_.emplace_back(state_.stream().id(), std::move(key));
+}
+
+bool MigrationWatch::RolesAreChanging() const {
+  for (const Side side : kBothSides) {
+    for (const v1::ShardStateRecord& shard : committed(side).shards()) {
+      if (shard.live().role().epoch() < state_.epoch()) return true;
+    }
+  }
+  return false;
+}
+
+std::vector<std::string> MigrationWatch::Differences(Timestamp at) const {
+  return DifferingKeys(source_.ContentAt(at), cluster_.ContentAt(at));
+}
+
+void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env::KvBatch& batch) {
+  CommittedState& committed = side == Side::kSource ? source_ : cluster_;
+  if (group == kMetaGroup) {
+    if (!committed.Apply(group, index, batch) || side == Side::kSource) return;
+    const v1::LiveCell& cell = committed.meta().live();
+    const uint64_t known = std::exchange(revision_, cell.revision());
+    if (known == revision_) return;
+    v1::LiveState next;
+    GRAPHDB_CHECK(next.ParseFromString(cell.state()));
+    return OnState(std::move(next), known + 1 == revision_);
+  }
+  const v1::LiveRole before = committed.shards()[group.value()].live().role();
+  const uint64_t through = committed.shards()[group.value()].live().through();
+  if (!committed.Apply(group, index, batch)) return;
+  const v1::LiveRole& role = committed.shards()[group.value()].live().role();
+  NoteCommits(side, group, batch);
+  if (role.epoch() != before.epoch() || role.mode() != before.mode()) {
+    OnRole(side, group, before);
+  } else if (role.mode() == v1::LIVE_FOLLOWER) {
+    if (state_.phase() == v1::MIGRATION_SWITCHING && on_step_) on_step_();
+    if (role.stream() != 0) CheckFollowerEntry(side, group, through, batch);
+  }
+  if (++entries_ % kEntriesPerDigestCheck == 0) CheckDigest(side, group);
+}
+
+// `through` is the shard's before the entry.
+void MigrationWatch::CheckFollowerEntry(Side side, ShardId shard, uint64_t through,
+                                        const env::KvBatch& batch) {
+  const auto fail = [&](absl::string_view what) {
+    sides_.Fail(
+        Violation{"follower",
+                  absl::StrCat(NameOf(side, shard), " follows and is complete through timestamp ",
+                               through, ", but ", what),
+                  ClueOf(side, shard)});
+  };
+  const v1::ShardStateRecord& state = committed(side).shards()[shard.value()];
+  if (state.read_floor() > state.live().through()) {
+    fail(absl::StrCat("raises its read floor to ", state.read_floor()));
+  }
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind != env::KvBatch::Kind::kPut) continue;
+    if (storage::TagOfKey(op.key) == storage::Tag::kChangeLog) fail("logs a change of its own");
+    absl::string_view logical;
+    Timestamp ts;
+    if (!IsVersionKey(op.key) || !storage::SplitVersionedKey(op.key, &logical, &ts)) continue;
+    if (ts.value() <= through) fail("stores " + storage::DescribeKey(op.key));
+  }
+}
+
+void MigrationWatch::OnLinkResponse(const v1::ClientResponse& response) {
+  v1::SideReply reply;
+  GRAPHDB_CHECK(reply.ParseFromString(response.admin().migration_link()));
+  const bool completes_round = reply.resolved() != 0 && !reply.refused();
+  if (!completes_round || reply.state().role().mode() == v1::LIVE_PRIMARY) return;
+  sides_.Fail("fence", absl::StrCat("the source is fenced, but offers timestamp ",
+                                    reply.timestamp(), " for shifted reads"));
+}
+
+void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& batch) {
+  if (side == Side::kCluster && !cluster_attached_) return;
+  std::vector<RetryWatch::Commit> commits;
+  const v1::LiveMode mode = committed(side).shards()[shard.value()].live().role().mode();
+  sides_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
+  if (mode != v1::LIVE_FOLLOWER) {
+    for (const shard::RequestAge& fence : RetryWatch::FencesIn(shard, batch)) {
+      history_.OnFence(fence.session, fence.sequence, {side == Side::kCluster, fence.ts, {}});
+    }
+  }
+  for (const auto& [session, sequence, record] : commits) {
+    if (side != primary() && !abandoned_) {
+      Clue clue = ClueOf(side, shard);
+      clue.txn = Timestamp(record.start_ts());
+      sides_.Fail(Violation{
+          "fence",
+          absl::StrCat(NameOf(side, shard), " committed a write at timestamp ", record.commit_ts(),
+                       ", but ", SideName(primary()), " is the primary"),
+          clue});
+    }
+    const LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
+    sides_.Check(Side::kCluster, history_.OnCommit(session, sequence, commit, record.result()));
+  }
+}
+
+bool MigrationWatch::Serves(Side side) const {
+  if (side == Side::kCluster && !cluster_attached_) return false;
+  const std::vector<v1::ShardStateRecord>& shards = committed(side).shards();
+  return std::any_of(shards.begin(), shards.end(), [](const v1::ShardStateRecord& shard) {
+    const v1::LiveMode mode = shard.live().role().mode();
+    return mode == v1::LIVE_NONE || mode == v1::LIVE_PRIMARY;
+  });
+}
+
+void MigrationWatch::OnRole(Side side, ShardId shard, const v1::LiveRole& before) {
+  const v1::LiveRole& role = committed(side).shards()[shard.value()].live().role();
+  const std::string change =
+      absl::StrCat(NameOf(side, shard), " took the role ", v1::LiveMode_Name(role.mode()),
+                   " at epoch ", role.epoch());
+  if (sides_.outside().trace().enabled()) {
+    sides_.outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "migration", change);
+  }
+  if (role.epoch() <= before.epoch()) {
+    sides_.Fail(Violation{"epoch", absl::StrCat(change, ", after epoch ", before.epoch()),
+                          ClueOf(side, shard)});
+  }
+  // With --arbiter-lost the operator vouches that the cluster is not running.
+  if (Serves(Side::kSource) && Serves(Side::kCluster) && !abandoned_) {
+    sides_.Fail(Violation{"single-writer", absl::StrCat(change, ", so both sides serve"),
+                          ClueOf(side, shard)});
+  }
+  if (on_step_) on_step_();
+}
+
+void MigrationWatch::OnState(v1::LiveState next, bool adjacent) {
+  if (DescribePhase(next) != DescribePhase(state_)) sides_.SayPhase(DescribePhase(next));
+  cluster_attached_ = cluster_attached_ || next.phase() == v1::MIGRATION_BACKFILLING;
+  sides_.Check(Side::kCluster, CheckTransition(state_, next));
+  sides_.Check(Side::kCluster, CheckAudit(state_, next));
+  if (!abandoned_) {
+    CheckAlarms(next);
+    if (next.switches() > state_.switches()) CheckSwitch(next);
+    CheckCheckpoint(next);
+  }
+  if (adjacent) sides_.Check(Side::kCluster, CheckEvents(state_, next));
+  const bool is_step = next.epoch() != state_.epoch() || next.phase() != state_.phase();
+  state_ = next;
+  next.clear_audit();
+  states_.push_back(std::move(next));
+  if (is_step && on_step_) on_step_();
+}
+
+void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
+  // A hold that is over its budget loses its records, and is not inherited by a stream.
+  const bool caused = absl::StrContains(next.problem(), "holds.budget")
+                          ? may_exceed_budget_
+                          : may_lose_log_ || may_exceed_budget_ ||
+                                (base_may_expire_ && !next.stream().base_hold().empty());
+  const bool explained = absl::StrContains(next.problem(), "no longer has changes");
+  if (next.phase() == v1::MIGRATION_STOPPED && !(caused && explained)) {
+    sides_.Fail(Violation{
+        "needless-stop",
+        "the migration stopped for a reason that the plan has not caused: " + next.problem(),
+        {.groups = {kMetaGroup}}});
+  }
+  const bool damaged = std::any_of(damaged_.begin(), damaged_.end(), [&](const auto& damage) {
+    return damage.first == next.stream().id();
+  });
+  if (next.read_mismatches() != 0 && !damaged) {
+    sides_.Fail("read-mismatch", "a shifted read had different results on the two sides");
+  }
+  if (!next.diverged() || state_.diverged() || damaged) return;
+  const std::vector<std::string> keys = Differences(kMaxTimestamp);
+  sides_.Fail(
+      Violation{"copy",
+                absl::StrCat("the digests differ at the fence, and the sides differ in ",
+                             keys.size(), " keys", keys.empty() ? "" : ", first in ",
+                             keys.empty() ? "" : storage::DescribeKey(keys[0])),
+                {.elements = keys.empty() ? std::vector<uint64_t>() : ElementsOfKey(keys[0])}});
+}
+
+void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
+  const std::string name = DescribePhase(state_);
+  if (Serves(primary())) {
+    sides_.Fail("fence", absl::StrCat("the ", name, " was decided while ", SideName(primary()),
+                                      " still served clients"));
+  }
+  if (history_.newest_commit().value() > next.last_switch().fence_timestamp()) {
+    sides_.Fail("fence",
+                absl::StrCat("the fence timestamp of the ", name, " is ",
+                             next.last_switch().fence_timestamp(), ", but a write committed at ",
+                             history_.newest_commit().value()));
+  }
+  CheckDigests();
+  sides_.Check(Side::kCluster, retries_.CheckFollower(committed(OtherSide(primary()))));
+  const std::vector<std::string> keys = Differences(kMaxTimestamp);
+  if (keys.empty()) return;
+  sides_.Fail(
+      Violation{"switch",
+                absl::StrCat("the ", name, " was decided while the sides differed in ", keys.size(),
+                             " keys, first in ", storage::DescribeKey(keys[0])),
+                {.elements = ElementsOfKey(keys[0])}});
+}
+
+void MigrationWatch::CheckCheckpoint(const v1::LiveState& next) {
+  const Timestamp through(next.stream().progress().through());
+  if (!IsRunning(next) || next.stream().id() != state_.stream().id() ||
+      through.value() == state_.stream().progress().through() ||
+      through < std::max(source_.ReadFloor(), cluster_.ReadFloor())) {
+    return;
+  }
+  for (const std::string& key : Differences(through)) {
+    if (std::count(damaged_.begin(), damaged_.end(), std::pair(next.stream().id(), key)) > 0) {
+      continue;
+    }
+    sides_.Fail(
+        Violation{"copy",
+                  absl::StrCat("a checkpoint says that ", SideName(OtherSide(primary())),
+                               " is complete through timestamp ", through.value(),
+                               ", but the sides differ there in ", storage::DescribeKey(key)),
+                  {.elements = ElementsOfKey(key)}});
+    return;
+  }
+}
+
+void MigrationWatch::CheckDigests() {
+  for (const Side side : kBothSides) {
+    for (size_t shard = 0; shard < committed(side).shards().size(); ++shard) {
+      CheckDigest(side, ShardId(static_cast<uint16_t>(shard)));
+    }
+  }
+}
+
+void MigrationWatch::CheckDigest(Side side, ShardId shard) {
+  const v1::LiveShard& live = committed(side).shards()[shard.value()].live();
+  // Leaving a migration removes versions, and then the digest.
+  if (!live.has_digest() || live.role().abandoned()) return;
+  const v1::ShardDigest& digest = live.digest();
+  CommittedState::Content content;
+  committed(side).AddContent(shard, kMaxTimestamp, &content);
+  Hash128 sum;
+  for (const auto& [key, value] : content) {
+    if (!digest.complete() && key >= digest.cursor()) break;
+    std::string bytes;
+    PutBytes(&bytes, key);
+    absl::StrAppend(&bytes, value);
+    sum.Add(KeyedHash128(graph::kDefaultDigestKey, bytes));
+  }
+  const Hash128 maintained{digest.high(), digest.low()};
+  if (sum == maintained) return;
+  sides_.Fail(
+      Violation{"digest",
+                absl::StrCat(NameOf(side, shard), " maintains the digest ", maintained.ToHex(),
+                             ", but its keys have the digest ", sum.ToHex()),
+                ClueOf(side, shard)});
+}
+
+}  // namespace graphdb::sim

@@ -1,0 +1,66 @@
+// Terminals: the operator's two terminals. The first waits for each answer and repeats a request
+// after a temporary error, as graphdb-cli does. The second sends a command while the first is busy.
+//
+// Every answer to a command is checked against the states that the migration had while the command
+// ran: a success means that its goal was reached, `changed` means that it had not been reached
+// before, and a refusal is WRONG_STATE with advice. The rules of answer_rules.h apply too.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/migrate/transfer/admin_call.h"
+#include "sim/procedures/live/migration_watch.h"
+#include "sim/deployment/remote_network.h"
+#include "sim/scenario/live_plan.h"
+
+namespace graphdb::sim {
+
+class Terminals {
+ public:
+  Terminals(Sides& sides, RemoteNetwork& network, const MigrationWatch& watch, bool ask_laggard)
+      : sides_(sides), network_(network), watch_(watch), ask_laggard_(ask_laggard) {}
+
+  // The answer, which may be a refusal. It is unset if the run has ended, or if the operator has
+  // given up during the faults. After the faults, giving up ends the run.
+  std::optional<v1::ClientResponse> Ask(Side side, const v1::ClientRequest& request);
+  std::optional<v1::ClientResponse> Admin(Side side, const v1::AdminRequest& request);
+  // Like Admin, but a refusal ends the run.
+  std::optional<v1::AdminResponse> Require(Side side, const v1::AdminRequest& request);
+  // Admin, for the shipped importer and comparison.
+  migrate::AdminCall CallTo(Side side);
+
+  std::optional<v1::ClientResponse> Command(const LiveStep& step);
+  std::optional<v1::ClientResponse> Command(LiveStep::Action action, uint32_t number = 0) {
+    return Command(LiveStep{.action = action, .number = number});
+  }
+  std::optional<v1::MigrationStatus> Status();
+  // Sends the command once from the second terminal.
+  void CommandInBackground(const LiveStep& step);
+  bool busy_in_background() const { return in_background_ > 0; }
+
+  // The first terminal's program is killed, and the operator runs it again after `down_for`.
+  void Interrupt(Duration down_for) { interrupted_ = down_for; }
+  // Requests to the cluster are given up at once.
+  void set_cluster_lost(bool lost) { cluster_lost_ = lost; }
+  bool cluster_lost() const { return cluster_lost_; }
+
+ private:
+  v1::ClientRequest RequestOf(const LiveStep& step);
+  // `first_state`: the place in MigrationWatch::states at which the command was first sent.
+  void CheckAnswer(const LiveStep& step, size_t first_state, const v1::ClientResponse& answer);
+  void CheckStatus(size_t first_state, const v1::MigrationStatus& status);
+
+  Sides& sides_;
+  RemoteNetwork& network_;
+  const MigrationWatch& watch_;
+  const bool ask_laggard_;  // as in LivePlan
+  uint32_t gateway_ = 0;
+  uint32_t in_background_ = 0;
+  std::optional<Duration> interrupted_;
+  bool cluster_lost_ = false;
+};
+
+}  // namespace graphdb::sim

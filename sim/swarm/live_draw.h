@@ -1,0 +1,22 @@
+// DrawLivePlan: the one generator of plans for live migrations. The swarm and `graphdb-sim migrate`
+// call it with a seeded random stream, and the property test with rapidcheck's generators. It keeps
+// the invariant of migration_draw.h.
+//
+// Pure functions of their arguments.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/swarm/migration_draw.h"
+#include "sim/scenario/run_options.h"
+
+namespace graphdb::sim {
+
+// The plan's seed is left at its default.
+MigrationPlan DrawLivePlan(Dice dice);
+
+// The run of `graphdb-sim run --live --seed SEED`: a drawn plan, on nodes whose sizes and limits
+// are at their extremes.
+RunOptions DrawLiveOptions(uint64_t seed);
+
+}  // namespace graphdb::sim

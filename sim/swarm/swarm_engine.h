@@ -1,0 +1,17 @@
+// What the swarm draws for engines, for reads that come short, and for the sites of
+// GRAPHDB_BUGGIFY.
+//
+// Pure functions; thread-safe.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/scenario/run_options.h"
+
+namespace graphdb::sim {
+
+// REQUIRES: the plan is drawn: whoever it damages may have no second damage.
+void DrawEngineFaults(uint64_t seed, RunOptions* options);
+void DrawBuggify(uint64_t seed, RunOptions* options);
+
+}  // namespace graphdb::sim

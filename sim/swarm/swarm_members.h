@@ -1,0 +1,19 @@
+// The swarm's runs in which an operator changes the members or carries out a drill.
+//
+// Pure functions of the seed.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/scenario/run_options.h"
+
+namespace graphdb::sim {
+
+// Called when the faults have been drawn. It also draws how replicas are transferred.
+void DrawReshaping(uint64_t seed, RunOptions* options);
+
+// Called after DrawReshaping. Draws crashes during writes of the identity file, long stalls and
+// the drill.
+void DrawOperations(uint64_t seed, RunOptions* options);
+
+}  // namespace graphdb::sim
