@@ -20,8 +20,9 @@
 #include "absl/functional/any_invocable.h"
 #include "core/client/safe_retry.h"
 #include "core/env/random.h"
+#include "sim/check/client_reports.h"
+#include "sim/client/operation.h"
 #include "sim/client/stepwise.h"
-#include "sim/workload/workload.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -34,17 +35,6 @@ struct SessionPolicy {
   uint32_t attempts_max = 6;
   Duration timeout = Duration::Milliseconds(2000);
   std::optional<NodeId> gateway;  // it asks no other
-};
-
-struct SessionCounters {
-  uint64_t requests = 0;
-  uint64_t acknowledged = 0;
-  uint64_t failed = 0;
-  uint64_t unknown = 0;
-  uint64_t conflicts = 0;
-  uint64_t attempts = 0;
-  uint64_t retried = 0;      // attempts with retry = true
-  uint64_t multi_shard = 0;  // acknowledged writes that touch several shards
 };
 
 class Session {

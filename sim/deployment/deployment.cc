@@ -20,7 +20,7 @@ ActorId AsSource(ActorId actor) {
 
 }  // namespace
 
-void Sides::SourceRecorder::On(const TraceEvent& event) {
+void Deployment::SourceRecorder::On(const TraceEvent& event) {
   TraceEvent renamed = event;
   renamed.actor = AsSource(event.actor);
   renamed.peer = AsSource(event.peer);
@@ -35,22 +35,24 @@ void Sides::SourceRecorder::On(const TraceEvent& event) {
   joined_->SwitchTo(0, Duration());
 }
 
-Sides::Sides(uint64_t seed, Setup source, Setup cluster, RunTrace trace)
+Deployment::Deployment(uint64_t seed, std::optional<Setup> source, Setup cluster, RunTrace trace)
     : seed_(seed),
-      trace_(JoinTrace(std::move(trace))),
+      trace_(source ? JoinTrace(std::move(trace)) : std::move(trace)),
       source_trace_(TraceOfSource()),
-      cluster_(cluster.options, std::move(cluster.factory), trace_),
-      source_(source.options, std::move(source.factory), source_trace_, &cluster_.world().loop()) {
-  source_.world().trace().NameNodesAsSource();
+      cluster_(cluster.options, std::move(cluster.factory), trace_) {
+  if (source) {
+    source_.emplace(source->options, std::move(source->factory), source_trace_, &outside().loop());
+    source_->world().trace().NameNodesAsSource();
+  }
   cluster_.Activate(this, Duration());
 }
 
-RunTrace Sides::JoinTrace(RunTrace trace) {
+RunTrace Deployment::JoinTrace(RunTrace trace) {
   if (trace.recorder != nullptr) trace.recorder = &joined_.emplace(*trace.recorder);
   return trace;
 }
 
-RunTrace Sides::TraceOfSource() {
+RunTrace Deployment::TraceOfSource() {
   RunTrace trace;
   trace.detail = trace_.detail;
   if (joined_.has_value()) trace.recorder = &source_recorder_;
@@ -60,32 +62,23 @@ RunTrace Sides::TraceOfSource() {
   return trace;
 }
 
-void Sides::EndFaults() {
+void Deployment::EndFaults() {
   if (!std::exchange(faults_on_, false)) return;
-  for (const Side side : kBothSides) {
+  for (const Side side : sides()) {
     if (world(side).faults_on()) world(side).EndFaults();
   }
 }
 
-bool Sides::AwaitReshaper() {
-  const Duration end = now() + Reshaper::kLimit;
-  while (!ended() && !reshaper().done()) {
-    if (now() > end) return FailToProgress(reshaper().Describe());
-    Step();
-  }
-  return !ended();
-}
-
-bool Sides::Form() {
-  for (const Side side : kBothSides) world(side).StartAll();
+bool Deployment::Form() {
+  for (const Side side : sides()) world(side).StartAll();
   const auto formed = [this](Side side) {
     return observer(side).versions().Switched() &&
            observer(side).Settled([](NodeId) { return true; });
   };
-  return Poll("both sides to form", [&] { return absl::c_all_of(kBothSides, formed); });
+  return Poll("both sides to form", [&] { return absl::c_all_of(sides(), formed); });
 }
 
-bool Sides::CheckReplicas(Side side) {
+bool Deployment::CheckReplicas(Side side) {
   World& nodes = world(side);
   Observer& watch = observer(side);
   const auto all = [](NodeId) { return true; };
@@ -103,16 +96,20 @@ bool Sides::CheckReplicas(Side side) {
          Check(side, CheckCollectDue(engine, nodes.options().shards));
 }
 
-RunResult Sides::SoFar() {
+RunResult Deployment::SoFar() {
   cluster_.Collect();
-  source_.Collect();
   RunResult result = cluster_.result();
-  const RunResult& other = source_.result();
   result.seed = seed_;
-  for (const auto& [kind, count] : other.faults) result.faults[kind] += count;
-  result.self_halts += other.self_halts;
-  result.commits_observed += other.commits_observed;
-  result.leader_changes = cluster_.observer().leaders_seen() + source_.observer().leaders_seen();
+  result.leader_changes = cluster_.observer().leaders_seen();
+  if (source_) {
+    source_->Collect();
+    const RunResult& other = source_->result();
+    for (const auto& [kind, count] : other.faults) result.faults[kind] += count;
+    result.self_halts += other.self_halts;
+    result.commits_observed += other.commits_observed;
+    result.leader_changes += source_->observer().leaders_seen();
+  }
+  if (collect_) collect_(&result);
   if (!verdict_.has_value()) return result;
   result.verdict = verdict_->verdict;
   result.oracle = verdict_->oracle;
@@ -121,9 +118,9 @@ RunResult Sides::SoFar() {
   return result;
 }
 
-bool Sides::TakeVerdict(Side side) {
+bool Deployment::TakeVerdict(Side side) {
   if (ended()) return false;
-  verdict_ = StepperOf(side).result();
+  verdict_ = stepper(side).result();
   if (side == Side::kCluster) return false;
   verdict_->message = "on the source: " + verdict_->message;
   verdict_->clue.nodes.clear();
@@ -132,39 +129,63 @@ bool Sides::TakeVerdict(Side side) {
   return false;
 }
 
-bool Sides::Check(Side side, const MaybeViolation& violation) {
+bool Deployment::Check(Side side, const MaybeViolation& violation) {
   if (ended() || !violation) return !ended();
-  StepperOf(side).Fail(*violation);
+  stepper(side).Fail(*violation);
   return TakeVerdict(side);
 }
 
-bool Sides::Fail(const Violation& violation) { return Check(Side::kCluster, violation); }
+bool Deployment::Fail(const Violation& violation) { return Check(Side::kCluster, violation); }
 
-bool Sides::Fail(absl::string_view oracle, absl::string_view message) {
+bool Deployment::Fail(absl::string_view oracle, absl::string_view message) {
   return Fail(Violation{std::string(oracle), std::string(message)});
 }
 
-bool Sides::FailToProgress(absl::string_view message) {
+bool Deployment::FailToProgress(absl::string_view message) {
+  if (!source_) return Fail("liveness", absl::StrCat(message, cluster_.observer().Describe()));
   return Fail("liveness",
-              absl::StrCat(message, "\n    on the source:", source_.observer().Describe(),
+              absl::StrCat(message, "\n    on the source:", source_->observer().Describe(),
                            "\n    on the cluster:", cluster_.observer().Describe()));
 }
 
-bool Sides::Step() {
+bool Deployment::Step() {
   if (ended()) return false;
-  const bool of_source = outside().loop().NextLoop() == &source_.world().loop();
+  const bool of_source = source_ && outside().loop().NextLoop() == &source_->world().loop();
   const Side side = of_source ? Side::kSource : Side::kCluster;
-  Stepper* const next = &StepperOf(side);
+  Stepper* const next = &stepper(side);
   if (std::exchange(active_, next) != next) next->Activate(this, Duration());
   return next->Step() ? !ended() : TakeVerdict(side);
 }
 
-void Sides::After(Duration delay, const char* kind, EventLoop::Callback action) {
+void Deployment::After(Duration delay, const char* kind, EventLoop::Callback action) {
   EventLoop& events = outside().loop();
   events.After(delay, events.LifeOf(kWorldActor), kind, std::move(action));
 }
 
-bool Sides::For(Duration time) {
+bool Deployment::StepFor(Duration time) {
+  const Duration end = now() + time;
+  Duration due;
+  while (outside().loop().NextDue(&due) && due <= end) {
+    if (!Step()) return false;
+  }
+  return !ended();
+}
+
+Deployment::Waited Deployment::WaitFor(Duration limit, absl::FunctionRef<bool()> condition) {
+  constexpr Duration kPeriod = Duration::Milliseconds(50);
+  const Duration end = now() + limit;
+  for (Duration next_poll = now(); !ended(); Step()) {
+    Duration due;
+    if (now() >= next_poll || !outside().loop().NextDue(&due)) {
+      if (condition()) return Waited::kMet;
+      next_poll = now() + kPeriod;
+    }
+    if (now() > end) return Waited::kTooLong;
+  }
+  return Waited::kEnded;
+}
+
+bool Deployment::For(Duration time) {
   const Duration end = now() + time;
   After(time, "stage.wait", [] {});
   while (now() < end) {
@@ -173,7 +194,7 @@ bool Sides::For(Duration time) {
   return !ended();
 }
 
-bool Sides::Until(absl::string_view what, absl::FunctionRef<bool()> condition) {
+bool Deployment::Until(absl::string_view what, absl::FunctionRef<bool()> condition) {
   const Duration end = now() + kLimit;
   while (!ended() && !condition()) {
     if (now() > end) {
@@ -185,7 +206,7 @@ bool Sides::Until(absl::string_view what, absl::FunctionRef<bool()> condition) {
   return !ended();
 }
 
-bool Sides::Poll(absl::string_view what, absl::FunctionRef<bool()> condition) {
+bool Deployment::Poll(absl::string_view what, absl::FunctionRef<bool()> condition) {
   Duration next;
   return Until(what, [&] {
     if (now() < next) return false;
@@ -194,11 +215,11 @@ bool Sides::Poll(absl::string_view what, absl::FunctionRef<bool()> condition) {
   });
 }
 
-void Sides::SayStep(absl::string_view text) {
+void Deployment::SayStep(absl::string_view text) {
   if (outside().trace().enabled()) SayFault(absl::StrCat("operator: ", text));
 }
 
-void Sides::SayFault(absl::string_view text) {
+void Deployment::SayFault(absl::string_view text) {
   if (!outside().trace().enabled()) return;
   outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "plan", text);
   outside().Record(TraceEvent::Kind::kFault, kWorldActor, 0, text);

@@ -1,6 +1,6 @@
-// Sides: the two worlds of a live migration. They run at the same time on one event queue, each
-// under its own stepper, so both have every oracle of an ordinary run. Clients, proxies and the
-// operator are actors of the cluster's world.
+// Deployment: the machines of a run. It has a cluster and, for a migration, a source. Both run at
+// the same time on one event queue, each under its own stepper and therefore under every oracle.
+// Clients, proxies and the operator are actors of the cluster's world.
 //
 // Invariants:
 //   1. A call that returns false has ended the run, and the first verdict is kept.
@@ -9,13 +9,15 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "sim/deployment/joined_recorder.h"
-#include "sim/run/run.h"
+#include "sim/deployment/run_result.h"
 #include "sim/deployment/stepper.h"
 
 namespace graphdb::sim {
@@ -27,7 +29,7 @@ inline const char* SideName(Side side) {
   return side == Side::kSource ? "the source" : "the cluster";
 }
 
-class Sides final : public PresentRun {
+class Deployment final : public PresentRun {
  public:
   struct Setup {
     RunOptions options;
@@ -36,18 +38,24 @@ class Sides final : public PresentRun {
   // Without faults, nothing may take longer.
   static constexpr Duration kLimit = Duration::Seconds(60);
 
-  Sides(uint64_t seed, Setup source, Setup cluster, RunTrace trace);
+  using Waited = Stepper::Waited;
 
-  World& world(Side side) { return StepperOf(side).world(); }
-  Observer& observer(Side side) { return StepperOf(side).observer(); }
+  Deployment(uint64_t seed, std::optional<Setup> source, Setup cluster, RunTrace trace);
+
+  bool has_source() const { return source_.has_value(); }
+  // Those that exist.
+  absl::Span<const Side> sides() const {
+    return absl::MakeSpan(kBothSides).last(has_source() ? 2 : 1);
+  }
+  Stepper& stepper(Side side) { return side == Side::kSource ? source_.value() : cluster_; }
+  RunTrace& trace() { return trace_; }
+  World& world(Side side) { return stepper(side).world(); }
+  Observer& observer(Side side) { return stepper(side).observer(); }
   // The world of the clients, the proxies and the operator.
   World& outside() { return cluster_.world(); }
   Duration now() { return outside().now(); }
   bool faults_on() const { return faults_on_; }
   void EndFaults();
-  // Changes the members of the cluster, if the options say so, until the faults end.
-  Reshaper& reshaper() { return cluster_.reshaper(); }
-  bool AwaitReshaper();
   // Starts all nodes, and steps until both sides have the newest cluster version.
   bool Form();
   // Steps until the replicas have settled, and checks their logs and engines.
@@ -58,6 +66,8 @@ class Sides final : public PresentRun {
   std::optional<uint64_t> event_under_way() const override { return active_->event_under_way(); }
   // The verdict, and the counters of both worlds together.
   RunResult SoFar() override;
+  // `collect` adds the counters of clients and procedures to each such result.
+  void SetCollector(std::function<void(RunResult*)> collect) { collect_ = std::move(collect); }
 
   bool ended() const { return verdict_.has_value(); }
   // These may also be called during an event.
@@ -69,7 +79,12 @@ class Sides final : public PresentRun {
   bool FailToProgress(absl::string_view message);
 
   bool Step();
+  // Dispatches the events that are due within `time`. The clock stops at the last of them.
+  bool StepFor(Duration time);
+  // Lets exactly this time pass.
   bool For(Duration time);
+  // Polls the condition. Unlike Poll, it leaves the verdict on a timeout to the caller.
+  Waited WaitFor(Duration limit, absl::FunctionRef<bool()> condition);
   // Steps until the condition holds, which is evaluated after every event.
   bool Until(absl::string_view what, absl::FunctionRef<bool()> condition);
   // The same for a condition that is costly.
@@ -96,7 +111,6 @@ class Sides final : public PresentRun {
 
   RunTrace JoinTrace(RunTrace trace);
   RunTrace TraceOfSource();
-  Stepper& StepperOf(Side side) { return side == Side::kSource ? source_ : cluster_; }
   bool TakeVerdict(Side side);
 
   const uint64_t seed_;
@@ -105,9 +119,10 @@ class Sides final : public PresentRun {
   RunTrace trace_;
   RunTrace source_trace_;
   Stepper cluster_;
-  Stepper source_;
+  std::optional<Stepper> source_;
   Stepper* active_ = &cluster_;
   std::optional<RunResult> verdict_;
+  std::function<void(RunResult*)> collect_;
   bool faults_on_ = true;
 };
 

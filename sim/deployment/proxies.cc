@@ -14,8 +14,8 @@ ProxyProcess::ProxyProcess(World& world, Life life, migrate::WriteProxyOptions o
       log(world.trace(), life.actor),
       proxy(std::move(options), clock, scheduler, remote, random, log) {}
 
-Proxies::Proxies(Sides& sides, RemoteNetwork& network, const LivePlan& plan)
-    : sides_(sides),
+Proxies::Proxies(Deployment& deployment, RemoteNetwork& network, const LivePlan& plan)
+    : deployment_(deployment),
       network_(network),
       held_max_(plan.held_max),
       meters_(plan.proxies),
@@ -39,10 +39,11 @@ void Proxies::Start(uint32_t proxy) {
   for (const Host host : network_.NodesOf(Side::kSource)) options.primary.push_back(host.address());
   for (const Host host : network_.NodesOf(Side::kCluster)) options.shadow.push_back(host.address());
   options.held_requests_max = held_max_;
-  World& world = sides_.outside();
+  World& world = deployment_.outside();
   const Life life = world.loop().Begin(ProxyActor(proxy));
   world.Record(TraceEvent::Kind::kStart, life.actor, life.incarnation, "");
-  meters_[proxy] = std::make_unique<ProxyMeter>(sides_, network_, Host{Host::Kind::kProxy, proxy});
+  meters_[proxy] =
+      std::make_unique<ProxyMeter>(deployment_, network_, Host{Host::Kind::kProxy, proxy});
   processes_[proxy] =
       std::make_unique<ProxyProcess>(world, life, std::move(options), *meters_[proxy]);
   meters_[proxy]->Watch(at(proxy).counters());
@@ -50,30 +51,30 @@ void Proxies::Start(uint32_t proxy) {
 }
 
 void Proxies::Stop(uint32_t proxy) {
-  sides_.outside().loop().End(ProxyActor(proxy));
-  sides_.outside().loop().PurgeEnded();
+  deployment_.outside().loop().End(ProxyActor(proxy));
+  deployment_.outside().loop().PurgeEnded();
   processes_[proxy].reset();
 }
 
 void Proxies::Kill(uint32_t proxy, Duration down_for) {
   if (processes_[proxy] == nullptr) return;
-  sides_.outside().Record(TraceEvent::Kind::kCrash, ProxyActor(proxy), 0, "process");
+  deployment_.outside().Record(TraceEvent::Kind::kCrash, ProxyActor(proxy), 0, "process");
   Stop(proxy);
   network_.BreakCallsTo(proxy);
-  sides_.After(down_for, "proxy.start", [this, proxy] { Start(proxy); });
+  deployment_.After(down_for, "proxy.start", [this, proxy] { Start(proxy); });
 }
 
 void Proxies::Stall(uint32_t proxy, Duration time) {
-  sides_.outside().loop().PauseUntil(ProxyActor(proxy), sides_.now() + time);
+  deployment_.outside().loop().PauseUntil(ProxyActor(proxy), deployment_.now() + time);
 }
 
 void Proxies::Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply) {
   migrate::WriteProxy& running = processes_[proxy]->proxy;
   running.HandleClient(std::move(request), std::move(reply));
   if (running.counters().held_now <= held_max_) return;
-  sides_.Fail("proxy",
-              absl::StrCat(ActorName(ProxyActor(proxy)), " holds ", running.counters().held_now,
-                           " requests, but its limit is ", held_max_));
+  deployment_.Fail(
+      "proxy", absl::StrCat(ActorName(ProxyActor(proxy)), " holds ", running.counters().held_now,
+                            " requests, but its limit is ", held_max_));
 }
 
 }  // namespace graphdb::sim

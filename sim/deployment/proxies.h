@@ -28,7 +28,7 @@ struct ProxyProcess {
 
 class Proxies {
  public:
-  Proxies(Sides& sides, RemoteNetwork& network, const LivePlan& plan);
+  Proxies(Deployment& deployment, RemoteNetwork& network, const LivePlan& plan);
   ~Proxies();
 
   uint32_t count() const { return static_cast<uint32_t>(processes_.size()); }
@@ -44,7 +44,7 @@ class Proxies {
   void Stop(uint32_t proxy);
   void Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply);
 
-  Sides& sides_;
+  Deployment& deployment_;
   RemoteNetwork& network_;
   const uint32_t held_max_;
   std::vector<std::unique_ptr<ProxyMeter>> meters_;

@@ -52,7 +52,7 @@ void ProxyMeter::Call(env::RemoteCall call) {
   const auto send = std::make_shared<Send>();
   send->to_cluster = network_.HostAt(call.address).value_or(Host()).kind == Host::Kind::kCluster;
   send->shifted = request.routing().shadow_only();
-  send->sent_at = sides_.now();
+  send->sent_at = deployment_.now();
   CheckRouting(request, *send);
   call.on_response = [this, send, next = std::move(call.on_response)](std::string bytes) mutable {
     v1::ClientResponse response;
@@ -83,7 +83,7 @@ void ProxyMeter::CheckRouting(const v1::ClientRequest& request, const Send& send
 }
 
 void ProxyMeter::Count(const Send& send, const v1::ErrorInfo* error) {
-  const int64_t took_us = (sides_.now() - send.sent_at).nanoseconds() / 1000;
+  const int64_t took_us = (deployment_.now() - send.sent_at).nanoseconds() / 1000;
   const bool refused = error != nullptr && error->has_redirect();
   const bool succeeded = error != nullptr && error->code() == 0;
   for (WriteProxyCounters* const counters : {&least_, &most_}) {
@@ -121,7 +121,7 @@ void ProxyMeter::Compare() {
 }
 
 void ProxyMeter::Fail(const std::string& what) {
-  sides_.Fail("proxy", absl::StrCat(ActorName(proxy_.actor()), " ", what));
+  deployment_.Fail("proxy", absl::StrCat(ActorName(proxy_.actor()), " ", what));
 }
 
 }  // namespace graphdb::sim

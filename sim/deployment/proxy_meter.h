@@ -13,8 +13,8 @@ namespace graphdb::sim {
 
 class ProxyMeter final : public env::Remote {
  public:
-  ProxyMeter(Sides& sides, RemoteNetwork& network, Host proxy)
-      : sides_(sides), network_(network), proxy_(proxy) {}
+  ProxyMeter(Deployment& deployment, RemoteNetwork& network, Host proxy)
+      : deployment_(deployment), network_(network), proxy_(proxy) {}
 
   // Call it before the proxy starts. The counters outlive every callback of a call.
   void Watch(const migrate::WriteProxyCounters& counters) { reported_ = &counters; }
@@ -34,7 +34,7 @@ class ProxyMeter final : public env::Remote {
   void Compare();
   void Fail(const std::string& what);
 
-  Sides& sides_;
+  Deployment& deployment_;
   RemoteNetwork& network_;
   const Host proxy_;
   const migrate::WriteProxyCounters* reported_ = nullptr;

@@ -75,8 +75,9 @@ class RemoteNetwork::Port final : public env::Remote {
   const Host host_;
 };
 
-RemoteNetwork::RemoteNetwork(Sides& sides, Rates rates) : sides_(sides), rates_(rates) {
-  sides.outside().ClientLife(kClientHosts - 1);
+RemoteNetwork::RemoteNetwork(Deployment& deployment, Rates rates)
+    : deployment_(deployment), rates_(rates) {
+  deployment.outside().ClientLife(kClientHosts - 1);
   for (const Side side : kBothSides) {
     for (const Host host : NodesOf(side)) servers_.emplace(host.address(), host);
   }
@@ -95,7 +96,7 @@ env::Remote& RemoteNetwork::RemoteOf(Host host) {
 }
 
 std::vector<Host> RemoteNetwork::NodesOf(Side side) {
-  std::vector<Host> hosts(sides_.world(side).options().nodes);
+  std::vector<Host> hosts(deployment_.world(side).options().nodes);
   for (uint32_t n = 0; n < hosts.size(); ++n) hosts[n] = Host::Node(side, n);
   return hosts;
 }
@@ -106,7 +107,7 @@ std::optional<Host> RemoteNetwork::HostAt(absl::string_view address) const {
 }
 
 World& RemoteNetwork::WorldOf(Host host) {
-  return sides_.world(host.kind == Host::Kind::kSource ? Side::kSource : Side::kCluster);
+  return deployment_.world(host.kind == Host::Kind::kSource ? Side::kSource : Side::kCluster);
 }
 
 bool RemoteNetwork::IsUp(Host host) { return WorldOf(host).loop().HasLife(OwnActor(host)); }
@@ -118,11 +119,11 @@ void RemoteNetwork::Cut(Host from, Host to, Duration until) {
 
 bool RemoteNetwork::IsCut(Host from, Host to) {
   const auto found = cut_until_.find({from, to});
-  return sides_.faults_on() && found != cut_until_.end() && sides_.now() < found->second;
+  return deployment_.faults_on() && found != cut_until_.end() && deployment_.now() < found->second;
 }
 
 bool RemoteNetwork::Happens(Random& random, uint32_t percent, const char* fault) {
-  if (!random.Chance(percent, 100) || !sides_.faults_on()) return false;
+  if (!random.Chance(percent, 100) || !deployment_.faults_on()) return false;
   ++fault_counts_[fault];
   return true;
 }
@@ -183,10 +184,10 @@ void RemoteNetwork::Send(const Route& route, v1::ClientRequest request, Random& 
                       Happens(random, rates_.broken_percent, "request-outlives-call");
   if (late || broken) {
     delay = random.UniformDuration(kLateMax[random.Below(std::size(kLateMax))]);
-    late_until_ = std::max(late_until_, sides_.now() + delay);
+    late_until_ = std::max(late_until_, deployment_.now() + delay);
     if (random.Chance(2, 3) || broken) Break(route, std::min(notice, delay) / 8, /*sent=*/true);
   }
-  sides_.After(delay, "remote.request", [this, route, request = std::move(request)]() mutable {
+  deployment_.After(delay, "remote.request", [this, route, request = std::move(request)]() mutable {
     Arrive(route, std::move(request));
   });
 }
@@ -225,7 +226,7 @@ void RemoteNetwork::ArriveAtProxy(const Route& route, v1::ClientRequest request)
   std::vector<Route>& open = at_proxies_[route.to.number];
   std::erase_if(open, [](const Route& other) { return other.pending.expired(); });
   open.push_back(route);
-  EventLoop& loop = sides_.outside().loop();
+  EventLoop& loop = deployment_.outside().loop();
   loop.Soon(loop.LifeOf(route.to.actor()), "proxy.request",
             [this, route, request = std::move(request)]() mutable {
               proxy_handler_(route.to.number, std::move(request),

@@ -51,7 +51,7 @@ class RemoteNetwork {
   };
   using ProxyHandler = std::function<void(uint32_t proxy, v1::ClientRequest, Program::Reply)>;
 
-  RemoteNetwork(Sides& sides, Rates rates);
+  RemoteNetwork(Deployment& deployment, Rates rates);
   ~RemoteNetwork();
 
   // Calls are made on the life that the host has at that time.
@@ -99,7 +99,7 @@ class RemoteNetwork {
   World& WorldOf(Host host);
   bool IsUp(Host host);
 
-  Sides& sides_;
+  Deployment& deployment_;
   const Rates rates_;
   std::map<Host, std::unique_ptr<Port>> ports_;
   std::map<std::string, Host, std::less<>> servers_;

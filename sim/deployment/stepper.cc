@@ -78,7 +78,9 @@ bool Stepper::Step() {
 MaybeViolation Stepper::RunPeriodicOracles() {
   if (world_.loop().now() < next_periodic_check_) return std::nullopt;
   next_periodic_check_ = world_.loop().now() + kLeadershipPoll;
-  if (auto violation = reshaper_.Look()) return violation;
+  for (const auto& oracle : added_oracles_) {
+    if (auto violation = oracle()) return violation;
+  }
   if (auto violation = observer_.leadership().Look()) return violation;
   if (auto violation = observer_.LookAtPrepared()) return violation;
   return checks_answers_ ? answers_.Look() : std::nullopt;

@@ -16,15 +16,17 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
+#include "sim/deployment/run_result.h"
 #include "sim/env/buggify.h"
 #include "sim/oracles/answer_watch.h"
 #include "sim/oracles/observer.h"
-#include "sim/procedures/drills/reshaper.h"
-#include "sim/run/run.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -43,10 +45,13 @@ class Stepper {
   void Activate(PresentRun* run, Duration elsewhere);
   // For toy programs, which may leave their clients waiting.
   void AllowUnansweredRequests() { checks_answers_ = false; }
+  // Adds an oracle that is polled for the rest of the run.
+  void AddOracle(std::function<MaybeViolation()> oracle) {
+    added_oracles_.push_back(std::move(oracle));
+  }
 
   World& world() { return world_; }
   Observer& observer() { return observer_; }
-  Reshaper& reshaper() { return reshaper_; }
   RunResult& result() { return result_; }
   bool ended() const { return result_.verdict != RunResult::Verdict::kOk; }
   std::optional<uint64_t> event_under_way() const { return event_under_way_; }
@@ -77,7 +82,7 @@ class Stepper {
   Buggify buggify_;
   Observer observer_;
   AnswerWatch answers_;
-  Reshaper reshaper_{world_};
+  std::vector<std::function<MaybeViolation()>> added_oracles_;
   RunResult result_;
   std::optional<uint64_t> event_under_way_;  // also read by a signal handler
   Duration elsewhere_;

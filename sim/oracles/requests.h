@@ -12,8 +12,9 @@
 #include <vector>
 
 #include "core/env/kv_engine.h"
+#include "sim/check/client_reports.h"
 #include "sim/check/history.h"
-#include "sim/workload/driver.h"
+#include "sim/world/world.h"
 
 namespace graphdb::sim {
 

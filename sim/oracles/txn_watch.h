@@ -32,10 +32,11 @@
 
 #include "core/env/kv_engine.h"
 #include "proto/shard.pb.h"
+#include "sim/check/client_reports.h"
 #include "sim/check/history.h"
 #include "sim/oracles/collect_watch.h"
-#include "sim/workload/driver.h"
 #include "sim/world/program.h"
+#include "sim/world/world.h"
 
 namespace graphdb::sim {
 

@@ -15,12 +15,12 @@ constexpr uint32_t kShiftedPercent = 50;
 
 class Procedure {
  public:
-  Procedure(Deployment& deployment, Clients& clients)
-      : deployment_(deployment),
-        sides_(deployment.sides()),
-        cluster_(sides_.world(Side::kCluster)),
+  Procedure(Site& site, Clients& clients)
+      : site_(site),
+        deployment_(site.deployment()),
+        cluster_(deployment_.world(Side::kCluster)),
         clients_(clients),
-        random_(StreamSeed(sides_.seed(), "rehearse.operator", 0)) {}
+        random_(StreamSeed(deployment_.seed(), "rehearse.operator", 0)) {}
 
   bool Run() { return Wait() && Perform() && Wait(); }
 
@@ -28,7 +28,7 @@ class Procedure {
   using Action = LiveStep::Action;
 
   bool Perform() {
-    switch (deployment_.run().change) {
+    switch (site_.run().change) {
       case Change::kStandardMigration:
         return MigrateWithDowntime();
       case Change::kLiveMigration:
@@ -42,34 +42,33 @@ class Procedure {
       case Change::kNone:
         break;
     }
-    return sides_.For(kLoadWithoutChange);
+    return deployment_.For(kLoadWithoutChange);
   }
 
-  bool Wait() { return sides_.For(kBetweenSteps) && AwaitBurst(); }
+  bool Wait() { return deployment_.For(kBetweenSteps) && AwaitBurst(); }
   // The next command then meets running transactions.
   bool AwaitBurst() {
-    return sides_.For(DuringNextBurst(deployment_.elapsed(), random_) - deployment_.elapsed());
+    return deployment_.For(DuringNextBurst(site_.elapsed(), random_) - site_.elapsed());
   }
   bool Announce(const std::string& step) {
-    deployment_.NoteStep(step);
+    site_.NoteStep(step);
     return true;
   }
 
   // Odd seeds restore the last delta before the cluster starts, and even seeds import it.
   bool MigrateWithDowntime() {
     if (!TakeSnapshot(/*incremental=*/false) || !Announce("graphdb restore") ||
-        !deployment_.Restore(file_, /*incremental=*/false)) {
+        !site_.Restore(file_, /*incremental=*/false)) {
       return false;
     }
-    const bool imports = sides_.seed() % 2 == 0;
+    const bool imports = deployment_.seed() % 2 == 0;
     if (imports && !(StartCluster() && SetReadOnly(Side::kCluster, true))) return false;
     if (!Wait() || !SetReadOnly(Side::kSource, true) || !TakeSnapshot(/*incremental=*/true)) {
       return false;
     }
     Announce(imports ? "import" : "graphdb restore --incremental");
-    const bool copied = imports
-                            ? deployment_.Import(Side::kCluster, file_)
-                            : deployment_.Restore(file_, /*incremental=*/true) && StartCluster();
+    const bool copied = imports ? site_.Import(Side::kCluster, file_)
+                                : site_.Restore(file_, /*incremental=*/true) && StartCluster();
     if (!copied || !Announce("diff") || !Compare()) return false;
     if (imports && !SetReadOnly(Side::kCluster, false)) return false;
     Announce("point the application at the cluster");
@@ -77,14 +76,14 @@ class Procedure {
     return Wait();
   }
 
-  bool StartCluster() { return Announce("start the cluster") && deployment_.Start(Side::kCluster); }
+  bool StartCluster() { return Announce("start the cluster") && site_.Start(Side::kCluster); }
 
   bool TakeSnapshot(bool incremental) {
     Announce(incremental ? "snapshot create --incremental" : "snapshot create");
     v1::AdminRequest request;
     request.mutable_snapshot()->set_incremental(incremental);
     request.mutable_snapshot()->set_base_id(file_id_);
-    const std::optional<v1::AdminResponse> answer = deployment_.Require(Side::kSource, request);
+    const std::optional<v1::AdminResponse> answer = site_.Require(Side::kSource, request);
     if (!answer.has_value()) return false;
     file_ = answer->snapshot().data();
     file_id_ = answer->snapshot().snapshot_id();
@@ -95,21 +94,21 @@ class Procedure {
     Announce(absl::StrCat("readonly ", enable ? "enable" : "disable", " on ", SideName(side)));
     v1::AdminRequest request;
     request.mutable_read_only()->set_enable(enable);
-    return deployment_.Require(side, request).has_value();
+    return site_.Require(side, request).has_value();
   }
 
   std::optional<migrate::Comparison> Compare() {
-    Terminals& terminals = deployment_.terminals();
+    Terminals& terminals = site_.terminals();
     absl::StatusOr<migrate::Comparison> comparison;
-    const bool compared = deployment_.Repeat("a comparison of both sides", [&] {
+    const bool compared = site_.Repeat("a comparison of both sides", [&] {
       comparison = migrate::CompareGraphs(terminals.CallTo(Side::kSource),
                                           terminals.CallTo(Side::kCluster), {});
       return comparison.ok();
     });
     if (!compared) return std::nullopt;
     if (comparison->differences() == 0) return *std::move(comparison);
-    sides_.Fail("comparison", absl::StrCat("the cluster differs from the source in ",
-                                           comparison->differences(), " of its elements"));
+    deployment_.Fail("comparison", absl::StrCat("the cluster differs from the source in ",
+                                                comparison->differences(), " of its elements"));
     return std::nullopt;
   }
 
@@ -120,20 +119,20 @@ class Procedure {
         !Switch("cutover", Action::kCutover)) {
       return false;
     }
-    if (sides_.seed() % 2 == 0 &&
+    if (deployment_.seed() % 2 == 0 &&
         !(Switch("rollback", Action::kRollback) && Switch("cutover", Action::kCutover))) {
       return false;
     }
     return Wait() && Migrate("finalize", Action::kFinalize) &&
-           sides_.Until("both sides to have their final roles",
-                        [this] { return deployment_.watch().state().settled(); });
+           deployment_.Until("both sides to have their final roles",
+                             [this] { return site_.watch().state().settled(); });
   }
 
   bool Migrate(const std::string& command, Action action, uint32_t number = 0) {
     Announce("migrate " + command);
     std::string refusal;
-    return deployment_.Repeat(absl::StrCat("`migrate ", command, "` to succeed"), [&] {
-      const auto answer = deployment_.terminals().Command(action, number);
+    return site_.Repeat(absl::StrCat("`migrate ", command, "` to succeed"), [&] {
+      const auto answer = site_.terminals().Command(action, number);
       if (!answer.has_value() || answer->error().code() == 0) return answer.has_value();
       if (std::exchange(refusal, answer->error().message()) != answer->error().message()) {
         Announce(absl::StrCat("migrate ", command, " is refused and repeated: ", refusal));
@@ -148,8 +147,8 @@ class Procedure {
   }
 
   bool AwaitSync() {
-    return deployment_.Repeat("the follower to catch up", [this] {
-      const std::optional<v1::MigrationStatus> status = deployment_.terminals().Status();
+    return site_.Repeat("the follower to catch up", [this] {
+      const std::optional<v1::MigrationStatus> status = site_.terminals().Status();
       return status.has_value() && status->synced();
     });
   }
@@ -162,25 +161,26 @@ class Procedure {
     v1::MigrationVerification* const result = request.mutable_migrate()->mutable_verified();
     result->set_timestamp(comparison->target_timestamp);
     result->set_compared(comparison->nodes + comparison->relationships);
-    return deployment_.Require(Side::kCluster, request).has_value();
+    return site_.Require(Side::kCluster, request).has_value();
   }
 
   bool Upgrade() {
     for (uint32_t n = 0; n < cluster_.options().nodes; ++n) {
       const NodeId node(n);
       Announce(absl::StrCat("restart ", NodeName(node), " with the new program"));
-      deployment_.Apply(Side::kCluster, node, FaultKind::kUpgrade, kDrainLimit);
+      site_.Apply(Side::kCluster, node, FaultKind::kUpgrade, kDrainLimit);
       const auto restarted = [&] {
         return cluster_.ProgramVersion(node) == shard::kNewestClusterVersion;
       };
-      if (!sides_.Until("a node to restart", restarted) ||
-          !deployment_.AwaitHealthy(Side::kCluster) || !AwaitBurst()) {
+      if (!deployment_.Until("a node to restart", restarted) ||
+          !site_.AwaitHealthy(Side::kCluster) || !AwaitBurst()) {
         return false;
       }
     }
     return Announce("wait for the new cluster version") &&
-           sides_.Poll("the switch to the newest cluster version",
-                       [this] { return sides_.observer(Side::kCluster).versions().Switched(); });
+           deployment_.Poll("the switch to the newest cluster version", [this] {
+             return deployment_.observer(Side::kCluster).versions().Switched();
+           });
   }
 
   bool AddNode() {
@@ -191,14 +191,14 @@ class Procedure {
     added->set_name(NodeName(node));
     added->set_raft_address(NodeName(node) + ":9001");
     added->set_client_address(Host::Node(Side::kCluster, node.value()).address());
-    if (!deployment_.Require(Side::kCluster, request)) return false;
+    if (!site_.Require(Side::kCluster, request)) return false;
     Announce("start " + NodeName(node));
-    deployment_.Apply(Side::kCluster, node, FaultKind::kRestart);
-    if (!deployment_.AwaitPlacement()) return false;
+    site_.Apply(Side::kCluster, node, FaultKind::kRestart);
+    if (!site_.AwaitPlacement()) return false;
     clients_.ConnectTo(Side::kCluster);
     request.mutable_membership()->mutable_balance();
-    return Wait() && Announce("shard balance") && deployment_.Require(Side::kCluster, request) &&
-           deployment_.AwaitPlacement();
+    return Wait() && Announce("shard balance") && site_.Require(Side::kCluster, request) &&
+           site_.AwaitPlacement();
   }
 
   // The founder is spared, because its config could found a second cluster while it is cut off.
@@ -206,7 +206,7 @@ class Procedure {
     const RunOptions& options = cluster_.options();
     const NodeId node(static_cast<uint32_t>((options.founder + random_.Below(options.nodes - 1)) %
                                             options.nodes));
-    const std::optional<v1::MembershipState> members = deployment_.Members();
+    const std::optional<v1::MembershipState> members = site_.Members();
     if (!members.has_value()) return false;
     Announce("destroy the disk of " + NodeName(node));
     cluster_.Wipe(node);
@@ -216,15 +216,15 @@ class Procedure {
     replaced->set_store_id(members->nodes(static_cast<int>(node.value())).store_id());
     // The command is refused as long as the node seems to be running.
     const auto replace = [&] {
-      const auto answer = deployment_.terminals().Admin(Side::kCluster, request);
+      const auto answer = site_.terminals().Admin(Side::kCluster, request);
       return answer.has_value() && answer->error().code() == 0;
     };
     return Wait() && Announce("node replace " + NodeName(node)) &&
-           deployment_.Repeat("`node replace` to succeed", replace) && deployment_.AwaitPlacement();
+           site_.Repeat("`node replace` to succeed", replace) && site_.AwaitPlacement();
   }
 
+  Site& site_;
   Deployment& deployment_;
-  Sides& sides_;
   World& cluster_;
   Clients& clients_;
   Random random_;
@@ -234,8 +234,6 @@ class Procedure {
 
 }  // namespace
 
-bool PerformChange(Deployment& deployment, Clients& clients) {
-  return Procedure(deployment, clients).Run();
-}
+bool PerformChange(Site& site, Clients& clients) { return Procedure(site, clients).Run(); }
 
 }  // namespace graphdb::sim::rehearse

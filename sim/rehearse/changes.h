@@ -5,12 +5,12 @@
 #pragma once
 
 #include "sim/rehearse/clients.h"
-#include "sim/rehearse/deployment.h"
+#include "sim/rehearse/site.h"
 
 namespace graphdb::sim::rehearse {
 
 // Performs the case's change, with some load before and after it. Afterwards the cluster serves the
 // clients. Returns false if the run has ended.
-bool PerformChange(Deployment& deployment, Clients& clients);
+bool PerformChange(Site& site, Clients& clients);
 
 }  // namespace graphdb::sim::rehearse

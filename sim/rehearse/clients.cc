@@ -79,9 +79,9 @@ std::string Call::Describe() const {
   return statement == nullptr ? Summary(*this) : "the statement at " + statement->place;
 }
 
-Clients::Clients(Deployment& deployment, const System& system)
-    : deployment_(deployment),
-      sides_(deployment.sides()),
+Clients::Clients(Site& site, const System& system)
+    : site_(site),
+      deployment_(site.deployment()),
       system_(system),
       statements_(system.statements),
       pending_(kInspector + 1),
@@ -93,8 +93,8 @@ Clients::Clients(Deployment& deployment, const System& system)
 
 void Clients::ConnectTo(Side side) {
   side_ = side;
-  hosts_ = deployment_.network().NodesOf(side);
-  if (phase_ == Phase::kSetUp) hosts_.resize(deployment_.layout(side).size());
+  hosts_ = site_.network().NodesOf(side);
+  if (phase_ == Phase::kSetUp) hosts_.resize(site_.layout(side).size());
 }
 
 bool Clients::SetUp() {
@@ -102,7 +102,7 @@ bool Clients::SetUp() {
     if (!statement.setup) continue;
     if (!FillGenerators(statement)) return false;
     const uint64_t unique = kRequestsMax + 1 + calls_.size();
-    const Random random(StreamSeed(sides_.seed(), "rehearse.request", unique));
+    const Random random(StreamSeed(deployment_.seed(), "rehearse.request", unique));
     if (Require(CallOf(statement, random, unique), statement.place) == nullptr) return false;
   }
   if (Require(CallOf("CALL db.awaitIndexes()"), "building the indexes") == nullptr) return false;
@@ -118,15 +118,16 @@ bool Clients::FillGenerators(Statement& statement) {
     const std::string place = absl::StrCat(generator.place, ": @param ", name);
     const v1::QueryRows* const rows = Require(CallOf(generator.query), place);
     if (rows == nullptr) return false;
-    if (rows->rows().empty()) return sides_.Fail("input", place + ": the query returns no rows");
+    if (rows->rows().empty())
+      return deployment_.Fail("input", place + ": the query returns no rows");
     // Sorted, so that the draws do not depend on how the graph is stored.
     std::multimap<std::string, const v1::Value*> sorted;
     for (const v1::Row& row : rows->rows()) {
       sorted.emplace(RowText(row), &row.values(0));
       if (graph::FromProto(row.values(0)).ok()) continue;
-      return sides_.Fail("input", place +
-                                      ": a node, relationship or path cannot be a parameter; "
-                                      "return a property or an id");
+      return deployment_.Fail("input", place +
+                                           ": a node, relationship or path cannot be a parameter; "
+                                           "return a property or an id");
     }
     for (const auto& [text, value] : sorted) generator.values.push_back(*value);
   }
@@ -135,16 +136,17 @@ bool Clients::FillGenerators(Statement& statement) {
 
 const v1::QueryRows* Clients::Require(Call call, const std::string& place) {
   Begin(kInspector, std::move(call));
-  if (!sides_.Until("the answer to a statement", [&] { return !pending_[kInspector]; })) {
+  if (!deployment_.Until("the answer to a statement", [&] { return !pending_[kInspector]; })) {
     return nullptr;
   }
-  const v1::ClientResponse& response = deployment_.history().at(calls_.size() - 1).response;
+  const v1::ClientResponse& response = site_.history().at(calls_.size() - 1).response;
   if (response.error().code() == 0) return &response.rows();
   const std::string message = absl::StrCat(place, ": ", CauseOf(response.error()));
   if (phase_ == Phase::kSetUp) {
-    sides_.Fail("input", message);
+    deployment_.Fail("input", message);
   } else {
-    sides_.Fail(IsCausedByStatement(response.error().reason()) ? "invariant" : "liveness", message);
+    deployment_.Fail(IsCausedByStatement(response.error().reason()) ? "invariant" : "liveness",
+                     message);
   }
   return nullptr;
 }
@@ -170,8 +172,8 @@ bool Clients::CheckNoRows(const Statement& invariant, const v1::QueryRows& rows)
   const std::string what = absl::StrCat(
       invariant.place, ": ", named ? "'" + invariant.name + "'" : "the invariant", " returns rows");
   if (phase_ == Phase::kSetUp)
-    return sides_.Fail("input", what + " before the load begins" + table);
-  return sides_.Fail("invariant", what + table);
+    return deployment_.Fail("input", what + " before the load begins" + table);
+  return deployment_.Fail("invariant", what + table);
 }
 
 void Clients::StartLoad() {
@@ -182,8 +184,8 @@ void Clients::StartLoad() {
 
 bool Clients::StopLoad() {
   phase_ = Phase::kStopped;
-  deployment_.timeline().push_back({.kind = Entry::Kind::kLoadEnd, .at = deployment_.elapsed()});
-  return sides_.Poll("the clients' last answers", [this] {
+  site_.timeline().push_back({.kind = Entry::Kind::kLoadEnd, .at = site_.elapsed()});
+  return deployment_.Poll("the clients' last answers", [this] {
     return absl::c_none_of(pending_, [](const auto& pending) { return pending.has_value(); });
   });
 }
@@ -192,17 +194,17 @@ void Clients::ScheduleBurst(uint32_t first_number) {
   if (phase_ != Phase::kLoad || first_number > kRequestsMax) return;
   const uint32_t end = first_number + kBurstRequests;
   for (uint32_t number = first_number; number < end; ++number) {
-    Random random(StreamSeed(sides_.seed(), "rehearse.request", number));
+    Random random(StreamSeed(deployment_.seed(), "rehearse.request", number));
     const Duration delay = random.UniformDuration(kBurstSpread);
-    sides_.After(delay, "rehearse.request",
-                 [this, number, random] { SendRequest(number, random); });
+    deployment_.After(delay, "rehearse.request",
+                      [this, number, random] { SendRequest(number, random); });
   }
-  sides_.After(kBurstPeriod, "rehearse.burst", [this, end] { ScheduleBurst(end); });
+  deployment_.After(kBurstPeriod, "rehearse.burst", [this, end] { ScheduleBurst(end); });
 }
 
 // A request is skipped if every client is waiting.
 void Clients::SendRequest(uint32_t number, Random random) {
-  if (phase_ != Phase::kLoad || !Selects(deployment_.run().requests, number)) return;
+  if (phase_ != Phase::kLoad || !Selects(site_.run().requests, number)) return;
   uint32_t client = 0;
   while (client < kInspector && pending_[client].has_value()) ++client;
   if (client == kInspector) return;
@@ -210,13 +212,13 @@ void Clients::SendRequest(uint32_t number, Random random) {
       absl::c_upper_bound(weight_sums_, random.Below(weight_sums_.back())) - weight_sums_.begin());
   Call call = CallOf(statements_[index], random, number);
   call.number = number;
-  call.entry = deployment_.timeline().size();
-  deployment_.timeline().push_back({.kind = Entry::Kind::kRequest,
-                                    .number = number,
-                                    .at = deployment_.elapsed(),
-                                    .text = Summary(call),
-                                    .statement = index,
-                                    .writes = call.statement->writes});
+  call.entry = site_.timeline().size();
+  site_.timeline().push_back({.kind = Entry::Kind::kRequest,
+                              .number = number,
+                              .at = site_.elapsed(),
+                              .text = Summary(call),
+                              .statement = index,
+                              .writes = call.statement->writes});
   Begin(client, std::move(call));
 }
 
@@ -225,13 +227,13 @@ void Clients::PollInvariants() {
   if (!pending_[kInspector].has_value()) {
     Begin(kInspector, CallOf(system_.invariants[invariants_polled_++ % system_.invariants.size()]));
   }
-  sides_.After(kInvariantPeriod, "rehearse.invariant", [this] { PollInvariants(); });
+  deployment_.After(kInvariantPeriod, "rehearse.invariant", [this] { PollInvariants(); });
 }
 
 void Clients::Begin(uint32_t client, Call call) {
   const bool writes = call.statement != nullptr && call.statement->writes;
   call.side = side_;
-  call.request.set_session(StreamSeed(sides_.seed(), "rehearse.session", client) | 1);
+  call.request.set_session(StreamSeed(deployment_.seed(), "rehearse.session", client) | 1);
   if (writes) call.request.set_sequence(++sequences_[client]);
   call.request.mutable_query()->set_read_only(!writes);
   const Duration timeout = phase_ == Phase::kLoad ? kAttemptTimeout : kSetUpTimeout;
@@ -242,11 +244,11 @@ void Clients::Begin(uint32_t client, Call call) {
   request.session = call.request.session();
   request.sequence = call.request.sequence();
   request.statement = true;
-  request.invoked = sides_.now();
-  Random random(StreamSeed(sides_.seed(), "rehearse.call",
+  request.invoked = deployment_.now();
+  Random random(StreamSeed(deployment_.seed(), "rehearse.call",
                            call.number != 0 ? call.number : invariants_polled_));
   const size_t host = random.Below(hosts_.size());
-  pending_[client] = Pending{.call = deployment_.history().Begin(std::move(request)),
+  pending_[client] = Pending{.call = site_.history().Begin(std::move(request)),
                              .hosts = hosts_,
                              .host = host,
                              .retry = client::SafeRetry({.write = writes}),
@@ -259,7 +261,7 @@ void Clients::Begin(uint32_t client, Call call) {
 void Clients::Attempt(uint32_t client) {
   const Pending& pending = *pending_[client];
   const v1::ClientRequest& request = calls_[pending.call].request;
-  deployment_.network().Ask(
+  site_.network().Ask(
       {Host::Kind::kClient, client}, pending.hosts[pending.host], request,
       Duration::Milliseconds(request.timeout_ms()) + kReturnTrip,
       [this, client](const absl::Status& status, bool sent, v1::ClientResponse response) {
@@ -279,21 +281,21 @@ void Clients::OnAttempt(uint32_t client, const client::Attempt& attempt,
   Call& call = calls_[pending.call];
   const auto [action, next] = pending.retry.After(call.request, attempt, Instant());
   if (action == RetryAction::kSucceeded) return Finish(client, Outcome::kOk, std::move(response));
-  const Duration waited = sides_.now() - deployment_.history().at(pending.call).invoked;
+  const Duration waited = deployment_.now() - site_.history().at(pending.call).invoked;
   if (action != RetryAction::kRepeat || waited > kRequestPatience) {
     const bool unknown = action != RetryAction::kFailed && pending.retry.unknown();
     return Finish(client, unknown ? Outcome::kInfo : Outcome::kFail, std::move(response));
   }
   if (call.number != 0) {
-    deployment_.timeline().push_back({.kind = Entry::Kind::kRetry,
-                                      .number = call.number,
-                                      .at = deployment_.elapsed(),
-                                      .error = ErrorName(attempt.error)});
+    site_.timeline().push_back({.kind = Entry::Kind::kRetry,
+                                .number = call.number,
+                                .at = site_.elapsed(),
+                                .error = ErrorName(attempt.error)});
   }
   pending.retry.PrepareRepeat(&call.request);
   if (next != client::Next::kAgain) pending.host = (pending.host + 1) % pending.hosts.size();
-  sides_.After(pending.random.UniformDuration(pending.backoff), "rehearse.retry",
-               [this, client] { Attempt(client); });
+  deployment_.After(pending.random.UniformDuration(pending.backoff), "rehearse.retry",
+                    [this, client] { Attempt(client); });
   pending.backoff = std::min(pending.backoff * 2, kBackoffMax);
 }
 
@@ -302,11 +304,11 @@ void Clients::Finish(uint32_t client, Outcome outcome, v1::ClientResponse respon
   const Call& call = calls_[index];
   const v1::ErrorInfo& error = response.error();
   if (call.number != 0) {
-    Entry& entry = deployment_.timeline()[call.entry];
+    Entry& entry = site_.timeline()[call.entry];
     entry.answered = true;
-    entry.completed = deployment_.elapsed();
+    entry.completed = site_.elapsed();
     if (outcome == Outcome::kOk) {
-      entry.effective = entry.writes ? !deployment_.history().at(index).commits.empty()
+      entry.effective = entry.writes ? !site_.history().at(index).commits.empty()
                                      : !response.rows().rows().empty();
     } else {
       entry.error = outcome == Outcome::kInfo ? "OUTCOME_UNKNOWN" : ErrorName(error);
@@ -316,7 +318,7 @@ void Clients::Finish(uint32_t client, Outcome outcome, v1::ClientResponse respon
   } else if (phase_ != Phase::kSetUp && outcome == Outcome::kOk) {
     CheckNoRows(*call.statement, response.rows());
   }
-  deployment_.history().End(index, sides_.now(), outcome, std::move(response));
+  site_.history().End(index, deployment_.now(), outcome, std::move(response));
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -3,7 +3,7 @@
 // polls the invariants.
 //
 // Invariants:
-//   1. Call i is request i of the deployment's history.
+//   1. Call i is request i of the site's history.
 //   2. A method that returns false has ended the run.
 //
 // Deterministic thread only.
@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "core/client/safe_retry.h"
-#include "sim/rehearse/deployment.h"
+#include "sim/rehearse/site.h"
 
 namespace graphdb::sim::rehearse {
 
@@ -37,7 +37,7 @@ struct Call {
 class Clients {
  public:
   // Both outlive it.
-  Clients(Deployment& deployment, const System& system);
+  Clients(Site& site, const System& system);
 
   // These affect only later requests.
   void ConnectTo(Side side);
@@ -78,8 +78,8 @@ class Clients {
   void OnAttempt(uint32_t client, const client::Attempt& attempt, v1::ClientResponse response);
   void Finish(uint32_t client, Outcome outcome, v1::ClientResponse response);
 
+  Site& site_;
   Deployment& deployment_;
-  Sides& sides_;
   const System& system_;
   std::vector<Statement> statements_;  // with the values of their query generators
   std::vector<uint64_t> weight_sums_;  // through each statement

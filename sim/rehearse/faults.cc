@@ -18,9 +18,9 @@ constexpr NetworkRates kLossyNetwork = {
 // One fault. Each method starts one kind, schedules its end and describes it.
 class Fault {
  public:
-  Fault(Deployment& deployment, Side side, NodeId node, Duration length)
-      : deployment_(deployment),
-        world_(deployment.sides().world(side)),
+  Fault(Site& site, Side side, NodeId node, Duration length)
+      : site_(site),
+        world_(site.deployment().world(side)),
         side_(side),
         host_(Host::Node(side, node.value())),
         length_(length) {
@@ -35,14 +35,14 @@ class Fault {
   }
   std::string Isolate() {
     begin_.groups = {{begin_.target.node}};
-    for (const Host other : deployment_.network().NodesOf(OtherSide(side_))) {
+    for (const Host other : site_.network().NodesOf(OtherSide(side_))) {
       Cut(host_, other);
       Cut(other, host_);
     }
     return Play(FaultKind::kPartition, FaultKind::kHeal, " is cut off from the other nodes");
   }
   std::string Stall() {
-    deployment_.Apply(side_, begin_.target.node, FaultKind::kPause, length_);
+    site_.Apply(side_, begin_.target.node, FaultKind::kPause, length_);
     return ActorName(host_.actor()) + " stalls";
   }
   std::string SlowDisk() {
@@ -61,8 +61,8 @@ class Fault {
     return absl::StrCat("the answers of ", ActorName(host_.actor()), " are lost");
   }
   std::string KillProxy() {
-    if (deployment_.run().change != Change::kLiveMigration) return LoseAnswers();
-    deployment_.proxies().Kill(0, length_);
+    if (site_.run().change != Change::kLiveMigration) return LoseAnswers();
+    site_.proxies().Kill(0, length_);
     return "the write proxy is killed and stays down";
   }
 
@@ -73,9 +73,9 @@ class Fault {
     world_.Play({begin_, end_});
     return ActorName(host_.actor()) + description;
   }
-  void Cut(Host from, Host to) { deployment_.network().Cut(from, to, world_.now() + length_); }
+  void Cut(Host from, Host to) { site_.network().Cut(from, to, world_.now() + length_); }
 
-  Deployment& deployment_;
+  Site& site_;
   World& world_;
   const Side side_;
   const Host host_;
@@ -88,65 +88,65 @@ constexpr std::string (Fault::* kFaultKinds[])() = {
     &Fault::CutPower, &Fault::Kill,           &Fault::Isolate,     &Fault::Stall,
     &Fault::SlowDisk, &Fault::DisturbNetwork, &Fault::LoseAnswers, &Fault::KillProxy};
 
-void NoteFault(Deployment& deployment, uint32_t number, const std::string& what, Duration length) {
+void NoteFault(Site& site, uint32_t number, const std::string& what, Duration length) {
   const std::string text = absl::StrCat(what, " for ", DurationText(length));
-  deployment.sides().SayFault(text);
-  deployment.timeline().push_back({Entry::Kind::kFault, number, deployment.elapsed(), text});
+  site.deployment().SayFault(text);
+  site.timeline().push_back({Entry::Kind::kFault, number, site.elapsed(), text});
 }
 
 // The bundle does not say whether a node that restarted had lost its power.
-void Replay(Deployment& deployment, uint32_t number, const Outage& outage, Random random) {
+void Replay(Site& site, uint32_t number, const Outage& outage, Random random) {
   const NodeId node(outage.node);
-  if (!deployment.sides().world(Side::kCluster).Up(node) || !deployment.sides().faults_on()) return;
-  Fault fault(deployment, Side::kCluster, node, outage.length);
+  if (!site.deployment().world(Side::kCluster).Up(node) || !site.deployment().faults_on()) return;
+  Fault fault(site, Side::kCluster, node, outage.length);
   const auto crash = random.Chance(1, 2) ? &Fault::CutPower : &Fault::Kill;
-  NoteFault(deployment, number, (fault.*(outage.crash ? crash : &Fault::Isolate))(), outage.length);
+  NoteFault(site, number, (fault.*(outage.crash ? crash : &Fault::Isolate))(), outage.length);
 }
 
 // The seed shifts the whole sequence against the requests.
-Duration ScheduleOutages(Deployment& deployment, const std::vector<Outage>& outages) {
-  Random shift_random(StreamSeed(deployment.run().seed, "rehearse.outages", 0));
+Duration ScheduleOutages(Site& site, const std::vector<Outage>& outages) {
+  Random shift_random(StreamSeed(site.run().seed, "rehearse.outages", 0));
   const Duration shift = DuringNextBurst(shift_random.UniformDuration(kFaultPeriod), shift_random);
   Duration end;
   for (uint32_t number = 1; number <= outages.size(); ++number) {
-    if (!Selects(deployment.run().faults, number)) continue;
+    if (!Selects(site.run().faults, number)) continue;
     const Outage& outage = outages[number - 1];
-    const Random random(StreamSeed(deployment.run().seed, "rehearse.fault", number));
-    deployment.sides().After(
-        shift + outage.at, "rehearse.fault",
-        [&deployment, number, &outage, random] { Replay(deployment, number, outage, random); });
+    const Random random(StreamSeed(site.run().seed, "rehearse.fault", number));
+    site.deployment().After(shift + outage.at, "rehearse.fault", [&site, number, &outage, random] {
+      Replay(site, number, outage, random);
+    });
     end = std::max(end, shift + outage.at + outage.length);
   }
   return end;
 }
 
-void Strike(Deployment& deployment, uint32_t number, Random random) {
+void Strike(Site& site, uint32_t number, Random random) {
   std::vector<std::pair<Side, NodeId>> members;
   for (const Side side : kBothSides) {
-    World& world = deployment.sides().world(side);
+    World& world = site.deployment().world(side);
     for (uint32_t n = 0; n < world.options().nodes; ++n) {
       const Program* const program = world.program(NodeId(n));
       if (program != nullptr && program->MemberStore() != StoreId()) members.emplace_back(side, n);
     }
   }
-  if (members.empty() || !deployment.sides().faults_on()) return;
+  if (members.empty() || !site.deployment().faults_on()) return;
   const Duration length = Duration::Milliseconds(random.Between(kFaultMsMin, kFaultMsMax));
   const auto kind = kFaultKinds[random.Below(std::size(kFaultKinds))];
   const auto [side, node] = members[random.Below(members.size())];
-  NoteFault(deployment, number, (Fault(deployment, side, node, length).*kind)(), length);
+  NoteFault(site, number, (Fault(site, side, node, length).*kind)(), length);
 }
 
 }  // namespace
 
-Duration ScheduleFaults(Deployment& deployment) {
-  if (deployment.system().outages) return ScheduleOutages(deployment, *deployment.system().outages);
+Duration ScheduleFaults(Site& site) {
+  if (site.system().outages) return ScheduleOutages(site, *site.system().outages);
   for (uint32_t number = 1; number <= kFaultsMax; ++number) {
-    if (!Selects(deployment.run().faults, number)) continue;
-    Random random(StreamSeed(deployment.run().seed, "rehearse.fault", number));
+    if (!Selects(site.run().faults, number)) continue;
+    Random random(StreamSeed(site.run().seed, "rehearse.fault", number));
     const Duration earliest = kFaultPeriod * (number - 1) + random.UniformDuration(kFaultPeriod);
     const Duration at = DuringNextBurst(earliest, random);
-    deployment.sides().After(at, "rehearse.fault",
-                             [&deployment, number, random] { Strike(deployment, number, random); });
+    site.deployment().After(at, "rehearse.fault",
+                            [&site, number, random] { Strike(site, number, random); });
   }
   return Duration();
 }

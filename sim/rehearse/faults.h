@@ -3,12 +3,12 @@
 // Deterministic thread only.
 #pragma once
 
-#include "sim/rehearse/deployment.h"
+#include "sim/rehearse/site.h"
 
 namespace graphdb::sim::rehearse {
 
-// Schedules the faults that the case selects. None begins after Sides::EndFaults. Returns how long
-// the load has to last for them, which is 0 unless they are the outages of a bundle.
-Duration ScheduleFaults(Deployment& deployment);
+// Schedules the faults that the case selects. None begins after Deployment::EndFaults. Returns how
+// long the load has to last for them, which is 0 unless they are the outages of a bundle.
+Duration ScheduleFaults(Site& site);
 
 }  // namespace graphdb::sim::rehearse

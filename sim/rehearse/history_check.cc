@@ -23,7 +23,7 @@ constexpr uint64_t kScanOrders = 100;
 using Versions = std::map<std::pair<Timestamp, std::string>, std::string>;
 using Lines = std::vector<std::string>;  // sorted
 
-Versions VersionsOf(Sides& sides, Side side) {
+Versions VersionsOf(Deployment& deployment, Side side) {
   Versions versions;
   const auto add = [&](absl::string_view key, absl::string_view value) {
     absl::string_view logical;
@@ -31,8 +31,8 @@ Versions VersionsOf(Sides& sides, Side side) {
     if (!IsVersionKey(key) || !storage::SplitVersionedKey(key, &logical, &ts)) return;
     versions[{ts, std::string(logical)}] = std::string(value.substr(1));
   };
-  for (const auto& [key, value] : sides.observer(side).collected().versions()) add(key, value);
-  for (auto it = sides.world(side).engine(NodeId(0))->Iterate("", "\xff"); it->Valid();
+  for (const auto& [key, value] : deployment.observer(side).collected().versions()) add(key, value);
+  for (auto it = deployment.world(side).engine(NodeId(0))->Iterate("", "\xff"); it->Valid();
        it->Next()) {
     add(it->key(), it->value());
   }
@@ -103,8 +103,8 @@ MaybeViolation CheckOutcome(const Call& call, const LiveHistory::Request& reques
 // Replays the calls that share one axis of timestamps.
 class Replay {
  public:
-  Replay(Deployment& deployment, const Clients& clients, const Versions& versions)
-      : deployment_(deployment), calls_(clients.calls()), versions_(versions) {}
+  Replay(Site& site, const Clients& clients, const Versions& versions)
+      : site_(site), calls_(clients.calls()), versions_(versions) {}
 
   MaybeViolation Check(Side side) {
     std::vector<TimedAnswer> answers;
@@ -113,7 +113,7 @@ class Replay {
     for (size_t i = 0; i < calls_.size(); ++i) {
       const Call& call = calls_[i];
       if (call.side != side || call.statement == nullptr || call.statement->setup) continue;
-      const LiveHistory::Request& request = deployment_.history().at(i);
+      const LiveHistory::Request& request = site_.history().at(i);
       if (MaybeViolation violation = CheckOutcome(call, request)) return violation;
       const bool committed = !request.commits.empty();
       const bool succeeded = request.outcome == Outcome::kOk;
@@ -144,7 +144,7 @@ class Replay {
 
   MaybeViolation CheckCall(size_t index, Timestamp ts) {
     const Call& call = calls_[index];
-    const LiveHistory::Request& request = deployment_.history().at(index);
+    const LiveHistory::Request& request = site_.history().at(index);
     next_ = PutThrough(request.commits.empty() ? ts : ts.Prev());
     model_.KeepChanges();
     PutThrough(ts);
@@ -160,7 +160,7 @@ class Replay {
     if (request.outcome != Outcome::kOk) return std::nullopt;
     const Lines returned = SortedRows(request.response.rows());
     if (call.number != 0) {
-      deployment_.timeline()[call.entry].compared =
+      site_.timeline()[call.entry].compared =
           request.write ? stored == expected->changes : returned == rows(*expected);
     }
     return Compare(call, "returned other rows", rows, *expected, returned);
@@ -181,7 +181,7 @@ class Replay {
                                   "\n    only in the model:    ", OnlyIn(expected, actual))};
   }
 
-  Deployment& deployment_;
+  Site& site_;
   const std::deque<Call>& calls_;
   const Versions& versions_;
   Versions::const_iterator next_ = versions_.begin();  // the first that the model lacks
@@ -200,18 +200,18 @@ Timestamp FirstCommitOnCluster(const LiveHistory& history) {
 
 }  // namespace
 
-MaybeViolation CheckHistory(Deployment& deployment, const Clients& clients) {
-  const Versions cluster = VersionsOf(deployment.sides(), Side::kCluster);
-  if (IsMigration(deployment.run().change)) {
-    Versions source = VersionsOf(deployment.sides(), Side::kSource);
+MaybeViolation CheckHistory(Site& site, const Clients& clients) {
+  const Versions cluster = VersionsOf(site.deployment(), Side::kCluster);
+  if (IsMigration(site.run().change)) {
+    Versions source = VersionsOf(site.deployment(), Side::kSource);
     // The sides of a live migration form one database, which the clients take for the source.
-    const bool live = deployment.run().change == Change::kLiveMigration;
+    const bool live = site.run().change == Change::kLiveMigration;
     if (live) source.insert(cluster.begin(), cluster.end());
-    const Timestamp end = live ? kMaxTimestamp : FirstCommitOnCluster(deployment.history());
+    const Timestamp end = live ? kMaxTimestamp : FirstCommitOnCluster(site.history());
     if (auto violation = CheckCopy(source, cluster, end)) return violation;
-    if (auto violation = Replay(deployment, clients, source).Check(Side::kSource)) return violation;
+    if (auto violation = Replay(site, clients, source).Check(Side::kSource)) return violation;
   }
-  return Replay(deployment, clients, cluster).Check(Side::kCluster);
+  return Replay(site, clients, cluster).Check(Side::kCluster);
 }
 
 }  // namespace graphdb::sim::rehearse

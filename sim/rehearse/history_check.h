@@ -13,12 +13,12 @@
 #pragma once
 
 #include "sim/rehearse/clients.h"
-#include "sim/rehearse/deployment.h"
+#include "sim/rehearse/site.h"
 
 namespace graphdb::sim::rehearse {
 
 // Requires that the first node of each side holds every shard and has applied everything. Marks the
 // compared requests in the timeline.
-MaybeViolation CheckHistory(Deployment& deployment, const Clients& clients);
+MaybeViolation CheckHistory(Site& site, const Clients& clients);
 
 }  // namespace graphdb::sim::rehearse

@@ -20,13 +20,13 @@ constexpr Duration kLoadAfterFaults = Duration::Milliseconds(500);
 class Rehearsal {
  public:
   Rehearsal(const System& system, const Case& run, RunTrace trace)
-      : system_(system), change_(run.change), deployment_(system, run, std::move(trace)) {}
+      : system_(system), change_(run.change), site_(system, run, std::move(trace)) {}
 
   RunResult Run() {
     const bool passed = SetUp() && RunLoad() && Judge();
-    GRAPHDB_CHECK(passed != sides_.ended()) << "a step failed without a verdict";
-    RunResult result = sides_.SoFar();
-    result.attachment = EncodeTimeline(deployment_.timeline());
+    GRAPHDB_CHECK(passed != deployment_.ended()) << "a step failed without a verdict";
+    RunResult result = deployment_.SoFar();
+    result.attachment = EncodeTimeline(site_.timeline());
     return result;
   }
 
@@ -34,42 +34,42 @@ class Rehearsal {
   bool SetUp() {
     const Side first = IsMigration(change_) ? Side::kSource : Side::kCluster;
     clients_.ConnectTo(first);
-    if (!deployment_.Start(first)) return false;
-    if (system_.graph && !deployment_.Import(first, system_.graph->snapshot)) return false;
+    if (!site_.Start(first)) return false;
+    if (system_.graph && !site_.Import(first, system_.graph->snapshot)) return false;
     if (!clients_.SetUp()) return false;
     if (change_ != Change::kLiveMigration) return true;
-    deployment_.proxies().StartAll();
+    site_.proxies().StartAll();
     clients_.ConnectToProxy();
-    return deployment_.Start(Side::kCluster);
+    return site_.Start(Side::kCluster);
   }
 
   bool RunLoad() {
-    deployment_.BeginLoad();
+    site_.BeginLoad();
     clients_.StartLoad();
-    const Duration faults_end = ScheduleFaults(deployment_);
-    if (!PerformChange(deployment_, clients_)) return false;
-    if (faults_end > deployment_.elapsed() && !sides_.For(faults_end - deployment_.elapsed()))
+    const Duration faults_end = ScheduleFaults(site_);
+    if (!PerformChange(site_, clients_)) return false;
+    if (faults_end > site_.elapsed() && !deployment_.For(faults_end - site_.elapsed()))
       return false;
-    sides_.EndFaults();
-    return deployment_.AwaitHealthy(Side::kCluster) && sides_.For(kLoadAfterFaults) &&
+    deployment_.EndFaults();
+    return site_.AwaitHealthy(Side::kCluster) && deployment_.For(kLoadAfterFaults) &&
            clients_.StopLoad();
   }
 
   bool Judge() {
     if (!clients_.CheckInvariants() || !ReplicateEverywhere() || !Validate()) return false;
     const bool migrates = IsMigration(change_);
-    if (migrates && !(CheckDefinitions() && sides_.CheckReplicas(Side::kSource))) return false;
-    return sides_.CheckReplicas(Side::kCluster) &&
-           sides_.Check(Side::kCluster, CheckHistory(deployment_, clients_)) &&
+    if (migrates && !(CheckDefinitions() && deployment_.CheckReplicas(Side::kSource))) return false;
+    return deployment_.CheckReplicas(Side::kCluster) &&
+           deployment_.Check(Side::kCluster, CheckHistory(site_, clients_)) &&
            (!migrates || CheckTransactions(Side::kSource)) && CheckTransactions(Side::kCluster);
   }
 
   // The final oracles read all shards from one engine.
   bool ReplicateEverywhere() {
-    if (!sides_.world(Side::kCluster).reshaping()) return true;
+    if (!deployment_.world(Side::kCluster).reshaping()) return true;
     v1::AdminRequest request;
     request.mutable_membership()->mutable_balance()->set_on_every_node(true);
-    return deployment_.Require(Side::kCluster, request) && deployment_.AwaitPlacement();
+    return site_.Require(Side::kCluster, request) && site_.AwaitPlacement();
   }
 
   // Like `shard validate`, this needs an answer from every shard.
@@ -77,34 +77,34 @@ class Rehearsal {
     v1::AdminRequest request;
     request.mutable_stats()->set_digest(true);
     request.mutable_stats()->set_structure(true);
-    const std::optional<v1::AdminResponse> answer = deployment_.Require(Side::kCluster, request);
+    const std::optional<v1::AdminResponse> answer = site_.Require(Side::kCluster, request);
     return answer && (answer->stats().halves_equal() ||
-                      sides_.Fail("graph-symmetry", "a relationship is stored incompletely"));
+                      deployment_.Fail("graph-symmetry", "a relationship is stored incompletely"));
   }
 
   bool CheckDefinitions() {
-    Terminals& terminals = deployment_.terminals();
+    Terminals& terminals = site_.terminals();
     const absl::StatusOr<migrate::IndexDifferences> indexes =
         migrate::CompareIndexes(terminals.CallTo(Side::kSource), terminals.CallTo(Side::kCluster));
-    if (!indexes.ok()) return sides_.Fail("definitions", indexes.status().message());
+    if (!indexes.ok()) return deployment_.Fail("definitions", indexes.status().message());
     return indexes->only_in_source.empty() ||
-           sides_.Fail("definitions",
-                       "the cluster lacks the " + graph::Describe(indexes->only_in_source[0]));
+           deployment_.Fail("definitions",
+                            "the cluster lacks the " + graph::Describe(indexes->only_in_source[0]));
   }
 
   bool CheckTransactions(Side side) {
-    const Observer& observer = sides_.observer(side);
+    const Observer& observer = deployment_.observer(side);
     const bool holds_copies = system_.graph.has_value() || IsMigration(change_);
-    return sides_.Check(
-        side, observer.transactions().Check(*sides_.world(side).engine(NodeId(0)),
+    return deployment_.Check(
+        side, observer.transactions().Check(*deployment_.world(side).engine(NodeId(0)),
                                             observer.collected().versions(), {}, {}, holds_copies));
   }
 
   const System& system_;
   const Change change_;
-  Deployment deployment_;
-  Sides& sides_ = deployment_.sides();
-  Clients clients_{deployment_, system_};
+  Site site_;
+  Deployment& deployment_ = site_.deployment();
+  Clients clients_{site_, system_};
 };
 
 }  // namespace

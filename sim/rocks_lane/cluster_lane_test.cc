@@ -13,8 +13,8 @@
 #include "gtest/gtest.h"
 #include "sim/rocks_lane/rocks_store.h"
 #include "sim/run/run.h"
-#include "sim/world/cluster_program.h"
 #include "sim/swarm/swarm.h"
+#include "sim/world/cluster_program.h"
 
 namespace graphdb::sim {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/numbers.h"
 #include "sim/run/migration_run.h"
-#include "sim/world/cluster_program.h"
 #include "sim/swarm/swarm.h"
+#include "sim/world/cluster_program.h"
 
 namespace graphdb::sim {
 namespace {

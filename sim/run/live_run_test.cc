@@ -15,8 +15,8 @@
 #include "sim/procedures/live/arbiter_rules.h"
 #include "sim/procedures/live/live_history.h"
 #include "sim/run/migration_run.h"
-#include "sim/swarm/live_draw.h"
 #include "sim/scenario/live_plan.h"
+#include "sim/swarm/live_draw.h"
 
 namespace graphdb::sim {
 namespace {

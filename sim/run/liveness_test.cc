@@ -9,12 +9,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/client/session.h"
 #include "sim/env/mutants_on.h"
+#include "sim/model/batches.h"
 #include "sim/oracles/observer.h"
 #include "sim/run/run.h"
-#include "sim/model/batches.h"
 #include "sim/workload/generators.h"
-#include "sim/client/session.h"
 #include "sim/world/cluster_program.h"
 
 namespace graphdb::sim {

@@ -8,8 +8,8 @@
 #include "core/base/check.h"
 #include "sim/env/buggify.h"
 #include "sim/env/mutants_on.h"
-#include "sim/procedures/standard/comparison_step.h"
 #include "sim/procedures/live/live_run.h"
+#include "sim/procedures/standard/comparison_step.h"
 #include "sim/procedures/standard/source.h"
 #include "sim/procedures/standard/stage.h"
 #include "sim/procedures/standard/target.h"
@@ -128,10 +128,6 @@ void Play(const RunOptions& run, RunTrace trace, MigrationResult* result) {
 }
 
 }  // namespace
-
-std::string MigrationResult::failure() const {
-  return run.verdict == RunResult::Verdict::kOk ? "" : absl::StrCat(run.oracle, ": ", run.message);
-}
 
 RunOptions SmallMigration(const MigrationPlan& plan) {
   RunOptions options;

@@ -11,65 +11,56 @@
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
+#include "sim/deployment/deployment.h"
 #include "sim/env/mutants_on.h"
 #include "sim/history/history_clients.h"
-#include "sim/procedures/drills/drills.h"
 #include "sim/oracles/engine_equality.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/intents.h"
-#include "sim/run/liveness.h"
 #include "sim/oracles/observer.h"
 #include "sim/oracles/requests.h"
+#include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/reshaper.h"
 #include "sim/procedures/drills/restore_trial.h"
 #include "sim/procedures/drills/status_trial.h"
-#include "sim/deployment/stepper.h"
+#include "sim/run/liveness.h"
 #include "sim/workload/driver.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
 namespace {
 
-PresentRun* g_present = nullptr;  // LINT-OK(mutable-global): for the text of a failed check alone
-
 // Longer than a founder asks its peers, and than supervisor and hellos take.
 constexpr Duration kEpilogue = Duration::Seconds(10);
 
-class Run final : public PresentRun {
+class Run {
  public:
   Run(const RunOptions& options, const ProgramFactory& factory, RunTrace trace)
       : options_(options),
         factory_(factory),
-        trace_(std::move(trace)),
-        stepper_(options, factory, trace_),
-        world_(stepper_.world()),
-        observer_(stepper_.observer()),
-        result_(stepper_.result()),
+        deployment_(options.seed, std::nullopt, {options, factory}, std::move(trace)),
+        trace_(deployment_.trace()),
+        world_(deployment_.outside()),
+        observer_(deployment_.observer(Side::kCluster)),
+        result_(deployment_.stepper(Side::kCluster).result()),
         driver_(world_, Driver::MakeAssignments(options)),
         liveness_(world_, driver_.client_count()) {
     if (trace_.tape) world_.loop().choices().Record();
-    stepper_.Activate(this, Duration());
+    deployment_.SetCollector([this](RunResult* result) { Collect(result); });
     SetCostlyChecks(true);
   }
-  ~Run() override { SetCostlyChecks(false); }
+  ~Run() { SetCostlyChecks(false); }
 
   RunResult Execute() {
     if (Phases() && Judge()) Epilogue();
-    Collect();
+    RunResult result = deployment_.SoFar();
     for (const Driver::Assignment& assignment : driver_.assignments()) {
       const History* history = assignment.workload->history();
       if (trace_.history && history != nullptr)
         trace_.history(assignment.workload->name(), *history);
     }
-    return std::move(result_);
+    return result;
   }
-
-  RunResult SoFar() override {
-    Collect();
-    return result_;
-  }
-  uint64_t seed() const override { return options_.seed; }
-  EventLoop& loop() override { return world_.loop(); }
-  std::optional<uint64_t> event_under_way() const override { return stepper_.event_under_way(); }
 
  private:
   using Waited = Stepper::Waited;
@@ -82,7 +73,7 @@ class Run final : public PresentRun {
     if (options_.nodes == 1 || workloads.size() != 1 || workloads[0].name != "examples") {
       return true;
     }
-    return stepper_.WaitFor(kUpgradeTime, [] { return false; }) == Waited::kTooLong;
+    return deployment_.WaitFor(kUpgradeTime, [] { return false; }) == Waited::kTooLong;
   }
 
   // False where the run ended early, with the verdict set.
@@ -90,7 +81,7 @@ class Run final : public PresentRun {
     world_.SetReshaping(options_.reshape_mean > Duration());
     world_.StartAll();
     forms_cluster_ = world_.program(NodeId(0))->FormsCluster();
-    if (!forms_cluster_) stepper_.AllowUnansweredRequests();
+    if (!forms_cluster_) deployment_.stepper(Side::kCluster).AllowUnansweredRequests();
     world_.Play(options_.forming_plan);
     driver_.StartSetup();
     if (!Until("formed and set up", options_.form_limit, [&] {
@@ -111,7 +102,7 @@ class Run final : public PresentRun {
       return Fail("forming", "requests were served before a majority had ever been up");
     }
     if (!NoMistakenMember() || !AwaitFirstUpgrade()) return false;
-    stepper_.Say("load starts");
+    deployment_.SayPhase("load starts");
     const uint64_t leaders_before = observer_.leaders_seen();
     if (trace_.moments) {
       world_.PlayAndNote(options_.plan);
@@ -119,20 +110,20 @@ class Run final : public PresentRun {
       world_.Play(options_.plan);
     }
     driver_.StartLoad();
-    stepper_.reshaper().Start();
+    reshaper_.Start();
     if (forms_cluster_) history_.Start();
     const Duration lull = std::min(options_.lull, options_.duration);
-    if (!stepper_.StepFor(options_.duration - lull)) return false;
+    if (!deployment_.StepFor(options_.duration - lull)) return false;
     driver_.StopLoad();
-    if (!stepper_.StepFor(lull)) return false;
-    world_.EndFaults();
-    result_.leader_changes = observer_.leaders_seen() - leaders_before;
-    if (!RegainsItsShape() || !EveryShardAcknowledges()) return false;
+    if (!deployment_.StepFor(lull)) return false;
+    deployment_.EndFaults();
+    leader_changes_ = observer_.leaders_seen() - leaders_before;
+    if (!reshaper_.Finish() || !EveryShardAcknowledges()) return false;
     if (!Until("answered what was under way", options_.final_limit,
                [&] { return driver_.idle() && world_.AllUp(); })) {
       return false;
     }
-    stepper_.Say("final reads");
+    deployment_.SayPhase("final reads");
     driver_.StartFinal();
     if (!Until("answered the final reads", options_.final_limit,
                [&] { return driver_.final_done(); })) {
@@ -153,7 +144,7 @@ class Run final : public PresentRun {
   bool HistoryCatchesUp() {
     history_.Finish();
     if (history_.done()) return true;
-    const Waited waited = stepper_.WaitFor(options_.final_limit * 2, [&] {
+    const Waited waited = deployment_.WaitFor(options_.final_limit * 2, [&] {
       return history_.done() || history_.violation().has_value();
     });
     if (waited == Waited::kEnded) return false;
@@ -167,14 +158,6 @@ class Run final : public PresentRun {
                 absl::StrCat("the backup, the change feed or a read of the past has not caught up; "
                              "last error: ",
                              history_.last_error(), observer_.Describe()));
-  }
-
-  bool RegainsItsShape() {
-    const Reshaper& reshaper = stepper_.reshaper();
-    if (reshaper.done()) return true;
-    const Waited waited = stepper_.WaitFor(Reshaper::kLimit, [&] { return reshaper.done(); });
-    if (waited != Waited::kTooLong) return waited == Waited::kMet;
-    return Fail("liveness", reshaper.Describe() + observer_.Describe());
   }
 
   // Rule I1: who has another config than the others was refused before it was started again.
@@ -218,7 +201,7 @@ class Run final : public PresentRun {
   bool EveryShardAcknowledges() {
     if (!forms_cluster_) return true;
     liveness_.Start();
-    const Waited waited = stepper_.WaitFor(options_.ack_limit, [&] { return liveness_.Done(); });
+    const Waited waited = deployment_.WaitFor(options_.ack_limit, [&] { return liveness_.Done(); });
     result_.slowest_ack = liveness_.slowest();
     if (waited != Waited::kTooLong) return waited == Waited::kMet;
     constexpr size_t kSilencesShown = 4;
@@ -265,7 +248,7 @@ class Run final : public PresentRun {
   // False where the run ended, with the verdict set.
   template <typename Condition>
   bool Until(absl::string_view what, Duration limit, Condition condition) {
-    const Waited waited = stepper_.WaitFor(limit, condition);
+    const Waited waited = deployment_.WaitFor(limit, condition);
     if (waited != Waited::kTooLong) return waited == Waited::kMet;
     if (EndsUnrecoverable()) return false;
     return Fail("liveness",
@@ -273,9 +256,9 @@ class Run final : public PresentRun {
                              driver_.Waiting(), observer_.Describe()));
   }
 
-  bool Fail(const Violation& violation) { return stepper_.Fail(violation); }
+  bool Fail(const Violation& violation) { return deployment_.Fail(violation); }
   bool Fail(absl::string_view oracle, absl::string_view message) {
-    return stepper_.Fail(oracle, message);
+    return deployment_.Fail(oracle, message);
   }
 
   // Rule I1: no read and no write until a majority of the configured peers votes.
@@ -297,7 +280,8 @@ class Run final : public PresentRun {
         return Fail(*verdict.violation);
       }
       if (!verdict.undecided) continue;
-      Fail(assignment.workload->name(), "the oracle ran out of its budget");
+      result_.oracle = assignment.workload->name();
+      result_.message = "the oracle ran out of its budget";
       result_.verdict = RunResult::Verdict::kUndecided;
     }
     if (driver_.wrong_refusal()) return Fail(*driver_.wrong_refusal());
@@ -378,7 +362,7 @@ class Run final : public PresentRun {
       Fail(*violation);
       return;
     }
-    if (options_.epilogue != sim::Epilogue::kNone) stepper_.Say("epilogue");
+    if (options_.epilogue != sim::Epilogue::kNone) deployment_.SayPhase("epilogue");
     if (options_.epilogue == sim::Epilogue::kRestore) {
       TryRestore();
     } else if (options_.epilogue != sim::Epilogue::kNone) {
@@ -388,8 +372,8 @@ class Run final : public PresentRun {
   }
 
   void CarryOutDrill() {
-    if (options_.drill == Drill::kNone || stepper_.ended()) return;
-    stepper_.Say("drill");
+    if (options_.drill == Drill::kNone || deployment_.ended()) return;
+    deployment_.SayPhase("drill");
     if (auto violation = RunDrill(world_)) Fail(*violation);
   }
 
@@ -449,16 +433,16 @@ class Run final : public PresentRun {
     return !world_.Faulty(node) && !observer_.recovery().OutOfReach(node);
   }
 
-  void Collect() {
-    stepper_.Collect();
-    result_.clients = driver_.counters();
-    result_.left_out = world_.faults_on() ? "" : LeftOut();
-    result_.operations = driver_.operation_counts();
-    result_.tape = world_.loop().RecordedTape();
-    result_.moments = world_.moments();
-    result_.conflicts = result_.clients.conflicts;
-    const auto retried = result_.cover.find("txn.conflict_retried");
-    if (retried != result_.cover.end()) result_.conflicts += retried->second;
+  void Collect(RunResult* result) {
+    result->leader_changes = leader_changes_;
+    result->clients = driver_.counters();
+    result->left_out = world_.faults_on() ? "" : LeftOut();
+    result->operations = driver_.operation_counts();
+    result->tape = world_.loop().RecordedTape();
+    result->moments = world_.moments();
+    result->conflicts = result->clients.conflicts;
+    const auto retried = result->cover.find("txn.conflict_retried");
+    if (retried != result->cover.end()) result->conflicts += retried->second;
   }
 
   std::string LeftOut() const {
@@ -471,27 +455,21 @@ class Run final : public PresentRun {
 
   const RunOptions options_;
   const ProgramFactory factory_;
-  RunTrace trace_;
-  Stepper stepper_;
+  Deployment deployment_;
+  RunTrace& trace_;
   World& world_;
   Observer& observer_;
   RunResult& result_;
+  Reshaper reshaper_{deployment_};
   Driver driver_;
   Liveness liveness_;
   HistoryClients history_{world_};
+  uint64_t leader_changes_ = 0;  // during the load
   bool forms_cluster_ = true;
   bool served_while_forming_ = false;
 };
 
 }  // namespace
-
-uint64_t RunResult::fault_count() const {
-  uint64_t count = 0;
-  for (const auto& [kind, times] : faults) {
-    if (kind != "heal" && kind != "restart") count += times;
-  }
-  return count;
-}
 
 RunResult ExecuteRun(const RunOptions& options, const ProgramFactory& factory, RunTrace trace) {
   GRAPHDB_CHECK(!options.migration.has_value());
@@ -500,21 +478,6 @@ RunResult ExecuteRun(const RunOptions& options, const ProgramFactory& factory, R
   RunResult result = Run(options, factory, std::move(trace)).Execute();
   SetActiveMutant("");
   return result;
-}
-
-void SetPresentRun(PresentRun* run) { g_present = run; }
-
-std::optional<uint64_t> EventUnderWay() {
-  return g_present == nullptr ? std::nullopt : g_present->event_under_way();
-}
-
-RunResult PresentResult() { return g_present == nullptr ? RunResult() : g_present->SoFar(); }
-
-std::string DescribePresentRun() {
-  if (g_present == nullptr) return "outside a run";
-  EventLoop& loop = g_present->loop();
-  return absl::StrCat("seed ", g_present->seed(), ", ", ActorName(loop.running()), " at ",
-                      FormatTime(loop.now()), ", event ", loop.events_dispatched());
 }
 
 }  // namespace graphdb::sim

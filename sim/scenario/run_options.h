@@ -126,7 +126,7 @@ enum class Epilogue : uint8_t {
   kNone,
   kWipeFounder,        // its disk is emptied; it has to ask first, and is refused
   kWipeCutOffFounder,  // as above, and it can't ask anybody for a while (rule I1)
-  kRestore             // the graph is restored into another cluster (sim/procedures/drills/restore_trial.h)
+  kRestore  // the graph is restored into another cluster (sim/procedures/drills/restore_trial.h)
 };
 
 // A procedure that an operator carries out when the run has been judged, because it would disturb
@@ -189,10 +189,12 @@ struct RunOptions {
   // A node that would be lost for good, with the majority of a group, is lost when the group
   // can do without it: liveness can be asked of that alone.
   bool spares_majorities = false;
-  // Mean time between an operator's changes of the members (sim/procedures/drills/reshaper.h); 0: none.
+  // Mean time between an operator's changes of the members (sim/procedures/drills/reshaper.h); 0:
+  // none.
   Duration reshape_mean;
   uint32_t replication_factor = 0;  // at founding, if members are changed; 0: every node
   bool reshapes_founder = false;    // the operator also replaces and removes the founder
+  bool users = false;               // the database has users, so every client has to log in
   // If not 0, a backup that keeps this period, a change feed and reads of the past run beside the
   // load (sim/history/history_clients.h).
   Duration backup_keep;

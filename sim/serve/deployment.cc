@@ -52,20 +52,22 @@ ServedDeployment::ServedDeployment(const ServeSettings& settings,
       random_(StreamSeed(settings.seed, "serve.faults", 0)),
       source_(1),
       cluster_(kServedShards),
-      sides_(settings.seed,
-             {ServedOptions(settings.seed, Side::kSource),
-              NodesOf(Side::kSource, settings.clock_unix_ms)},
-             {ServedOptions(settings.seed, Side::kCluster),
-              NodesOf(Side::kCluster, settings.clock_unix_ms)},
-             {}),
-      network_(sides_, {}) {
-  sides_.world(Side::kSource).SetApplyListener(std::bind_front(&CommittedState::Apply, &source_));
-  sides_.world(Side::kCluster).SetApplyListener(std::bind_front(&CommittedState::Apply, &cluster_));
+      deployment_(settings.seed,
+                  Deployment::Setup{ServedOptions(settings.seed, Side::kSource),
+                                    NodesOf(Side::kSource, settings.clock_unix_ms)},
+                  {ServedOptions(settings.seed, Side::kCluster),
+                   NodesOf(Side::kCluster, settings.clock_unix_ms)},
+                  {}),
+      network_(deployment_, {}) {
+  deployment_.world(Side::kSource)
+      .SetApplyListener(std::bind_front(&CommittedState::Apply, &source_));
+  deployment_.world(Side::kCluster)
+      .SetApplyListener(std::bind_front(&CommittedState::Apply, &cluster_));
 }
 
 ServedDeployment::~ServedDeployment() {
-  sides_.outside().loop().End(ProxyActor(0));
-  sides_.outside().loop().PurgeEnded();
+  deployment_.outside().loop().End(ProxyActor(0));
+  deployment_.outside().loop().PurgeEnded();
 }
 
 ProgramFactory ServedDeployment::NodesOf(Side side, int64_t clock_unix_ms) {
@@ -86,16 +88,17 @@ ProgramFactory ServedDeployment::NodesOf(Side side, int64_t clock_unix_ms) {
 bool ServedDeployment::Start() {
   v1::MigrateRequest start;
   start.set_start(Host::Node(Side::kSource, 0).address());
-  if (!sides_.Form() || !RunCommand(start) || !RunCommand(SwitchTo(Side::kCluster))) return false;
+  if (!deployment_.Form() || !RunCommand(start) || !RunCommand(SwitchTo(Side::kCluster)))
+    return false;
   migrate::WriteProxyOptions options;
   options.primary = {start.start()};
   for (const Host host : network_.NodesOf(Side::kCluster)) options.shadow.push_back(host.address());
   const Duration poll_interval = options.poll_interval;
-  World& world = sides_.outside();
+  World& world = deployment_.outside();
   proxy_.emplace(world, world.loop().Begin(ProxyActor(0)), std::move(options),
                  network_.RemoteOf({Host::Kind::kProxy, 0}));
   proxy().Start();
-  return sides_.For(poll_interval);
+  return deployment_.For(poll_interval);
 }
 
 // NOLINTBEGIN(misc-no-recursion): the command is repeated from a timer.
@@ -106,12 +109,12 @@ void ServedDeployment::Command(const v1::MigrateRequest& command, Duration begun
   const auto answered = [=, this](const absl::Status& status, bool,
                                   const v1::ClientResponse& response) {
     if (status.ok() && response.error().code() == 0) return done();
-    if (sides_.now() > begun + Sides::kLimit) {
-      sides_.FailToProgress(absl::StrCat("the command '", command.ShortDebugString(),
-                                         "' keeps failing: ", status.message(),
-                                         response.error().message()));
+    if (deployment_.now() > begun + Deployment::kLimit) {
+      deployment_.FailToProgress(absl::StrCat("the command '", command.ShortDebugString(),
+                                              "' keeps failing: ", status.message(),
+                                              response.error().message()));
     }
-    sides_.After(kCommandPause, "serve.command", [=, this] { Command(command, begun, done); });
+    deployment_.After(kCommandPause, "serve.command", [=, this] { Command(command, begun, done); });
   };
   network_.Ask({Host::Kind::kClient, kFirstTerminal}, Host::Node(Side::kCluster, 0), request,
                kCommandTimeout, answered);
@@ -120,9 +123,9 @@ void ServedDeployment::Command(const v1::MigrateRequest& command, Duration begun
 
 bool ServedDeployment::RunCommand(const v1::MigrateRequest& command) {
   calm_ = false;
-  Command(command, sides_.now(), [this] { calm_ = true; });
-  while (!calm_ && !sides_.ended()) sides_.Step();
-  return !sides_.ended();
+  Command(command, deployment_.now(), [this] { calm_ = true; });
+  while (!calm_ && !deployment_.ended()) deployment_.Step();
+  return !deployment_.ended();
 }
 
 std::string ServedDeployment::Strike(CommitFault fault) {
@@ -138,7 +141,7 @@ std::string ServedDeployment::Strike(CommitFault fault) {
     return "all nodes lose power";
   }
   const ShardId shard(static_cast<uint16_t>(random_.Below(kServedShards)));
-  const std::optional<NodeId> leader = sides_.outside().LeaderOf(shard);
+  const std::optional<NodeId> leader = deployment_.outside().LeaderOf(shard);
   action.target.node = leader.value_or(NodeId(0));
   const std::string name = NodeName(action.target.node);
   const std::string role = leader ? absl::StrCat(", the leader of shard ", shard.value(), ",") : "";
@@ -154,46 +157,46 @@ std::string ServedDeployment::Strike(CommitFault fault) {
 
 void ServedDeployment::RollBackAndCutOver() {
   const auto cut_over = [this] {
-    Command(SwitchTo(Side::kCluster), sides_.now(), [this] {
+    Command(SwitchTo(Side::kCluster), deployment_.now(), [this] {
       say_("the cluster is the primary");
       calm_ = true;
     });
   };
-  Command(SwitchTo(Side::kSource), sides_.now(), [this, cut_over] {
+  Command(SwitchTo(Side::kSource), deployment_.now(), [this, cut_over] {
     say_("the single node is the primary");
-    sides_.After(Duration::Milliseconds(random_.Between(20, 200)), "serve.command", cut_over);
+    deployment_.After(Duration::Milliseconds(random_.Between(20, 200)), "serve.command", cut_over);
   });
 }
 
 void ServedDeployment::PlayAndEnd(FaultAction fault, FaultKind end, std::string ended) {
   fault.at = random_.UniformDuration(kCommitTime);
-  sides_.outside().Play({fault});
+  deployment_.outside().Play({fault});
   fault.kind = end;
   // Longer than an election takes.
-  sides_.After(Duration::Milliseconds(random_.Between(1'200, 2'000)), "serve.recover",
-               [this, fault, ended = std::move(ended)] {
-                 sides_.outside().Apply(fault);
-                 say_(ended);
-                 calm_ = true;
-               });
+  deployment_.After(Duration::Milliseconds(random_.Between(1'200, 2'000)), "serve.recover",
+                    [this, fault, ended = std::move(ended)] {
+                      deployment_.outside().Apply(fault);
+                      say_(ended);
+                      calm_ = true;
+                    });
 }
 
 bool ServedDeployment::CheckAtRest() {
-  if (!sides_.Until("the last fault to end", [this] { return calm_; })) return false;
-  sides_.EndFaults();
+  if (!deployment_.Until("the last fault to end", [this] { return calm_; })) return false;
+  deployment_.EndFaults();
   // The rollback brings the source up to date.
   v1::MigrateRequest abort;
   abort.set_abort(true);
   return RunCommand(SwitchTo(Side::kSource)) && CompareSides() && RunCommand(abort) &&
-         sides_.CheckReplicas(Side::kSource) && sides_.CheckReplicas(Side::kCluster);
+         deployment_.CheckReplicas(Side::kSource) && deployment_.CheckReplicas(Side::kCluster);
 }
 
 bool ServedDeployment::CompareSides() {
   const std::vector<std::string> keys =
       DifferingKeys(source_.ContentAt(kMaxTimestamp), cluster_.ContentAt(kMaxTimestamp));
   return keys.empty() ||
-         sides_.Fail("copy", absl::StrCat("the two sides differ in ", keys.size(),
-                                          " keys, first in ", storage::DescribeKey(keys[0])));
+         deployment_.Fail("copy", absl::StrCat("the two sides differ in ", keys.size(),
+                                               " keys, first in ", storage::DescribeKey(keys[0])));
 }
 
 }  // namespace graphdb::sim

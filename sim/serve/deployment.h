@@ -12,10 +12,10 @@
 #include <optional>
 #include <string>
 
-#include "sim/model/committed_state.h"
+#include "sim/deployment/deployment.h"
 #include "sim/deployment/proxies.h"
 #include "sim/deployment/remote_network.h"
-#include "sim/deployment/deployment.h"
+#include "sim/model/committed_state.h"
 #include "sim/serve/fault_deck.h"
 #include "sim/serve/input.h"
 
@@ -32,9 +32,9 @@ class ServedDeployment {
   // Ends the faults, and compares the replicas and the two sides.
   bool CheckAtRest();
 
-  Sides& sides() { return sides_; }
+  Deployment& deployment() { return deployment_; }
   migrate::WriteProxy& proxy() { return proxy_->proxy; }
-  Life proxy_life() { return sides_.outside().loop().LifeOf(ProxyActor(0)); }
+  Life proxy_life() { return deployment_.outside().loop().LifeOf(ProxyActor(0)); }
 
   // Whether the last fault has ended.
   bool calm() const { return calm_; }
@@ -56,7 +56,7 @@ class ServedDeployment {
   Random random_;
   CommittedState source_;
   CommittedState cluster_;
-  Sides sides_;
+  Deployment deployment_;
   RemoteNetwork network_;
   std::optional<ProxyProcess> proxy_;
   bool calm_ = true;

@@ -36,8 +36,8 @@ ServedRun::ServedRun(const ServeSettings& settings, Output output)
       output_(std::move(output)),
       deck_(settings.seed, settings.faults),
       plans_(kPlansKept),
-      deployment_(settings, std::bind_front(&ServedRun::Log, this)),
-      loop_(deployment_.sides().outside().loop()) {
+      served_(settings, std::bind_front(&ServedRun::Log, this)),
+      loop_(served_.deployment().outside().loop()) {
   SetActiveMutant(settings.mutant);
   ResetCoverCounts();
 }
@@ -45,7 +45,7 @@ ServedRun::ServedRun(const ServeSettings& settings, Output output)
 ServedRun::~ServedRun() { SetActiveMutant(""); }
 
 void ServedRun::Start() {
-  deployment_.Start();
+  served_.Start();
   origin_ = loop_.now();
 }
 
@@ -53,7 +53,7 @@ void ServedRun::Start() {
 void ServedRun::AdvanceTo(Duration time) {
   now_ = time;
   Duration due;
-  while (!ended() && loop_.NextDue(&due) && due <= origin_ + time) deployment_.sides().Step();
+  while (!ended() && loop_.NextDue(&due) && due <= origin_ + time) served_.deployment().Step();
 }
 
 void ServedRun::Take(const ServeInput& input) {
@@ -61,7 +61,7 @@ void ServedRun::Take(const ServeInput& input) {
   const uint64_t payload =
       Mix(Mix(HashBytes(input.bytes), input.connection), static_cast<uint64_t>(input.kind));
   const auto deliver = [this, input] { Deliver(input); };
-  loop_.At(origin_ + now_, deployment_.proxy_life(), "serve.input", deliver, payload);
+  loop_.At(origin_ + now_, served_.proxy_life(), "serve.input", deliver, payload);
   AdvanceTo(now_);
 }
 
@@ -83,7 +83,7 @@ void ServedRun::Open(uint64_t id) {
   };
   clients_[id].connection = std::make_shared<BoltConnection>(
       loop_,
-      BoltConnection::Options{.life = deployment_.proxy_life(),
+      BoltConnection::Options{.life = served_.proxy_life(),
                               .session = StreamSeed(settings_.seed, "serve.session", id) | 1,
                               .own_route = bolt::OwnRoute{settings_.address, /*is_default=*/true},
                               .write = std::bind_front(&ServedRun::Write, this, id),
@@ -101,7 +101,7 @@ void ServedRun::Close(uint64_t id) {
   if (std::exchange(clients_.at(id).closed, true)) return;
   output_.close(id);
   // The session may be on the stack.
-  loop_.Soon(deployment_.proxy_life(), "serve.closed", [this, id] { clients_.erase(id); });
+  loop_.Soon(served_.proxy_life(), "serve.closed", [this, id] { clients_.erase(id); });
 }
 
 void ServedRun::Send(uint64_t id, v1::ClientRequest request, bolt::Reply reply,
@@ -112,7 +112,7 @@ void ServedRun::Send(uint64_t id, v1::ClientRequest request, bolt::Reply reply,
   if (!repeats) NoteRequest(id, request);
   const bool commits = ends && !clients_.at(id).last_write.empty();
   const std::optional<CommitFault> fault =
-      commits && !repeats ? deck_.Deal(deployment_.calm()) : std::nullopt;
+      commits && !repeats ? deck_.Deal(served_.calm()) : std::nullopt;
   if (fault == CommitFault::kLostRequest) {
     NoteFault(id, *fault, "the connection breaks before the commit, which has no effect");
     return Close(id);
@@ -120,10 +120,10 @@ void ServedRun::Send(uint64_t id, v1::ClientRequest request, bolt::Reply reply,
   if (fault == CommitFault::kLostAnswer) {
     reply = LoseAnswer(id, std::move(reply));
   } else if (fault.has_value()) {
-    NoteFault(id, *fault, deployment_.Strike(*fault));
+    NoteFault(id, *fault, served_.Strike(*fault));
   }
   if (request.has_query() || request.has_commit()) reply = Observe(id, commits, std::move(reply));
-  deployment_.proxy().HandleClient(std::move(request), std::move(reply), std::move(backlog));
+  served_.proxy().HandleClient(std::move(request), std::move(reply), std::move(backlog));
 }
 
 void ServedRun::NoteRequest(uint64_t id, const v1::ClientRequest& request) {
@@ -204,8 +204,8 @@ bool ServedRun::IsFull(uint64_t connection) const {
 RunResult ServedRun::Finish() {
   for (const auto& [id, client] : std::exchange(clients_, {})) output_.close(id);
   AdvanceTo(now_ + kWindDown);
-  if (!ended()) deployment_.CheckAtRest();
-  return deployment_.sides().SoFar();
+  if (!ended()) served_.CheckAtRest();
+  return served_.deployment().SoFar();
 }
 
 std::string ServedRun::Summary() const {

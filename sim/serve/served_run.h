@@ -46,7 +46,7 @@ class ServedRun {
   Duration now() const { return now_; }
   uint64_t trace_hash() const { return loop_.trace_hash().value(); }
   // Whether an oracle has failed.
-  bool ended() { return deployment_.sides().ended(); }
+  bool ended() { return served_.deployment().ended(); }
   // Whether a client waits for the database, and the database waits for no client.
   bool MayRunAhead() const;
   bool IsWaiting(uint64_t connection) const;
@@ -81,7 +81,7 @@ class ServedRun {
   uint64_t statements_ = 0;
   uint64_t commits_ = 0;
   std::map<std::string, uint64_t> faults_;
-  ServedDeployment deployment_;
+  ServedDeployment served_;
   EventLoop& loop_;
   Duration origin_;
   Duration now_;

@@ -16,8 +16,8 @@
 #include "gtest/gtest.h"
 #include "sim/bolt/exchange.h"
 #include "sim/check/list_append.h"
-#include "sim/serve/recording_file.h"
 #include "sim/model/batches.h"
+#include "sim/serve/recording_file.h"
 
 namespace graphdb::sim {
 namespace {

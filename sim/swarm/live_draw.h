@@ -7,8 +7,8 @@
 
 #include <cstdint>
 
-#include "sim/swarm/migration_draw.h"
 #include "sim/scenario/run_options.h"
+#include "sim/swarm/migration_draw.h"
 
 namespace graphdb::sim {
 

@@ -6,12 +6,12 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
+#include "sim/swarm/swarm.h"
 #include "sim/tool/command_table.h"
 #include "sim/tool/explore_arguments.h"
 #include "sim/tool/explore_command.h"
 #include "sim/tool/run_spec.h"
 #include "sim/tool/wire.h"
-#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

@@ -17,6 +17,8 @@
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
 #include "sim/run/any_run.h"
+#include "sim/scenario/scenario.h"
+#include "sim/swarm/swarm.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/explore_arguments.h"
@@ -26,8 +28,6 @@
 #include "sim/tool/shrink_run.h"
 #include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/scenario/scenario.h"
-#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

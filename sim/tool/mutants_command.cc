@@ -12,15 +12,15 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "sim/run/any_run.h"
 #include "sim/mutants/mutant_table.h"
+#include "sim/run/any_run.h"
 #include "sim/run/run.h"
+#include "sim/swarm/live_draw.h"
+#include "sim/swarm/swarm.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/shrink_run.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/swarm/live_draw.h"
-#include "sim/swarm/swarm.h"
 
 namespace graphdb::sim {
 namespace {

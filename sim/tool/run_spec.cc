@@ -7,11 +7,11 @@
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/known_mutants.h"
-#include "sim/tool/campaign.h"
-#include "sim/tool/text_file.h"
 #include "sim/scenario/line_reader.h"
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/swarm.h"
+#include "sim/tool/campaign.h"
+#include "sim/tool/text_file.h"
 
 namespace graphdb::sim {
 namespace {

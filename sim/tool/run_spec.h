@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sim/scenario/scenario.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/command_line.h"
-#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 

@@ -8,11 +8,11 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/check.h"
 #include "sim/run/any_run.h"
+#include "sim/scenario/scenario.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/replay_line.h"
 #include "sim/tool/stop_signal.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 namespace {

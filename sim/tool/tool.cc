@@ -23,6 +23,7 @@
 #include "sim/explain/story.h"
 #include "sim/run/any_run.h"
 #include "sim/run/run.h"
+#include "sim/scenario/scenario.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/bisect_command.h"
 #include "sim/tool/campaign.h"
@@ -43,7 +44,6 @@
 #include "sim/tool/serve_command.h"
 #include "sim/tool/shrink_command.h"
 #include "sim/tripwire/tripwire.h"
-#include "sim/scenario/scenario.h"
 
 namespace graphdb::sim {
 namespace {

@@ -27,17 +27,6 @@ namespace graphdb::sim {
 Duration NextOperationAt(const RunOptions& options, uint32_t client, uint64_t number, Duration now);
 Random PlanStream(uint64_t seed, uint32_t client, uint64_t number);
 
-// What a client was told of a write of its session.
-struct WriteOutcome {
-  uint32_t client = 0;
-  Duration invoked;
-  uint64_t session = 0;
-  uint64_t sequence = 0;
-  Outcome outcome = Outcome::kInfo;
-  Timestamp commit;            // kOk
-  bool writes_surely = false;  // a statement may find nothing to write
-};
-
 class Driver {
  public:
   struct Assignment {

@@ -17,8 +17,8 @@
 
 #include "sim/examples/case_file.h"
 #include "sim/examples/trial.h"
-#include "sim/workload/workload.h"
 #include "sim/scenario/run_options.h"
+#include "sim/workload/workload.h"
 
 namespace graphdb::sim {
 

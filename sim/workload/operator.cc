@@ -7,9 +7,9 @@
 #include "core/shard/cluster_version.h"
 #include "core/storage/slots.h"
 #include "sim/model/batches.h"
+#include "sim/model/snapshot_graph.h"
 #include "sim/workload/generators.h"
 #include "sim/workload/judge_answer.h"
-#include "sim/model/snapshot_graph.h"
 
 namespace graphdb::sim {
 namespace {

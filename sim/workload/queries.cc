@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
+#include "sim/statements/statement_draw.h"
 #include "sim/workload/index_values.h"
 #include "sim/workload/judge_answer.h"
 #include "sim/workload/search_draw.h"
-#include "sim/statements/statement_draw.h"
 
 namespace graphdb::sim {
 namespace {

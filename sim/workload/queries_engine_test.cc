@@ -9,8 +9,8 @@
 #include "core/cypher/api/datum_proto.h"
 #include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
-#include "sim/workload/queries.h"
 #include "sim/statements/spelling.h"
+#include "sim/workload/queries.h"
 
 namespace graphdb::sim {
 namespace {

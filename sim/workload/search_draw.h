@@ -15,8 +15,8 @@
 
 #include "sim/model/naive_schema.h"
 #include "sim/statements/expression_draw.h"
-#include "sim/workload/index_values.h"
 #include "sim/statements/statement.h"
+#include "sim/workload/index_values.h"
 
 namespace graphdb::sim {
 

@@ -46,12 +46,12 @@
 #include "sim/env/sim_random_source.h"
 #include "sim/env/sim_scheduler.h"
 #include "sim/env/trace_log.h"
-#include "sim/world/applied_batches.h"
 #include "sim/scenario/fault_atlas.h"
+#include "sim/scenario/run_options.h"
+#include "sim/world/applied_batches.h"
 #include "sim/world/halt.h"
 #include "sim/world/milestones.h"
 #include "sim/world/program.h"
-#include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
 

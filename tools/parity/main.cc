@@ -17,8 +17,8 @@
 #include "absl/strings/str_cat.h"
 #include "prod/testing/process.h"
 #include "sim/run/run.h"
-#include "sim/world/cluster_program.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/cluster_program.h"
 #include "tools/parity/real_run.h"
 
 namespace graphdb::parity {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/env/random.h"
 #include "prod/rpc/errors.h"
-#include "sim/workload/driver.h"
 #include "sim/client/session.h"
+#include "sim/workload/driver.h"
 
 namespace graphdb::parity {
 namespace {

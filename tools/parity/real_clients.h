@@ -19,8 +19,8 @@
 
 #include "absl/status/status.h"
 #include "prod/client/client.h"
-#include "sim/workload/workload.h"
 #include "sim/scenario/run_options.h"
+#include "sim/workload/workload.h"
 
 namespace graphdb::parity {
 

@@ -27,19 +27,27 @@ constexpr char kForged[] = "this refusal is forged";
 
 }  // namespace
 
-Reshaper::Reshaper(World& world)
-    : world_(world), rng_(StreamSeed(world.options().seed, "reshaper", 0)) {}
+Reshaper::Reshaper(Deployment& deployment)
+    : deployment_(deployment),
+      world_(deployment.outside()),
+      rng_(StreamSeed(world_.options().seed, "reshaper", 0)) {}
 
 void Reshaper::Start() {
   if (world_.options().reshape_mean == Duration() || world_.options().nodes < kCopiesMin) {
     return world_.SetReshaping(false);
   }
   running_ = true;
+  deployment_.stepper(Side::kCluster).AddOracle([this] { return Look(); });
   world_.SetReshaping(true);
   Spawn(Run(), [this](bool) {
     running_ = false;
     world_.SetReshaping(false);
   });
+}
+
+bool Reshaper::Finish() {
+  const auto waited = deployment_.WaitFor(kFinishLimit, [this] { return !running_; });
+  return waited == Deployment::Waited::kMet || deployment_.FailToProgress(Describe());
 }
 
 MaybeViolation Reshaper::Look() {
@@ -172,7 +180,7 @@ Task<bool> Reshaper::Run() {
     (void)co_await Sleep(rng_.UniformDuration(world_.options().reshape_mean * 2));
     if (world_.faults_on()) (void)co_await Step(CanLoseADisk());
   }
-  co_return co_await Finish();
+  co_return co_await RegainShape();
 }
 
 Task<bool> Reshaper::Step(bool may_destroy) {
@@ -196,7 +204,7 @@ Task<bool> Reshaper::Step(bool may_destroy) {
   co_return co_await Replace(node, IsCalm() && rng_.Chance(1, 2));
 }
 
-Task<bool> Reshaper::Finish() {
+Task<bool> Reshaper::RegainShape() {
   Note("wait for the moves to end");
   (void)co_await AwaitDeletions(co_await AwaitSettled());
   if (rng_.Chance(1, 3)) (void)co_await CheckRefusalOfWrites();

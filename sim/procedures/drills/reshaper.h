@@ -26,31 +26,31 @@
 #include "core/env/task.h"
 #include "proto/client.pb.h"
 #include "sim/check/history.h"
-#include "sim/world/world.h"
+#include "sim/deployment/activity.h"
+#include "sim/deployment/deployment.h"
 
 namespace graphdb::sim {
 
-class Reshaper {
+class Reshaper final : public Activity {
  public:
-  // From the end of the faults until done().
-  static constexpr Duration kLimit = Duration::Seconds(180);
-
-  explicit Reshaper(World& world);
+  explicit Reshaper(Deployment& deployment);
 
   // Does nothing unless RunOptions::reshape_mean is set.
-  void Start();
-  bool done() const { return !running_; }
-  // Called periodically.
+  void Start() override;
+  bool Finish() override;
+
+ private:
+  static constexpr Duration kFinishLimit = Duration::Seconds(180);
+
   MaybeViolation Look();
   std::string Describe() const;
 
- private:
   // Unset if the request was refused for good.
   using State = std::optional<v1::MembershipState>;
 
   Task<bool> Run();
   Task<bool> Step(bool may_destroy);
-  Task<bool> Finish();
+  Task<bool> RegainShape();
 
   Task<bool> Move(v1::MembershipState state);
   Task<bool> Balance(uint32_t factor);
@@ -81,6 +81,7 @@ class Reshaper {
   void Fail(NodeId node, const std::string& what);
   void Fail(NodeId node, ShardId group, const std::string& what);
 
+  Deployment& deployment_;
   World& world_;
   Random rng_;
   bool running_ = false;

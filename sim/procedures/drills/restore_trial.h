@@ -21,8 +21,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "core/env/random.h"
-#include "sim/world/restore_program.h"
 #include "sim/model/snapshot_graph.h"
+#include "sim/world/restore_program.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {

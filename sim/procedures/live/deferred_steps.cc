@@ -36,17 +36,17 @@ void DeferredSteps::OnProtocolStep() {
 }
 
 void DeferredSteps::Schedule(const LiveStep& step) {
-  parts_.sides.After(Duration::Milliseconds(step.at_ms), "plan.step", [this, step] {
-    if (parts_.sides.faults_on()) Perform(step);
+  parts_.deployment.After(Duration::Milliseconds(step.at_ms), "plan.step", [this, step] {
+    if (parts_.deployment.faults_on()) Perform(step);
   });
 }
 
 std::vector<Host> DeferredSteps::Resolve(Who who) {
-  World& cluster = parts_.sides.world(Side::kCluster);
+  World& cluster = parts_.deployment.world(Side::kCluster);
   const uint32_t leader = cluster.LeaderOf(kMetaGroup).value_or(NodeId(0)).value();
   switch (who) {
     case Who::kSource: {
-      World& source = parts_.sides.world(Side::kSource);
+      World& source = parts_.deployment.world(Side::kSource);
       return {Host::Node(Side::kSource, source.LeaderOf(ShardId(0)).value_or(NodeId(0)).value())};
     }
     case Who::kLeader:
@@ -70,8 +70,8 @@ std::vector<Host> DeferredSteps::Resolve(Who who) {
 
 void DeferredSteps::Perform(const LiveStep& step) {
   if (step.is_command()) return parts_.terminals.CommandInBackground(step);
-  parts_.sides.SayFault(StepText(step));
-  const Duration until = parts_.sides.now() + Duration::Milliseconds(step.for_ms);
+  parts_.deployment.SayFault(StepText(step));
+  const Duration until = parts_.deployment.now() + Duration::Milliseconds(step.for_ms);
   faults_until_ = std::max(faults_until_, until);
   if (step.action == Action::kLoseCluster) return LoseCluster();
   for (const Host host : Resolve(step.who)) {
@@ -99,7 +99,7 @@ void DeferredSteps::Strike(const LiveStep& step, Host host) {
     return kills ? parts_.proxies.Kill(host.number, time) : parts_.proxies.Stall(host.number, time);
   }
   World& world =
-      parts_.sides.world(host.kind == Host::Kind::kSource ? Side::kSource : Side::kCluster);
+      parts_.deployment.world(host.kind == Host::Kind::kSource ? Side::kSource : Side::kCluster);
   const PlannedFault fault{
       .kind = step.fault, .node = host.number, .for_ms = std::max(step.for_ms, 1u)};
   FaultPlan actions = ToFaultPlan({fault}, world.options().nodes);
@@ -116,9 +116,9 @@ void DeferredSteps::LoseCluster() {
   // Without a migration that both sides know, there is nothing to leave.
   if (!IsRunning(parts_.watch.state()) || !parts_.watch.cluster_attached()) return;
   ++counts_["cluster-lost"];
-  World& cluster = parts_.sides.world(Side::kCluster);
+  World& cluster = parts_.deployment.world(Side::kCluster);
   // This also cancels the restarts that earlier faults have planned.
-  parts_.sides.EndFaults();
+  parts_.deployment.EndFaults();
   FaultAction crash;
   crash.target.kind = FaultTarget::Kind::kAll;
   cluster.Apply(crash);

@@ -7,8 +7,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sim/procedures/migration/bad_requests.h"
 #include "sim/procedures/live/event_rules.h"
+#include "sim/procedures/migration/bad_requests.h"
 
 namespace graphdb::sim {
 namespace {
@@ -25,14 +25,14 @@ constexpr size_t kBadRequestsAtOnce = 8;
 bool Eventually(LiveParts& parts, absl::string_view what, absl::FunctionRef<bool()> attempt) {
   const v1::LiveState& state = parts.watch.state();
   const uint64_t epoch = state.epoch();
-  const Duration end = parts.sides.now() + Sides::kLimit;
-  while (!attempt() && parts.sides.For(kPause)) {
+  const Duration end = parts.deployment.now() + Deployment::kLimit;
+  while (!attempt() && parts.deployment.For(kPause)) {
     if (state.epoch() != epoch || state.paused() || state.phase() == v1::MIGRATION_STOPPED) break;
-    if (parts.sides.now() > end) {
-      return parts.sides.FailToProgress(absl::StrCat("timed out waiting for ", what));
+    if (parts.deployment.now() > end) {
+      return parts.deployment.FailToProgress(absl::StrCat("timed out waiting for ", what));
     }
   }
-  return !parts.sides.ended();
+  return !parts.deployment.ended();
 }
 
 std::vector<v1::HoldInfo> MigrationHolds(LiveParts& parts, Side side) {
@@ -53,9 +53,9 @@ bool ExpectRefusal(LiveParts& parts, Side side, const BadRequest& bad) {
   const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(side, bad.request);
   const v1::LiveState& after = parts.watch.state();
   if (!answer || after.epoch() != before.epoch() || after.phase() != before.phase()) {
-    return !parts.sides.ended();
+    return !parts.deployment.ended();
   }
-  return parts.sides.Check(Side::kCluster, CheckRefused(bad, answer->error()));
+  return parts.deployment.Check(Side::kCluster, CheckRefused(bad, answer->error()));
 }
 
 // Requests that are valid, but not for this side or at this time.
@@ -89,11 +89,11 @@ bool RecordEarliestComparison(LiveParts& parts) {
   const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(Side::kCluster, request);
   if (!answer || parts.watch.state().epoch() != state.epoch() ||
       !state.stream().progress().copy_done()) {
-    return !parts.sides.ended();
+    return !parts.deployment.ended();
   }
   return (answer->error().code() == 0 && parts.watch.state().has_verification()) ||
-         parts.sides.Fail("command", "a comparison of the complete copy was not recorded: " +
-                                         answer->error().message());
+         parts.deployment.Fail("command", "a comparison of the complete copy was not recorded: " +
+                                              answer->error().message());
 }
 
 // `migrate start` with another spelling of the source's addresses.
@@ -106,12 +106,13 @@ bool MoveSource(LiveParts& parts) {
   v1::AdminRequest request;
   request.mutable_migrate()->set_start(absl::StrJoin(addresses, ", "));
   const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(Side::kCluster, request);
-  if (!answer || answer->error().code() != 0) return !parts.sides.ended();
+  if (!answer || answer->error().code() != 0) return !parts.deployment.ended();
   return absl::c_any_of(parts.watch.states(),
                         [&](const v1::LiveState& state) {
                           return state.source() == request.migrate().start();
                         }) ||
-         parts.sides.Fail("command", "`start` succeeded, but the source's address is unchanged");
+         parts.deployment.Fail("command",
+                               "`start` succeeded, but the source's address is unchanged");
 }
 
 bool InspectAudit(LiveParts& parts) {
@@ -125,15 +126,15 @@ bool InspectAudit(LiveParts& parts) {
   const v1::LiveState& state = parts.watch.state();
   return (absl::c_equal(answer->migrate().audit(), state.audit(), same) &&
           answer->migrate().audit_base_hash() == state.audit_base_hash()) ||
-         parts.sides.Fail("audit", "`migrate audit` does not return the stored log");
+         parts.deployment.Fail("audit", "`migrate audit` does not return the stored log");
 }
 
 }  // namespace
 
 bool MisuseCommands(LiveParts& parts) {
-  parts.sides.SayStep("sends invalid requests");
+  parts.deployment.SayStep("sends invalid requests");
   const std::vector<BadRequest> all = MalformedRequests();
-  Random random(StreamSeed(parts.sides.seed(), "live.misuse", parts.history.size()));
+  Random random(StreamSeed(parts.deployment.seed(), "live.misuse", parts.history.size()));
   for (size_t i = 0; i < kBadRequestsAtOnce; ++i) {
     if (!ExpectRefusal(parts, Side::kCluster, all[random.Below(all.size())])) return false;
   }
@@ -147,18 +148,18 @@ bool InspectShiftedReads(LiveParts& parts) {
     const std::optional<v1::ClientResponse> answer = parts.terminals.Command(action, number);
     return answer && answer->error().code() == 0;
   };
-  const Duration begun = parts.sides.now();
+  const Duration begun = parts.deployment.now();
   if (!accepted(Action::kSchedule, kScheduleMs) ||
       !Eventually(parts, "the schedule to end", [&] { return state.schedule().empty(); })) {
-    return !parts.sides.ended();
+    return !parts.deployment.ended();
   }
   // It has two intervals; the nodes' clocks may be fast.
   if (state.read_percent() == 100 &&
-      parts.sides.now() - begun < Duration::Milliseconds(kScheduleMs * 3 / 2)) {
-    return parts.sides.Fail("command", "a schedule did not wait for its intervals");
+      parts.deployment.now() - begun < Duration::Milliseconds(kScheduleMs * 3 / 2)) {
+    return parts.deployment.Fail("command", "a schedule did not wait for its intervals");
   }
   if (parts.plan.read_wait_ms < kSufficientReadWaitMs || !accepted(Action::kShift, 100)) {
-    return !parts.sides.ended();
+    return !parts.deployment.ended();
   }
   const uint64_t shifted = parts.proxies.at(0).counters().shifted_reads;
   const uint64_t compared = state.reads_compared();
@@ -180,7 +181,8 @@ bool InspectHold(LiveParts& parts) {
 bool InspectEnd(LiveParts& parts) {
   if (!InspectAudit(parts)) return false;
   if (!MigrationHolds(parts, parts.watch.primary()).empty()) {
-    return parts.sides.Fail("hold", "the primary still has the hold of a migration that has ended");
+    return parts.deployment.Fail("hold",
+                                 "the primary still has the hold of a migration that has ended");
   }
   const bool cut_over = parts.watch.primary() == Side::kCluster;
   return Eventually(parts, "every proxy to report the final state", [&] {

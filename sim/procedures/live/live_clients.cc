@@ -57,9 +57,10 @@ uint64_t IdOf(FixedNode node) {
   return storage::NextPlacedId(Slot(slot), &counter);
 }
 
-LiveClients::LiveClients(Sides& sides, RemoteNetwork& network, const MigrationWatch& watch,
-                         LiveHistory& history, const MigrationPlan& plan)
-    : sides_(sides),
+LiveClients::LiveClients(Deployment& deployment, RemoteNetwork& network,
+                         const MigrationWatch& watch, LiveHistory& history,
+                         const MigrationPlan& plan)
+    : deployment_(deployment),
       network_(network),
       watch_(watch),
       history_(history),
@@ -94,18 +95,19 @@ bool LiveClients::idle() const {
 }
 
 void LiveClients::Hurry() {
-  const bool hurried = sides_.now() < hurry_until_;
-  hurry_until_ = sides_.now() + kHurryFor;
+  const bool hurried = deployment_.now() < hurry_until_;
+  hurry_until_ = deployment_.now() + kHurryFor;
   for (uint32_t client = 0; client < count_ && !hurried; ++client) Think(client);
 }
 
 void LiveClients::Think(uint32_t client) {
   Client& own = clients_[client];
   if (!running_ || client >= count_ || own.call.has_value()) return;
-  Random random(StreamSeed(sides_.seed(), "live.think", (uint64_t{client} << 32) | own.requests));
+  Random random(
+      StreamSeed(deployment_.seed(), "live.think", (uint64_t{client} << 32) | own.requests));
   Duration pace = Duration::Milliseconds(plan_.pace_ms);
-  if (sides_.now() < hurry_until_) pace = std::min(pace, kHurriedPace);
-  World& world = sides_.outside();
+  if (deployment_.now() < hurry_until_) pace = std::min(pace, kHurriedPace);
+  World& world = deployment_.outside();
   world.loop().Cancel(own.thinking);
   own.thinking = world.loop().After(random.UniformDuration(pace), world.ClientLife(client),
                                     "client.think", [this, client] { Act(client); });
@@ -126,7 +128,7 @@ std::vector<Host> LiveClients::DrawHosts(Random& random) {
 void LiveClients::Act(uint32_t client) {
   if (!running_) return;
   const uint64_t number = (uint64_t{client} << 32) | clients_[client].requests;
-  Random random(StreamSeed(sides_.seed(), "live.request", number));
+  Random random(StreamSeed(deployment_.seed(), "live.request", number));
   Call call{.hosts = DrawHosts(random), .random = Random(random.Next())};
   call.host = random.Below(call.hosts.size());
   call.write = !random.Chance(plan_.read_percent, 100);
@@ -178,23 +180,23 @@ const LiveHistory::Request* LiveClients::Run(const v1::BatchRequest& batch, bool
          .random = Random(number),
          .in_steps = in_steps});
   const auto answered = [this] { return !clients_[kFirstTerminal].call.has_value(); };
-  return sides_.Until("the answer to a request", answered) ? &history_.at(number) : nullptr;
+  return deployment_.Until("the answer to a request", answered) ? &history_.at(number) : nullptr;
 }
 
 bool LiveClients::Require(const v1::BatchRequest& batch, bool write, Host host, bool in_steps) {
-  const Duration end = sides_.now() + Sides::kLimit;
+  const Duration end = deployment_.now() + Deployment::kLimit;
   for (;;) {
     const LiveHistory::Request* const request = Run(batch, write, host, in_steps);
     if (request == nullptr) return false;
     if (request->outcome == Outcome::kOk || !request->commits.empty()) return true;
     // An earlier request has created the node.
     if (request->response.error().reason() == v1::CONSTRAINT) return true;
-    if (sides_.now() > end) {
-      return sides_.FailToProgress(absl::StrCat(host.address(), " does not serve a ",
-                                                write ? "write" : "read", ": ",
-                                                request->response.error().message()));
+    if (deployment_.now() > end) {
+      return deployment_.FailToProgress(absl::StrCat(host.address(), " does not serve a ",
+                                                     write ? "write" : "read", ": ",
+                                                     request->response.error().message()));
     }
-    if (!sides_.For(kRequirePause)) return false;
+    if (!deployment_.For(kRequirePause)) return false;
   }
 }
 
@@ -202,7 +204,8 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
   Client& own = clients_[client];
   ++own.requests;
   ++counters_.requests;
-  if (with_session) call.request.set_session(StreamSeed(sides_.seed(), "live.session", client) | 1);
+  if (with_session)
+    call.request.set_session(StreamSeed(deployment_.seed(), "live.session", client) | 1);
   if (with_session && call.write) call.request.set_sequence(++own.sequence);
   call.request.set_timeout_ms(plan_.timeout_ms);
   if (!call.request.has_query()) *call.request.mutable_batch() = batch;
@@ -219,11 +222,11 @@ void LiveClients::Begin(uint32_t client, v1::BatchRequest batch, bool with_sessi
         call.random.Chance(1, 2) ? IdOf(FixedNode::kAnchor) : batches_.DrawNode(call.random);
     entry.first_read = ReadsOf({node}, 1)[0];
   }
-  entry.invoked = sides_.now();
+  entry.invoked = deployment_.now();
   call.number = history_.Begin(std::move(entry));
   call.retry = client::SafeRetry({.write = call.write, .attempts_max = kAttemptsMax});
   own.call = std::move(call);
-  if (sides_.outside().trace().enabled()) {
+  if (deployment_.outside().trace().enabled()) {
     const v1::ClientRequest& sent = own.call->request;
     Record(TraceEvent::Kind::kInvoked, client,
            sent.has_query() ? sent.query().ShortDebugString() : sent.batch().ShortDebugString());
@@ -247,8 +250,8 @@ void LiveClients::BeginTransaction(uint32_t client) {
             CheckRefusal(*clients_[client].call, response.error());
             Finish(client, Outcome::kFail, std::move(response));
           }};
-  call.transaction =
-      std::make_shared<LiveTransaction>(sides_, network_, std::move(plan), std::move(listener));
+  call.transaction = std::make_shared<LiveTransaction>(deployment_, network_, std::move(plan),
+                                                       std::move(listener));
   call.transaction->Start();
 }
 
@@ -271,7 +274,7 @@ void LiveClients::Send(uint32_t client, const v1::ClientRequest& request) {
   ++counters_.attempts;
   if (call.request.retry()) ++counters_.retried;
   Duration patience = Duration::Milliseconds(plan_.timeout_ms) + kWayBack;
-  if (call.random.Chance(plan_.impatient_percent, 100) && sides_.faults_on()) {
+  if (call.random.Chance(plan_.impatient_percent, 100) && deployment_.faults_on()) {
     patience = call.random.UniformDuration(kImpatientMax);
   }
   Record(TraceEvent::Kind::kAttempt, client, call.request.retry() ? "retry" : "");
@@ -320,10 +323,10 @@ void LiveClients::Retry(uint32_t client, const v1::ErrorInfo& error, bool elsewh
   } else if (elsewhere) {
     call.host = (call.host + 1) % call.hosts.size();
   }
-  const bool tardy = call.random.Chance(plan_.tardy_percent, 100) && sides_.faults_on();
+  const bool tardy = call.random.Chance(plan_.tardy_percent, 100) && deployment_.faults_on();
   const Duration pause = call.random.UniformDuration(
       tardy ? kTardyMax : kBackoff * (int64_t{1} << (call.request.attempt() - 1)));
-  World& world = sides_.outside();
+  World& world = deployment_.outside();
   world.loop().After(pause, world.ClientLife(client), "client.retry",
                      [this, client] { Attempt(client); });
 }
@@ -332,7 +335,7 @@ void LiveClients::CheckRefusal(const Call& call, const v1::ErrorInfo& error) {
   const LiveHistory::Request& request = history_.at(call.number);
   const std::string name = OpName(request.client, request.invoked);
   if (error.reason() == v1::NO_SUCH_ELEMENT && UpdatesAnchor(request.batch)) {
-    sides_.Fail(Violation{
+    deployment_.Fail(Violation{
         "live-read",
         absl::StrCat(name, " did not find a node that has always existed: ", error.message()),
         {.elements = {IdOf(FixedNode::kAnchor)}}});
@@ -340,7 +343,7 @@ void LiveClients::CheckRefusal(const Call& call, const v1::ErrorInfo& error) {
   const bool redirected =
       error.has_redirect() || error.reason() == v1::WRITES_DISABLED || !error.leader_hint().empty();
   if (redirected && call.hosts[call.host].kind == Host::Kind::kProxy) {
-    sides_.Fail(
+    deployment_.Fail(
         "proxy",
         absl::StrCat(name, " received a side's refusal through a proxy: ", error.message()));
   }
@@ -353,7 +356,7 @@ void LiveClients::Finish(uint32_t client, Outcome outcome, v1::ClientResponse re
      : outcome == Outcome::kFail ? counters_.failed
                                  : counters_.unknown);
   if (ok && own.call->write && client < count_) batches_.Note(response.batch());
-  if (sides_.outside().trace().enabled()) {
+  if (deployment_.outside().trace().enabled()) {
     const char* const failure = outcome == Outcome::kFail ? "failed " : "unknown ";
     Record(TraceEvent::Kind::kCompleted, client,
            ok ? absl::StrCat("ok at ", response.commit_timestamp(), " ",
@@ -361,18 +364,18 @@ void LiveClients::Finish(uint32_t client, Outcome outcome, v1::ClientResponse re
               : absl::StrCat(failure, v1::ErrorReason_Name(response.error().reason()), " ",
                              response.error().message()));
   }
-  history_.End(own.call->number, sides_.now(), outcome, std::move(response));
+  history_.End(own.call->number, deployment_.now(), outcome, std::move(response));
   own.call.reset();
   Think(client);
 }
 
 void LiveClients::Record(TraceEvent::Kind kind, uint32_t client, absl::string_view text) {
-  TraceLog& trace = sides_.outside().trace();
+  TraceLog& trace = deployment_.outside().trace();
   if (!trace.enabled()) return;
   const Call& call = *clients_[client].call;
   TraceEvent event;
   event.kind = kind;
-  event.at = sides_.now();
+  event.at = deployment_.now();
   event.actor = ClientActor(client);
   event.peer = call.hosts[call.host].actor();
   event.id = call.number;

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "core/client/safe_retry.h"
-#include "sim/procedures/migration/graph_batches.h"
+#include "sim/deployment/remote_network.h"
 #include "sim/procedures/live/live_history.h"
 #include "sim/procedures/live/live_transaction.h"
 #include "sim/procedures/live/migration_watch.h"
-#include "sim/deployment/remote_network.h"
+#include "sim/procedures/migration/graph_batches.h"
 #include "sim/scenario/live_plan.h"
 
 namespace graphdb::sim {
@@ -27,7 +27,7 @@ uint64_t IdOf(FixedNode node);
 
 class LiveClients {
  public:
-  LiveClients(Sides& sides, RemoteNetwork& network, const MigrationWatch& watch,
+  LiveClients(Deployment& deployment, RemoteNetwork& network, const MigrationWatch& watch,
               LiveHistory& history, const MigrationPlan& plan);
 
   // Creates the anchor and the canary. False if the run has ended.
@@ -85,7 +85,7 @@ class LiveClients {
   void Finish(uint32_t client, Outcome outcome, v1::ClientResponse response);
   void Record(TraceEvent::Kind kind, uint32_t client, absl::string_view text);
 
-  Sides& sides_;
+  Deployment& deployment_;
   RemoteNetwork& network_;
   const MigrationWatch& watch_;
   LiveHistory& history_;

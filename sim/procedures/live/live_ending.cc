@@ -25,7 +25,10 @@ constexpr size_t kNodesPerRead = 14;
 class Ending {
  public:
   explicit Ending(LiveParts& parts)
-      : parts_(parts), sides_(parts.sides), watch_(parts.watch), terminals_(parts.terminals) {}
+      : parts_(parts),
+        deployment_(parts.deployment),
+        watch_(parts.watch),
+        terminals_(parts.terminals) {}
 
   bool Run();
 
@@ -43,7 +46,7 @@ class Ending {
   bool CheckDelta(const LedgerGraph& graph);
 
   LiveParts& parts_;
-  Sides& sides_;
+  Deployment& deployment_;
   MigrationWatch& watch_;
   Terminals& terminals_;
   const bool reuses_ =
@@ -56,44 +59,44 @@ class Ending {
 
 bool Ending::Run() {
   parts_.schema.Stop();
-  if (!sides_.Until("the last change of an index", [&] { return parts_.schema.idle(); }))
+  if (!deployment_.Until("the last change of an index", [&] { return parts_.schema.idle(); }))
     return false;
   if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
     return false;
   }
   if (inspects_ && !InspectEnd(parts_)) return false;
   LedgerGraph graph;
-  if (!sides_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
+  if (!deployment_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
   if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
   watch_.CheckDigests();
   return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) &&
-         sides_.CheckReplicas(Side::kSource) && sides_.CheckReplicas(Side::kCluster);
+         deployment_.CheckReplicas(Side::kSource) && deployment_.CheckReplicas(Side::kCluster);
 }
 
 bool Ending::StopClients() {
   parts_.clients.Stop();
-  return sides_.Until("the clients' last answers", [&] { return parts_.clients.idle(); }) &&
-         sides_.For(std::max(parts_.network.late_until() - sides_.now(), Duration()));
+  return deployment_.Until("the clients' last answers", [&] { return parts_.clients.idle(); }) &&
+         deployment_.For(std::max(parts_.network.late_until() - deployment_.now(), Duration()));
 }
 
 bool Ending::DriveToTheEnd() {
   const auto quiet = [&] {
-    return !terminals_.busy_in_background() && sides_.now() > parts_.network.late_until();
+    return !terminals_.busy_in_background() && deployment_.now() > parts_.network.late_until();
   };
-  if (!sides_.Until("the second terminal", quiet)) return false;
+  if (!deployment_.Until("the second terminal", quiet)) return false;
   // A `start` that has outlived its call may still begin another migration.
-  if (HasEnded(watch_.state()) && !sides_.For(Duration::Seconds(1))) return false;
+  if (HasEnded(watch_.state()) && !deployment_.For(Duration::Seconds(1))) return false;
   for (int commands = 0; !HasEnded(watch_.state()); ++commands) {
     if (commands == kCommandsMax) {
       const std::optional<v1::MigrationStatus> status = terminals_.Status();
-      return status && sides_.FailToProgress(absl::StrCat("the migration does not come to an end: ",
-                                                          status->ShortDebugString()));
+      return status && deployment_.FailToProgress(absl::StrCat(
+                           "the migration does not come to an end: ", status->ShortDebugString()));
     }
     TakeNextStep();
-    if (sides_.ended()) return false;
+    if (deployment_.ended()) return false;
   }
-  return sides_.Until("both sides to have their final roles",
-                      [&] { return watch_.state().settled(); });
+  return deployment_.Until("both sides to have their final roles",
+                           [&] { return watch_.state().settled(); });
 }
 
 void Ending::TakeNextStep() {
@@ -101,7 +104,7 @@ void Ending::TakeNextStep() {
   if (state.phase() == v1::MIGRATION_NONE) {
     VacateCluster(parts_);
     terminals_.Command(Action::kStart);
-    sides_.For(kPause);
+    deployment_.For(kPause);
   } else if (state.throttle() != 0) {
     terminals_.Command(Action::kThrottle, 0);
   } else if (state.phase() == v1::MIGRATION_STOPPED || state.diverged() ||
@@ -112,7 +115,7 @@ void Ending::TakeNextStep() {
   } else if (state.paused()) {
     terminals_.Command(Action::kResume);
   } else if (state.read_mismatches() != 0) {
-    if (!Verify(parts_)) sides_.For(kPause);
+    if (!Verify(parts_)) deployment_.For(kPause);
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
   } else if (inspects_ && !state.cluster_is_primary() && !std::exchange(reads_inspected_, true)) {
@@ -132,15 +135,15 @@ void Ending::TakeNextStep() {
 // A stalled proxy misses all of this, and then sends a read to a cluster whose copy is out of date.
 bool Ending::AbortAndReuse() {
   if (!terminals_.Command(Action::kShift, 100) ||
-      !sides_.For(migrate::WriteProxyOptions().poll_interval + kPause)) {
+      !deployment_.For(migrate::WriteProxyOptions().poll_interval + kPause)) {
     return false;
   }
   parts_.proxies.Stall(0, kProxyStall);
   if (!terminals_.Command(Action::kAbort) || watch_.state().phase() != v1::MIGRATION_ABORTED ||
-      !sides_.Until("the abort to be settled", [&] { return watch_.state().settled(); })) {
+      !deployment_.Until("the abort to be settled", [&] { return watch_.state().settled(); })) {
     return false;
   }
-  sides_.SayStep("runs `readonly disable --arbiter-lost` on the cluster");
+  deployment_.SayStep("runs `readonly disable --arbiter-lost` on the cluster");
   watch_.DetachCluster();
   v1::AdminRequest request;
   request.mutable_read_only()->set_arbiter_lost(watch_.state().migration_id());
@@ -166,12 +169,12 @@ bool Ending::CheckFollower() {
              return shard.live().through() >= parts_.history.newest_commit().value();
            });
   };
-  if (!sides_.Poll("the follower to catch up", caught_up) || changed()) return false;
+  if (!deployment_.Poll("the follower to catch up", caught_up) || changed()) return false;
   const Timestamp newest = parts_.history.newest_commit();
   // The follower's timestamp may still be too old for the primary, or older than the damage.
   if (!Verify(parts_) || watch_.state().verification().differences() != 0 ||
       !watch_.Differences(kMaxTimestamp).empty()) {
-    sides_.For(kPause);
+    deployment_.For(kPause);
     return false;
   }
   if (inspects_ && (!InspectHold(parts_) || changed())) return false;
@@ -179,7 +182,8 @@ bool Ending::CheckFollower() {
   if (parts_.history.newest_commit() != newest) return false;
   watch_.CheckDigests();
   LedgerGraph graph;
-  return sides_.Check(Side::kCluster, parts_.history.Check(&graph)) && CheckGraph(follower, graph);
+  return deployment_.Check(Side::kCluster, parts_.history.Check(&graph)) &&
+         CheckGraph(follower, graph);
 }
 
 bool Ending::LeaveLostCluster() {
@@ -190,26 +194,28 @@ bool Ending::LeaveLostCluster() {
   request.mutable_hold()->set_list(true);
   // With every shard available, the command does not have to be repeated.
   if (!terminals_.Require(Side::kSource, request)) return false;
-  sides_.SayStep("runs `readonly disable --arbiter-lost`");
+  deployment_.SayStep("runs `readonly disable --arbiter-lost`");
   request.mutable_read_only()->set_arbiter_lost(last.migration_id());
-  const Duration begun = sides_.now();
+  const Duration begun = deployment_.now();
   const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
   if (!answer.has_value()) return false;
   const bool copies = last.phase() == v1::MIGRATION_BACKFILLING ||
                       last.phase() == v1::MIGRATION_STOPPED || last.stream().base() == 0;
   if (answer->error().code() != 0) {
     if (answer->error().reason() != v1::WRONG_STATE || !copies) {
-      return sides_.Fail("refusal", "--arbiter-lost was refused: " + answer->error().message());
+      return deployment_.Fail("refusal",
+                              "--arbiter-lost was refused: " + answer->error().message());
     }
     // The source has no role yet or no complete graph. Fortunately the cluster comes back.
     terminals_.set_cluster_lost(false);
-    sides_.world(Side::kCluster).StartWhoIsDown();
+    deployment_.world(Side::kCluster).StartWhoIsDown();
     return DriveToTheEnd();
   }
   // A fenced source does not know that the cutover was decided, and has no write of the cluster.
   uint64_t kept = answer->admin().read_only().kept_through();
   if (kept == 0 && last.cluster_is_primary()) kept = last.last_switch().fence_timestamp();
-  sides_.SayStep(absl::StrCat("the source keeps the cluster's writes through timestamp ", kept));
+  deployment_.SayStep(
+      absl::StrCat("the source keeps the cluster's writes through timestamp ", kept));
   if (kept != 0) parts_.history.KeepThrough(Timestamp(kept), begun);
   const Host source = Host::Node(Side::kSource, 0);
   return parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, source) &&
@@ -217,10 +223,10 @@ bool Ending::LeaveLostCluster() {
 }
 
 bool Ending::CheckReturningCluster() {
-  sides_.SayFault("the lost cluster returns");
+  deployment_.SayFault("the lost cluster returns");
   terminals_.set_cluster_lost(false);
-  sides_.world(Side::kCluster).StartWhoIsDown();
-  return sides_.Until("the cluster to notice that the source has left", [&] {
+  deployment_.world(Side::kCluster).StartWhoIsDown();
+  return deployment_.Until("the cluster to notice that the source has left", [&] {
     return watch_.state().phase() == v1::MIGRATION_ABORTED && watch_.state().settled();
   });
 }
@@ -247,7 +253,7 @@ bool Ending::CheckService() {
 }
 
 bool Ending::CheckRefusesWrites(Side side) {
-  const Duration end = sides_.now() + Sides::kLimit;
+  const Duration end = deployment_.now() + Deployment::kLimit;
   for (;;) {
     const LiveHistory::Request* const write =
         parts_.clients.Run(parts_.clients.AnchorUpdate(), /*write=*/true, Host::Node(side, 0));
@@ -256,13 +262,13 @@ bool Ending::CheckRefusesWrites(Side side) {
     const std::optional<Host> named = parts_.network.HostAt(error.leader_hint());
     if (error.reason() == v1::WRITES_DISABLED && named == Host::Node(OtherSide(side), 0))
       return true;
-    if (error.code() == 0 || sides_.now() > end) {
-      return sides_.Fail("fence",
-                         absl::StrCat("at the end ", SideName(side),
-                                      " does not refuse a write with the primary's address: ",
-                                      error.code() == 0 ? "it succeeds" : error.message()));
+    if (error.code() == 0 || deployment_.now() > end) {
+      return deployment_.Fail("fence",
+                              absl::StrCat("at the end ", SideName(side),
+                                           " does not refuse a write with the primary's address: ",
+                                           error.code() == 0 ? "it succeeds" : error.message()));
     }
-    if (!sides_.For(kPause)) return false;
+    if (!deployment_.For(kPause)) return false;
   }
 }
 
@@ -275,34 +281,34 @@ bool Ending::CheckGraph(Side side, const LedgerGraph& graph) {
   const v1::Stats& stats = answer->stats();
   const storage::GraphDigest digest = graph.Digest();
   if (stats.digest() != digest.exact.ToHex()) {
-    return sides_.Fail("graph-ledger",
-                       absl::StrCat("at the end ", SideName(side), " has ", stats.nodes(),
-                                    " nodes, ", stats.edges(), " relationships and digest ",
-                                    stats.digest(), "; the ledger has ", digest.nodes, ", ",
-                                    digest.edges, " and ", digest.exact.ToHex()));
+    return deployment_.Fail("graph-ledger",
+                            absl::StrCat("at the end ", SideName(side), " has ", stats.nodes(),
+                                         " nodes, ", stats.edges(), " relationships and digest ",
+                                         stats.digest(), "; the ledger has ", digest.nodes, ", ",
+                                         digest.edges, " and ", digest.exact.ToHex()));
   }
   return stats.halves_equal() ||
-         sides_.Fail("graph-ledger",
-                     absl::StrCat("a relationship is stored incompletely on ", SideName(side)));
+         deployment_.Fail("graph-ledger", absl::StrCat("a relationship is stored incompletely on ",
+                                                       SideName(side)));
 }
 
 // The source's change log lacks what it received as a follower, so it may refuse the delta.
 bool Ending::CheckDelta(const LedgerGraph& graph) {
   if (parts_.first_snapshot.empty() || watch_.primary() != Side::kSource) return true;
   const absl::StatusOr<MigrationFile> base = ReadMigrationFile(parts_.first_snapshot);
-  if (!base.ok()) return sides_.Fail("snapshot", base.status().message());
+  if (!base.ok()) return deployment_.Fail("snapshot", base.status().message());
   v1::AdminRequest request;
   request.mutable_snapshot()->set_incremental(true);
   request.mutable_snapshot()->set_base_id(base->id);
   const std::optional<v1::ClientResponse> answer = terminals_.Admin(Side::kSource, request);
   if (!answer.has_value() || answer->error().code() != 0) return answer.has_value();
   const absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->admin().snapshot().data());
-  if (!delta.ok()) return sides_.Fail("delta", delta.status().message());
+  if (!delta.ok()) return deployment_.Fail("delta", delta.status().message());
   Clue clue;
   const std::string difference = Difference(
       Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue.elements);
   return difference.empty() ||
-         sides_.Fail(Violation{
+         deployment_.Fail(Violation{
              "delta", "a snapshot with its delta differs from the ledger: " + difference, clue});
 }
 

@@ -35,16 +35,16 @@ void StartOracleAt(uint64_t timestamp, cluster::NodeOptions* options) {
 LiveParts::LiveParts(const RunOptions& source, const RunOptions& cluster, RunTrace trace)
     : migration(*cluster.migration),
       plan(LivePlanOf(migration)),
-      sides(migration.seed, {source, NodesOf(Side::kSource)}, {cluster, NodesOf(Side::kCluster)},
-            std::move(trace)),
-      network(sides, {.lost_percent = migration.lost_percent,
-                      .late_percent = plan.late_percent,
-                      .broken_percent = plan.broken_percent}),
-      watch(sides, history),
-      proxies(sides, network, plan),
-      clients(sides, network, watch, history, migration),
-      terminals(sides, network, watch, plan.ask_laggard != 0),
-      schema(sides.outside(), migration.seed, migration.schema_ms,
+      deployment(migration.seed, Deployment::Setup{source, NodesOf(Side::kSource)},
+                 {cluster, NodesOf(Side::kCluster)}, std::move(trace)),
+      network(deployment, {.lost_percent = migration.lost_percent,
+                           .late_percent = plan.late_percent,
+                           .broken_percent = plan.broken_percent}),
+      watch(deployment, history),
+      proxies(deployment, network, plan),
+      clients(deployment, network, watch, history, migration),
+      terminals(deployment, network, watch, plan.ask_laggard != 0),
+      schema(deployment.outside(), migration.seed, migration.schema_ms,
              SendToEitherSide(network, watch)) {}
 
 ProgramFactory LiveParts::NodesOf(Side side) {

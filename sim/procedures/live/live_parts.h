@@ -5,12 +5,13 @@
 
 #include <string>
 
+#include "sim/deployment/deployment.h"
+#include "sim/deployment/proxies.h"
+#include "sim/deployment/remote_network.h"
+#include "sim/procedures/drills/reshaper.h"
 #include "sim/procedures/live/live_clients.h"
 #include "sim/procedures/live/live_history.h"
 #include "sim/procedures/live/migration_watch.h"
-#include "sim/deployment/proxies.h"
-#include "sim/deployment/remote_network.h"
-#include "sim/deployment/deployment.h"
 #include "sim/procedures/live/terminals.h"
 #include "sim/procedures/migration/schema_changes.h"
 
@@ -22,7 +23,8 @@ struct LiveParts {
 
   const MigrationPlan migration;
   const LivePlan plan;
-  Sides sides;
+  Deployment deployment;
+  Reshaper reshaper{deployment};
   RemoteNetwork network;
   LiveHistory history;
   MigrationWatch watch;

@@ -21,7 +21,7 @@ constexpr Duration kSyncLimit = Duration::Seconds(3);
 constexpr Duration kRunUp = Duration::Milliseconds(15);
 
 bool Form(LiveParts& parts) {
-  const bool formed = parts.sides.Form();
+  const bool formed = parts.deployment.Form();
   parts.proxies.StartAll();
   return formed && parts.clients.SetUp();
 }
@@ -30,7 +30,7 @@ void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
   if (step.is_fault() || step.after != 0 || step.at_ms != 0) return deferred.Add(step);
   switch (step.action) {
     case Action::kWait:
-      parts.sides.For(Duration::Milliseconds(step.for_ms));
+      parts.deployment.For(Duration::Milliseconds(step.for_ms));
       return;
     case Action::kSync:
       AwaitSync(parts, kSyncLimit);
@@ -52,7 +52,7 @@ void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
       return DamageFollower(parts, step.number);
     default:
       parts.clients.Hurry();
-      if (parts.sides.For(kRunUp)) parts.terminals.Command(step);
+      if (parts.deployment.For(kRunUp)) parts.terminals.Command(step);
   }
 }
 
@@ -60,22 +60,22 @@ void Perform(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
 size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
   if (parts.migration.hold_bytes != 0) parts.watch.AllowExceededBudget();
   if (parts.migration.lease_ms != 0) parts.watch.AllowExpiredBase();
-  parts.sides.SayPhase(DescribePhase(parts.watch.state()));
+  parts.deployment.SayPhase(DescribePhase(parts.watch.state()));
   parts.clients.Start();
   parts.schema.Start();
   // The members of a cluster that is gone cannot be changed.
   const auto loses = [](const LiveStep& step) { return step.action == Action::kLoseCluster; };
-  if (absl::c_none_of(parts.plan.steps, loses)) parts.sides.reshaper().Start();
+  if (absl::c_none_of(parts.plan.steps, loses)) parts.reshaper.Start();
   parts.clients.Hurry();
-  parts.sides.For(Duration::Milliseconds(parts.migration.load_ms));
+  parts.deployment.For(Duration::Milliseconds(parts.migration.load_ms));
   for (const LiveStep& step : parts.plan.steps) {
-    if (parts.sides.ended() || parts.terminals.cluster_lost()) break;
+    if (parts.deployment.ended() || parts.terminals.cluster_lost()) break;
     if (step.action == Action::kReuse) break;  // EndMigration performs it
     Perform(step, parts, deferred);
   }
   const size_t not_reached = deferred.waiting();
-  parts.sides.Until("the faults to end",
-                    [&] { return parts.sides.now() >= deferred.faults_until(); });
+  parts.deployment.Until("the faults to end",
+                         [&] { return parts.deployment.now() >= deferred.faults_until(); });
   return not_reached;
 }
 
@@ -84,17 +84,17 @@ size_t PlaySteps(LiveParts& parts, DeferredSteps& deferred) {
 LiveResult RunLiveMigration(const RunOptions& source, const RunOptions& cluster, RunTrace trace) {
   LiveParts parts(source, cluster, std::move(trace));
   DeferredSteps deferred(parts);
-  StrayProxy stray(parts.sides, parts.network);
+  StrayProxy stray(parts.deployment, parts.network);
   const bool formed = Form(parts);
   if (formed && parts.plan.stray_proxy != 0) stray.Start();
   const size_t not_reached = formed ? PlaySteps(parts, deferred) : 0;
-  if (!parts.sides.ended()) {
-    parts.sides.EndFaults();
+  if (!parts.deployment.ended()) {
+    parts.deployment.EndFaults();
     parts.proxies.StartAll();
-    const bool passed = parts.sides.AwaitReshaper() && EndMigration(parts);
-    GRAPHDB_CHECK(passed != parts.sides.ended()) << "a step failed without a verdict";
+    const bool passed = parts.reshaper.Finish() && EndMigration(parts);
+    GRAPHDB_CHECK(passed != parts.deployment.ended()) << "a step failed without a verdict";
   }
-  RunResult result = parts.sides.SoFar();
+  RunResult result = parts.deployment.SoFar();
   result.clients = parts.clients.counters();
   result.operations = {result.clients.requests};
   result.faults.insert(deferred.counts().begin(), deferred.counts().end());

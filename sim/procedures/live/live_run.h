@@ -13,7 +13,7 @@
 // Deterministic thread only.
 #pragma once
 
-#include "sim/run/run.h"
+#include "sim/deployment/run_result.h"
 #include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {

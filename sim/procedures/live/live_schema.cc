@@ -35,11 +35,11 @@ bool CheckDefinitionsOfPrimary(LiveParts& parts, const LedgerGraph& graph) {
   if (!answer.has_value()) return false;
   const IndexDefinitions found = graph::FromProto(answer->cluster_status().indexes());
   const std::string where = absl::StrCat("at the end ", SideName(side));
-  if (!parts.sides.Check(side, CheckConstraintsHold(found, graph, where))) return false;
+  if (!parts.deployment.Check(side, CheckConstraintsHold(found, graph, where))) return false;
   // With the cluster, the source has lost the last statements that the cluster acknowledged.
   if (parts.watch.state().abandoned()) return true;
   const KnownDefinitions& known = parts.schema.known();
-  return parts.sides.Check(side, CheckAcknowledged(found, known, known, where));
+  return parts.deployment.Check(side, CheckAcknowledged(found, known, known, where));
 }
 
 }  // namespace graphdb::sim

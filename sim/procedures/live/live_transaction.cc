@@ -27,8 +27,12 @@ v1::ClientResponse ResponseOf(const absl::Status& status) {
 
 }  // namespace
 
-LiveTransaction::LiveTransaction(Sides& sides, RemoteNetwork& network, Plan plan, Listener listener)
-    : sides_(sides), network_(network), plan_(std::move(plan)), listener_(std::move(listener)) {}
+LiveTransaction::LiveTransaction(Deployment& deployment, RemoteNetwork& network, Plan plan,
+                                 Listener listener)
+    : deployment_(deployment),
+      network_(network),
+      plan_(std::move(plan)),
+      listener_(std::move(listener)) {}
 
 void LiveTransaction::Split() {
   if (plan_.first_read.ops_size() != 0) *steps_.emplace_back().mutable_batch() = plan_.first_read;
@@ -88,9 +92,9 @@ void LiveTransaction::Send(v1::ClientRequest request, Handler handler) {
 }
 
 void LiveTransaction::Pause() {
-  const bool slow = plan_.random.Chance(1, 4) && sides_.faults_on();
+  const bool slow = plan_.random.Chance(1, 4) && deployment_.faults_on();
   const Duration pause = plan_.random.UniformDuration(slow ? kLongPauseMax : kShortPauseMax);
-  World& world = sides_.outside();
+  World& world = deployment_.outside();
   world.loop().After(pause, world.ClientLife(plan_.client.number), "client.step",
                      [self = shared_from_this()] { self->Continue(); });
 }
@@ -99,10 +103,10 @@ void LiveTransaction::Continue() {
   if (sent_ < steps_.size()) return Send(steps_[sent_], &LiveTransaction::OnStep);
   const uint64_t ending = plan_.random.Below(20);
   v1::ClientRequest last;
-  if (ending == 0 && sides_.faults_on()) {
+  if (ending == 0 && deployment_.faults_on()) {
     return Fail(ResponseOf(absl::CancelledError("the client abandoned the transaction")));
   }
-  if (ending <= 2 && sides_.faults_on()) {
+  if (ending <= 2 && deployment_.faults_on()) {
     last.mutable_rollback();
     return Send(std::move(last), &LiveTransaction::OnRollback);
   }
@@ -124,7 +128,7 @@ void LiveTransaction::OnStep(v1::ClientResponse response) {
 // A commit that follows a rollback must have no effect, which the history checks.
 void LiveTransaction::OnRollback(v1::ClientResponse response) {
   if (response.error().reason() == v1::CONFLICT) {
-    sides_.Fail("proxy", "a rollback failed with a conflict: " + response.error().message());
+    deployment_.Fail("proxy", "a rollback failed with a conflict: " + response.error().message());
   }
   if (response.error().code() != 0) return Fail(std::move(response));
   --sent_;
@@ -136,7 +140,7 @@ void LiveTransaction::OnRollback(v1::ClientResponse response) {
 void LiveTransaction::Fail(v1::ClientResponse response) {
   if (std::exchange(ended_, true)) return;
   if (response.error().code() == 0) {
-    sides_.Fail("exactly-once", "a transaction that was not open ended without an error");
+    deployment_.Fail("exactly-once", "a transaction that was not open ended without an error");
   }
   listener_.on_failure(std::move(response));
 }

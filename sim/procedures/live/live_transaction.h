@@ -34,7 +34,7 @@ class LiveTransaction : public std::enable_shared_from_this<LiveTransaction> {
     std::function<void(v1::ClientResponse)> on_failure;
   };
 
-  LiveTransaction(Sides& sides, RemoteNetwork& network, Plan plan, Listener listener);
+  LiveTransaction(Deployment& deployment, RemoteNetwork& network, Plan plan, Listener listener);
 
   void Start();
   const v1::BatchResult& first_result() const { return first_result_; }
@@ -54,7 +54,7 @@ class LiveTransaction : public std::enable_shared_from_this<LiveTransaction> {
   void OnRollback(v1::ClientResponse response);
   void Fail(v1::ClientResponse response);
 
-  Sides& sides_;
+  Deployment& deployment_;
   RemoteNetwork& network_;
   Plan plan_;
   Listener listener_;

@@ -10,8 +10,8 @@
 #include "core/graph/element_digest.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
-#include "sim/procedures/live/event_rules.h"
 #include "sim/oracles/key_elements.h"
+#include "sim/procedures/live/event_rules.h"
 
 namespace graphdb::sim {
 namespace {
@@ -29,13 +29,13 @@ std::string NameOf(Side side, ShardId shard) {
 
 }  // namespace
 
-MigrationWatch::MigrationWatch(Sides& sides, LiveHistory& history)
-    : sides_(sides),
+MigrationWatch::MigrationWatch(Deployment& deployment, LiveHistory& history)
+    : deployment_(deployment),
       history_(history),
-      source_(sides.world(Side::kSource).options().shards),
-      cluster_(sides.world(Side::kCluster).options().shards) {
+      source_(deployment.world(Side::kSource).options().shards),
+      cluster_(deployment.world(Side::kCluster).options().shards) {
   for (const Side side : kBothSides) {
-    sides.world(side).SetApplyListener(
+    deployment.world(side).SetApplyListener(
         [this, side](ShardId group, LogIndex index, const env::KvBatch& batch) {
           OnBatch(side, group, index, batch);
         });
@@ -88,7 +88,7 @@ void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env
 void MigrationWatch::CheckFollowerEntry(Side side, ShardId shard, uint64_t through,
                                         const env::KvBatch& batch) {
   const auto fail = [&](absl::string_view what) {
-    sides_.Fail(
+    deployment_.Fail(
         Violation{"follower",
                   absl::StrCat(NameOf(side, shard), " follows and is complete through timestamp ",
                                through, ", but ", what),
@@ -113,15 +113,15 @@ void MigrationWatch::OnLinkResponse(const v1::ClientResponse& response) {
   GRAPHDB_CHECK(reply.ParseFromString(response.admin().migration_link()));
   const bool completes_round = reply.resolved() != 0 && !reply.refused();
   if (!completes_round || reply.state().role().mode() == v1::LIVE_PRIMARY) return;
-  sides_.Fail("fence", absl::StrCat("the source is fenced, but offers timestamp ",
-                                    reply.timestamp(), " for shifted reads"));
+  deployment_.Fail("fence", absl::StrCat("the source is fenced, but offers timestamp ",
+                                         reply.timestamp(), " for shifted reads"));
 }
 
 void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& batch) {
   if (side == Side::kCluster && !cluster_attached_) return;
   std::vector<RetryWatch::Commit> commits;
   const v1::LiveMode mode = committed(side).shards()[shard.value()].live().role().mode();
-  sides_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
+  deployment_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
   if (mode != v1::LIVE_FOLLOWER) {
     for (const shard::RequestAge& fence : RetryWatch::FencesIn(shard, batch)) {
       history_.OnFence(fence.session, fence.sequence, {side == Side::kCluster, fence.ts, {}});
@@ -131,14 +131,15 @@ void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& b
     if (side != primary() && !abandoned_) {
       Clue clue = ClueOf(side, shard);
       clue.txn = Timestamp(record.start_ts());
-      sides_.Fail(Violation{
+      deployment_.Fail(Violation{
           "fence",
           absl::StrCat(NameOf(side, shard), " committed a write at timestamp ", record.commit_ts(),
                        ", but ", SideName(primary()), " is the primary"),
           clue});
     }
     const LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
-    sides_.Check(Side::kCluster, history_.OnCommit(session, sequence, commit, record.result()));
+    deployment_.Check(Side::kCluster,
+                      history_.OnCommit(session, sequence, commit, record.result()));
   }
 }
 
@@ -156,32 +157,32 @@ void MigrationWatch::OnRole(Side side, ShardId shard, const v1::LiveRole& before
   const std::string change =
       absl::StrCat(NameOf(side, shard), " took the role ", v1::LiveMode_Name(role.mode()),
                    " at epoch ", role.epoch());
-  if (sides_.outside().trace().enabled()) {
-    sides_.outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "migration", change);
+  if (deployment_.outside().trace().enabled()) {
+    deployment_.outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "migration", change);
   }
   if (role.epoch() <= before.epoch()) {
-    sides_.Fail(Violation{"epoch", absl::StrCat(change, ", after epoch ", before.epoch()),
-                          ClueOf(side, shard)});
+    deployment_.Fail(Violation{"epoch", absl::StrCat(change, ", after epoch ", before.epoch()),
+                               ClueOf(side, shard)});
   }
   // With --arbiter-lost the operator vouches that the cluster is not running.
   if (Serves(Side::kSource) && Serves(Side::kCluster) && !abandoned_) {
-    sides_.Fail(Violation{"single-writer", absl::StrCat(change, ", so both sides serve"),
-                          ClueOf(side, shard)});
+    deployment_.Fail(Violation{"single-writer", absl::StrCat(change, ", so both sides serve"),
+                               ClueOf(side, shard)});
   }
   if (on_step_) on_step_();
 }
 
 void MigrationWatch::OnState(v1::LiveState next, bool adjacent) {
-  if (DescribePhase(next) != DescribePhase(state_)) sides_.SayPhase(DescribePhase(next));
+  if (DescribePhase(next) != DescribePhase(state_)) deployment_.SayPhase(DescribePhase(next));
   cluster_attached_ = cluster_attached_ || next.phase() == v1::MIGRATION_BACKFILLING;
-  sides_.Check(Side::kCluster, CheckTransition(state_, next));
-  sides_.Check(Side::kCluster, CheckAudit(state_, next));
+  deployment_.Check(Side::kCluster, CheckTransition(state_, next));
+  deployment_.Check(Side::kCluster, CheckAudit(state_, next));
   if (!abandoned_) {
     CheckAlarms(next);
     if (next.switches() > state_.switches()) CheckSwitch(next);
     CheckCheckpoint(next);
   }
-  if (adjacent) sides_.Check(Side::kCluster, CheckEvents(state_, next));
+  if (adjacent) deployment_.Check(Side::kCluster, CheckEvents(state_, next));
   const bool is_step = next.epoch() != state_.epoch() || next.phase() != state_.phase();
   state_ = next;
   next.clear_audit();
@@ -197,7 +198,7 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
                                 (base_may_expire_ && !next.stream().base_hold().empty());
   const bool explained = absl::StrContains(next.problem(), "no longer has changes");
   if (next.phase() == v1::MIGRATION_STOPPED && !(caused && explained)) {
-    sides_.Fail(Violation{
+    deployment_.Fail(Violation{
         "needless-stop",
         "the migration stopped for a reason that the plan has not caused: " + next.problem(),
         {.groups = {kMetaGroup}}});
@@ -206,11 +207,11 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
     return damage.first == next.stream().id();
   });
   if (next.read_mismatches() != 0 && !damaged) {
-    sides_.Fail("read-mismatch", "a shifted read had different results on the two sides");
+    deployment_.Fail("read-mismatch", "a shifted read had different results on the two sides");
   }
   if (!next.diverged() || state_.diverged() || damaged) return;
   const std::vector<std::string> keys = Differences(kMaxTimestamp);
-  sides_.Fail(
+  deployment_.Fail(
       Violation{"copy",
                 absl::StrCat("the digests differ at the fence, and the sides differ in ",
                              keys.size(), " keys", keys.empty() ? "" : ", first in ",
@@ -221,20 +222,20 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
 void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
   const std::string name = DescribePhase(state_);
   if (Serves(primary())) {
-    sides_.Fail("fence", absl::StrCat("the ", name, " was decided while ", SideName(primary()),
-                                      " still served clients"));
+    deployment_.Fail("fence", absl::StrCat("the ", name, " was decided while ", SideName(primary()),
+                                           " still served clients"));
   }
   if (history_.newest_commit().value() > next.last_switch().fence_timestamp()) {
-    sides_.Fail("fence",
-                absl::StrCat("the fence timestamp of the ", name, " is ",
-                             next.last_switch().fence_timestamp(), ", but a write committed at ",
-                             history_.newest_commit().value()));
+    deployment_.Fail(
+        "fence", absl::StrCat("the fence timestamp of the ", name, " is ",
+                              next.last_switch().fence_timestamp(), ", but a write committed at ",
+                              history_.newest_commit().value()));
   }
   CheckDigests();
-  sides_.Check(Side::kCluster, retries_.CheckFollower(committed(OtherSide(primary()))));
+  deployment_.Check(Side::kCluster, retries_.CheckFollower(committed(OtherSide(primary()))));
   const std::vector<std::string> keys = Differences(kMaxTimestamp);
   if (keys.empty()) return;
-  sides_.Fail(
+  deployment_.Fail(
       Violation{"switch",
                 absl::StrCat("the ", name, " was decided while the sides differed in ", keys.size(),
                              " keys, first in ", storage::DescribeKey(keys[0])),
@@ -252,7 +253,7 @@ void MigrationWatch::CheckCheckpoint(const v1::LiveState& next) {
     if (std::count(damaged_.begin(), damaged_.end(), std::pair(next.stream().id(), key)) > 0) {
       continue;
     }
-    sides_.Fail(
+    deployment_.Fail(
         Violation{"copy",
                   absl::StrCat("a checkpoint says that ", SideName(OtherSide(primary())),
                                " is complete through timestamp ", through.value(),
@@ -287,7 +288,7 @@ void MigrationWatch::CheckDigest(Side side, ShardId shard) {
   }
   const Hash128 maintained{digest.high(), digest.low()};
   if (sum == maintained) return;
-  sides_.Fail(
+  deployment_.Fail(
       Violation{"digest",
                 absl::StrCat(NameOf(side, shard), " maintains the digest ", maintained.ToHex(),
                              ", but its keys have the digest ", sum.ToHex()),

@@ -23,17 +23,17 @@
 #include <vector>
 
 #include "proto/live.pb.h"
-#include "sim/procedures/live/arbiter_rules.h"
+#include "sim/deployment/deployment.h"
 #include "sim/model/committed_state.h"
+#include "sim/procedures/live/arbiter_rules.h"
 #include "sim/procedures/live/live_history.h"
 #include "sim/procedures/live/retry_watch.h"
-#include "sim/deployment/deployment.h"
 
 namespace graphdb::sim {
 
 class MigrationWatch {
  public:
-  MigrationWatch(Sides& sides, LiveHistory& history);
+  MigrationWatch(Deployment& deployment, LiveHistory& history);
 
   const v1::LiveState& state() const { return state_; }
   // Every state so far, without its audit log; the last one is the present state.
@@ -75,7 +75,7 @@ class MigrationWatch {
   void CheckCheckpoint(const v1::LiveState& next);
   void CheckDigest(Side side, ShardId shard);
 
-  Sides& sides_;
+  Deployment& deployment_;
   LiveHistory& history_;
   CommittedState source_;
   CommittedState cluster_;

@@ -10,8 +10,8 @@
 #include "core/migrate/transfer/importer.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/packed_versions.h"
-#include "sim/oracles/key_elements.h"
 #include "sim/model/batches.h"
+#include "sim/oracles/key_elements.h"
 
 namespace graphdb::sim {
 namespace {
@@ -48,20 +48,20 @@ void WriteToCluster(LiveParts& parts, const v1::BatchRequest& batch) {
 }  // namespace
 
 bool AwaitSync(LiveParts& parts, Duration limit) {
-  const Duration end = parts.sides.now() + limit;
+  const Duration end = parts.deployment.now() + limit;
   do {
     const std::optional<v1::MigrationStatus> status = parts.terminals.Status();
     if (!status.has_value()) return false;
     if (status->synced()) return true;
     const v1::LiveState& state = parts.watch.state();
     if (!IsRunning(state) || state.paused() || state.phase() == v1::MIGRATION_STOPPED) return false;
-  } while (parts.sides.For(kStatusPeriod) && parts.sides.now() < end);
+  } while (parts.deployment.For(kStatusPeriod) && parts.deployment.now() < end);
   return false;
 }
 
 bool Verify(LiveParts& parts) {
   if (!IsStreaming(parts.watch)) return false;
-  parts.sides.SayStep("runs `verify`");
+  parts.deployment.SayStep("runs `verify`");
   const uint64_t epoch = parts.watch.state().epoch();
   // The true differences are taken while both holds last, because a side may collect afterwards.
   const Side follower = OtherSide(parts.watch.primary());
@@ -78,12 +78,12 @@ bool Verify(LiveParts& parts) {
   };
   const absl::StatusOr<migrate::Comparison> comparison =
       migrate::CompareGraphs(call_to(Side::kSource), call_to(Side::kCluster), {});
-  if (parts.sides.ended() || parts.watch.state().epoch() != epoch) return false;
+  if (parts.deployment.ended() || parts.watch.state().epoch() != epoch) return false;
   if (!comparison.ok()) {
-    parts.sides.SayStep("`verify` fails: " + comparison.status().ToString());
+    parts.deployment.SayStep("`verify` fails: " + comparison.status().ToString());
     return false;
   }
-  if (!true_differences) return parts.sides.Fail("comparison", "`verify` released no hold");
+  if (!true_differences) return parts.deployment.Fail("comparison", "`verify` released no hold");
   const bool source_follows = parts.watch.primary() == Side::kCluster;
   v1::AdminRequest request;
   v1::MigrationVerification* const result = request.mutable_migrate()->mutable_verified();
@@ -98,7 +98,7 @@ bool Verify(LiveParts& parts) {
            key == storage::NodeKey(ElementId(IdOf(FixedNode::kStray)));
   });
   if (result->differences() != static_cast<uint64_t>(damaged)) {
-    return parts.sides.Fail(Violation{
+    return parts.deployment.Fail(Violation{
         "comparison",
         absl::StrCat("`verify` reports ", result->differences(), " differences at timestamp ",
                      result->timestamp(), ", but ", damaged, " nodes were damaged"),
@@ -108,25 +108,25 @@ bool Verify(LiveParts& parts) {
 }
 
 void ImportSnapshot(LiveParts& parts) {
-  parts.sides.SayStep("runs `export | import`");
+  parts.deployment.SayStep("runs `export | import`");
   v1::AdminRequest request;
   request.mutable_snapshot();
   const std::optional<v1::ClientResponse> file = parts.terminals.Admin(Side::kSource, request);
   if (!file.has_value() || file->error().code() != 0) return;
   if (parts.first_snapshot.empty()) parts.first_snapshot = file->admin().snapshot().data();
-  const auto run = static_cast<uint64_t>(parts.sides.now().nanoseconds());
+  const auto run = static_cast<uint64_t>(parts.deployment.now().nanoseconds());
   migrate::Importer importer(parts.terminals.CallTo(Side::kCluster), {.run = run});
   migrate::SnapshotReader reader(&importer);
   absl::Status status = reader.Feed(file->admin().snapshot().data());
   if (status.ok()) status = reader.Finish().status();
-  parts.sides.SayStep("the import ends: " + status.ToString());
+  parts.deployment.SayStep("the import ends: " + status.ToString());
   const migrate::ImportReport& report = importer.report();
   if (status.ok() && (report.through < file->commit_timestamp() ||
                       report.records != file->admin().snapshot().records())) {
-    parts.sides.Fail("import", "an import succeeded before the cluster had the file's data");
+    parts.deployment.Fail("import", "an import succeeded before the cluster had the file's data");
   }
   if (status.ok() || !importer.cluster_error().ok()) return;
-  parts.sides.Fail("import", "the source wrote an invalid snapshot: " + status.ToString());
+  parts.deployment.Fail("import", "the source wrote an invalid snapshot: " + status.ToString());
 }
 
 void ReleaseHolds(LiveParts& parts) {
@@ -137,7 +137,7 @@ void ReleaseHolds(LiveParts& parts) {
   if (!list.has_value()) return;
   for (const v1::HoldInfo& hold : list->holds().holds()) {
     if (!hold.keeps_changes()) continue;
-    parts.sides.SayStep(absl::StrCat("releases hold ", hold.id(), " on ", SideName(side)));
+    parts.deployment.SayStep(absl::StrCat("releases hold ", hold.id(), " on ", SideName(side)));
     parts.watch.AllowLostLog();
     request.mutable_hold()->set_release(hold.id());
     parts.terminals.Admin(side, request);
@@ -155,9 +155,9 @@ void StartOnOccupiedCluster(LiveParts& parts) {
       parts.terminals.Command(LiveStep::Action::kStart);
   // If the write and a start came at the same time, the migration aborts by itself.
   const auto decided = [&] { return parts.watch.state().phase() != v1::MIGRATION_STARTING; };
-  if (!answer.has_value() || !parts.sides.Until("the start to be decided", decided)) return;
+  if (!answer.has_value() || !parts.deployment.Until("the start to be decided", decided)) return;
   if (parts.watch.cluster_attached()) {
-    parts.sides.Fail("command", "`start` accepted a cluster that has a graph of its own");
+    parts.deployment.Fail("command", "`start` accepted a cluster that has a graph of its own");
   }
   VacateCluster(parts);
 }
@@ -166,7 +166,7 @@ void VacateCluster(LiveParts& parts) {
   if (parts.watch.cluster_attached() || IsRunning(parts.watch.state())) return;
   const v1::CopyState& copy = parts.watch.committed(Side::kCluster).meta().copy();
   if (copy.ByteSizeLong() != 0) {
-    const auto run = static_cast<uint64_t>(parts.sides.now().nanoseconds());
+    const auto run = static_cast<uint64_t>(parts.deployment.now().nanoseconds());
     migrate::AbortImport(parts.terminals.CallTo(Side::kCluster), run).IgnoreError();
   }
   if (!HasStrayNode(parts)) return;
@@ -204,7 +204,7 @@ void DamageFollower(LiveParts& parts, uint32_t kind) {
   forged.mutable_apply()->set_stream(parts.watch.state().stream().id());
   storage::PackVersion({key, Timestamp(closed + kDamageAhead), kind == 1, value},
                        forged.mutable_apply()->mutable_versions());
-  parts.sides.SayFault(
+  parts.deployment.SayFault(
       absl::StrCat("node ", node.id.value(), " is damaged on ", SideName(follower)));
   parts.watch.AllowDamage(key);
   v1::AdminRequest request;
@@ -213,7 +213,7 @@ void DamageFollower(LiveParts& parts, uint32_t kind) {
   // If this shifted read is compared, the migration learns of the damage.
   v1::ClientRequest read;
   AddGetNode(read.mutable_batch(), node.id.value());
-  if (parts.sides.For(kDamageVisibleAfter)) parts.terminals.Ask(follower, read);
+  if (parts.deployment.For(kDamageVisibleAfter)) parts.terminals.Ask(follower, read);
 }
 
 }  // namespace graphdb::sim

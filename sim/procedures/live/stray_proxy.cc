@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "sim/procedures/live/live_clients.h"
 #include "sim/model/batches.h"
+#include "sim/procedures/live/live_clients.h"
 
 namespace graphdb::sim {
 namespace {
@@ -31,15 +31,15 @@ v1::ClientResponse UnrelatedAnswer(const v1::ClientRequest& request) {
 
 StrayProxy::~StrayProxy() {
   if (process_ == nullptr) return;
-  sides_.outside().loop().End(kHost.actor());
-  sides_.outside().loop().PurgeEnded();
+  deployment_.outside().loop().End(kHost.actor());
+  deployment_.outside().loop().PurgeEnded();
 }
 
 void StrayProxy::Start() {
   migrate::WriteProxyOptions options;
   options.primary = {kUnrelatedAddress};
   for (const Host host : network_.NodesOf(Side::kCluster)) options.shadow.push_back(host.address());
-  World& world = sides_.outside();
+  World& world = deployment_.outside();
   env::Remote& remote = *this;
   process_ = std::make_unique<ProxyProcess>(world, world.ClientLife(kHost.number),
                                             std::move(options), remote);
@@ -58,12 +58,12 @@ void StrayProxy::Call(env::RemoteCall call) {
 }
 
 void StrayProxy::Read() {
-  if (!sides_.faults_on()) return;
+  if (!deployment_.faults_on()) return;
   v1::ClientRequest request;
   AddGetNode(request.mutable_batch(), IdOf(FixedNode::kAnchor));
   process_->proxy.HandleClient(std::move(request), [this](const v1::ClientResponse& response) {
     if (response.error().code() != 0 || response.commit_timestamp() == kUnrelatedTimestamp) return;
-    sides_.Fail("proxy", "a proxy whose source is another database read from the cluster");
+    deployment_.Fail("proxy", "a proxy whose source is another database read from the cluster");
   });
   process_->scheduler.After(kReadPeriod, "stray.read", [this] { Read(); });
 }

@@ -13,7 +13,8 @@ namespace graphdb::sim {
 
 class StrayProxy final : private env::Remote {
  public:
-  StrayProxy(Sides& sides, RemoteNetwork& network) : sides_(sides), network_(network) {}
+  StrayProxy(Deployment& deployment, RemoteNetwork& network)
+      : deployment_(deployment), network_(network) {}
   ~StrayProxy() override;
 
   // The client reads until the faults end.
@@ -23,7 +24,7 @@ class StrayProxy final : private env::Remote {
   void Call(env::RemoteCall call) override;
   void Read();
 
-  Sides& sides_;
+  Deployment& deployment_;
   RemoteNetwork& network_;
   std::unique_ptr<ProxyProcess> process_;
 };

@@ -81,17 +81,17 @@ uint32_t LaggardOf(const World& world) {
 
 std::optional<v1::ClientResponse> Terminals::Ask(Side side, const v1::ClientRequest& request) {
   const std::vector<Host> nodes = network_.NodesOf(side);
-  const Duration begun = sides_.now();
-  if (ask_laggard_) gateway_ = LaggardOf(sides_.world(side));
+  const Duration begun = deployment_.now();
+  if (ask_laggard_) gateway_ = LaggardOf(deployment_.world(side));
   // A source that was paused for a switch gives no snapshot until it has left the migration.
   const auto lost = [&] {
     return cluster_lost_ && (side == Side::kCluster ||
                              (request.admin().has_snapshot() && !watch_.Serves(Side::kSource)));
   };
-  while (!sides_.ended() && !lost()) {
+  while (!deployment_.ended() && !lost()) {
     const auto answer = std::make_shared<std::optional<v1::ClientResponse>>();
     network_.Ask({Host::Kind::kClient, kFirstTerminal}, nodes[gateway_ % nodes.size()], request,
-                 sides_.faults_on() ? kTimeoutWithFaults : kTimeout,
+                 deployment_.faults_on() ? kTimeoutWithFaults : kTimeout,
                  [answer](const absl::Status& status, bool, v1::ClientResponse response) {
                    *answer = std::move(response);
                    if (status.ok()) return;
@@ -100,16 +100,16 @@ std::optional<v1::ClientResponse> Terminals::Ask(Side side, const v1::ClientRequ
                  });
     interrupted_.reset();
     const auto done = [&] { return answer->has_value() || interrupted_.has_value(); };
-    if (!sides_.Until("the answer to an admin request", done)) break;
+    if (!deployment_.Until("the answer to an admin request", done)) break;
     if (!interrupted_.has_value() && !IsTemporary((*answer)->error())) return *answer;
     ++gateway_;
-    if (sides_.faults_on() && sides_.now() > begun + kPatienceWithFaults) break;
-    if (sides_.now() > begun + Sides::kLimit && answer->has_value()) {
-      sides_.FailToProgress(absl::StrCat(
+    if (deployment_.faults_on() && deployment_.now() > begun + kPatienceWithFaults) break;
+    if (deployment_.now() > begun + Deployment::kLimit && answer->has_value()) {
+      deployment_.FailToProgress(absl::StrCat(
           "a request to ", SideName(side), " still fails after the faults have ended: ",
           request.ShortDebugString().substr(0, kExcerptMax), ": ", (*answer)->error().message()));
     }
-    sides_.For(interrupted_.value_or(kPause));
+    deployment_.For(interrupted_.value_or(kPause));
   }
   return std::nullopt;
 }
@@ -124,9 +124,9 @@ std::optional<v1::AdminResponse> Terminals::Require(Side side, const v1::AdminRe
   std::optional<v1::ClientResponse> answer = Admin(side, request);
   if (!answer) return std::nullopt;
   if (answer->error().code() == 0) return std::move(*answer->mutable_admin());
-  sides_.Fail("refusal", absl::StrCat(SideName(side), " refused a valid admin request: ",
-                                      request.ShortDebugString().substr(0, kExcerptMax), ": ",
-                                      answer->error().message()));
+  deployment_.Fail("refusal", absl::StrCat(SideName(side), " refused a valid admin request: ",
+                                           request.ShortDebugString().substr(0, kExcerptMax), ": ",
+                                           answer->error().message()));
   return std::nullopt;
 }
 
@@ -193,25 +193,25 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
   const v1::ErrorInfo& error = answer.error();
   const bool changed = answer.admin().migrate().changed();
   const std::string name = absl::StrCat("`", StepText(step), "` ");
-  sides_.SayStep(name + (error.code() != 0 ? "is refused: " + error.message()
-                         : changed         ? "succeeds"
-                                           : "succeeds and changes nothing"));
+  deployment_.SayStep(name + (error.code() != 0 ? "is refused: " + error.message()
+                              : changed         ? "succeeds"
+                                                : "succeeds and changes nothing"));
   const auto contradicts = [&](const v1::LiveState& state) {
     return Succeeds(step, state) == (error.code() != 0);
   };
   if (absl::c_all_of(absl::MakeSpan(watch_.states()).subspan(first_state), contradicts)) {
-    sides_.Fail("command",
-                absl::StrCat(name, error.code() == 0 ? "succeeded" : "was refused",
-                             " in the phase \"", DescribePhase(watch_.states()[first_state]),
-                             "\", which is wrong there. ", error.message()));
+    deployment_.Fail("command",
+                     absl::StrCat(name, error.code() == 0 ? "succeeded" : "was refused",
+                                  " in the phase \"", DescribePhase(watch_.states()[first_state]),
+                                  "\", which is wrong there. ", error.message()));
   }
   if (error.code() != 0) {
     const bool advises =
         absl::StrContains(error.message(), "; ") || absl::StrContains(error.message(), "already");
     if (error.reason() == v1::WRONG_STATE && advises) return;
-    sides_.Fail("command",
-                absl::StrCat(name, "was refused with ", v1::ErrorReason_Name(error.reason()),
-                             " instead of WRONG_STATE and advice: ", error.message()));
+    deployment_.Fail("command",
+                     absl::StrCat(name, "was refused with ", v1::ErrorReason_Name(error.reason()),
+                                  " instead of WRONG_STATE and advice: ", error.message()));
     return;
   }
   bool reached = false;
@@ -224,8 +224,8 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
                        watch_.states()[i].source() != answer.admin().migrate().status().source();
     missed = missed || moves || !goal.value_or(step.action == Action::kDryRun);
   }
-  if (!reached) sides_.Fail("command", name + "succeeded, but did not take effect");
-  if (changed && !missed) sides_.Fail("command", name + "made a change, but none was needed");
+  if (!reached) deployment_.Fail("command", name + "succeeded, but did not take effect");
+  if (changed && !missed) deployment_.Fail("command", name + "made a change, but none was needed");
   CheckStatus(first_state, answer.admin().migrate().status());
 }
 
@@ -237,14 +237,14 @@ void Terminals::CheckStatus(size_t first_state, const v1::MigrationStatus& statu
     why = "a shard has not received its role";
   }
   if (why.empty()) return;
-  sides_.Fail(Violation{
+  deployment_.Fail(Violation{
       "status",
       absl::StrCat("`migrate status` is wrong, because ", why, ": ", status.ShortDebugString()),
       {.groups = {kMetaGroup}}});
 }
 
 std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
-  sides_.SayStep(absl::StrCat("runs `", StepText(step), "`"));
+  deployment_.SayStep(absl::StrCat("runs `", StepText(step), "`"));
   const size_t first_state = watch_.states().size() - 1;
   std::optional<v1::ClientResponse> answer = Ask(Side::kCluster, RequestOf(step));
   if (answer) CheckAnswer(step, first_state, *answer);
@@ -252,7 +252,7 @@ std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
 }
 
 void Terminals::CommandInBackground(const LiveStep& step) {
-  sides_.SayStep(absl::StrCat("a second terminal runs `", StepText(step), "`"));
+  deployment_.SayStep(absl::StrCat("a second terminal runs `", StepText(step), "`"));
   const std::vector<Host> nodes = network_.NodesOf(Side::kCluster);
   const size_t first_state = watch_.states().size() - 1;
   ++in_background_;

@@ -12,16 +12,17 @@
 #include <optional>
 
 #include "core/migrate/transfer/admin_call.h"
-#include "sim/procedures/live/migration_watch.h"
 #include "sim/deployment/remote_network.h"
+#include "sim/procedures/live/migration_watch.h"
 #include "sim/scenario/live_plan.h"
 
 namespace graphdb::sim {
 
 class Terminals {
  public:
-  Terminals(Sides& sides, RemoteNetwork& network, const MigrationWatch& watch, bool ask_laggard)
-      : sides_(sides), network_(network), watch_(watch), ask_laggard_(ask_laggard) {}
+  Terminals(Deployment& deployment, RemoteNetwork& network, const MigrationWatch& watch,
+            bool ask_laggard)
+      : deployment_(deployment), network_(network), watch_(watch), ask_laggard_(ask_laggard) {}
 
   // The answer, which may be a refusal. It is unset if the run has ended, or if the operator has
   // given up during the faults. After the faults, giving up ends the run.
@@ -53,7 +54,7 @@ class Terminals {
   void CheckAnswer(const LiveStep& step, size_t first_state, const v1::ClientResponse& answer);
   void CheckStatus(size_t first_state, const v1::MigrationStatus& status);
 
-  Sides& sides_;
+  Deployment& deployment_;
   RemoteNetwork& network_;
   const MigrationWatch& watch_;
   const bool ask_laggard_;  // as in LivePlan

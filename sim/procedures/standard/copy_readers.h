@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "sim/check/history.h"
-#include "sim/model/graph_ledger.h"
 #include "sim/client/session.h"
+#include "sim/model/graph_ledger.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/shard/shard_state_machine.h"
 #include "sim/check/time_order.h"
+#include "sim/model/batches.h"
 #include "sim/oracles/collect_watch.h"
 #include "sim/oracles/engine_equality.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/intents.h"
 #include "sim/oracles/requests.h"
-#include "sim/model/batches.h"
 #include "sim/world/cluster_program.h"
 
 namespace graphdb::sim {

@@ -15,10 +15,10 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "core/migrate/transfer/admin_call.h"
+#include "sim/model/graph_ledger.h"
 #include "sim/procedures/migration/bad_requests.h"
 #include "sim/procedures/standard/graph_clients.h"
 #include "sim/procedures/standard/stage.h"
-#include "sim/model/graph_ledger.h"
 
 namespace graphdb::sim {
 

@@ -23,10 +23,10 @@
 #include <vector>
 
 #include "core/env/random.h"
+#include "sim/client/session.h"
+#include "sim/model/graph_ledger.h"
 #include "sim/procedures/migration/graph_batches.h"
 #include "sim/workload/driver.h"
-#include "sim/model/graph_ledger.h"
-#include "sim/client/session.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {

@@ -11,11 +11,11 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "sim/procedures/migration/migration_file.h"
+#include "sim/procedures/migration/migration_result.h"
 #include "sim/procedures/standard/copy_readers.h"
 #include "sim/procedures/standard/database.h"
 #include "sim/procedures/standard/import_tally.h"
-#include "sim/procedures/migration/migration_file.h"
-#include "sim/run/migration_run.h"
 
 namespace graphdb::sim {
 

@@ -12,9 +12,9 @@
 #include <string>
 
 #include "sim/procedures/migration/migration_file.h"
-#include "sim/run/migration_run.h"
-#include "sim/world/restore_program.h"
+#include "sim/procedures/migration/migration_result.h"
 #include "sim/procedures/standard/stage.h"
+#include "sim/world/restore_program.h"
 
 namespace graphdb::sim {
 

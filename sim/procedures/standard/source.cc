@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/storage/slots.h"
+#include "sim/model/batches.h"
 #include "sim/procedures/standard/file_trials.h"
 #include "sim/procedures/standard/source_inspection.h"
-#include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {

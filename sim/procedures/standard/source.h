@@ -9,10 +9,10 @@
 #include <optional>
 #include <vector>
 
-#include "sim/procedures/standard/database.h"
 #include "sim/procedures/migration/migration_file.h"
-#include "sim/run/migration_run.h"
+#include "sim/procedures/migration/migration_result.h"
 #include "sim/procedures/migration/schema_changes.h"
+#include "sim/procedures/standard/database.h"
 
 namespace graphdb::sim {
 

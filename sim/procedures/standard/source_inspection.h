@@ -6,8 +6,8 @@
 
 #include <vector>
 
-#include "sim/procedures/standard/database.h"
 #include "sim/procedures/migration/migration_file.h"
+#include "sim/procedures/standard/database.h"
 
 namespace graphdb::sim {
 

@@ -16,9 +16,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "sim/deployment/joined_recorder.h"
-#include "sim/oracles/observer.h"
-#include "sim/run/run.h"
+#include "sim/deployment/run_result.h"
 #include "sim/deployment/stepper.h"
+#include "sim/oracles/observer.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {

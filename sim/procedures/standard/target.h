@@ -13,9 +13,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "sim/procedures/migration/migration_result.h"
 #include "sim/procedures/standard/database.h"
 #include "sim/procedures/standard/import_steps.h"
-#include "sim/run/migration_run.h"
 #include "sim/procedures/standard/restorer.h"
 #include "sim/procedures/standard/source.h"
 

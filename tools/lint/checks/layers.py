@@ -43,6 +43,13 @@ _INNER = {
     "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"statement"},
                      {"schema", "members", "live", "backup", "feed"}, {"admin"}, {"node"}],
 }
+# The order inside sim, with the same meaning. A test may use any package, to run whole clusters.
+_SIM = [{"tripwire"}, {"env"}, {"check", "mutants"}, {"model", "scenario"},
+        {"swarm", "statements"}, {"world"}, {"oracles"}, {"deployment"}, {"bolt"},
+        {"client", "examples"}, {"history"}, {"workload"}, {"procedures/drills"},
+        {"procedures/migration"}, {"procedures/standard", "procedures/live"}, {"run"},
+        {"rehearse", "serve", "exhaustive", "explore", "shrink", "explain"}, {"tool"},
+        {"cypher", "rocks_lane"}]
 _TESTING = "testing"
 # "" above is the layer's own folder. It holds only the entry points and tests.
 _ROOT_FILES = re.compile(r"core/cypher/(BUILD\.bazel|query\.cc|fragment\.cc|\w+_test\.cc)")
@@ -88,7 +95,16 @@ def _row(package):
     return next((number for number, row in enumerate(rows) if _inner(package) in row), None)
 
 
+def _sim_place(package):
+    """The row and the name of a package of sim, or None if it has none."""
+    return next(((number, name) for number, row in enumerate(_SIM) for name in row
+                 if f"{package}/".startswith(f"sim/{name}/")), None)
+
+
 def _allowed_inside(user, used, is_test):
+    if layer(user) == "sim":
+        above, below = _sim_place(user), _sim_place(used)
+        return is_test or not above or not below or above == below or below[0] < above[0]
     if layer(user) not in _INNER or _inner(user) == _inner(used):
         return True
     if _inner(used) == _TESTING:
@@ -180,6 +196,9 @@ def _check_dependencies(tree):
 
 
 def _check_known(tree):
+    for path in tree.select(r"sim/.*BUILD\.bazel"):
+        if _sim_place(posixpath.dirname(path)) is None:
+            yield Finding(path, 1, "layer", "not in a known package of sim")
     for path in tree.select(r"core/[^/]+/BUILD\.bazel"):
         if layer(posixpath.dirname(path)) not in _CORE:
             yield Finding(path, 1, "layer", "a package of core that the layer law doesn't know")

@@ -1,4 +1,4 @@
-#include "sim/rehearse/deployment.h"
+#include "sim/rehearse/site.h"
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -57,25 +57,25 @@ void Configure(Side side, const Layout& layout, cluster::NodeOptions* node) {
 
 }  // namespace
 
-Deployment::Deployment(const System& system, const Case& run, RunTrace trace)
+Site::Site(const System& system, const Case& run, RunTrace trace)
     : system_(system),
       run_(run),
-      sides_(run.seed, SetupOf(Side::kSource), SetupOf(Side::kCluster), std::move(trace)) {
-  sides_.world(Side::kCluster)
+      deployment_(run.seed, SetupOf(Side::kSource), SetupOf(Side::kCluster), std::move(trace)) {
+  deployment_.world(Side::kCluster)
       .SetReshaping(run.change == Change::kAddNode || run.change == Change::kReplaceNode ||
                     system.cluster.replication_factor < system.cluster.size() ||
                     HasZones(system.cluster));
   if (run.change == Change::kLiveMigration) return;
   // MigrationWatch applies only to a live migration, so its listeners are replaced.
   for (const Side side : kBothSides) {
-    sides_.world(side).SetApplyListener(
+    deployment_.world(side).SetApplyListener(
         [this, side](ShardId group, LogIndex index, const env::KvBatch& batch) {
           NoteCommits(side, group, index, batch);
         });
   }
 }
 
-Sides::Setup Deployment::SetupOf(Side side) {
+Deployment::Setup Site::SetupOf(Side side) {
   const Layout& given = layout(side);
   RunOptions options;
   options.seed = StreamSeed(run_.seed, "rehearse.world", static_cast<uint64_t>(side));
@@ -94,62 +94,62 @@ Sides::Setup Deployment::SetupOf(Side side) {
           }};
 }
 
-void Deployment::NoteCommits(Side side, ShardId group, LogIndex index, const env::KvBatch& batch) {
+void Site::NoteCommits(Side side, ShardId group, LogIndex index, const env::KvBatch& batch) {
   LogIndex& applied = applied_[{side, group}];
   if (group == kMetaGroup || index <= applied) return;
   applied = index;
   std::vector<RetryWatch::Commit> commits;
-  sides_.Check(side, RetryWatch().OnBatch(group, v1::LIVE_NONE, batch, &commits));
+  deployment_.Check(side, RetryWatch().OnBatch(group, v1::LIVE_NONE, batch, &commits));
   for (const auto& [session, sequence, record] : commits) {
     const LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
-    sides_.Check(side, history_.OnCommit(session, sequence, commit, record.result()));
+    deployment_.Check(side, history_.OnCommit(session, sequence, commit, record.result()));
   }
 }
 
-void Deployment::NoteStep(const std::string& text) {
+void Site::NoteStep(const std::string& text) {
   timeline_.push_back({.kind = Entry::Kind::kStep, .at = elapsed(), .text = text});
-  sides_.SayStep(text);
+  deployment_.SayStep(text);
 }
 
-void Deployment::Apply(Side side, NodeId node, FaultKind kind, Duration amount) {
+void Site::Apply(Side side, NodeId node, FaultKind kind, Duration amount) {
   FaultAction action;
   action.kind = kind;
   action.target.node = node;
   action.amount = amount;
-  sides_.world(side).Apply(action);
+  deployment_.world(side).Apply(action);
 }
 
-bool Deployment::Start(Side side) {
+bool Site::Start(Side side) {
   for (uint32_t n = 0; n < layout(side).size(); ++n) Apply(side, NodeId(n), FaultKind::kRestart);
-  return sides_.Poll(absl::StrCat(SideName(side), " to form"),
-                     [&] { return sides_.observer(side).versions().Switched(); }) &&
+  return deployment_.Poll(absl::StrCat(SideName(side), " to form"),
+                          [&] { return deployment_.observer(side).versions().Switched(); }) &&
          AwaitHealthy(side) && (layout(side).standalone || AwaitPlacement());
 }
 
-bool Deployment::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
-  const Duration end = sides_.now() + kGoalLimit;
-  while (!sides_.ended() && !attempt() && sides_.For(kOperatorPause)) {
-    if (sides_.now() <= end) continue;
-    sides_.FailToProgress(
+bool Site::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
+  const Duration end = deployment_.now() + kGoalLimit;
+  while (!deployment_.ended() && !attempt() && deployment_.For(kOperatorPause)) {
+    if (deployment_.now() <= end) continue;
+    deployment_.FailToProgress(
         absl::StrCat("timed out after ", DurationText(kGoalLimit), " waiting for ", goal));
   }
-  return !sides_.ended();
+  return !deployment_.ended();
 }
 
-std::optional<v1::AdminResponse> Deployment::Require(Side side, const v1::AdminRequest& request) {
+std::optional<v1::AdminResponse> Site::Require(Side side, const v1::AdminRequest& request) {
   std::optional<v1::AdminResponse> answer;
   const auto ask = [&] { return (answer = terminals_.Require(side, request)).has_value(); };
   return Repeat("the answer to an admin request", ask) ? answer : std::nullopt;
 }
 
-std::optional<v1::MembershipState> Deployment::Members() {
+std::optional<v1::MembershipState> Site::Members() {
   v1::AdminRequest request;
   request.mutable_membership()->set_list(true);
   const std::optional<v1::AdminResponse> answer = Require(Side::kCluster, request);
   return answer ? std::optional(answer->membership()) : std::nullopt;
 }
 
-bool Deployment::AwaitHealthy(Side side) {
+bool Site::AwaitHealthy(Side side) {
   v1::AdminRequest request;
   request.mutable_cluster_status();
   return Repeat(absl::StrCat(SideName(side), " to become healthy"), [&] {
@@ -160,7 +160,7 @@ bool Deployment::AwaitHealthy(Side side) {
   });
 }
 
-bool Deployment::AwaitPlacement() {
+bool Site::AwaitPlacement() {
   return Repeat("all nodes to join and all replicas to be in place", [&] {
     const std::optional<v1::MembershipState> state = Members();
     const auto active = [](const auto& node) { return node.state() == v1::MemberInfo::ACTIVE; };
@@ -169,31 +169,31 @@ bool Deployment::AwaitPlacement() {
   });
 }
 
-bool Deployment::Import(Side side, const std::string& file) {
+bool Site::Import(Side side, const std::string& file) {
   return Repeat("an import to finish", [&] {
-    const auto run = static_cast<uint64_t>(sides_.now().nanoseconds());
+    const auto run = static_cast<uint64_t>(deployment_.now().nanoseconds());
     migrate::Importer importer(terminals_.CallTo(side), {.run = run});
     migrate::SnapshotReader reader(&importer);
     absl::Status status = reader.Feed(file);
     if (status.ok()) status = reader.Finish().status();
     if (status.ok() || absl::IsCancelled(importer.cluster_error())) return status.ok();
-    return sides_.Fail("import", absl::StrCat("a valid file was refused: ", status.message()));
+    return deployment_.Fail("import", absl::StrCat("a valid file was refused: ", status.message()));
   });
 }
 
-bool Deployment::Restore(std::string file, bool incremental) {
+bool Site::Restore(std::string file, bool incremental) {
   const NodeId founder(system_.cluster.founder);
   restore_.emplace().file = std::move(file);
   restore_->incremental = incremental;
   Apply(Side::kCluster, founder, FaultKind::kRestart);
-  if (!sides_.Until("the restore to end", [&] { return restore_->result.has_value(); })) {
+  if (!deployment_.Until("the restore to end", [&] { return restore_->result.has_value(); })) {
     return false;
   }
   Apply(Side::kCluster, founder, FaultKind::kCrash);
   const absl::Status status = restore_->result->status();
   restore_.reset();
   return status.ok() ||
-         sides_.Fail("restore", absl::StrCat("a valid file was refused: ", status.message()));
+         deployment_.Fail("restore", absl::StrCat("a valid file was refused: ", status.message()));
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -1,5 +1,5 @@
-// Deployment: the simulated machines of one rehearsal, and the operator's access to them. Every
-// change runs on Sides; the source is started only for a migration.
+// Site: the simulated machines of one rehearsal, and the operator's access to them. Every
+// change runs on Deployment; the source is started only for a migration.
 //
 // A method that returns false or an unset value has ended the run.
 //
@@ -11,29 +11,29 @@
 #include <string>
 #include <utility>
 
-#include "sim/procedures/live/live_history.h"
-#include "sim/procedures/live/migration_watch.h"
+#include "sim/deployment/deployment.h"
 #include "sim/deployment/proxies.h"
 #include "sim/deployment/remote_network.h"
-#include "sim/deployment/deployment.h"
+#include "sim/procedures/live/live_history.h"
+#include "sim/procedures/live/migration_watch.h"
 #include "sim/procedures/live/terminals.h"
-#include "sim/world/restore_program.h"
 #include "sim/rehearse/plan.h"
 #include "sim/rehearse/timeline.h"
+#include "sim/world/restore_program.h"
 
 namespace graphdb::sim::rehearse {
 
-class Deployment {
+class Site {
  public:
   // `system` and `run` outlive it.
-  Deployment(const System& system, const Case& run, RunTrace trace);
+  Site(const System& system, const Case& run, RunTrace trace);
 
   const Case& run() const { return run_; }
   const System& system() const { return system_; }
   const Layout& layout(Side side) const {
     return side == Side::kSource ? system_.source : system_.cluster;
   }
-  Sides& sides() { return sides_; }
+  Deployment& deployment() { return deployment_; }
   RemoteNetwork& network() { return network_; }
   LiveHistory& history() { return history_; }
   MigrationWatch& watch() { return watch_; }
@@ -41,8 +41,8 @@ class Deployment {
   Terminals& terminals() { return terminals_; }
 
   // The timeline's clock starts here.
-  void BeginLoad() { load_began_ = sides_.now(); }
-  Duration elapsed() { return sides_.now() - load_began_; }
+  void BeginLoad() { load_began_ = deployment_.now(); }
+  Duration elapsed() { return deployment_.now() - load_began_; }
   Timeline& timeline() { return timeline_; }
   void NoteStep(const std::string& text);
 
@@ -62,18 +62,18 @@ class Deployment {
   bool Restore(std::string file, bool incremental);
 
  private:
-  Sides::Setup SetupOf(Side side);
+  Deployment::Setup SetupOf(Side side);
   void NoteCommits(Side side, ShardId group, LogIndex index, const env::KvBatch& batch);
 
   const System& system_;
   const Case& run_;
   std::optional<RestoreJob> restore_;  // set while the founder's machine runs the command
-  Sides sides_;
-  RemoteNetwork network_{sides_, {}};
+  Deployment deployment_;
+  RemoteNetwork network_{deployment_, {}};
   LiveHistory history_;
-  MigrationWatch watch_{sides_, history_};
-  Proxies proxies_{sides_, network_, LivePlan()};
-  Terminals terminals_{sides_, network_, watch_, /*ask_laggard=*/false};
+  MigrationWatch watch_{deployment_, history_};
+  Proxies proxies_{deployment_, network_, LivePlan()};
+  Terminals terminals_{deployment_, network_, watch_, /*ask_laggard=*/false};
   std::map<std::pair<Side, ShardId>, LogIndex> applied_;
   Duration load_began_;
   Timeline timeline_;
