@@ -69,6 +69,10 @@ class Run {
   // conflicts with open transactions. Examples that run alone expect no conflict.
   bool AwaitFirstUpgrade() {
     constexpr Duration kUpgradeTime = Duration::Seconds(3);
+    if (options_.warm_up) {
+      const auto switched = [this] { return observer_.versions().Switched(); };
+      return deployment_.WaitFor(kUpgradeTime, switched) != Waited::kEnded;
+    }
     const std::vector<WorkloadSpec>& workloads = options_.workloads;
     if (options_.nodes == 1 || workloads.size() != 1 || workloads[0].name != "examples") {
       return true;

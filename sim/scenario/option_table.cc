@@ -106,6 +106,7 @@ constexpr Option kTable[] = {
     Run<&RunOptions::reshape_mean>("reshape", Unit::kTime, 0, kHour),
     Run<&RunOptions::replication_factor>("replication-factor", Unit::kCount, 0, 9),
     Run<&RunOptions::reshapes_founder>("reshape-founder", Unit::kCount, 0, 1),
+    Run<&RunOptions::warm_up>("warm-up", Unit::kCount, 0, 1),
     Run<&RunOptions::users>("users", Unit::kCount, 0, 1),
     Run<&RunOptions::backup_keep>("backup", Unit::kTime, 0, kHour),
     Run<&RunOptions::bucket_fault_ppm>("bucket-faults", Unit::kRate, 0, kMillion),
