@@ -52,7 +52,7 @@ TEST(FaultAtlasTest, ADiskThatIsFullForATimeIsNoDamage) {
 }
 
 TEST(FaultAtlasTest, WhatTheSwarmDrawsIsWhatMayBeDamaged) {
-  for (uint64_t seed = 1; seed <= 500; ++seed) {
+  for (uint64_t seed = 1; seed <= 10'000; ++seed) {
     const RunOptions options = DrawSwarmOptions(seed);
     const FaultAtlas atlas(options);
     EXPECT_LE(CountOf(atlas, options.nodes), FaultAtlas::DamagedMax(options.nodes));

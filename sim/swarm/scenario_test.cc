@@ -271,7 +271,7 @@ TEST(ScenarioTest, AMigrationIsALineOfItsFields) {
 
 TEST(ScenarioTest, WhateverTheSwarmDrawsReadsBackEqual) {
   std::set<FaultKind> kinds;
-  for (uint64_t seed = 1; seed <= 2'000; ++seed) {
+  for (uint64_t seed = 1; seed <= 10'000; ++seed) {
     Scenario scenario;
     scenario.options = DrawSwarmOptions(seed);
     ExpectReadsBackEqual(scenario);
@@ -331,24 +331,10 @@ TEST(ScenarioTest, AForgottenOptionIsSeen) {
   EXPECT_FALSE(*parsed == scenario);
 }
 
-TEST(SwarmTest, OneRunIn11IsAMigrationAndOneIn6ALiveOne) {
-  int migrations = 0, live = 0;
-  for (uint64_t seed = 1; seed <= 3'600; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
-    if (options.migration) {
-      ++(options.migration->transfer == MigrationPlan::Transfer::kLive ? live : migrations);
-    }
-    EXPECT_FALSE(DrawStoreOptions(seed).migration) << seed;
-  }
-  EXPECT_GT(migrations, 280);
-  EXPECT_LT(migrations, 380);
-  EXPECT_EQ(live, 600);
-}
-
 TEST(SwarmTest, RunsTheNewestVersionOrUpgradesToIt) {
   int to_newest = 0, from_newest = 0;
   for (uint64_t seed = 1; seed <= 1'000; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
+    const RunOptions options = DrawClusterOptions(seed);
     const bool upgrades =
         std::any_of(options.plan.begin(), options.plan.end(),
                     [](const FaultAction& action) { return action.kind == FaultKind::kUpgrade; });
@@ -363,7 +349,7 @@ TEST(SwarmTest, RunsTheNewestVersionOrUpgradesToIt) {
 TEST(SwarmTest, SeedsDifferAndSomeAreFaultFree) {
   int fault_free = 0;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
+    const RunOptions options = DrawClusterOptions(seed);
     // The faults of a migration are in its own plan.
     fault_free += options.plan.empty() && !options.migration ? 1 : 0;
     EXPECT_EQ(ToText(DrawSwarmOptions(seed)), ToText(DrawSwarmOptions(seed)));
@@ -375,7 +361,7 @@ TEST(SwarmTest, SeedsDifferAndSomeAreFaultFree) {
 TEST(SwarmTest, SomeRunsReachTheFarEndsOfTheContracts) {
   int clocks = 0, tails = 0, write_errors = 0, stale_for_minutes = 0;
   for (uint64_t seed = 1; seed <= 2'000; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
+    const RunOptions options = DrawClusterOptions(seed);
     clocks += options.clock_error_ppb_max > 40'000'000 ? 1 : 0;
     tails += options.network.tail_max > Duration::Seconds(1) ? 1 : 0;
     write_errors += options.disk.write_error_ppm > 0 ? 1 : 0;
@@ -388,7 +374,7 @@ TEST(SwarmTest, SomeRunsReachTheFarEndsOfTheContracts) {
 
 // This seed draws nine shards, a link of 57 ms and a queue of three messages.
 TEST(SwarmTest, ASlowLinkCarriesEnoughForItsGroups) {
-  const RunOptions options = DrawSwarmOptions(3'003'644);
+  const RunOptions options = DrawClusterOptions(3'003'644);
   ASSERT_EQ(options.shards, 9u);
   ASSERT_FALSE(options.slow_links.empty());
   EXPECT_EQ(options.network.queue_messages_max, 11u);
@@ -399,7 +385,7 @@ TEST(SwarmTest, EachSiteIsOnInAQuarterOfTheRunsWithFaults) {
   std::map<std::string, int> on;
   int with_faults = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
+    const RunOptions options = DrawClusterOptions(seed);
     // A migration has its faults in a plan of its own.
     if (options.plan.empty() && !options.migration.has_value()) {
       EXPECT_TRUE(options.buggify.empty()) << "seed " << seed;

@@ -1,8 +1,4 @@
-// What the files of the swarm (swarm.h) share: how a fault is drawn into a plan.
-//
-// swarm.cc draws what a run is made of, swarm_faults.cc what goes wrong in it and when,
-// swarm_shapes.cc what becomes of its links, swarm_sequences.cc what only does harm in one
-// order, swarm_migration.cc and swarm_statements.cc the runs of other kinds.
+// The parts from which the swarm (swarm.h) draws a run.
 //
 // Pure functions of their arguments.
 #pragma once
@@ -10,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "core/env/random.h"
 #include "sim/scenario/fault_plan.h"
 #include "sim/scenario/run_options.h"
@@ -60,13 +57,49 @@ Story DrawRepeatableSequence(Random& rng);
 // a knob as well.
 void DrawSequences(uint64_t seed, const std::vector<NodeId>& victims, RunOptions* options);
 
-// Sizes at their extremes.
-void DrawTuning(uint64_t seed, NodeKnobs* knobs);
+// Sizes and limits (swarm_knobs.cc).
+void DrawSizes(Random& rng, NodeKnobs* knobs);
+void DrawTuning(uint64_t seed, RunOptions* options);
+void DrawRetention(uint64_t seed, NodeKnobs* knobs);
 
-// Whether the run of this seed is a migration, and what it is made of.
-bool DrawMigration(uint64_t seed, RunOptions* options);
-// Whether it does nothing but send statements, and which.
-bool DrawStatementRun(uint64_t seed, RunOptions* options);
+// Rates (swarm_rates.cc). Those that take a seed leave most runs unchanged.
+void DrawNetwork(Random& rng, RunOptions* options);
+void DrawClientFaults(Random& rng, RunOptions* options);
+void DrawPatience(uint64_t seed, RunOptions* options);
+void DrawTardiness(uint64_t seed, RunOptions* options);
+void DrawAnonymity(uint64_t seed, RunOptions* options);
+void DrawStreams(uint64_t seed, RunOptions* options);
+void DrawDevices(Random& rng, RunOptions* options);
+void DrawDeviceErrors(uint64_t seed, RunOptions* options);
+void DrawExtremes(uint64_t seed, RunOptions* options);
+void WidenSlowLinks(RunOptions* options);
+
+// Each of these switches on one feature of features.cc.
+void DrawReadCache(Random& rng, RunOptions* options);
+void DrawPieces(Random& rng, RunOptions* options);
+void DrawShortRetention(Random& rng, RunOptions* options);
+void DrawLimits(Random& rng, RunOptions* options);
+void DrawSteps(Random& rng, RunOptions* options);
+void DrawRetries(Random& rng, RunOptions* options);
+void DrawSchemaRaces(Random& rng, RunOptions* options);
+void DrawPowerLosses(Random& rng, RunOptions* options);
+void DrawBadNetwork(Random& rng, RunOptions* options);
+void DrawBadDevices(Random& rng, RunOptions* options);
+void DrawSequence(Random& rng, RunOptions* options);
+void DrawFounding(Random& rng, RunOptions* options);
+void DrawDamage(Random& rng, RunOptions* options);
+void DrawStandardMigration(Random& rng, RunOptions* options);
+void DrawLiveMigration(Random& rng, RunOptions* options);
+void DrawPace(Random& rng, RunOptions* options);
+void DrawContention(Random& rng, RunOptions* options);
+
+void DrawPartedWhileForming(Random& rng, RunOptions* options);
+// The minority that may be lost for good.
+std::vector<NodeId> VictimsOf(const RunOptions& options);
+// Adds a few faults of these families to a run of a few seconds.
+void DrawShortPlan(absl::Span<const FaultKind> kinds, Random& rng, RunOptions* options);
+// Sorts the plan and removes what would happen after the load.
+void CompletePlans(RunOptions* options);
 
 // The plan of a run, by time.
 void DrawPlan(uint64_t seed, Random& rng, RunOptions* options);

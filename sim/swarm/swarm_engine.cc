@@ -53,6 +53,10 @@ void DrawBuggify(uint64_t seed, RunOptions* options) {
     Random rng(StreamSeed(seed, site, 0));
     if (rng.Chance(1, 4)) options->buggify.push_back(site);
   }
+  FitAttemptsToSites(options);
+}
+
+void FitAttemptsToSites(RunOptions* options) {
   const auto on = [options](const char* site) {
     return std::count(options->buggify.begin(), options->buggify.end(), site) > 0;
   };

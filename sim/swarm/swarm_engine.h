@@ -13,5 +13,7 @@ namespace graphdb::sim {
 // REQUIRES: the plan is drawn: whoever it damages may have no second damage.
 void DrawEngineFaults(uint64_t seed, RunOptions* options);
 void DrawBuggify(uint64_t seed, RunOptions* options);
+// Adjusts the attempts of a commit to the sites that are on.
+void FitAttemptsToSites(RunOptions* options);
 
 }  // namespace graphdb::sim

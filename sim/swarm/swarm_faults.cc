@@ -335,8 +335,7 @@ void DrawRarePathCrashes(const Draw& draw, int64_t last_ms) {
 }  // namespace
 
 void DrawPlan(uint64_t seed, Random& rng, RunOptions* options) {
-  Random atlas(StreamSeed(seed, "swarm.atlas", 0));
-  const std::vector<NodeId> victims = FaultAtlas::Draw(atlas, options->nodes);
+  const std::vector<NodeId> victims = VictimsOf(*options);
   const Families families = DrawFamilies(rng);
   const uint64_t faults = 4 + rng.Below(6);
   const int64_t last_ms = options->duration.milliseconds() - 3'000;
@@ -361,8 +360,7 @@ void DrawPlan(uint64_t seed, Random& rng, RunOptions* options) {
 }
 
 void DrawFocusedPlan(uint64_t seed, RunOptions* options) {
-  Random atlas(StreamSeed(seed, "swarm.atlas", 0));
-  const std::vector<NodeId> victims = FaultAtlas::Draw(atlas, options->nodes);
+  const std::vector<NodeId> victims = VictimsOf(*options);
   Random rng(StreamSeed(seed, "swarm.focused_plan", 0));
   const Story sequence = DrawRepeatableSequence(rng);
   const Families families = DrawFamilies(rng);
@@ -379,6 +377,54 @@ void DrawFocusedPlan(uint64_t seed, RunOptions* options) {
     at = at + Milliseconds(rng, 2'000, 10'000);
   }
   SortPlan(&options->plan);
+}
+
+std::vector<NodeId> VictimsOf(const RunOptions& options) {
+  Random atlas(StreamSeed(options.seed, "swarm.atlas", 0));
+  return FaultAtlas::Draw(atlas, options.nodes);
+}
+
+void DrawShortPlan(absl::Span<const FaultKind> kinds, Random& rng, RunOptions* options) {
+  for (int64_t left = rng.Between(2, 5); left > 0; --left) {
+    const FaultKind kind = kinds[rng.Below(kinds.size())];
+    const Duration at = rng.UniformDuration(options->duration * 3 / 4);
+    const int64_t speed = rng.Between(1, 3);
+    FaultPlan fault;
+    DrawFault({*options, {}, rng, &fault}, kind, Duration());
+    // Most faults end sooner than in a wide run, so that clients work between them.
+    for (FaultAction& action : fault) {
+      action.at = at + action.at / speed;
+      action.amount = kind == FaultKind::kSlowDisk ? action.amount : action.amount / speed;
+      options->plan.push_back(std::move(action));
+    }
+  }
+}
+
+void DrawPowerLosses(Random& rng, RunOptions* options) {
+  DrawDevices(rng, options);
+  for (Duration at = Milliseconds(rng, 50, 600); at < options->duration;
+       at = at + Milliseconds(rng, 300, 1'600)) {
+    FaultAction crash = ActionAt(at, FaultKind::kCrash);
+    crash.target = kEverybody;
+    crash.power = rng.Chance(2, 3);
+    crash.moment =
+        static_cast<CrashMoment>(rng.Between(0, static_cast<int>(CrashMoment::kRarePath)));
+    options->plan.push_back(std::move(crash));
+    options->plan.push_back(RestartOfAll(at + Milliseconds(rng, 10, 200)));
+  }
+}
+
+void DrawDamage(Random& rng, RunOptions* options) {
+  const std::vector<NodeId> victims = VictimsOf(*options);
+  const Draw draw{*options, victims, rng, &options->plan};
+  if (rng.Chance(1, 3)) return DrawRot(draw, Milliseconds(rng, 100, 800));
+  if (rng.Chance(1, 6)) {
+    options->plan.push_back(ActionAt(Milliseconds(rng, 200, 2'000), FaultKind::kRotEngine));
+    options->plan.back().target.node = DrawVictim(draw);
+    return;
+  }
+  const size_t before = options->plan.size();
+  while (options->plan.size() == before) DrawDiskFaults(draw, 2'000);
 }
 
 }  // namespace graphdb::sim

@@ -91,12 +91,9 @@ Duration DrawOnset(const Draw& draw) {
 
 }  // namespace
 
-void DrawForever(uint64_t seed, RunOptions* options) {
-  Random rng(StreamSeed(seed, "swarm.forever", 0));
-  if (!rng.Chance(kForeverPercent, 100)) return;
+void DrawForever(Random& rng, RunOptions* options) {
   // As DrawPlan has it: what is damaged and what lasts for ever are one minority.
-  Random atlas(StreamSeed(seed, "swarm.atlas", 0));
-  std::vector<NodeId> victims = FaultAtlas::Draw(atlas, options->nodes);
+  std::vector<NodeId> victims = VictimsOf(*options);
   if (victims.empty()) return;
   victims.resize(1 + rng.Below(victims.size()));
   const Draw draw{*options, victims, rng, &options->plan};

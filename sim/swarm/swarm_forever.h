@@ -12,6 +12,7 @@
 
 #include <cstdint>
 
+#include "core/env/random.h"
 #include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
@@ -20,6 +21,6 @@ namespace graphdb::sim {
 // ends with a node lost (swarm_sequences.cc).
 inline constexpr uint64_t kForeverPercent = 26;
 
-void DrawForever(uint64_t seed, RunOptions* options);
+void DrawForever(Random& rng, RunOptions* options);
 
 }  // namespace graphdb::sim

@@ -15,7 +15,7 @@ TEST(SwarmForeverTest, AShareOfTheRunsEndsWithAMinorityThatStaysFaulty) {
   uint64_t runs = 0, forming = 0;
   std::set<FaultKind> kinds;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
+    const RunOptions options = DrawClusterOptions(seed);
     std::set<NodeId> nodes;
     for (const FaultPlan* plan : {&options.forming_plan, &options.plan}) {
       for (const FaultAction& action : *plan) {
@@ -29,8 +29,8 @@ TEST(SwarmForeverTest, AShareOfTheRunsEndsWithAMinorityThatStaysFaulty) {
     runs += nodes.empty() ? 0 : 1;
   }
   std::printf("%lu of %lu runs, %lu nodes never there\n", runs, kSeeds, forming);
-  EXPECT_GT(runs, kSeeds * 12 / 100);
-  EXPECT_LT(runs, kSeeds * 17 / 100);
+  EXPECT_GT(runs, kSeeds * (kForeverPercent - 4) / 100);
+  EXPECT_LT(runs, kSeeds * (kForeverPercent + 4) / 100);
   EXPECT_GT(forming, 5u);
   EXPECT_EQ(kinds, (std::set<FaultKind>{FaultKind::kCrash, FaultKind::kCut, FaultKind::kSlowDisk}));
 }

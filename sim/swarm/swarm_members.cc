@@ -18,10 +18,7 @@ bool Interferes(const FaultAction& action) {
 
 void DrawReshaping(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.members", 0));
-  NodeKnobs& knobs = options->knobs;
-  knobs.ingests_snapshots = rng.Chance(2, 3);
-  knobs.snapshot_window = static_cast<uint32_t>(1 << rng.Below(4));
-  if (rng.Chance(1, 8)) knobs.transfer_bytes_per_second = uint64_t{256} << rng.Between(10, 14);
+  DrawTransfers(rng, &options->knobs);
   if (!rng.Chance(1, 5) || options->mistake != Mistake::kNone) return;
   if (absl::c_any_of(options->plan, Interferes) ||
       absl::c_any_of(options->forming_plan, Interferes)) {
@@ -38,6 +35,20 @@ void DrawReshaping(uint64_t seed, RunOptions* options) {
     options->nodes = 7;
   }
   options->reshapes_founder = Random(StreamSeed(seed, "swarm.founder", 0)).Chance(2, 3);
+}
+
+void DrawTransfers(Random& rng, NodeKnobs* knobs) {
+  knobs->ingests_snapshots = rng.Chance(2, 3);
+  knobs->snapshot_window = static_cast<uint32_t>(1 << rng.Below(4));
+  if (rng.Chance(1, 8)) knobs->transfer_bytes_per_second = uint64_t{256} << rng.Between(10, 14);
+}
+
+void DrawReshaper(Random& rng, RunOptions* options) {
+  options->reshape_mean = Duration::Milliseconds(rng.Between(100, 800));
+  options->nodes = std::max(options->nodes, static_cast<uint32_t>(rng.Between(3, 5)));
+  if (rng.Chance(1, 2)) options->replication_factor = 3;
+  if (options->replication_factor == 3 && rng.Chance(1, 4)) options->nodes = 7;
+  options->reshapes_founder = rng.Chance(2, 3);
 }
 
 }  // namespace graphdb::sim

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include "core/env/random.h"
 #include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
@@ -15,5 +16,11 @@ void DrawReshaping(uint64_t seed, RunOptions* options);
 // Called after DrawReshaping. Draws crashes during writes of the identity file, long stalls and
 // the drill.
 void DrawOperations(uint64_t seed, RunOptions* options);
+
+// Draws how replicas are transferred.
+void DrawTransfers(Random& rng, NodeKnobs* knobs);
+// The features `reshape` and `history`.
+void DrawReshaper(Random& rng, RunOptions* options);
+void DrawBackup(Random& rng, RunOptions* options);
 
 }  // namespace graphdb::sim

@@ -7,16 +7,13 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr uint64_t kOneRunIn = 9;
-constexpr uint64_t kOneLiveRunIn = 6;
-
 void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   // Small: nodes that live for seconds are to roll segments over and flush, too.
   options->knobs.log_segment_bytes = uint64_t{32} << (10 + rng.Below(3));
   options->knobs.log_entries_kept = uint64_t{1} << rng.Between(0, 7);
   options->kv.flush_every_bytes = uint64_t{1} << rng.Between(12, 16);
   options->disk.sync_latency_max = Duration::Microseconds(rng.Between(100, 8'000));
-  if (rng.Chance(1, 2)) DrawTuning(seed, &options->knobs);
+  if (rng.Chance(1, 2)) DrawTuning(seed, options);
 }
 
 void DrawLive(uint64_t seed, RunOptions* options) {
@@ -38,20 +35,18 @@ RunOptions DrawLiveOptions(uint64_t seed) {
   return options;
 }
 
-bool DrawMigration(uint64_t seed, RunOptions* options) {
-  if (seed % kOneLiveRunIn == kOneLiveRunIn - 1) {
-    DrawLive(seed, options);
-    options->migration->buggify = false;  // the swarm draws the sites itself
-    return true;
-  }
-  Random rng(StreamSeed(seed, "swarm.migration", 0));
-  if (!rng.Chance(1, kOneRunIn)) return false;
+void DrawLiveMigration(Random& rng, RunOptions* options) {
+  options->migration =
+      DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  options->migration->buggify = false;  // the swarm draws the sites itself
+  DrawReshaping(options->seed, options);
+}
+
+void DrawStandardMigration(Random& rng, RunOptions* options) {
   const MigrationDraw draw{.type2 = rng.Chance(3, 4), .damage_one_in = 4};
   options->migration = DrawMigrationPlan(
       draw, [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
-  options->migration->buggify = false;  // the swarm draws the sites itself
-  DrawSmallNodes(seed, rng, options);
-  return true;
+  options->migration->buggify = false;
 }
 
 }  // namespace graphdb::sim

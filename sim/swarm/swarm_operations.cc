@@ -39,16 +39,9 @@ void DrawLongStall(uint64_t seed, RunOptions* options) {
 void DrawHistory(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.history", 0));
   if (options->version < shard::kNewestClusterVersion || !rng.Chance(1, 4)) return;
-  NodeKnobs& knobs = options->knobs;
-  knobs.history_seconds = rng.Chance(1, 2) ? 600 : static_cast<uint32_t>(rng.Between(2, 10));
-  // The others only record the time marks, as every server does.
-  if (rng.Chance(1, 5)) return;
-  options->backup_keep =
-      rng.Chance(1, 3) ? Duration::Seconds(3600) : Milliseconds(rng, 2'000, 8'000);
-  if (rng.Chance(3, 4))
-    options->bucket_fault_ppm = static_cast<uint32_t>(rng.Between(10'000, 150'000));
-  if (rng.Chance(2, 3)) knobs.backup_part_bytes = uint64_t{1} << rng.Between(8, 14);
-  if (rng.Chance(1, 2)) knobs.feed_buffer_bytes = uint64_t{1} << rng.Between(9, 13);
+  DrawBackup(rng, options);
+  // Some runs only record the time marks, as every server does.
+  if (rng.Chance(1, 5)) options->backup_keep = Duration();
 }
 
 // Zones and repair need more than three nodes to have a choice. Some faults depend on the number.
@@ -69,7 +62,7 @@ void DrawDrill(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.drill", 0));
   const bool wipes =
       options->epilogue != Epilogue::kNone && options->epilogue != Epilogue::kRestore;
-  if (wipes || options->version < shard::kNewestClusterVersion) return;
+  if (wipes || options->version < shard::kNewestClusterVersion || rng.Chance(2, 3)) return;
   Drill drill = kDrills[rng.Below(std::size(kDrills))];
   constexpr Drill kLaterDrills[] = {Drill::kBackup, Drill::kZones, Drill::kUpgrade};
   if (rng.Chance(1, 4)) drill = kLaterDrills[rng.Below(std::size(kLaterDrills))];
@@ -89,6 +82,17 @@ void DrawOperations(uint64_t seed, RunOptions* options) {
   DrawLongStall(seed, options);
   DrawHistory(seed, options);
   DrawDrill(seed, options);
+}
+
+void DrawBackup(Random& rng, RunOptions* options) {
+  NodeKnobs& knobs = options->knobs;
+  knobs.history_seconds = rng.Chance(1, 2) ? 600 : static_cast<uint32_t>(rng.Between(2, 10));
+  options->backup_keep =
+      rng.Chance(1, 3) ? Duration::Seconds(3600) : Milliseconds(rng, 2'000, 8'000);
+  if (rng.Chance(3, 4))
+    options->bucket_fault_ppm = static_cast<uint32_t>(rng.Between(10'000, 150'000));
+  if (rng.Chance(2, 3)) knobs.backup_part_bytes = uint64_t{1} << rng.Between(8, 14);
+  if (rng.Chance(1, 2)) knobs.feed_buffer_bytes = uint64_t{1} << rng.Between(9, 13);
 }
 
 }  // namespace graphdb::sim

@@ -309,25 +309,6 @@ void JoinsUnderLoad(Random& rng, RunOptions* options) {
   if (!asked) options->workloads.push_back({"operator", 1});
 }
 
-// Nodes join, and the sets of voters change, while some of them don't hear each other.
-void PartedWhileForming(Random& rng, RunOptions* options) {
-  const std::vector<NodeId> nobody;
-  const Draw draw{*options, nobody, rng, &options->forming_plan};
-  const uint64_t times = 1 + rng.Below(3);
-  for (uint64_t i = 0; i < times; ++i) {
-    const Duration begin = Milliseconds(rng, 1, 5'000);
-    const Duration end = begin + Milliseconds(rng, 50, 3'000);
-    const NodeId alone = DrawNode(draw);
-    FaultAction link;
-    DrawLink(draw, &link);
-    if (rng.Chance(1, 2)) {
-      CutOff(draw, alone, begin, end);
-    } else {
-      CutForAWhile(draw, *link.from, *link.to, begin, end);
-    }
-  }
-}
-
 // The last one loses a node for good.
 constexpr Story kSequences[] = {
     SlowLeaderCutOff,        TransferBehindCut, SlowAnswersToCutLeader, PartitionsHop,
@@ -357,9 +338,34 @@ void DrawSequences(uint64_t seed, const std::vector<NodeId>& victims, RunOptions
   Random replaced(StreamSeed(seed, "swarm.replaced", 0));
   if (drawn(replaced)) ReplacedBehindCopies(victims, replaced, options);
   Random forming(StreamSeed(seed, "swarm.parted", 0));
-  if (drawn(forming)) PartedWhileForming(forming, options);
+  if (drawn(forming)) DrawPartedWhileForming(forming, options);
   Random joins(StreamSeed(seed, "swarm.joins", 0));
   if (drawn(joins)) JoinsUnderLoad(joins, options);
+}
+
+// Nodes join, and the sets of voters change, while some of them don't hear each other.
+void DrawPartedWhileForming(Random& rng, RunOptions* options) {
+  const std::vector<NodeId> nobody;
+  const Draw draw{*options, nobody, rng, &options->forming_plan};
+  const uint64_t times = 1 + rng.Below(3);
+  for (uint64_t i = 0; i < times; ++i) {
+    const Duration begin = Milliseconds(rng, 1, 5'000);
+    const Duration end = begin + Milliseconds(rng, 50, 3'000);
+    const NodeId alone = DrawNode(draw);
+    FaultAction link;
+    DrawLink(draw, &link);
+    if (rng.Chance(1, 2)) {
+      CutOff(draw, alone, begin, end);
+    } else {
+      CutForAWhile(draw, *link.from, *link.to, begin, end);
+    }
+  }
+}
+
+void DrawSequence(Random& rng, RunOptions* options) {
+  const Duration at = Milliseconds(rng, 50, 500);
+  if (rng.Chance(1, 9)) return LateAttempts(rng, at, options);
+  DrawRepeatableSequence(rng)({*options, {}, rng, &options->plan}, at);
 }
 
 }  // namespace graphdb::sim

@@ -69,4 +69,22 @@ void DrawUpgrades(uint64_t seed, RunOptions* options) {
   SortPlan(&options->plan);
 }
 
+void DrawQuickUpgrade(Random& rng, RunOptions* options) {
+  const std::vector<NodeId> no_victims;
+  const Draw draw{*options, no_victims, rng, &options->plan};
+  options->supervisor_delay = Milliseconds(rng, 50, 200);
+  // Every upgrade raises the version by one, and the later versions change the most.
+  const int64_t oldest =
+      rng.Chance(1, 3) ? shard::kFirstClusterVersion : shard::kTemporalClusterVersion;
+  options->version = static_cast<uint32_t>(rng.Between(oldest, shard::kNewestClusterVersion));
+  Duration at;
+  for (const NodeId node : DrawOrder(draw)) {
+    at = at + Milliseconds(rng, 100, 1'200);
+    Restart(draw, FaultKind::kUpgrade, node, at);
+    if (!rng.Chance(1, 4)) continue;
+    at = at + Milliseconds(rng, 300, 1'200);
+    Restart(draw, FaultKind::kDowngrade, node, at);
+  }
+}
+
 }  // namespace graphdb::sim

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 
+#include "core/env/random.h"
 #include "sim/scenario/run_options.h"
 
 namespace graphdb::sim {
@@ -14,5 +15,7 @@ inline constexpr uint64_t kUpgradePercent = 14;
 
 // What is left undone the world finishes when the faults end.
 void DrawUpgrades(uint64_t seed, RunOptions* options);
+// The same within a few seconds.
+void DrawQuickUpgrade(Random& rng, RunOptions* options);
 
 }  // namespace graphdb::sim

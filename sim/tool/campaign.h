@@ -27,7 +27,7 @@ struct CampaignOptions {
   uint32_t jobs = 1;
   uint32_t seed_timeout_s = 600;
   // A new process has its free blocks in order again, which saves more than its start costs.
-  uint32_t seeds_per_worker = 20;
+  uint32_t seeds_per_worker = 64;
   // Where a worker is when a check fails, for its message; null: in the present run.
   CheckContext whereabouts = nullptr;
   // Called in a worker that is about to die of a failed check; may be empty.

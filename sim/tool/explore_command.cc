@@ -8,12 +8,14 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "nlohmann/json.hpp"
+#include "sim/explore/feature_pairs.h"
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
 #include "sim/run/any_run.h"
@@ -22,6 +24,7 @@
 #include "sim/tool/arguments.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/explore_arguments.h"
+#include "sim/tool/feature_report.h"
 #include "sim/tool/out_folder.h"
 #include "sim/tool/replay_line.h"
 #include "sim/tool/report.h"
@@ -106,6 +109,12 @@ class Explorer {
         arguments_.commit);
   }
 
+  RunResult Execute(const Trial& trial) const {
+    SetCostlyChecks(true);
+    TripwireArmed armed;
+    return ExecuteAnyRun(OptionsOf(trial), factory_, {});
+  }
+
   // What the journal has of it is its beginning: results are written in order.
   void RunRound(const Exploration::Round& round) {
     CampaignOptions campaign;
@@ -125,9 +134,10 @@ class Explorer {
     RunCampaign(
         campaign,
         [&](uint64_t i) {
-          SetCostlyChecks(true);
-          TripwireArmed armed;
-          return ExecuteAnyRun(OptionsOf(round[i]), factory_, {});
+          const double before = CpuSeconds();
+          RunResult result = Execute(round[i]);
+          result.attachment = absl::StrCat(CpuSeconds() - before);
+          return result;
         },
         [&](const RunResult& result) {
           Report(round[campaign.seeds[next++]], result);
@@ -145,6 +155,10 @@ class Explorer {
     line.message = result.message;
     line.fresh = exploration_.Take(trial, FeaturesOf(result));
     for (const auto& [probe, count] : result.cover) out_.Reach(probe);
+    if (double cpu = 0; statements_ && absl::SimpleAtod(result.attachment, &cpu)) {
+      features_.AddRun(trial.profile, cpu);
+      for (const std::string& pair : PairsMet(trial.profile, result)) out_.Meet(pair);
+    }
     totals_.Add(result);
     out_.Append(line);
     Count(line);
@@ -242,6 +256,8 @@ class Explorer {
                            {"corpus", exploration_.corpus().size()},
                            {"features", exploration_.features_seen()}}},
                          {"probes_never_hit", NeverHit(KnownProbes(), out_.probes())},
+                         {"pairs_met", out_.pairs()},
+                         {"pairs_never_met", features_.PairsNeverMet()},
                          {"stopped", !complete_}};
     std::ofstream file(arguments_.json);
     file << report.dump(2, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace) << "\n";
@@ -270,6 +286,7 @@ class Explorer {
         "%s",
         totals_.Summary(WallSeconds() - started_, CpuSeconds(), PeakMemoryKb(), arguments_.jobs)
             .c_str());
+    if (statements_) std::printf("%s", features_.Text().c_str());
     TellProbes();
     if (StopAsked()) {
       std::printf("stopped after %llu trials%s\n", static_cast<unsigned long long>(trials_),
@@ -285,6 +302,7 @@ class Explorer {
   const bool statements_;
   Exploration exploration_;
   OutFolder out_;
+  FeatureReport features_{out_.pairs()};
   Totals totals_;  // of the trials of this process
   Json failures_ = Json::array();
   std::vector<JournalLine> failed_lines_;  // of failures_, in its order

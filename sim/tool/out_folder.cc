@@ -32,7 +32,7 @@ void OutFolder::ForgetUnlessStopped(const std::string& folder, const std::string
   for (const auto& file : std::filesystem::directory_iterator(folder + "/failures", none)) {
     if (file.path().extension() == ".txt") std::filesystem::remove(file.path(), none);
   }
-  for (const char* name : {"/probes", "/seconds", "/journal"}) {
+  for (const char* name : {"/probes", "/pairs", "/seconds", "/journal"}) {
     std::filesystem::remove(folder + name, none);
   }
 }
@@ -48,9 +48,8 @@ absl::Status OutFolder::Open(const std::string& folder, const std::string& head)
   GRAPHDB_RETURN_IF_ERROR(ReadJournal(head));
   unlink((folder + "/finished").c_str());
   if (!fresh_) std::ifstream(folder + "/seconds") >> seconds_before_;
-  std::ifstream probes(folder + "/probes");
-  for (std::string name; std::getline(probes, name);) probes_.insert(name);
-  probes_file_.open(folder + "/probes", std::ios::app);
+  probes_.Open(folder + "/probes");
+  pairs_.Open(folder + "/pairs");
   journal_.open(folder + "/journal", std::ios::app);
   if (fresh_) journal_ << head << std::flush;
   return journal_ ? absl::OkStatus() : Unusable(folder, "a folder that can be written");
@@ -94,9 +93,14 @@ void OutFolder::NoteFinished() const {
   if (!folder_.empty()) std::ofstream(folder_ + "/finished").flush();
 }
 
-void OutFolder::Reach(const std::string& probe) {
-  const bool fresh = probes_.insert(probe).second;
-  if (fresh && probes_file_.is_open()) probes_file_ << absl::StrCat(probe, "\n") << std::flush;
+void OutFolder::NameFile::Open(const std::string& path) {
+  std::ifstream in(path);
+  for (std::string name; std::getline(in, name);) names.insert(name);
+  file.open(path, std::ios::app);
+}
+
+void OutFolder::NameFile::Add(const std::string& name) {
+  if (names.insert(name).second && file.is_open()) file << absl::StrCat(name, "\n") << std::flush;
 }
 
 void OutFolder::Append(const JournalLine& line) {

@@ -38,7 +38,8 @@ class OutFolder {
   // Of the journal, by profile and seed.
   const std::map<std::pair<uint64_t, uint64_t>, JournalLine>& done() const { return done_; }
   // Those reached.
-  const std::set<std::string>& probes() const { return probes_; }
+  const std::set<std::string>& probes() const { return probes_.names; }
+  const std::set<std::string>& pairs() const { return pairs_.names; }
 
   // Of wall time, in all sittings before this one.
   double seconds_before() const { return seconds_before_; }
@@ -46,7 +47,8 @@ class OutFolder {
   void NoteSeconds(double in_all) const;
   // Holds until the folder is opened again.
   void NoteFinished() const;
-  void Reach(const std::string& probe);
+  void Reach(const std::string& probe) { probes_.Add(probe); }
+  void Meet(const std::string& pair) { pairs_.Add(pair); }
   void Append(const JournalLine& line);
   // Returns the file's name; empty without a folder.
   std::string WriteFailure(const JournalLine& line, const Scenario& scenario,
@@ -55,15 +57,24 @@ class OutFolder {
   std::string ShrunkName(const JournalLine& line) const;
 
  private:
+  // A set that is also kept in a file, with one name on each line.
+  struct NameFile {
+    void Open(const std::string& path);
+    void Add(const std::string& name);
+
+    std::set<std::string> names;
+    std::ofstream file;
+  };
+
   std::string NameOf(const JournalLine& line, absl::string_view ending) const;
   absl::Status ReadJournal(const std::string& head);
 
   std::string folder_;
   std::ofstream journal_;
-  std::ofstream probes_file_;
   bool fresh_ = true;  // the journal has no head yet
   std::map<std::pair<uint64_t, uint64_t>, JournalLine> done_;
-  std::set<std::string> probes_;
+  NameFile probes_;
+  NameFile pairs_;
   double seconds_before_ = 0;
 };
 

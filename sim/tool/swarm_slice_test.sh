@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs the first 500 seeds of the default swarm profile. A second process repeats 50 of them
+# Runs the first 2,000 seeds of the default swarm profile. A second process repeats 300 of them
 # backwards and compares the hashes. With GRAPHDB_SEEDS=A..B, both run that whole range.
 set -u
 sim=$1
-seeds=${GRAPHDB_SEEDS:-1..500}
-repeated=${GRAPHDB_SEEDS:-1..50}
+seeds=${GRAPHDB_SEEDS:-1..2000}
+repeated=${GRAPHDB_SEEDS:-1..300}
 hashes=$TEST_TMPDIR/hashes
 # What a person needs of a failure: tools/test --out collects it beside the plans.
 kept=${TEST_UNDECLARED_OUTPUTS_DIR:-$TEST_TMPDIR}/swarm.replay

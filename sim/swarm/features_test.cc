@@ -1,0 +1,49 @@
+#include "sim/swarm/features.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+#include <utility>
+
+namespace graphdb::sim {
+namespace {
+
+TEST(FeaturesTest, AnyRangeOfSeedsGivesEachFeatureItsShareOfTheTime) {
+  for (const uint64_t first : {uint64_t{1}, uint64_t{987'654'321'000}}) {
+    std::map<absl::string_view, double> spent;
+    double time = 0;
+    for (uint64_t seed = first; seed < first + 4'000; ++seed) {
+      const Feature& lead = *FeaturesOfSeed(seed).front();
+      spent[lead.name] += lead.cost_ms;
+      time += lead.cost_ms;
+    }
+    double shares = 0;
+    for (const Feature& feature : SwarmFeatures()) shares += feature.share;
+    for (const Feature& feature : SwarmFeatures()) {
+      const double due = time * feature.share / shares;
+      EXPECT_NEAR(spent[feature.name], due, due / 10 + 3 * feature.cost_ms) << feature.name;
+    }
+  }
+}
+
+TEST(FeaturesTest, ExactlyTheCompatiblePairsAreDrawn) {
+  std::set<std::pair<absl::string_view, absl::string_view>> drawn;
+  for (uint64_t seed = 1; seed <= 30'000; ++seed) {
+    const std::vector<const Feature*> features = FeaturesOfSeed(seed);
+    ASSERT_LE(features.size(), 3u);
+    for (const Feature* a : features) {
+      for (const Feature* b : features) {
+        if (a != b) drawn.emplace(a->name, b->name);
+      }
+    }
+  }
+  for (const Feature& a : SwarmFeatures()) {
+    for (const Feature& b : SwarmFeatures()) {
+      EXPECT_EQ(drawn.contains({a.name, b.name}), Compatible(a, b)) << a.name << "+" << b.name;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace graphdb::sim
