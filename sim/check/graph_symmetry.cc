@@ -17,7 +17,8 @@ std::string Show(const ListedEdge& e) {
 Violation Bad(const ListedEdge& edge, absl::string_view what) {
   return Violation{"graph-symmetry",
                    absl::StrCat(Show(edge), " ", what),
-                   {.elements = {edge.id, edge.start, edge.end}}};
+                   {.elements = {edge.id, edge.start, edge.end},
+                    .expected = Show(edge) + " is listed once at each of its nodes"}};
 }
 
 MaybeViolation Collect(const std::vector<ListedEdge>& list, uint64_t owner, bool out, ById* all) {

@@ -60,6 +60,10 @@ struct Clue {
   std::optional<uint64_t> tag = {};
   // When the first of `nodes` halted, if the message leads with that.
   std::optional<Duration> halted_at = {};
+  // The two values that the oracle compared. Without them, `explain` shows the oracle's rule and
+  // its message.
+  std::string expected = {};
+  std::string observed = {};
 };
 
 struct Violation {

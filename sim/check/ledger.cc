@@ -1,5 +1,6 @@
 #include "sim/check/ledger.h"
 
+#include <algorithm>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -14,8 +15,17 @@ size_t Ledger::acknowledged() const {
 
 MaybeViolation Ledger::CheckFinal(const std::vector<uint64_t>& present) const {
   const auto bad = [&](uint64_t id, absl::string_view what) {
+    const auto fate = fate_.find(id);
+    const char* const expected = fate == fate_.end() || fate->second == Fate::kRefused ? "0"
+                                 : fate->second == Fate::kAcknowledged                 ? "1"
+                                                                                       : "0 or 1";
+    const std::string count = absl::StrCat("occurrences of write ", id, ": ");
     return Violation{
-        absl::StrCat("ledger.", name_), absl::StrCat("write ", id, " ", what), {.elements = {id}}};
+        absl::StrCat("ledger.", name_),
+        absl::StrCat("write ", id, " ", what),
+        {.elements = {id},
+         .expected = count + expected,
+         .observed = absl::StrCat(count, std::count(present.begin(), present.end(), id))}};
   };
   std::set<uint64_t> seen;
   for (const uint64_t id : present) {

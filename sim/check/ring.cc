@@ -19,11 +19,12 @@ MaybeViolation CheckRing(const std::vector<std::pair<uint64_t, uint64_t>>& links
     if (whole) at = link->second;
   }
   if (whole) return std::nullopt;
-  return Violation{
-      "ring",
-      absl::StrCat(reader, " read links that do not form a ring of ", nodes, " nodes through node ",
-                   first, "\n    ", absl::StrJoin(links, ", ", absl::PairFormatter(" -> "))),
-      {.elements = {first}}};
+  const std::string ring = absl::StrCat("a ring of ", nodes, " nodes through node ", first);
+  const std::string read =
+      links.empty() ? "none" : absl::StrJoin(links, ", ", absl::PairFormatter(" -> "));
+  return Violation{"ring",
+                   absl::StrCat(reader, " read links that do not form ", ring, "\n    ", read),
+                   {.elements = {first}, .expected = ring, .observed = "links: " + read}};
 }
 
 }  // namespace graphdb::sim

@@ -23,7 +23,9 @@ MaybeViolation CheckTimeOrder(std::vector<TimedAnswer> answers) {
         "time-order",
         absl::StrCat(OpName(answer.client, answer.invoked), " got timestamp ", answer.at.value(),
                      ", but ", OpName(latest.client, latest.completed),
-                     " had finished before it started and got timestamp ", latest.at.value())};
+                     " had finished before it started and got timestamp ", latest.at.value()),
+        {.expected = absl::StrCat("a timestamp above ", latest.at.value()),
+         .observed = absl::StrCat("timestamp ", answer.at.value())}};
   }
   return std::nullopt;
 }
