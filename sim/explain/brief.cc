@@ -1,5 +1,6 @@
 #include "sim/explain/brief.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr size_t kDepthMax = 64;
+constexpr size_t kEmbeddedBytesMax = 240;
 
 struct Field {
   std::string name;  // empty: a word that stands alone
@@ -69,6 +71,7 @@ absl::string_view Next(absl::string_view* rest) {
 
 // Quotes help where a string stands among words, not where it is a name or a statement.
 std::string Scalar(absl::string_view name, absl::string_view token) {
+  if (name != "text" && absl::StrContains(token, "\\0")) return "(bytes)";
   const bool bare = name == "key" || name == "text" || name == "labels";
   if (bare && token.size() > 1 && token.front() == '"') {
     token.remove_prefix(1);
@@ -84,7 +87,51 @@ void Pop(std::vector<Message>* stack) {
   stack->back().fields.push_back({std::move(done.name), std::move(text), /*message=*/true});
 }
 
+// The length of the protobuf message with which `text` begins, or 0.
+size_t MessageLength(absl::string_view text) {
+  size_t length = 0;
+  size_t depth = 0;
+  size_t fields = 0;
+  for (absl::string_view rest = text;; length = text.size() - rest.size()) {
+    const absl::string_view name = Next(&rest);
+    if (name == "}" && depth > 0) {
+      --depth;
+      continue;
+    }
+    if (name.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") != name.npos) break;
+    const bool opens = absl::StartsWith(rest, " { ");
+    if (Next(&rest) != ":" && !opens) break;
+    depth += opens ? 1 : 0;
+    const absl::string_view value = opens ? "{" : Next(&rest);
+    const bool prose =
+        value.empty() || (absl::ascii_islower(value[0]) && value != "true" && value != "false");
+    // A comma separates the entries of a Cypher map.
+    if ((prose || absl::EndsWith(value, ",")) && depth == 0) break;
+    ++fields;
+  }
+  return fields > 1 ? length : 0;
+}
+
 }  // namespace
+
+std::string Shorten(absl::string_view text, size_t size_max) {
+  if (text.size() <= size_max) return std::string(text);
+  while (size_max > 0 && (static_cast<uint8_t>(text[size_max]) & 0xc0) == 0x80) --size_max;
+  return absl::StrCat(text.substr(0, size_max), " ...");
+}
+
+std::string BriefWithin(absl::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const size_t length =
+        absl::ascii_islower(text[0]) ? MessageLength(text.substr(0, text.find('\n'))) : 0;
+    const size_t word = std::min(text.find_first_of(" \n{`"), text.size() - 1) + 1;
+    const absl::string_view part = text.substr(0, length > 0 ? length : word);
+    out += length > 0 ? Shorten(Brief(part), kEmbeddedBytesMax) : std::string(part);
+    text.remove_prefix(part.size());
+  }
+  return out;
+}
 
 std::string Brief(absl::string_view text) {
   std::vector<Message> stack(1);

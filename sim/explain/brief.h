@@ -16,4 +16,10 @@ namespace graphdb::sim {
 // have been cut off anywhere.
 std::string Brief(absl::string_view text);
 
+// Applies Brief() to each protobuf message within a text, and leaves the rest as it is.
+std::string BriefWithin(absl::string_view text);
+
+// Cuts a text that is longer than `size_max` bytes, but never inside a UTF-8 sequence.
+std::string Shorten(absl::string_view text, size_t size_max);
+
 }  // namespace graphdb::sim

@@ -21,6 +21,13 @@ OPERATIONS = "rule-T1.validate-reads"
 PROTOCOL = "raft.no-check-quorum"
 # A bug that makes a node halt again after each restart.
 HALT = "rule-L5.keep-until-durable"
+SCENARIOS = {
+    OPERATIONS: ["shards 3", "duration 3s", "think 20ms", "workload skew clients=6"],
+    PROTOCOL: ["shards 1", "duration 6s", "workload bank clients=2",
+               "at 1s cut node2 -> node1", "at 1s cut node3 -> node1"],
+    HALT: ["shards 1", "duration 3s", "node log-kept=16", "think 5ms", "workload bank clients=2",
+           "at 2s crash node3", "at 2500ms restart node3"],
+}
 BYTES_MAX = 2_000_000
 
 
@@ -102,9 +109,13 @@ def expect(good, what):
 def make_page(sim, folder, mutant, *wanted):
     """A page of the first seed that fails with the planted bug as is wanted of its text."""
     path = os.path.join(folder, f"{mutant}.html")
+    scenario = pathlib.Path(folder, f"{mutant}.txt")
+    lines = ["# name: page", "nodes 3", *SCENARIOS[mutant], ""]
+    scenario.write_text("\n".join(lines), encoding="utf-8")
     for seed in range(1, 60):
         done = subprocess.run(
-            [sim, "explain", "--swarm", "--mutate", mutant, "--seed", str(seed), "--html", path],
+            [sim, "explain", "--scenario", str(scenario), "--mutate", mutant, "--seed", str(seed),
+             "--html", path],
             capture_output=True, text=True, check=False)
         expect(done.returncode in (0, 1), f"exit {done.returncode}: {done.stdout}{done.stderr}")
         if done.returncode == 1 and all(text in done.stdout for text in wanted):
@@ -294,7 +305,7 @@ def main(sim):
         pages = [make_page(sim, folder, OPERATIONS, "write-skew", "is prepared here"),
                  make_page(sim, folder, PROTOCOL, "FAILED leadership")]
         halt = make_page(sim, folder, HALT, " halted: DATA_LOSS: ", "times, restarted",
-                         "cluster state:")
+                         "State at the end of the run:")
         browser = Browser(folder)
         try:
             browser.open(halt, *SIZES[0])

@@ -160,6 +160,36 @@ TEST(BriefTest, SaysWhatARequestDoes) {
   EXPECT_EQ(Brief(""), "");
 }
 
+TEST(BriefTest, ShortensOnlyTheMessagesWithinAText) {
+  EXPECT_EQ(BriefWithin("it differs: last: true node { id: 1 }, twice\n    step: one"),
+            "it differs: last true node id 1, twice\n    step: one");
+  for (const char* prose :
+       {"", "node3 halted: DATA_LOSS: shard 1: short", "CALL { RETURN {a: 1, b: 2} }"}) {
+    EXPECT_EQ(BriefWithin(prose), prose);
+  }
+}
+
+TEST(ExplainTest, TheRuleAndTheMessageStandInForValues) {
+  RunResult result = Failed("two leaders\n    details");
+  result.oracle = "election-safety";
+  EXPECT_EQ(Findings(result, {}),
+            "Expected:   a term has at most one leader\nObserved:   two leaders\n");
+  result.oracle = "new";
+  EXPECT_THAT(Findings(result, {}), HasSubstr("the rule of `new`"));
+  result.clue = {.expected = "1", .observed = "2"};
+  EXPECT_EQ(Findings(result, {}), "Expected:   1\nObserved:   2\n");
+}
+
+TEST(ExplainTest, FaultsDoNotPushAMarkedEventOffTheFirstScreen) {
+  Recording recording;
+  for (int64_t ms = 1; ms <= 100; ++ms) {
+    recording.On(Event(Kind::kFault, ms, kWorldActor, "heal " + std::to_string(ms)));
+  }
+  const Evidence evidence{.steps = {{Duration::Seconds(1), kWorldActor, true, "a write"}}};
+  EXPECT_THAT(Explain(recording, Failed("late"), &Verbatim, 100, evidence),
+              HasSubstr("heal 100\n>   1.000000s  a write\n\nOther events:\n    0.001000s"));
+}
+
 TEST(ExplainTest, AProtocolOracleIsToldByItsEntryNodesAndGroup) {
   Recording recording;
   for (const char* fault :

@@ -294,7 +294,11 @@ Failure FindFailure(const Recording& recording, const RunResult& result) {
   const bool silent = failure.clue.nodes.empty() && failure.clue.groups.empty() &&
                       failure.clue.txn == Timestamp() && failure.clue.elements.empty() &&
                       !failure.clue.tag;
-  if (silent && !names_operation) failure.clue = ClueIn(result.message);
+  if (silent && !names_operation) {
+    const Clue named = ClueIn(result.message);
+    failure.clue.nodes = named.nodes;
+    failure.clue.groups = named.groups;
+  }
   AddElements(recording, &failure);
   // An oracle that names a group checks after every event, so its failure is at the end of the run.
   if (!names_operation && failure.clue.groups.empty()) {

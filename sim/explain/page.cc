@@ -118,7 +118,7 @@ class PageData {
                     {"failed", failure_.failed},
                     {"oracle", result.oracle},
                     {"message", Shortened(result.message, kVerdictMax)},
-                    {"cause", title.cause},
+                    {"cause", Findings(result, title.evidence)},
                     {"end", Us(result.virtual_time)},
                     {"events", result.events},
                     {"trace", TraceHash::HexOf(result.trace_hash)}};
@@ -130,7 +130,7 @@ class PageData {
     AddOps();
     AddTransactions();
     AddClue(title.nodes);
-    AddStory(describe);
+    AddStory(describe, title.evidence);
     data_["left_out"] = left_out_;
     data_["strings"] = Json::array();
     data_["messages"] = Json::array();
@@ -314,9 +314,9 @@ class PageData {
                      {"term", clue.term.value()}};
   }
 
-  void AddStory(const MessageDescriber& describe) {
+  void AddStory(const MessageDescriber& describe, const Evidence& evidence) {
     Json story = Json::array();
-    for (const Step& step : TellStory(recording_, failure_, describe, kStepsMax)) {
+    for (const Step& step : TellStory(recording_, failure_, describe, kStepsMax, evidence)) {
       story.push_back({Us(step.at), ActorNumber(step.actor), step.named ? 1 : 0,
                        Shortened(step.text, kTextMax)});
     }

@@ -17,6 +17,7 @@
 #include <string>
 
 #include "sim/explain/recording.h"
+#include "sim/explain/story.h"
 #include "sim/run/run.h"
 
 namespace graphdb::sim {
@@ -28,8 +29,8 @@ struct PageTitle {
   std::string options;  // ToText(RunOptions)
   std::string replay;
   uint32_t nodes = 0;
-  uint32_t shards = 0;     // of equal size
-  std::string cause = {};  // the lines that name the cause of the failure, if there are any
+  uint32_t shards = 0;  // of equal size
+  Evidence evidence = {};
 };
 
 std::string HtmlPage(const PageTitle& title, const Recording& recording, const RunResult& result,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -13,6 +14,7 @@
 #include "sim/env/trace_log.h"
 #include "sim/explain/brief.h"
 #include "sim/explain/node_events.h"
+#include "sim/explain/rules.h"
 #include "sim/model/batches.h"
 #include "sim/scenario/fault_plan.h"
 
@@ -32,12 +34,10 @@ constexpr size_t kHaltsMax = 5;
 constexpr size_t kLogLinesMax = 5;  // of a node before it halts
 constexpr Duration kLogLinesBefore = Duration::Seconds(5);
 constexpr size_t kResultMax = 60;  // of a write that is not in the witness
+constexpr size_t kLineMax = 300;
+constexpr size_t kScreenSteps = 26;
 // Observer::Describe begins with this.
 constexpr absl::string_view kClusterState = "\n    cluster state: ";
-
-std::string Short(std::string text, size_t size_max) {
-  return text.size() <= size_max ? text : absl::StrCat(text.substr(0, size_max), " ...");
-}
 
 // "at 915ms drain node1": the time is the scenario's, not the run's.
 absl::string_view WithoutMoment(absl::string_view fault) {
@@ -102,7 +102,7 @@ class Teller {
 
   void TellOperation(const RecordedOp& op) {
     const std::string client = ActorName(op.client);
-    const std::string what = Short(Brief(op.text), kBriefMax);
+    const std::string what = Shorten(Brief(op.text), kBriefMax);
     for (size_t i = 0; i < op.attempts.size(); ++i) {
       const RecordedOp::Attempt& attempt = op.attempts[i];
       const std::string node = ActorName(attempt.gateway);
@@ -117,7 +117,7 @@ class Teller {
     }
     if (op.done) {
       Add(op.completed, op.client, true,
-          absl::StrCat(client, " receives: ", Short(Brief(op.result), kBriefMax)));
+          absl::StrCat(client, " receives: ", Shorten(Brief(op.result), kBriefMax)));
     }
   }
 
@@ -139,12 +139,12 @@ class Teller {
   void TellWrites() {
     for (const size_t i : failure_.writes) {
       const RecordedOp& op = recording_.ops()[i];
-      const std::string outcome = op.done ? absl::StrCat(Short(Brief(op.result), kResultMax),
+      const std::string outcome = op.done ? absl::StrCat(Shorten(Brief(op.result), kResultMax),
                                                          " at ", FormatTime(op.completed))
                                           : "no answer";
       Add(op.invoked, op.client, failure_.key_writes.count(i) > 0,
-          absl::StrCat(ActorName(op.client), " writes: ", Short(Brief(op.text), kBriefMax), " -> ",
-                       outcome));
+          absl::StrCat(ActorName(op.client), " writes: ", Shorten(Brief(op.text), kBriefMax),
+                       " -> ", outcome));
     }
   }
 
@@ -211,7 +211,7 @@ class Teller {
       if (!severe || !own) continue;
       lines.push_back(
           {line.at, line.actor, false,
-           absl::StrCat(ActorName(line.actor), " logs: ", Short(line.text, kBriefMax))});
+           absl::StrCat(ActorName(line.actor), " logs: ", Shorten(line.text, kBriefMax))});
     }
     AddLast(std::move(lines), kLogLinesMax);
   }
@@ -227,17 +227,27 @@ class Teller {
       if (message.sent < begin || message.sent > failure_.to) continue;
       for (const absl::string_view part : absl::StrSplit(describe(message.bytes), "; ")) {
         if (!absl::StartsWith(part, group) || !BearsOnIt(part.substr(group.size()))) continue;
-        told.push_back(
-            {message.sent, message.from, true,
-             absl::StrCat(ActorName(message.from), " to ", ActorName(message.to), ": ",
-                          Short(std::string(part), kBriefMax), " (", FateText(message.fate), ")")});
+        told.push_back({message.sent, message.from, true,
+                        absl::StrCat(ActorName(message.from), " to ", ActorName(message.to), ": ",
+                                     Shorten(part, kBriefMax), " (", FateText(message.fate), ")")});
       }
     }
     const size_t first = told.size() > kMessagesMax ? told.size() - kMessagesMax : 0;
     steps_.insert(steps_.end(), told.begin() + static_cast<std::ptrdiff_t>(first), told.end());
   }
 
-  std::vector<Step> Take(size_t others_max) {
+  std::vector<Step> Take(size_t others_max, const std::vector<Step>& facts) {
+    for (const Step& fact : facts) {
+      std::erase_if(others_, [&](const Step& other) {
+        return other.at == fact.at && absl::EndsWith(other.text, fact.text);
+      });
+      // The requests of the witness are there already.
+      const auto same = [&](size_t i) {
+        return recording_.ops()[i].invoked == fact.at && recording_.ops()[i].client == fact.actor;
+      };
+      if (std::none_of(failure_.witness.begin(), failure_.witness.end(), same))
+        steps_.push_back(fact);
+    }
     const auto earlier = [](const Step& a, const Step& b) { return a.at < b.at; };
     std::stable_sort(others_.begin(), others_.end(), earlier);
     // Among events of one instant, a fault comes before what it causes.
@@ -262,9 +272,9 @@ class Teller {
   // Many links are often cut or healed in one moment.
   void AddFault(const RecordedMark& mark) {
     const absl::string_view text = WithoutMoment(mark.text);
-    // What the operator of a live migration does is recorded among the faults.
+    // What the operator does is recorded among the faults.
     if (absl::StartsWith(text, "operator: ")) {
-      return others_.push_back({mark.at, kWorldActor, false, std::string(text)});
+      return others_.push_back({mark.at, kWorldActor, false, DescribeMark(mark)});
     }
     const absl::string_view verb = text.substr(0, text.find(' '));
     const std::string begin = absl::StrCat("fault: ", verb, " ");
@@ -286,6 +296,7 @@ class Teller {
 
   // One that names nodes, and none of those that matter, is somebody else's.
   bool ConcernsFault(absl::string_view text) const {
+    if (absl::StartsWith(text, "operator: ")) return true;
     if (failure_.nodes.empty() || !absl::StrContains(text, "node")) return true;
     const std::string padded = absl::StrCat(text, " ");
     return std::any_of(failure_.nodes.begin(), failure_.nodes.end(), [&](NodeId node) {
@@ -345,7 +356,7 @@ std::string Headline(const RunResult& result, absl::string_view message) {
 }
 
 // What the oracle names beside operations.
-std::string NamedText(const Failure& failure, uint32_t shards) {
+std::string NamedText(const Failure& failure, uint32_t shards, const Evidence& evidence) {
   const Clue& clue = failure.clue;
   std::vector<std::string> names;
   for (const NodeId node : clue.nodes) names.push_back(NodeName(node));
@@ -359,7 +370,48 @@ std::string NamedText(const Failure& failure, uint32_t shards) {
     names.push_back(absl::StrCat("element ", id));
     if (shards != 0) absl::StrAppend(&names.back(), " (shard=", ShardOf(id, shards), ")");
   }
-  return absl::StrJoin(names, ", ");
+  for (const std::string& subject : evidence.subjects) {
+    const auto same = [&](const std::string& name) {
+      return name.substr(0, name.find(" (")) == subject;
+    };
+    if (std::none_of(names.begin(), names.end(), same)) names.push_back(subject);
+  }
+  return names.empty() ? "none" : absl::StrJoin(names, ", ");
+}
+
+// The marked steps come first, with as many of their nearest neighbors as fit on one screen.
+std::string StoryText(const std::vector<Step>& steps, const Failure& failure) {
+  std::multimap<Duration, size_t> by_distance;
+  for (size_t i = steps.size(); i-- > 0;) {
+    const auto distance = [&](Duration at) {
+      return std::max(at, steps[i].at) - std::min(at, steps[i].at);
+    };
+    Duration nearest = distance(failure.to);
+    for (const Step& step : steps) {
+      if (step.named) nearest = std::min(nearest, distance(step.at));
+    }
+    if (!steps[i].named && failure.failed) by_distance.emplace(nearest, i);
+  }
+  std::set<size_t> deferred;
+  for (auto it = by_distance.rbegin(); it != by_distance.rend(); ++it) {
+    if (steps.size() - deferred.size() > kScreenSteps) deferred.insert(it->second);
+  }
+  std::string first =
+      failure.failed
+          ? "\nEvents that led to the failure (> marks those that touched its subject):\n"
+          : "\nEvents:\n";
+  std::string others = deferred.empty() ? "" : "\nOther events:\n";
+  for (size_t i = 0; i < steps.size(); ++i) {
+    absl::StrAppendFormat(deferred.contains(i) ? &others : &first, "%s%12s  %s\n",
+                          steps[i].named ? ">" : " ", FormatTime(steps[i].at), steps[i].text);
+  }
+  return absl::StrCat(first, steps.empty() ? "  none\n" : "", others);
+}
+
+// Where the state of the cluster, or of both databases, begins in a message.
+size_t StateOffset(absl::string_view message) {
+  return std::min(
+      {message.find(kClusterState), message.find("\n    on the source:\n"), message.size()});
 }
 
 // Rare paths say which corner of the program the run was in.
@@ -375,6 +427,23 @@ std::string RarePaths(const Recording& recording, Duration end) {
 }
 
 }  // namespace
+
+std::string VerdictText(const RunResult& result) {
+  return BriefWithin(result.message.substr(0, StateOffset(result.message)));
+}
+
+std::string LabeledLine(absl::string_view label, absl::string_view text) {
+  return absl::StrFormat("%-11s %s\n", label,
+                         Shorten(BriefWithin(text.substr(0, text.find('\n'))), kLineMax));
+}
+
+std::string Findings(const RunResult& result, const Evidence& evidence) {
+  if (result.verdict != RunResult::Verdict::kViolation) return "";
+  const Clue& clue = result.clue;
+  return LabeledLine("Expected:", clue.expected.empty() ? RuleOf(result.oracle) : clue.expected) +
+         LabeledLine("Observed:", clue.observed.empty() ? result.message : clue.observed) +
+         evidence.lines;
+}
 
 std::string DescribeMark(const RecordedMark& mark) {
   const std::string actor = ActorName(mark.actor);
@@ -395,13 +464,16 @@ std::string DescribeMark(const RecordedMark& mark) {
                           mark.text);
     case Kind::kProbe:
       return absl::StrCat(actor, " reaches ", mark.text);
+    case Kind::kLog:
+      return absl::StrCat(actor, " logs: ", mark.text);
     default:
-      return mark.text;
+      return BriefWithin(mark.text);
   }
 }
 
 std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
-                            const MessageDescriber& describe, size_t others_max) {
+                            const MessageDescriber& describe, size_t others_max,
+                            const Evidence& evidence) {
   Teller teller(recording, failure);
   teller.TellFaults();
   teller.TellLastLogLines();
@@ -411,7 +483,7 @@ std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
   for (const size_t i : failure.witness) teller.TellOperation(recording.ops()[i]);
   teller.TellEntries();
   teller.TellMessages(describe);
-  return teller.Take(others_max);
+  return teller.Take(others_max, evidence.steps);
 }
 
 std::vector<std::string> StandingAt(const Recording& recording, Duration at) {
@@ -451,22 +523,15 @@ std::vector<std::string> StandingAt(const Recording& recording, Duration at) {
 }
 
 std::string Explain(const Recording& recording, const RunResult& result,
-                    const MessageDescriber& describe, size_t lines_max, absl::string_view cause) {
+                    const MessageDescriber& describe, size_t lines_max, const Evidence& evidence) {
   const Failure failure = FindFailure(recording, result);
   const absl::string_view message = result.message;
-  const size_t state_at = std::min(message.find(kClusterState), message.size());
-  std::string text = Headline(result, message.substr(0, state_at));
-  const std::string named = NamedText(failure, recording.shards());
-  if (!named.empty()) absl::StrAppend(&text, "Involved: ", named, ".\n");
-  if (!cause.empty()) absl::StrAppend(&text, "\n", cause);
-  absl::StrAppend(&text,
-                  failure.failed
-                      ? "\nEvents that led to the failure (> marks those directly involved):\n"
-                      : "\nEvents:\n");
-  for (const Step& step : TellStory(recording, failure, describe, lines_max)) {
-    absl::StrAppend(&text, absl::StrFormat("%s%12s  %s\n", step.named ? ">" : " ",
-                                           FormatTime(step.at), step.text));
-  }
+  const size_t state_at = StateOffset(message);
+  std::string text = Headline(result, VerdictText(result));
+  if (failure.failed)
+    absl::StrAppend(&text, "Involved: ", NamedText(failure, recording.shards(), evidence), ".\n");
+  absl::StrAppend(&text, Findings(result, evidence),
+                  StoryText(TellStory(recording, failure, describe, lines_max, evidence), failure));
   absl::StrAppend(&text, "\nState at ", FormatTime(failure.to), ":\n");
   for (const std::string& line : StandingAt(recording, failure.to)) {
     absl::StrAppend(&text, "  ", line, "\n");
@@ -475,8 +540,8 @@ std::string Explain(const Recording& recording, const RunResult& result,
   if (!paths.empty()) absl::StrAppend(&text, "  probes hit in the last second: ", paths, "\n");
   if (state_at < message.size()) {
     absl::StrAppend(
-        &text, "\nState at the end of the run:\n  ",
-        absl::StrReplaceAll(message.substr(state_at + kClusterState.size()), {{"\n    ", "\n"}}),
+        &text, "\nState at the end of the run:",
+        absl::StrReplaceAll(message.substr(state_at), {{kClusterState, "\n  "}, {"\n    ", "\n"}}),
         "\n");
   }
   return text;

@@ -20,21 +20,35 @@ struct Step {
   std::string text;
 };
 
+// What the journal of a run (sim/explain/cause) adds to its story.
+struct Evidence {
+  std::vector<std::string> subjects = {};
+  std::vector<Step> steps = {};  // that touched them
+  std::string lines = {};        // that follow the expected and the observed value
+};
+
+// The message of the verdict, without the state of the cluster and with protobuf messages in brief.
+std::string VerdictText(const RunResult& result);
+// "Expected:   a timestamp above 7\n".
+std::string LabeledLine(absl::string_view label, absl::string_view text);
+// The lines with the expected and the observed value, followed by those of `evidence`.
+std::string Findings(const RunResult& result, const Evidence& evidence);
+
 // The events that led to the failure, in time: the witness, the entries and messages that concern
 // it, the writes to its elements, the leader changes and snapshot installs of its shards, and the
 // last `others_max` faults, crashes and starts. Repeated events are folded into the first.
 std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
-                            const MessageDescriber& describe, size_t others_max);
+                            const MessageDescriber& describe, size_t others_max,
+                            const Evidence& evidence);
 
 // "node3 is down since 5.744012s: process"; "shard=1 is led by node2, term 7, since
 // 26.167135s"; "node4 -> node2: nothing arrives".
 std::vector<std::string> StandingAt(const Recording& recording, Duration at);
 
-// The story for a terminal, with the verdict; `lines_max` as `others_max`. The lines of `cause`
-// follow the verdict.
+// The story for a terminal, with the verdict; `lines_max` as `others_max`.
 std::string Explain(const Recording& recording, const RunResult& result,
                     const MessageDescriber& describe, size_t lines_max,
-                    absl::string_view cause = {});
+                    const Evidence& evidence = {});
 
 // "node2 leads shard 1, term 4", "node3 crashes: power": one line for a mark.
 std::string DescribeMark(const RecordedMark& mark);

@@ -17,7 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "sim/check/history_edn.h"
-#include "sim/explain/cause/cause.h"
+#include "sim/explain/cause/evidence.h"
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
@@ -236,10 +236,10 @@ class Tool {
     trace.recorder = &journal;
     ActiveWorldWatcher() = &journal;
     const Apart apart = RunApart(options, factory_, std::move(trace), [&](const RunResult& result) {
-      const auto found = cause::FindCause(journal, recording, result, describe_);
-      const std::string cause = found ? cause::CauseText(journal, *found, g_replay) : "";
-      const PageTitle title{options.name, ToText(options), g_replay, options.nodes, shards, cause};
-      return Notes{Explain(recording, result, describe_, arguments_.lines, cause),
+      const Evidence evidence = cause::FindEvidence(journal, recording, result, g_replay);
+      const PageTitle title{options.name,  ToText(options), g_replay,
+                            options.nodes, shards,          evidence};
+      return Notes{Explain(recording, result, describe_, arguments_.lines, evidence),
                    arguments_.html.empty() ? "" : HtmlPage(title, recording, result, describe_)};
     });
     ActiveWorldWatcher() = nullptr;

@@ -1,9 +1,7 @@
-// Cause: the element, index entry or replica that a violation concerns, its last right state, and
-// the step that changed it or passed it by. docs/simulator/failures.md describes the output.
+// Repeats checks of stored state on the writes of a journal.
 //
 // Invariants:
-//   1. A cause is `proven` only if the journal shows the subject to be right before the step and
-//      wrong after it. Otherwise it reports the subject's last change, and says so.
+//   1. A write is named as the cause only if a check passes before it and fails after it.
 //
 // Pure functions; thread-safe.
 #pragma once
@@ -14,30 +12,20 @@
 #include <vector>
 
 #include "sim/explain/cause/journal.h"
-#include "sim/explain/recording.h"
-#include "sim/run/run.h"
 
 namespace graphdb::sim::cause {
 
 struct Cause {
-  struct Moment {
-    uint64_t event = 0;  // 0: no particular one
-    std::string text;
-  };
-  std::string subject;  // empty: none was found
-  Moment before;
-  Moment step;
-  std::string after;
-  std::vector<std::string> notes = {};
-  bool proven = true;
+  const Write* write = nullptr;
+  std::string effect;  // what is wrong after the write
 };
 
-// Returns nothing if the run passed, or if its failure is not one of migration, membership or
-// indexes.
-std::optional<Cause> FindCause(const Journal& journal, const Recording& recording,
-                               const RunResult& result, const MessageDescriber& describe);
+// Returns nothing unless the oracle's check can be repeated after every write.
+std::optional<Cause> FindCause(const Journal& journal, Db db, absl::string_view oracle,
+                               absl::string_view message);
 
-// The block of lines that `explain` prints. `replay` is the command that repeats the run.
-std::string CauseText(const Journal& journal, const Cause& cause, absl::string_view replay);
+// Describes the oldest difference between the newest versions of a migration's two databases, among
+// `elements` if there are any. Empty if there is none.
+std::string OldestDifference(const Journal& journal, const std::vector<uint64_t>& elements);
 
 }  // namespace graphdb::sim::cause

@@ -12,37 +12,17 @@ void Journal::On(const TraceEvent& event) {
   next_.On(event);
   if (!complete()) return;
   using Kind = TraceEvent::Kind;
-  switch (event.kind) {
-    case Kind::kSent:
-      bytes_ += sizeof(Message) + event.text.size();
-      messages_.push_back({present_event(), event.actor, event.peer, std::string(event.text)});
-      return;
-    case Kind::kArrived:
-      delivered_ = event.id;
-      return;
-    case Kind::kFault:
-    case Kind::kLog:
-    case Kind::kStart:
-    case Kind::kHalt:
-    case Kind::kCompleted:
-      bytes_ += sizeof(Remark) + event.text.size();
-      remarks_.push_back(
-          {present_event(), event.kind, event.at, event.actor, std::string(event.text)});
-      return;
-    default:
-      return;
-  }
+  if (event.kind != Kind::kLog && event.kind != Kind::kProbe && event.kind != Kind::kFault) return;
+  bytes_ += sizeof(RecordedMark) + event.text.size();
+  remarks_.push_back({event.kind, event.at, event.actor, {}, {}, std::string(event.text)});
 }
 
 void Journal::OnWorld(World& world, bool joins) {
-  const RunOptions& options = world.options();
-  migrates_ = options.migration.has_value();
-  live_ = migrates_ && options.migration->transfer == MigrationPlan::Transfer::kLive;
-  reshapes_ = reshapes_ || options.reshape_mean > Duration();
-  const bool is_source = live_ ? joins : migrates_ && worlds_.empty();
-  const Db db = is_source ? Db::kSource : Db::kCluster;
-  worlds_[&world] = db;
-  shards_[static_cast<size_t>(db)] = options.shards;
+  // Of two databases that take turns, the source is the first.
+  if (databases() == 1 && world.options().migration) source_ = 0;
+  if (joins) source_ = databases();
+  worlds_[&world] = databases();
+  shards_.push_back(world.options().shards);
 }
 
 Write::Kind Journal::Classify(World& world, Db db, NodeId node, ShardId group,
@@ -79,11 +59,13 @@ void Journal::OnWrite(World& world, NodeId node, ShardId group, LogIndex index,
   for (const env::KvBatch::Op& op : batch.ops()) {
     bytes_ += sizeof(op) + op.key.size() + op.value.size();
   }
-  writes_.push_back({writes_.size(), present_event(), db, node, group, index, kind, first, batch});
+  writes_.push_back(
+      {std::max(now_, world.now()), present_event(), db, node, group, index, kind, first, batch});
 }
 
 void Journal::AfterEvent(World& world, Duration now) {
   if (!complete()) return;
+  now_ = now;
   const Db db = worlds_[&world];
   const ActorId actor = world.loop().last_ran();
   for (uint32_t n = 0; n < world.options().nodes; ++n) {
@@ -92,8 +74,22 @@ void Journal::AfterEvent(World& world, Duration now) {
     const bool restarted = std::exchange(incarnations_[{db, node}], incarnation) != incarnation;
     if (restarted || actor == NodeActor(node)) LookAtNode(world, db, node);
   }
-  bytes_ += sizeof(Event);
-  events_.push_back({now, db, actor, world.loop().last_kind(), std::exchange(delivered_, 0)});
+  LookAtBucket(world, db);
+  ++events_;
+}
+
+void Journal::LookAtBucket(World& world, Db db) {
+  const auto& objects = world.bucket().store.objects;
+  std::set<std::string>& known = buckets_[db];
+  // One event stores or removes at most one object.
+  if (objects.size() == known.size()) return;
+  for (const auto& [name, bytes] : objects) {
+    if (known.insert(name).second) objects_.push_back({now_, name, true});
+  }
+  std::erase_if(known, [&](const std::string& name) {
+    if (!objects.contains(name)) objects_.push_back({now_, name, false});
+    return !objects.contains(name);
+  });
 }
 
 void Journal::LookAtNode(World& world, Db db, NodeId node) {
@@ -107,11 +103,10 @@ void Journal::LookAtNode(World& world, Db db, NodeId node) {
     if (std::get<Db>(place) != db || std::get<NodeId>(place) != node) break;
     if (!replica.state || replica.seen_in == present_event()) continue;
     ReplicaState gone = replicas_[*replica.state];
-    if (gone.presence != ReplicaState::Presence::kRuns) continue;
-    gone.event = present_event();
-    gone.presence = world.Up(node) && !restarted ? ReplicaState::Presence::kDeleted
-                                                 : ReplicaState::Presence::kNodeDown;
-    replica.state = replicas_.size();
+    replica.state.reset();
+    if (!world.Up(node) || restarted) continue;
+    gone.at = now_;
+    gone.deleted = true;
     replicas_.push_back(std::move(gone));
   }
 }
@@ -124,34 +119,21 @@ void Journal::LookAtReplica(const Place& place, const raft::Group& raft) {
   for (LogIndex index = std::max(replica.copied.Next(), log.first_index());
        index <= log.last_index(); index = index.Next()) {
     const raft::Entry& entry = log.At(index);
-    LogEntry& kept = entries_[{db, group, index}];
+    raft::Entry& kept = entries_[{db, group, index}];
     const bool committed = index <= raft.commit();
     if (committed) replica.copied = index;
-    if (entry.term == kept.entry.term || (!committed && entry.term < kept.entry.term)) continue;
-    bytes_ += sizeof(LogEntry) + entry.data.size();
-    kept = {entry, present_event(), node};
+    if (entry.term == kept.term || (!committed && entry.term < kept.term)) continue;
+    bytes_ += sizeof(entry) + entry.data.size();
+    kept = entry;
   }
-  if (replica.state) {
-    const ReplicaState& last = replicas_[*replica.state];
-    const bool same = last.presence == ReplicaState::Presence::kRuns && last.term == raft.term() &&
-                      last.leads == raft.is_leader() && last.config == raft.config();
-    if (same) return;
-  }
+  if (replica.state && replicas_[*replica.state].config == raft.config()) return;
   replica.state = replicas_.size();
-  replicas_.push_back({present_event(), db, node, group, ReplicaState::Presence::kRuns,
-                       raft.is_leader(), raft.term(), raft.config(), log.last_index()});
+  replicas_.push_back({now_, db, node, group, false, raft.is_leader(), raft.term(), raft.config()});
 }
 
-Event Journal::event(uint64_t number) const {
-  if (number >= 1 && number <= events_.size()) return events_[number - 1];
-  Event interrupted;
-  if (!events_.empty()) interrupted.at = events_.back().at;
-  interrupted.message = delivered_;
-  return interrupted;
-}
-
-const LogEntry* Journal::FindEntry(Db db, ShardId group, LogIndex index) const {
-  const auto found = entries_.find({db, group, index});
+const raft::Entry* Journal::EntryOf(const Write& write) const {
+  if (write.kind != Write::Kind::kEntry) return nullptr;
+  const auto found = entries_.find({write.db, write.group, write.index});
   return found == entries_.end() ? nullptr : &found->second;
 }
 

@@ -2,22 +2,21 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "core/graph/codec.h"
 #include "core/raft/codec.h"
 #include "core/storage/keys.h"
+#include "core/storage/mvcc.h"
 #include "core/storage/packed_versions.h"
-#include "google/protobuf/text_format.h"
-#include "sim/env/trace_log.h"
+#include "proto/live.pb.h"
+#include "proto/records.pb.h"
 #include "sim/explain/brief.h"
+#include "sim/scenario/fault_plan.h"
 
 namespace graphdb::sim::cause {
 namespace {
 
-using google::protobuf::FieldDescriptor;
 using Proto = google::protobuf::Message;
 
 constexpr size_t kValueBytesMax = 40;
@@ -38,7 +37,8 @@ std::string PropertiesText(const graph::PropertyMap& properties) {
 std::string ContentText(const storage::LogicalKey& key, absl::string_view value) {
   // Only the out edge of a relationship has its properties.
   const bool in_edge = key.tag == storage::Tag::kEdge && !key.outgoing;
-  if (in_edge || key.tag == storage::Tag::kRelationship) return "present";
+  if (in_edge || key.tag == storage::Tag::kRelationship || key.tag == storage::Tag::kUniqueKey)
+    return "present";
   if (key.tag == storage::Tag::kEdge) {
     const auto properties = graph::DecodeRelationshipProperties(value);
     if (!properties.ok()) return "an unreadable value";
@@ -59,9 +59,7 @@ std::string MembersText(const raft::MemberSet& members) {
 }
 
 // For the commands that have no wording of their own.
-std::string PlainText(const Proto& command) {
-  return absl::StrReplaceAll(Brief(command.ShortDebugString()), {{"_", " "}});
-}
+std::string PlainText(const Proto& command) { return Brief(command.ShortDebugString()); }
 
 std::string CopyText(const v1::ApplyCopy& copy) {
   size_t versions = 0;
@@ -113,6 +111,8 @@ std::string ShardCommandText(v1::ShardCommand command) {
       return absl::StrCat("resolution of transaction ", command.resolve().start_ts(), " as ",
                           v1::TxnState_Name(command.resolve().state()), " at timestamp ",
                           command.resolve().commit_ts());
+    case v1::ShardCommand::BODY_NOT_SET:
+      return "an empty command";
     case v1::ShardCommand::kCollect:
       return "collection of old versions";
     case v1::ShardCommand::kImport:
@@ -143,12 +143,12 @@ std::string TopologyText(const v1::Topology& topology) {
   return text;
 }
 
-std::string MetaCommandText(v1::MetaCommand command) {
+std::string MetaCommandText(const v1::MetaCommand& command) {
   v1::LiveState live;
   if (command.has_put_live() && live.ParseFromString(command.put_live().cell().state())) {
     return absl::StrCat("migration state ", v1::MigrationPhase_Name(live.phase()), " at epoch ",
                         live.epoch(), ", checkpoint ", live.stream().progress().through(), ", ",
-                        DbText(live.cluster_is_primary() ? Db::kCluster : Db::kSource),
+                        live.cluster_is_primary() ? "the cluster" : "the source",
                         " is the primary");
   }
   if (command.has_put_copy()) {
@@ -159,74 +159,9 @@ std::string MetaCommandText(v1::MetaCommand command) {
   }
   if (command.has_put_schema()) return SchemaText(command.put_schema().schema());
   if (command.has_put_topology()) return TopologyText(command.put_topology().topology());
-  if (command.has_found()) return "founding of the cluster";
-  command.clear_version();
-  command.clear_proposer_term();
-  command.clear_proposal();
-  return PlainText(command);
-}
-
-void Flatten(const Proto& message, const std::string& prefix, Fields* fields) {
-  const google::protobuf::Reflection& reflection = *message.GetReflection();
-  std::vector<const FieldDescriptor*> present;
-  reflection.ListFields(message, &present);
-  for (const FieldDescriptor* field : present) {
-    const bool repeated = field->is_repeated();
-    for (int i = 0; i < (repeated ? reflection.FieldSize(message, field) : 1); ++i) {
-      const std::string path =
-          absl::StrCat(prefix, field->name(), repeated ? absl::StrCat("[", i, "]") : "");
-      if (field->cpp_type() != FieldDescriptor::CPPTYPE_MESSAGE) {
-        google::protobuf::TextFormat::PrintFieldValueToString(message, field, repeated ? i : -1,
-                                                              &(*fields)[path]);
-        continue;
-      }
-      Flatten(repeated ? reflection.GetRepeatedMessage(message, field, i)
-                       : reflection.GetMessage(message, field),
-              path + ".", fields);
-    }
-  }
-}
-
-}  // namespace
-
-std::string DbText(Db db) { return db == Db::kSource ? "the source" : "the cluster"; }
-
-std::string NodeText(const Journal& journal, Db db, NodeId node) {
-  const bool renamed = journal.live() && db == Db::kSource;
-  return ActorName(renamed ? SourceActor(node.value()) : NodeActor(node));
-}
-
-std::string GroupText(const Journal& journal, Db db, ShardId group) {
-  return absl::StrCat(group == kMetaGroup ? "meta" : absl::StrCat("shard ", group.value()),
-                      journal.migrates() ? " of " + DbText(db) : "");
-}
-
-std::string TimeText(const Journal& journal, uint64_t event) {
-  return absl::StrCat(FormatTime(journal.event(event).at), " (event ", event, ")");
-}
-
-std::string KeyText(absl::string_view logical_key) {
-  const auto key = storage::ParseLogicalKey(logical_key);
-  if (!key.ok() || key->tag == storage::Tag::kNode) return storage::DescribeKey(logical_key);
-  const std::string name = absl::StrCat("relationship ", key->relationship.value());
-  if (key->tag == storage::Tag::kRelationship) return name + " (its lookup by id)";
-  return absl::StrCat(name, " (its ", key->outgoing ? "out" : "in", " edge at node ",
-                      key->node.value(), ")");
-}
-
-std::string VersionText(absl::string_view logical_key, const Version* version) {
-  if (version == nullptr) return "absent";
-  if (version->tombstone) return absl::StrCat("deleted at timestamp ", version->ts.value());
-  const auto key = storage::ParseLogicalKey(logical_key);
-  return absl::StrCat(key.ok() ? ContentText(*key, version->value) : "present", " from timestamp ",
-                      version->ts.value());
-}
-
-std::string ConfigText(const raft::Config& config) {
-  std::string text = "voters " + MembersText(config.voters);
-  if (config.joint()) absl::StrAppend(&text, "; outgoing voters ", MembersText(config.outgoing));
-  if (!config.learners.empty()) absl::StrAppend(&text, "; learners ", MembersText(config.learners));
-  return text;
+  // The changes of the state record show the contents of the other commands.
+  const auto* const body = v1::MetaCommand::descriptor()->FindFieldByNumber(command.body_case());
+  return body == nullptr ? "unreadable" : std::string(body->name());
 }
 
 std::string EntryText(ShardId group, const raft::Entry& entry) {
@@ -243,64 +178,65 @@ std::string EntryText(ShardId group, const raft::Entry& entry) {
   return command.ParseFromString(entry.data) ? ShardCommandText(command) : "unreadable";
 }
 
-std::string WriteText(const Past& past, const Write& write) {
-  const Journal& journal = past.journal();
-  const std::string node = NodeText(journal, write.db, write.node);
+}  // namespace
+
+ActorId ActorOf(const Journal& journal, Db db, NodeId node) {
+  return db == journal.source() ? SourceActor(node.value()) : NodeActor(node);
+}
+
+std::string GroupText(const Journal& journal, Db db, ShardId group) {
+  return GroupName(db == journal.source() ? SourceGroup(group) : group);
+}
+
+std::string KeyText(absl::string_view logical_key) {
+  const auto key = storage::ParseLogicalKey(logical_key);
+  if (!key.ok() || key->tag == storage::Tag::kNode || key->tag == storage::Tag::kUniqueKey)
+    return storage::DescribeKey(logical_key);
+  const std::string name = absl::StrCat("relationship ", key->relationship.value());
+  if (key->tag == storage::Tag::kRelationship) return name + " (its lookup by id)";
+  return absl::StrCat(name, " (its ", key->outgoing ? "out" : "in", " edge at node ",
+                      key->node.value(), ")");
+}
+
+std::string VersionText(absl::string_view key, absl::string_view value) {
+  absl::string_view logical;
+  Timestamp ts;
+  if (!storage::SplitVersionedKey(key, &logical, &ts)) return "";
+  const auto parsed = storage::ParseLogicalKey(logical);
+  if (!parsed.ok()) return "";
+  const bool deleted = storage::IsTombstone(key, value).value_or(true);
+  return absl::StrCat(deleted ? "deleted" : ContentText(*parsed, value.substr(1)), " at timestamp ",
+                      ts.value());
+}
+
+std::string ConfigText(const raft::Config& config) {
+  std::string text = "voters " + MembersText(config.voters);
+  if (config.joint()) absl::StrAppend(&text, "; outgoing voters ", MembersText(config.outgoing));
+  if (!config.learners.empty()) absl::StrAppend(&text, "; learners ", MembersText(config.learners));
+  return text;
+}
+
+std::string WriteText(const Journal& journal, const Write& write) {
+  const std::string node = ActorName(ActorOf(journal, write.db, write.node));
   const std::string group = GroupText(journal, write.db, write.group);
   switch (write.kind) {
     case Write::Kind::kEntry: {
-      const LogEntry* const logged = journal.FindEntry(write.db, write.group, write.index);
-      return absl::StrCat(node, " applied entry ", write.index.value(), " of ", group,
-                          logged == nullptr ? "" : ": " + EntryText(write.group, logged->entry));
+      const raft::Entry* const entry = journal.EntryOf(write);
+      return absl::StrCat(group, " applies entry ", write.index.value(),
+                          entry == nullptr ? "" : ": " + EntryText(write.group, *entry));
     }
     case Write::Kind::kInstall:
     case Write::Kind::kInstalled:
-      return absl::StrCat(node, " installed a Raft snapshot of ", group, " at index ",
+      return absl::StrCat(node, " finishes installing a snapshot of ", group, " at index ",
                           write.index.value());
     case Write::Kind::kRestore:
-      return absl::StrCat("the restore on ", node, " wrote a batch of ",
+      return absl::StrCat("the restore on ", node, " writes a batch of ",
                           Counted(write.batch.ops().size(), "key"));
     case Write::Kind::kOther:
       break;
   }
-  return absl::StrCat(node, " wrote a batch of ", Counted(write.batch.ops().size(), "operation"),
+  return absl::StrCat(node, " writes a batch of ", Counted(write.batch.ops().size(), "operation"),
                       " to ", group, " outside its log");
-}
-
-Fields StateFields(const Past& past, Db db, ShardId group, size_t position) {
-  Fields fields;
-  if (group != kMetaGroup) {
-    Flatten(past.ShardAt(db, group, position), "", &fields);
-    return fields;
-  }
-  v1::MetaStateView meta = past.MetaAt(db, position);
-  meta.clear_live();
-  Flatten(meta, "", &fields);
-  if (db == Db::kCluster) Flatten(past.MigrationAt(position), "migration.", &fields);
-  return fields;
-}
-
-Fields Select(const Fields& fields, const std::vector<std::string>& prefixes) {
-  Fields selected;
-  for (const std::string& prefix : prefixes) {
-    for (auto it = fields.lower_bound(prefix);
-         it != fields.end() && absl::StartsWith(it->first, prefix); ++it) {
-      selected.insert(*it);
-    }
-  }
-  return selected;
-}
-
-std::string DifferenceText(const Fields& fields, const Fields& other) {
-  Fields shown = fields;
-  for (const auto& [path, value] : other) {
-    const auto found = shown.emplace(path, "unset").first;
-    if (found->second == value && fields != other) shown.erase(found);
-  }
-  const auto format = [](std::string* out, const Fields::value_type& field) {
-    absl::StrAppend(out, field.first, " = ", field.second.substr(0, kValueBytesMax));
-  };
-  return shown.empty() ? "nothing is set" : absl::StrJoin(shown, ", ", format);
 }
 
 }  // namespace graphdb::sim::cause
