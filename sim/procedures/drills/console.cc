@@ -78,7 +78,7 @@ std::vector<NodeId> Console::AllBut(NodeId node) const {
 void Console::Note(const std::string& step) {
   if (!ok()) return;
   step_ = step;
-  world_.Record(TraceEvent::Kind::kFault, kWorldActor, 0, step);
+  world_.Record(TraceEvent::Kind::kFault, kWorldActor, 0, "operator: " + step);
   if (world_.trace().enabled())
     world_.trace().Line(env::LogLevel::kInfo, kWorldActor, "operator", step);
 }

@@ -152,7 +152,7 @@ std::string Reshaper::Describe() const {
 
 void Reshaper::Note(std::string doing) {
   doing_ = std::move(doing);
-  world_.Record(TraceEvent::Kind::kFault, kWorldActor, 0, doing_);
+  world_.Record(TraceEvent::Kind::kFault, kWorldActor, 0, "operator: " + doing_);
   if (world_.trace().enabled())
     world_.trace().Line(env::LogLevel::kInfo, kWorldActor, "operator", doing_);
 }
