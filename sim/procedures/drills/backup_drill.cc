@@ -135,11 +135,17 @@ class BackupDrill {
     for (const graph::UserRecord& user : restored->marker.users) users.insert(user.name);
     console_.Expect(restored->marker.digest == moment.digest,
                     "the graph differs from a snapshot of that moment");
+    const auto text = [](const auto& index_names, const auto& user_names) {
+      return absl::StrCat(
+          "indexes: ", index_names.empty() ? "none" : absl::StrJoin(index_names, ", "),
+          "; users: ", user_names.empty() ? "none" : absl::StrJoin(user_names, ", "));
+    };
+    const Clue clue{.expected = text(moment.indexes, moment.users),
+                    .observed = text(indexes, users)};
     console_.Expect(
-        indexes == moment.indexes && users == moment.users,
-        absl::StrCat("it has the indexes ", absl::StrJoin(indexes, ","), " and the users ",
-                     absl::StrJoin(users, ","), " instead of ", absl::StrJoin(moment.indexes, ","),
-                     " and ", absl::StrJoin(moment.users, ",")));
+        clue.observed == clue.expected,
+        absl::StrCat("the restore has (", clue.observed, ") instead of (", clue.expected, ")"),
+        clue);
   }
 
   // In a copy of the target, each needed piece in turn is removed, changed or replaced by another.
