@@ -6,6 +6,19 @@
 #include "absl/strings/str_cat.h"
 
 namespace graphdb::sim {
+namespace {
+
+std::string ChangesText(const std::multiset<std::string>& changes) {
+  std::string text;
+  v1::ElementChange change;
+  for (const std::string& bytes : changes) {
+    if (change.ParseFromString(bytes))
+      absl::StrAppend(&text, text.empty() ? "" : " and ", change.ShortDebugString());
+  }
+  return text.empty() ? "none" : text;
+}
+
+}  // namespace
 
 Task<bool> FeedClient::Run() {
   for (;;) {  // the run's limits end it
@@ -64,10 +77,12 @@ MaybeViolation FeedClient::Judge(const VersionHistory& model) const {
       found.insert(change.SerializeAsString());
     const auto commit = expected.extract(Timestamp(transaction.commit_timestamp()));
     if (!commit.empty() && commit.mapped() == found) continue;
-    return Violation{
-        "feed",
-        absl::StrCat("a transaction differs from its ", commit.empty() ? 0 : commit.mapped().size(),
-                     " versions: ", transaction.ShortDebugString().substr(0, 1000))};
+    const Clue clue{.expected = commit.empty() ? "none" : ChangesText(commit.mapped()),
+                    .observed = ChangesText(found)};
+    return Violation{"feed",
+                     absl::StrCat("the changes of commit ", transaction.commit_timestamp(),
+                                  " differ from its versions: ", clue.observed.substr(0, 1000)),
+                     clue};
   }
   if (expected.empty()) return std::nullopt;
   return Violation{"feed", absl::StrCat("commit ", expected.begin()->first.value(), " is missing")};
