@@ -44,8 +44,8 @@ std::string StatsLines(const RunResult& result) {
                       " self_halts=", result.self_halts, " leader_changes=", result.leader_changes,
                       "\n", "liveness: slowest_ack=", FormatTime(result.slowest_ack),
                       " left_out: ", result.left_out.empty() ? "none" : result.left_out,
-                      " excused: ", JoinCounts(result.excused), "\n",
-                      "probes: ", JoinCounts(result.cover), "\n", "events=", result.events,
+                      " excused: ", result.excused.empty() ? "none" : JoinCounts(result.excused),
+                      "\n", "probes: ", JoinCounts(result.cover), "\n", "events=", result.events,
                       " commits=", result.commits_observed,
                       " virtual=", FormatTime(result.virtual_time),
                       " trace=", TraceHash::HexOf(result.trace_hash), "\n");
