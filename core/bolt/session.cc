@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/program_version.h"
+#include "core/base/threshold.h"
 #include "core/bolt/framing.h"
 
 namespace graphdb::bolt {
@@ -250,9 +251,9 @@ Session::CallRef Session::Send(v1::ClientRequest request) {
 }
 
 void Session::Write(const Packer& message) {
-  constexpr size_t kBytesPerWrite = 64u << 10;
+  constexpr Threshold kBytesPerWrite{"bolt-write-bytes", 64u << 10};
   AppendChunked(message.bytes(), &output_);
-  if (output_.size() >= kBytesPerWrite) host_.Write(std::exchange(output_, {}));
+  if (output_.size() >= kBytesPerWrite()) host_.Write(std::exchange(output_, {}));
 }
 
 bool Session::Answer(const Packer& message) {

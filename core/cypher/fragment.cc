@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/api/datum_proto.h"
 #include "core/cypher/api/query.h"
 #include "core/cypher/runtime/fragment_format.h"
@@ -16,10 +17,11 @@
 namespace graphdb::cypher {
 namespace {
 
+constexpr Threshold kOutputBytes{"fragment-output-bytes", kFragmentOutputBytesMax};
 constexpr uint64_t kMemoryBytesMax = 64u << 20;
 // A shard has no memory budget, so it leaves larger values to the gateway.
-constexpr size_t kBuildingBytesMax = 1u << 20;
-constexpr uint64_t kExpressionWorkMax = 10'000'000;
+constexpr Threshold kBuildingBytesMax{"fragment-value-bytes", 1u << 20};
+constexpr Threshold kExpressionWorkMax{"fragment-work", 10'000'000};
 constexpr size_t kRowsOfWorkPerNode = 64;
 constexpr size_t kRowsOfWorkPerRelationship = 8;
 constexpr size_t kSpareYields = 32;
@@ -113,7 +115,7 @@ class EncodeRows : public RowSink {
       ToProto(value, encoded->add_values());
     }
     bytes_ += encoded->ByteSizeLong();
-    if (bytes_ > kFragmentOutputBytesMax) return absl::ResourceExhaustedError("too large");
+    if (bytes_ > kOutputBytes()) return absl::ResourceExhaustedError("too large");
     return absl::OkStatus();
   }
 
@@ -128,8 +130,8 @@ Task<absl::Status> Ready(absl::Status status) { co_return status; }
 ExecuteOptions OptionsFor(size_t nodes, bool expands) {
   ExecuteOptions options;
   options.limits.memory_bytes_max = kMemoryBytesMax;
-  options.building_bytes_max = kBuildingBytesMax;
-  options.limits.expression_work_max = kExpressionWorkMax;
+  options.building_bytes_max = kBuildingBytesMax();
+  options.limits.expression_work_max = kExpressionWorkMax();
   const size_t work = nodes * kRowsOfWorkPerNode +
                       (expands ? graph::kProgramRelationshipsMax * kRowsOfWorkPerRelationship : 0);
   const size_t yields = kSpareYields + work / options.limits.yield_rows;

@@ -6,6 +6,7 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/graph/element_digest.h"
 #include "core/storage/element_keys.h"
@@ -22,7 +23,7 @@ constexpr size_t kIdKeyBytes = kIdOffset + 8;
 // An edge key continues with the direction, the type's size, the type and two more ids.
 constexpr size_t kTypeOffset = kIdKeyBytes + 3;
 constexpr size_t kEdgeKeyBytesMin = kTypeOffset + 16;
-constexpr int kStepsBeforeSeek = 4;
+constexpr Threshold kStepsBeforeSeek{"restore-seek-steps", 4};
 
 uint16_t LoadBig16(const char* p) {
   return static_cast<uint16_t>(static_cast<uint8_t>(p[0]) << 8 | static_cast<uint8_t>(p[1]));
@@ -148,7 +149,7 @@ void VersionCursor::Next() {
 const VersionView* VersionCursor::FindLive(absl::string_view logical_key) {
   // The key is often close ahead, and a step costs far less than a seek.
   bool reached = valid_ && version_.key == logical_key;
-  for (int step = 0; step < kStepsBeforeSeek && valid_ && version_.key < logical_key; ++step) {
+  for (size_t step = 0; step < kStepsBeforeSeek() && valid_ && version_.key < logical_key; ++step) {
     Next();
     reached = !valid_ || version_.key >= logical_key;
   }

@@ -11,6 +11,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/migrate/snapshot_foreign.h"
 #include "core/migrate/snapshot_writer.h"
@@ -21,7 +22,7 @@ namespace graphdb::migrate {
 namespace {
 
 constexpr absl::string_view kByteOrderMark = "\xef\xbb\xbf";
-constexpr size_t kHashPieceBytes = 32u << 10;
+constexpr Threshold kHashPieceBytes{"file-hash-bytes", 32u << 10};
 absl::string_view WithoutTrailingSpace(absl::string_view line) {
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ' || line.back() == '\t')) {
     line.remove_suffix(1);
@@ -117,7 +118,7 @@ absl::Status SnapshotReader::OnLine(absl::string_view line) {
   unhashed_.append(line_.data(), line_.size());
   unhashed_.push_back('\n');
   summary_.bytes += line_.size() + 1;
-  if (unhashed_.size() >= kHashPieceBytes) HashPending();
+  if (unhashed_.size() >= kHashPieceBytes()) HashPending();
   return absl::OkStatus();
 }
 

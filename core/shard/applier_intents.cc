@@ -6,6 +6,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/applier.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
@@ -15,7 +16,7 @@ namespace graphdb::shard {
 namespace {
 
 // The intents of a smaller part are tested one by one.
-constexpr size_t kListedValuesWritesMin = 4;
+constexpr Threshold kListedValuesWritesMin{"listed-values-writes", 4};
 
 // Nodes are written before edges, so that a piece can check the ends of its relationships.
 std::pair<IntentKind, absl::string_view> PlaceOf(absl::string_view key) {
@@ -124,7 +125,7 @@ absl::Status Applier::PutIntents(const v1::Prepare& prepare, const Touched& touc
     keys->add_write_keys(write->key());
     kinds |= BitOf(WriteKind(write->key()));
   }
-  const bool many = prepare.pieces() > 0 || touched.writes.size() >= kListedValuesWritesMin;
+  const bool many = prepare.pieces() > 0 || touched.writes.size() >= kListedValuesWritesMin();
   if (HasKeysVersion() && many)
     GRAPHDB_RETURN_IF_ERROR(ListValues(touched, keys->mutable_values()));
   if (prepare.pieces() > 0) {

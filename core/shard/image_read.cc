@@ -11,6 +11,7 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/applier.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
@@ -29,7 +30,7 @@ constexpr size_t kNodeKeyBytes = kNodeOffset + sizeof(uint64_t);
 constexpr size_t kTypeOffset = kNodeKeyBytes + 1 + sizeof(uint16_t);  // direction and length
 constexpr size_t kEdgeTailBytes = 2 * sizeof(uint64_t);               // far end and id
 // An iterator steps over this many unwanted entries before it seeks.
-constexpr int kStepsBeforeSeek = 12;
+constexpr Threshold kStepsBeforeSeek{"image-seek-steps", 12};
 
 // Adds elements to a page as they are at `at`. With `changed`, it adds only those that have a
 // version in that interval, whose lower end is excluded, and also those that do not exist at `at`.
@@ -81,18 +82,19 @@ class PageWriter {
   Timestamp MoveTo(env::KvIterator& it, Timestamp ts) const {
     absl::string_view key;
     Timestamp found;
-    for (int step = 0; it.Valid() && storage::SplitVersionedKey(it.key(), &key, &found); ++step) {
+    for (size_t step = 0; it.Valid() && storage::SplitVersionedKey(it.key(), &key, &found);
+         ++step) {
       if (key != key_) break;
       if (found <= ts) return found;
-      step < kStepsBeforeSeek ? it.Next() : it.Seek(storage::VersionedKey(key_, ts));
+      step < kStepsBeforeSeek() ? it.Next() : it.Seek(storage::VersionedKey(key_, ts));
     }
     return Timestamp();
   }
 
   // Moves behind all keys that begin with key_.
   void Skip(env::KvIterator& it) const {
-    for (int step = 0; it.Valid() && it.key().substr(0, key_.size()) == key_; ++step) {
-      if (step == kStepsBeforeSeek) return it.Seek(storage::PrefixRange(key_).end);
+    for (size_t step = 0; it.Valid() && it.key().substr(0, key_.size()) == key_; ++step) {
+      if (step == kStepsBeforeSeek()) return it.Seek(storage::PrefixRange(key_).end);
       it.Next();
     }
   }
@@ -149,7 +151,7 @@ absl::StatusOr<v1::ImagePage> Fill(PageWriter writer, std::vector<KeyRange> rang
 // if they are so many that a gateway had better read the whole graph.
 absl::StatusOr<std::optional<std::vector<KeyRange>>> WrittenRanges(const env::KvReader& reader,
                                                                    ShardId shard, Timestamp since) {
-  constexpr size_t kWrittenNodesMax = 200'000;  // read_cache.changes_max
+  constexpr Threshold kWrittenNodesMax{"image-changed-nodes", 200'000};  // read_cache.changes_max
   std::vector<uint64_t> nodes;
   std::vector<uint64_t> edge_nodes;
   const auto add = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
@@ -157,7 +159,7 @@ absl::StatusOr<std::optional<std::vector<KeyRange>>> WrittenRanges(const env::Kv
     if (!GRAPHDB_MUTANT("rule-R2.changed-relationships")) {
       edge_nodes.insert(edge_nodes.end(), record.edge_nodes().begin(), record.edge_nodes().end());
     }
-    return nodes.size() + edge_nodes.size() > kWrittenNodesMax;
+    return nodes.size() + edge_nodes.size() > kWrittenNodesMax();
   };
   GRAPHDB_ASSIGN_OR_RETURN(const bool too_many, AnyCommitAfter(reader, shard, since, add));
   if (too_many) return std::nullopt;

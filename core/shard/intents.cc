@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -16,6 +17,8 @@ namespace {
 
 using storage::KeyRange;
 using storage::Tag;
+
+constexpr Threshold kIntentsTested{"intents-tested", kIntentsTestedMax};
 
 IntentKind WriteKindOf(Tag tag) {
   if (tag == Tag::kNode) return kNodeWrite;
@@ -225,7 +228,7 @@ absl::Status IntentFinder::AddFirstWriter(Tag tag, Concerns concerns, IntentTest
                                           std::set<Timestamp>* out) const {
   const uint32_t kind = BitOf(WriteKindOf(tag));
   if ((ForeignKinds(0) & kind) == 0) return absl::OkStatus();
-  size_t budget = kIntentsTestedMax;
+  size_t budget = kIntentsTested();
   bool found = false;
   return VisitPrepared(reader_, shard_, [&](const v1::PreparedRecord& record) -> absl::Status {
     if (found || (KindsOf(record) & kind) == 0 || !concerns(record)) return absl::OkStatus();

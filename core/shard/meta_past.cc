@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
 
@@ -15,7 +16,7 @@ namespace graphdb::shard {
 namespace {
 
 // Records that one entry or one request reads or removes.
-constexpr int kRecordsPerStepMax = 64;
+constexpr Threshold kRecordsPerStepMax{"mark-blocks", 64};
 
 std::string NumberedKey(std::string prefix, uint64_t number) {
   PutBig64(&prefix, number);
@@ -56,14 +57,14 @@ absl::StatusOr<uint64_t> FirstLateBlock(const env::KvReader& reader, uint64_t fi
 absl::Status DropOldMarks(uint64_t retention_ms, const env::KvReader& reader,
                           v1::MetaStateView* state, env::KvBatch* batch) {
   v1::PastState& past = *state->mutable_past();
-  for (int i = 0; i < kRecordsPerStepMax && past.kept_block() + 1 < past.next_block(); ++i) {
+  for (size_t i = 0; i < kRecordsPerStepMax() && past.kept_block() + 1 < past.next_block(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const v1::MarkBlock next, ReadBlock(reader, past.kept_block() + 1));
     if (next.clock_ms() + retention_ms > past.clock_ms()) break;
     past.set_kept_block(past.kept_block() + 1);
     past.set_kept_from(next.marks().timestamps(0));
   }
   const v1::BackupState& backup = state->backup();
-  for (int i = 0; i < kRecordsPerStepMax && past.first_block() < past.kept_block(); ++i) {
+  for (size_t i = 0; i < kRecordsPerStepMax() && past.first_block() < past.kept_block(); ++i) {
     if (backup.running() && backup.has_hold()) {
       GRAPHDB_ASSIGN_OR_RETURN(const v1::MarkBlock next, ReadBlock(reader, past.first_block() + 1));
       if (next.marks().timestamps(0) > backup.through().timestamp()) break;
@@ -111,7 +112,8 @@ absl::Status ApplyBackup(const v1::BackupState& next, const env::KvReader& reade
     AddCatalogVersion(Timestamp(), state, batch);
     return absl::OkStatus();
   }
-  for (int i = 0; i < kRecordsPerStepMax && past.first_catalog() + 1 < past.next_catalog(); ++i) {
+  for (size_t i = 0; i < kRecordsPerStepMax() && past.first_catalog() + 1 < past.next_catalog();
+       ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const v1::CatalogVersion later,
                              ReadCatalogVersion(reader, past.first_catalog() + 1));
     if (later.timestamp() > next.through().timestamp()) break;
@@ -144,7 +146,7 @@ absl::StatusOr<std::optional<TimeMark>> StoredMarkBefore(const env::KvReader& re
                                                          int64_t unix_ms) {
   // The latest blocks are read in turn, so that an earlier step of the clock cannot mislead.
   uint64_t end = past.next_block();
-  for (int i = 0; i < kRecordsPerStepMax && end > past.kept_block(); ++i) {
+  for (size_t i = 0; i < kRecordsPerStepMax() && end > past.kept_block(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const std::vector<TimeMark> marks, ReadMarkBlock(reader, --end));
     if (const auto mark = LastMarkBefore(marks, unix_ms)) return mark;
   }
@@ -162,7 +164,7 @@ absl::StatusOr<std::vector<TimeMark>> StoredMarksFrom(const env::KvReader& reade
                            FirstLateBlock(reader, past.first_block(), past.next_block(), late));
   if (number > past.first_block()) --number;
   std::vector<TimeMark> found;
-  for (int i = 0; i < kRecordsPerStepMax && number < past.next_block(); ++i, ++number) {
+  for (size_t i = 0; i < kRecordsPerStepMax() && number < past.next_block(); ++i, ++number) {
     GRAPHDB_ASSIGN_OR_RETURN(const std::vector<TimeMark> marks, ReadMarkBlock(reader, number));
     for (const TimeMark& mark : marks) {
       if (mark.timestamp >= from) found.push_back(mark);

@@ -10,13 +10,14 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::shard {
 namespace {
 
-constexpr size_t kPageBytesMax = 1u << 20;
+constexpr Threshold kPageBytesMax{"retry-page-bytes", 1u << 20};
 
 struct Table {
   v1::RetryRecord::Kind kind;
@@ -134,7 +135,7 @@ absl::Status ListRetryRecords(ShardId shard, const env::KvReader& reader,
                                Decode(kTables[table].kind, fields, it->value()));
       bytes += it->value().size();
       if (static_cast<uint32_t>(reply->retries_size()) >= page.entries_max() ||
-          bytes >= kPageBytesMax) {
+          bytes >= kPageBytesMax()) {
         reply->set_retries_after(static_cast<char>(table) + std::string(fields));
         return absl::OkStatus();
       }

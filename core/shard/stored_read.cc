@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/image_read.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
@@ -26,8 +27,8 @@ namespace graphdb::shard {
 namespace {
 
 constexpr size_t kTypicalEntryBytes = 160;
-constexpr size_t kKeysWithHoldersMax = 16;
-constexpr size_t kHolderBytesMax = 64u << 10;
+constexpr Threshold kKeysWithHoldersMax{"holder-keys", 16};
+constexpr Threshold kHolderBytesMax{"holder-bytes", 64u << 10};
 
 bool IsVoid(const StoredRead& read, absl::string_view key) {
   return storage::IsUniqueKey(key) && absl::c_linear_search(read.void_sets, GenerationOfKey(key));
@@ -79,7 +80,7 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
   }
   for (const std::string& key : read.holders) {
     GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const node, nodes.At(key, ts));
-    if (node->tombstone || node->value.size() > kHolderBytesMax) continue;
+    if (node->tombstone || node->value.size() > kHolderBytesMax()) continue;
     storage::PackVersion({key, node->ts, false, node->value}, out->mutable_packed_holders());
   }
   return bytes;
@@ -167,7 +168,7 @@ absl::StatusOr<std::vector<std::string>> LocalHolders(const env::KvReader& reade
                                                       const storage::SlotSet& slots,
                                                       const StoredRead& read, Timestamp ts) {
   std::vector<std::string> holders;
-  if (read.keys.size() > kKeysWithHoldersMax) return holders;
+  if (read.keys.size() > kKeysWithHoldersMax()) return holders;
   storage::NodeReader keys(reader, nullptr);
   for (const std::string& key : read.keys) {
     if (!storage::IsUniqueKey(key) || IsVoid(read, key)) continue;

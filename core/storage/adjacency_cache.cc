@@ -5,11 +5,13 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/storage/packed_versions.h"
 
 namespace graphdb::storage {
 namespace {
 
+constexpr Threshold kCachedListBytes{"cached-list-bytes", AdjacencyCache::kListBytesMax};
 constexpr size_t kListOverheadBytes = 320;  // its entries in the index and in the queue
 
 bool IsEdgeKey(absl::string_view key) {
@@ -77,7 +79,7 @@ AdjacencyRef AdjacencyCache::Find(absl::string_view prefix, Timestamp ts) {
 void AdjacencyCache::Insert(absl::string_view prefix, AdjacencyRef list) {
   Erase(prefix);
   const size_t bytes = kListOverheadBytes + list->page.packed.size();
-  if (lists_max_ == 0 || list->page.entries > list_edges_max_ || bytes > kListBytesMax) return;
+  if (lists_max_ == 0 || list->page.entries > list_edges_max_ || bytes > kCachedListBytes()) return;
   while (lru_.size() >= lists_max_ || bytes_ + bytes > kBytesMax) {
     GRAPHDB_COVER("storage.adjacency_evicted");
     const std::string oldest = lru_.back().prefix;

@@ -8,6 +8,7 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::storage {
 namespace {
@@ -15,7 +16,7 @@ namespace {
 constexpr size_t kTimestampBytes = 8;
 constexpr char kTombstone = 0;
 constexpr char kPayload = 1;
-constexpr size_t kVisitsPerEntry = 16;
+constexpr Threshold kVisitsPerEntry{"scan-visits", 16};
 constexpr size_t kEntriesReserved = 16;
 constexpr int kStepsBeforeSearch = 4;
 
@@ -150,7 +151,7 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
                                 const ScanOptions& options) {
   GRAPHDB_CHECK_GT(options.entries_max, 0u);
   const size_t visits_max =
-      options.visits_max > 0 ? options.visits_max : options.entries_max * kVisitsPerEntry;
+      options.visits_max > 0 ? options.visits_max : options.entries_max * kVisitsPerEntry();
   ScanPage page;
   size_t bytes = 0;
   size_t visits = 0;

@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/slots.h"
@@ -16,12 +17,12 @@
 namespace graphdb::storage {
 namespace {
 
-constexpr size_t kPartitionBytes = 1u << 20;
+constexpr Threshold kPartitionBytes{"node-partition-bytes", 1u << 20};
 constexpr size_t kEntryBytes = 128;  // the slot in a table that is half empty, and the allocation
 constexpr size_t kNodeKeyBytes = kKeyHeadBytes + 2 + 8;
 
 size_t PartitionsFor(size_t bytes) {
-  return std::clamp<size_t>(bytes / kPartitionBytes, 1, kSlotCount);
+  return std::clamp<size_t>(bytes / kPartitionBytes(), 1, kSlotCount);
 }
 
 size_t BytesOf(const Versioned& version) { return kEntryBytes + version.value.size(); }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/cluster/control/range_read.h"
 #include "core/cluster/control/shard_control.h"
 #include "core/graph/codec.h"
@@ -60,13 +61,13 @@ class Rounds {
 
   Task<absl::Status> SendRound(Round* round, uint64_t token) {
     // An entry of the log is limited in size, so a shard's versions may take several.
-    constexpr size_t kEntryBytes = 1u << 20;
+    constexpr Threshold kEntryBytes{"import-entry-bytes", 1u << 20};
     control::ShardControls controls;
     for (auto& [shard, versions] : *round) {
-      size_t bytes = kEntryBytes;
+      size_t bytes = kEntryBytes();
       for (v1::ImportedVersion& version : *versions.mutable_versions()) {
         const size_t size = version.key().size() + version.value().size();
-        if (bytes + size >= kEntryBytes) {
+        if (bytes + size >= kEntryBytes()) {
           controls.emplace_back(shard, v1::ShardControl());
           controls.back().second.mutable_import_versions()->set_token(token);
           bytes = 0;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/threshold.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/control/range_read.h"
 #include "core/graph/codec.h"
@@ -13,7 +14,7 @@
 namespace graphdb::cluster::admin {
 namespace {
 
-constexpr uint32_t kPageEntries = 500;
+constexpr Threshold kPageEntries{"repair-page-entries", 500};
 constexpr int kExamplesMax = 100;
 constexpr int kAttemptsMax = 20;
 constexpr Duration kPause = Duration::Milliseconds(250);
@@ -51,8 +52,9 @@ Task<absl::StatusOr<Repairs>> RepairPage(control::JobRef job, storage::KeyRange*
   read.set_read_ts(txn->start_ts().value());
   read.set_plain_scan(true);
   storage::KeyRange rest = *range;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
-                              co_await control::ReadPage(job->context, read, &rest, kPageEntries));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const v1::ReadRangeResult page,
+      co_await control::ReadPage(job->context, read, &rest, static_cast<uint32_t>(kPageEntries())));
   Parts parts;
   for (const v1::ReadEntry& entry : page.entries()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(txn::StoredPart part, PartOf(entry));

@@ -6,6 +6,7 @@
 
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cluster/backup/steps.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/schema_definitions.h"
@@ -17,7 +18,7 @@ namespace {
 
 // Each advance leaves a range deletion in every engine, so it is not done after every piece.
 constexpr uint64_t kAdvanceAtBudgetPercent = 5;
-constexpr uint64_t kPiecesPerAdvance = 12;
+constexpr Threshold kPiecesPerAdvance{"backup-advance-pieces", 12};
 
 using control::ClosedLog;
 using control::Context;
@@ -115,7 +116,7 @@ Task<absl::Status> ShipPiece(const Context& context, v1::MetaStateView meta, Sto
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, checkpoint));
   if (log.budget_used_percent < kAdvanceAtBudgetPercent &&
-      StreamSeed(piece.to.value(), "backup.advance", 0) % kPiecesPerAdvance != 0) {
+      StreamSeed(piece.to.value(), "backup.advance", 0) % kPiecesPerAdvance() != 0) {
     co_return absl::OkStatus();
   }
   co_return co_await control::AdvanceHold(context, hold, log, piece.to);

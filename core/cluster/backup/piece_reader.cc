@@ -8,11 +8,12 @@
 #include "core/base/mutant.h"
 #include "core/base/sha256.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cluster::backup {
 namespace {
 
-constexpr size_t kManifestsAhead = 8;
+constexpr Threshold kManifestsAhead{"backup-manifests-ahead", 8};
 constexpr int kPartsAhead = 3;
 constexpr size_t kNameBytesShown = 160;
 
@@ -64,7 +65,7 @@ void PieceReader::FetchAhead() {
     }
     return;
   }
-  for (size_t i = position_; i < std::min(position_ + kManifestsAhead, pieces_.size()); ++i) {
+  for (size_t i = position_; i < std::min(position_ + kManifestsAhead(), pieces_.size()); ++i) {
     fetch(pieces_[i].ObjectName());
   }
 }

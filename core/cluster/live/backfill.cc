@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -12,12 +13,12 @@ constexpr uint64_t kThrottledStepsPerSecond = 100;
 // Pages begin at this size and double while the follower stores them within kStoreTimeMax. An
 // overloaded follower would otherwise miss its heartbeats and lose each new leader to the same
 // pages.
-constexpr uint64_t kPageKeysMin = 1'000;
+constexpr Threshold kPageKeysMin{"backfill-page-keys", 1'000};
 constexpr Duration kStoreTimeMax = Duration::Milliseconds(150);
 
 uint32_t PageKeys(uint64_t wanted, const LiveOptions& options, uint64_t throttle) {
   const uint32_t most = KeysPerStep(options.page_keys, throttle, kThrottledStepsPerSecond);
-  return static_cast<uint32_t>(std::min<uint64_t>(std::max(wanted, kPageKeysMin), most));
+  return static_cast<uint32_t>(std::min<uint64_t>(std::max(wanted, kPageKeysMin()), most));
 }
 
 PendingReply FetchPage(StreamEnds ends, uint64_t timestamp, const std::string& after,

@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/threshold.h"
 #include "core/base/utf8.h"
 #include "core/cluster/api/client_call.h"
 
@@ -17,7 +18,7 @@ namespace {
 constexpr uint32_t kCallTimeoutMs = 3'000;
 constexpr Duration kWayBack = Duration::Milliseconds(200);
 // Half of what a server accepts in a request.
-constexpr size_t kApplyBytesMax = 4u << 20;
+constexpr Threshold kApplyBytesMax{"live-apply-bytes", 4u << 20};
 // A statement may return values that are nested far deeper than protobuf's default limit.
 constexpr int kMessageDepthMax = 1700;
 
@@ -100,7 +101,7 @@ SideResult Link::Call(SourceName source, Side side, v1::SideRequest request) {
 
 SideResult Link::Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> parts,
-                              SplitCopy(std::move(copy), kApplyBytesMax));
+                              SplitCopy(std::move(copy), kApplyBytesMax()));
   v1::SideReply reply;
   for (size_t i = 0; i < parts.size() && !reply.refused(); ++i) {
     v1::SideRequest request;

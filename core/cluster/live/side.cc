@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/live/bolt_addresses.h"
 #include "core/cluster/live/side_changes.h"
@@ -26,7 +27,7 @@ using control::Context;
 using control::ControlReplies;
 using control::JobRef;
 
-constexpr size_t kEntryBytesMax = 1u << 20;
+constexpr Threshold kEntryBytesMax{"live-entry-bytes", 1u << 20};
 // Leaves the oracle room above any copied timestamp.
 constexpr uint64_t kTimestampMax = uint64_t{1} << 62;
 
@@ -166,7 +167,7 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
       continue;
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> parts,
-                                SplitCopy(std::move(copies[shard]), kEntryBytesMax));
+                                SplitCopy(std::move(copies[shard]), kEntryBytesMax()));
     for (v1::ApplyCopy& part : parts) {
       shards.emplace_back(shard);
       controls.emplace_back(shards.back(), v1::ShardControl());

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/cluster/control/range_read.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/graph/codec.h"
@@ -23,8 +24,8 @@ using control::ControlReplies;
 
 // Of one call. With records that are larger than a shard's share, the last shards wait for the
 // next.
-constexpr uint64_t kRecordsMax = 4'000;
-constexpr size_t kReplyBytesMax = 8u << 20;
+constexpr Threshold kRecordsMax{"live-pull-records", 4'000};
+constexpr Threshold kReplyBytesMax{"live-reply-bytes", 8u << 20};
 constexpr storage::Tag kTagsInKeyOrder[] = {storage::Tag::kEdge, storage::Tag::kNode,
                                             storage::Tag::kRelationship};
 
@@ -97,14 +98,14 @@ SideResult ReadChanges(const Context& context, ControlReplies replies, v1::LogPo
     v1::ShardRequest request;
     request.mutable_changes()->set_first(from.next(shard));
     request.mutable_changes()->set_end(
-        std::min(state.next_change(), from.next(shard) + kRecordsMax / replies.size() + 1));
+        std::min(state.next_change(), from.next(shard) + kRecordsMax() / replies.size() + 1));
     requests.emplace_back(ShardId(static_cast<uint16_t>(shard)), std::move(request));
     asked.push_back(shard);
   }
   if (asked.empty()) co_return reply;
   const std::vector<absl::StatusOr<v1::ShardResponse>> pages =
       co_await txn::SendAll(context.router, std::move(requests));
-  for (size_t i = 0; i < pages.size() && reply.versions().size() < kReplyBytesMax; ++i) {
+  for (size_t i = 0; i < pages.size() && reply.versions().size() < kReplyBytesMax(); ++i) {
     GRAPHDB_CO_RETURN_IF_ERROR(pages[i].status());
     GRAPHDB_CO_RETURN_IF_ERROR(
         AddRecords(asked[i], *pages[i], context.options.live.pull_bytes / pages.size(), &reply));

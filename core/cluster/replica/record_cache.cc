@@ -6,12 +6,15 @@
 #include "absl/strings/match.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/env/empty_iterator.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::cluster {
 namespace {
 
+constexpr Threshold kCachedSeries{"cached-series", RecordCache::kSeriesMax};
+constexpr Threshold kCachedRecords{"cached-records", RecordCache::kRecordsMax};
 constexpr size_t kShardHeadBytes = storage::kKeyHeadBytes + 2;
 constexpr size_t kNumberBytes = 8;
 
@@ -63,7 +66,7 @@ absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view ke
   if (!IsCached(key)) return engine_.Get(key);
   if (const std::optional<std::string>* const known = records_.Find(key)) return *known;
   absl::StatusOr<std::optional<std::string>> value = engine_.Get(key);
-  if (records_.size() == kRecordsMax) records_.Clear();
+  if (records_.size() == kCachedRecords()) records_.Clear();
   if (value.ok()) records_.Insert(std::string(key), *value);
   return value;
 }
@@ -72,7 +75,7 @@ absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view ke
 absl::StatusOr<std::optional<std::string>> RecordCache::GetOfSeries(absl::string_view key) const {
   std::optional<uint64_t>* const absent_from = absent_from_.Find(SeriesOf(key));
   if (absent_from == nullptr) {
-    if (absent_from_.size() == kSeriesMax) absent_from_.Clear();
+    if (absent_from_.size() == kCachedSeries()) absent_from_.Clear();
     absent_from_.Insert(std::string(SeriesOf(key)), std::nullopt);
     return engine_.Get(key);
   }

@@ -7,12 +7,14 @@
 #include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster {
 namespace {
 
+constexpr Threshold kBoundScanKeys{"bound-scan-keys", RelationshipBounds::kScannedMax};
 constexpr size_t kSlotPrefixBytes = storage::kKeyHeadBytes + 2;
 constexpr size_t kKeyBytes = kSlotPrefixBytes + 8;
 constexpr uint64_t kNoBound = UINT64_MAX;
@@ -30,7 +32,7 @@ uint64_t ScanSlot(const env::KvReader& engine, absl::string_view key) {
   const std::unique_ptr<env::KvIterator> it = engine.Iterate(slot.begin, slot.end);
   uint64_t bound = 0;
   for (size_t seen = 0; it->Valid(); it->Next(), ++seen) {
-    if (seen == RelationshipBounds::kScannedMax || !IsOfRelationship(it->key())) return kNoBound;
+    if (seen == kBoundScanKeys() || !IsOfRelationship(it->key())) return kNoBound;
     bound = std::max(bound, CounterOfKey(it->key()) + 1);
   }
   return it->status().ok() ? bound : kNoBound;

@@ -5,6 +5,7 @@
 #include "absl/strings/str_format.h"
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/cluster/replica/piece_codec.h"
 
 namespace graphdb::cluster {
@@ -12,9 +13,9 @@ namespace {
 
 constexpr Duration kSilenceMax = Duration::Seconds(20);           // its sender gives up sooner
 constexpr Duration kPipelinedSilenceMax = Duration::Seconds(70);  // likewise
-constexpr size_t kEarlyPiecesMax = 64;
-constexpr uint64_t kSyncBytes = 16u << 20;
-constexpr uint64_t kVerifyBytes = 1u << 20;  // in one event
+constexpr Threshold kEarlyPiecesMax{"snapshot-early-pieces", 64};
+constexpr Threshold kSyncBytes{"snapshot-sync-bytes", 16u << 20};
+constexpr Threshold kVerifyBytes{"snapshot-verify-bytes", 1u << 20};  // in one event
 
 }  // namespace
 
@@ -46,7 +47,7 @@ void SnapshotStage::Start() {
 void SnapshotStage::OnPiece(const v1::SnapshotPiece& piece) {
   const bool receives = phase_ == Phase::kIdle || phase_ == Phase::kWriting;
   if (receives && !piece.compressed().empty() && piece.offset() > staged_.bytes &&
-      early_.size() < kEarlyPiecesMax) {
+      early_.size() < kEarlyPiecesMax()) {
     early_.emplace(piece.offset(), piece);
   }
   if (phase_ == Phase::kCreating || phase_ == Phase::kWriting || phase_ == Phase::kFailed) return;
@@ -86,7 +87,7 @@ void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
         [self, this] { GiveUp(absl::DeadlineExceededError("no more of it has come")); });
   };
   // Now and then, or the log's syncs would wait for gigabytes at the end.
-  if (last || bytes / kSyncBytes > staged_.bytes / kSyncBytes) {
+  if (last || bytes / kSyncBytes() > staged_.bytes / kSyncBytes()) {
     env_.disk.WriteSynced(*file_, staged_.bytes, *std::move(data), std::move(done));
   } else {
     env_.disk.Write(*file_, staged_.bytes, *std::move(data), std::move(done));
@@ -104,7 +105,7 @@ void SnapshotStage::Seal() {
 
 void SnapshotStage::Verify() {
   const bool whole = reader_->done() || GRAPHDB_MUTANT("rule-L6.verify");
-  if (!GoesOn(whole ? absl::OkStatus() : reader_->Next(kVerifyBytes).status())) return;
+  if (!GoesOn(whole ? absl::OkStatus() : reader_->Next(kVerifyBytes()).status())) return;
   if (!whole) {
     env_.scheduler.Post("snapshot.verify", [self = shared_from_this(), this] { Verify(); });
     return;

@@ -9,12 +9,13 @@
 #include "absl/strings/str_format.h"
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cluster {
 namespace {
 
 constexpr uint8_t kManifestFormat = 1;
-constexpr uint64_t kReadBytes = 1u << 20;
+constexpr Threshold kReadBytes{"snapshot-read-bytes", 1u << 20};
 
 }  // namespace
 
@@ -76,7 +77,7 @@ absl::StatusOr<std::string> StagedReader::Next(uint64_t bytes_max) {
 
 absl::Status VerifyStaged(env::Disk& disk, const StagedSnapshot& staged) {
   StagedReader reader(disk, staged);
-  while (!reader.done()) GRAPHDB_RETURN_IF_ERROR(reader.Next(kReadBytes).status());
+  while (!reader.done()) GRAPHDB_RETURN_IF_ERROR(reader.Next(kReadBytes()).status());
   return absl::OkStatus();
 }
 

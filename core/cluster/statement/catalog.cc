@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/threshold.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/shard/index/counts.h"
 
@@ -11,12 +12,12 @@ namespace {
 
 constexpr Duration kCountPeriod = Duration::Milliseconds(500);
 // Plans are made anew when a count has doubled or halved, and by more than this.
-constexpr uint64_t kSmallChange = 16;
+constexpr Threshold kSmallChange{"replan-change", 16};
 
 using Counts = decltype(graph::Catalog::labels);
 
 bool DiffersGreatly(uint64_t a, uint64_t b) {
-  return std::max(a, b) > 2 * std::min(a, b) + kSmallChange;
+  return std::max(a, b) > 2 * std::min(a, b) + kSmallChange();
 }
 
 bool DiffersGreatly(const Counts& a, const Counts& b) {

@@ -6,12 +6,13 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cluster::statement {
 namespace {
 
 constexpr size_t kMemoryPerByte = 32;  // of a plan or of decoded parameters
-constexpr size_t kNodesPerRead = 1024;
+constexpr Threshold kNodesPerRead{"deferred-read-nodes", 1024};
 
 }  // namespace
 
@@ -54,7 +55,7 @@ void ReturnedNodes::Note(const cypher::Datum& value) {
 
 Task<absl::Status> ReturnedNodes::ReadFrom(txn::GraphTransaction& transaction) {
   while (!ids_.empty()) {
-    const auto first = ids_.end() - static_cast<ptrdiff_t>(std::min(ids_.size(), kNodesPerRead));
+    const auto first = ids_.end() - static_cast<ptrdiff_t>(std::min(ids_.size(), kNodesPerRead()));
     std::vector<ElementId> some(first, ids_.end());
     ids_.erase(first, ids_.end());
     GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction.GetNodeRecords(std::move(some))).status());

@@ -12,6 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "core/base/threshold.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/api/query.h"
 #include "core/txn/client/graph_transaction.h"
@@ -20,14 +21,14 @@
 namespace graphdb::cluster::statement {
 
 // txn.deferred_bytes_max: of the texts and encoded parameters of one transaction's statements.
-inline constexpr size_t kDeferredBytesMax = 64u << 10;
+inline constexpr Threshold kDeferredBytesMax{"deferred-bytes", 64u << 10};
 
 class DeferredReads {
  public:
   // Repeats one statement as a part of the given step. The response has at most an error.
   using Read = absl::AnyInvocable<Task<v1::ClientResponse>(Statement&, txn::GraphTransaction&)>;
 
-  bool HasRoomFor(size_t bytes) const { return bytes_ + bytes <= kDeferredBytesMax; }
+  bool HasRoomFor(size_t bytes) const { return bytes_ + bytes <= kDeferredBytesMax(); }
   void Add(Read read, size_t bytes);
   Task<v1::ClientResponse> RepeatAll(Statement& step, txn::GraphTransaction& transaction);
   size_t MemoryBytes() const;

@@ -8,6 +8,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/storage/image/image_editor.h"
 
 namespace graphdb::cluster::statement {
@@ -17,20 +18,20 @@ namespace {
 constexpr uint64_t kLoadDivisor = 32;
 // A statement that reads as much waits for a load of at most so many elements, which takes a few
 // seconds. It waits for a longer one only if it reads kWaitDivisor's fraction of the graph.
-constexpr uint64_t kShortLoadElements = 4'000'000;
+constexpr Threshold kShortLoadElements{"image-short-load", 4'000'000};
 constexpr uint64_t kWaitDivisor = 4;
 // No statement waits for a load that, at this speed, ends after half of the statement's time.
 constexpr Duration kLoadPerElement = Duration::Microseconds(2);
 // Applying a change costs about as much as reading this many elements from the shards.
 constexpr uint64_t kReadsPerChange = 16;
 constexpr uint64_t kBytesPerChange = 64;
-constexpr uint64_t kSmallGraphElements = 1000;
+constexpr Threshold kSmallGraphElements{"image-small-graph", 1000};
 
 constexpr Duration kUnusedMax = Duration::Seconds(3600);
 constexpr Duration kPauseMin = Duration::Seconds(1);
 constexpr int64_t kPausesPerFailedLoad = 10;  // times its duration
-constexpr uint32_t kCallsPerExpectation = 64;
-constexpr size_t kExpectationsMax = 1000;
+constexpr Threshold kCallsPerExpectation{"image-expected-calls", 64};
+constexpr Threshold kExpectationsMax{"image-expectations", 1000};
 constexpr size_t kExpectedTextBytesMax = 8u << 10;
 
 // It would fail again, unlike a shard that has no leader for a moment.
@@ -81,8 +82,8 @@ void ImageCache::NoteReads(absl::string_view text, uint64_t reads) {
   if (reads < uint64_t{context_.options.tuning.image_reads_per_shard} * 8) return;
   missed_ += reads;
   if (reads < ReadsWorthAnImage() || text.size() > kExpectedTextBytesMax) return;
-  if (expected_.size() == kExpectationsMax) expected_.Clear();
-  expected_[std::string(text)] = {reads, kCallsPerExpectation};
+  if (expected_.size() == kExpectationsMax()) expected_.Clear();
+  expected_[std::string(text)] = {reads, static_cast<uint32_t>(kCallsPerExpectation())};
 }
 
 uint64_t ImageCache::ExpectedReads(absl::string_view text) {
@@ -137,7 +138,7 @@ bool ImageCache::LoadFor(uint64_t reads, Instant until) {
   if (!loading_since_.has_value()) return false;
   const Instant expected_end = *loading_since_ + kLoadPerElement * static_cast<int64_t>(elements);
   return std::max(expected_end, Now()) < until &&
-         reads >= elements / (elements <= kShortLoadElements ? kLoadDivisor : kWaitDivisor);
+         reads >= elements / (elements <= kShortLoadElements() ? kLoadDivisor : kWaitDivisor);
 }
 
 Task<bool> ImageCache::Load() {
@@ -200,7 +201,7 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
   newest_ = *moved;
   moved_at_ = Now();
   last_changes_ = moved->changed_bytes / kBytesPerChange;
-  if (moved->image->deleted() > moved->image->elements() + kSmallGraphElements ||
+  if (moved->image->deleted() > moved->image->elements() + kSmallGraphElements() ||
       GRAPHDB_BUGGIFY("image.evicted")) {
     Drop("most of what it holds has been deleted");
   }
@@ -212,7 +213,7 @@ void ImageCache::Tick() {
   if (!newest_.has_value() || refreshing_ || Now() - moved_at_ < transactions_.limits().life / 4) {
     return;
   }
-  const uint64_t elements = newest_->image->elements() + kSmallGraphElements;
+  const uint64_t elements = newest_->image->elements() + kSmallGraphElements();
   if (Now() - used_at_ > kUnusedMax || unused_changes_ * kReadsPerChange > elements) {
     return Drop("no statement has used it recently");
   }

@@ -9,6 +9,7 @@
 
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/storage/image/image_editor.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/read_status.h"
@@ -20,7 +21,7 @@ using Pages = std::vector<v1::ImagePage>;
 using Editor = std::shared_ptr<image::ImageEditor>;
 
 // A load reads this many shards at a time, which bounds its pages in memory.
-constexpr size_t kShardsLoadedAtOnce = 8;
+constexpr Threshold kShardsLoadedAtOnce{"image-load-shards", 8};
 // A new image leaves this fraction of the budget for growth, and changes may take as much.
 constexpr size_t kSpareDivisor = 8;
 
@@ -113,7 +114,7 @@ Task<absl::Status> LoadPart(ImageSource source, v1::ImageRead::Part part,
   v1::ReadRequest request;
   request.set_read_ts(dated->ts.value());
   request.mutable_image()->set_part(part);
-  PageReader reader(source.shards, std::move(request), kShardsLoadedAtOnce, &dated->lineages);
+  PageReader reader(source.shards, std::move(request), kShardsLoadedAtOnce(), &dated->lineages);
   for (Pages pages; !reader.done() || !pages.empty();) {
     Completion<absl::Status> decoded =
         env::OnWorker(source.workers, env::Workers::Lane::kBackground, "image.decode",

@@ -10,6 +10,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/parallel_tasks.h"
@@ -24,7 +25,7 @@ namespace graphdb::cluster {
 namespace {
 
 // The parameters of a larger request are converted on a worker.
-constexpr uint64_t kInlineRequestBytesMax = 256u << 10;
+constexpr Threshold kInlineRequestBytesMax{"inline-request-bytes", 256u << 10};
 // A statement moves to a worker after a read that is too large to be answered on the loop.
 constexpr size_t kElementsPerStep = 16;
 constexpr Duration kSettlePause = Duration::Milliseconds(100);
@@ -134,7 +135,7 @@ class QueryRun {
 };
 
 Task<absl::Status> QueryRun::TakeParameters(v1::QueryRequest* query) {
-  if (statement_.memory().bytes() > kInlineRequestBytesMax) co_await statement_.ToWorker();
+  if (statement_.memory().bytes() > kInlineRequestBytesMax()) co_await statement_.ToWorker();
   absl::StatusOr<cypher::DatumMap> parameters =
       cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
   if (hooks_.deferred != nullptr && plan_->may_use_image()) request_bytes_ = query->ByteSizeLong();

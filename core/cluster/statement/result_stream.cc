@@ -6,15 +6,17 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/api/datum_proto.h"
 
 namespace graphdb::cluster::statement {
 namespace {
 
+constexpr Threshold kResponseBytes{"response-bytes", kRowBytesPerResponse};
 constexpr size_t kMessageBytes = 64;  // what a row or a value takes in memory, without its content
 constexpr size_t kStepBytes = 512;    // the messages of one node and one relationship
 // A smaller last response is left to the connection without waiting for the client.
-constexpr size_t kLastResponseBytesMax = 64u << 10;
+constexpr Threshold kLastResponseBytesMax{"last-response-bytes", 64u << 10};
 constexpr Duration kPollFirst = Duration::Microseconds(500);
 constexpr Duration kPollMax = Duration::Milliseconds(20);
 
@@ -54,7 +56,7 @@ void ResultStream::Append(v1::Row* row, size_t memory) {
   const size_t encoded = row->ByteSizeLong();
   const auto rows = static_cast<size_t>(tail().rows_size());
   if (rows >= tuning_.rows_per_response ||
-      (rows > 0 && pieces_.back().size.encoded + encoded > kRowBytesPerResponse)) {
+      (rows > 0 && pieces_.back().size.encoded + encoded > kResponseBytes())) {
     pieces_.emplace_back();
   }
   tail().add_rows()->Swap(row);
@@ -119,10 +121,10 @@ Task<absl::Status> ResultStream::Flush() {
 }
 
 Task<absl::StatusOr<v1::QueryRows>> ResultStream::Finish() {
-  if (pieces_.size() == 1 && buffered_ <= kLastResponseBytesMax && !sent_any_) {
+  if (pieces_.size() == 1 && buffered_ <= kLastResponseBytesMax() && !sent_any_) {
     co_return std::move(tail());
   }
-  if (pieces_.back().size.memory > kLastResponseBytesMax) {
+  if (pieces_.back().size.memory > kLastResponseBytesMax()) {
     v1::QueryRows end = std::move(tail());
     tail().Clear();
     tail().mutable_columns()->Swap(end.mutable_columns());
@@ -130,7 +132,7 @@ Task<absl::StatusOr<v1::QueryRows>> ResultStream::Finish() {
     pieces_.push_back({std::move(end), {}});
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Flush());
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await WaitForClient(kLastResponseBytesMax));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await WaitForClient(kLastResponseBytesMax()));
   if (statement_.discards_rows()) tail().clear_rows();
   co_return std::move(tail());
 }

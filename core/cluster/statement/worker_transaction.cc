@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 using txn::AsyncOr;
 
 // Freeing more than this is too much work for the loop.
-constexpr uint64_t kUnwoundOnLoopBytesMax = 4u << 20;
+constexpr Threshold kUnwoundOnLoopBytesMax{"inline-unwind-bytes", 4u << 20};
 
 template <typename T>
 size_t ElementsOf(const T&) {
@@ -171,7 +172,7 @@ class WorkerTransaction final : public txn::GraphTransaction {
         co_return result;
       }
     }
-    if (statement_.memory().bytes() > kUnwoundOnLoopBytesMax) co_await statement_.ToWorker();
+    if (statement_.memory().bytes() > kUnwoundOnLoopBytesMax()) co_await statement_.ToWorker();
     co_return status;
   }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/threshold.h"
 #include "core/cypher/cost/pattern.h"
 
 namespace graphdb::cypher {
@@ -23,8 +24,8 @@ constexpr double kTestCost = 1;
 constexpr double kPatternTestCost = 8;
 constexpr double kHashCost = 4;
 constexpr double kTrailCost = 50;
-constexpr double kShardCallCost = 20'000;
-constexpr double kShardNodeCost = 600;
+constexpr Threshold kShardCallCost{"image-shard-call-cost", 20'000};
+constexpr Threshold kShardNodeCost{"image-shard-node-cost", 600};
 
 constexpr double kUnknownValues = 100;  // that a property without statistics has
 constexpr double kBoundShare = 0.3;
@@ -32,9 +33,10 @@ constexpr double kPrefixShare = 0.05;
 constexpr double kFewNodes = 10;
 constexpr double kHashedRowsMax = 50'000;
 constexpr double kRowsLeast = 1e-3;  // so that the orders of an empty result still differ
-constexpr size_t kOrdersKept = 24;   // of each length
-constexpr size_t kNodesMax = 24;     // of a pattern for which more than one order is kept
-constexpr size_t kStartsComparedMax = 32;
+constexpr Threshold kOrdersKept{"image-plan-orders", 24};  // of each length
+// More than one order is kept only for a pattern with at most this many nodes.
+constexpr Threshold kNodesMax{"image-plan-nodes", 24};
+constexpr Threshold kStartsComparedMax{"image-plan-starts", 32};
 
 using Kind = NodeTest::Kind;
 
@@ -50,7 +52,7 @@ struct Facts {
       for (const bool left : {true, false}) {
         const size_t node = left ? hop.left : hop.right;
         hops_of[node].push_back(i);
-        if (!labels[node].empty() || hop.relationship->min == 0 || labels.size() > kNodesMax) {
+        if (!labels[node].empty() || hop.relationship->min == 0 || labels.size() > kNodesMax()) {
           continue;
         }
         std::string label =
@@ -132,7 +134,7 @@ class ImageOrder {
     for (size_t node = 0; node < pattern().nodes.size(); ++node) {
       const PatternNode& start = pattern().nodes[node];
       if (IsReached(node) || (!must_start && !IsTested(start))) continue;
-      if (++compared > kStartsComparedMax && start.ids.empty()) continue;
+      if (++compared > kStartsComparedMax() && start.ids.empty()) continue;
       Step step = Start(node);
       // Beside bound nodes it is a cartesian product, which is too risky with many nodes.
       if (must_start || step.rows <= rows_ * kFewNodes) steps.push_back(std::move(step));
@@ -157,7 +159,7 @@ class ImageOrder {
     for (const int slot : slots) bound_at_[slot] = number;
     const double tests = CostOfTests(slots);
     step.cost += tests * step.flow * std::clamp(step.made / step.rows, 1.0, kRowsMax);
-    if (pattern().counted_except.has_value() && pattern().nodes.size() <= kNodesMax) {
+    if (pattern().counted_except.has_value() && pattern().nodes.size() <= kNodesMax()) {
       Collapse(flow_before, tests > 0, &step);
     }
     step.made = std::min(step.made, kRowsMax);
@@ -238,7 +240,8 @@ class ImageOrder {
     const double pairs = is_joined ? step.flow : flow * scanned * constant_share;
     step.cost = scanned * (kScanCost + (own.tests.empty() ? 0 : kTestCost)) + pairs * kTestCost +
                 (flow > 1 ? (scanned * constant_share + flow) * kHashCost : 0);
-    const double by_index = kShardCallCost + (flow + step.flow) * kShardNodeCost;
+    const double by_index = static_cast<double>(kShardCallCost()) +
+                            (flow + step.flow) * static_cast<double>(kShardNodeCost());
     if (step.access.indexed && by_index < step.cost) {
       step.cost = by_index;
       return step;
@@ -429,7 +432,7 @@ ImageOrder Search(ImageOrder empty, size_t* budget) {
     std::stable_sort(orders.begin(), orders.end(), [](const ImageOrder* a, const ImageOrder* b) {
       return a->rank() < b->rank();
     });
-    orders.resize(std::min(orders.size(), kOrdersKept));
+    orders.resize(std::min(orders.size(), kOrdersKept()));
     for (ImageOrder* order : orders) {
       if (*budget == 0) CompleteGreedily(*order);
       std::vector<Step> steps = order->Candidates();
@@ -452,7 +455,7 @@ std::vector<Step> ChooseImageOrder(const Pattern& pattern, const std::set<int>& 
                                    const Statistics& statistics, size_t* budget) {
   const Facts facts(pattern, bound, statistics);
   ImageOrder order(facts, rows);
-  if (pattern.nodes.size() <= kNodesMax && pattern.hops.size() <= 2 * kNodesMax) {
+  if (pattern.nodes.size() <= kNodesMax() && pattern.hops.size() <= 2 * kNodesMax()) {
     order = Search(std::move(order), budget);
   } else {
     CompleteGreedily(order);

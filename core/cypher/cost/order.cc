@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/threshold.h"
 #include "core/cypher/cost/pattern.h"
 
 namespace graphdb::cypher {
@@ -24,8 +25,8 @@ constexpr double kSkew = 4;  // paths pass through nodes of more than average de
 constexpr uint64_t kLengthsEstimated = 6;
 
 // They bound the time of planning.
-constexpr size_t kFirstStepsMax = 16;
-constexpr size_t kStartsComparedMax = 32;
+constexpr Threshold kFirstStepsMax{"plan-first-steps", 16};
+constexpr Threshold kStartsComparedMax{"plan-starts", 32};
 
 double EqualShare(double nodes) { return std::clamp(nodes * kEqualShare, 1.0, kEqualRows) / nodes; }
 
@@ -369,12 +370,13 @@ class Order {
     std::optional<Step> best;
     size_t compared = 0;
     for (size_t i = 0; i < reached_.size(); ++i) {
-      if (reached_[i] || (++compared > kStartsComparedMax && pattern_.nodes[i].ids.empty()))
+      if (reached_[i] || (++compared > kStartsComparedMax() && pattern_.nodes[i].ids.empty()))
         continue;
       Step step = Start(i);
       if (!best.has_value() || step.rows + step.cost < best->rows + best->cost) best = step;
     }
-    for (size_t i = 0; i < std::min(walked_.size(), kStartsComparedMax) && best.has_value(); ++i) {
+    for (size_t i = 0; i < std::min(walked_.size(), kStartsComparedMax()) && best.has_value();
+         ++i) {
       std::optional<Step> step = Seek(i);
       if (step.has_value() && step->rows + step->cost < best->rows + best->cost) best = step;
     }
@@ -492,7 +494,8 @@ std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound
   double best_cost = greedy.cost();
   std::vector<Step> best = std::move(greedy.steps());
   const size_t nodes = pattern.nodes.size();
-  if (!optimize || nodes > kFirstStepsMax || pattern.hops.size() > 2 * kFirstStepsMax) return best;
+  if (!optimize || nodes > kFirstStepsMax() || pattern.hops.size() > 2 * kFirstStepsMax())
+    return best;
   for (size_t first = 0; first < nodes + pattern.hops.size() && !pattern.hops.empty(); ++first) {
     if (first >= nodes && (pattern.keys_first || pattern.hops[first - nodes].element.tests.empty()))
       continue;

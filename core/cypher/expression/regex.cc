@@ -8,13 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/base/utf8.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {
 
-constexpr size_t kPatternsKept = 8;
+constexpr Threshold kPatternsKept{"regex-patterns", 8};
 constexpr int64_t kBytesPerPattern = 2 << 20;  // query.regex_bytes_max
 constexpr uint64_t kStepsPerItem = 64;         // a step is one byte in one state of the program
 constexpr uint64_t kItemsPerCompiledState = 16;
@@ -34,7 +35,7 @@ absl::StatusOr<const RE2*> Compile(const std::string& text, const std::string& p
   auto& compiled = context.regexes->compiled;
   const bool known = compiled.count(pattern) > 0;
   if (!known) {
-    if (compiled.size() >= kPatternsKept) compiled.clear();
+    if (compiled.size() >= kPatternsKept()) compiled.clear();
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, pattern.size()));
     RE2::Options options;
     options.set_log_errors(false);

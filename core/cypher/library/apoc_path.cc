@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/library/path_expander.h"
@@ -20,7 +21,7 @@ namespace library {
 namespace {
 
 // Dijkstra's algorithm reads the relationships of this many of the nearest nodes at once.
-constexpr size_t kNodesReadAhead = 128;
+constexpr Threshold kNodesReadAhead{"dijkstra-read-nodes", 128};
 
 enum class Yields : uint8_t { kPaths, kNodes };
 
@@ -116,7 +117,7 @@ class CheapestPath {
 
   DatumList Nearest() const {
     DatumList nodes;
-    for (auto it = queue_.begin(); it != queue_.end() && nodes.size() < kNodesReadAhead; ++it) {
+    for (auto it = queue_.begin(); it != queue_.end() && nodes.size() < kNodesReadAhead(); ++it) {
       nodes.push_back(branches_[it->second].step.node);
     }
     return nodes;

@@ -11,6 +11,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/index_calls.h"
 #include "core/cypher/library/index_options.h"
@@ -25,9 +26,9 @@ namespace {
 using Candidate = txn::CandidatePage::Candidate;
 
 // Beyond so many candidates of one part, it is cheaper to read all elements.
-constexpr size_t kCandidatesMax = 16'384;
-constexpr size_t kCandidatesGrowth = 8;
-constexpr size_t kReadCoordinatesMax = 256u << 10;
+constexpr Threshold kCandidatesMax{"vector-candidates", 16'384};
+constexpr Threshold kCandidatesGrowth{"vector-growth", 8};
+constexpr Threshold kReadCoordinatesMax{"vector-read-coordinates", 256u << 10};
 constexpr size_t kCoordinatesPerRow = 64;  // of work
 constexpr size_t kBytesPerScored = 64;
 
@@ -40,8 +41,8 @@ class Nearest {
   // Asks the shards for more and more candidates, until no other element can be among the best.
   txn::AsyncOr<std::vector<text::Hit>> Find() && {
     bool complete = count_ == 0;
-    for (size_t wanted = count_ + 1; !complete && wanted <= kCandidatesMax;
-         wanted *= kCandidatesGrowth) {
+    for (size_t wanted = count_ + 1; !complete && wanted <= kCandidatesMax();
+         wanted *= kCandidatesGrowth()) {
       search_.candidates = static_cast<uint32_t>(wanted);
       GRAPHDB_CO_ASSIGN_OR_RETURN(txn::CandidatePage all, co_await ReadCandidates());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await ScoreCandidates(std::move(all.candidates)));
@@ -77,7 +78,8 @@ class Nearest {
     std::sort(candidates.begin(), candidates.end(), [](const Candidate& a, const Candidate& b) {
       return std::pair(a.bound, a.id) > std::pair(b.bound, b.id);
     });
-    const size_t most = kReadCoordinatesMax / std::max<size_t>(search_.query.size(), 256);
+    const size_t most =
+        std::max<size_t>(1, kReadCoordinatesMax() / std::max<size_t>(search_.query.size(), 256));
     size_t batch = std::min(most, 2 * count_);
     for (auto next = candidates.begin();; batch = std::min(most, 2 * batch)) {
       std::vector<uint64_t> ids;

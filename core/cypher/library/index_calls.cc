@@ -6,13 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/value/error.h"
 #include "core/graph/schema_rules.h"
 
 namespace graphdb::cypher::library {
 namespace {
 
-constexpr size_t kHitsPerRead = 1024;
+constexpr Threshold kHitsPerRead{"hits-per-read", 1024};
 
 // A graph in memory has no schema of its own.
 std::optional<graph::IndexDefinition> FindInCatalog(const ProcedureCall& call) {
@@ -66,8 +67,8 @@ txn::AsyncOr<std::vector<graph::Node>> ReadElements(ProcedureCall& call, bool re
 // A node is read only if the statement needs more than its id.
 Task<absl::Status> YieldHits(ProcedureCall& call, bool relationships,
                              absl::Span<const text::Hit> hits) {
-  for (size_t first = 0; first < hits.size(); first += kHitsPerRead) {
-    const absl::Span<const text::Hit> some = hits.subspan(first, kHitsPerRead);
+  for (size_t first = 0; first < hits.size(); first += kHitsPerRead()) {
+    const absl::Span<const text::Hit> some = hits.subspan(first, kHitsPerRead());
     std::vector<std::optional<graph::Relationship>> found;
     if (relationships) {
       std::vector<RelationshipId> ids;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/elements.h"
 #include "core/cypher/library/values.h"
@@ -18,7 +19,7 @@
 namespace graphdb::cypher::library {
 namespace {
 
-constexpr size_t kBranchesPerRound = 1024;
+constexpr Threshold kBranchesPerRound{"expander-branches", 1024};
 
 // What a node means to a path, by its sign in a filter of labels.
 enum Role : char { kAllowed = '+', kDenied = '-', kEnd = '>', kLast = '/' };
@@ -124,7 +125,7 @@ class Expander {
     for (const DatumList& row : found.rows)
       GRAPHDB_CO_RETURN_IF_ERROR(Offer({Branch::kNone, 0, {Datum(), row[0], row[1]}}));
     for (size_t next = 0; next < open_.size() && !IsFull();) {
-      const size_t end = std::min(open_.size(), next + kBranchesPerRound);
+      const size_t end = std::min(open_.size(), next + kBranchesPerRound());
       DatumList nodes;
       for (size_t i = next; i < end; ++i) nodes.push_back(made_.branches[open_[i]].step.node);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await neighbors_.Read(std::move(nodes)));

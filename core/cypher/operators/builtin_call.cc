@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/runtime/operator.h"
@@ -17,7 +18,7 @@ namespace {
 
 using Table = ProcedureCall::Table;
 
-constexpr size_t kPlansKept = 32;
+constexpr Threshold kPlansKept{"procedure-plans", 32};
 constexpr size_t kPlanTextBytesKept = 256u << 10;
 constexpr uint32_t kNestingMax = 8;     // procedure_depth_max
 constexpr size_t kTextBytesPerRow = 4;  // planning counts as work
@@ -63,7 +64,7 @@ absl::Status WithoutPosition(const absl::Status& status) {
 BuiltinCall::BuiltinCall(ExecutionContext& context, const BuiltinProcedure& procedure)
     : context_(context),
       procedure_(procedure),
-      plans_(kPlansKept, kPlanTextBytesKept),
+      plans_(kPlansKept(), kPlanTextBytesKept),
       charge_(context) {}
 
 absl::Status BuiltinCall::Bind() {

@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/runtime/columns/group_table.h"
 
@@ -13,7 +14,7 @@ namespace graphdb::cypher {
 namespace {
 
 // It keeps at most about so many batches of different rows in its hash table.
-constexpr size_t kBatchesHashedMax = 128;
+constexpr Threshold kBatchesHashedMax{"combine-batches", 128};
 
 // Marks the rows that may differ from the one before them.
 void MarkChanges(const Column& column, size_t rows, uint8_t* changes) {
@@ -50,7 +51,7 @@ class Combine : public ColumnOperator {
     charge_.Clear();
     std::optional<GroupTable> table;
     if (plan_.hashes) table.emplace(plan_.kept()->size(), context_.image());
-    const size_t enough = context_.limits().batch_rows * (plan_.hashes ? kBatchesHashedMax : 1);
+    const size_t enough = context_.limits().batch_rows * (plan_.hashes ? kBatchesHashedMax() : 1);
     size_t value_bytes = 0;
     for (Columns rows;
          !ended_ && 2 * combined_.rows < enough && charge_.bytes() <= context_.buffer_bytes();) {

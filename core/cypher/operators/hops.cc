@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/operators/image_hop.h"
 
 namespace graphdb::cypher {
@@ -14,9 +15,9 @@ constexpr size_t kWindowDivisor = 8;
 constexpr size_t kListBytes = 64;
 constexpr size_t kChargeStepBytes = 16u << 10;
 // Above it, a LIMIT is served by reading page by page.
-constexpr uint64_t kReadAtOnceMax = 16'384;
+constexpr Threshold kReadAtOnceMax{"hop-read-at-once", 16'384};
 // A join with more pairs is cheaper by whole lists, which it uses many times.
-constexpr size_t kPairsMax = 200'000;
+constexpr Threshold kPairsMax{"hop-pairs", 200'000};
 
 bool ByOther(const Edge& a, const Edge& b) { return a.other < b.other; }
 
@@ -49,10 +50,10 @@ Adjacency::Adjacency(ExecutionContext& context, graph::Direction direction,
       types_(types),
       use_(use),
       window_(kBatchesPerRead * context.limits().batch_rows),
-      pairs_left_(context.image() == nullptr && context.validates_reads() ? kPairsMax : 0) {}
+      pairs_left_(context.image() == nullptr && context.validates_reads() ? kPairsMax() : 0) {}
 
 void Adjacency::ReadAtMost(uint64_t relationships) {
-  if (relationships <= kReadAtOnceMax) enough_ = relationships;
+  if (relationships <= kReadAtOnceMax()) enough_ = relationships;
 }
 
 std::vector<ElementId> Adjacency::Missing(const std::vector<ElementId>& from, size_t first) const {

@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "core/base/lookup_map.h"
+#include "core/base/threshold.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/runtime/execution.h"
 #include "core/env/task.h"
@@ -99,12 +100,12 @@ class EdgeWalk {
   }
   size_t index() const { return next_ - 1; }  // in `from`, of the last edge
   // Next has stopped only so that the statement can yield.
-  bool paused() const { return work_ >= kWorkPerPause; }
+  bool paused() const { return work_ >= kWorkPerPause(); }
   // Yields if that is due, and reads what is missing. False at the end of the walk.
   txn::AsyncOr<bool> Fill();
 
  private:
-  static constexpr size_t kWorkPerPause = 1024;
+  static constexpr Threshold kWorkPerPause{"hop-pause-work", 1024};
 
   bool NextList();
   void Enter(EdgeList list);

@@ -10,6 +10,7 @@
 #include "core/base/lookup_map.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/operators/hops.h"
 #include "core/cypher/operators/image_hop.h"
 #include "core/cypher/operators/intersection.h"
@@ -23,7 +24,7 @@ using image::Neighbors;
 using Numbers = std::vector<image::Number>;
 
 // One step visits at most about so many batches of relationships.
-constexpr size_t kBatchesPerStep = 16;
+constexpr Threshold kBatchesPerStep{"expand-step-batches", 16};
 
 // kNoNumber for a value that is no node.
 Numbers NodesOf(const Column& column, size_t rows, const image::GraphImage& image) {
@@ -140,7 +141,7 @@ class ImageHopOperator : public ColumnOperator {
       if (reads_relationships) __builtin_prefetch(entries.relationships);
     }
   }
-  size_t work_max() const { return kBatchesPerStep * context_.limits().batch_rows; }
+  size_t work_max() const { return kBatchesPerStep() * context_.limits().batch_rows; }
 
   const ImageExpandNode& plan_;
   const image::GraphImage& image_;
@@ -312,8 +313,8 @@ class ImageCount : public ImageHopOperator {
 
  private:
   // The count of a longer list is remembered if its nodes had to be tested.
-  static constexpr size_t kShortList = 64;
-  static constexpr size_t kRememberedMax = 4096;
+  static constexpr Threshold kShortList{"expand-short-list", 64};
+  static constexpr Threshold kRememberedMax{"expand-remembered", 4096};
 
   absl::StatusOr<size_t> Step(Columns* out) override {
     Picks picks(from_.size() - row_);
@@ -379,12 +380,12 @@ class ImageCount : public ImageHopOperator {
   size_t CountAdmitted(const ImageHop::List& list, image::Number from, Neighbors entries,
                        size_t* work) {
     const std::pair key(&list - hop_.lists().data(), from);
-    const bool is_long = entries.size > kShortList;
+    const bool is_long = entries.size > kShortList();
     if (const size_t* const known = is_long ? remembered_.Find(key) : nullptr) return *known;
     size_t count = 0;
     for (size_t i = 0; i < entries.size; ++i) count += hop_.Admits(list, from, entries.nodes[i]);
     *work += entries.size;
-    if (is_long && remembered_.size() < kRememberedMax) remembered_.Insert(key, count);
+    if (is_long && remembered_.size() < kRememberedMax()) remembered_.Insert(key, count);
     return count;
   }
 

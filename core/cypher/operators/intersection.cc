@@ -4,12 +4,13 @@
 
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cypher {
 namespace {
 
 // A binary search takes about as long as marking or testing this many nodes.
-constexpr size_t kNodesPerSearch = 12;
+constexpr Threshold kNodesPerSearch{"intersection-ratio", 12};
 
 }  // namespace
 
@@ -42,7 +43,7 @@ size_t Intersection::DegreeOf(image::Number anchor) const {
 bool Intersection::Mark(image::Number anchor, size_t calls) {
   if (anchor == marked_) return true;
   const size_t degree = DegreeOf(anchor);
-  if (degree > calls * kNodesPerSearch || degree > 16 * kMarkWords) return false;
+  if (degree > calls * kNodesPerSearch() || degree > 16 * kMarkWords) return false;
   marks_.resize(kMarkWords);
   uint64_t* const marks = marks_.data();
   if (marked_ != image::kNoNumber) {
@@ -59,7 +60,7 @@ bool Intersection::Mark(image::Number anchor, size_t calls) {
 
 image::Neighbors Intersection::Narrow(image::Neighbors list, image::Number anchor) {
   if (list.size == 0) return list;
-  const bool searches = DegreeOf(anchor) * kNodesPerSearch < list.size;
+  const bool searches = DegreeOf(anchor) * kNodesPerSearch() < list.size;
   if (!searches && !Mark(anchor, list.size)) return list;
   if (nodes_.size() < list.size) {
     nodes_.resize(list.size);

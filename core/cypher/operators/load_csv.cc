@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/base/units_row.h"
 #include "core/base/utf8.h"
 #include "core/cypher/library/import_location.h"
@@ -21,7 +22,7 @@
 namespace graphdb::cypher {
 namespace {
 
-constexpr size_t kBatchBytesMax = 4u << 20;
+constexpr Threshold kBatchBytesMax{"csv-batch-bytes", 4u << 20};
 
 struct Warning {
   absl::string_view code;
@@ -136,7 +137,7 @@ class LoadCsv : public Operator {
   }
 
   absl::Status Fill(Batch* out) {
-    while (out->rows() < context_.limits().batch_rows && charge_.bytes() < kBatchBytesMax) {
+    while (out->rows() < context_.limits().batch_rows && charge_.bytes() < kBatchBytesMax()) {
       const absl::StatusOr<bool> more = file_->Next(&cells_);
       if (!more.ok()) return Failure(more.status().message());
       if (!*more) {

@@ -10,6 +10,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/operators/hash_join.h"
 
 namespace graphdb::cypher {
@@ -17,7 +18,7 @@ namespace {
 
 constexpr size_t kTasksMax = 64;
 // A task's memory is reserved after each step, so a step ends when it has taken this much.
-constexpr size_t kStepBytesMax = 4u << 20;
+constexpr Threshold kStepBytesMax{"task-step-bytes", 4u << 20};
 
 using Wave = std::vector<Columns>;
 
@@ -108,17 +109,17 @@ class RangeTask : public ParallelTask {
     ExecuteOptions options;
     options.limits = given.limits;
     options.limits.yield_rows = UINT32_MAX;
-    options.building_bytes_max = kStepBytesMax;
+    options.building_bytes_max = kStepBytesMax();
     options.image = given.image;
     options.clock = given.clock;
     options.unix_ms = given.unix_ms;
     options.hold_memory = [this](size_t bytes) {
-      return bytes <= reserved_.bytes() + 4 * kStepBytesMax
+      return bytes <= reserved_.bytes() + 4 * kStepBytesMax()
                  ? absl::OkStatus()
                  : absl::ResourceExhaustedError("a task has taken too much memory at once");
     };
     options.yield_now = [this, &given] {
-      return context_.memory_used() > reserved_.bytes() + kStepBytesMax || given.slice_is_over();
+      return context_.memory_used() > reserved_.bytes() + kStepBytesMax() || given.slice_is_over();
     };
     options.yield = [this] { return Suspend(); };
     return options;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/writer.h"
@@ -24,7 +25,7 @@ class Create : public EagerOperator {
  protected:
   Task<absl::Status> Apply(std::vector<Batch>& batches) override {
     Writer writer(context_);
-    if (plan_.paths.size() < kPrefetchPathsMax) {
+    if (plan_.paths.size() < kPrefetchPathsMax()) {
       std::vector<const Expr*> exprs;
       for (const PathPattern* path : plan_.paths) AppendExprs(*path, exprs);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Prefetch(batches, exprs));
@@ -42,7 +43,7 @@ class Create : public EagerOperator {
 
  private:
   // A long CREATE is data, not expressions over matched nodes.
-  static constexpr size_t kPrefetchPathsMax = 64;
+  static constexpr Threshold kPrefetchPathsMax{"create-prefetch-paths", 64};
 
   const CreateNode& plan_;
 };

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/functions.h"
 #include "core/cypher/operators/aggregator.h"
 #include "core/cypher/optimizer/passes.h"
@@ -12,8 +13,8 @@ namespace graphdb::cypher {
 namespace {
 
 // They bound the time of planning.
-constexpr size_t kClausesJoinedMax = 8;
-constexpr size_t kClausesAheadMax = 8;
+constexpr Threshold kClausesJoinedMax{"joined-clauses", 8};
+constexpr Threshold kClausesAheadMax{"clauses-ahead", 8};
 
 // Whether it may be matched in any order with another such clause: no condition can fail on a row
 // that the other clause would have removed, and nothing depends on a whole path or relationship.
@@ -41,7 +42,7 @@ bool MayBeJoined(const MatchClause& match) {
 // for estimates; NarrowHops decides what is counted.
 std::optional<std::set<int>> ReadBeforeCounting(absl::Span<const Clause> clauses) {
   std::set<int> slots;
-  for (const Clause& clause : clauses.first(std::min(clauses.size(), kClausesAheadMax))) {
+  for (const Clause& clause : clauses.first(std::min(clauses.size(), kClausesAheadMax()))) {
     if (const auto* match = std::get_if<MatchClause>(&clause.body)) {
       if (match->where != nullptr) AppendNeeds(*match->where, slots);
       for (const PathPattern& path : match->paths) {
@@ -97,7 +98,7 @@ std::vector<std::string> TakeLabels(std::vector<Conjunct>& conjuncts, int slot) 
 PlanPtr Planner::PlanMatches(PlanPtr plan, absl::Span<const Clause>* clauses) {
   const MatchClause& first = std::get<MatchClause>(clauses->front().body);
   std::vector<PatternPart> parts;
-  for (const Clause& clause : clauses->first(std::min(clauses->size(), kClausesJoinedMax))) {
+  for (const Clause& clause : clauses->first(std::min(clauses->size(), kClausesJoinedMax()))) {
     const auto* const match = std::get_if<MatchClause>(&clause.body);
     if (match == nullptr || !MayBeJoined(*match)) break;
     PatternPart& part = parts.emplace_back(PatternPart{{}, match->where.get()});

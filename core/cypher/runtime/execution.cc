@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/runtime/columns/list_sets.h"
 #include "core/cypher/runtime/operator.h"
 #include "core/cypher/value/error.h"
@@ -15,7 +16,7 @@ namespace graphdb::cypher {
 namespace {
 
 // A larger record is decoded at once, because each read of a property would search it again.
-constexpr size_t kUndecodedBytesMax = 512;
+constexpr Threshold kUndecodedBytesMax{"undecoded-bytes", 512};
 
 absl::Status Decode(NodeRecord& record) {
   GRAPHDB_ASSIGN_OR_RETURN(record.node, graph::DecodeNode(record.node.id, record.stored));
@@ -198,7 +199,8 @@ Task<absl::Status> ExecutionContext::FetchWanted() {
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await FetchRecords(wanted));
   for (const NodeRef& node : wanted) {
-    const bool decodes = writes_ || node->wanted_whole || node->stored.size() > kUndecodedBytesMax;
+    const bool decodes =
+        writes_ || node->wanted_whole || node->stored.size() > kUndecodedBytesMax();
     if (decodes && !node->fetched) GRAPHDB_CO_RETURN_IF_ERROR(Decode(*node));
   }
   if (!std::exchange(eval_.postponed, false)) co_return absl::OkStatus();

@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/live_side.h"
@@ -19,7 +20,7 @@ namespace {
 
 // Counting writes nothing for a key, so a step takes this many times as many.
 constexpr uint32_t kCountSpeedup = 4;
-constexpr size_t kStepBytesMax = 1u << 20;
+constexpr Threshold kStepBytesMax{"build-step-bytes", 1u << 20};
 constexpr size_t kEntriesPerVersion = 16;  // a step ends early if its versions have more
 
 std::string SchemaKey(ShardId shard) {
@@ -57,7 +58,7 @@ absl::Status ExtendIndex(const env::KvReader& reader, ShardId shard, const stora
     const std::unique_ptr<env::KvIterator> it =
         reader.Iterate(std::max(range.begin, index->cursor()), range.end);
     for (; it->Valid(); it->Next()) {
-      if (versions++ == entries_max || bytes >= kStepBytesMax ||
+      if (versions++ == entries_max || bytes >= kStepBytesMax() ||
           entries >= entries_max * kEntriesPerVersion) {
         GRAPHDB_COVER("shard.index_built_in_steps");
         index->set_cursor(std::string(it->key()));

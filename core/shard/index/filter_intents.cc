@@ -10,6 +10,7 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/elements.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/index/written_values.h"
@@ -21,6 +22,8 @@ namespace graphdb::shard {
 namespace {
 
 using storage::Tag;
+
+constexpr Threshold kSearchIntentsTested{"search-intents-tested", kIntentsTestedMax};
 
 // One key lists the transactions that have an intent, so that a write needs no iterator.
 std::string ListKey(ShardId shard) { return storage::ShardKey(Tag::kFilterIntent, shard, {}); }
@@ -129,7 +132,7 @@ absl::StatusOr<bool> AddWriterWithin(size_t tests_max, const IntentFinder& inten
 
 absl::Status AddMatchingWriter(const IntentFinder& intents, const NodeFilters& filters,
                                Concerns concerns, std::set<Timestamp>* out) {
-  return AddWriterWithin(kIntentsTestedMax, intents, filters, concerns, out).status();
+  return AddWriterWithin(kSearchIntentsTested(), intents, filters, concerns, out).status();
 }
 
 absl::Status AddAnyWriter(const IntentFinder& intents, Tag tag, Concerns concerns,

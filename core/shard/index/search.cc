@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/graph/schema_proto.h"
 #include "core/graph/schema_rules.h"
@@ -20,8 +21,8 @@ namespace graphdb::shard {
 namespace {
 
 // Positions that a page may pass over, so that one without results still ends soon.
-constexpr size_t kVisitsPerElement = 16;
-constexpr size_t kTrigramsMax = 6;  // of a substring, whose lists are intersected
+constexpr Threshold kVisitsPerElement{"search-visits", 16};
+constexpr Threshold kTrigramsMax{"trigrams", 6};  // of a substring, whose lists are intersected
 
 const v1::ShardIndex* IndexFor(const SearchContext& context, const v1::NodeFilter& filter,
                                v1::ShardIndex::Entries entries) {
@@ -47,7 +48,7 @@ class TrigramLists {
       : long_texts_(context,
                     PropertyPrefix(context.shard, index.number()).append(kLongText.data())) {
     const size_t last = substring.size() - kTrigramBytes;
-    const size_t count = std::min(last + 1, kTrigramsMax);
+    const size_t count = std::min(last + 1, kTrigramsMax());
     for (size_t i = 0; i < count; ++i) {
       const size_t at = last * i / std::max<size_t>(count - 1, 1);
       lists_.emplace_back(context, PropertyPrefix(context.shard, index.number())
@@ -120,7 +121,7 @@ class Page {
   bool MayVisit() {
     const SearchLimits& limits = context_.limits;
     return static_cast<size_t>(result_.nodes_size()) < limits.elements_max &&
-           visits_++ < limits.elements_max * kVisitsPerElement && bytes_ < limits.bytes_max;
+           visits_++ < limits.elements_max * kVisitsPerElement() && bytes_ < limits.bytes_max;
   }
 
   absl::StatusOr<bool> Wants(const std::string& key, absl::string_view record) const {

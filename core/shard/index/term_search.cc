@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/text/postings.h"
 #include "core/shard/applier.h"
 #include "core/shard/index/counts.h"
@@ -18,7 +19,7 @@
 namespace graphdb::shard {
 namespace {
 
-constexpr size_t kTermVisitsPerElement = 4;  // of SearchLimits::elements_max
+constexpr Threshold kTermVisitsPerElement{"term-visits", 4};  // of SearchLimits::elements_max
 
 class PostingsPage {
  public:
@@ -63,7 +64,7 @@ class PostingsPage {
       if (!applies) return absl::OkStatus();
       GRAPHDB_ASSIGN_OR_RETURN(const graph::Node element, DecodeElement(key, *record));
       const text::Document document = text::DocumentOf(analyzer, fields, element.properties);
-      visits_ += document.occurrences.size() * (1 + selector_.tests()) / kTermVisitsPerElement;
+      visits_ += document.occurrences.size() * (1 + selector_.tests()) / kTermVisitsPerElement();
       postings.Add(element.id.value(), document, selector_);
       return absl::OkStatus();
     };
@@ -75,7 +76,7 @@ class PostingsPage {
 
  private:
   bool IsFull() const {
-    return visits_ >= context_.limits.elements_max * kTermVisitsPerElement ||
+    return visits_ >= context_.limits.elements_max * kTermVisitsPerElement() ||
            postings.packed.size() >= context_.limits.bytes_max;
   }
   bool MayVisit() { return !IsFull() && ++visits_ > 0; }

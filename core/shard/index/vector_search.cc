@@ -12,6 +12,7 @@
 #include "core/base/lookup_map.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/applier.h"
 #include "core/shard/image_read.h"
 #include "core/shard/index/elements.h"
@@ -20,11 +21,11 @@
 namespace graphdb::shard {
 namespace {
 
-constexpr size_t kChunkRows = 512;
-constexpr size_t kSpareRows = 64;
-constexpr size_t kVectorVisitsPerElement = 16;      // of SearchLimits::elements_max
-constexpr size_t kLoadedBytesPerByte = 4;           // of SearchLimits::bytes_max
-constexpr absl::string_view kLoadedWhole = "\xff";  // above every position
+constexpr Threshold kChunkRows{"vector-chunk-rows", 512};
+constexpr Threshold kSpareRows{"vector-spare-rows", 64};
+constexpr Threshold kVectorVisitsPerElement{"vector-visits", 16};  // of SearchLimits::elements_max
+constexpr size_t kLoadedBytesPerByte = 4;                          // of SearchLimits::bytes_max
+constexpr absl::string_view kLoadedWhole = "\xff";                 // above every position
 
 // The rows with the highest bounds.
 class Candidates {
@@ -119,7 +120,7 @@ class PartEditor {
     size_t visits = 0;
     size_t bytes = 0;
     const auto may_visit = [&] {
-      return visits++ < context_.limits.elements_max * kVectorVisitsPerElement &&
+      return visits++ < context_.limits.elements_max * kVectorVisitsPerElement() &&
              bytes < context_.limits.bytes_max * kLoadedBytesPerByte;
     };
     const auto take = [&](const VisibleEntry& entry) -> absl::Status {
@@ -184,7 +185,7 @@ class PartEditor {
   // Other searches may be reading the last chunk, so it is copied.
   VectorChunk& OpenChunk() {
     auto& chunks = part_.chunks;
-    if (chunks.empty() || chunks.back()->versions.size() >= kChunkRows) {
+    if (chunks.empty() || chunks.back()->versions.size() >= kChunkRows()) {
       Finish();
       open_ = std::make_shared<VectorChunk>(VectorChunk{graph::VectorCodes(Dimensions()), {}});
       chunks.push_back(open_);
@@ -204,13 +205,13 @@ class PartEditor {
 
 bool IsMostlyOutdated(const VectorPart& part) {
   return part.loaded_to == kLoadedWhole &&
-         std::max(part.rows(), part.loaded + part.changes) > 2 * part.loaded + kSpareRows;
+         std::max(part.rows(), part.loaded + part.changes) > 2 * part.loaded + kSpareRows();
 }
 
 }  // namespace
 
 size_t VectorPart::rows() const {
-  return chunks.empty() ? 0 : (chunks.size() - 1) * kChunkRows + chunks.back()->versions.size();
+  return chunks.empty() ? 0 : (chunks.size() - 1) * kChunkRows() + chunks.back()->versions.size();
 }
 
 size_t VectorPart::bytes() const {
@@ -246,7 +247,7 @@ absl::StatusOr<v1::SearchResult> SearchVectors(const SearchContext& context,
   GRAPHDB_RETURN_IF_ERROR(editor.CatchUp());
   // The earlier pages of this search have covered the rows below `from`.
   const bool needs_old_rows = from < now.loaded_to || now.has_later_rows;
-  const size_t first_chunk = needs_old_rows ? 0 : now.rows() / kChunkRows;
+  const size_t first_chunk = needs_old_rows ? 0 : now.rows() / kChunkRows();
   const bool skips = now.loaded_to < from;
   if (skips) now.loaded_to = from;
   GRAPHDB_RETURN_IF_ERROR(editor.LoadPage());

@@ -10,10 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/threshold.h"
+
 namespace graphdb::image {
 namespace {
 
-constexpr size_t kSampleNodes = 2048;  // of one label set
+constexpr Threshold kSampleNodes{"image-sample-nodes", 2048};  // of one label set
 // Further labels of a node are left out, because pairs of labels are counted.
 constexpr size_t kLabelsCountedMax = 8;
 
@@ -107,7 +109,7 @@ void AddValues(const GraphImage& image, graph::GraphStatistics* out) {
     const NodeBlock& block = nodes.blocks()[place];
     for (size_t row = 0; row < block.sets.size(); ++row) {
       std::vector<Number>& sample = samples[block.sets[row]];
-      if (sample.size() == kSampleNodes) continue;
+      if (sample.size() == kSampleNodes()) continue;
       sample.push_back(static_cast<Number>(place << image.block_bits | row));
     }
   }

@@ -5,10 +5,16 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::image {
+namespace {
+
+constexpr Threshold kImageLabelSets{"image-label-sets", kLabelSetsMax};
+
+}  // namespace
 
 void AddColumns(const ColumnNumbers& more, ColumnNumbers* all) {
   ColumnNumbers both;
@@ -52,7 +58,7 @@ size_t NodeTable::bytes() const {
 
 absl::StatusOr<SetNumber> NodeTable::SetFor(absl::string_view encoded) {
   if (const auto known = names_->find(encoded); known != names_->end()) return known->second;
-  if (sets_.size() > kLabelSetsMax) {
+  if (sets_.size() > kImageLabelSets()) {
     return absl::ResourceExhaustedError(
         "the nodes have more combinations of labels than read_cache.label_sets_max");
   }

@@ -5,10 +5,14 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 
 namespace graphdb::image {
 namespace {
+
+constexpr Threshold kImageValueBytes{"image-value-bytes", kValueBytesMax};
+constexpr Threshold kImageColumns{"image-columns", kColumnsMax};
 
 size_t BytesOf(const PropertyColumn& column) {
   return column.block_bytes + column.blocks.table_bytes();
@@ -44,7 +48,7 @@ absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::
   const auto put = [&](absl::string_view key, absl::string_view value) {
     auto known = keys_->find(key);
     if (known == keys_->end()) {
-      if (columns_.size() == kColumnsMax) takes_keys_ = complete_ = false;
+      if (columns_.size() == kImageColumns()) takes_keys_ = complete_ = false;
       if (!takes_keys_) return;
       known = Unshare(keys_).emplace(key, static_cast<uint16_t>(columns_.size())).first;
       columns_.push_back(std::make_shared<PropertyColumn>(PropertyColumn{known->first, {}}));
@@ -63,7 +67,7 @@ absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::
 
 void Properties::Set(uint16_t number, Number element, const ValueView& value) {
   if (column(number).dropped || At(column(number), element) == value) return;
-  if (value.bytes.size() > kValueBytesMax) return Drop(number);
+  if (value.bytes.size() > kImageValueBytes()) return Drop(number);
   PropertyColumn& edited = Unshare(columns_[number]);
   const size_t place = element >> block_bits_;
   const ValueBlock* const old = edited.blocks.Find(place);

@@ -6,9 +6,12 @@
 #include <utility>
 
 #include "absl/types/span.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::image {
 namespace {
+
+constexpr Threshold kImageTypes{"image-types", kTypesMax};
 
 // A relationship that enters or leaves the list of `node`.
 struct Change {
@@ -99,7 +102,7 @@ size_t RelationshipTable::bytes() const {
 
 absl::StatusOr<TypeNumber> RelationshipTable::TypeFor(absl::string_view name) {
   if (const std::optional<TypeNumber> known = FindType(name)) return *known;
-  if (types_.size() == kTypesMax) {
+  if (types_.size() == kImageTypes()) {
     return absl::ResourceExhaustedError(
         "the graph has more relationship types than read_cache.types_max");
   }

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/storage/packed_versions.h"
 #include "core/txn/client/element_searcher.h"
@@ -20,8 +21,8 @@ namespace {
 
 using storage::KeyRange;
 
-constexpr size_t kTinyCacheBytes = 200;  // room for one small node
-constexpr size_t kCachedNodesMax = 64;   // in one call of GetNodeRecords
+constexpr size_t kTinyCacheBytes = 200;                       // room for one small node
+constexpr Threshold kCachedNodesMax{"txn-cached-nodes", 64};  // in one call of GetNodeRecords
 
 // The limits of a transaction that must fit one log entry per shard.
 constexpr size_t kOneEntryWriteKeys = 20'000;
@@ -415,7 +416,7 @@ AsyncOr<std::vector<std::string>> DistributedTransaction::GetNodeRecords(
   const std::vector<std::string> keys = NodeKeys(ids);
   std::vector<std::string> records(ids.size());
   // Many nodes would only fill the cache, and a read-only transaction has nothing to note.
-  if (read_only_ && (ids.size() > kCachedNodesMax || GRAPHDB_BUGGIFY("txn.nodes_bypass_cache"))) {
+  if (read_only_ && (ids.size() > kCachedNodesMax() || GRAPHDB_BUGGIFY("txn.nodes_bypass_cache"))) {
     const KeySink take = [&](size_t place, const absl::string_view* value) {
       if (value != nullptr) records[place].assign(value->data(), value->size());
     };

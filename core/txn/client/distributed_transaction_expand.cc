@@ -10,6 +10,7 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/storage/packed_versions.h"
 #include "core/txn/client/distributed_transaction.h"
@@ -20,7 +21,8 @@ namespace {
 using graph::Direction;
 using storage::KeyRange;
 
-constexpr size_t kRequestsPerGroup = 8;  // of the nodes that are expanded together
+constexpr Threshold kRequestsPerGroup{"expand-requests",
+                                      8};  // of the nodes that are expanded together
 
 // Each round of an expansion visits all of its nodes, so many nodes would take quadratic time.
 AsyncOr<bool> ExpandInGroups(GraphTransaction& txn, ExpandSpec spec, size_t group,
@@ -94,7 +96,7 @@ bool DistributedTransaction::IsNew(ElementId node) const {
 }
 
 AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink sink) {
-  const size_t group = kRequestsPerGroup * manager_.limits().ranges_per_read;
+  const size_t group = kRequestsPerGroup() * manager_.limits().ranges_per_read;
   if (spec.cursor == nullptr && spec.from.size() > group) {
     co_return co_await ExpandInGroups(*this, std::move(spec), group, std::move(sink));
   }

@@ -10,6 +10,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/node_filter.h"
@@ -22,7 +23,7 @@
 namespace graphdb::txn {
 namespace {
 
-constexpr size_t kNodesPerCheck = 2'000;
+constexpr Threshold kNodesPerCheck{"constraint-nodes", 2'000};
 constexpr bool kEntities[] = {false, true};  // whether they are relationships
 // No cursor of a search begins with it, because no shard has this number.
 constexpr absl::string_view kKeyCursor = "\xff\xff";
@@ -234,7 +235,7 @@ AsyncOr<std::vector<ElementChange>> DistributedTransaction::NextChanges(storage:
   std::vector<std::string> unknown;
   std::vector<const std::string*> keys;  // of `changes`
   auto it = writes_.lower_bound(rest->begin);
-  const size_t most = GRAPHDB_BUGGIFY("txn.constraints_in_steps") ? 1 : kNodesPerCheck;
+  const size_t most = GRAPHDB_BUGGIFY("txn.constraints_in_steps") ? 1 : kNodesPerCheck();
   for (size_t seen = 0; it != writes_.end() && it->first < rest->end && seen < most; ++it, ++seen) {
     const auto& [key, buffered] = *it;
     if (!storage::IsElementKey(key)) continue;
@@ -327,10 +328,10 @@ AsyncOr<bool> DistributedTransaction::CheckConstraints() {
 
 // Reading the keys also tells the gateway if their set is void, so that the next attempt searches.
 Task<absl::Status> DistributedTransaction::ExplainTakenKey() {
-  constexpr size_t kKeysPerRound = 4'000;
+  constexpr Threshold kKeysPerRound{"unique-round-keys", 4'000};
   while (!used_keys_.empty()) {
     const auto first =
-        used_keys_.end() - static_cast<ptrdiff_t>(std::min(used_keys_.size(), kKeysPerRound));
+        used_keys_.end() - static_cast<ptrdiff_t>(std::min(used_keys_.size(), kKeysPerRound()));
     const std::vector<std::string> keys(first, used_keys_.end());
     used_keys_.erase(first, used_keys_.end());
     const auto stored = co_await ReadUniqueKeys(keys, /*use_cache=*/false);

@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/schema_proto.h"
 #include "core/shard/index/elements.h"
 #include "core/shard/index/version_reader.h"
@@ -17,8 +18,8 @@ namespace graphdb::txn {
 namespace {
 
 // A vector search has at least so many parts, each of which one worker scans.
-constexpr size_t kVectorPartsMin = 16;
-constexpr size_t kOwnKeysPerRound = 1'000;
+constexpr Threshold kVectorPartsMin{"vector-parts", 16};
+constexpr Threshold kOwnKeysPerRound{"own-round-keys", 1'000};
 constexpr graph::Similarity kAboveEveryScore = 2;
 
 absl::StatusOr<bool> IsIndexedBy(const graph::IndexDefinition& index, const std::string& key,
@@ -106,8 +107,8 @@ AsyncOr<text::Postings> DistributedTransaction::OwnPostings(const TermSearch& se
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto selector, text::TermSelector::Of(search.patterns));
   text::Analyzer analyzer(search.index.analyzer);
   text::Postings postings;
-  for (size_t first = 0; first < keys.size(); first += kOwnKeysPerRound) {
-    const size_t end = std::min(keys.size(), first + kOwnKeysPerRound);
+  for (size_t first = 0; first < keys.size(); first += kOwnKeysPerRound()) {
+    const size_t end = std::min(keys.size(), first + kOwnKeysPerRound());
     std::vector<std::string> stored;
     std::copy_if(keys.data() + first, keys.data() + end, std::back_inserter(stored),
                  [this](const std::string& key) { return !writes_.at(key).create; });
@@ -174,7 +175,7 @@ AsyncOr<CandidatePage> DistributedTransaction::FindCandidates(VectorSearch searc
   vectors.set_candidates(search.candidates);
   ShardClient& client = manager_.client();
   const size_t shards = client.map().shards().size();
-  const size_t per_shard = (kVectorPartsMin + shards - 1) / shards;
+  const size_t per_shard = (kVectorPartsMin() + shards - 1) / shards;
   const PlacePart place = [&client, per_shard](uint16_t part, v1::SearchNodes* request) {
     return PlaceVectorPart(client.map(), per_shard, part,
                            request->mutable_vectors()->mutable_slots());

@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/storage/slots.h"
 #include "core/txn/client/distributed_transaction.h"
@@ -199,11 +200,11 @@ std::vector<CommitPart> DistributedTransaction::Parts(size_t* home) {
 }
 
 Task<absl::Status> DistributedTransaction::CheckChosenIds() {
-  constexpr size_t kChosenKeysPerRound = 4'000;
+  constexpr Threshold kChosenKeysPerRound{"chosen-round-keys", 4'000};
   KeyValues found;
   std::vector<std::string> keys;
   while (found.empty() && !(keys.empty() && chosen_keys_.empty())) {
-    while (!chosen_keys_.empty() && keys.size() < kChosenKeysPerRound) {
+    while (!chosen_keys_.empty() && keys.size() < kChosenKeysPerRound()) {
       keys.push_back(std::move(chosen_keys_.back()));
       chosen_keys_.pop_back();
     }

@@ -7,6 +7,7 @@
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/search.h"
 #include "core/shard/node_filter.h"
@@ -17,11 +18,11 @@ namespace graphdb::txn {
 namespace {
 
 // Of one filter in a commit. Beyond it, neighboring ranges are joined.
-constexpr size_t kFilterBytesMax = 256u << 10;
+constexpr Threshold kFilterBytesMax{"filter-bytes", 256u << 10};
 constexpr size_t kTinyFilterBytes = 32;
 // A small page would cost a round trip for each few nodes that the caller rejects.
-constexpr size_t kPageNodesMin = 16;
-constexpr size_t kOwnNodesPerStep = 2'000;
+constexpr Threshold kPageNodesMin{"search-page-nodes", 16};
+constexpr Threshold kOwnNodesPerStep{"own-step-nodes", 2'000};
 
 // Whether an element is in the page of a shard from the cursor `from` up to the cursor `to`.
 bool IsInPage(absl::string_view entry, absl::string_view key, absl::string_view from,
@@ -89,8 +90,8 @@ void ElementSearcher::Remember(const ElementSearch& search) {
     return;
   }
   searched.ranges.insert(searched.ranges.end(), search.ranges.begin(), search.ranges.end());
-  if (searched.ranges.size() > 2 * searched.normalized + kFilterBytesMax / 16) {
-    searched.ranges = Coarsen(std::move(searched.ranges), kFilterBytesMax);
+  if (searched.ranges.size() > 2 * searched.normalized + kFilterBytesMax() / 16) {
+    searched.ranges = Coarsen(std::move(searched.ranges), kFilterBytesMax());
     searched.normalized = searched.ranges.size();
   }
 }
@@ -103,7 +104,7 @@ v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_p
   request.set_ordered(search.ordered);
   request.set_substring(search.substring);
   request.set_limit(static_cast<uint32_t>(
-      std::min<size_t>(std::max(search.enough, kPageNodesMin), options_.page_nodes_max)));
+      std::min<size_t>(std::max(search.enough, kPageNodesMin()), options_.page_nodes_max)));
   return read;
 }
 
@@ -114,7 +115,7 @@ std::vector<v1::NodeFilter> ElementSearcher::Filters() const {
     std::tie(all.relationships, all.label, all.properties) = what;
     const size_t bytes_max = GRAPHDB_BUGGIFY("txn.coarse_filters")
                                  ? kTinyFilterBytes
-                                 : kFilterBytesMax / searched_.size();
+                                 : kFilterBytesMax() / searched_.size();
     const v1::NodeFilter bare = FilterOf(all);
     all.ranges = Coarsen(searched.ranges, bytes_max);
     if (searched.hashes.empty() || !all.ranges.empty()) filters.push_back(FilterOf(all));
@@ -160,7 +161,7 @@ AsyncOr<bool> ElementSearcher::IndexOwn(const v1::NodeFilter& filter) {
     return options_.buffer(key).value_or(nullptr);
   };
   for (bool indexed = false; !indexed;) {
-    const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep;
+    const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep();
     GRAPHDB_CO_ASSIGN_OR_RETURN(indexed, own_.CatchUp(filter, lookup, nodes_max));
     if (!indexed) co_await client_.Sleep(Duration());
   }

@@ -3,9 +3,15 @@
 #include <algorithm>
 
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::txn {
+namespace {
+
+constexpr Threshold kKeptPerShardMax{"kept-ids", 64};
+
+}  // namespace
 
 // Each block costs a commit of the meta group, which a bulk load would wait for again and again.
 uint32_t IdAllocator::NextBlockSize() {
@@ -35,7 +41,7 @@ AsyncOr<uint64_t> IdAllocator::NextOn(ShardId shard) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await Next());
     const ShardId owner = client_.map().ShardOf(storage::SlotOfRaw(id));
     if (owner == shard) co_return id;
-    if (kept_[owner].size() < kKeptPerShardMax) kept_[owner].push_back(id);
+    if (kept_[owner].size() < kKeptPerShardMax()) kept_[owner].push_back(id);
   }
 }
 

@@ -25,7 +25,6 @@ class IdAllocator {
   void DropBlock();
 
  private:
-  static constexpr size_t kKeptPerShardMax = 64;
   static constexpr uint32_t kGrowthMax = 64;
   // While ids are used faster than this, each block is twice as large as the one before.
   static constexpr Duration kQuickId = Duration::Microseconds(100);

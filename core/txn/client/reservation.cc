@@ -4,6 +4,7 @@
 
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/storage/keys.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/commit/piece_cutter.h"
@@ -11,8 +12,8 @@
 namespace graphdb::txn {
 namespace {
 
-constexpr size_t kFootprintBytesMax = 512u << 10;  // for one shard
-constexpr size_t kItemBytes = 12;                  // beside its key
+constexpr Threshold kFootprintBytesMax{"footprint-bytes", 512u << 10};  // for one shard
+constexpr size_t kItemBytes = 12;                                       // beside its key
 constexpr Duration kRenewPeriod = Duration::Milliseconds(500);
 // A request that has lost this often with a part of its data reserved takes those shards whole.
 constexpr uint32_t kPartialTakesMax = 2;
@@ -32,7 +33,7 @@ ShardId ShardOfKey(const shard::ShardMap& map, const std::string& key) {
 
 v1::TxnPart* Footprints::PartWithRoom(ShardId shard, size_t bytes) {
   OfShard& own = shards_[shard];
-  if (own.bytes + bytes + kItemBytes > kFootprintBytesMax) {
+  if (own.bytes + bytes + kItemBytes > kFootprintBytesMax()) {
     own.truncated = true;
     return nullptr;
   }

@@ -8,6 +8,7 @@
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/txn/client/conflict_queue.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/moved.h"
@@ -20,7 +21,8 @@ constexpr Duration kBackoffFirst = Duration::Milliseconds(5);
 constexpr Duration kBackoffMax = Duration::Milliseconds(200);
 constexpr uint32_t kLongBackoff = 6;  // an attempt whose pause is the longest
 constexpr uint32_t kAttemptsPerTurn = 4;
-constexpr uint32_t kSpareTimestamps = 15;  // of a transaction that may write (rule T3)
+constexpr Threshold kSpareTimestamps{"spare-timestamps",
+                                     15};  // of a transaction that may write (rule T3)
 // txn.commit_reserve: the end of a timeout in which no commit starts.
 constexpr Duration kReserveMin = Duration::Milliseconds(100);
 constexpr int64_t kReserveCommits = 4;    // times the recent duration of a commit
@@ -302,8 +304,8 @@ AsyncOr<RunOutcome> TransactionManager::ReadAt(v1::TxnId identity, Body body, bo
 
 AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
   const bool takes_spares = !attempts->read_only && !GRAPHDB_BUGGIFY("txn.no_spare_timestamps");
-  const absl::StatusOr<TimestampBlock> block =
-      co_await client_.GetTimestampBlock(takes_spares ? kSpareTimestamps : 0);
+  const absl::StatusOr<TimestampBlock> block = co_await client_.GetTimestampBlock(
+      takes_spares ? static_cast<uint32_t>(kSpareTimestamps()) : 0);
   if (!block.ok()) co_return absl::UnavailableError(block.status().message());
   const uint64_t start = block->first.value();
   identity.set_start_ts(start);

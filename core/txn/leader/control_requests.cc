@@ -5,13 +5,14 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/shard/change_log.h"
 
 namespace graphdb::txn {
 namespace {
 
 // A page is read on the event loop, so a reader that is far behind must not delay commits for long.
-constexpr size_t kPackedBytesMax = 256u << 10;
+constexpr Threshold kPackedBytesMax{"change-page-bytes", 256u << 10};
 
 }  // namespace
 
@@ -56,7 +57,7 @@ void ServeChanges(LocalReplica& replica, uint64_t id, const v1::ReadChanges& ran
   absl::StatusOr<v1::ChangePage> page = read(
       replica.options().shard, replica.engine(), range,
       {replica.options().read_entries_max,
-       std::min(replica.options().read_bytes_max, range.packed() ? kPackedBytesMax : SIZE_MAX)});
+       std::min(replica.options().read_bytes_max, range.packed() ? kPackedBytesMax() : SIZE_MAX)});
   if (absl::IsUnavailable(page.status()) ||
       (page.ok() && !range.packed() && page->records().empty()))
     return replica.outbox().Reply(id, v1::SHARD_BUSY, "the records are not applied here");

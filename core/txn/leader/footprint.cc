@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/elements.h"
 #include "core/shard/index/version_reader.h"
 #include "core/storage/keys.h"
@@ -16,7 +17,7 @@ namespace {
 using storage::DescribeForUsers;
 
 // Of more written elements, this many stand for all, and only their labels count.
-constexpr size_t kTestedKeysMax = 64;
+constexpr Threshold kTestedKeysMax{"footprint-tested-keys", 64};
 
 bool RecordMeets(const shard::NodeFilters& filters, const std::string& key,
                  const std::string& record, bool by_label) {
@@ -37,8 +38,8 @@ std::optional<std::string> FindSearched(const shard::NodeFilters& filters,
     const storage::KeyRange keys = shard::AllKeysOf(shard::TagOfElements(relationships));
     auto write = touched.FirstWriteFrom(keys.begin);
     auto end = touched.FirstWriteFrom(keys.end);
-    const bool many = static_cast<size_t>(end - write) > kTestedKeysMax;
-    if (many) end = write + kTestedKeysMax;
+    const bool many = static_cast<size_t>(end - write) > kTestedKeysMax();
+    if (many) end = write + kTestedKeysMax();
     for (; write != end; ++write) {
       const std::string& key = (*write)->key();
       if (RecordMeets(filters, key, (*write)->value(), many)) return DescribeForUsers(key);

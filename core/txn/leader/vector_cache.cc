@@ -2,18 +2,20 @@
 
 #include <utility>
 
+#include "core/base/threshold.h"
+
 namespace graphdb::txn {
 namespace {
 
 // A part keeps its place until so many searches of others have passed. Evicting the oldest one at
 // once would leave nothing useful in a cache that is too small for one index.
-constexpr uint64_t kIdleUsesMax = 256;
-constexpr size_t kVectorPartsMax = 4096;
+constexpr Threshold kIdleUsesMax{"vector-idle-uses", 256};
+constexpr Threshold kVectorPartsMax{"vector-cached-parts", 4096};
 
 }  // namespace
 
 shard::VectorPartRef VectorCache::Lend(const std::string& name) {
-  if (entries_.size() >= kVectorPartsMax) Clear();
+  if (entries_.size() >= kVectorPartsMax()) Clear();
   Entry& entry = entries_[name];
   entry.used = ++uses_;
   return entry.part;
@@ -27,7 +29,7 @@ void VectorCache::TakeBack(const std::string& name, const shard::VectorPartRef& 
   size_t total = bytes;
   for (const auto& [other, entry] : entries_) total += other == name ? 0 : entry.bytes;
   for (auto it = entries_.begin(); it != entries_.end() && total > bytes_max_;) {
-    const bool is_idle = it != own && it->second.used + kIdleUsesMax < uses_;
+    const bool is_idle = it != own && it->second.used + kIdleUsesMax() < uses_;
     if (is_idle) total -= it->second.bytes;
     it = is_idle ? entries_.erase(it) : std::next(it);
   }

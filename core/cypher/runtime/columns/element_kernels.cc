@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/threshold.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/runtime/columns/kernels.h"
 
@@ -11,7 +12,7 @@ namespace {
 using image::ValueKind;
 
 // Evaluate decodes a larger value, because it accounts for the memory.
-constexpr size_t kDecodedBytesMax = 256;
+constexpr Threshold kDecodedBytesMax{"column-decoded-bytes", 256};
 
 Result DecodeValues(const image::Properties& properties, const image::PropertyColumn& stored,
                     const Column& elements, size_t rows) {
@@ -19,7 +20,7 @@ Result DecodeValues(const image::Properties& properties, const image::PropertyCo
   for (size_t row = 0; row < rows; ++row) {
     if (elements.IsNull(row)) continue;
     const image::ValueView value = properties.At(stored, elements.Number(row));
-    if (value.bytes.size() > kDecodedBytesMax) return {};
+    if (value.bytes.size() > kDecodedBytesMax()) return {};
     out.datums[row] = FromGraphValue(image::ValueOf(value));
   }
   out.Pack(nullptr);

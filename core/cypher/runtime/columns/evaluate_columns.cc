@@ -8,6 +8,7 @@
 
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/runtime/columns/kernels.h"
 #include "core/cypher/runtime/columns/list_sets.h"
@@ -16,8 +17,8 @@ namespace graphdb::cypher {
 namespace {
 
 // The intermediate columns of one expression are not accounted for, so they are kept small.
-constexpr size_t kIntermediatesMax = 256;
-constexpr size_t kCallResultBytesMax = 512;
+constexpr Threshold kIntermediatesMax{"column-intermediates", 256};
+constexpr Threshold kCallResultBytesMax{"column-call-bytes", 512};
 
 // The slot that holds the whole value of the expression, if there is one.
 int SlotOf(const Expr& expr) {
@@ -59,7 +60,7 @@ class KernelEvaluator {
 
  private:
   const Column* Keep(kernels::Result result) {
-    if (!result.has_value() || made_.size() == kIntermediatesMax) return nullptr;
+    if (!result.has_value() || made_.size() == kIntermediatesMax()) return nullptr;
     return &made_.emplace_back(*std::move(result));
   }
 
@@ -214,7 +215,7 @@ class KernelEvaluator {
       if (has_null && !function.takes_null) continue;
       absl::StatusOr<Datum> result =
           CallFunction(function, context_.eval(), values.data(), values.size());
-      if (!result.ok() || result->MemoryBytes() > kCallResultBytesMax) return {};
+      if (!result.ok() || result->MemoryBytes() > kCallResultBytesMax()) return {};
       out.datums[row] = *std::move(result);
     }
     out.Pack(context_.image());

@@ -1,9 +1,11 @@
 #include "core/cypher/runtime/columns/group_table.h"
 
+#include <bit>
 #include <cmath>
 #include <limits>
 #include <utility>
 
+#include "core/base/threshold.h"
 #include "core/cypher/value/compare.h"
 
 namespace graphdb::cypher {
@@ -11,7 +13,7 @@ namespace {
 
 using Type = Column::Type;
 
-constexpr size_t kFirstSlots = 16;
+constexpr Threshold kFirstSlots{"group-slots", 16};
 constexpr size_t kRowsAhead = 8;  // whose slots are prefetched
 
 enum Kind : uint64_t { kNull, kBoolean, kInteger, kFloat, kText, kNode, kRelationship, kOther };
@@ -58,7 +60,9 @@ inline uint64_t HashOfWords(const uint64_t* key, size_t words) {
 }  // namespace
 
 GroupTable::GroupTable(size_t keys, const image::GraphImage* image)
-    : stride_(keys + (keys + 7) / 8), image_(image), slots_(kFirstSlots, kNoGroup) {}
+    : stride_(keys + (keys + 7) / 8),
+      image_(image),
+      slots_(std::bit_ceil(kFirstSlots()), kNoGroup) {}
 
 template <typename Numbering>
 std::vector<uint64_t> GroupTable::Encode(KeyColumns keys, size_t rows, Numbering number) const {

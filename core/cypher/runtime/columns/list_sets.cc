@@ -4,10 +4,12 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/threshold.h"
+
 namespace graphdb::cypher {
 namespace {
 
-constexpr size_t kSetsMax = 4;
+constexpr Threshold kSetsMax{"list-sets", 4};
 
 }  // namespace
 
@@ -20,7 +22,7 @@ const ListSets::Set* ListSets::SetOf(const Datum& list) {
       !context_.Postponable(count_work).ok()) {
     return nullptr;
   }
-  if (sets_.size() == kSetsMax) sets_.pop_front();
+  if (sets_.size() == kSetsMax()) sets_.pop_front();
   Set& set = sets_.emplace_back(context_, list);
   Column items = Column::Of(Column::Type::kDatum, 0);
   items.datums = list.list();
@@ -58,7 +60,7 @@ std::optional<Column> ListSets::In(const Column& items, const Column& lists, siz
   for (size_t row = 0; row < rows; ++row) {
     if (!lists.datums[row].is_list()) return std::nullopt;
     if (row == 0 || &lists.datums[row].list() != &lists.datums[row - 1].list()) {
-      if (begins.size() == kSetsMax) return std::nullopt;
+      if (begins.size() == kSetsMax()) return std::nullopt;
       begins.push_back(row);
     }
   }

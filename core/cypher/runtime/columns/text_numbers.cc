@@ -1,15 +1,17 @@
 #include "core/cypher/runtime/columns/text_numbers.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/coding.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cypher {
 namespace {
 
 constexpr size_t kWordBytes = sizeof(uint64_t);
-constexpr size_t kFirstTextSlots = 32;
+constexpr Threshold kFirstTextSlots{"text-slots", 32};
 constexpr size_t kCopyBytes = 64;  // beyond the text
 
 // A text of fewer than 8 bytes is its own word, with its length in the highest byte. That of an
@@ -66,8 +68,8 @@ uint64_t TextNumbers::Find(absl::string_view text) const {
 }
 
 void TextNumbers::Grow() {
-  const std::vector<Entry> old =
-      std::exchange(slots_, std::vector<Entry>(std::max(kFirstTextSlots, 4 * slots_.size())));
+  const std::vector<Entry> old = std::exchange(
+      slots_, std::vector<Entry>(std::max(std::bit_ceil(kFirstTextSlots()), 4 * slots_.size())));
   const size_t mask = slots_.size() - 1;
   for (const Entry entry : old) {
     if (entry.number == 0) continue;
