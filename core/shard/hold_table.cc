@@ -195,7 +195,7 @@ void HoldTable::Summarize(v1::ChangeLogState* log, env::KvBatch* batch) const {
       first_needed = std::min(first_needed, hold.first_change());
     }
   }
-  TrimChanges(shard_, first_needed, log, batch);
+  if (!GRAPHDB_MUTANT("rule-C3.frees-changes")) TrimChanges(shard_, first_needed, log, batch);
 }
 
 }  // namespace graphdb::shard

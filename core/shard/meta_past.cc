@@ -7,6 +7,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/shard/records.h"
@@ -85,7 +86,8 @@ absl::Status ApplyMarks(const v1::AddMarks& add, const env::KvReader& reader,
   GRAPHDB_RETURN_IF_ERROR(DropOldMarks(add.retention_ms(), reader, state, batch));
   std::vector<TimeMark> marks = UnpackMarks(add.block().marks());
   std::erase_if(marks, [&past](const TimeMark& mark) {
-    return mark.timestamp.value() <= past.last_timestamp();
+    return mark.timestamp.value() <= past.last_timestamp() &&
+           !GRAPHDB_MUTANT("rule-B5.marks-ascend");
   });
   if (marks.empty()) return absl::OkStatus();
   v1::MarkBlock block;

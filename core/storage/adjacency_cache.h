@@ -85,6 +85,11 @@ class AdjacencyCache {
   // Keeps the lists that the read has added, unless an edge has changed since Lend.
   void TakeBack(const AdjacencyCache& lent);
 
+  // Calls `visit` with the prefix and the AdjacencyList of each entry.
+  template <typename F>
+  void ForEach(F visit) const {
+    for (const Kept& kept : lru_) visit(kept.prefix, *kept.list);
+  }
   size_t lists() const { return lru_.size(); }
   size_t bytes() const { return bytes_; }
   uint64_t hits() const { return hits_; }

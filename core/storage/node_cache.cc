@@ -56,6 +56,12 @@ const Versioned* NodeCache::Find(ElementId id) {
   return Add(partition, id, std::move(version));
 }
 
+const Versioned* NodeCache::Peek(ElementId id) const {
+  const Partition& partition = partitions_[PartitionOf(id)];
+  const Versioned* const recent = partition.recent.Find(id);
+  return recent != nullptr ? recent : partition.older.Find(id);
+}
+
 // The loop with the lookups is short, so that the processor waits for several of them at once.
 size_t NodeCache::Prefetch(const std::vector<ElementId>& ids) const {
   std::vector<const Partition*> partitions(ids.size());

@@ -35,6 +35,8 @@ class NodeCache {
   // Null if the node is not cached. The timestamp is 0 if the node has no version. The result is
   // valid until the next call.
   const Versioned* Find(ElementId id);
+  // Like Find, but does not count as a use.
+  const Versioned* Peek(ElementId id) const;
   // Returns how many of the nodes are cached, and has the processor load their records.
   size_t Prefetch(const std::vector<ElementId>& ids) const;
   void Insert(ElementId id, Versioned newest);

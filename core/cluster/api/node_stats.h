@@ -5,8 +5,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 
 #include "core/base/ids.h"
+
+namespace graphdb::image {
+struct GraphImage;
+}
 
 namespace graphdb::raft {
 class Group;
@@ -14,6 +19,15 @@ class Group;
 
 namespace graphdb::shard {
 class TimestampOracle;
+}
+
+namespace graphdb::storage {
+class AdjacencyCache;
+class NodeCache;
+}  // namespace graphdb::storage
+
+namespace graphdb::v1 {
+class MetaStateView;
 }
 
 namespace graphdb::txn {
@@ -32,6 +46,25 @@ struct GroupView {
   size_t unanswered = 0;                           // requests of other nodes and of this one
   uint32_t generation = 0;                         // replicas of the group deleted since the start
 };
+
+class RecordCache;
+
+// What a node keeps in memory about its engine and its requests. Valid until its next event.
+struct MemoryView {
+  const v1::MetaStateView& meta;
+  const storage::AdjacencyCache& adjacency;
+  const storage::NodeCache& nodes;
+  const RecordCache& records;
+  bool installs_snapshot = false;  // the caches are cleared when that ends
+  size_t open_transactions = 0;
+  // As in txn::TransactionManager::Usage.
+  size_t transactions = 0;
+  size_t kept_alive = 0;
+  size_t turns = 0;
+};
+
+// Receives each image that the read cache has loaded or moved to a timestamp.
+using ImageListener = std::function<void(const image::GraphImage&, Timestamp)>;
 
 // Of this node's cache of adjacency lists.
 struct AdjacencyStats {

@@ -59,7 +59,8 @@ class Node::Impl final : public PeerHandler,
   absl::Status Start();
   ClientGate& gate() { return gate_; }
   Drainer& drainer() { return drainer_; }
-  const Gateway& gateway() const { return gateway_; }
+  Gateway& gateway() { return gateway_; }
+  const RecordCache& records() const { return guarded_.records(); }
   GroupTable& groups() { return groups_; }
   const NodeOptions& options() const { return options_; }
   void HandLeadership(ShardId group, NodeId to);
@@ -526,6 +527,25 @@ bool Node::holds_upgrade() const {
 }
 
 WorkStats Node::work() const { return impl_->gateway().work(); }
+
+MemoryView Node::memory() const {
+  bool installs = false;
+  impl_->VisitHosts([&installs](const GroupHost& host) { installs |= host.installs_snapshot(); });
+  const txn::TransactionManager::Usage usage = impl_->transactions().usage();
+  return {.meta = impl_->Meta(),
+          .adjacency = impl_->Adjacency(),
+          .nodes = impl_->groups().nodes(),
+          .records = impl_->records(),
+          .installs_snapshot = installs,
+          .open_transactions = impl_->gateway().open_transactions(),
+          .transactions = usage.transactions,
+          .kept_alive = usage.kept_alive,
+          .turns = usage.turns};
+}
+
+void Node::SetImageListener(ImageListener listener) {
+  impl_->gateway().SetImageListener(std::move(listener));
+}
 
 AdjacencyStats Node::adjacency() const {
   const storage::AdjacencyCache& cache = impl_->Adjacency();

@@ -75,6 +75,8 @@ class Node {
   const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;
   WorkStats work() const;
+  MemoryView memory() const;
+  void SetImageListener(ImageListener listener);
   // As this node's replica of the meta group has it.
   v1::BackupStatus backup() const;
   // Whether it keeps the cluster version below that of its program.

@@ -81,6 +81,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   const raft::NodeLog& log() const { return log_; }
   NodeBeats& beats() { return beats_; }
   const storage::AdjacencyCache& adjacency() const { return adjacency_; }
+  const storage::NodeCache& nodes() const { return nodes_; }
 
   // BeatHost
   GroupHost* GroupForMessage(ShardId group, ReplicaId to) override;

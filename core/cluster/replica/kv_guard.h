@@ -68,6 +68,7 @@ class GuardedEnv {
   GuardedEnv(const GuardedEnv&) = delete;
 
   env::Env& get() { return env_; }
+  const RecordCache& records() const { return records_; }
 
  private:
   KvGuard kv_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/meta_past.h"
@@ -43,7 +44,10 @@ bool MarkRecorder::KeepsVersions() const {
 void MarkRecorder::NoteIssued(Timestamp last) {
   if (!IsWanted() || (!unsaved_.empty() && last <= unsaved_.back().timestamp)) return;
   const int64_t now_ms = env_.clock.WallUnixMilliseconds();
-  if (!unsaved_.empty() && unsaved_.back().unix_ms == now_ms) unsaved_.pop_back();
+  if (!unsaved_.empty() &&
+      (unsaved_.back().unix_ms == now_ms || GRAPHDB_MUTANT("rule-B5.marks-each-millisecond"))) {
+    unsaved_.pop_back();
+  }
   if (unsaved_.size() >= kUnsavedMarksMax) {
     unsaved_.erase(unsaved_.begin(), unsaved_.begin() + kUnsavedMarksMax / 2);
   }

@@ -71,6 +71,12 @@ absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view ke
   return value;
 }
 
+bool RecordCache::Contradicts(absl::string_view key, absl::string_view value) const {
+  if (const std::optional<std::string>* const known = records_.Find(key)) return *known != value;
+  const auto* const absent_from = IsOfSeries(key) ? absent_from_.Find(SeriesOf(key)) : nullptr;
+  return absent_from != nullptr && absent_from->has_value() && NumberOf(key) >= **absent_from;
+}
+
 // A range search costs more than a lookup, so it waits for the second use of a series.
 absl::StatusOr<std::optional<std::string>> RecordCache::GetOfSeries(absl::string_view key) const {
   std::optional<uint64_t>* const absent_from = absent_from_.Find(SeriesOf(key));

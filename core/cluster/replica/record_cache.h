@@ -32,6 +32,8 @@ class RecordCache final : public env::KvEngine {
   explicit RecordCache(env::KvEngine& engine) : engine_(engine) {}
 
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
+  // Whether Get would answer from memory with anything but `value`.
+  bool Contradicts(absl::string_view key, absl::string_view value) const;
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
 
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,

@@ -98,6 +98,11 @@ PlanOr Gateway::PlanOf(const v1::QueryRequest& query) {
 }
 
 size_t Gateway::running() const { return registry_->running(); }
+size_t Gateway::open_transactions() const { return open_->size(); }
+
+void Gateway::SetImageListener(ImageListener listener) {
+  images_->SetListener(std::move(listener));
+}
 
 WorkStats Gateway::work() const {
   WorkStats stats = registry_->Stats();

@@ -64,7 +64,10 @@ class Gateway {
   // Keeps long transactions alive and the read cache up to date. Call it several times a second.
   void Tick();
   size_t running() const;
+  size_t open_transactions() const;
   WorkStats work() const;
+  // Requires Attach.
+  void SetImageListener(ImageListener listener);
   txn::TransactionManager& transactions() { return transactions_; }
 
  private:

@@ -173,6 +173,7 @@ Task<bool> ImageCache::Load() {
       absl::StrCat("the read cache holds ", image.nodes.live(), " nodes and ",
                    image.relationships.live(), " relationships in ", image.bytes() >> 20, " MiB",
                    complete ? "" : ", without some of their properties"));
+  if (listener_ && history == context_.host.Meta().history().id()) listener_(image, loaded.ts);
   newest_ = std::move(loaded);
   history_ = history;
   ++loads_;
@@ -195,6 +196,7 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
     Drop("the cluster has been recovered");
     co_return absl::FailedPreconditionError("the image is of another history");
   }
+  if (moved.ok() && listener_) listener_(*moved->image, ts);
   if (!moved.ok() && !IsLasting(moved.status())) paused_until_ = Now() + kPauseMin;
   if (!moved.ok() && IsLasting(moved.status()) && forward) Drop(moved.status().message());
   if (!moved.ok() || ts <= newest_->ts) co_return moved;

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -53,6 +54,7 @@ class ImageCache {
   // anew.
   uint64_t ExpectedReads(absl::string_view text);
 
+  void SetListener(ImageListener listener) { listener_ = std::move(listener); }
   void Tick();
   void AddStats(WorkStats* stats) const;
 
@@ -75,6 +77,7 @@ class ImageCache {
   const control::Context& context_;
   txn::TransactionManager& transactions_;
   CatalogCache& catalog_;
+  ImageListener listener_;  // may be null
 
   std::optional<DatedImage> newest_;
   std::string history_;                             // of the database when newest_ was loaded

@@ -47,6 +47,8 @@ class OpenTransactions {
   // Ends that step early if it is running and only reads. Always succeeds.
   v1::ClientResponse Discard(const v1::TransactionRef& ref);
 
+  size_t size() const { return open_.size(); }
+
  private:
   struct Open;
   using OpenRef = std::shared_ptr<Open>;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/cluster/api/client_call.h"
 
 namespace graphdb::cluster::statement {
@@ -128,7 +129,7 @@ void Registry::Finish(const EntryRef& entry, v1::ClientResponse response) {
   env_.scheduler.Cancel(entry->timer);
   entries_.erase(entry->number);
   Reservation& memory = statement.memory();
-  memory.ReleaseAll();
+  if (!GRAPHDB_MUTANT("query.releases-memory")) memory.ReleaseAll();
   totals_.memory_bytes_peak = std::max(totals_.memory_bytes_peak, memory.node_peak());
   if (memory.refused()) ++totals_.memory_refusals_total;
   if (statement.outcome().has_value()) ++totals_.stopped_total;

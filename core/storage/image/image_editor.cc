@@ -49,8 +49,9 @@ absl::Status ImageEditor::Put(const PagedNode& node) {
       image_->relationships.NoteSet(number, set);
     }
   }
+  const SetNumber cleared = GRAPHDB_MUTANT("rule-R2.clears-old-columns") ? set : before;
   GRAPHDB_RETURN_IF_ERROR(
-      image_->node_properties.Put(number, nodes.set(before).columns, parts.properties, &columns_));
+      image_->node_properties.Put(number, nodes.set(cleared).columns, parts.properties, &columns_));
   nodes.UseColumns(set, columns_);
   return absl::OkStatus();
 }

@@ -38,6 +38,7 @@ class Properties {
 
   // Null if the values are not here. A key that no element has gives a column without blocks.
   const PropertyColumn* Find(absl::string_view key) const;
+  size_t column_count() const { return columns_.size(); }
   const PropertyColumn& column(uint16_t number) const { return *columns_[number]; }
   ValueView At(const PropertyColumn& column, Number element) const {
     const ValueBlock* const block = column.blocks.Find(element >> block_bits_);

@@ -29,6 +29,7 @@ class ConflictQueue {
   // Ends a turn that Enter has given.
   void Leave(const std::string& key);
   bool Taken(const std::string& key) const { return queues_.contains(key); }
+  size_t turns() const { return queues_.size(); }
 
  private:
   struct Waiter {

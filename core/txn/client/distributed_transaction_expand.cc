@@ -21,8 +21,8 @@ namespace {
 using graph::Direction;
 using storage::KeyRange;
 
-constexpr Threshold kRequestsPerGroup{"expand-requests",
-                                      8};  // of the nodes that are expanded together
+// The nodes that are expanded together fill this many requests.
+constexpr Threshold kRequestsPerGroup{"expand-requests", 8};
 
 // Each round of an expansion visits all of its nodes, so many nodes would take quadratic time.
 AsyncOr<bool> ExpandInGroups(GraphTransaction& txn, ExpandSpec spec, size_t group,

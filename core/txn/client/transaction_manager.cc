@@ -21,8 +21,8 @@ constexpr Duration kBackoffFirst = Duration::Milliseconds(5);
 constexpr Duration kBackoffMax = Duration::Milliseconds(200);
 constexpr uint32_t kLongBackoff = 6;  // an attempt whose pause is the longest
 constexpr uint32_t kAttemptsPerTurn = 4;
-constexpr Threshold kSpareTimestamps{"spare-timestamps",
-                                     15};  // of a transaction that may write (rule T3)
+// A transaction that may write takes this many further timestamps (rule T3).
+constexpr Threshold kSpareTimestamps{"spare-timestamps", 15};
 // txn.commit_reserve: the end of a timeout in which no commit starts.
 constexpr Duration kReserveMin = Duration::Milliseconds(100);
 constexpr int64_t kReserveCommits = 4;    // times the recent duration of a commit
@@ -67,6 +67,7 @@ struct TransactionManager::Running {
     return now + (left - std::min(wanted, left / kReserveShareMax));
   }
 
+  size_t transactions = 0;
   ConflictQueue queue;
   std::map<uint64_t, Instant> writers;  // when each running attempt began, by its start_ts
   Instant kept_alive;
@@ -84,6 +85,10 @@ TransactionManager::TransactionManager(ShardClient& client, Random random, Trans
       own_session_(DrawSession(&random_)),
       ids_(client, limits.id_block),
       running_(std::make_unique<Running>(client)) {}
+
+TransactionManager::Usage TransactionManager::usage() const {
+  return {running_->transactions, running_->writers.size(), running_->queue.turns()};
+}
 
 // Holding the floors down for the oldest transaction protects the younger ones too.
 void TransactionManager::Tick() {
@@ -209,7 +214,12 @@ AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunReque
                                                     Body body) {
   Attempts attempts{request.read_only, std::move(body), {request.control, std::nullopt}};
   attempts.kept_alive = !request.read_only || request.once;
-  if (request.once) co_return co_await RunOnce(std::move(identity), &attempts);
+  ++running_->transactions;
+  if (request.once) {
+    absl::StatusOr<RunOutcome> only = co_await RunOnce(std::move(identity), &attempts);
+    --running_->transactions;
+    co_return only;
+  }
   attempts.queues =
       !request.read_only && request.control != nullptr && request.control->deadline.has_value();
   if (attempts.queues) {
@@ -219,6 +229,7 @@ AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunReque
   absl::StatusOr<RunOutcome> outcome = co_await RunUntilCommitted(std::move(identity), &attempts);
   if (attempts.reservation != nullptr) attempts.reservation->Release();
   LeaveQueue(&attempts);
+  --running_->transactions;
   co_return outcome;
 }
 
@@ -360,7 +371,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
     ++attempts->contention().conflicts;
     if (reserves) attempts->footprints = txn.TakeFootprints();
   }
-  running_->writers.erase(start);
+  if (!GRAPHDB_MUTANT("rule-T9.ends-keep-alive")) running_->writers.erase(start);
   if (!attempts->read_only) co_await txn.Discard();
   if (!status.ok()) co_return status;
   co_return outcome;

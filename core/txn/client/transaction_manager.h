@@ -118,6 +118,13 @@ class TransactionManager {
   // Keeps long transactions alive at the shards. Call it every life / 4 while requests run.
   void Tick();
 
+  struct Usage {
+    size_t transactions = 0;  // requests between their first attempt and their end
+    size_t kept_alive = 0;    // attempts that Tick keeps alive
+    size_t turns = 0;         // taken in the ConflictQueue
+  };
+  Usage usage() const;
+
   IdAllocator& ids() { return ids_; }
   // The generations of unique keys for which a shard has answered with a blank (rule X7).
   std::set<uint64_t>& void_key_sets() { return void_key_sets_; }

@@ -43,6 +43,8 @@ class Leadership {
   void On(const shard_event::Timer& event);
 
   const ReadFloor& floor() const { return floor_; }
+  const Reservations& reservations() const { return reservations_; }
+  size_t queued() const { return reads_.size() + writes_.size(); }
   Timestamp newest_read() const { return reads_.newest_answered(); }
 
  private:

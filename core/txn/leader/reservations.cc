@@ -138,8 +138,15 @@ bool Reservations::OnTimer(uint64_t id) {
     GRAPHDB_COVER("txn.reservation_expired");
     Remove(priority);
   }
-  if (!held_.empty() || !released_.empty()) ArmTimer();
+  const bool has_entries = !held_.empty() || !released_.empty();
+  if (has_entries && !GRAPHDB_MUTANT("rule-T10.timer-continues")) ArmTimer();
   return true;
+}
+
+void Reservations::Describe(LeaderMemory* memory) const {
+  memory->lease_ticks = ticks_;
+  for (const auto& [priority, held] : held_) memory->leases.push_back({priority, held.renewed});
+  for (const auto& [priority, tick] : released_) memory->leases.push_back({priority, tick});
 }
 
 void Reservations::RefuseAll() {

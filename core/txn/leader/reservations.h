@@ -49,6 +49,7 @@ class Reservations {
   bool Contains(uint64_t priority) const { return held_.contains(priority); }
   bool empty() const { return held_.empty(); }
   uint64_t ticks() const { return ticks_; }
+  void Describe(LeaderMemory* memory) const;
 
  private:
   static constexpr uint64_t kLeaseTicks = 20;

@@ -72,6 +72,15 @@ Timestamp ShardLeader::newest_read() const {
   return leading() ? impl_->leadership->newest_read() : impl_->last_newest_read;
 }
 
+LeaderMemory ShardLeader::memory() const {
+  LeaderMemory memory;
+  if (!leading()) return memory;
+  impl_->leadership->reservations().Describe(&memory);
+  memory.queued = impl_->leadership->queued();
+  memory.vectors = impl_->replica.vectors()->Parts();
+  return memory;
+}
+
 std::optional<Timestamp> ShardLeader::commit_floor() const {
   if (!leading() || !impl_->leadership->floor().ready()) return std::nullopt;
   return read_floor();

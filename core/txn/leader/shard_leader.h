@@ -36,6 +36,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -48,6 +49,10 @@
 #include "core/storage/adjacency_cache.h"
 #include "core/storage/node_cache.h"
 #include "proto/shard.pb.h"
+
+namespace graphdb::shard {
+struct VectorPart;
+}
 
 namespace graphdb::txn {
 
@@ -182,6 +187,19 @@ using ShardEffect =
                  shard_effect::AskOracle, shard_effect::SendToSlot, shard_effect::SetTimer,
                  shard_effect::ReplyFromWorker>;
 
+// What a leader keeps in memory, for the simulator's oracles.
+struct LeaderMemory {
+  // A reservation, or the record of its release.
+  struct Lease {
+    uint64_t priority = 0;
+    uint64_t renewed = 0;  // in ticks
+  };
+  std::vector<Lease> leases;
+  uint64_t lease_ticks = 0;
+  size_t queued = 0;  // reads and writes
+  std::vector<std::pair<std::string, std::shared_ptr<const shard::VectorPart>>> vectors;  // by name
+};
+
 class ShardLeader {
  public:
   // `engine` is the one the entries are applied to, `cache` what the host keeps
@@ -198,6 +216,7 @@ class ShardLeader {
   Timestamp newest_read() const;               // answered by this leadership; 0: none
   // The floor that it takes timestamps for commits by; nullopt until it has one.
   std::optional<Timestamp> commit_floor() const;
+  LeaderMemory memory() const;
 
  private:
   class Impl;

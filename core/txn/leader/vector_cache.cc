@@ -38,6 +38,14 @@ void VectorCache::TakeBack(const std::string& name, const shard::VectorPartRef& 
   own->second.bytes = bytes;
 }
 
+std::vector<std::pair<std::string, shard::VectorPartRef>> VectorCache::Parts() const {
+  std::vector<std::pair<std::string, shard::VectorPartRef>> parts;
+  for (const auto& [name, entry] : entries_) {
+    if (entry.part != nullptr) parts.emplace_back(name, entry.part);
+  }
+  return parts;
+}
+
 void VectorCache::FollowSchema(uint64_t revision) {
   if (std::exchange(schema_revision_, revision) != revision) Clear();
 }

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/shard/index/vector_search.h"
 
@@ -23,6 +25,8 @@ class VectorCache {
   // Keeps `made` if it fits, and if no other search has replaced `lent` meanwhile.
   void TakeBack(const std::string& name, const shard::VectorPartRef& lent,
                 shard::VectorPartRef made);
+
+  std::vector<std::pair<std::string, shard::VectorPartRef>> Parts() const;
 
   void Clear() { entries_.clear(); }
   // A change of the schema may have dropped an index, so it frees everything.
