@@ -1,10 +1,14 @@
 #include "sim/scenario/option_table.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <iterator>
 #include <limits>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/scenario/thresholds.h"
 
 namespace graphdb::sim {
 namespace {
@@ -234,6 +238,40 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::feed_buffer_bytes>("feed-buffer", 1, kAny32),
 };
 
+// The raw number of a threshold that has its standard value is 0.
+uint64_t GetThreshold(size_t index, const RunOptions& options) {
+  const auto set = options.knobs.thresholds.find(kThresholds[index].name);
+  return set == options.knobs.thresholds.end() ? 0 : set->second;
+}
+
+void SetThreshold(size_t index, uint64_t raw, RunOptions* options) {
+  options->knobs.thresholds.erase(kThresholds[index].name);
+  if (raw != 0) options->knobs.thresholds[kThresholds[index].name] = raw;
+}
+
+template <size_t Index>
+constexpr Option ThresholdRow() {
+  const auto get = [](const RunOptions& options) { return GetThreshold(Index, options); };
+  const auto set = [](RunOptions& options, uint64_t raw) { SetThreshold(Index, raw, &options); };
+  return {Group::kThresholds,
+          kThresholds[Index].name,
+          Unit::kCount,
+          kThresholds[Index].low,
+          kAny32,
+          get,
+          set};
+}
+
+template <size_t... Index>
+constexpr auto WithThresholds(std::index_sequence<Index...>) {
+  const Option thresholds[] = {ThresholdRow<Index>()...};
+  std::array<Option, std::size(kTable) + sizeof...(Index)> rows{};
+  std::copy_n(thresholds, sizeof...(Index), std::copy_n(kTable, std::size(kTable), rows.begin()));
+  return rows;
+}
+
+constexpr auto kAllRows = WithThresholds(std::make_index_sequence<std::size(kThresholds)>());
+
 // --- That no field is left out -------------------------------------------------------------------
 
 // Stands for a value of any field where the compiler is asked whether one fits.
@@ -268,7 +306,7 @@ static_assert(FieldCount<LinkProfile>() == RowCount(Group::kNetwork));
 static_assert(FieldCount<ClientFaults>() == RowCount(Group::kClients));
 static_assert(FieldCount<DiskFaults>() == RowCount(Group::kDisk));
 static_assert(FieldCount<KvFaults>() == RowCount(Group::kEngine));
-static_assert(FieldCount<NodeKnobs>() == RowCount(Group::kNode));
+static_assert(FieldCount<NodeKnobs>() == RowCount(Group::kNode) + 1);  // thresholds
 
 std::string PartsPerBillionText(uint64_t ppb) {
   return ppb % 1'000 == 0 ? absl::StrCat(ppb / 1'000, "ppm") : absl::StrCat(ppb, "ppb");
@@ -276,10 +314,11 @@ std::string PartsPerBillionText(uint64_t ppb) {
 
 }  // namespace
 
-absl::Span<const Option> OptionTable() { return kTable; }
+absl::Span<const Option> OptionTable() { return kAllRows; }
 
 const char* Directive(const Option& option) {
-  static constexpr const char* kNames[] = {nullptr, "network", "clients", "disk", "engine", "node"};
+  static constexpr const char* kNames[] = {nullptr,  "network", "clients",   "disk",
+                                           "engine", "node",    "thresholds"};
   return option.group == Group::kRun ? option.key : kNames[static_cast<int>(option.group)];
 }
 

@@ -22,7 +22,7 @@ namespace graphdb::sim {
 
 struct Option {
   // Which struct of RunOptions it is in, and so which line of a file.
-  enum class Group : uint8_t { kRun, kNetwork, kClients, kDisk, kEngine, kNode };
+  enum class Group : uint8_t { kRun, kNetwork, kClients, kDisk, kEngine, kNode, kThresholds };
   enum class Unit : uint8_t { kCount, kTime, kRate, kPartsPerBillion, kWord };
 
   Group group;

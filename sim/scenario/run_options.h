@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -116,6 +117,8 @@ struct NodeKnobs {
   uint32_t changes_seconds = 24 * 3600;
   uint64_t backup_part_bytes = 8u << 20;
   uint64_t feed_buffer_bytes = 16u << 20;
+  // By name (sim/scenario/thresholds.h). Those of RunOptions apply to all nodes for the whole run.
+  std::map<std::string, uint64_t> thresholds;
 
   friend bool operator==(const NodeKnobs&, const NodeKnobs&) = default;
 };

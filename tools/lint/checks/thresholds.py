@@ -1,0 +1,28 @@
+"""Thresholds: each has a name of its own, which sim/scenario/thresholds.h lists."""
+
+import re
+
+from tree import Finding
+
+_LIST = "sim/scenario/thresholds.h"
+_DECLARED = re.compile(r'[a-z ]*constexpr Threshold \w+\{"([^"]+)"')
+_LISTED = re.compile(r' *\{"([^"]+)"')
+
+
+def _names(tree, path, pattern):
+    for number, line in enumerate(tree.lines(path), 1):
+        match = pattern.match(line)
+        if match:
+            yield match.group(1), number
+
+
+def check(tree):
+    if not tree.exists(_LIST):
+        return
+    unused = dict(_names(tree, _LIST, _LISTED))
+    for path in tree.sources("core"):
+        for name, line in _names(tree, path, _DECLARED):
+            if unused.pop(name, None) is None:
+                yield Finding(path, line, "list", f"'{name}' is declared twice or not in {_LIST}")
+    for name, line in unused.items():
+        yield Finding(_LIST, line, "list", f"no code has the threshold '{name}'")

@@ -1,0 +1,1 @@
+constexpr Threshold kRows{"rows", 512};

@@ -1,0 +1,3 @@
+constexpr ThresholdRange kThresholds[] = {
+    {"rows", 1, 4},
+};
