@@ -70,6 +70,8 @@ class SimEngine : public env::KvEngine {
   using WriteListener = std::function<void(ShardId, LogIndex, const env::KvBatch&)>;
   void SetWriteListener(WriteListener listener) { write_listener_ = std::move(listener); }
   bool flushing() const { return flushes_under_way_ > 0; }
+  // While set, reads are those of an oracle: they are not counted and meet no faults.
+  virtual void SetWatching(bool watching) const {}
   // Whether a read of this life was told of damage.
   virtual bool met_damage() const { return false; }
   // Whether it was written to although it had been Stalled since an earlier event.

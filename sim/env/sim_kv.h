@@ -76,6 +76,7 @@ class SimKv final : public SimEngine {
   std::unique_ptr<env::KvReader> Snapshot() override;
   void RequestFlush(Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }
+  void SetWatching(bool watching) const override { reads_->SetWatching(watching); }
   bool met_damage() const override { return reads_->met_damage(); }
   bool Stalled() const override { return stalled_; }
   bool written_while_stalled() const override { return written_while_stalled_; }

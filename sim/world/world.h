@@ -179,6 +179,9 @@ class World {
   // Is called for the same batches, with the index of the log entry that they belong to.
   using ApplyListener = std::function<void(ShardId group, LogIndex index, const env::KvBatch&)>;
   void SetApplyListener(ApplyListener listener) { apply_listener_ = std::move(listener); }
+  // Likewise, for DerivedState.
+  using BatchListener = std::function<void(NodeId, ShardId, LogIndex, const env::KvBatch&)>;
+  void SetBatchListener(BatchListener listener) { batch_listener_ = std::move(listener); }
 
   // Plays `plan` from now on; triggers count from here.
   void Play(const FaultPlan& plan);
@@ -378,6 +381,7 @@ class World {
   DurableListener durable_listener_;
   WriteListener write_listener_;
   ApplyListener apply_listener_;
+  BatchListener batch_listener_;
   std::vector<Life> client_lives_;
   std::vector<uint64_t> client_questions_;  // asked of Choices, by client
   std::map<uint64_t, PendingCall> calls_;
