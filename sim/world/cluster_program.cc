@@ -207,7 +207,8 @@ std::optional<size_t> UnsteadyReader() {
 
 class ClusterProgram final : public Program, public RaftReplicas {
  public:
-  ClusterProgram(cluster::NodeOptions options, env::Env& env) : node_(std::move(options), env) {}
+  ClusterProgram(cluster::NodeOptions options, env::Env& env)
+      : clock_(env.clock), node_(std::move(options), env) {}
 
   absl::Status Start() override { return node_.Start(); }
 
@@ -228,6 +229,9 @@ class ClusterProgram final : public Program, public RaftReplicas {
   }
 
   StoreId MemberStore() const override { return node_.member_store(); }
+
+  cluster::Node* cluster_node() override { return &node_; }
+  int64_t WallUnixMilliseconds() const override { return clock_.WallUnixMilliseconds(); }
 
   ServerView Server() const override {
     return {node_.ready(), node_.has_users(), node_.serves_everybody(), node_.work()};
@@ -316,6 +320,7 @@ class ClusterProgram final : public Program, public RaftReplicas {
     visit(view);
   }
 
+  env::Clock& clock_;
   cluster::Node node_;
 };
 

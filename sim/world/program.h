@@ -22,6 +22,10 @@
 #include "sim/check/raft_safety.h"
 #include "sim/scenario/run_options.h"
 
+namespace graphdb::cluster {
+class Node;
+}
+
 namespace graphdb::v1 {
 class TxnPart;
 }
@@ -150,6 +154,9 @@ class Program {
   // The store as which it belongs to a cluster; 0: to none.
   virtual StoreId MemberStore() const { return StoreId(); }
   virtual ServerView Server() const { return {}; }
+  // For the oracles of derived state; null in a toy.
+  virtual cluster::Node* cluster_node() { return nullptr; }
+  virtual int64_t WallUnixMilliseconds() const { return 0; }
   // Unset if the node knows no such user.
   virtual std::optional<std::string> PasswordHash(const std::string& user) const {
     return std::nullopt;

@@ -1,0 +1,133 @@
+#include "sim/oracles/cache_check.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/coding.h"
+#include "core/shard/image_read.h"
+#include "core/shard/index/elements.h"
+#include "core/storage/element_keys.h"
+#include "sim/oracles/stored_versions.h"
+
+namespace graphdb::sim {
+namespace {
+
+using storage::Tag;
+
+std::string VersionText(const storage::Versioned& version) {
+  if (version.ts == Timestamp()) return "no version";
+  return absl::StrCat(version.tombstone ? "a tombstone" : absl::BytesToHexString(version.value),
+                      " of timestamp ", version.ts.value());
+}
+
+std::string ListText(const storage::AdjacencyList& list) {
+  std::string text = absl::StrCat(list.page.entries, " relationships [");
+  storage::ForEachVersion(list.page.packed, [&text](const storage::VersionView& edge) {
+    absl::StrAppend(&text, " ", shard::IdAt(edge.key).value(), "@", edge.ts.value());
+    return absl::OkStatus();
+  }).IgnoreError();
+  return absl::StrCat(text, " ] from timestamp ", list.valid_from.value());
+}
+
+// The similarity of a vector to itself is 1, so the bound of its row must not be lower.
+bool HasRow(const shard::VectorPart& part, uint64_t id, Timestamp ts, const graph::Vector& vector) {
+  return absl::c_any_of(part.chunks, [&](const auto& chunk) {
+    const auto row = absl::c_find(chunk->versions, std::pair(id, ts.value()));
+    if (row == chunk->versions.end()) return false;
+    std::vector<double> bounds;
+    chunk->codes.Bound(graph::CodedQuery(vector, /*is_euclidean=*/true), &bounds);
+    return bounds.at(row - chunk->versions.begin()) >= 1;
+  });
+}
+
+}  // namespace
+
+MaybeViolation CheckCachedNode(const env::KvReader& engine, const storage::NodeCache& cache,
+                               ElementId id) {
+  const storage::Versioned* const cached = cache.Peek(id);
+  if (cached == nullptr) return std::nullopt;
+  const storage::Versioned stored = storage::NewestVersion(engine, storage::NodeKey(id))
+                                        .value_or(*cached)
+                                        .value_or(storage::Versioned{Timestamp(), true, {}});
+  if (stored == *cached) return std::nullopt;
+  return Violation{"caches",
+                   absl::StrCat("node ", id.value(), " in the node cache: expected ",
+                                VersionText(stored), ", observed ", VersionText(*cached)),
+                   {.elements = {id.value()}}};
+}
+
+MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& prefix,
+                               const storage::AdjacencyList& list) {
+  storage::AdjacencyList stored;
+  ForEachNewest(engine, storage::PrefixRange(prefix), kMaxTimestamp,
+                [&stored](const storage::VersionView& edge) {
+                  stored.valid_from = std::max(stored.valid_from, edge.ts);
+                  if (edge.tombstone) return;
+                  storage::PackVersion(edge, &stored.page.packed);
+                  ++stored.page.entries;
+                });
+  if (stored.valid_from <= list.valid_from && stored.page.packed == list.page.packed &&
+      stored.page.entries == list.page.entries) {
+    return std::nullopt;
+  }
+  const uint64_t id = storage::NodeOfKey(prefix).value();
+  return Violation{"caches",
+                   absl::StrCat("a list of node ", id, " in the adjacency cache: expected ",
+                                ListText(stored), ", observed ", ListText(list)),
+                   {.elements = {id}}};
+}
+
+MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::RecordCache& cache) {
+  for (const Tag tag : {Tag::kFilterIntent, Tag::kCount, Tag::kShardMeta, Tag::kTxnRecord}) {
+    const storage::KeyRange all = storage::PrefixRange({'\0', '\0', static_cast<char>(tag)});
+    for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
+      if (!cache.Contradicts(it->key(), it->value())) continue;
+      const std::optional<std::string> cached = cache.Get(it->key()).value_or(std::nullopt);
+      return Violation{
+          "caches", absl::StrCat(storage::DescribeKey(it->key()), " in the record cache: expected ",
+                                 absl::BytesToHexString(it->value()), ", observed ",
+                                 cached ? absl::BytesToHexString(*cached) : "none")};
+    }
+  }
+  return std::nullopt;
+}
+
+MaybeViolation CheckVectorPart(const env::KvReader& engine, ShardId shard, const std::string& name,
+                               const shard::VectorPart& part) {
+  const v1::ShardStateRecord state = StoredState(engine, shard);
+  if (part.lineage != shard::LineageOf(state) || part.as_of.value() < state.read_floor())
+    return std::nullopt;
+  absl::string_view kind, label, property;
+  uint64_t dimensions = 0, first = 0, last = 0;
+  ByteReader in(name);
+  GRAPHDB_CHECK(in.Raw(1, &kind) && in.Bytes(&label) && in.Bytes(&property) &&
+                in.Varint64(&dimensions) && in.Varint64(&first) && in.Varint64(&last));
+  MaybeViolation violation;
+  const auto check = [&](const storage::VersionView& version) {
+    if (version.tombstone || !storage::IsElementKey(version.key) ||
+        shard::PositionOfKey(version.key) >= part.loaded_to) {
+      return;
+    }
+    const graph::Node element = shard::DecodeElement(version.key, version.value).value();
+    const auto value = element.properties.find(std::string(property));
+    if (!element.HasLabel(label) || value == element.properties.end()) return;
+    const std::optional<graph::Vector> vector = graph::VectorOf(value->second, dimensions);
+    const uint64_t id = element.id.value();
+    if (!vector.has_value() || HasRow(part, id, version.ts, *vector)) return;
+    violation = Violation{
+        "caches",
+        absl::StrCat("element ", id, " in the vector cache as of timestamp ", part.as_of.value(),
+                     ": expected a code of ", value->second.ToString(), " from timestamp ",
+                     version.ts.value(), ", observed none"),
+        {.groups = {shard}, .elements = {id}}};
+  };
+  ForEachNewest(engine, KeysOfSlots(kind == "r" ? Tag::kEdge : Tag::kNode, first, last), part.as_of,
+                check);
+  return violation;
+}
+
+}  // namespace graphdb::sim
