@@ -92,6 +92,7 @@ bool Deployment::CheckReplicas(Side side) {
   }
   const env::KvReader& engine = *nodes.engine(NodeId(0));
   return Check(side, CheckIntents(engine, nodes.options().shards)) &&
+         Check(side, stepper(side).derived().CheckAll()) &&
          Check(side, CheckIndexes(engine, nodes.options().shards)) &&
          Check(side, CheckCollectDue(engine, nodes.options().shards));
 }

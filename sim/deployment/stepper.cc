@@ -42,6 +42,7 @@ Stepper::~Stepper() {
 void Stepper::Activate(PresentRun* run, Duration elsewhere) {
   elsewhere_ = elsewhere;
   SetPresentRun(run);
+  thresholds_.Activate();
   SetCoverListener(nullptr);
   SetBuggify(nullptr);
   if (trace_.recorder != nullptr) {
@@ -58,6 +59,7 @@ bool Stepper::Step() {
   EventLoop& loop = world_.loop();
   event_under_way_ = loop.events_dispatched();
   const uint64_t rare_before = RarePathsMet();
+  thresholds_.Activate();
   const bool stepped = world_.Step();
   event_under_way_.reset();
   if (RarePathsMet() != rare_before) world_.OnRarePath();
@@ -66,6 +68,7 @@ bool Stepper::Step() {
   if (auto* watcher = ActiveWorldWatcher()) watcher->AfterEvent(world_, elsewhere_ + loop.now());
   if (trace_.after_event) trace_.after_event(loop);
   if (auto violation = observer_.Look()) return Fail(*violation);
+  if (auto violation = derived_.AfterEvent()) return Fail(*violation);
   if (trace_.stop && trace_.stop(elsewhere_ + loop.now())) {
     return GiveUp("stopped", absl::StrCat("as asked", observer_.Describe()));
   }

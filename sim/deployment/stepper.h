@@ -26,7 +26,9 @@
 #include "sim/deployment/run_result.h"
 #include "sim/env/buggify.h"
 #include "sim/oracles/answer_watch.h"
+#include "sim/oracles/derived_state.h"
 #include "sim/oracles/observer.h"
+#include "sim/scenario/run_thresholds.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -52,6 +54,7 @@ class Stepper {
 
   World& world() { return world_; }
   Observer& observer() { return observer_; }
+  DerivedState& derived() { return derived_; }
   RunResult& result() { return result_; }
   bool ended() const { return result_.verdict != RunResult::Verdict::kOk; }
   std::optional<uint64_t> event_under_way() const { return event_under_way_; }
@@ -80,6 +83,8 @@ class Stepper {
   RunTrace& trace_;
   World world_;
   Buggify buggify_;
+  RunThresholds thresholds_{world_.options().knobs};
+  DerivedState derived_{world_};
   Observer observer_;
   AnswerWatch answers_;
   std::vector<std::function<MaybeViolation()>> added_oracles_;

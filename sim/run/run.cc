@@ -339,6 +339,8 @@ class Run {
     if (auto violation = CheckCollectDue(engine, options_.shards)) {
       return Fail(*violation);
     }
+    if (auto violation = deployment_.stepper(Side::kCluster).derived().CheckAll())
+      return Fail(*violation);
     if (auto violation = CheckIndexes(engine, options_.shards)) return Fail(*violation);
     const uint64_t versions = options_.versions_max == 0 ? 0 : CountVersions(engine);
     if (versions > options_.versions_max) {
