@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/slots.h"
@@ -16,12 +17,12 @@
 namespace graphdb::storage {
 namespace {
 
-constexpr size_t kPartitionBytes = 1u << 20;
+constexpr Threshold kPartitionBytes{"node-partition-bytes", 1u << 20};
 constexpr size_t kEntryBytes = 128;  // the slot in a table that is half empty, and the allocation
 constexpr size_t kNodeKeyBytes = kKeyHeadBytes + 2 + 8;
 
 size_t PartitionsFor(size_t bytes) {
-  return std::clamp<size_t>(bytes / kPartitionBytes, 1, kSlotCount);
+  return std::clamp<size_t>(bytes / kPartitionBytes(), 1, kSlotCount);
 }
 
 size_t BytesOf(const Versioned& version) { return kEntryBytes + version.value.size(); }
@@ -53,6 +54,12 @@ const Versioned* NodeCache::Find(ElementId id) {
   partition.older.Erase(id);
   partition.older_bytes -= BytesOf(version);
   return Add(partition, id, std::move(version));
+}
+
+const Versioned* NodeCache::Peek(ElementId id) const {
+  const Partition& partition = partitions_[PartitionOf(id)];
+  const Versioned* const recent = partition.recent.Find(id);
+  return recent != nullptr ? recent : partition.older.Find(id);
 }
 
 // The loop with the lookups is short, so that the processor waits for several of them at once.
