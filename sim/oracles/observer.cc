@@ -57,6 +57,7 @@ std::string DescribeReplicas(const World& world, ShardId group) {
 
 MaybeViolation Observer::Look() {
   for (const AppliedBatch& batch : world_.TakeApplied()) {
+    if (nodes_[batch.node.value()].disowned) continue;
     if (auto v = safety_.OnApplied(batch.group, batch.node, batch.index, batch.digest)) return v;
   }
   for (const InstallBegun& begun : world_.TakeInstallsBegun()) {
@@ -83,6 +84,7 @@ MaybeViolation Observer::Look() {
         {.nodes = {id}}};
   }
   Node& node = nodes_[id.value()];
+  if (node.disowned) return std::nullopt;
   if (node.incarnation != world_.incarnation(id)) {
     node.incarnation = world_.incarnation(id);
     node.groups.clear();
@@ -376,6 +378,7 @@ void Observer::RecordCommit(const ReplicaView& view, LogIndex index, const Decis
 MaybeViolation Observer::CompareLogs(std::optional<ShardId> only) const {
   std::map<ShardId, std::vector<std::pair<NodeId, LogView>>> logs;
   for (uint32_t n = 0; n < nodes_.size(); ++n) {
+    if (nodes_[n].disowned) continue;
     world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
       if (!only || view.group == only) logs[view.group].emplace_back(NodeId(n), CopyLog(view));
     });

@@ -66,6 +66,9 @@ class Observer {
   // Every pair of logs of one group, or of each; costly.
   MaybeViolation CompareLogs(std::optional<ShardId> only = std::nullopt) const;
 
+  // The node no longer belongs to this cluster, so its replicas are not compared with the others.
+  void Disown(NodeId node) { nodes_[node.value()].disowned = true; }
+
   // Leaders of new terms since the run began.
   uint64_t leaders_seen() const { return leaders_seen_; }
   const RaftSafety& safety() const { return safety_; }
@@ -106,6 +109,7 @@ class Observer {
   struct Node {
     uint64_t incarnation = 0;
     FlatMap<ShardId, Seen> groups;
+    bool disowned = false;
   };
 
   // The newest decision of a shard's log so far.

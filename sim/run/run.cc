@@ -21,17 +21,12 @@
 #include "sim/oracles/requests.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/reshaper.h"
-#include "sim/procedures/drills/restore_trial.h"
-#include "sim/procedures/drills/status_trial.h"
 #include "sim/run/liveness.h"
 #include "sim/workload/driver.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
 namespace {
-
-// Longer than a founder asks its peers, and than supervisor and hellos take.
-constexpr Duration kEpilogue = Duration::Seconds(10);
 
 class Run {
  public:
@@ -52,7 +47,7 @@ class Run {
   ~Run() { SetCostlyChecks(false); }
 
   RunResult Execute() {
-    if (Phases() && Judge()) Epilogue();
+    if (Phases() && Judge() && drill_->Check()) drill_->Conclude();
     RunResult result = deployment_.SoFar();
     for (const Driver::Assignment& assignment : driver_.assignments()) {
       const History* history = assignment.workload->history();
@@ -106,6 +101,8 @@ class Run {
       return Fail("forming", "requests were served before a majority had ever been up");
     }
     if (!NoMistakenMember() || !AwaitFirstUpgrade()) return false;
+    if (forms_cluster_) drill_ = MakeDrill(deployment_, factory_);
+    if (!drill_->SetUp()) return false;
     deployment_.SayPhase("load starts");
     const uint64_t leaders_before = observer_.leaders_seen();
     if (trace_.moments) {
@@ -116,13 +113,17 @@ class Run {
     driver_.StartLoad();
     reshaper_.Start();
     if (forms_cluster_) history_.Start();
+    drill_->Start();
+    if (!drill_->Perform()) return false;
     const Duration lull = std::min(options_.lull, options_.duration);
     if (!deployment_.StepFor(options_.duration - lull)) return false;
-    driver_.StopLoad();
+    if (options_.drill == Drill::kNone) driver_.StopLoad();
     if (!deployment_.StepFor(lull)) return false;
     deployment_.EndFaults();
     leader_changes_ = observer_.leaders_seen() - leaders_before;
-    if (!reshaper_.Finish() || !EveryShardAcknowledges()) return false;
+    if (!reshaper_.Finish() || !drill_->Finish()) return false;
+    driver_.StopLoad();
+    if (!EveryShardAcknowledges()) return false;
     if (!Until("answered what was under way", options_.final_limit,
                [&] { return driver_.idle() && world_.AllUp(); })) {
       return false;
@@ -353,85 +354,6 @@ class Run {
     return true;
   }
 
-  // What no oracle could judge by any more what the replicas hold.
-  void Epilogue() {
-    if (!forms_cluster_) return;
-    for (uint32_t n = 0; n < options_.nodes; ++n) {
-      if (!world_.Faulty(NodeId(n))) continue;
-      // The founder's disk may be one too many, but the drill begins by replacing lost nodes.
-      return CarryOutDrill();
-    }
-    const NodeId asked(static_cast<uint32_t>(options_.seed % options_.nodes));
-    if (auto violation = CheckStatus(world_, asked)) {
-      Fail(*violation);
-      return;
-    }
-    if (options_.epilogue != sim::Epilogue::kNone) deployment_.SayPhase("epilogue");
-    if (options_.epilogue == sim::Epilogue::kRestore) {
-      TryRestore();
-    } else if (options_.epilogue != sim::Epilogue::kNone) {
-      return WipeFounder();
-    }
-    CarryOutDrill();
-  }
-
-  void CarryOutDrill() {
-    if (options_.drill == Drill::kNone || deployment_.ended()) return;
-    deployment_.SayPhase("drill");
-    if (auto violation = RunDrill(world_)) Fail(*violation);
-  }
-
-  void TryRestore() {
-    v1::ClientRequest request;
-    request.mutable_admin()->mutable_snapshot();
-    const auto answer = AskUntilAnswered(world_, NodeId(0), request);
-    if (!answer) {
-      Fail("liveness", "no snapshot of a cluster that is calm");
-      return;
-    }
-    RestoreTrial trial(options_, factory_, answer->admin().snapshot().data());
-    if (auto violation = trial.Run()) Fail(violation->oracle, violation->message);
-    world_.loop().FoldIntoTrace("restored", trial.trace_hash());
-  }
-
-  // Rule I1 on a founder that lost its disk. Raft's oracles don't look any more:
-  // to them a second cluster is the first one gone wrong.
-  void WipeFounder() {
-    const NodeId founder(options_.founder - 1);
-    const bool cut_off = options_.epilogue == sim::Epilogue::kWipeCutOffFounder;
-    for (uint32_t n = 0; cut_off && n < options_.nodes; ++n) {
-      if (NodeId(n) == founder) continue;
-      world_.fabric().Cut(founder, NodeId(n));
-      world_.fabric().Cut(NodeId(n), founder);
-    }
-    uint64_t halts = world_.self_halts();
-    world_.Wipe(founder);
-    if (!RunFor(kEpilogue)) return;
-    uint32_t groups = 0;
-    world_.VisitReplicas(founder, [&groups](const ReplicaView&) { ++groups; });
-    if (!cut_off) {
-      // Of two nodes the other one leads nothing alone: nobody is there to refuse it.
-      const bool waits = options_.nodes < 3 && world_.Up(founder);
-      if (groups == 0 && (waits || world_.self_halts() > halts)) return;
-      Fail("one-cluster", "a wiped founder did not stop to be replaced beside its old cluster");
-      return;
-    }
-    if (groups > 0) GRAPHDB_COVER("run.second_founder");
-    halts = world_.self_halts();
-    world_.fabric().HealAll();
-    if (!RunFor(kEpilogue) || groups == 0 || world_.self_halts() > halts) return;
-    Fail("one-cluster", "a second founder met the first cluster and went on");
-  }
-
-  bool RunFor(Duration time) {
-    const Duration end = world_.loop().now() + time;
-    Duration due;
-    while (world_.loop().NextDue(&due) && due <= end) {
-      if (!world_.Step()) return false;
-    }
-    return true;
-  }
-
   // Whether the node has to be as the others in the end.
   bool Counts(NodeId node) const {
     return !world_.Faulty(node) && !observer_.recovery().OutOfReach(node);
@@ -465,6 +387,7 @@ class Run {
   Observer& observer_;
   RunResult& result_;
   Reshaper reshaper_{deployment_};
+  std::unique_ptr<Activity> drill_ = std::make_unique<Activity>();
   Driver driver_;
   Liveness liveness_;
   HistoryClients history_{world_};

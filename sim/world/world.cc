@@ -418,6 +418,8 @@ void World::Call(uint32_t client, NodeId gateway, const v1::ClientRequest& reque
       [this, id, gateway, copy = request]() mutable {
         Program* live = program(gateway);
         GRAPHDB_CHECK(live != nullptr) << "a live node without a program";
+        if (!login_.empty() && !copy.has_credentials())
+          copy.mutable_credentials()->set_user(login_);
         const auto call = calls_.find(id);
         if (call != calls_.end() && !copy.has_admin() && copy.timeout_ms() > 0) {
           call->second.timeout = Duration::Milliseconds(copy.timeout_ms());

@@ -202,6 +202,9 @@ class World {
   };
   void Stream(uint32_t client, NodeId gateway, const v1::ClientRequest& request, Reader reader,
               Done done);
+  // From now on, calls without credentials are made as this user. Bolt clients must do likewise.
+  void LogIn(std::string user) { login_ = std::move(user); }
+  const std::string& login() const { return login_; }
   // What LOAD CSV reads, on every node.
   SimCsvFiles& csv_files() { return csv_files_; }
   SimBucket& bucket() { return bucket_; }
@@ -382,6 +385,7 @@ class World {
   std::vector<uint64_t> client_questions_;  // asked of Choices, by client
   std::map<uint64_t, PendingCall> calls_;
   uint64_t next_call_ = 1;
+  std::string login_;
   bool faults_on_ = true;
   bool devices_fail_ = true;
   bool reshaping_ = false;

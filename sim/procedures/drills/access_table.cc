@@ -133,7 +133,8 @@ void CheckAccessTable(Console& console, const std::map<std::string, v1::Role>& u
   for (const auto& [user, role] : users) {
     for (const Row& row : kRows) CheckRow(console, row, user, role);
     if (role == v1::ROLE_NONE) continue;
-    const CallResult shown = console.Settle(As(user, Statement("SHOW CURRENT USER YIELD user")));
+    const CallResult shown =
+        console.Settle(As(user, CypherCommand("SHOW CURRENT USER YIELD user")));
     const auto& rows = shown.response.rows().rows();
     console.ExpectAnswer(rows.size() == 1 && rows[0].values(0).string_value() == user,
                          "SHOW CURRENT USER does not name the user", shown);

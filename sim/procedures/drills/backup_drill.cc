@@ -90,10 +90,11 @@ class BackupDrill {
     const uint64_t dice = console_.rng().Below(4);
     console_.Note(absl::StrCat("change ", moments_.size()));
     if (dice == 0 && !now_.indexes.empty()) {
-      console_.Insist(Statement(absl::StrCat("DROP INDEX ", *now_.indexes.begin(), " IF EXISTS")));
+      console_.Insist(
+          CypherCommand(absl::StrCat("DROP INDEX ", *now_.indexes.begin(), " IF EXISTS")));
       now_.indexes.erase(now_.indexes.begin());
     } else if (dice < 2) {
-      console_.Insist(Statement(
+      console_.Insist(CypherCommand(
           absl::StrCat("CREATE INDEX ", name, " IF NOT EXISTS FOR (n:Drill) ON (n.", name, ")")));
       now_.indexes.insert(name);
     } else if (dice == 2) {
@@ -102,7 +103,7 @@ class BackupDrill {
           AdminCommand(absl::StrCat("user { add { name: '", user, "' role: ROLE_ADMIN } }")));
       now_.users.insert(user);
     } else {
-      console_.Insist(Statement("MATCH (n:Drill) WITH n LIMIT 2 DETACH DELETE n"));
+      console_.Insist(CypherCommand("MATCH (n:Drill) WITH n LIMIT 2 DETACH DELETE n"));
     }
     // Two moments that differ in the schema then often lie in one piece of the log.
     Remember();

@@ -22,44 +22,6 @@ CallResult Broken() { return {.kind = CallResult::Kind::kBroken, .response = {}}
 
 }  // namespace
 
-v1::ClientRequest Statement(const std::string& text) {
-  v1::ClientRequest request;
-  request.mutable_query()->set_text(text);
-  return request;
-}
-
-v1::ClientRequest AdminCommand(const std::string& text) {
-  v1::ClientRequest request;
-  const bool parsed = google::protobuf::TextFormat::ParseFromString(text, request.mutable_admin());
-  GRAPHDB_CHECK(parsed) << text;
-  return request;
-}
-
-bool Succeeded(const CallResult& result) {
-  return result.kind == CallResult::Kind::kAnswered && result.response.error().code() == 0;
-}
-
-bool IsTransient(const CallResult& result) {
-  if (result.kind != CallResult::Kind::kAnswered) return true;
-  switch (result.response.error().reason()) {
-    case v1::NOT_LEADER:
-    case v1::FORMING:
-    case v1::CONFLICT:
-    case v1::OUTCOME_UNKNOWN:
-    case v1::UNAVAILABLE_SHARD:
-    case v1::TIMED_OUT:
-    case v1::DRAINING:
-      return true;
-    default:
-      return false;
-  }
-}
-
-std::string Describe(const CallResult& result) {
-  if (result.kind != CallResult::Kind::kAnswered) return "none";
-  return result.response.ShortDebugString().substr(0, kShownBytesMax);
-}
-
 Console::Console(World& world, std::string oracle)
     : world_(world),
       oracle_(std::move(oracle)),

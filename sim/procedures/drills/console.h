@@ -2,7 +2,7 @@
 // that a drill reads like the procedure in the manual.
 //
 //   Console console(world, "users");
-//   console.Insist(Statement("CREATE ()"));
+//   console.Insist(CypherCommand("CREATE ()"));
 //   console.ExpectRefusal(request, v1::WRONG_STATE, "no user is named");
 //   return console.violation();
 //
@@ -23,17 +23,10 @@
 #include "absl/strings/string_view.h"
 #include "core/env/random.h"
 #include "sim/check/history.h"
+#include "sim/client/operator.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
-
-v1::ClientRequest Statement(const std::string& text);
-// Parses an AdminRequest from protobuf's text format, which must be valid.
-v1::ClientRequest AdminCommand(const std::string& text);
-bool Succeeded(const CallResult& result);
-// Whether the result is an error that may pass if the request is repeated.
-bool IsTransient(const CallResult& result);
-std::string Describe(const CallResult& result);
 
 class Console {
  public:

@@ -5,6 +5,9 @@
 
 #include "core/base/cover.h"
 #include "sim/procedures/drills/procedures.h"
+#include "sim/procedures/drills/restore_trial.h"
+#include "sim/procedures/drills/status_trial.h"
+#include "sim/procedures/drills/wiped_founder.h"
 
 namespace graphdb::sim {
 namespace {
@@ -76,7 +79,42 @@ bool ReplaceDamagedNodes(Console& console) {
   return true;
 }
 
+class Drills final : public Activity {
+ public:
+  Drills(Deployment& deployment, const ProgramFactory& factory)
+      : deployment_(deployment), world_(deployment.outside()), factory_(factory) {}
+
+  bool Conclude() override {
+    const RunOptions& options = world_.options();
+    for (uint32_t n = 0; n < options.nodes; ++n) {
+      if (world_.Faulty(NodeId(n))) return deployment_.Check(Side::kCluster, RunDrill(world_));
+    }
+    const NodeId asked(static_cast<uint32_t>(options.seed % options.nodes));
+    if (!deployment_.Check(Side::kCluster, CheckStatus(world_, asked))) return false;
+    if (options.epilogue != Epilogue::kNone) deployment_.SayPhase("epilogue");
+    if (options.epilogue == Epilogue::kRestore) {
+      const auto answer = Operator(deployment_, 0).Require(AdminCommand("snapshot {}"));
+      if (!answer) return false;
+      RestoreTrial trial(options, factory_, answer->admin().snapshot().data());
+      if (!deployment_.Check(Side::kCluster, trial.Run())) return false;
+      world_.loop().FoldIntoTrace("restored", trial.trace_hash());
+    } else if (options.epilogue != Epilogue::kNone) {
+      return WipeFounder(deployment_, options.epilogue == Epilogue::kWipeCutOffFounder);
+    }
+    return deployment_.Check(Side::kCluster, RunDrill(world_));
+  }
+
+ private:
+  Deployment& deployment_;
+  World& world_;
+  const ProgramFactory factory_;
+};
+
 }  // namespace
+
+std::unique_ptr<Activity> MakeDrill(Deployment& deployment, const ProgramFactory& factory) {
+  return std::make_unique<Drills>(deployment, factory);
+}
 
 MaybeViolation RunDrill(World& world) {
   for (const Entry& entry : kDrills) {

@@ -7,11 +7,20 @@
 // Deterministic thread only.
 #pragma once
 
+#include <memory>
+
 #include "sim/check/history.h"
+#include "sim/deployment/activity.h"
 #include "sim/procedures/drills/console.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
+
+// Carries out RunOptions::drill and RunOptions::epilogue on the cluster, and checks its status.
+// Finish runs the drill, so the load should continue until it returns, and no other procedure may
+// be changing the members. It leaves every shard on every node. Conclude does the rest.
+// The programs must form a cluster.
+std::unique_ptr<Activity> MakeDrill(Deployment& deployment, const ProgramFactory& factory);
 
 // Carries out RunOptions::drill. The world's faults must have ended. It first replaces the nodes
 // whose disks are damaged. It does nothing if the cluster has fewer than three nodes or another

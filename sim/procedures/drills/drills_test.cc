@@ -97,8 +97,8 @@ TEST(DrillsTest, ASurvivorThatHasLostAChangeOfUsersCanBeRecoveredAfterARestart) 
     console.SetGateways({survivor});
     console.Insist(AdminCommand("recover { lost: 'node1' lost: 'node2' apply: true }"));
     console.Insist(AdminCommand("user { remove: 'ada' }"));
-    console.Insist(Statement("MATCH (n) RETURN count(n)"));
-    console.ExpectRefusal(As("ada", Statement("RETURN 1")), v1::NOT_LOGGED_IN, "");
+    console.Insist(CypherCommand("MATCH (n) RETURN count(n)"));
+    console.ExpectRefusal(As("ada", CypherCommand("RETURN 1")), v1::NOT_LOGGED_IN, "");
     EXPECT_EQ(console.violation().value_or(Violation()).message, "") << "seed " << seed;
     ++recovered;
   }

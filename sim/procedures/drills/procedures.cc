@@ -157,8 +157,8 @@ void CompactLogs(Console& console) {
 }
 
 v1::ClientRequest DrillWrites::Next() {
-  return Statement(absl::StrCat("UNWIND [1, 2, 3] AS i CREATE (a:Drill {drill: ", ++groups_,
-                                "})-[:DRILL]->(b:Drill) RETURN id(a), id(b)"));
+  return CypherCommand(absl::StrCat("UNWIND [1, 2, 3] AS i CREATE (a:Drill {drill: ", ++groups_,
+                                    "})-[:DRILL]->(b:Drill) RETURN id(a), id(b)"));
 }
 
 void DrillWrites::NoteIds(const CallResult& result) {
@@ -186,7 +186,7 @@ void DrillWrites::WriteDurably(int groups) {
 
 void DrillWrites::Check(NodeId gateway) {
   const v1::ClientResponse response = console_.Insist(
-      Statement("MATCH (a:Drill)-[:DRILL]->(b:Drill) RETURN a.drill, count(b)"), gateway);
+      CypherCommand("MATCH (a:Drill)-[:DRILL]->(b:Drill) RETURN a.drill, count(b)"), gateway);
   std::map<int64_t, int64_t> counts;
   for (const v1::Row& row : response.rows().rows())
     counts[row.values(0).int_value()] = row.values(1).int_value();

@@ -63,7 +63,7 @@ class RecoverDrill {
                     absl::StrCat("balance { replication_factor: ", nodes > 3 ? 3 : 2, " }"));
     }
     for (int i = 0; i < 3; ++i) {
-      console_.Insist(Statement(
+      console_.Insist(CypherCommand(
           "UNWIND [1, 2] AS i CREATE (:Doomed)-[:DOOMED]->(:Doomed)<-[:DOOMED]-(:Doomed)"));
     }
     writes_.WriteDurably(2);
@@ -97,14 +97,14 @@ class RecoverDrill {
     switch (console_.rng().Below(12)) {
       case 0:
       case 1:
-        return Statement("MATCH (d:Doomed) WITH d LIMIT 3 DETACH DELETE d");
+        return CypherCommand("MATCH (d:Doomed) WITH d LIMIT 3 DETACH DELETE d");
       case 2:
-        return Statement("MATCH (:Doomed)-[r]->() WITH r LIMIT 3 DELETE r");
+        return CypherCommand("MATCH (:Doomed)-[r]->() WITH r LIMIT 3 DELETE r");
       case 3:
-        return Statement(
+        return CypherCommand(
             "MATCH (a:Doomed), (b:Doomed) WITH a, b LIMIT 4 CREATE (a)-[:DOOMED]->(b)");
       case 4:
-        return Statement(absl::StrCat("CREATE INDEX FOR (d:Drill) ON (d.p", ++indexes_, ")"));
+        return CypherCommand(absl::StrCat("CREATE INDEX FOR (d:Drill) ON (d.p", ++indexes_, ")"));
       default:
         return writes_.Next();
     }
@@ -126,7 +126,7 @@ class RecoverDrill {
       write_for_a_while(Duration::Milliseconds(100));
       if (console_.rng().Chance(1, 3)) {
         console_.Call(lost_.front(),
-                      Statement("CREATE CONSTRAINT FOR (x:DrillX) REQUIRE x.drill IS UNIQUE"));
+                      CypherCommand("CREATE CONSTRAINT FOR (x:DrillX) REQUIRE x.drill IS UNIQUE"));
       }
       write_for_a_while(Duration::Milliseconds(100));
     }
@@ -318,9 +318,9 @@ class RecoverDrill {
   void CheckSchemaChanges() {
     console_.Note("create a constraint after the recovery");
     console_.Insist(
-        Statement("CREATE CONSTRAINT IF NOT EXISTS FOR (u:DrillU) REQUIRE u.drill IS UNIQUE"));
-    console_.Insist(Statement("MERGE (:DrillU {drill: 1})"));
-    console_.ExpectRefusal(Statement("CREATE (:DrillU {drill: 1})"), v1::CONSTRAINT, "");
+        CypherCommand("CREATE CONSTRAINT IF NOT EXISTS FOR (u:DrillU) REQUIRE u.drill IS UNIQUE"));
+    console_.Insist(CypherCommand("MERGE (:DrillU {drill: 1})"));
+    console_.ExpectRefusal(CypherCommand("CREATE (:DrillU {drill: 1})"), v1::CONSTRAINT, "");
   }
 
   // Returns its timestamp.

@@ -35,7 +35,7 @@ struct Stream {
 using StreamRef = std::shared_ptr<Stream>;
 
 v1::ClientRequest ManyRows() {
-  return Statement(absl::StrCat("UNWIND range(1, ", kRows, ") AS i RETURN i"));
+  return CypherCommand(absl::StrCat("UNWIND range(1, ", kRows, ") AS i RETURN i"));
 }
 
 v1::ClientRequest Padded(v1::ClientRequest request, size_t bytes) {
@@ -56,7 +56,7 @@ class StatementsDrill {
     console_.Reboot(gateway_);
     AwaitWhole(console_);
     // The transactions update this node. A new node could conflict with an id that a client chose.
-    console_.Insist(Statement("MERGE (:DrillSlot)"));
+    console_.Insist(CypherCommand("MERGE (:DrillSlot)"));
     for (int i = 0; i < 4; ++i) EndATransaction();
     for (int i = 0; i < 2; ++i) StallAReader();
     ExceedTheBudget();
@@ -111,8 +111,8 @@ class StatementsDrill {
   std::string ExpectListed(const Stream& stream, const std::string& text,
                            const std::string& status) {
     const CallResult result =
-        console_.Settle(Statement("SHOW TRANSACTIONS YIELD transactionId, node, currentQuery, "
-                                  "status, elapsedTime, estimatedUsedHeapMemory"));
+        console_.Settle(CypherCommand("SHOW TRANSACTIONS YIELD transactionId, node, currentQuery, "
+                                      "status, elapsedTime, estimatedUsedHeapMemory"));
     const int64_t elapsed_ms = (world_.now() - stream.sent).milliseconds();
     std::string id;
     int matches = 0;
@@ -136,7 +136,7 @@ class StatementsDrill {
 
   void Terminate(const std::string& id, const std::string& outcome) {
     const CallResult result =
-        console_.Settle(Statement(absl::StrCat("TERMINATE TRANSACTION '", id, "'")));
+        console_.Settle(CypherCommand(absl::StrCat("TERMINATE TRANSACTION '", id, "'")));
     const auto& rows = result.response.rows().rows();
     console_.ExpectAnswer(rows.size() == 1 && rows[0].values(0).string_value() == id &&
                               rows[0].values(1).string_value() == outcome,
@@ -159,8 +159,8 @@ class StatementsDrill {
     const StreamRef begun = Open(request, 0);
     console_.RunUntil(Console::kPatience,
                       [&] { return !begun->transaction.empty() || begun->last->has_value(); });
-    const CallResult written =
-        Step(*begun, Statement(absl::StrCat("MATCH (d:DrillSlot) SET d.drill = ", ++writes_)), 1);
+    const CallResult written = Step(
+        *begun, CypherCommand(absl::StrCat("MATCH (d:DrillSlot) SET d.drill = ", ++writes_)), 1);
     if (read_only) {
       console_.ExpectError(written, v1::READ_ONLY, "its transaction is read-only");
       console_.ExpectError(console_.Await(begun->last), v1::CONFLICT, "a statement failed");
@@ -178,7 +178,7 @@ class StatementsDrill {
       console_.ExpectError(committed, v1::CONFLICT, "is not open on this node");
     }
     const CallResult found = console_.Settle(
-        Statement(absl::StrCat("MATCH (d:DrillSlot {drill: ", writes_, "}) RETURN 1")));
+        CypherCommand(absl::StrCat("MATCH (d:DrillSlot {drill: ", writes_, "}) RETURN 1")));
     console_.ExpectAnswer(found.response.rows().rows_size() == (commits ? 1 : 0),
                           "a transaction has another effect than was reported", found);
   }
@@ -204,7 +204,7 @@ class StatementsDrill {
       begun.unread.reset();
       console_.ExpectError(console_.Await(begun.last), v1::TIMED_OUT, "lost its client");
     } else if (dice == 4) {
-      console_.ExpectError(Step(begun, Statement("RETURN 1"), 3), v1::CONFLICT,
+      console_.ExpectError(Step(begun, CypherCommand("RETURN 1"), 3), v1::CONFLICT,
                            "one after the other");
       console_.ExpectError(console_.Await(begun.last), v1::CONFLICT, "one after the other");
     } else {
@@ -259,7 +259,7 @@ class StatementsDrill {
     const uint64_t refusals_before = Work().memory_refusals_total;
     // An eighth of the budget is kept for small requests.
     console_.ExpectError(
-        console_.Settle(Padded(Statement("RETURN 1"), kBudgetBytes / 8 * 15 / 16), gateway_),
+        console_.Settle(Padded(CypherCommand("RETURN 1"), kBudgetBytes / 8 * 15 / 16), gateway_),
         v1::LIMIT, "query.memory_budget");
     console_.Expect(Work().memory_refusals_total == refusals_before + 1,
                     "the count of refused requests is wrong", {.nodes = {gateway_}});
@@ -271,7 +271,7 @@ class StatementsDrill {
     const StreamRef second = Open(request, 0);
     console_.RunFor(kPromptly);
     ExpectListed(*second, request.query().text(), "Waiting for memory");
-    console_.Insist(Statement("RETURN 1"), gateway_);
+    console_.Insist(CypherCommand("RETURN 1"), gateway_);
     console_.Expect(Work().waiting_for_memory == 1 && Work().running == 2,
                     "the count of waiting requests is wrong", {.nodes = {gateway_}});
     if (gives_up)
@@ -280,7 +280,7 @@ class StatementsDrill {
     ExpectAllRows(*first);
     if (!gives_up) ExpectAllRows(*second);
     const v1::ClientRequest hoarder =
-        Padded(Statement("UNWIND range(1, 200) AS i RETURN collect(toString(i) + $padding)"),
+        Padded(CypherCommand("UNWIND range(1, 200) AS i RETURN collect(toString(i) + $padding)"),
                kBudgetBytes / 64);
     console_.ExpectError(console_.Settle(hoarder, gateway_), v1::LIMIT, "query.memory_budget");
   }
@@ -294,22 +294,23 @@ class StatementsDrill {
         {"CREATE (:Drill) RETURN 1", v1::STATEMENT_READ_WRITE},
         {"DROP INDEX drill IF EXISTS", v1::STATEMENT_SCHEMA}};
     for (const auto& [text, kind] : kinds) {
-      const CallResult result = console_.Settle(Statement(text));
+      const CallResult result = console_.Settle(CypherCommand(text));
       console_.ExpectAnswer(result.response.statement_kind() == kind,
                             "the kind of a statement is wrong", result);
     }
-    const CallResult profiled = console_.Settle(Statement("PROFILE UNWIND [1, 2] AS i RETURN i"));
+    const CallResult profiled =
+        console_.Settle(CypherCommand("PROFILE UNWIND [1, 2] AS i RETURN i"));
     const auto& profile = profiled.response.rows().profile();
     console_.ExpectAnswer(!profile.empty() && profile[0].rows() == 2,
                           "PROFILE does not count the rows", profiled);
     world_.csv_files().Put("drill.csv", {{"a", " b"}, {"1", "2"}});
     const CallResult loaded = console_.Settle(
-        Statement("LOAD CSV WITH HEADERS FROM 'file:///drill.csv' AS row RETURN row.a"));
+        CypherCommand("LOAD CSV WITH HEADERS FROM 'file:///drill.csv' AS row RETURN row.a"));
     const auto& notifications = loaded.response.rows().notifications();
     console_.ExpectAnswer(
         notifications.size() == 1 && notifications[0].code() == "CsvSpacesInHeader",
         "a notification is missing", loaded);
-    v1::ClientRequest on_system = Statement("MATCH (n) RETURN n");
+    v1::ClientRequest on_system = CypherCommand("MATCH (n) RETURN n");
     on_system.mutable_query()->set_administrative_only(true);
     console_.ExpectRefusal(on_system, v1::SEMANTIC, "only administrative commands");
     console_.ExpectRefusal(v1::ClientRequest(), v1::SEMANTIC, "a request holds");

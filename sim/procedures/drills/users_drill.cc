@@ -291,7 +291,7 @@ class UsersDrill {
                                 {"writer", v1::ROLE_WRITER},
                                 {kRoot, v1::ROLE_ADMIN}});
     Execute(As("reader", SetPassword("reader")));
-    const CallResult shown = console_.Settle(Statement("SHOW USERS YIELD user, roles"));
+    const CallResult shown = console_.Settle(CypherCommand("SHOW USERS YIELD user, roles"));
     const auto same = [](const auto& user, const v1::Row& row) {
       const auto& roles = row.values(1).list_value().items();
       return row.values(0).string_value() == user.first && roles.size() == 1 &&
