@@ -15,8 +15,10 @@ constexpr Duration kDisturbWithin = Duration::Milliseconds(30);
 
 }  // namespace
 
-BoltClient::BoltClient(World& world, uint32_t client)
-    : world_(world), client_(client), random_(StreamSeed(world.loop().seed(), "bolt", client)) {}
+BoltClient::BoltClient(const Gateways& gateways, uint32_t client)
+    : gateways_(gateways),
+      client_(client),
+      random_(StreamSeed(world_.loop().seed(), "bolt", client)) {}
 
 BoltClient::~BoltClient() { Disconnect(); }
 
@@ -25,7 +27,8 @@ void BoltClient::Run(NodeId gateway, const v1::BatchRequest& batch, bool write, 
   ++transactions_;
   done_ = std::move(done);
   if (socket_ != nullptr && (socket_->broken() || socket_->node() != gateway)) Disconnect();
-  const bool connects = socket_ == nullptr && world_.Up(gateway);
+  if (std::exchange(user_, world_.login()) != world_.login()) Disconnect();
+  const bool connects = socket_ == nullptr && gateways_.Up(gateway);
   BoltScript script = connects ? Connect(gateway) : BoltScript();
   for (BoltStep& step : DrawBoltScript(batch, write, timeout, random_)) {
     script.push_back(std::move(step));
@@ -43,13 +46,13 @@ BoltScript BoltClient::Connect(NodeId gateway) {
   // The sessions of the other clients are below 2^32.
   const uint64_t session = (uint64_t{client_} + 1) << 32 | transactions_;
   socket_ = std::make_shared<BoltSocket>(
-      world_,
+      gateways_,
       BoltSocket::Options{client_, gateway, session, std::bind_front(&BoltClient::OnBytes, this)});
   negotiated_ = false;
   dechunker_ = {};
   const bolt::Version version = bolt::kVersions[random_.Below(std::size(bolt::kVersions))];
   socket_->Send(BoltHandshake(version));
-  return LoginScript(version);
+  return LoginScript(version, user_);
 }
 
 void BoltClient::Disconnect() {
@@ -70,8 +73,7 @@ void BoltClient::OnBytes(absl::string_view bytes) {
 }
 
 void BoltClient::WatchConnection() {
-  const bool lost = socket_ == nullptr || socket_->broken() ||
-                    (!world_.faults_on() && world_.Faulty(socket_->node()));
+  const bool lost = socket_ == nullptr || socket_->broken() || gateways_.Lost(socket_->node());
   if (!lost) return After(kWatchPeriod, &BoltClient::WatchConnection);
   Disconnect();
   Finish();

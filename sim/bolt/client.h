@@ -22,7 +22,7 @@ class BoltClient {
  public:
   using Done = absl::AnyInvocable<void(BoltResult)>;
 
-  BoltClient(World& world, uint32_t client);
+  BoltClient(const Gateways& gateways, uint32_t client);
   ~BoltClient();
   BoltClient(const BoltClient&) = delete;
   BoltClient& operator=(const BoltClient&) = delete;
@@ -43,12 +43,14 @@ class BoltClient {
   // The step is taken only if the present transaction is still running.
   void After(Duration delay, void (BoltClient::*step)());
 
-  World& world_;
+  const Gateways gateways_;
+  World& world_ = gateways_.world();
   const uint32_t client_;
   Random random_;
   uint64_t transactions_ = 0;
 
   std::shared_ptr<BoltSocket> socket_;  // null without a connection
+  std::string user_;                    // of the connection
   bool negotiated_ = false;
   bolt::Dechunker dechunker_;
 

@@ -30,10 +30,11 @@ void BoltDialogueClient::Run(NodeId gateway, BoltDialogue dialogue, Done done) {
   // The sessions of the other clients are below 2^32.
   const uint64_t session = (uint64_t{client_} + 1) << 32 | ++dialogues_;
   WatchConnection(false);
-  if (!world_.Up(gateway)) return;
+  if (!gateways_.Up(gateway)) return;
   socket_ = std::make_shared<BoltSocket>(
-      world_, BoltSocket::Options{client_, gateway, session,
-                                  std::bind_front(&BoltDialogueClient::OnBytes, this)});
+      gateways_,
+      BoltSocket::Options{client_, gateway, session,
+                          std::bind_front(&BoltDialogueClient::OnBytes, this), /*logs_in=*/false});
   socket_->Send(dialogue_.handshake);
   SendCurrent();
 }
@@ -66,8 +67,7 @@ void BoltDialogueClient::WatchConnection(bool lost) {
   const auto check = [this, lost, dialogue = dialogues_] {
     if (dialogue != dialogues_ || done_ == nullptr) return;
     if (lost) return Finish();
-    WatchConnection(socket_ == nullptr || socket_->broken() ||
-                    (!world_.faults_on() && world_.Faulty(socket_->node())));
+    WatchConnection(socket_ == nullptr || socket_->broken() || gateways_.Lost(socket_->node()));
   };
   world_.loop().After(kCheckPeriod, world_.ClientLife(client_), "bolt.client", check);
 }

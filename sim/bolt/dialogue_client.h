@@ -22,7 +22,8 @@ class BoltDialogueClient {
  public:
   using Done = absl::AnyInvocable<void(BoltTranscript)>;
 
-  BoltDialogueClient(World& world, uint32_t client) : world_(world), client_(client) {}
+  BoltDialogueClient(const Gateways& gateways, uint32_t client)
+      : gateways_(gateways), client_(client) {}
   ~BoltDialogueClient();
   BoltDialogueClient(const BoltDialogueClient&) = delete;
   BoltDialogueClient& operator=(const BoltDialogueClient&) = delete;
@@ -37,7 +38,8 @@ class BoltDialogueClient {
   void WatchConnection(bool lost);
   void Finish();
 
-  World& world_;
+  const Gateways gateways_;
+  World& world_ = gateways_.world();
   const uint32_t client_;
   uint64_t dialogues_ = 0;
   std::shared_ptr<BoltSocket> socket_;  // null without a connection

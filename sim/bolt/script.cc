@@ -113,12 +113,17 @@ std::string BoltHandshake(bolt::Version version) {
   return bytes;
 }
 
-BoltScript LoginScript(bolt::Version version) {
-  BoltScript script = {{"HELLO", Start(Request::kHello, 1).Map(0).bytes()}};
-  if (version >= bolt::Version{5, 1}) {
-    script.push_back({"LOGON", Start(Request::kLogOn, 1).Map(0).bytes()});
+BoltScript LoginScript(bolt::Version version, const std::string& user) {
+  Packer token;
+  token.Map(user.empty() ? 0 : 3);
+  if (!user.empty()) {
+    token.String("scheme").String("basic").String("principal").String(user);
+    token.String("credentials").String("password");
   }
-  return script;
+  Packer hello = Start(Request::kHello, 1);
+  if (version < bolt::Version{5, 1}) return {{"HELLO", hello.bytes() + token.bytes()}};
+  return {{"HELLO", hello.Map(0).bytes()},
+          {"LOGON", Start(Request::kLogOn, 1).bytes() + token.bytes()}};
 }
 
 BoltScript DrawBoltScript(const v1::BatchRequest& batch, bool write, Duration timeout,

@@ -32,7 +32,8 @@ struct BoltStep {
 using BoltScript = std::deque<BoltStep>;
 
 std::string BoltHandshake(bolt::Version version);
-BoltScript LoginScript(bolt::Version version);
+// Without a user, it sends no credentials.
+BoltScript LoginScript(bolt::Version version, const std::string& user);
 // `batch` has only get_node and append_to_list. Some scripts roll back or fail on purpose.
 BoltScript DrawBoltScript(const v1::BatchRequest& batch, bool write, Duration timeout, Random& rng);
 BoltStep ResetStep();

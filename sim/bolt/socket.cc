@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "sim/env/mixing.h"
 
 namespace graphdb::sim {
@@ -16,21 +17,31 @@ std::string TakeOldest(std::deque<std::string>* pieces) {
   return oldest;
 }
 
+Gateways::Server ServerWithLogin(const Gateways& gateways, const BoltSocket::Options& options) {
+  return [server = gateways.ServerOf(options.node), user = gateways.world().login(),
+          logs_in = options.logs_in](v1::ClientRequest request, Program::Reply reply,
+                                     Program::Backlog backlog) {
+    if (!logs_in && !user.empty()) request.mutable_credentials()->set_user(user);
+    GRAPHDB_CHECK(!logs_in || request.credentials().user() == user)
+        << "a Bolt session sent a request without its client's credentials";
+    server(std::move(request), std::move(reply), std::move(backlog));
+  };
+}
+
 }  // namespace
 
-BoltSocket::BoltSocket(World& world, Options options)
-    : loop_(world.loop()),
+BoltSocket::BoltSocket(const Gateways& gateways, Options options)
+    : loop_(gateways.world().loop()),
       options_(std::move(options)),
-      client_life_(world.ClientLife(options_.client)),
-      server_life_(loop_.LifeOf(NodeActor(options_.node))),
+      client_life_(gateways.world().ClientLife(options_.client)),
+      server_life_(loop_.LifeOf(gateways.host(node()).actor())),
       random_(StreamSeed(loop_.seed(), "bolt.socket", options_.session)),
       server_(std::make_shared<BoltConnection>(
-          loop_, BoltConnection::Options{
-                     .life = server_life_,
-                     .session = options_.session,
-                     .write = std::bind_front(&BoltSocket::Answer, this),
-                     .close = [this] { server_closed_ = true; },
-                     .send = std::bind_front(&Program::HandleStream, world.program(node()))})) {}
+          loop_, BoltConnection::Options{.life = server_life_,
+                                         .session = options_.session,
+                                         .write = std::bind_front(&BoltSocket::Answer, this),
+                                         .close = [this] { server_closed_ = true; },
+                                         .send = ServerWithLogin(gateways, options_)})) {}
 
 void BoltSocket::Send(absl::string_view bytes) {
   while (!bytes.empty()) {

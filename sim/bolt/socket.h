@@ -1,5 +1,5 @@
-// BoltSocket: a simulated TCP connection from a client to the Bolt port of a node. It divides and
-// delays the client's bytes, and sometimes makes the server wait for a slow reader.
+// BoltSocket: a simulated TCP connection from a client to the Bolt port of a gateway. It divides
+// and delays the client's bytes, and sometimes makes the server wait for a slow reader.
 //
 // Invariants:
 //   1. Bytes arrive in order. Those sent before Close may still reach the server.
@@ -17,7 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "core/env/random.h"
 #include "sim/bolt/connection.h"
-#include "sim/world/world.h"
+#include "sim/deployment/gateways.h"
 
 namespace graphdb::sim {
 
@@ -28,9 +28,10 @@ class BoltSocket : public std::enable_shared_from_this<BoltSocket> {
     NodeId node;  // must be running
     uint64_t session = 0;
     std::function<void(absl::string_view)> on_bytes;
+    bool logs_in = true;  // if not, the socket adds the run's user to each request
   };
 
-  BoltSocket(World& world, Options options);
+  BoltSocket(const Gateways& gateways, Options options);
 
   void Send(absl::string_view bytes);
   void Close();

@@ -1,5 +1,6 @@
 #include "sim/client/session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -8,6 +9,7 @@
 #include "core/base/check.h"
 #include "sim/bolt/client.h"
 #include "sim/bolt/dialogue_client.h"
+#include "sim/client/operator.h"
 #include "sim/model/batches.h"
 
 namespace graphdb::sim {
@@ -19,9 +21,14 @@ constexpr int64_t kPatience = 10;  // of a patient client, in timeouts of anothe
 // A snapshot of many small pages over slow links takes its time.
 constexpr Duration kOperatorTimeout = Duration::Seconds(20);
 constexpr uint32_t kOperatorAttempts = 2;
+constexpr Duration kImpatientMax = Duration::Milliseconds(30);
+constexpr Duration kTardyMax = Duration::Seconds(3);
+constexpr Duration kBackoffMin = Duration::Milliseconds(10);
+constexpr uint32_t kDoublingsMax = 6;
 
 // A workload judges each refusal, so only a request that must succeed is repeated after one.
 client::RetryOptions RetryOptionsOf(const SessionPolicy& policy, bool write) {
+  if (policy.like_library) return {.write = write, .attempts_max = policy.attempts_max};
   const bool insist = policy.attempts_max == 0;
   return {.write = write,
           .repeats = insist ? client::RepeatedRefusals::kAll : client::RepeatedRefusals::kNone,
@@ -37,15 +44,38 @@ const char* NameOf(Outcome outcome) {
 
 }  // namespace
 
+v1::ClientResponse ResponseOf(const OpOutcome& outcome) {
+  v1::ClientResponse response;
+  response.set_commit_timestamp(outcome.commit.value());
+  *response.mutable_error() = outcome.error;
+  *response.mutable_rows() = outcome.rows;
+  if (outcome.result.results_size() > 0) *response.mutable_batch() = outcome.result;
+  return response;
+}
+
 Session::Session(World& world, uint32_t client, Random rng, SessionCounters& counters)
-    : world_(world), client_(client), rng_(rng), counters_(counters) {
+    : gateways_(world),
+      client_(client),
+      // A proxy chooses by the session whether it shifts a read.
+      session_(world.options().migration ? StreamSeed(world.options().seed, "session", client) | 1
+                                         : 1 + client),
+      rng_(rng),
+      counters_(counters) {
   gateway_ = NodeId(static_cast<uint32_t>(rng_.Below(world.options().nodes)));
 }
 
-void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
+void Session::ConnectTo(Gateways gateways) {
   GRAPHDB_CHECK(!busy()) << "client " << client_;
-  const uint32_t patient_ppm = world_.options().clients.patient_ppm;
-  const bool may_fail = policy.attempts_max > 0;
+  gateways_ = std::move(gateways);
+  gateway_ = NodeId(static_cast<uint32_t>(rng_.Below(gateways_.size())));
+  bolt_ = nullptr;
+  dialogues_ = nullptr;
+}
+
+void Session::Open(const PlannedOp& op, SessionPolicy policy, Done done) {
+  GRAPHDB_CHECK(!busy()) << "client " << client_;
+  const uint32_t patient_ppm = world().options().clients.patient_ppm;
+  const bool may_fail = policy.attempts_max > 0 && !policy.like_library && !policy.faultless;
   if (may_fail && Happens(ChoiceKind::kPatient, patient_ppm)) {
     policy.timeout = policy.timeout * kPatience;
   }
@@ -61,49 +91,70 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   }
   request_.set_retry(false);
   request_.set_attempt(0);
-  const uint32_t anonymous_ppm = world_.options().clients.anonymous_ppm;
-  const bool anonymous = may_fail && op.write && Happens(ChoiceKind::kAnonymous, anonymous_ppm);
-  request_.set_session(anonymous ? 0 : 1 + client_);
+  const uint32_t anonymous_ppm = world().options().clients.anonymous_ppm;
+  const bool anonymous =
+      policy.anonymous || (may_fail && op.write && Happens(ChoiceKind::kAnonymous, anonymous_ppm));
+  request_.set_session(anonymous ? 0 : session_);
   const bool has_dialogue = !op.dialogue.messages.empty();
   request_.set_sequence(op.write && !anonymous && !op.over_bolt && !has_dialogue ? ++sequence_ : 0);
   request_.set_timeout_ms(static_cast<uint32_t>(policy.timeout.milliseconds()));
   write_ = op.write;
-  verbatim_ = op.verbatim;
+  multi_shard_ = write_ && ShardsTouched(request_.batch(), gateways_.shards()) > 1;
+  verbatim_ = op.verbatim || !may_fail;
   policy_ = policy;
   retry_ = client::SafeRetry(RetryOptionsOf(policy, op.write));
   attempts_ = 0;
   steps_ = nullptr;
   last_refusal_ = "none";
   done_ = std::move(done);
-  invoked_ = world_.loop().now();
+  invoked_ = world().loop().now();
   ++operations_;
-  if (world_.trace().recorder() != nullptr) {
+  if (world().trace().recorder() != nullptr) {
     Record(TraceEvent::Kind::kInvoked, gateway_,
            request_.has_admin()   ? op.admin.ShortDebugString()
            : request_.has_batch() ? op.batch.ShortDebugString()
                                   : op.query.ShortDebugString());
   }
   const bool another = rng_.Chance(1, 8);
-  TurnTo(another ? rng_.Below(world_.options().nodes) : 0);
-  if (has_dialogue) return RunDialogue(op.dialogue);
+  TurnTo(another ? rng_.Below(gateways_.size()) : 0);
+}
+
+void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
+  Open(op, std::move(policy), std::move(done));
+  if (!op.dialogue.messages.empty()) return RunDialogue(op.dialogue);
   op.over_bolt ? RunOverBolt() : Attempt();
+}
+
+// Later attempts only ask for the outcome of the commit, which any gateway can tell.
+void Session::Commit(const v1::ClientRequest& commit) {
+  commit_ = commit;
+  request_.mutable_commit();
+  client::RetryOptions options = RetryOptionsOf(policy_, write_);
+  options.settled_by = client::SettlingRefusals::kFinalOrConflict;
+  retry_ = client::SafeRetry(options);
+  Attempt();
+}
+
+void Session::Abort(const v1::ErrorInfo& error) {
+  error_ = error;
+  Finish(Outcome::kFail, error.reason(), {});
 }
 
 // The workload reads the outcome of the statement from the transcript.
 void Session::RunDialogue(const BoltDialogue& dialogue) {
-  if (dialogues_ == nullptr) dialogues_ = std::make_shared<BoltDialogueClient>(world_, client_);
+  if (dialogues_ == nullptr) dialogues_ = std::make_shared<BoltDialogueClient>(gateways_, client_);
   ++counters_.attempts;
   Record(TraceEvent::Kind::kAttempt, gateway_, "Bolt");
   dialogues_->Run(gateway_, dialogue, [this](BoltTranscript transcript) {
     transcript_ = std::move(transcript);
-    if (!world_.Up(gateway_)) TurnTo(1);
+    if (!gateways_.Up(gateway_)) TurnTo(1);
     Finish(transcript_.broken ? Outcome::kInfo : Outcome::kOk, v1::REASON_NONE, {});
   });
 }
 
 // A driver cannot ask for an outcome again, so there is one attempt.
 void Session::RunOverBolt() {
-  if (bolt_ == nullptr) bolt_ = std::make_shared<BoltClient>(world_, client_);
+  if (bolt_ == nullptr) bolt_ = std::make_shared<BoltClient>(gateways_, client_);
   ++counters_.attempts;
   Record(TraceEvent::Kind::kAttempt, gateway_, "Bolt");
   bolt_->Run(gateway_, request_.batch(), write_, policy_.timeout, [this](BoltResult result) {
@@ -114,7 +165,7 @@ void Session::RunOverBolt() {
       for (const int64_t item : result.lists[i]) list->add_items()->set_int_value(item);
     }
     protocol_error_ = std::move(result.protocol_error);
-    if (!world_.Up(gateway_)) TurnTo(1);
+    if (!gateways_.Up(gateway_)) TurnTo(1);
     Finish(result.outcome, v1::REASON_NONE, std::move(response));
   });
 }
@@ -124,34 +175,41 @@ void Session::TurnTo(uint64_t step) {
     gateway_ = *policy_.gateway;
     return;
   }
-  const uint32_t nodes = world_.options().nodes;
+  const uint32_t nodes = gateways_.size();
   gateway_ = NodeId(static_cast<uint32_t>((gateway_.value() + step) % nodes));
   // When the faults have ended nobody asks a node that has one for ever.
-  for (uint32_t n = 0; n < nodes && !world_.faults_on() && world_.Faulty(gateway_); ++n) {
+  for (uint32_t n = 0; n < nodes && gateways_.Lost(gateway_); ++n) {
     gateway_ = NodeId((gateway_.value() + 1) % nodes);
   }
 }
 
 bool Session::Happens(ChoiceKind kind, uint32_t ppm) {
-  if (!world_.faults_on()) return false;
+  if (!world().faults_on()) return false;
   const bool drawn = ppm != 0 && rng_.Chance(ppm, 1'000'000);
-  return world_.loop().choices().Happens(kind, ClientActor(client_), kWorldActor, attempt_id_,
-                                         drawn);
+  return world().loop().choices().Happens(kind, ClientActor(client_), kWorldActor, attempt_id_,
+                                          drawn);
+}
+
+bool Session::Sometimes(uint32_t percent) {
+  return percent != 0 && rng_.Chance(percent, 100) && world().faults_on();
 }
 
 void Session::Send(World::Done done) {
+  if (const auto commit = std::exchange(commit_, std::nullopt)) {
+    return gateways_.Call(client_, gateway_, *commit, write_, std::move(done));
+  }
   if (steps_ != nullptr) {
     // The outcome of its commit is unknown.
     v1::ClientRequest settle = request_;
     settle.mutable_commit();
-    return world_.Call(client_, gateway_, settle, write_, std::move(done));
+    return gateways_.Call(client_, gateway_, settle, write_, std::move(done));
   }
-  const uint32_t stepwise_ppm = world_.options().clients.stepwise_ppm;
-  const bool may = stepwise_ppm != 0 && !verbatim_ && attempts_ == 1 && policy_.attempts_max > 0;
+  const uint32_t stepwise_ppm = world().options().clients.stepwise_ppm;
+  const bool may = stepwise_ppm != 0 && !verbatim_ && attempts_ == 1;
   if (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm)) {
-    return world_.Call(client_, gateway_, request_, write_, std::move(done));
+    return gateways_.Call(client_, gateway_, request_, write_, std::move(done));
   }
-  steps_ = std::make_shared<Stepwise>(world_, client_, gateway_, Random(rng_.Below(UINT64_MAX)));
+  steps_ = std::make_shared<Stepwise>(gateways_, client_, gateway_, Random(rng_.Below(UINT64_MAX)));
   steps_->Start(request_, write_, std::move(done));
 }
 
@@ -164,22 +222,24 @@ void Session::Attempt() {
   Record(TraceEvent::Kind::kAttempt, gateway_, request_.retry() ? "retry" : "");
   Send([this, attempt](CallResult result) { OnResult(attempt, std::move(result)); });
   Duration patience = policy_.timeout + kGrace;
-  const uint32_t impatient_ppm = world_.options().clients.impatient_ppm;
+  const uint32_t impatient_ppm = world().options().clients.impatient_ppm;
   if (Happens(ChoiceKind::kImpatient, impatient_ppm)) {
     patience = rng_.UniformDuration(policy_.timeout / 4);
   }
-  timer_ =
-      world_.loop().After(patience, world_.ClientLife(client_), "client.timeout", [this, attempt] {
-        CallResult silence;
-        silence.kind = CallResult::Kind::kBroken;
-        OnResult(attempt, std::move(silence));
-      });
+  if (Sometimes(policy_.impatient_percent)) patience = rng_.UniformDuration(kImpatientMax);
+  timer_ = world().loop().After(patience, world().ClientLife(client_), "client.timeout",
+                                [this, attempt] {
+                                  CallResult silence;
+                                  silence.kind = CallResult::Kind::kBroken;
+                                  OnResult(attempt, std::move(silence));
+                                });
 }
 
 void Session::OnResult(uint64_t attempt, CallResult result) {
   if (attempt != attempt_id_ || !busy()) return;  // too late: it was given up
   ++attempt_id_;
-  world_.loop().Cancel(timer_);
+  world().loop().Cancel(timer_);
+  if (policy_.like_library && !Succeeded(result)) return RetryLikeLibrary(std::move(result));
   if (steps_ != nullptr) {
     steps_->Abandon();
     const bool answered = result.kind == CallResult::Kind::kAnswered;
@@ -196,6 +256,31 @@ void Session::OnResult(uint64_t attempt, CallResult result) {
   Again(retry_.After(request_, broken, Instant()).action);
 }
 
+void Session::RetryLikeLibrary(CallResult result) {
+  if (!Answered(result)) {
+    result.response.mutable_error()->set_code(static_cast<int32_t>(absl::StatusCode::kUnavailable));
+    result.response.mutable_error()->set_message("the connection failed");
+  }
+  error_ = result.response.error();
+  last_refusal_ = error_.message();
+  if (error_.reason() == v1::CONFLICT) ++counters_.conflicts;
+  const bool sent = result.kind != CallResult::Kind::kRefused;
+  const auto [action, next] = retry_.After(request_, {error_, Answered(result), sent}, Instant());
+  const bool late = policy_.gives_up_after && world().now() - invoked_ > *policy_.gives_up_after;
+  const bool repeats = action == client::RetryAction::kRepeat && !late &&
+                       (!request_.has_commit() || retry_.unknown());
+  if (policy_.on_error) policy_.on_error(result.response, repeats);
+  if (!repeats) {
+    const bool unknown = action != client::RetryAction::kFailed && retry_.unknown();
+    return Finish(unknown ? Outcome::kInfo : Outcome::kFail, error_.reason(), {});
+  }
+  retry_.PrepareRepeat(&request_);
+  TurnTo(next == client::Next::kAgain ? 0 : 1);
+  if (!policy_.gateway) gateway_ = gateways_.Learn(error_.leader_hint()).value_or(gateway_);
+  const Duration backoff = kBackoffMin * (int64_t{1} << std::min(attempts_ - 1, kDoublingsMax));
+  AttemptAfter(rng_.UniformDuration(Sometimes(policy_.tardy_percent) ? kTardyMax : backoff));
+}
+
 void Session::OnAnswer(v1::ClientResponse response) {
   const v1::ErrorReason reason = response.error().reason();
   if (response.error().code() == 0) {
@@ -207,7 +292,7 @@ void Session::OnAnswer(v1::ClientResponse response) {
   const bool insist = policy_.attempts_max == 0;
   // Over pages of one entry a statement of several hops takes thousands of round trips.
   // A commit in pieces of a few keys takes dozens of round trips. Each lost message adds 600 ms.
-  const bool tiny_pieces = world_.options().knobs.piece_keys < NodeKnobs().piece_keys;
+  const bool tiny_pieces = world().options().knobs.piece_keys < NodeKnobs().piece_keys;
   if (insist && reason == v1::TIMED_OUT && (request_.has_query() || tiny_pieces)) {
     policy_.timeout = policy_.timeout * 2;
     request_.set_timeout_ms(static_cast<uint32_t>(policy_.timeout.milliseconds()));
@@ -221,13 +306,13 @@ void Session::OnAnswer(v1::ClientResponse response) {
 }
 
 void Session::Record(TraceEvent::Kind kind, NodeId peer, absl::string_view text) {
-  Recorder* recorder = world_.trace().recorder();
+  Recorder* recorder = world().trace().recorder();
   if (recorder == nullptr) return;
   TraceEvent event;
   event.kind = kind;
-  event.at = world_.loop().now();
+  event.at = world().loop().now();
   event.actor = ClientActor(client_);
-  event.peer = NodeActor(peer);
+  event.peer = gateways_.host(peer).actor();
   event.id = (uint64_t{client_} << 32) | operations_;
   event.request = {request_.session(), request_.sequence()};
   event.text = text.substr(0, kRecordedTextMax);
@@ -236,7 +321,7 @@ void Session::Record(TraceEvent::Kind kind, NodeId peer, absl::string_view text)
 
 std::string Session::Describe() const {
   if (bolt_ != nullptr && bolt_->awaited() != nullptr) {
-    return absl::StrCat("client", client_, " is waiting for ", NodeName(gateway_),
+    return absl::StrCat("client", client_, " is waiting for ", ActorName(host().actor()),
                         " to answer the Bolt message ", bolt_->awaited());
   }
   return absl::StrCat("client", client_, " is waiting on attempt ", attempts_, " of a ",
@@ -248,14 +333,18 @@ void Session::Again(client::RetryAction action) {
     return Finish(retry_.unknown() ? Outcome::kInfo : Outcome::kFail, v1::OUTCOME_UNKNOWN, {});
   }
   retry_.PrepareRepeat(&request_);
-  TurnTo(1 + rng_.Below(world_.options().nodes));
+  TurnTo(1 + rng_.Below(gateways_.size()));
   Duration pause = Duration::Milliseconds(rng_.Between(20, 40 + 100 * attempts_));
-  const ClientFaults& faults = world_.options().clients;
+  const ClientFaults& faults = world().options().clients;
   if (policy_.attempts_max > 0 && Happens(ChoiceKind::kTardy, faults.tardy_ppm)) {
     pause = pause + rng_.UniformDuration(faults.tardy_max);
   }
-  timer_ =
-      world_.loop().After(pause, world_.ClientLife(client_), "client.retry", [this] { Attempt(); });
+  AttemptAfter(pause);
+}
+
+void Session::AttemptAfter(Duration pause) {
+  timer_ = world().loop().After(pause, world().ClientLife(client_), "client.retry",
+                                [this] { Attempt(); });
 }
 
 void Session::Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse response) {
@@ -263,7 +352,7 @@ void Session::Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse
   done.outcome = outcome;
   done.reason = reason;
   done.invoked = invoked_;
-  done.completed = world_.loop().now();
+  done.completed = world().loop().now();
   done.sequence = request_.sequence();
   done.protocol_error = std::exchange(protocol_error_, {});
   done.error = std::exchange(error_, {});
@@ -275,13 +364,11 @@ void Session::Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse
   if (response.has_rows()) done.rows = std::move(*response.mutable_rows());
   if (outcome == Outcome::kOk) {
     ++counters_.acknowledged;
-    if (write_ && ShardsTouched(request_.batch(), world_.options().shards) > 1) {
-      ++counters_.multi_shard;
-    }
+    if (multi_shard_) ++counters_.multi_shard;
   } else {
     ++(outcome == Outcome::kFail ? counters_.failed : counters_.unknown);
   }
-  if (world_.trace().recorder() != nullptr) {
+  if (world().trace().recorder() != nullptr) {
     Record(TraceEvent::Kind::kCompleted, gateway_,
            absl::StrCat(NameOf(outcome), reason == v1::REASON_NONE ? "" : " ",
                         reason == v1::REASON_NONE ? "" : v1::ErrorReason_Name(reason), " ",

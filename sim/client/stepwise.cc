@@ -22,8 +22,8 @@ bool Stepwise::Suits(const v1::ClientRequest& request) {
          !absl::StrContains(text, "TRANSACTION");
 }
 
-Stepwise::Stepwise(World& world, uint32_t client, NodeId gateway, Random rng)
-    : world_(world), client_(client), gateway_(gateway), rng_(rng) {}
+Stepwise::Stepwise(const Gateways& gateways, uint32_t client, NodeId gateway, Random rng)
+    : gateways_(gateways), client_(client), gateway_(gateway), rng_(rng) {}
 
 void Stepwise::Split(const v1::ClientRequest& request) {
   if (request.has_query()) *steps_.emplace_back().mutable_query() = request.query();
@@ -59,7 +59,7 @@ void Stepwise::Start(const v1::ClientRequest& request, bool write, World::Done d
     if (result.response.error().code() == 0) result.kind = CallResult::Kind::kBroken;
     self->Finish(std::move(result));
   };
-  world_.Call(client_, gateway_, begin, /*write=*/false, ended, [self](const CallResult& first) {
+  gateways_.Call(client_, gateway_, begin, /*write=*/false, ended, [self](const CallResult& first) {
     for (v1::ClientRequest& step : self->steps_) {
       step.mutable_transaction()->set_id(first.response.transaction_id());
     }
@@ -71,8 +71,9 @@ void Stepwise::SendNext() {
   if (done_ == nullptr) return;
   const v1::ClientRequest& step = steps_[sent_++];
   commit_sent_ = step.has_commit();
-  world_.Call(client_, gateway_, step, write_ && commit_sent_,
-              [self = shared_from_this()](CallResult result) { self->OnStep(std::move(result)); });
+  gateways_.Call(
+      client_, gateway_, step, write_ && commit_sent_,
+      [self = shared_from_this()](CallResult result) { self->OnStep(std::move(result)); });
 }
 
 void Stepwise::OnStep(CallResult result) {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/env/random.h"
-#include "sim/world/world.h"
+#include "sim/deployment/gateways.h"
 
 namespace graphdb::sim {
 
@@ -20,7 +20,7 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
   // False for the statements that cannot be part of a transaction.
   static bool Suits(const v1::ClientRequest& request);
 
-  Stepwise(World& world, uint32_t client, NodeId gateway, Random rng);
+  Stepwise(const Gateways& gateways, uint32_t client, NodeId gateway, Random rng);
 
   // `done` receives the result of the commit, or that of the first request that failed.
   void Start(const v1::ClientRequest& request, bool write, World::Done done);
@@ -37,7 +37,8 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
   void SendNext();
   void Finish(CallResult result);
 
-  World& world_;
+  const Gateways gateways_;
+  World& world_ = gateways_.world();
   const uint32_t client_;
   const NodeId gateway_;
   Random rng_;

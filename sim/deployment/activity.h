@@ -9,6 +9,8 @@
 
 namespace graphdb::sim {
 
+struct RunResult;
+
 class Activity {
  public:
   virtual ~Activity() = default;
@@ -26,6 +28,8 @@ class Activity {
   virtual bool Check() { return true; }
   // Takes the steps that lose acknowledged writes on purpose, and judges them.
   virtual bool Conclude() { return true; }
+  // Adds its counters. It may be called at any time.
+  virtual void Collect(RunResult* result) {}
 };
 
 }  // namespace graphdb::sim

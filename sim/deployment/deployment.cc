@@ -1,9 +1,12 @@
 #include "sim/deployment/deployment.h"
 
+#include <iterator>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/storage/element_keys.h"
+#include "sim/model/committed_state.h"
 #include "sim/oracles/collect_watch.h"
 #include "sim/oracles/engine_equality.h"
 #include "sim/oracles/index_check.h"
@@ -30,21 +33,40 @@ void Deployment::SourceRecorder::On(const TraceEvent& event) {
     text = absl::StrCat(event.text, " (source)");
     renamed.text = text;
   }
-  joined_->SwitchTo(1, Duration());
+  joined_->SwitchTo(1);
   joined_->On(renamed);
-  joined_->SwitchTo(0, Duration());
+  joined_->SwitchTo(0);
 }
 
 Deployment::Deployment(uint64_t seed, std::optional<Setup> source, Setup cluster, RunTrace trace)
     : seed_(seed),
       trace_(source ? JoinTrace(std::move(trace)) : std::move(trace)),
       source_trace_(TraceOfSource()),
-      cluster_(cluster.options, std::move(cluster.factory), trace_) {
+      cluster_(cluster.options, Replaceable(Side::kCluster, std::move(cluster.factory)), trace_) {
   if (source) {
-    source_.emplace(source->options, std::move(source->factory), source_trace_, &outside().loop());
+    source_.emplace(source->options, Replaceable(Side::kSource, std::move(source->factory)),
+                    source_trace_, &outside().loop());
     source_->world().trace().NameNodesAsSource();
   }
-  cluster_.Activate(this, Duration());
+  cluster_.Activate(this);
+}
+
+ProgramFactory Deployment::Replaceable(Side side, ProgramFactory factory) {
+  SetPrograms(side, std::move(factory));
+  return [this, side](const ProgramOptions& options, env::Env& env) {
+    std::unique_ptr<Program> program = programs_[side](options, env);
+    if (!source_ && !program->FormsCluster()) forms_cluster_ = false;
+    return program;
+  };
+}
+
+void Deployment::NoteWritten(Side side, const env::KvBatch& batch) {
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind != env::KvBatch::Kind::kPut) continue;
+    if (IsVersionKey(op.key) || storage::TagOfKey(op.key) == storage::Tag::kUniqueKey) {
+      written_[side].emplace(op.key, op.value);
+    }
+  }
 }
 
 RunTrace Deployment::JoinTrace(RunTrace trace) {
@@ -79,21 +101,64 @@ bool Deployment::Form() {
 }
 
 bool Deployment::CheckReplicas(Side side) {
-  World& nodes = world(side);
   Observer& watch = observer(side);
   const auto all = [](NodeId) { return true; };
   const auto settled = [&] { return !watch.AnyUnresolved(all) && watch.Settled(all); };
-  if (!Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) ||
-      !Check(side, watch.CompareLogs())) {
-    return false;
+  return Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) &&
+         CheckEngines(side);
+}
+
+bool Deployment::Counts(Side side, NodeId node) {
+  return !world(side).Faulty(node) && !observer(side).recovery().OutOfReach(node);
+}
+
+const env::KvReader* Deployment::FinalEngine(Side side) {
+  for (uint32_t n = 0; n < world(side).options().nodes; ++n) {
+    if (Counts(side, NodeId(n))) return world(side).engine(NodeId(n));
   }
-  for (uint32_t n = 1; n < nodes.options().nodes; ++n) {
-    if (!Check(side, CompareEngines(nodes, NodeId(0), NodeId(n)))) return false;
+  return nullptr;
+}
+
+bool Deployment::CheckEngines(Side side) {
+  World& nodes = world(side);
+  const RunOptions& options = nodes.options();
+  if (!Check(side, observer(side).CompareLogs())) return false;
+  std::optional<NodeId> first;
+  for (uint32_t n = 0; n < options.nodes; ++n) {
+    if (!Counts(side, NodeId(n))) continue;
+    if (first && !Check(side, CompareEngines(nodes, *first, NodeId(n)))) return false;
+    first = first.value_or(NodeId(n));
   }
-  const env::KvReader& engine = *nodes.engine(NodeId(0));
-  return Check(side, CheckIntents(engine, nodes.options().shards)) &&
-         Check(side, CheckIndexes(engine, nodes.options().shards)) &&
-         Check(side, CheckCollectDue(engine, nodes.options().shards));
+  if (!first) return true;
+  const env::KvReader& engine = *nodes.engine(*first);
+  nodes.loop().FoldIntoTrace("final.state", DigestOf(engine));
+  if (!Check(side, CheckIntents(engine, options.shards))) return false;
+  if (!forms_cluster_) return true;
+  const uint64_t versions = options.versions_max == 0 ? 0 : CountVersions(engine);
+  return Check(side, CheckCollectDue(engine, options.shards)) &&
+         Check(side, CheckIndexes(engine, options.shards)) &&
+         (versions <= options.versions_max ||
+          Fail("collection", absl::StrCat("an engine holds ", versions,
+                                          " versions, versions-max is ", options.versions_max)));
+}
+
+bool Deployment::EndsUnrecoverable() {
+  if (source_) return false;
+  const std::optional<Excuse> excuse = cluster_.observer().recovery().OfGroups();
+  if (!excuse) return false;
+  cluster_.result().excused.emplace(WhyNotName(excuse->why), 1);
+  cluster_.result().unrecoverable = excuse->text;
+  Check(Side::kCluster, cluster_.observer().CompareLogs());
+  return true;
+}
+
+bool Deployment::Await(absl::string_view goal, Duration limit, absl::FunctionRef<bool()> condition,
+                       const std::function<std::string()>& detail) {
+  const Waited waited = WaitFor(limit, condition);
+  if (waited != Waited::kTooLong) return waited == Waited::kMet;
+  return !EndsUnrecoverable() &&
+         FailToProgress(absl::StrCat("the cluster has not ", goal, " within ", DurationText(limit),
+                                     detail ? detail() : ""));
 }
 
 RunResult Deployment::SoFar() {
@@ -106,6 +171,7 @@ RunResult Deployment::SoFar() {
     const RunResult& other = source_->result();
     for (const auto& [kind, count] : other.faults) result.faults[kind] += count;
     result.self_halts += other.self_halts;
+    absl::c_copy(other.constellations, std::back_inserter(result.constellations));
     result.commits_observed += other.commits_observed;
     result.leader_changes += source_->observer().leaders_seen();
   }
@@ -153,7 +219,7 @@ bool Deployment::Step() {
   const bool of_source = source_ && outside().loop().NextLoop() == &source_->world().loop();
   const Side side = of_source ? Side::kSource : Side::kCluster;
   Stepper* const next = &stepper(side);
-  if (std::exchange(active_, next) != next) next->Activate(this, Duration());
+  if (std::exchange(active_, next) != next) next->Activate(this);
   return next->Step() ? !ended() : TakeVerdict(side);
 }
 

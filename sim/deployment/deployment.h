@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -38,9 +39,22 @@ class Deployment final : public PresentRun {
   // Without faults, nothing may take longer.
   static constexpr Duration kLimit = Duration::Seconds(60);
 
-  using Waited = Stepper::Waited;
+  enum class Waited : uint8_t { kMet, kTooLong, kEnded };
 
   Deployment(uint64_t seed, std::optional<Setup> source, Setup cluster, RunTrace trace);
+
+  // Replaces the factory of the programs that start from now on.
+  void SetPrograms(Side side, ProgramFactory factory) { programs_[side] = std::move(factory); }
+  // The side that takes the application's writes.
+  Side primary() const { return primary_; }
+  void set_primary(Side side) { primary_ = side; }
+  // In a migration: the versions that the side has committed itself, as opposed to copies.
+  CollectWatch::Versions& written(Side side) { return written_[side]; }
+  void NoteWritten(Side side, const env::KvBatch& batch);
+  // Whether the last event was one of this node.
+  bool JustRan(Side side, NodeId node) {
+    return active_ == &stepper(side) && loop().last_ran() == NodeActor(node);
+  }
 
   bool has_source() const { return source_.has_value(); }
   // Those that exist.
@@ -60,6 +74,16 @@ class Deployment final : public PresentRun {
   bool Form();
   // Steps until the replicas have settled, and checks their logs and engines.
   bool CheckReplicas(Side side);
+  // The same for replicas that have settled. It skips the nodes that do not count.
+  bool CheckEngines(Side side);
+  // Whether the node must equal the others in the end. A lasting fault excuses it.
+  bool Counts(Side side, NodeId node);
+  // The engine of the first node that counts, or null.
+  const env::KvReader* FinalEngine(Side side);
+  // Whether lasting faults keep the cluster from continuing. The run then ends without a failure.
+  bool EndsUnrecoverable();
+  // False for toy programs. It is known once a node has been started.
+  bool forms_cluster() const { return forms_cluster_; }
 
   uint64_t seed() const override { return seed_; }
   EventLoop& loop() override { return active_->world().loop(); }
@@ -85,6 +109,10 @@ class Deployment final : public PresentRun {
   bool For(Duration time);
   // Polls the condition. Unlike Poll, it leaves the verdict on a timeout to the caller.
   Waited WaitFor(Duration limit, absl::FunctionRef<bool()> condition);
+  // Polls until the cluster has reached `goal`. A timeout is a failure of liveness, with `detail`
+  // in its message, unless the cluster is unrecoverable.
+  bool Await(absl::string_view goal, Duration limit, absl::FunctionRef<bool()> condition,
+             const std::function<std::string()>& detail = nullptr);
   // Steps until the condition holds, which is evaluated after every event.
   bool Until(absl::string_view what, absl::FunctionRef<bool()> condition);
   // The same for a condition that is costly.
@@ -109,11 +137,16 @@ class Deployment final : public PresentRun {
     std::optional<JoinedRecorder>& joined_;
   };
 
+  ProgramFactory Replaceable(Side side, ProgramFactory factory);
   RunTrace JoinTrace(RunTrace trace);
   RunTrace TraceOfSource();
   bool TakeVerdict(Side side);
 
   const uint64_t seed_;
+  std::map<Side, ProgramFactory> programs_;
+  std::map<Side, CollectWatch::Versions> written_;
+  Side primary_ = Side::kCluster;
+  bool forms_cluster_ = true;
   std::optional<JoinedRecorder> joined_;
   SourceRecorder source_recorder_{joined_};
   RunTrace trace_;

@@ -1,5 +1,5 @@
-// JoinedRecorder: passes the events of two worlds, which take turns, to one recorder as if they
-// were one run. Times, message ids and operation ids continue across each change of world.
+// JoinedRecorder: passes the events of two worlds to one recorder, and numbers their messages and
+// operations in one sequence.
 //
 // Deterministic thread only.
 #pragma once
@@ -17,17 +17,12 @@ class JoinedRecorder final : public Recorder {
   // `to` outlives it.
   explicit JoinedRecorder(Recorder& to) : to_(to) {}
 
-  // The next events belong to `world`. The run has spent `elsewhere` in the other one.
-  void SwitchTo(int world, Duration elsewhere) {
-    world_ = world;
-    elsewhere_ = elsewhere;
-  }
+  // The next events belong to `world`.
+  void SwitchTo(int world) { world_ = world; }
 
   void On(const TraceEvent& event) override {
     using Kind = TraceEvent::Kind;
     TraceEvent joined = event;
-    joined.at = event.at + elsewhere_;
-    joined.until = event.until + elsewhere_;
     switch (event.kind) {
       case Kind::kSent:
       case Kind::kArrived:
@@ -55,7 +50,6 @@ class JoinedRecorder final : public Recorder {
 
   Recorder& to_;
   int world_ = 0;
-  Duration elsewhere_;
   Ids messages_;
   Ids operations_;
 };

@@ -20,9 +20,13 @@ Proxies::Proxies(Deployment& deployment, RemoteNetwork& network, const LivePlan&
       held_max_(plan.held_max),
       meters_(plan.proxies),
       processes_(plan.proxies) {
-  network.SetProxyHandler([this](uint32_t proxy, v1::ClientRequest request, Program::Reply reply) {
-    Handle(proxy, std::move(request), std::move(reply));
-  });
+  network.SetProxyHandler(std::bind_front(&Proxies::Handle, this));
+}
+
+std::vector<Host> Proxies::hosts() const {
+  std::vector<Host> all(count());
+  for (uint32_t proxy = 0; proxy < count(); ++proxy) all[proxy] = {Host::Kind::kProxy, proxy};
+  return all;
 }
 
 Proxies::~Proxies() {
@@ -68,9 +72,10 @@ void Proxies::Stall(uint32_t proxy, Duration time) {
   deployment_.outside().loop().PauseUntil(ProxyActor(proxy), deployment_.now() + time);
 }
 
-void Proxies::Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply) {
+void Proxies::Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply,
+                     Program::Backlog backlog) {
   migrate::WriteProxy& running = processes_[proxy]->proxy;
-  running.HandleClient(std::move(request), std::move(reply));
+  running.HandleClient(std::move(request), std::move(reply), std::move(backlog));
   if (running.counters().held_now <= held_max_) return;
   deployment_.Fail(
       "proxy", absl::StrCat(ActorName(ProxyActor(proxy)), " holds ", running.counters().held_now,

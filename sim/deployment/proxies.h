@@ -32,6 +32,7 @@ class Proxies {
   ~Proxies();
 
   uint32_t count() const { return static_cast<uint32_t>(processes_.size()); }
+  std::vector<Host> hosts() const;
   // Requires that the proxy is running.
   const migrate::WriteProxy& at(uint32_t proxy) const { return processes_[proxy]->proxy; }
   // Starts those that are not running.
@@ -42,7 +43,8 @@ class Proxies {
  private:
   void Start(uint32_t proxy);
   void Stop(uint32_t proxy);
-  void Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply);
+  void Handle(uint32_t proxy, v1::ClientRequest request, Program::Reply reply,
+              Program::Backlog backlog);
 
   Deployment& deployment_;
   RemoteNetwork& network_;

@@ -47,6 +47,10 @@ const char* WrongCounter(const ProxySideCounters& found, const ProxySideCounters
 void ProxyMeter::Call(env::RemoteCall call) {
   v1::ClientRequest request;
   GRAPHDB_CHECK(request.ParseFromString(call.request));
+  if (deployment_.outside().options().users && !request.has_credentials() &&
+      !request.admin().has_migrate()) {
+    Fail("passed on a request without its client's credentials");
+  }
   const bool step = request.has_transaction() && !(request.has_commit() && request.retry());
   if (request.has_admin() || step) return network_.RemoteOf(proxy_).Call(std::move(call));
   const auto send = std::make_shared<Send>();
@@ -62,9 +66,10 @@ void ProxyMeter::Call(env::RemoteCall call) {
     next(std::move(bytes));
     Compare();
   };
-  call.on_end = [this, send, next = std::move(call.on_end)](absl::Status status,
-                                                            bool sent) mutable {
-    if (!send->ended) Count(*send, nullptr);
+  call.on_end = [this, send, backlog = call.backlog, next = std::move(call.on_end)](
+                    absl::Status status, bool sent) mutable {
+    const bool client_gone = backlog != nullptr && !backlog().has_value();
+    if (!send->ended && !client_gone) Count(*send, nullptr);
     next(std::move(status), sent);
     Compare();
   };

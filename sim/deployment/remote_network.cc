@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/client/wire.h"
+#include "core/cluster/api/client_call.h"
 #include "sim/env/mixing.h"
 #include "sim/scenario/live_plan.h"
 
@@ -118,6 +119,10 @@ void RemoteNetwork::Cut(Host from, Host to, Duration until) {
 }
 
 bool RemoteNetwork::IsCut(Host from, Host to) {
+  // The workloads run on the first client's machine.
+  for (Host* host : {&from, &to}) {
+    if (host->number >= kFirstWorkloadClient) host->number = 0;
+  }
   const auto found = cut_until_.find({from, to});
   return deployment_.faults_on() && found != cut_until_.end() && deployment_.now() < found->second;
 }
@@ -129,15 +134,16 @@ bool RemoteNetwork::Happens(Random& random, uint32_t percent, const char* fault)
 }
 
 void RemoteNetwork::Ask(Host from, Host to, const v1::ClientRequest& request, Duration timeout,
-                        Done done) {
+                        Done done, World::Done begun) {
   const auto last = std::make_shared<v1::ClientResponse>();
   env::RemoteCall call;
   call.address = to.address();
   call.request = request.SerializeAsString();
   call.timeout = timeout;
-  call.on_response = [last](const std::string& bytes) {
+  call.on_response = [last, begun = std::move(begun)](const std::string& bytes) mutable {
     v1::ClientResponse part;
     GRAPHDB_CHECK(client::DecodeResponse(bytes, &part));
+    if (begun && !part.last()) return std::exchange(begun, nullptr)({.response = std::move(part)});
     last->MergeFrom(part);
   };
   call.on_end = [last, done = std::move(done)](const absl::Status& status, bool sent) mutable {
@@ -150,6 +156,10 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
   if (!IsUp(from)) return;  // it has halted in this event
   v1::ClientRequest request;
   GRAPHDB_CHECK(request.ParseFromString(call.request));
+  const std::string& user = deployment_.outside().login();
+  if (from.kind == Host::Kind::kClient && !user.empty() && !request.has_credentials()) {
+    request.mutable_credentials()->set_user(user);
+  }
   const std::optional<Host> to = HostAt(call.address);
   const auto pending = std::make_shared<Pending>();
   pending->call = std::move(call);
@@ -160,8 +170,9 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
       [pending] { pending->End(absl::DeadlineExceededError("no answer in time"), true); });
   const bool streams =
       request.has_begin() || (pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy);
-  const Route route{from, to.value_or(from), request.admin().has_migration_link(), pending,
-                    streams};
+  const bool reads = request.routing().shadow_only() || request.query().read_only();
+  const Route route{from,    to.value_or(from), request.admin().has_migration_link(),
+                    pending, streams,           reads && from.kind == Host::Kind::kProxy};
   Random random(pending->loop->Draw(pending->life.actor));
   if (!to || !IsUp(*to) || Happens(random, rates_.lost_percent, "call-refused")) {
     return Break(route, random.UniformDuration(kDelayMax), /*sent=*/false);
@@ -229,10 +240,12 @@ void RemoteNetwork::ArriveAtProxy(const Route& route, v1::ClientRequest request)
   EventLoop& loop = deployment_.outside().loop();
   loop.Soon(loop.LifeOf(route.to.actor()), "proxy.request",
             [this, route, request = std::move(request)]() mutable {
-              proxy_handler_(route.to.number, std::move(request),
-                             [this, route](const v1::ClientResponse& response) {
-                               if (IsUp(route.to)) Respond(route, response);
-                             });
+              proxy_handler_(
+                  route.to.number, std::move(request),
+                  [this, route](const v1::ClientResponse& response) {
+                    if (IsUp(route.to)) Respond(route, response);
+                  },
+                  nullptr);
             });
 }
 
@@ -246,11 +259,19 @@ void RemoteNetwork::BreakCallsTo(uint32_t proxy) {
 // between them.
 void RemoteNetwork::Respond(const Route& route, v1::ClientResponse response) {
   if (route.link && link_listener_) link_listener_(&response);
-  while (response.rows().rows_size() > 1) {
+  constexpr int kPartsMax = 6;
+  const int step = response.rows().rows_size() / kPartsMax + 1;
+  while (route.to.kind != Host::Kind::kProxy && response.rows().rows_size() > step) {
     v1::ClientResponse part;
-    *part.mutable_rows()->add_rows() = response.rows().rows(0);
-    response.mutable_rows()->mutable_rows()->DeleteSubrange(0, 1);
+    auto& rows = *response.mutable_rows()->mutable_rows();
+    part.mutable_rows()->mutable_rows()->Add(rows.begin(), rows.begin() + step);
+    rows.DeleteSubrange(0, step);
     RespondWithPart(route, part);
+    Random random(deployment_.outside().loop().Draw(kWorldActor));
+    if (route.proxy_reads && Happens(random, rates_.cut_short_percent, "result-cut-short")) {
+      response = cluster::ErrorResponse(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT,
+                                        "timed out while sending the result (injected)");
+    }
   }
   RespondWithPart(route, response);
 }

@@ -38,9 +38,11 @@ struct Host {
   friend auto operator<=>(const Host&, const Host&) = default;
 };
 
-// The workload's clients come first, then the operator's two terminals.
+// A migration's own clients come first, then the operator's two terminals, and later the clients of
+// RunOptions::workloads.
 inline constexpr uint32_t kFirstTerminal = 16;
 inline constexpr uint32_t kClientHosts = kFirstTerminal + 2;
+inline constexpr uint32_t kFirstWorkloadClient = 40;
 
 class RemoteNetwork {
  public:
@@ -48,8 +50,11 @@ class RemoteNetwork {
     uint32_t lost_percent = 0;  // each of: refused connections, lost requests, lost responses
     uint32_t late_percent = 0;
     uint32_t broken_percent = 0;  // as in LivePlan
+    // Of the read-only results that a proxy receives in parts: an error follows some of the rows.
+    uint32_t cut_short_percent = 0;
   };
-  using ProxyHandler = std::function<void(uint32_t proxy, v1::ClientRequest, Program::Reply)>;
+  using ProxyHandler =
+      std::function<void(uint32_t proxy, v1::ClientRequest, Program::Reply, Program::Backlog)>;
 
   RemoteNetwork(Deployment& deployment, Rates rates);
   ~RemoteNetwork();
@@ -58,7 +63,12 @@ class RemoteNetwork {
   env::Remote& RemoteOf(Host host);
   // Calls `done` once. It gets all responses merged, or an empty one if the status is not OK.
   using Done = absl::AnyInvocable<void(absl::Status status, bool sent, v1::ClientResponse)>;
-  void Ask(Host from, Host to, const v1::ClientRequest& request, Duration timeout, Done done);
+  // `begun` is as in World::Call.
+  void Ask(Host from, Host to, const v1::ClientRequest& request, Duration timeout, Done done,
+           World::Done begun = nullptr);
+  Deployment& deployment() { return deployment_; }
+  bool IsUp(Host host);
+  const ProxyHandler& proxy_handler() const { return proxy_handler_; }
   std::vector<Host> NodesOf(Side side);
   std::optional<Host> HostAt(absl::string_view address) const;
 
@@ -84,6 +94,7 @@ class RemoteNetwork {
     bool link = false;
     std::weak_ptr<Pending> pending;
     bool streams = false;  // it begins a transaction, or a proxy's client has flow control
+    bool proxy_reads = false;
   };
 
   void Call(Host from, env::RemoteCall call);
@@ -97,7 +108,6 @@ class RemoteNetwork {
   bool Happens(Random& random, uint32_t percent, const char* fault);
   bool IsCut(Host from, Host to);
   World& WorldOf(Host host);
-  bool IsUp(Host host);
 
   Deployment& deployment_;
   const Rates rates_;

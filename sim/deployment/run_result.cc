@@ -17,6 +17,15 @@ uint64_t RunResult::fault_count() const {
   return count;
 }
 
+void RunResult::AddClients(const SessionCounters& more) {
+  using C = SessionCounters;
+  for (const auto counter : {&C::requests, &C::acknowledged, &C::failed, &C::unknown, &C::conflicts,
+                             &C::attempts, &C::retried, &C::multi_shard}) {
+    clients.*counter += more.*counter;
+  }
+  operations.push_back(more.requests);
+}
+
 void SetPresentRun(PresentRun* run) { g_present = run; }
 
 std::optional<uint64_t> EventUnderWay() {

@@ -55,6 +55,7 @@ struct RunResult {
   std::string attachment;  // further results, in a format that the kind of run defines
 
   uint64_t fault_count() const;
+  void AddClients(const SessionCounters& more);
 };
 
 struct RunTrace {

@@ -12,7 +12,6 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr Duration kPoll = Duration::Milliseconds(50);
 // Events of all nodes per second of virtual time. The busiest of 300 swarm seeds had 21,595.
 constexpr uint64_t kStormEvents = 200'000;
 
@@ -39,8 +38,7 @@ Stepper::~Stepper() {
   SetBuggify(nullptr);
 }
 
-void Stepper::Activate(PresentRun* run, Duration elsewhere) {
-  elsewhere_ = elsewhere;
+void Stepper::Activate(PresentRun* run) {
   SetPresentRun(run);
   SetCoverListener(nullptr);
   SetBuggify(nullptr);
@@ -63,10 +61,10 @@ bool Stepper::Step() {
   if (RarePathsMet() != rare_before) world_.OnRarePath();
   if (!stepped) return Fail("stalled", "no event is left");
   if (!CheckEventRate()) return false;
-  if (auto* watcher = ActiveWorldWatcher()) watcher->AfterEvent(world_, elsewhere_ + loop.now());
+  if (auto* watcher = ActiveWorldWatcher()) watcher->AfterEvent(world_, loop.now());
   if (trace_.after_event) trace_.after_event(loop);
   if (auto violation = observer_.Look()) return Fail(*violation);
-  if (trace_.stop && trace_.stop(elsewhere_ + loop.now())) {
+  if (trace_.stop && trace_.stop(loop.now())) {
     return GiveUp("stopped", absl::StrCat("as asked", observer_.Describe()));
   }
   if (auto violation = RunPeriodicOracles()) return Fail(*violation);
@@ -98,38 +96,12 @@ bool Stepper::CheckEventRate() {
                                     observer_.Describe()));
 }
 
-bool Stepper::StepFor(Duration time) {
-  const Duration end = world_.loop().now() + time;
-  Duration due;
-  while (world_.loop().NextDue(&due) && due <= end) {
-    if (!Step()) return false;
-  }
-  return true;
-}
-
-Stepper::Waited Stepper::WaitFor(Duration limit, absl::FunctionRef<bool()> condition) {
-  const Duration end = world_.loop().now() + limit;
-  Duration next_poll = world_.loop().now();
-  for (;;) {
-    Duration due;
-    const bool nothing_left = !world_.loop().NextDue(&due);
-    if (nothing_left || world_.loop().now() >= next_poll) {
-      if (condition()) return Waited::kMet;
-      next_poll = world_.loop().now() + kPoll;
-    }
-    if (world_.loop().now() > end) return Waited::kTooLong;
-    if (!Step()) return Waited::kEnded;
-  }
-}
-
 bool Stepper::Fail(const Violation& violation) {
   const Violation reported = WithHalts(world_, violation);
   result_.verdict = RunResult::Verdict::kViolation;
   result_.oracle = reported.oracle;
   result_.message = reported.message;
   result_.clue = reported.clue;
-  // A recording counts the time in all worlds of a run.
-  if (reported.clue.halted_at) result_.clue.halted_at = *reported.clue.halted_at + elsewhere_;
   return false;
 }
 

@@ -2,13 +2,8 @@
 // through this class, so that all runs get the same oracles, buggify sites, crashes after rare
 // paths and limits.
 //
-//   Stepper stepper(options, factory, trace);
-//   stepper.Activate(this, Duration());
-//   stepper.world().StartAll();
-//   if (!stepper.StepFor(Duration::Seconds(5))) return stepper.result();
-//
 // Invariants:
-//   1. A call that returns false or kEnded has set the verdict.
+//   1. A call that returns false has set the verdict.
 //   2. Only the stepper that was activated last may step, because buggify and the coverage
 //      listener belong to the process.
 //
@@ -21,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "sim/deployment/run_result.h"
 #include "sim/env/buggify.h"
@@ -33,16 +27,13 @@ namespace graphdb::sim {
 
 class Stepper {
  public:
-  enum class Waited : uint8_t { kMet, kTooLong, kEnded };
-
   // `trace` outlives the stepper. `shared` is as in World's constructor.
   Stepper(const RunOptions& options, ProgramFactory factory, RunTrace& trace,
           EventLoop* shared = nullptr);
   ~Stepper();
 
-  // Connects the process's hooks to this world. `elsewhere` is the virtual time that the run has
-  // spent in other worlds.
-  void Activate(PresentRun* run, Duration elsewhere);
+  // Connects the process's hooks to this world.
+  void Activate(PresentRun* run);
   // For toy programs, which may leave their clients waiting.
   void AllowUnansweredRequests() { checks_answers_ = false; }
   // Adds an oracle that is polled for the rest of the run.
@@ -58,10 +49,6 @@ class Stepper {
 
   // Dispatches one event and runs the oracles.
   bool Step();
-  // Dispatches the events that are due within `time`.
-  bool StepFor(Duration time);
-  // Steps until the condition holds. The condition may be costly, so it is polled.
-  Waited WaitFor(Duration limit, absl::FunctionRef<bool()> condition);
 
   // These set the verdict and return false.
   bool Fail(const Violation& violation);
@@ -85,7 +72,6 @@ class Stepper {
   std::vector<std::function<MaybeViolation()>> added_oracles_;
   RunResult result_;
   std::optional<uint64_t> event_under_way_;  // also read by a signal handler
-  Duration elsewhere_;
   Duration next_periodic_check_;
   Duration storm_window_end_;
   uint64_t storm_window_begin_ = 0;

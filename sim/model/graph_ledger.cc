@@ -6,9 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/graph/codec.h"
 #include "core/graph/element_digest.h"
 #include "core/graph/proto_convert.h"
+#include "core/storage/keys.h"
 #include "sim/model/batches.h"
+#include "sim/model/version_history.h"
 
 namespace graphdb::sim {
 namespace {
@@ -242,6 +245,29 @@ std::string CompareReads(const v1::BatchRequest& batch, const v1::BatchResult& r
     }
   }
   return "";
+}
+
+void AddVersions(const std::map<std::string, std::string>& versions,
+                 absl::FunctionRef<bool(Timestamp)> takes, LedgerGraph* graph) {
+  VersionHistory history;
+  for (const auto& [key, value] : versions) history.Add(key, value);
+  for (const auto& [ts, writes] : history.Commits(Timestamp(), kMaxTimestamp)) {
+    if (!takes(ts)) continue;
+    for (const auto& [key, version] : writes) {
+      const storage::LogicalKey parts = storage::ParseLogicalKey(key).value();
+      const bool node = parts.tag == storage::Tag::kNode;
+      const uint64_t id = node ? parts.node.value() : parts.relationship.value();
+      if (!version.record) {
+        node ? graph->nodes.erase(id) : graph->relationships.erase(id);
+      } else if (node) {
+        graph->nodes[id] = {graph::DecodeNode(parts.node, *version.record).value(), ts};
+      } else {
+        graph->relationships[id] = {{parts.relationship, parts.type, parts.node, parts.other,
+                                     graph::DecodeRelationshipProperties(*version.record).value()},
+                                    ts};
+      }
+    }
+  }
 }
 
 void GraphLedger::Commit(Timestamp ts, const v1::BatchRequest& batch,

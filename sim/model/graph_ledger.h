@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/graph/element.h"
@@ -42,6 +43,11 @@ std::string Difference(const LedgerGraph& found, const LedgerGraph& expected,
 std::string CompareReads(const v1::BatchRequest& batch, const v1::BatchResult& result,
                          const LedgerGraph& expected, std::vector<uint64_t>* ids = nullptr);
 
+// Applies the stored versions whose timestamps `takes` accepts. It completes a ledger's graph with
+// the elements of other clients, whose own oracles judge their values.
+void AddVersions(const std::map<std::string, std::string>& versions,
+                 absl::FunctionRef<bool(Timestamp)> takes, LedgerGraph* graph);
+
 class GraphLedger {
  public:
   GraphLedger() = default;
@@ -52,6 +58,7 @@ class GraphLedger {
   // kDataLoss names the transaction that can't have been.
   absl::StatusOr<LedgerGraph> At(Timestamp at) const;
 
+  bool Has(Timestamp ts) const { return transactions_.contains(ts); }
   size_t size() const { return transactions_.size(); }
 
  private:

@@ -15,12 +15,21 @@ namespace {
 using Request = std::pair<uint64_t, uint64_t>;  // session, sequence
 using Commits = std::map<Request, std::vector<Timestamp>>;
 
-absl::Status AddCommits(const env::KvReader& engine, ShardId shard, Commits* commits) {
+absl::Status AddCommits(const env::KvReader& engine, ShardId shard, bool copies, Commits* commits) {
   const storage::KeyRange ages = shard::DedupeAgeRange(shard);
   const auto it = engine.Iterate(ages.begin, ages.end);
   for (; it->Valid(); it->Next()) {
     GRAPHDB_ASSIGN_OR_RETURN(const shard::RequestAge age, shard::ParseAgeKey(it->key()));
-    (*commits)[{age.session, age.sequence}].push_back(age.ts);
+    std::vector<Timestamp>& known = (*commits)[{age.session, age.sequence}];
+    Timestamp at = age.ts;
+    if (copies) {
+      const std::string key = shard::DedupeKey(shard, age.session, age.sequence);
+      GRAPHDB_ASSIGN_OR_RETURN(const auto record,
+                               shard::GetRecord<v1::DedupeRecord>(engine, "retry record", key));
+      if (record) at = Timestamp(record->commit_ts());
+      std::erase(known, at);
+    }
+    known.push_back(at);
   }
   return it->status();
 }
@@ -48,10 +57,18 @@ std::string Wrong(const WriteOutcome& write, const std::vector<Timestamp>* commi
 
 MaybeViolation CheckRequests(const env::KvReader& engine, uint32_t shards,
                              const std::vector<WriteOutcome>& writes, bool all_kept) {
+  return CheckRequests({{&engine, shards}}, writes, all_kept);
+}
+
+MaybeViolation CheckRequests(const std::vector<std::pair<const env::KvReader*, uint32_t>>& engines,
+                             const std::vector<WriteOutcome>& writes, bool all_kept) {
   Commits commits;
-  for (uint32_t shard = 0; shard < shards; ++shard) {
-    const absl::Status status = AddCommits(engine, ShardId(static_cast<uint16_t>(shard)), &commits);
-    if (!status.ok()) return Violation{"requests", std::string(status.message())};
+  for (const auto& [engine, shards] : engines) {
+    for (uint32_t shard = 0; shard < shards; ++shard) {
+      const absl::Status status =
+          AddCommits(*engine, ShardId(static_cast<uint16_t>(shard)), engines.size() > 1, &commits);
+      if (!status.ok()) return Violation{"requests", std::string(status.message())};
+    }
   }
   for (const WriteOutcome& write : writes) {
     const auto found = commits.find({write.session, write.sequence});

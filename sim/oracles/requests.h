@@ -21,5 +21,8 @@ namespace graphdb::sim {
 // `all_kept`: no record has been dropped yet.
 MaybeViolation CheckRequests(const env::KvReader& engine, uint32_t shards,
                              const std::vector<WriteOutcome>& writes, bool all_kept);
+// The same for the engines and shard counts of several databases, which may have copied records.
+MaybeViolation CheckRequests(const std::vector<std::pair<const env::KvReader*, uint32_t>>& engines,
+                             const std::vector<WriteOutcome>& writes, bool all_kept);
 
 }  // namespace graphdb::sim

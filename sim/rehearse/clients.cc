@@ -21,10 +21,7 @@ constexpr Duration kBurstSpread = Duration::Milliseconds(5);
 constexpr Duration kInvariantPeriod = Duration::Milliseconds(201);
 constexpr Duration kAttemptTimeout = Duration::Seconds(3);
 constexpr Duration kSetUpTimeout = Duration::Seconds(50);
-constexpr Duration kReturnTrip = Duration::Milliseconds(300);
 constexpr Duration kRequestPatience = Duration::Seconds(10);
-constexpr Duration kBackoffMin = Duration::Milliseconds(10);
-constexpr Duration kBackoffMax = Duration::Milliseconds(500);
 constexpr int kRowsShown = 3;
 
 Call CallOf(const std::string& text) {
@@ -80,12 +77,10 @@ std::string Call::Describe() const {
 }
 
 Clients::Clients(Site& site, const System& system)
-    : site_(site),
-      deployment_(site.deployment()),
-      system_(system),
-      statements_(system.statements),
-      pending_(kInspector + 1),
-      sequences_(kInspector + 1) {
+    : site_(site), deployment_(site.deployment()), system_(system), statements_(system.statements) {
+  for (uint32_t n = 0; n <= kInspector; ++n) {
+    sessions_.emplace_back(deployment_.outside(), n, Random(n), counters_);
+  }
   uint64_t sum = 0;
   for (const Statement& one : statements_)
     weight_sums_.push_back(sum += one.setup ? 0 : one.weight);
@@ -136,7 +131,8 @@ bool Clients::FillGenerators(Statement& statement) {
 
 const v1::QueryRows* Clients::Require(Call call, const std::string& place) {
   Begin(kInspector, std::move(call));
-  if (!deployment_.Until("the answer to a statement", [&] { return !pending_[kInspector]; })) {
+  if (!deployment_.Until("the answer to a statement",
+                         [&] { return !sessions_[kInspector].busy(); })) {
     return nullptr;
   }
   const v1::ClientResponse& response = site_.history().at(calls_.size() - 1).response;
@@ -186,7 +182,7 @@ bool Clients::StopLoad() {
   phase_ = Phase::kStopped;
   site_.timeline().push_back({.kind = Entry::Kind::kLoadEnd, .at = site_.elapsed()});
   return deployment_.Poll("the clients' last answers", [this] {
-    return absl::c_none_of(pending_, [](const auto& pending) { return pending.has_value(); });
+    return absl::c_none_of(sessions_, [](const Session& session) { return session.busy(); });
   });
 }
 
@@ -206,7 +202,7 @@ void Clients::ScheduleBurst(uint32_t first_number) {
 void Clients::SendRequest(uint32_t number, Random random) {
   if (phase_ != Phase::kLoad || !Selects(site_.run().requests, number)) return;
   uint32_t client = 0;
-  while (client < kInspector && pending_[client].has_value()) ++client;
+  while (client < kInspector && sessions_[client].busy()) ++client;
   if (client == kInspector) return;
   const auto index = static_cast<uint32_t>(
       absl::c_upper_bound(weight_sums_, random.Below(weight_sums_.back())) - weight_sums_.begin());
@@ -224,7 +220,7 @@ void Clients::SendRequest(uint32_t number, Random random) {
 
 void Clients::PollInvariants() {
   if (phase_ != Phase::kLoad) return;
-  if (!pending_[kInspector].has_value()) {
+  if (!sessions_[kInspector].busy()) {
     Begin(kInspector, CallOf(system_.invariants[invariants_polled_++ % system_.invariants.size()]));
   }
   deployment_.After(kInvariantPeriod, "rehearse.invariant", [this] { PollInvariants(); });
@@ -233,11 +229,29 @@ void Clients::PollInvariants() {
 void Clients::Begin(uint32_t client, Call call) {
   const bool writes = call.statement != nullptr && call.statement->writes;
   call.side = side_;
-  call.request.set_session(StreamSeed(deployment_.seed(), "rehearse.session", client) | 1);
-  if (writes) call.request.set_sequence(++sequences_[client]);
-  call.request.mutable_query()->set_read_only(!writes);
-  const Duration timeout = phase_ == Phase::kLoad ? kAttemptTimeout : kSetUpTimeout;
-  call.request.set_timeout_ms(static_cast<uint32_t>(timeout.milliseconds()));
+  PlannedOp op;
+  op.write = writes;
+  op.query = call.request.query();
+  op.query.set_read_only(!writes);
+  SessionPolicy policy{.attempts_max = 0,
+                       .timeout = phase_ == Phase::kLoad ? kAttemptTimeout : kSetUpTimeout,
+                       .like_library = true,
+                       .gives_up_after = kRequestPatience};
+  policy.on_error = [this, number = call.number](const v1::ClientResponse& response, bool repeats) {
+    if (number == 0 || !repeats) return;
+    site_.timeline().push_back({.kind = Entry::Kind::kRetry,
+                                .number = number,
+                                .at = site_.elapsed(),
+                                .error = ErrorName(response.error())});
+  };
+  Session& session = sessions_[client];
+  session.rng() = Random(StreamSeed(deployment_.seed(), "rehearse.call",
+                                    call.number != 0 ? call.number : invariants_polled_));
+  session.ConnectTo(Gateways(site_.network(), hosts_));
+  session.Run(op, policy, [this, index = calls_.size()](const OpOutcome& outcome) {
+    Finish(index, outcome.outcome, ResponseOf(outcome));
+  });
+  call.request = session.request();
   LiveHistory::Request request;
   request.client = client;
   request.write = writes;
@@ -245,62 +259,11 @@ void Clients::Begin(uint32_t client, Call call) {
   request.sequence = call.request.sequence();
   request.statement = true;
   request.invoked = deployment_.now();
-  Random random(StreamSeed(deployment_.seed(), "rehearse.call",
-                           call.number != 0 ? call.number : invariants_polled_));
-  const size_t host = random.Below(hosts_.size());
-  pending_[client] = Pending{.call = site_.history().Begin(std::move(request)),
-                             .hosts = hosts_,
-                             .host = host,
-                             .retry = client::SafeRetry({.write = writes}),
-                             .random = random,
-                             .backoff = kBackoffMin};
+  site_.history().Begin(std::move(request));
   calls_.push_back(std::move(call));
-  Attempt(client);
 }
 
-void Clients::Attempt(uint32_t client) {
-  const Pending& pending = *pending_[client];
-  const v1::ClientRequest& request = calls_[pending.call].request;
-  site_.network().Ask(
-      {Host::Kind::kClient, client}, pending.hosts[pending.host], request,
-      Duration::Milliseconds(request.timeout_ms()) + kReturnTrip,
-      [this, client](const absl::Status& status, bool sent, v1::ClientResponse response) {
-        if (!status.ok()) {
-          response.mutable_error()->set_code(static_cast<int32_t>(status.code()));
-          response.mutable_error()->set_message(std::string(status.message()));
-        }
-        const client::Attempt attempt{response.error(), status.ok(), sent};
-        OnAttempt(client, attempt, std::move(response));
-      });
-}
-
-void Clients::OnAttempt(uint32_t client, const client::Attempt& attempt,
-                        v1::ClientResponse response) {
-  using client::RetryAction;
-  Pending& pending = *pending_[client];
-  Call& call = calls_[pending.call];
-  const auto [action, next] = pending.retry.After(call.request, attempt, Instant());
-  if (action == RetryAction::kSucceeded) return Finish(client, Outcome::kOk, std::move(response));
-  const Duration waited = deployment_.now() - site_.history().at(pending.call).invoked;
-  if (action != RetryAction::kRepeat || waited > kRequestPatience) {
-    const bool unknown = action != RetryAction::kFailed && pending.retry.unknown();
-    return Finish(client, unknown ? Outcome::kInfo : Outcome::kFail, std::move(response));
-  }
-  if (call.number != 0) {
-    site_.timeline().push_back({.kind = Entry::Kind::kRetry,
-                                .number = call.number,
-                                .at = site_.elapsed(),
-                                .error = ErrorName(attempt.error)});
-  }
-  pending.retry.PrepareRepeat(&call.request);
-  if (next != client::Next::kAgain) pending.host = (pending.host + 1) % pending.hosts.size();
-  deployment_.After(pending.random.UniformDuration(pending.backoff), "rehearse.retry",
-                    [this, client] { Attempt(client); });
-  pending.backoff = std::min(pending.backoff * 2, kBackoffMax);
-}
-
-void Clients::Finish(uint32_t client, Outcome outcome, v1::ClientResponse response) {
-  const size_t index = std::exchange(pending_[client], std::nullopt)->call;
+void Clients::Finish(size_t index, Outcome outcome, v1::ClientResponse response) {
   const Call& call = calls_[index];
   const v1::ErrorInfo& error = response.error();
   if (call.number != 0) {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "core/client/safe_retry.h"
+#include "sim/client/session.h"
 #include "sim/rehearse/site.h"
 
 namespace graphdb::sim::rehearse {
@@ -55,14 +55,6 @@ class Clients {
   const std::deque<Call>& calls() const { return calls_; }
 
  private:
-  struct Pending {
-    size_t call = 0;
-    std::vector<Host> hosts;
-    size_t host = 0;
-    client::SafeRetry retry;
-    Random random;
-    Duration backoff;
-  };
   enum class Phase : uint8_t { kSetUp, kLoad, kStopped };
 
   bool FillGenerators(Statement& statement);
@@ -74,9 +66,7 @@ class Clients {
   bool CheckNoRows(const Statement& invariant, const v1::QueryRows& rows);
 
   void Begin(uint32_t client, Call call);
-  void Attempt(uint32_t client);
-  void OnAttempt(uint32_t client, const client::Attempt& attempt, v1::ClientResponse response);
-  void Finish(uint32_t client, Outcome outcome, v1::ClientResponse response);
+  void Finish(size_t index, Outcome outcome, v1::ClientResponse response);
 
   Site& site_;
   Deployment& deployment_;
@@ -86,8 +76,8 @@ class Clients {
   Phase phase_ = Phase::kSetUp;
   Side side_ = Side::kCluster;
   std::vector<Host> hosts_;
-  std::vector<std::optional<Pending>> pending_;  // by client
-  std::vector<uint64_t> sequences_;              // by client
+  SessionCounters counters_;
+  std::deque<Session> sessions_;
   size_t invariants_polled_ = 0;
   std::deque<Call> calls_;
 };

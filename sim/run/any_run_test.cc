@@ -1,11 +1,10 @@
-#include "sim/run/any_run.h"
-
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 
 #include "absl/strings/numbers.h"
 #include "sim/run/migration_run.h"
+#include "sim/run/run.h"
 #include "sim/swarm/swarm.h"
 #include "sim/world/cluster_program.h"
 
@@ -15,7 +14,7 @@ namespace {
 RunResult Play(const RunOptions& options, Recorder* recorder = nullptr) {
   RunTrace trace;
   trace.recorder = recorder;
-  return ExecuteAnyRun(options, ClusterProgramFactory(), std::move(trace));
+  return ExecuteRun(options, ClusterProgramFactory(), std::move(trace));
 }
 
 RunOptions FirstMigration() {
@@ -76,7 +75,7 @@ TEST(AnyRunTest, TimeGoesOnInTheSecondWorld) {
   const Duration late = Play(options).virtual_time - Duration::Milliseconds(100);
   RunTrace trace;
   trace.stop = [late](Duration now) { return now >= late; };
-  EXPECT_EQ(ExecuteAnyRun(options, ClusterProgramFactory(), std::move(trace)).oracle, "stopped");
+  EXPECT_EQ(ExecuteRun(options, ClusterProgramFactory(), std::move(trace)).oracle, "stopped");
 }
 
 TEST(AnyRunTest, APlantedBugIsAViolationWithItsOracle) {

@@ -1,11 +1,6 @@
 // Liveness: when the faults of the rest have stopped, every shard acknowledges a write
 // through each gateway that has no fault for ever, within RunOptions::ack_limit.
 //
-//   Liveness liveness(world, driver.client_count());
-//   liveness.Start();                     // as the faults end
-//   ... while (!liveness.Done()) ...      // the world runs
-//   for (const Liveness::Silence& silence : liveness.Silences()) ...
-//
 // Each pair of gateway and shard has a client of its own, which asks this gateway alone
 // and insists: another gateway's answer does not speak for one that waits for ever.
 //
@@ -20,18 +15,21 @@
 #include <vector>
 
 #include "sim/client/session.h"
+#include "sim/deployment/activity.h"
+#include "sim/workload/driver.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
 
-class Liveness {
+class Liveness final : public Activity {
  public:
-  // `world` outlives it; its clients are numbered from `first_client` on.
-  Liveness(World& world, uint32_t first_client) : world_(world), first_client_(first_client) {}
+  // The load of `driver` is stopped first.
+  Liveness(Deployment& deployment, Driver& driver)
+      : deployment_(deployment), world_(deployment.outside()), driver_(driver) {}
 
-  void Start();
-  bool Done() const { return Silences().empty(); }
+  bool Finish() override;
 
+ private:
   struct Silence {
     ShardId shard;
     NodeId gateway;
@@ -39,18 +37,17 @@ class Liveness {
   };
   // The pairs without an acknowledgement, but those of gateways that are faulty by now.
   std::vector<Silence> Silences() const;
-  // How long the slowest acknowledgement took.
-  Duration slowest() const { return slowest_; }
+  void SendProbes();
 
- private:
   struct Probe {
     ShardId shard;
     NodeId gateway;
     std::unique_ptr<Session> session;  // busy until it is acknowledged
   };
 
+  Deployment& deployment_;
   World& world_;
-  const uint32_t first_client_;
+  Driver& driver_;
   std::vector<Probe> probes_;
   SessionCounters counters_;
   Duration slowest_;

@@ -1,18 +1,8 @@
 #include "sim/run/migration_run.h"
 
 #include <algorithm>
-#include <optional>
-#include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "core/base/check.h"
 #include "sim/env/buggify.h"
-#include "sim/env/mutants_on.h"
-#include "sim/procedures/live/live_run.h"
-#include "sim/procedures/standard/comparison_step.h"
-#include "sim/procedures/standard/source.h"
-#include "sim/procedures/standard/stage.h"
-#include "sim/procedures/standard/target.h"
 #include "sim/scenario/live_plan.h"
 
 namespace graphdb::sim {
@@ -31,6 +21,8 @@ constexpr uint32_t kShortTxnLifePeriods = 4;
 RunOptions WithPlanApplied(RunOptions options) {
   MigrationPlan& plan = *options.migration;
   plan.seed = options.seed;
+  // The plan alone decides which requests are lost or late, because the operator's are among them.
+  options.clients.lost_ppm = options.clients.late_ppm = 0;
   if (plan.transfer != Transfer::kSnapshot) {
     options.version = std::max(options.version, shard::kMigrationClusterVersion);
   }
@@ -74,59 +66,6 @@ RunOptions TargetOptions(RunOptions options) {
   return options;
 }
 
-// The steps of Type 2 that follow the transfer. False if the run has ended.
-bool CompareAndSwitch(const MigrationPlan& plan, Source& source, Target& target,
-                      MigrationResult* result) {
-  if (plan.repair) {
-    const std::optional<MigrationFile> copy = source.Export();
-    if (!copy || !target.Repair(*copy)) return false;
-  }
-  if (!CheckComparison(source.database(), target.database(), plan.compare_faults)) return false;
-  if (!target.CutOver()) return false;
-  if (!(plan.rollback ? source.RollBack() : source.CheckFenceHeld())) return false;
-  // The writes since the cutover and the rollback are differences that it must find.
-  const std::optional<uint64_t> differences =
-      CheckComparison(source.database(), target.database(), {});
-  if (!differences) return false;
-  result->differences_found = *differences;
-  if (!plan.wrong_files) return true;
-  const std::optional<MigrationFile> newer = source.Export();
-  return newer && target.CheckRefusesImport(*newer);
-}
-
-void PlayLive(const RunOptions& run, RunTrace trace, MigrationResult* result) {
-  LiveResult live = RunLiveMigration(SourceOptions(run), TargetOptions(run), std::move(trace));
-  result->run = std::move(live.run);
-  result->steps_not_reached = live.steps_not_reached;
-}
-
-void Play(const RunOptions& run, RunTrace trace, MigrationResult* result) {
-  Stages stages;
-  stages.seed = run.seed;
-  stages.trace = std::move(trace);
-  if (stages.trace.recorder != nullptr) {
-    stages.trace.recorder = &stages.recorder.emplace(*stages.trace.recorder);
-  }
-  const MigrationPlan& plan = *run.migration;
-  const RunOptions source_options = SourceOptions(run);
-  const RunOptions target_options = TargetOptions(run);
-  Source source(stages, source_options, *result);
-  std::optional<Target> target;
-  const auto steps = [&] {
-    if (!source.TakeFiles()) return false;
-    if (plan.transfer == Transfer::kSnapshot && !source.CheckAtRest()) return false;
-    target.emplace(stages, target_options, source, *result);
-    if (!target->Receive()) return false;
-    if (plan.transfer == Transfer::kSnapshot) return target->CutOver();
-    return CompareAndSwitch(plan, source, *target, result) && source.CheckAtRest();
-  };
-  const bool passed = steps() && target->database().CheckAtRest() && target->CheckConstraintsHeld();
-  GRAPHDB_CHECK(passed != stages.active->ended()) << "a step failed without a verdict";
-  result->source_transactions = source.database().clients().ledger().size();
-  if (target) result->target_transactions = target->database().clients().ledger().size();
-  result->run = stages.active->SoFar();
-}
-
 }  // namespace
 
 RunOptions SmallMigration(const MigrationPlan& plan) {
@@ -141,14 +80,8 @@ RunOptions SmallMigration(const MigrationPlan& plan) {
   return options;
 }
 
-MigrationResult RunMigration(const RunOptions& options, RunTrace trace) {
-  ResetCoverCounts();  // they decide which paths are rare
-  SetCostlyChecks(true);
-  MigrationResult result;
-  const auto play = options.migration->transfer == Transfer::kLive ? &PlayLive : &Play;
-  play(WithPlanApplied(options), std::move(trace), &result);
-  SetCostlyChecks(false);
-  return result;
+RunOptions OptionsOfSide(const RunOptions& options, Side side) {
+  return (side == Side::kSource ? SourceOptions : TargetOptions)(WithPlanApplied(options));
 }
 
 }  // namespace graphdb::sim

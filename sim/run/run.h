@@ -2,14 +2,9 @@
 //
 //   RunResult result = ExecuteRun(options, factory, {});
 //
-// The order: the cluster forms and the workloads are set up; load, with the
-// fault plan; faults end and every node comes back; every shard acknowledges a
-// write through every gateway; final reads; all replicas settle; the oracles
-// judge. Raft's oracles look after every event. What has a fault for ever is
-// left out of all of it from the end of the faults on.
-//
-// What no oracle sees here: wrong answers to what no workload asks (Cypher
-// among it); slowness below the limits of liveness.
+// It builds a Deployment and a list of activities, and leads them through the phases of
+// sim/deployment/activity.h. The faults end between Perform and Finish. From then on, a node with a
+// lasting fault is left out.
 //
 // Invariants:
 //   1. The result is a function of the options and the program.
@@ -20,12 +15,16 @@
 #pragma once
 
 #include "sim/deployment/run_result.h"
+#include "sim/procedures/migration/migration_result.h"
 #include "sim/scenario/run_options.h"
 #include "sim/world/program.h"
 
 namespace graphdb::sim {
 
-// Not of a migration: ExecuteAnyRun (sim/run/any_run.h) knows both.
+// A migration configures its own programs and ignores `factory`.
 RunResult ExecuteRun(const RunOptions& options, const ProgramFactory& factory, RunTrace trace);
+
+// The same for tests of migrations, with what has happened. It keeps the active mutant.
+MigrationResult RunMigration(const RunOptions& options, RunTrace trace = {});
 
 }  // namespace graphdb::sim

@@ -70,6 +70,7 @@ struct Field {
 constexpr Field<bool> kFlags[] = {{"start_unfinished", &MigrationPlan::start_unfinished},
                                   {"buggify", &MigrationPlan::buggify},
                                   {"inspect", &MigrationPlan::inspect},
+                                  {"abandon_commands", &MigrationPlan::abandon_commands},
                                   {"release_hold", &MigrationPlan::release_hold},
                                   {"wrong_files", &MigrationPlan::wrong_files},
                                   {"read_only_first", &MigrationPlan::read_only_first},

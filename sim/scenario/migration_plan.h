@@ -1,5 +1,5 @@
 // MigrationPlan: one migration from an old database to a cluster of three nodes, with all its
-// faults, as data that can be drawn, shrunk, printed and parsed. sim/run/migration_run.h runs
+// faults, as data that can be drawn, shrunk, printed and parsed. sim/run/run.h runs
 // it, and docs/simulator/migration-tests.md lists the fields.
 //
 //   "seed=7 clients=2 ids=9 load_ms=700 source=crash:1@300+200 restore_crashes=400,90"
@@ -101,8 +101,9 @@ struct MigrationPlan {
   uint32_t retention_periods = 0;  // how long old versions are kept; 0: as in the run's options
   // At most, between two statements that create or drop an index or constraint; 0: there are none.
   uint32_t schema_ms = 0;
-  uint32_t lease_ms = 0;  // how long a hold lasts that nobody renews; 0: the default
-  bool inspect = false;   // the operator also checks what does not affect the graph
+  uint32_t lease_ms = 0;          // how long a hold lasts that nobody renews; 0: the default
+  bool inspect = false;           // the operator also checks what does not affect the graph
+  bool abandon_commands = false;  // the operator abandons some commands and gives others
   // The old database.
   uint32_t source_nodes = 1;
   uint32_t source_shards = 1;

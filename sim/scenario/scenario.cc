@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "sim/env/buggify.h"
+#include "sim/scenario/combinations.h"
 #include "sim/scenario/fault_lines.h"
 #include "sim/scenario/line_reader.h"
 #include "sim/scenario/option_table.h"
@@ -377,6 +378,9 @@ class Parser {
     };
     if (scenario_.options.name.empty()) return missing("a line `# name: NAME`");
     if (!faults_.nodes_known()) return missing("a line `nodes N`");
+    if (const absl::Status status = CheckCombination(scenario_.options); !status.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat(file_, ":", lines, ":1: ", status.message()));
+    }
     return whole_.Check(scenario_.options);
   }
 

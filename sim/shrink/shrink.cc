@@ -104,11 +104,12 @@ bool Shrinker::Round() {
   return CutSizes() || smaller;
 }
 
-// It has neither workloads nor times, and its worlds have their own nodes and shards.
+// It has no fault plan, and its worlds have their own nodes and shards.
 bool Shrinker::CutMigration() {
   bool smaller = false;
   for (const Pieces& pieces : AllPieces()) {
-    const bool may_go = pieces.count == &MigrationPieceCount || pieces.count == &UnusualCount;
+    const bool may_go = pieces.count == &MigrationPieceCount || pieces.count == &UnusualCount ||
+                        pieces.count == &WorkloadCount;
     if (may_go) smaller = Cut(pieces) || smaller;
   }
   return smaller;

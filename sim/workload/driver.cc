@@ -42,7 +42,8 @@ Random PlanStream(uint64_t seed, uint32_t client, uint64_t number) {
 
 std::vector<Driver::Assignment> Driver::MakeAssignments(const RunOptions& options) {
   std::vector<Assignment> assignments;
-  uint32_t index = 0;
+  // The lowest ids belong to a migration's own clients.
+  uint32_t index = options.migration ? 1 : 0;
   for (const WorkloadSpec& spec : options.workloads) {
     std::unique_ptr<Workload> workload =
         MakeWorkload(spec.name, index++, options.knobs.write_keys_max);
@@ -59,11 +60,12 @@ std::vector<Driver::Assignment> Driver::MakeAssignments(const RunOptions& option
 Driver::Driver(World& world, std::vector<Assignment> assignments)
     : world_(world), assignments_(std::move(assignments)) {
   const uint64_t seed = world.options().seed;
+  uint32_t next_number = world.options().migration ? kFirstWorkloadClient : 0;
   for (Assignment& assignment : assignments_) {
     assignment.workload->PutFiles(world.csv_files());
     first_client_.push_back(static_cast<uint32_t>(clients_.size()));
     for (uint32_t place = 0; place < assignment.clients; ++place) {
-      const auto number = static_cast<uint32_t>(clients_.size());
+      const uint32_t number = next_number++;
       Client client;
       client.session = std::make_unique<Session>(
           world, number, Random(StreamSeed(seed, "client.session", number)), load_counters_);
@@ -75,6 +77,10 @@ Driver::Driver(World& world, std::vector<Assignment> assignments)
       clients_.push_back(std::move(client));
     }
   }
+}
+
+void Driver::ConnectTo(const Gateways& gateways) {
+  for (Client& client : clients_) client.session->ConnectTo(gateways);
 }
 
 void Driver::StartSetup() {
@@ -109,6 +115,7 @@ void Driver::StartLoad() {
 }
 
 void Driver::Think(Client& client) {
+  if (client.session->busy() || std::exchange(client.thinking, true)) return;
   const Duration when = NextOperationAt(world_.options(), client.session->client(),
                                         client.next_number, world_.loop().now());
   world_.loop().At(when, world_.ClientLife(client.session->client()), "client.think",
@@ -116,7 +123,9 @@ void Driver::Think(Client& client) {
 }
 
 void Driver::LoadStep(Client& client) {
+  client.thinking = false;
   if (!loading_) return;
+  if (client.follow_up) return Send(client, *std::exchange(client.follow_up, std::nullopt));
   if (client.only != nullptr) {
     const std::vector<uint64_t>& numbers = client.only->numbers;
     const auto next = std::lower_bound(numbers.begin(), numbers.end(), client.next_number);
@@ -149,10 +158,12 @@ void Driver::Send(Client& client, PlannedOp op) {
                         NoteAnswer(client, op, outcome);
                         client.workload->Done(op, outcome);
                         std::optional<PlannedOp> next = client.workload->FollowUp(op);
-                        if (!next || !loading_) return Think(client);
+                        if (!next) return Think(client);
                         next->client = op.client;
                         next->number = op.number;
-                        Send(client, *std::move(next));
+                        if (loading_) return Send(client, *std::move(next));
+                        client.follow_up = std::move(next);
+                        Think(client);
                       });
 }
 

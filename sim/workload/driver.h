@@ -40,8 +40,11 @@ class Driver {
   // `world` outlives it.
   Driver(World& world, std::vector<Assignment> assignments);
 
+  // Requires idle().
+  void ConnectTo(const Gateways& gateways);
   void StartSetup();
   bool setup_done() const { return setups_left_ == 0; }
+  // After StopLoad, each client continues where it has stopped.
   void StartLoad();
   void StopLoad() { loading_ = false; }
   bool idle() const;
@@ -70,6 +73,8 @@ class Driver {
     uint32_t place = 0;
     uint64_t next_number = 0;
     const ClientOperations* only = nullptr;  // all, where null
+    bool thinking = false;
+    std::optional<PlannedOp> follow_up;  // that StopLoad has held back
   };
 
   void SetupStep(uint32_t first_client, std::shared_ptr<std::vector<v1::BatchRequest>> batches,

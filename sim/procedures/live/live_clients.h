@@ -1,6 +1,5 @@
-// LiveClients: the applications of a live migration. They write and read through the proxies and
-// directly on either side, retry as the client library does (core/client/safe_retry.h), and
-// record every request in the history.
+// LiveClients: a live migration's own clients. They write and read through the proxies and directly
+// on either side, and record every request in the history.
 //
 // Deterministic thread only.
 #pragma once
@@ -10,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/client/safe_retry.h"
+#include "sim/client/session.h"
 #include "sim/deployment/remote_network.h"
 #include "sim/procedures/live/live_history.h"
 #include "sim/procedures/live/live_transaction.h"
@@ -52,19 +51,15 @@ class LiveClients {
   // A request with all its attempts.
   struct Call {
     size_t number = 0;  // in the history
-    v1::ClientRequest request = {};
-    bool write = false;
+    PlannedOp op = {};
     std::vector<Host> hosts;
-    size_t host = 0;
-    bool follows_hints = true;
-    client::SafeRetry retry = {};
     Random random;
     bool in_steps = false;  // as an explicit transaction
     std::shared_ptr<LiveTransaction> transaction = nullptr;
   };
   struct Client {
     uint64_t requests = 0;
-    uint64_t sequence = 0;
+    std::unique_ptr<Session> session;
     EventId thinking = kNoEvent;
     std::optional<Call> call;
   };
@@ -75,15 +70,8 @@ class LiveClients {
   std::vector<Host> DrawHosts(Random& random);
   void Begin(uint32_t client, v1::BatchRequest batch, bool with_session, Call call);
   void BeginTransaction(uint32_t client);
-  void Commit(uint32_t client, const v1::ClientRequest& commit);
-  void Attempt(uint32_t client);
-  void Send(uint32_t client, const v1::ClientRequest& request);
-  void OnAttempt(uint32_t client, const absl::Status& status, bool sent,
-                 v1::ClientResponse response);
-  void Retry(uint32_t client, const v1::ErrorInfo& error, bool elsewhere);
-  void CheckRefusal(const Call& call, const v1::ErrorInfo& error);
-  void Finish(uint32_t client, Outcome outcome, v1::ClientResponse response);
-  void Record(TraceEvent::Kind kind, uint32_t client, absl::string_view text);
+  void CheckResponse(uint32_t client, const v1::ClientResponse& response);
+  void Finish(uint32_t client, const OpOutcome& outcome);
 
   Deployment& deployment_;
   RemoteNetwork& network_;

@@ -31,8 +31,11 @@ class Ending {
         terminals_(parts.terminals) {}
 
   bool Run();
+  bool Check();
 
  private:
+  // Checks the history, and sets `graph` to what the primary must have.
+  bool CheckHistory(LedgerGraph* graph);
   bool StopClients();
   bool DriveToTheEnd();
   void TakeNextStep();
@@ -64,9 +67,26 @@ bool Ending::Run() {
   if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
     return false;
   }
-  if (inspects_ && !InspectEnd(parts_)) return false;
+  return !inspects_ || InspectEnd(parts_);
+}
+
+bool Ending::CheckHistory(LedgerGraph* graph) {
+  if (!deployment_.Check(Side::kCluster, parts_.history.Check(graph))) return false;
+  if (parts_.application.empty()) return true;
+  CollectWatch::Versions versions = deployment_.written(Side::kSource);
+  for (const auto& version : deployment_.written(Side::kCluster)) versions.insert(version);
+  AddVersions(versions, [this](Timestamp ts) { return parts_.history.IsOfOtherClient(ts); }, graph);
+  return true;
+}
+
+bool Ending::Check() {
+  const auto resolved = [this] {
+    return !deployment_.observer(watch_.primary()).AnyUnresolved([this](NodeId node) {
+      return deployment_.world(watch_.primary()).Up(node);
+    });
+  };
   LedgerGraph graph;
-  if (!deployment_.Check(Side::kCluster, parts_.history.Check(&graph))) return false;
+  if (!deployment_.Poll("the last transactions", resolved) || !CheckHistory(&graph)) return false;
   if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
   watch_.CheckDigests();
   return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) &&
@@ -75,7 +95,8 @@ bool Ending::Run() {
 
 bool Ending::StopClients() {
   parts_.clients.Stop();
-  return deployment_.Until("the clients' last answers", [&] { return parts_.clients.idle(); }) &&
+  return parts_.application.Stop() &&
+         deployment_.Until("the clients' last answers", [&] { return parts_.clients.idle(); }) &&
          deployment_.For(std::max(parts_.network.late_until() - deployment_.now(), Duration()));
 }
 
@@ -119,7 +140,9 @@ void Ending::TakeNextStep() {
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
   } else if (inspects_ && !state.cluster_is_primary() && !std::exchange(reads_inspected_, true)) {
-    if (StopClients() && InspectShiftedReads(parts_)) parts_.clients.Start();
+    if (!StopClients() || !InspectShiftedReads(parts_)) return;
+    parts_.clients.Start();
+    parts_.application.Start();
   } else if (state.cluster_is_primary() == aborts_) {
     parts_.clients.Hurry();
     terminals_.Command(aborts_ ? Action::kRollback : Action::kCutover);
@@ -182,8 +205,7 @@ bool Ending::CheckFollower() {
   if (parts_.history.newest_commit() != newest) return false;
   watch_.CheckDigests();
   LedgerGraph graph;
-  return deployment_.Check(Side::kCluster, parts_.history.Check(&graph)) &&
-         CheckGraph(follower, graph);
+  return CheckHistory(&graph) && CheckGraph(follower, graph);
 }
 
 bool Ending::LeaveLostCluster() {
@@ -235,9 +257,7 @@ bool Ending::CheckReturningCluster() {
 bool Ending::CheckService() {
   if (!StopClients()) return false;
   std::vector<Host> hosts = parts_.network.NodesOf(watch_.primary());
-  for (uint32_t proxy = 0; proxy < parts_.proxies.count(); ++proxy) {
-    hosts.push_back({Host::Kind::kProxy, proxy});
-  }
+  for (const Host proxy : parts_.proxies.hosts()) hosts.push_back(proxy);
   for (const Host host : hosts) {
     if (!parts_.clients.Require(parts_.clients.AnchorUpdate(), /*write=*/true, host)) return false;
     if (parts_.plan.transaction_percent != 0 &&
@@ -315,5 +335,6 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
 }  // namespace
 
 bool EndMigration(LiveParts& parts) { return Ending(parts).Run(); }
+bool CheckMigration(LiveParts& parts) { return Ending(parts).Check(); }
 
 }  // namespace graphdb::sim

@@ -8,7 +8,8 @@
 
 namespace graphdb::sim {
 
-// Returns false if the run has ended with a verdict.
+// These return false if the run has ended with a verdict.
 bool EndMigration(LiveParts& parts);
+bool CheckMigration(LiveParts& parts);
 
 }  // namespace graphdb::sim

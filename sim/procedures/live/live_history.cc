@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "sim/check/time_order.h"
@@ -84,12 +85,24 @@ MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit
                                      const std::string& result) {
   const auto known = writes_.find({session, sequence});
   if (known == writes_.end() || !requests_[known->second].statement) {
-    GRAPHDB_CHECK(commit.result.ParseFromString(result));
+    // The result of another client need not be that of a batch.
+    if (known != writes_.end() || absl::StrContains(result, kTagProperty)) {
+      GRAPHDB_CHECK(commit.result.ParseFromString(result));
+    }
   }
   const std::optional<int64_t> tag =
       IntProperty(ResultAt(commit.result, 0).node().properties(), kTagProperty);
   const size_t number =
       known != writes_.end() ? known->second : static_cast<size_t>(tag.value_or(-1));
+  newest_commit_ = std::max(newest_commit_, commit.ts);
+  if (number >= size() && has_others_) {
+    other_commits_.insert(commit.ts);
+    const auto [first, fresh] = other_writes_.emplace(std::pair(session, sequence), commit);
+    if (fresh) return std::nullopt;
+    return Violation{"exactly-once", absl::StrCat("request ", sequence, " of session ", session,
+                                                  " was committed twice, ", Where(first->second),
+                                                  " and ", Where(commit))};
+  }
   if (number >= size()) {
     return Violation{"phantom",
                      absl::StrCat("a write that no client sent was committed ", Where(commit))};
@@ -102,7 +115,6 @@ MaybeViolation LiveHistory::OnCommit(uint64_t session, uint64_t sequence, Commit
                      ClueOf(write, commit)};
   }
   if (write.in_steps) commit.result = *write.step_results;
-  newest_commit_ = std::max(newest_commit_, commit.ts);
   write.commits.push_back(std::move(commit));
   if (write.commits.size() == 1 || cluster_lost_) return std::nullopt;
   return Twice(write, write.commits[0], write.commits[1]);

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -69,6 +70,9 @@ class LiveHistory {
                           const std::string& result);
   void OnFence(uint64_t session, uint64_t sequence, Commit fence);
   Timestamp newest_commit() const { return newest_commit_; }
+  // Other clients write elements of their own. Each of their requests commits at most once.
+  void AllowOtherClients() { has_others_ = true; }
+  bool IsOfOtherClient(Timestamp commit) const { return other_commits_.contains(commit); }
 
   // The cluster is lost for good. From now on a write that it committed may commit again.
   void LoseCluster() { cluster_lost_ = true; }
@@ -97,6 +101,9 @@ class LiveHistory {
   std::vector<Request> requests_;
   std::map<std::pair<uint64_t, uint64_t>, size_t> writes_;  // by session and sequence
   Timestamp newest_commit_;
+  bool has_others_ = false;
+  std::map<std::pair<uint64_t, uint64_t>, Commit> other_writes_;
+  std::set<Timestamp> other_commits_;
   bool cluster_lost_ = false;
   std::optional<Loss> loss_;
 };

@@ -8,6 +8,8 @@
 namespace graphdb::sim {
 namespace {
 
+constexpr uint32_t kCutShortPercent = 5;
+
 cluster::LiveOptions LiveOptionsOf(const LivePlan& plan) {
   cluster::LiveOptions live;
   live.page_keys = plan.page_keys;
@@ -32,20 +34,25 @@ void StartOracleAt(uint64_t timestamp, cluster::NodeOptions* options) {
 
 }  // namespace
 
-LiveParts::LiveParts(const RunOptions& source, const RunOptions& cluster, RunTrace trace)
-    : migration(*cluster.migration),
+LiveParts::LiveParts(Deployment& machines, Application& workloads)
+    : migration(*machines.outside().options().migration),
       plan(LivePlanOf(migration)),
-      deployment(migration.seed, Deployment::Setup{source, NodesOf(Side::kSource)},
-                 {cluster, NodesOf(Side::kCluster)}, std::move(trace)),
+      deployment(machines),
+      application(workloads),
       network(deployment, {.lost_percent = migration.lost_percent,
                            .late_percent = plan.late_percent,
-                           .broken_percent = plan.broken_percent}),
+                           .broken_percent = plan.broken_percent,
+                           .cut_short_percent = kCutShortPercent}),
       watch(deployment, history),
       proxies(deployment, network, plan),
       clients(deployment, network, watch, history, migration),
       terminals(deployment, network, watch, plan.ask_laggard != 0),
       schema(deployment.outside(), migration.seed, migration.schema_ms,
-             SendToEitherSide(network, watch)) {}
+             SendToEitherSide(network, watch)) {
+  for (const Side side : kBothSides) deployment.SetPrograms(side, NodesOf(side));
+  deployment.set_primary(Side::kSource);
+  if (!application.empty()) history.AllowOtherClients();
+}
 
 ProgramFactory LiveParts::NodesOf(Side side) {
   const ProgramFactory nodes =

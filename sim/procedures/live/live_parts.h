@@ -14,16 +14,17 @@
 #include "sim/procedures/live/migration_watch.h"
 #include "sim/procedures/live/terminals.h"
 #include "sim/procedures/migration/schema_changes.h"
+#include "sim/workload/application.h"
 
 namespace graphdb::sim {
 
 struct LiveParts {
-  // Both options hold the plan.
-  LiveParts(const RunOptions& source, const RunOptions& cluster, RunTrace trace);
+  LiveParts(Deployment& machines, Application& workloads);
 
   const MigrationPlan migration;
   const LivePlan plan;
-  Deployment deployment;
+  Deployment& deployment;
+  Application& application;
   Reshaper reshaper{deployment};
   RemoteNetwork network;
   LiveHistory history;

@@ -18,7 +18,7 @@ bool RefersToItsBatch(const v1::ElementOp& op) {
   return op.create_edge().start().has_created_by_op() || op.create_edge().end().has_created_by_op();
 }
 
-v1::ClientResponse ResponseOf(const absl::Status& status) {
+v1::ClientResponse FailureOf(const absl::Status& status) {
   v1::ClientResponse response;
   response.mutable_error()->set_code(static_cast<int32_t>(status.code()));
   response.mutable_error()->set_message(std::string(status.message()));
@@ -62,7 +62,7 @@ void LiveTransaction::Start() {
     self->OnBegin(response);
   };
   call.on_end = [self = shared_from_this()](const absl::Status& status, bool) {
-    if (self->id_.empty()) self->Fail(ResponseOf(status));
+    if (self->id_.empty()) self->Fail(FailureOf(status));
   };
   network_.RemoteOf(plan_.client).Call(std::move(call));
 }
@@ -87,7 +87,7 @@ void LiveTransaction::Send(v1::ClientRequest request, Handler handler) {
                Duration::Milliseconds(plan_.request.timeout_ms()) + kWayBack,
                [self = shared_from_this(), handler](const absl::Status& status, bool,
                                                     v1::ClientResponse response) {
-                 ((*self).*handler)(status.ok() ? std::move(response) : ResponseOf(status));
+                 ((*self).*handler)(status.ok() ? std::move(response) : FailureOf(status));
                });
 }
 
@@ -104,7 +104,7 @@ void LiveTransaction::Continue() {
   const uint64_t ending = plan_.random.Below(20);
   v1::ClientRequest last;
   if (ending == 0 && deployment_.faults_on()) {
-    return Fail(ResponseOf(absl::CancelledError("the client abandoned the transaction")));
+    return Fail(FailureOf(absl::CancelledError("the client abandoned the transaction")));
   }
   if (ending <= 2 && deployment_.faults_on()) {
     last.mutable_rollback();

@@ -123,6 +123,7 @@ void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& b
   const v1::LiveMode mode = committed(side).shards()[shard.value()].live().role().mode();
   deployment_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
   if (mode != v1::LIVE_FOLLOWER) {
+    deployment_.NoteWritten(side, batch);
     for (const shard::RequestAge& fence : RetryWatch::FencesIn(shard, batch)) {
       history_.OnFence(fence.session, fence.sequence, {side == Side::kCluster, fence.ts, {}});
     }
@@ -185,6 +186,7 @@ void MigrationWatch::OnState(v1::LiveState next, bool adjacent) {
   if (adjacent) deployment_.Check(Side::kCluster, CheckEvents(state_, next));
   const bool is_step = next.epoch() != state_.epoch() || next.phase() != state_.phase();
   state_ = next;
+  deployment_.set_primary(primary());
   next.clear_audit();
   states_.push_back(std::move(next));
   if (is_step && on_step_) on_step_();

@@ -13,6 +13,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kOpsMax = 3;
+constexpr uint64_t kUnusedCounter = 800'000'000;
 
 v1::MapValue RandomProperties(Random& rng) {
   v1::MapValue out;
@@ -22,8 +23,12 @@ v1::MapValue RandomProperties(Random& rng) {
 
 }  // namespace
 
-GraphBatches::GraphBatches(uint32_t ids, bool plain_ids, bool twins, const LedgerGraph& base)
-    : ids_(ids), plain_ids_(plain_ids), twins_(twins) {
+GraphBatches::GraphBatches(uint32_t ids, bool plain_ids, bool twins, bool shared,
+                           const LedgerGraph& base)
+    : ids_(ids),
+      plain_ids_(plain_ids && !shared),
+      twins_(twins),
+      first_counter_(shared ? kUnusedCounter : 1) {
   for (const auto& [id, node] : base.nodes) drawn_ids_.push_back(id);
   for (const auto& [id, r] : base.relationships) edges_.push_back(id);
 }
@@ -38,7 +43,7 @@ void GraphBatches::Note(const v1::BatchResult& acknowledged) {
 // Some ids are placed ones, far above the plain.
 uint64_t GraphBatches::ChosenId(uint64_t number) const {
   if (plain_ids_ && number % 3 != 2) return number + 1;
-  uint64_t counter = number + 1;
+  uint64_t counter = number + first_counter_;
   return storage::NextPlacedId(Slot(static_cast<uint16_t>(number * 997 % kSlotCount)), &counter);
 }
 

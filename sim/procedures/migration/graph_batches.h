@@ -22,7 +22,8 @@ class GraphBatches {
  public:
   // `ids` and `plain_ids` are as in GraphClientsOptions. `base` is the graph at the beginning.
   // With `twins`, many batches create or delete a twin, so a constraint on them often fails.
-  GraphBatches(uint32_t ids, bool plain_ids, bool twins, const LedgerGraph& base);
+  // With `shared`, it avoids the ids that the database may give to the nodes of workloads.
+  GraphBatches(uint32_t ids, bool plain_ids, bool twins, bool shared, const LedgerGraph& base);
 
   v1::BatchRequest Draw(Random& rng) const;
   uint64_t DrawNode(Random& rng) const;
@@ -39,6 +40,7 @@ class GraphBatches {
   const uint32_t ids_;
   const bool plain_ids_;
   const bool twins_;
+  const uint64_t first_counter_;
   std::vector<uint64_t> drawn_ids_;
   std::vector<uint64_t> edges_;
 };

@@ -33,8 +33,7 @@ struct MigrationResult {
   uint64_t nodes = 0;              // in the migrated graph
   uint64_t relationships = 0;
   uint64_t source_transactions = 0;
-  uint64_t target_transactions = 0;
-  size_t steps_not_reached = 0;  // as in LiveResult
+  size_t steps_not_reached = 0;  // deferred steps of a live plan whose protocol step never came
 
   // "ORACLE: MESSAGE"; empty: clean.
   std::string failure() const {

@@ -80,7 +80,7 @@ std::string TrySample(Database& source, Database& target, const migrate::Compari
   constexpr uint64_t kManyElements = 40;
   constexpr uint64_t kHourMs = 3'600'000;
   migrate::ComparisonOptions options{
-      .sample_rate = 0.5, .sample_salt = source.stage().seed(), .listed_max = 1};
+      .sample_rate = 0.5, .sample_salt = source.deployment().seed(), .listed_max = 1};
   uint64_t now_ms = 0;
   uint64_t pages = 0;
   uint64_t renewals = 0;
@@ -114,8 +114,8 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
   Differences expected;
   AddDifferences(old_graph->nodes, new_graph->nodes, &expected);
   AddDifferences(old_graph->relationships, new_graph->relationships, &expected);
-  source.stage().Begin("comparison", faults);
-  target.stage().Begin("comparison", faults);
+  source.Begin("comparison", faults);
+  target.Begin("comparison", faults);
   migrate::ComparisonOptions options;
   options.listed_max = std::numeric_limits<size_t>::max();
   const absl::StatusOr<migrate::Comparison> comparison =
@@ -123,16 +123,16 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
   Clue clue;
   std::string problem = comparison.ok() ? Mismatch(*comparison, expected, &clue)
                                         : absl::StrCat("failed: ", comparison.status().ToString());
-  const MigrationPlan& plan = *target.stage().world().options().migration;
+  const MigrationPlan& plan = *target.world().options().migration;
   if (problem.empty()) problem = WrongTotals(*comparison, *old_graph, expected);
   // A short lease may end before it is renewed.
   if (problem.empty() && plan.inspect && plan.lease_ms == 0 && !expected.empty()) {
     problem = TrySample(source, target, *comparison);
   }
   if (!problem.empty()) {
-    target.stage().Check(Violation{"comparison", "the comparison " + problem, clue});
+    target.Check(Violation{"comparison", "the comparison " + problem, clue});
   }
-  if (target.stage().ended()) return std::nullopt;
+  if (target.ended()) return std::nullopt;
   return expected.size();
 }
 

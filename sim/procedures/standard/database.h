@@ -15,10 +15,10 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "core/migrate/transfer/admin_call.h"
+#include "sim/client/operator.h"
 #include "sim/model/graph_ledger.h"
 #include "sim/procedures/migration/bad_requests.h"
 #include "sim/procedures/standard/graph_clients.h"
-#include "sim/procedures/standard/stage.h"
 
 namespace graphdb::sim {
 
@@ -27,26 +27,47 @@ ProgramFactory NodesOf(const MigrationPlan& plan);
 
 class Database {
  public:
-  // `base` is the graph that the clients' transactions start from. A graph that differs from the
-  // ledger is reported under the name `oracle`, which must be a literal.
-  Database(Stages& stages, const RunOptions& options, ProgramFactory factory,
-           const GraphClientsOptions& clients, const LedgerGraph& base, absl::string_view oracle);
+  // `base` is the graph at `base_at`, and `own` the part of it that is not the workloads'.
+  Database(Deployment& deployment, Side side, const GraphClientsOptions& clients,
+           const LedgerGraph& base = {}, const LedgerGraph& own = {}, Timestamp base_at = {});
 
-  Stage& stage() { return stage_; }
+  // The deployment, as it concerns this side.
+  Deployment& deployment() { return deployment_; }
+  World& world() { return deployment_.world(side_); }
+  Observer& observer() { return deployment_.observer(side_); }
+  bool ended() const { return deployment_.ended(); }
+  bool JustRan(NodeId node) { return deployment_.JustRan(side_, node); }
+  bool Check(const MaybeViolation& violation) { return deployment_.Check(side_, violation); }
+  bool Fail(absl::string_view oracle, absl::string_view message) {
+    return Check(Violation{std::string(oracle), std::string(message)});
+  }
+  bool For(Duration time) { return deployment_.For(time); }
+  bool Until(absl::string_view what, absl::FunctionRef<bool()> condition) {
+    return deployment_.Until(what, condition);
+  }
+
+  // Announces the next step of the migration and schedules its faults, each with its end.
+  void Begin(absl::string_view step, const std::vector<PlannedFault>& faults = {});
+  void Start(NodeId node);
+  void Stop(NodeId node, bool power);
+  void Reboot(NodeId node, bool power);
+
   GraphClients& clients() { return clients_; }
 
   // Sends the request, to one node after another, until it succeeds or is refused for good. The
   // faults end if that takes too many attempts. `after_event` is given the number of the attempt
   // and its gateway.
-  using AfterEvent = absl::FunctionRef<void(uint32_t attempt, NodeId gateway)>;
-  std::optional<v1::ClientResponse> Admin(const v1::AdminRequest& request, AfterEvent after_event);
-  std::optional<v1::ClientResponse> Admin(const v1::AdminRequest& request);
+  using AfterEvent = std::function<void(uint32_t attempt, NodeId gateway)>;
+  std::optional<v1::ClientResponse> Admin(const v1::AdminRequest& request,
+                                          const AfterEvent& after_event = nullptr);
   // Like Admin, but a refusal fails the run.
   std::optional<v1::AdminResponse> Require(const v1::AdminRequest& request);
   // Sends the request once, and restarts its gateway after so many of that node's events.
   void CrashDuring(const v1::AdminRequest& request, uint64_t events);
+  // Gives the command, and soon kills its client or its gateway.
+  void Abandon(const std::string& command);
   // How often Admin has sent a request again.
-  uint64_t repeats() const { return repeats_; }
+  uint64_t repeats() const { return operator_.repeats(); }
   // Admin, for the shipped importer and comparison.
   migrate::AdminCall admin_call();
   std::optional<v1::ReadOnlyState> SetReadOnly(bool enable);
@@ -57,8 +78,10 @@ class Database {
   bool TakeWrites(uint64_t count);
   // Stops the clients and waits until each knows the outcome of its last transaction.
   bool StopClients();
-  // The ledger's graph. Requires stopped clients.
+  // The ledger's graph, with the elements of the workloads. Requires stopped clients.
   std::optional<LedgerGraph> GraphAt(Timestamp at);
+  // The same without what the workloads have written on this side.
+  std::optional<LedgerGraph> LedgerAt(Timestamp at);
 
   // Every node must refuse a write with WRITES_DISABLED. `when` is part of the message.
   bool CheckRefusesWrites(absl::string_view when);
@@ -67,18 +90,21 @@ class Database {
   bool CheckReads(const LedgerGraph& expected, absl::string_view when);
   // Compares the digest of every replica with the graph's.
   bool CheckDigests(const LedgerGraph& expected, absl::string_view when);
-  // Ends the faults and runs the final oracles against the ledger.
+  // Runs the final oracles against the ledger.
   bool CheckAtRest();
 
  private:
   bool CheckControlState();
-  bool CheckReplicas();
+  Attempts Patiently(const AfterEvent& after_event = nullptr);
+  std::optional<v1::ReadOnlyState> RequireReadOnly(bool enable);
 
-  const absl::string_view oracle_;
-  Stage stage_;
+  Deployment& deployment_;
+  const Side side_;
+  const Timestamp base_at_;
+  const absl::string_view oracle_;  // reports a graph that differs from the ledger
   GraphClients clients_;
-  NodeId gateway_;  // of the operator
-  uint64_t repeats_ = 0;
+  Operator operator_;
+  Random random_;
   bool read_only_ = false;
   std::set<std::string> released_holds_;
 };

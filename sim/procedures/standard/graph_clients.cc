@@ -14,11 +14,12 @@ constexpr uint32_t kAttemptsMax = 1000;
 }  // namespace
 
 GraphClients::GraphClients(World& world, const GraphClientsOptions& options,
-                           const LedgerGraph& base)
+                           const LedgerGraph& base, const LedgerGraph& own)
     : world_(world),
       options_(options),
       ledger_(base),
-      batches_(options.ids, options.plain_ids, options.twins, base) {
+      batches_(options.ids, options.plain_ids, options.twins, !world.options().workloads.empty(),
+               own) {
   for (uint32_t i = 0; i < options.clients; ++i) {
     Client client;
     client.session = std::make_unique<Session>(
@@ -66,6 +67,7 @@ void GraphClients::Send(Session& session, const v1::BatchRequest& batch,
   SessionPolicy policy;
   policy.attempts_max = kAttemptsMax;
   policy.gateway = gateway;
+  policy.faultless = true;
   PlannedOp op;
   op.batch = batch;
   op.write = true;

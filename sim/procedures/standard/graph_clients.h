@@ -43,15 +43,16 @@ struct GraphClientsOptions {
 
 class GraphClients {
  public:
-  // `world` outlives it. `base`: what is there already.
-  GraphClients(World& world, const GraphClientsOptions& options, const LedgerGraph& base);
+  // `world` outlives it. `base` is what is there already, and the clients may change `own` of it.
+  GraphClients(World& world, const GraphClientsOptions& options, const LedgerGraph& base,
+               const LedgerGraph& own);
 
   void Start();
   void Stop() { running_ = false; }
   bool idle() const;
 
   const GraphLedger& ledger() const { return ledger_; }
-  uint64_t acknowledged() const { return counters_.acknowledged; }
+  const SessionCounters& counters() const { return counters_; }
   // Outcomes that stayed unknown: the ledger is worth nothing where there is one.
   uint64_t unknown() const { return unknown_; }
   // Of the node ids that the cluster chose; 0: none.

@@ -18,15 +18,11 @@ constexpr uint64_t kBatchEventsMax = 40;
 }  // namespace
 
 ImportSteps::ImportSteps(const MigrationPlan& plan, Database& cluster, MigrationResult& result)
-    : plan_(plan),
-      cluster_(cluster),
-      stage_(cluster.stage()),
-      result_(result),
-      readers_(stage_.world(), plan) {}
+    : plan_(plan), cluster_(cluster), result_(result), readers_(cluster_.world(), plan) {}
 
 bool ImportSteps::Import(const MigrationFile& file, const MigrationFile& earlier,
                          const MigrationFile* abandoned) {
-  stage_.Begin(file.delta ? "import of a delta" : "import of a snapshot", plan_.import_faults);
+  cluster_.Begin(file.delta ? "import of a delta" : "import of a snapshot", plan_.import_faults);
   readers_.Start(earlier.graph, file.graph);
   if (!ImportDamaged(file, earlier)) return false;
   if (abandoned != nullptr && !Abandon(*abandoned, earlier)) return false;
@@ -36,20 +32,25 @@ bool ImportSteps::Import(const MigrationFile& file, const MigrationFile& earlier
     const std::optional<absl::Status> status = Continue(file, command);
     if (!status) return false;
     if (status->ok()) break;
-    if (!stage_.For(plan_.retention_periods != 0 ? kLongInterruption : kShortInterruption)) {
+    if (!cluster_.For(plan_.retention_periods != 0 ? kLongInterruption : kShortInterruption)) {
       return false;
+    }
+    if (plan_.abandon_commands && unfinished_) {
+      cluster_.Abandon(absl::StrCat("import { abort: true run: ", ++runs_, " }"));
+      unfinished_ = {.file_id = file.id, .exact = false, .maybe_aborted = true};
     }
     if (plan_.import_abort && !Abort(earlier)) return false;
   }
   if (const std::string why = tally_.WhyReportIsWrong(report_, file, earlier); !why.empty()) {
-    return stage_.Fail("import", "the report of an import is wrong: " + why);
+    return cluster_.Fail("import", "the report of an import is wrong: " + why);
   }
   readers_.Stop();
-  if (!stage_.Until("the last reads of an import", [&] { return readers_.idle(); })) return false;
+  if (!cluster_.Until("the last reads of an import", [&] { return readers_.idle(); })) return false;
   result_.reads_during_imports = readers_.reads();
   // An abort after the end must find nothing to undo.
   if (plan_.inspect) return Abort(file);
-  return stage_.Check(readers_.violation()) && cluster_.CheckDigests(file.graph, "after an import");
+  return cluster_.Check(readers_.violation()) &&
+         cluster_.CheckDigests(file.graph, "after an import");
 }
 
 std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
@@ -58,7 +59,7 @@ std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
   std::optional<absl::Status> status = Run(command);
   if (!status) return std::nullopt;
   if (!status->ok() && !absl::IsCancelled(*status)) {
-    stage_.Fail("import", absl::StrCat("a valid file was refused: ", status->ToString()));
+    cluster_.Fail("import", absl::StrCat("a valid file was refused: ", status->ToString()));
     return std::nullopt;
   }
   if (!status->ok()) ++result_.imports_interrupted;
@@ -67,8 +68,8 @@ std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
   const Unfinished left =
       unfinished_ && unfinished_->file_id == file.id ? *unfinished_ : Unfinished();
   if (left.exact ? tally_.resumed_at != left.stored : tally_.resumed_at < left.stored) {
-    stage_.Fail("import", absl::StrCat("an import resumes after record ", tally_.resumed_at,
-                                       ", but the cluster has ", left.stored, " of that file"));
+    cluster_.Fail("import", absl::StrCat("an import resumes after record ", tally_.resumed_at,
+                                         ", but the cluster has ", left.stored, " of that file"));
     return std::nullopt;
   }
   unfinished_ = {file.id, tally_.stored, left.exact && command.crash_after == 0};
@@ -83,7 +84,7 @@ bool ImportSteps::Abandon(const MigrationFile& file, const MigrationFile& earlie
                         .stop_after = plan_.import_switch,
                         .crash_after = 1 + random.Below(kBatchEventsMax)};
   if (!Continue(file, command) || !cluster_.CheckRefuses(BadImportSteps(runs_, file))) return false;
-  stage_.Begin("other files during an unfinished import");
+  cluster_.Begin("other files during an unfinished import");
   return ExpectRefusal(FromAnotherSource(file), "a file of another source", "--abort` first") &&
          (earlier.bytes.empty() ||
           ExpectRefusal(earlier.bytes, "an older file", "is unfinished")) &&
@@ -96,8 +97,8 @@ bool ImportSteps::ExpectRefusal(const std::string& bytes, absl::string_view what
   if (!status) return false;
   ++result_.wrong_files_refused;
   return (absl::IsFailedPrecondition(*status) && absl::StrContains(status->message(), advice)) ||
-         stage_.Fail("import", absl::StrCat("an unfinished import was resumed with ", what,
-                                            ", and the answer was: ", status->ToString()));
+         cluster_.Fail("import", absl::StrCat("an unfinished import was resumed with ", what,
+                                              ", and the answer was: ", status->ToString()));
 }
 
 // The importer streams the file, so it may have sent most of it before it finds the damage.
@@ -106,7 +107,7 @@ bool ImportSteps::ImportDamaged(const MigrationFile& file, const MigrationFile& 
   if (damaged == file.bytes) return true;
   const std::optional<absl::Status> status = Run({.bytes = damaged});
   if (!status) return false;
-  if (status->ok()) return stage_.Fail("import", "a damaged copy was imported");
+  if (status->ok()) return cluster_.Fail("import", "a damaged copy was imported");
   if (report_.begun) unfinished_ = Unfinished();
   result_.way = MigrationResult::Way::kRerun;
   result_.refused_for = "damaged copy";
@@ -114,20 +115,22 @@ bool ImportSteps::ImportDamaged(const MigrationFile& file, const MigrationFile& 
 }
 
 bool ImportSteps::Abort(const MigrationFile& earlier) {
-  stage_.Begin("import --abort");
+  cluster_.Begin("import --abort");
   const absl::StatusOr<v1::ImportProgress> progress =
       migrate::AbortImport(cluster_.admin_call(), ++runs_);
   if (!progress.ok()) {
-    return stage_.Fail("import", absl::StrCat("the abort failed: ", progress.status().ToString()));
+    return cluster_.Fail("import",
+                         absl::StrCat("the abort failed: ", progress.status().ToString()));
   }
+  const bool known = !unfinished_ || !unfinished_->maybe_aborted;
   const bool needed = std::exchange(unfinished_, std::nullopt).has_value();
-  if (progress->done() != needed || progress->through() != earlier.to.value()) {
-    return stage_.Fail("import",
-                       absl::StrCat("an abort ", needed ? "with" : "without",
-                                    " an unfinished import over the copy at ", earlier.to.value(),
-                                    " reports {", progress->ShortDebugString(), "}"));
+  if ((known && progress->done() != needed) || progress->through() != earlier.to.value()) {
+    return cluster_.Fail("import",
+                         absl::StrCat("an abort ", needed ? "with" : "without",
+                                      " an unfinished import over the copy at ", earlier.to.value(),
+                                      " reports {", progress->ShortDebugString(), "}"));
   }
-  return stage_.Check(readers_.violation()) &&
+  return cluster_.Check(readers_.violation()) &&
          cluster_.CheckDigests(earlier.graph, "after `import --abort`") &&
          cluster_.CheckReads(earlier.graph, "after `import --abort`");
 }
@@ -169,7 +172,7 @@ std::optional<absl::Status> ImportSteps::Run(const Command& command) {
   absl::Status status = reader.Feed(command.bytes);
   if (status.ok()) status = reader.Finish().status();
   report_ = importer.report();
-  if (stage_.ended()) return std::nullopt;
+  if (cluster_.ended()) return std::nullopt;
   return importer.cluster_error().ok() ? status : importer.cluster_error();
 }
 

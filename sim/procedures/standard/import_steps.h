@@ -51,6 +51,7 @@ class ImportSteps {
     std::string file_id;
     uint64_t stored = 0;  // records
     bool exact = true;    // false if a further batch may have been stored
+    bool maybe_aborted = false;
   };
 
   // An interrupted command reports kCancelled.
@@ -64,7 +65,6 @@ class ImportSteps {
 
   const MigrationPlan& plan_;
   Database& cluster_;
-  Stage& stage_;
   MigrationResult& result_;
   CopyReaders readers_;
   uint64_t runs_ = 0;

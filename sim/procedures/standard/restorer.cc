@@ -62,40 +62,40 @@ std::unique_ptr<Program> Restorer::Make(const ProgramOptions& options, env::Env&
   return nodes_(options, env);
 }
 
-bool Restorer::Restore(Stage& stage, const MigrationFile& file) {
+bool Restorer::Restore(Database& cluster, const MigrationFile& file) {
   job_.file = Damaged(plan_, file.bytes);
   job_.incremental = file.delta;
   const bool damaged = job_.file != file.bytes;
-  stage.Begin(absl::StrCat(file.delta ? "restore --incremental" : "restore",
-                           damaged ? " of a damaged copy" : ""));
+  cluster.Begin(absl::StrCat(file.delta ? "restore --incremental" : "restore",
+                             damaged ? " of a damaged copy" : ""));
   for (size_t i = 0;; ++i) {  // ends with the plan's crashes
     uint64_t crash_after = 0;
     if (i < plan_.restore_crashes.size()) {
       crash_after = 1 + ExpectedEvents(file) * plan_.restore_crashes[i] / 1000;
     }
-    if (!RunOnce(stage, crash_after, /*power=*/i % 2 == 0)) return false;
+    if (!RunOnce(cluster, crash_after, /*power=*/i % 2 == 0)) return false;
     if (job_.result.has_value()) break;
     ++result_.restores_crashed;
     if (result_.way == Way::kAtOnce) result_.way = Way::kReentered;
-    if (plan_.start_unfinished && !StartOnUnfinished(stage)) return false;
+    if (plan_.start_unfinished && !StartOnUnfinished(cluster)) return false;
     // The restore had finished just before the crash, and the folder now belongs to a cluster.
-    if (founded_) return !damaged || stage.Fail("restore", "a damaged copy was restored");
+    if (founded_) return !damaged || cluster.Fail("restore", "a damaged copy was restored");
   }
-  if (job_.result->ok() && damaged) return stage.Fail("restore", "a damaged copy was restored");
-  if (!job_.result->ok() && !Rerun(stage, file, damaged)) return false;
+  if (job_.result->ok() && damaged) return cluster.Fail("restore", "a damaged copy was restored");
+  if (!job_.result->ok() && !Rerun(cluster, file, damaged)) return false;
   const Timestamp through = (*job_.result)->to_seq;
   return through == file.to ||
-         stage.Fail("restore", absl::StrCat("the folder is complete through ", through.value(),
-                                            ", but the file ends at ", file.to.value()));
+         cluster.Fail("restore", absl::StrCat("the folder is complete through ", through.value(),
+                                              ", but the file ends at ", file.to.value()));
 }
 
-std::optional<absl::Status> Restorer::Offer(Stage& stage, const std::string& delta) {
+std::optional<absl::Status> Restorer::Offer(Database& cluster, const std::string& delta) {
   job_.file = delta;
   job_.incremental = true;
   // An engine failure is not the answer that the caller wants to see.
-  stage.world().LetDevicesFail(false);
-  if (!RunOnce(stage, /*crash_after=*/0, /*power=*/true)) return std::nullopt;
-  if (result_.way != Way::kRerun) stage.world().LetDevicesFail(true);
+  cluster.world().LetDevicesFail(false);
+  if (!RunOnce(cluster, /*crash_after=*/0, /*power=*/true)) return std::nullopt;
+  if (result_.way != Way::kRerun) cluster.world().LetDevicesFail(true);
   return job_.result->status();
 }
 
@@ -107,51 +107,52 @@ uint64_t Restorer::ExpectedEvents(const MigrationFile& file) const {
   return 2 * (job_.file.size() / limits.piece_bytes) + entries / limits.compare_entries + 12;
 }
 
-bool Restorer::RunOnce(Stage& stage, uint64_t crash_after, bool power) {
+bool Restorer::RunOnce(Database& cluster, uint64_t crash_after, bool power) {
   slot_ = Slot::kRestore;
   job_.result.reset();
-  stage.Start(kFirst);
+  cluster.Start(kFirst);
   uint64_t events = 0;
-  const Duration end = stage.loop().now() + Stage::kLimit;
+  const Duration end = cluster.world().now() + Deployment::kLimit;
   while (!job_.result.has_value() && (crash_after == 0 || events < crash_after)) {
-    if (!stage.Step()) return false;
-    if (stage.loop().last_ran() == NodeActor(kFirst)) ++events;
-    if (stage.loop().now() > end) return stage.Fail("liveness", "the restore does not end");
+    if (!cluster.deployment().Step()) return false;
+    if (cluster.JustRan(kFirst)) ++events;
+    if (cluster.world().now() > end) return cluster.Fail("liveness", "the restore does not end");
   }
   // Whether the command has ended or not, only what is durable stays.
-  stage.Stop(kFirst, power);
-  return stage.For(kReboot);
+  cluster.Stop(kFirst, power);
+  return cluster.For(kReboot);
 }
 
 // The operator or the service manager starts the node on what a crash has left.
-bool Restorer::StartOnUnfinished(Stage& stage) {
+bool Restorer::StartOnUnfinished(Database& cluster) {
   slot_ = Slot::kUnfinished;
-  stage.Start(kFirst);
-  if (!left_behind_.empty()) return stage.Fail("restore", "a crash left " + left_behind_);
+  cluster.Start(kFirst);
+  if (!left_behind_.empty()) return cluster.Fail("restore", "a crash left " + left_behind_);
   // A node that refuses to start has ended by now.
-  if (!stage.loop().HasLife(NodeActor(kFirst))) ++result_.starts_refused;
-  if (!stage.For(kUnfinishedRunsFor)) return false;
-  stage.Stop(kFirst, /*power=*/true);
-  return stage.For(kReboot);
+  if (!cluster.world().loop().HasLife(NodeActor(kFirst))) ++result_.starts_refused;
+  if (!cluster.For(kUnfinishedRunsFor)) return false;
+  cluster.Stop(kFirst, /*power=*/true);
+  return cluster.For(kReboot);
 }
 
-bool Restorer::Rerun(Stage& stage, const MigrationFile& file, bool damaged) {
+bool Restorer::Rerun(Database& cluster, const MigrationFile& file, bool damaged) {
   const absl::Status refusal = job_.result->status();
   const bool engine_may_fail = plan_.write_error_percent + plan_.flush_error_percent > 0;
   const bool unavailable = absl::IsUnavailable(refusal);
   if (unavailable ? !engine_may_fail : !damaged) {
-    return stage.Fail(
+    return cluster.Fail(
         "restore", absl::StrCat("a valid file was refused without a fault: ", refusal.ToString()));
   }
   result_.refused_for = unavailable ? "engine failure" : "damaged copy";
   result_.way = Way::kRerun;
   job_.file = file.bytes;
   job_.read_error_percent = 0;
-  stage.world().LetDevicesFail(false);
-  if (!RunOnce(stage, /*crash_after=*/0, /*power=*/true)) return false;
+  cluster.world().LetDevicesFail(false);
+  if (!RunOnce(cluster, /*crash_after=*/0, /*power=*/true)) return false;
   return job_.result->ok() ||
-         stage.Fail("restore", absl::StrCat("a valid file was refused after the faults had ended: ",
-                                            job_.result->status().ToString()));
+         cluster.Fail("restore",
+                      absl::StrCat("a valid file was refused after the faults had ended: ",
+                                   job_.result->status().ToString()));
 }
 
 }  // namespace graphdb::sim

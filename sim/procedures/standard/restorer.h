@@ -13,7 +13,7 @@
 
 #include "sim/procedures/migration/migration_file.h"
 #include "sim/procedures/migration/migration_result.h"
-#include "sim/procedures/standard/stage.h"
+#include "sim/procedures/standard/database.h"
 #include "sim/world/restore_program.h"
 
 namespace graphdb::sim {
@@ -28,9 +28,9 @@ class Restorer {
 
   // Restores a snapshot or a delta. The command is repeated after a crash, and after a refusal
   // that a fault explains.
-  bool Restore(Stage& stage, const MigrationFile& file);
+  bool Restore(Database& cluster, const MigrationFile& file);
   // Runs the command once on a delta, without crashes. The result is unset if the run has ended.
-  std::optional<absl::Status> Offer(Stage& stage, const std::string& delta);
+  std::optional<absl::Status> Offer(Database& cluster, const std::string& delta);
   // From now on every node that starts is a database node.
   void Finish() { slot_ = Slot::kNode; }
 
@@ -38,9 +38,9 @@ class Restorer {
   enum class Slot : uint8_t { kRestore, kUnfinished, kNode };
 
   // Leaves the job without a result if the machine crashed. `crash_after` 0 means never.
-  bool RunOnce(Stage& stage, uint64_t crash_after, bool power);
-  bool StartOnUnfinished(Stage& stage);
-  bool Rerun(Stage& stage, const MigrationFile& file, bool damaged);
+  bool RunOnce(Database& cluster, uint64_t crash_after, bool power);
+  bool StartOnUnfinished(Database& cluster);
+  bool Rerun(Database& cluster, const MigrationFile& file, bool damaged);
   uint64_t ExpectedEvents(const MigrationFile& file) const;
 
   const MigrationPlan& plan_;

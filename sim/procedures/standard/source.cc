@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/storage/slots.h"
+#include "sim/client/users.h"
 #include "sim/model/batches.h"
 #include "sim/procedures/standard/file_trials.h"
 #include "sim/procedures/standard/source_inspection.h"
@@ -45,18 +46,17 @@ SchemaChanges::Send SendToAnyNode(World& world) {
 
 }  // namespace
 
-Source::Source(Stages& stages, const RunOptions& options, MigrationResult& result)
-    : plan_(*options.migration),
+Source::Source(Deployment& deployment, Application& application, MigrationResult& result)
+    : plan_(*deployment.outside().options().migration),
       result_(result),
-      database_(stages, options, NodesOf(plan_),
+      application_(application),
+      database_(deployment, Side::kSource,
                 {.clients = plan_.clients,
                  .ids = plan_.ids,
                  .twins = plan_.schema_ms != 0,
                  .seed = StreamSeed(plan_.seed, "migration.source", 0),
-                 .think_max = Duration::Milliseconds(plan_.think_ms + 1)},
-                LedgerGraph(), "graph-ledger"),
-      stage_(database_.stage()),
-      schema_(stage_.world(), plan_.seed, plan_.schema_ms, SendToAnyNode(stage_.world())) {}
+                 .think_max = Duration::Milliseconds(plan_.think_ms + 1)}),
+      schema_(database_.world(), plan_.seed, plan_.schema_ms, SendToAnyNode(database_.world())) {}
 
 bool Source::holds_may_end() const {
   return plan_.hold_ms != 0 || plan_.hold_bytes != 0 || plan_.release_hold || warned_ ||
@@ -65,9 +65,12 @@ bool Source::holds_may_end() const {
 
 bool Source::TakeFiles() {
   if (!Load() || !Purge(plan_.purge_percent)) return false;
-  stage_.Begin("snapshot");
+  // Without a delta, later writes do not reach the cluster.
+  const bool offline = plan_.transfer == Transfer::kSnapshot && !application_.empty();
+  if (offline && !(application_.Stop() && database_.StopClients())) return false;
+  database_.Begin("snapshot");
   if (!TakeFull(&files_, plan_.snapshot_crashes)) return false;
-  if (plan_.transfer == Transfer::kSnapshot) return stage_.For(kAfterStep) && CheckFiles();
+  if (plan_.transfer == Transfer::kSnapshot) return database_.For(kAfterStep) && CheckFiles();
   for (const File kind : plan_.rounds) {
     if (!Round(kind)) return false;
   }
@@ -77,29 +80,46 @@ bool Source::TakeFiles() {
     // The hold may be gone already, so a refusal is no failure.
     if (!database_.Admin(request)) return false;
   }
-  return stage_.For(Duration::Milliseconds(plan_.round_ms)) && Purge(plan_.late_purge_percent) &&
-         Fence() && RestartWhileFenced() && TakeLastFile() && CheckFiles() && CheckFenceHeld();
+  return database_.For(Duration::Milliseconds(plan_.round_ms)) && Purge(plan_.late_purge_percent) &&
+         Fence() && application_.Stop() && RestartWhileFenced() && TakeLastFile() && CheckFiles() &&
+         CheckFenceHeld();
+}
+
+bool Source::SetUp() {
+  database_.deployment().SetPrograms(Side::kSource, NodesOf(plan_));
+  for (uint32_t n = 0; n < plan_.source_nodes; ++n) database_.Start(NodeId(n));
+  // A plain snapshot also works before and during the switch, though without a hold.
+  const bool needs_holds = plan_.transfer != Transfer::kSnapshot || plan_.retention_periods != 0;
+  if ((needs_holds || plan_.schema_ms != 0 || !application_.empty()) &&
+      !database_.WaitForNewestVersion())
+    return false;
+  if (!AddUsers(database_.deployment(), Side::kSource)) return false;
+  if (application_.empty()) return true;
+  // The cluster will choose ids above the largest one, so that must be above the workloads' ranges.
+  constexpr uint64_t kLargestId = 950'000'000;
+  v1::ClientRequest request;
+  AddCreateNode(request.mutable_batch(), kLargestId, "Largest");
+  Operator(database_.deployment()).Ask(request, {.side = Side::kSource});
+  application_.driver().ConnectTo(Gateways(database_.world()));
+  return application_.CreateData();
 }
 
 bool Source::Load() {
-  for (uint32_t n = 0; n < plan_.source_nodes; ++n) stage_.Start(NodeId(n));
-  // A plain snapshot also works before and during the switch, though without a hold.
-  const bool needs_holds = plan_.transfer != Transfer::kSnapshot || plan_.retention_periods != 0;
-  if ((needs_holds || plan_.schema_ms != 0) && !database_.WaitForNewestVersion()) return false;
   GraphClients& clients = database_.clients();
   clients.Start();
   schema_.Start();
-  if (!stage_.Until("the first write", [&] { return clients.last() > Timestamp(); })) return false;
-  stage_.Begin("load", plan_.source);
-  return stage_.For(Duration::Milliseconds(plan_.load_ms));
+  if (!database_.Until("the first write", [&] { return clients.last() > Timestamp(); }))
+    return false;
+  database_.Begin("load", plan_.source);
+  return database_.For(Duration::Milliseconds(plan_.load_ms));
 }
 
 // The clients create many of the deleted ids again afterwards.
 bool Source::Purge(uint32_t percent) {
   if (percent == 0) return true;
-  stage_.Begin("mass delete");
+  database_.Begin("mass delete");
   if (!database_.StopClients()) return false;
-  const std::optional<LedgerGraph> graph = database_.GraphAt(kMaxTimestamp);
+  const std::optional<LedgerGraph> graph = database_.LedgerAt(kMaxTimestamp);
   if (!graph) return false;
   Random rng(StreamSeed(plan_.seed, "migration.purge", files_.size()));
   std::vector<v1::BatchRequest> batches;
@@ -111,56 +131,56 @@ bool Source::Purge(uint32_t percent) {
   for (const v1::BatchRequest& batch : batches) {
     bool answered = false;
     database_.clients().Write(batch, std::nullopt, [&](const OpOutcome&) { answered = true; });
-    if (!stage_.Until("the answer to a mass delete", [&] { return answered; })) return false;
+    if (!database_.Until("the answer to a mass delete", [&] { return answered; })) return false;
   }
   database_.clients().Start();
   return true;
 }
 
 bool Source::Round(File kind) {
-  if (!stage_.For(Duration::Milliseconds(plan_.round_ms))) return false;
-  stage_.Begin(kind == File::kFull ? "scheduled backup" : "delta", plan_.round_faults);
+  if (!database_.For(Duration::Milliseconds(plan_.round_ms))) return false;
+  database_.Begin(kind == File::kFull ? "scheduled backup" : "delta", plan_.round_faults);
   return kind == File::kFull ? TakeFull(&backups_, {}) : TakeDelta(kind);
 }
 
 bool Source::Fence() {
-  stage_.Begin("readonly enable", plan_.fence_faults);
+  database_.Begin("readonly enable", plan_.fence_faults);
   const std::optional<v1::ReadOnlyState> state = database_.SetReadOnly(true);
   if (!state) return false;
   fence_ = Timestamp(state->fence_timestamp());
-  return fence_ > Timestamp() || stage_.Fail("fence", "readonly enable returned no timestamp");
+  return fence_ > Timestamp() || database_.Fail("fence", "readonly enable returned no timestamp");
 }
 
 bool Source::RestartWhileFenced() {
   for (uint32_t i = 0; i < plan_.fence_restarts; ++i) {
-    stage_.Begin("restart while read-only");
-    for (uint32_t n = 0; n < plan_.source_nodes; ++n) stage_.Reboot(NodeId(n), /*power=*/true);
+    database_.Begin("restart while read-only");
+    for (uint32_t n = 0; n < plan_.source_nodes; ++n) database_.Reboot(NodeId(n), /*power=*/true);
     if (!database_.CheckRefusesWrites("after a restart of the read-only database")) return false;
   }
   return true;
 }
 
 bool Source::TakeLastFile() {
-  stage_.Begin("last file", plan_.delta_faults);
+  database_.Begin("last file", plan_.delta_faults);
   // A folder that holds a restored graph takes deltas only.
   const bool full = plan_.last == File::kFull && plan_.transfer != Transfer::kRestore;
   if (!(full ? TakeFull(&files_, {}) : TakeDelta(plan_.last))) return false;
   if (plan_.wrong_files && !delta_with_gap_ && files_.size() > 1) {
     if (!Take(DeltaSince(files_.back(), /*by_id=*/false), {}, &delta_with_gap_)) return false;
   }
-  return stage_.For(kAfterStep);
+  return database_.For(kAfterStep);
 }
 
 bool Source::TakeFull(std::vector<MigrationFile>* out, const std::vector<uint32_t>& crashes) {
   std::optional<MigrationFile> file;
   for (int i = 0; i <= kSnapshotsUnderLoad; ++i) {
-    if (i == kSnapshotsUnderLoad && !database_.StopClients()) return false;
+    if (i == kSnapshotsUnderLoad && !(database_.StopClients() && application_.Stop())) return false;
     if (!Take(v1::SnapshotRequest(), crashes, &file)) return false;
     if (!file) continue;
     out->push_back(*std::move(file));
     return true;
   }
-  return stage_.Fail("snapshot", "an idle database refuses a full snapshot");
+  return database_.Fail("snapshot", "an idle database refuses a full snapshot");
 }
 
 // Follows the runbook: after a gap it names the base, and after a refusal it starts over with a
@@ -173,9 +193,9 @@ bool Source::TakeDelta(File kind) {
     if (!Take(request, {}, &file)) return false;
     if (file && file->from > files_.back().to) {
       if (!holds_may_end()) {
-        return stage_.Fail("delta",
-                           absl::StrCat("a delta without --base begins at ", file->from.value(),
-                                        ", after the last file at ", files_.back().to.value()));
+        return database_.Fail("delta",
+                              absl::StrCat("a delta without --base begins at ", file->from.value(),
+                                           ", after the last file at ", files_.back().to.value()));
       }
       delta_with_gap_ = std::exchange(file, std::nullopt);
     }
@@ -199,14 +219,17 @@ bool Source::Take(const v1::SnapshotRequest& request, const std::vector<uint32_t
                   std::optional<MigrationFile>* file) {
   v1::AdminRequest admin;
   *admin.mutable_snapshot() = request;
+  if (database_.world().options().users) {
+    admin.mutable_snapshot()->set_users(v1::SnapshotRequest::USERS_INCLUDE);
+  }
   std::vector<uint32_t> events_left = crashes;
   const KnownDefinitions before = schema_.known();
   std::optional<v1::ClientResponse> answer =
       database_.Admin(admin, [&](uint32_t attempt, NodeId gateway) {
         if (attempt >= events_left.size() || events_left[attempt] == 0) return;
-        if (stage_.loop().last_ran() != NodeActor(gateway) || --events_left[attempt] != 0) return;
+        if (!database_.JustRan(gateway) || --events_left[attempt] != 0) return;
         ++result_.snapshots_broken;
-        stage_.Reboot(gateway, /*power=*/attempt % 2 == 0);
+        database_.Reboot(gateway, /*power=*/attempt % 2 == 0);
       });
   if (!answer) return false;
   const char* const oracle = request.incremental() ? "delta" : "snapshot";
@@ -216,29 +239,31 @@ bool Source::Take(const v1::SnapshotRequest& request, const std::vector<uint32_t
     const bool may_end =
         request.incremental() ? holds_may_end() : plan_.hold_bytes != 0 || plan_.lease_ms != 0;
     if (hold_ended && may_end) return true;
-    return stage_.Fail(oracle, absl::StrCat("the request was refused although no hold has ended: ",
-                                            answer->error().message()));
+    return database_.Fail(oracle,
+                          absl::StrCat("the request was refused although no hold has ended: ",
+                                       answer->error().message()));
   }
   warned_ = warned_ || !answer->admin().snapshot().warning().empty();
   absl::StatusOr<MigrationFile> read = ReadMigrationFile(answer->admin().snapshot().data());
   if (!read.ok()) {
-    return stage_.Fail(oracle, absl::StrCat("the file does not verify: ", read.status().message()));
+    return database_.Fail(oracle,
+                          absl::StrCat("the file does not verify: ", read.status().message()));
   }
   if (read->delta != request.incremental() || read->to.value() != answer->commit_timestamp()) {
-    return stage_.Fail(oracle, "the file's header does not match the request and its answer");
+    return database_.Fail(oracle, "the file's header does not match the request and its answer");
   }
   const v1::SnapshotChunk& chunk = answer->admin().snapshot();
   if (chunk.records() != read->versions.size() || chunk.snapshot_id() != read->id ||
       chunk.phase_done() != 1) {
-    return stage_.Fail(oracle, "the progress report does not match the file");
+    return database_.Fail(oracle, "the progress report does not match the file");
   }
   *file = *std::move(read);
-  return stage_.Check(CheckAcknowledged((*file)->indexes, before, schema_.known(), "a file"));
+  return database_.Check(CheckAcknowledged((*file)->indexes, before, schema_.known(), "a file"));
 }
 
 bool Source::CheckFiles() {
   schema_.Stop();
-  if (!stage_.Until("the last change of an index", [&] { return schema_.idle(); })) return false;
+  if (!database_.Until("the last change of an index", [&] { return schema_.idle(); })) return false;
   if (!database_.StopClients()) return false;
   for (std::vector<MigrationFile>* list : {&files_, &backups_}) {
     for (MigrationFile& file : *list) {
@@ -247,11 +272,11 @@ bool Source::CheckFiles() {
   }
   for (size_t i = 1; i < files_.size(); ++i) {
     if (files_[i].from <= files_[i - 1].to) continue;
-    return stage_.Fail("delta", absl::StrCat("a delta begins at ", files_[i].from.value(),
-                                             ", after its base at ", files_[i - 1].to.value()));
+    return database_.Fail("delta", absl::StrCat("a delta begins at ", files_[i].from.value(),
+                                                ", after its base at ", files_[i - 1].to.value()));
   }
   for (const MigrationFile* file : {&files_.front(), &files_.back()}) {
-    if (plan_.inspect && !stage_.Check(TryFile(*file, plan_.seed))) return false;
+    if (plan_.inspect && !database_.Check(TryFile(*file, plan_.seed))) return false;
   }
   result_.nodes = files_.back().graph.nodes.size();
   result_.relationships = files_.back().graph.relationships.size();
@@ -274,7 +299,7 @@ bool Source::CheckFile(MigrationFile* file) {
     Clue clue;
     const std::string difference = Difference(Applied(*base, *file, at), *expected, &clue.elements);
     if (!difference.empty()) {
-      return stage_.Check(Violation{
+      return database_.Check(Violation{
           oracle,
           absl::StrCat("the file for timestamps ", file->from.value(), " to ", file->to.value(),
                        " differs from the ledger at ", at.value(), ": ", difference),
@@ -288,31 +313,32 @@ bool Source::CheckFile(MigrationFile* file) {
   for (const auto& [id, relationship] : file->graph.relationships) {
     if (!fenced || (storage::IsPlainId(id) ? id : storage::CounterOf(id)) <= file->id_bound)
       continue;
-    return stage_.Check(Violation{
+    return database_.Check(Violation{
         oracle,
         absl::StrCat("relationship ", id, " is above the file's id bound ", file->id_bound),
         {.elements = {id}}});
   }
-  if (!stage_.Check(CheckConstraintsHold(file->indexes, file->graph, "a file"))) return false;
+  if (!database_.Check(CheckConstraintsHold(file->indexes, file->graph, "a file"))) return false;
   return file->delta || file->digest == file->graph.Digest().exact.ToHex() ||
-         stage_.Fail(oracle, "the file's digest differs from the ledger's");
+         database_.Fail(oracle, "the file's digest differs from the ledger's");
 }
 
 bool Source::CheckFenceHeld() {
   if (!database_.CheckRefusesWrites("while the database was read-only")) return false;
   const Timestamp last = database_.clients().last();
   if (last > fence_) {
-    return stage_.Fail("fence", absl::StrCat("a write was acknowledged at ", last.value(),
-                                             ", above the fence timestamp ", fence_.value()));
+    return database_.Fail("fence", absl::StrCat("a write was acknowledged at ", last.value(),
+                                                ", above the fence timestamp ", fence_.value()));
   }
   return last <= files_.back().to ||
-         stage_.Fail("fence", absl::StrCat("a write was acknowledged at ", last.value(),
-                                           ", after the last file at ", files_.back().to.value()));
+         database_.Fail("fence",
+                        absl::StrCat("a write was acknowledged at ", last.value(),
+                                     ", after the last file at ", files_.back().to.value()));
 }
 
 bool Source::RollBack() {
   if (!CheckFenceHeld()) return false;
-  stage_.Begin("rollback: readonly disable", plan_.rollback_faults);
+  database_.Begin("rollback: readonly disable", plan_.rollback_faults);
   return database_.SetReadOnly(false) &&
          database_.CheckReads(files_.back().graph, "after the rollback") &&
          database_.TakeWrites(kWritesAfterRollback);
@@ -327,7 +353,8 @@ std::optional<MigrationFile> Source::Export() {
 bool Source::CheckHoldsEnd() {
   constexpr Duration kPoll = Duration::Seconds(1);
   if (plan_.hold_ms == 0 || plan_.transfer == Transfer::kSnapshot) return true;
-  const Duration end = stage_.loop().now() + Duration::Milliseconds(plan_.hold_ms) + Stage::kLimit;
+  const Duration end =
+      database_.world().now() + Duration::Milliseconds(plan_.hold_ms) + Deployment::kLimit;
   v1::AdminRequest list;
   list.mutable_hold()->set_list(true);
   const auto is_base = [&](const v1::HoldInfo& hold) {
@@ -338,8 +365,9 @@ bool Source::CheckHoldsEnd() {
     if (!answer) return false;
     const auto& holds = answer->holds().holds();
     if (std::none_of(holds.begin(), holds.end(), is_base)) break;
-    if (stage_.loop().now() > end) return stage_.Fail("hold", "a hold outlives its retention");
-    if (!stage_.For(kPoll)) return false;
+    if (database_.world().now() > end)
+      return database_.Fail("hold", "a hold outlives its retention");
+    if (!database_.For(kPoll)) return false;
   }
   std::optional<MigrationFile> file;
   if (!Take(DeltaSince(files_.back(), /*by_id=*/false), {}, &file)) return false;
@@ -349,13 +377,12 @@ bool Source::CheckHoldsEnd() {
 
 bool Source::CheckAtRest() {
   if (!database_.CheckAtRest()) return false;
-  // The cluster's engines hold versions that none of its transactions wrote, so only the old
-  // database can be checked against its logs.
-  const Observer& observer = stage_.observer();
+  // Unlike the cluster, the old database has no version that its own log does not explain.
+  const Observer& observer = database_.observer();
   const bool inspects = plan_.inspect && plan_.transfer != Transfer::kSnapshot;
-  return stage_.Check(observer.transactions().Check(*stage_.world().engine(NodeId(0)),
-                                                    observer.collected().versions(),
-                                                    database_.clients().writes(), {})) &&
+  return database_.Check(observer.transactions().Check(*database_.world().engine(NodeId(0)),
+                                                       observer.collected().versions(),
+                                                       database_.clients().writes(), {})) &&
          (!inspects || InspectSource(database_, plan_, files_, !holds_may_end())) &&
          CheckHoldsEnd();
 }

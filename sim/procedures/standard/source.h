@@ -13,13 +13,16 @@
 #include "sim/procedures/migration/migration_result.h"
 #include "sim/procedures/migration/schema_changes.h"
 #include "sim/procedures/standard/database.h"
+#include "sim/workload/application.h"
 
 namespace graphdb::sim {
 
 class Source {
  public:
-  // `stages`, `options` and `result` outlive it.
-  Source(Stages& stages, const RunOptions& options, MigrationResult& result);
+  // All arguments outlive it.
+  Source(Deployment& deployment, Application& application, MigrationResult& result);
+
+  bool SetUp();
 
   // Takes the plan's files and checks each against the ledger. In Type 2 the database is
   // read-only afterwards.
@@ -58,8 +61,8 @@ class Source {
 
   const MigrationPlan& plan_;
   MigrationResult& result_;
+  Application& application_;
   Database database_;
-  Stage& stage_;
   SchemaChanges schema_;
   std::vector<MigrationFile> files_;
   std::vector<MigrationFile> backups_;

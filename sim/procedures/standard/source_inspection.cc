@@ -28,8 +28,8 @@ v1::HoldInfo FindHold(Database& source, const std::string& id) {
 }
 
 bool Fail(Database& source, absl::string_view what, const v1::HoldInfo& hold) {
-  return !source.stage().ended() &&
-         source.stage().Fail("hold", absl::StrCat(what, " is {", hold.ShortDebugString(), "}"));
+  return !source.ended() &&
+         source.Fail("hold", absl::StrCat(what, " is {", hold.ShortDebugString(), "}"));
 }
 
 bool CheckHoldOfFile(Database& source, const MigrationFile& file) {
@@ -69,13 +69,12 @@ bool CheckReaderHold(Database& source, uint32_t lease_ms) {
     release.mutable_hold()->set_release(taken.id());
     if (!source.Require(request) || !source.Require(release)) return false;
   }
-  Stage& stage = source.stage();
-  const Duration end = stage.loop().now() + Duration::Milliseconds(lease_ms) + Stage::kLimit;
+  const Duration end = source.world().now() + Duration::Milliseconds(lease_ms) + Deployment::kLimit;
   for (v1::HoldInfo hold; !(hold = FindHold(source, taken.id())).id().empty();) {
-    if (stage.loop().now() > end) return Fail(source, "a hold that should have ended", hold);
-    if (!stage.For(kPoll)) return false;
+    if (source.world().now() > end) return Fail(source, "a hold that should have ended", hold);
+    if (!source.For(kPoll)) return false;
   }
-  return !stage.ended() &&
+  return !source.ended() &&
          source.CheckRefuses({{request, absl::StatusCode::kFailedPrecondition, "has ended"}});
 }
 
@@ -88,7 +87,7 @@ bool CheckResumedExport(Database& source) {
   const std::optional<v1::AdminResponse> second = source.Require(request);
   if (!second) return false;
   return first->snapshot().data() == second->snapshot().data() ||
-         source.stage().Fail("snapshot", "a resumed export differs from the original one");
+         source.Fail("snapshot", "a resumed export differs from the original one");
 }
 
 // Rule C5: a long chain of deltas keeps few holds, and every delta can still be a base.
@@ -107,7 +106,7 @@ bool CheckLongChain(Database& source, const MigrationFile& last) {
     const std::optional<v1::AdminResponse> answer = source.Require(request);
     if (!answer) return false;
     absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->snapshot().data());
-    if (!delta.ok()) return source.stage().Fail("delta", delta.status().message());
+    if (!delta.ok()) return source.Fail("delta", delta.status().message());
     chain.push_back(*std::move(delta));
   }
   // A request whose answer was lost has left a hold of its own.
@@ -117,9 +116,9 @@ bool CheckLongChain(Database& source, const MigrationFile& last) {
     const bool has_hold = !FindHold(source, chain[i].id).id().empty();
     if (has_hold) ++kept;
     if (kept <= kHoldsMax && (has_hold || i + kLatestKept < chain.size())) continue;
-    return !source.stage().ended() &&
-           source.stage().Fail("hold", has_hold ? "a chain of deltas keeps too many holds"
-                                                : "one of the latest deltas has lost its hold");
+    return !source.ended() &&
+           source.Fail("hold", has_hold ? "a chain of deltas keeps too many holds"
+                                        : "one of the latest deltas has lost its hold");
   }
   return true;
 }
@@ -128,7 +127,7 @@ bool CheckLongChain(Database& source, const MigrationFile& last) {
 
 bool InspectSource(Database& source, const MigrationPlan& plan,
                    const std::vector<MigrationFile>& files, bool held) {
-  source.stage().Begin("inspection of the source");
+  source.Begin("inspection of the source");
   if (held && !(CheckHoldOfFile(source, files.front()) && CheckHoldOfFile(source, files.back()))) {
     return false;
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/graph/schema_proto.h"
 #include "core/storage/slots.h"
+#include "sim/client/users.h"
 
 namespace graphdb::sim {
 namespace {
@@ -18,8 +19,6 @@ using Transfer = MigrationPlan::Transfer;
 constexpr Duration kForming = Duration::Seconds(6);
 constexpr uint64_t kWritesAfterCutover = 15;
 constexpr size_t kWritesCheckedMax = 60;
-constexpr uint32_t kStatementAttemptsMax = 100;
-constexpr Duration kStatementPause = Duration::Milliseconds(300);
 
 FaultAction StartAt(uint32_t ms, NodeId node) {
   FaultAction start;
@@ -31,23 +30,22 @@ FaultAction StartAt(uint32_t ms, NodeId node) {
 
 }  // namespace
 
-Target::Target(Stages& stages, const RunOptions& options, const Source& source,
+Target::Target(Deployment& deployment, const Source& source, const LedgerGraph& own,
                MigrationResult& result)
-    : plan_(*options.migration),
+    : plan_(*deployment.outside().options().migration),
       source_(source),
       result_(result),
       restorer_(plan_, result),
-      database_(
-          stages, options,
-          [this](const ProgramOptions& node, env::Env& env) { return restorer_.Make(node, env); },
-          {.clients = std::max(plan_.target_clients, 1u),
-           .ids = plan_.ids,
-           .plain_ids = false,
-           .twins = plan_.schema_ms != 0,
-           .seed = StreamSeed(plan_.seed, "migration.target", 0)},
-          source.files().back().graph, "restored-cluster"),
-      stage_(database_.stage()),
-      imports_(plan_, database_, result) {}
+      database_(deployment, Side::kCluster,
+                {.clients = std::max(plan_.target_clients, 1u),
+                 .ids = plan_.ids,
+                 .plain_ids = false,
+                 .twins = plan_.schema_ms != 0,
+                 .seed = StreamSeed(plan_.seed, "migration.target", 0)},
+                source.files().back().graph, own, source.files().back().to),
+      imports_(plan_, database_, result) {
+  deployment.SetPrograms(Side::kCluster, std::bind_front(&Restorer::Make, &restorer_));
+}
 
 bool Target::Receive() {
   const size_t files = source_.files().size();
@@ -58,9 +56,11 @@ bool Target::Receive() {
   if (restored > 0 && !CheckDefinitions(source_.files()[restored - 1])) return false;
   if (plan_.transfer == Transfer::kSnapshot) return true;
   if (!database_.WaitForNewestVersion()) return false;
+  // A restore brings the users, and an import does not.
+  if (restored == 0 && !AddUsers(database_.deployment(), Side::kCluster)) return false;
   if (restored < files && !CreateOwnDefinitions(source_.files()[restored])) return false;
   if (plan_.read_only_first) {
-    stage_.Begin("readonly enable on the cluster");
+    database_.Begin("readonly enable on the cluster");
     if (!database_.SetReadOnly(true)) return false;
     if (!database_.CheckRefusesWrites("while the cluster was read-only")) return false;
   }
@@ -71,7 +71,7 @@ bool Target::Receive() {
 
 bool Target::RestoreFiles(size_t count) {
   for (size_t i = 0; i < count; ++i) {
-    if (!restorer_.Restore(stage_, source_.files()[i])) return false;
+    if (!restorer_.Restore(database_, source_.files()[i])) return false;
     if (plan_.transfer == Transfer::kRestore && !OfferWrongFiles(i, /*running=*/false))
       return false;
   }
@@ -80,19 +80,19 @@ bool Target::RestoreFiles(size_t count) {
 
 bool Target::Form() {
   restorer_.Finish();
-  stage_.Begin("the cluster forms", plan_.forming);
-  stage_.Start(NodeId(0));
-  stage_.world().Play({StartAt(plan_.node2_ms, NodeId(1)), StartAt(plan_.node3_ms, NodeId(2))});
+  database_.Begin("the cluster forms", plan_.forming);
+  database_.Start(NodeId(0));
+  database_.world().Play({StartAt(plan_.node2_ms, NodeId(1)), StartAt(plan_.node3_ms, NodeId(2))});
   // In Type 1 the clients do not wait for the operator.
   if (plan_.transfer == Transfer::kSnapshot) database_.clients().Start();
   uint32_t last_ms = std::max(plan_.node2_ms, plan_.node3_ms);
   for (const PlannedFault& fault : plan_.forming) {
     last_ms = std::max(last_ms, fault.at_ms + fault.for_ms);
   }
-  if (!stage_.For(std::min(kForming, Duration::Milliseconds(last_ms)))) return false;
+  if (!database_.For(std::min(kForming, Duration::Milliseconds(last_ms)))) return false;
   // No cluster stays up on engines that fail at the plan's rates.
-  stage_.world().LetDevicesFail(false);
-  stage_.world().StartWhoIsDown();
+  database_.world().LetDevicesFail(false);
+  database_.world().StartWhoIsDown();
   return database_.WaitUntilHealthy();
 }
 
@@ -131,7 +131,7 @@ const MigrationFile& Target::ChooseReplacement(const MigrationFile& file, const 
 
 bool Target::CreateOwnDefinitions(const MigrationFile& next) {
   if (plan_.schema_ms == 0) return true;
-  stage_.Begin("indexes of the cluster's own");
+  database_.Begin("indexes of the cluster's own");
   own_ = {{"own", "Seen", {"name"}, false}};
   if (!Execute(CreateStatement(own_.front()))) return false;
   if (!plan_.wrong_files) return true;
@@ -143,25 +143,15 @@ bool Target::CreateOwnDefinitions(const MigrationFile& next) {
 }
 
 bool Target::Execute(const std::string& statement) {
-  v1::ClientRequest request;
-  request.set_session(kSchemaClient + 1);
-  request.set_sequence(++statements_);
-  request.mutable_query()->set_text(statement);
-  std::string error = "no answer";
-  for (uint32_t attempt = 0; attempt < kStatementAttemptsMax; ++attempt) {
-    request.set_retry(attempt != 0);
-    request.set_attempt(attempt);
-    const NodeId node(attempt % stage_.world().options().nodes);
-    const auto answer = stage_.Ask(kSchemaClient, node, request, [] {});
-    if (answer && answer->error().code() == 0) return true;
-    if (answer) error = answer->error().message();
-    if (stage_.ended() || !stage_.For(kStatementPause)) return false;
-  }
-  return stage_.Fail("liveness", absl::StrCat(statement, " does not succeed: ", error));
+  PlannedOp op;
+  op.write = true;
+  op.query.set_text(statement);
+  statements_.Run(op, {.attempts_max = 0}, [](const OpOutcome&) {});
+  return database_.Until(statement, [this] { return !statements_.busy(); });
 }
 
 bool Target::CheckDefinitions(const MigrationFile& last) {
-  if (plan_.schema_ms == 0) return true;
+  if (plan_.schema_ms == 0 && last.indexes.empty()) return true;
   v1::AdminRequest request;
   request.mutable_cluster_status()->set_indexes(true);
   const std::optional<v1::AdminResponse> answer = database_.Require(request);
@@ -170,7 +160,7 @@ bool Target::CheckDefinitions(const MigrationFile& last) {
   IndexDefinitions expected = own_;
   expected.insert(expected.end(), received_.begin(), received_.end());
   const IndexDefinitions found = graph::FromProto(answer->cluster_status().indexes());
-  return stage_.Check(CheckSameDefinitions(found, expected, "the cluster"));
+  return database_.Check(CheckSameDefinitions(found, expected, "the cluster"));
 }
 
 bool Target::CheckConstraintsHeld() {
@@ -181,7 +171,7 @@ bool Target::CheckConstraintsHeld() {
   }
   return std::all_of(moments.begin(), moments.end(), [&](Timestamp at) {
     const std::optional<LedgerGraph> graph = database_.GraphAt(at);
-    return graph && stage_.Check(CheckConstraintsHold(received_, *graph, "the cluster"));
+    return graph && database_.Check(CheckConstraintsHold(received_, *graph, "the cluster"));
   });
 }
 
@@ -190,9 +180,9 @@ bool Target::OfferWrongFiles(size_t applied, bool running) {
   const std::vector<MigrationFile>& files = source_.files();
   const MigrationFile& copy = files[applied];
   const auto offer = [&](const std::string& bytes) {
-    return running ? imports_.Offer(bytes) : restorer_.Offer(stage_, bytes);
+    return running ? imports_.Offer(bytes) : restorer_.Offer(database_, bytes);
   };
-  stage_.Begin("wrong files");
+  database_.Begin("wrong files");
   const std::optional<MigrationFile>& gap = source_.delta_with_gap();
   if (gap && gap->from > copy.to &&
       !ExpectRefusal(offer(gap->bytes), "a delta with a gap", "--base", running)) {
@@ -210,15 +200,15 @@ bool Target::OfferWrongFiles(size_t applied, bool running) {
     const std::optional<absl::Status> answer = offer(old.bytes);
     if (!answer) return false;
     if (!answer->ok()) {
-      return stage_.Fail("delta", absl::StrCat("a delta that was already applied is refused: ",
-                                               answer->message()));
+      return database_.Fail("delta", absl::StrCat("a delta that was already applied is refused: ",
+                                                  answer->message()));
     }
   }
   const migrate::ImportReport& report = imports_.report();
   if (old.delta && running &&
       (!report.unneeded || report.begun || !report.finished || report.written != 0 ||
        report.records != old.versions.size() || report.through != copy.to.value())) {
-    return stage_.Fail("import", "the report for a delta that was already applied is wrong");
+    return database_.Fail("import", "the report for a delta that was already applied is wrong");
   }
   return !running || database_.CheckDigests(copy.graph, "after wrong files were offered");
 }
@@ -227,52 +217,52 @@ bool Target::ExpectRefusal(const std::optional<absl::Status>& answer, absl::stri
                            absl::string_view advice, bool running) {
   if (!answer) return false;
   const char* const oracle = running ? "import" : "restore";
-  if (answer->ok()) return stage_.Fail(oracle, absl::StrCat(file, " was accepted"));
+  if (answer->ok()) return database_.Fail(oracle, absl::StrCat(file, " was accepted"));
   ++result_.wrong_files_refused;
   if (absl::IsFailedPrecondition(*answer) && absl::StrContains(answer->message(), advice)) {
     return true;
   }
-  return stage_.Fail(oracle,
-                     absl::StrCat(file, " was refused for the wrong reason: ", answer->ToString()));
+  return database_.Fail(
+      oracle, absl::StrCat(file, " was refused for the wrong reason: ", answer->ToString()));
 }
 
 bool Target::Repair(const MigrationFile& file) {
-  stage_.Begin("import --force-consistency", plan_.import_faults);
+  database_.Begin("import --force-consistency", plan_.import_faults);
   const std::optional<absl::Status> answer = imports_.Repair(file);
   if (!answer) return false;
   if (answer->ok()) {
     return database_.CheckDigests(file.graph, "after --force-consistency") &&
            CheckDefinitions(file);
   }
-  return stage_.Fail("import", absl::StrCat("--force-consistency failed: ", answer->ToString()));
+  return database_.Fail("import", absl::StrCat("--force-consistency failed: ", answer->ToString()));
 }
 
 bool Target::CutOver() {
-  stage_.Begin("cutover", plan_.cutover_faults);
+  database_.Begin("cutover", plan_.cutover_faults);
   const bool read_only = plan_.read_only_first && plan_.transfer != Transfer::kSnapshot;
   if (read_only && !database_.SetReadOnly(false)) return false;
   if (!database_.TakeWrites(kWritesAfterCutover)) return false;
   const GraphClients& clients = database_.clients();
   const MigrationFile& last = source_.files().back();
   if (clients.first() <= last.to) {
-    return stage_.Fail("restored-cluster",
-                       absl::StrCat("the cluster committed at ", clients.first().value(),
-                                    ", but its copy of the source reaches ", last.to.value()));
+    return database_.Fail("restored-cluster",
+                          absl::StrCat("the cluster committed at ", clients.first().value(),
+                                       ", but its copy of the source reaches ", last.to.value()));
   }
   uint64_t largest = last.id_bound;
   for (const auto& [id, node] : last.graph.nodes) {
     if (storage::IsPlainId(id)) largest = std::max(largest, id);
   }
   if (clients.lowest_choice() == 0 || clients.lowest_choice() > largest) return true;
-  return stage_.Fail("restored-cluster",
-                     absl::StrCat("the cluster chose node id ", clients.lowest_choice(),
-                                  ", but the source has used ids up to ", largest));
+  return database_.Fail("restored-cluster",
+                        absl::StrCat("the cluster chose node id ", clients.lowest_choice(),
+                                     ", but the source has used ids up to ", largest));
 }
 
 bool Target::CheckRefusesImport(const MigrationFile& file) {
   const std::optional<LedgerGraph> graph = database_.GraphAt(kMaxTimestamp);
   if (!graph || graph->nodes.empty()) return graph.has_value();
-  stage_.Begin("import after the cutover");
+  database_.Begin("import after the cutover");
   const absl::string_view what = "a file for a cluster with writes of its own";
   return ExpectRefusal(plan_.repair ? imports_.Repair(file) : imports_.Offer(file.bytes), what, "",
                        /*running=*/true) &&

@@ -23,8 +23,9 @@ namespace graphdb::sim {
 
 class Target {
  public:
-  // All arguments outlive it. `source` has taken its files.
-  Target(Stages& stages, const RunOptions& options, const Source& source, MigrationResult& result);
+  // All arguments outlive it. `source` has taken its files. `own` is as in Database.
+  Target(Deployment& deployment, const Source& source, const LedgerGraph& own,
+         MigrationResult& result);
 
   // Starts the cluster and gives it the source's files in the way that the plan names.
   bool Receive();
@@ -61,9 +62,9 @@ class Target {
   MigrationResult& result_;
   Restorer restorer_;
   Database database_;
-  Stage& stage_;
   ImportSteps imports_;
-  uint64_t statements_ = 0;
+  SessionCounters counters_;
+  Session statements_{database_.world(), kSchemaClient, Random(plan_.seed), counters_};
   IndexDefinitions own_;
   IndexDefinitions received_;
 };

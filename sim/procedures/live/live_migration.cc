@@ -1,0 +1,146 @@
+#include "sim/procedures/live/live_migration.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "sim/client/users.h"
+#include "sim/procedures/live/deferred_steps.h"
+#include "sim/procedures/live/inspections.h"
+#include "sim/procedures/live/live_ending.h"
+#include "sim/procedures/live/operator_tasks.h"
+#include "sim/procedures/live/stray_proxy.h"
+
+namespace graphdb::sim {
+namespace {
+
+using Action = LiveStep::Action;
+
+constexpr Duration kSyncLimit = Duration::Seconds(3);
+// Before a command, so that transactions are under way when it takes effect.
+constexpr Duration kRunUp = Duration::Milliseconds(15);
+
+void PerformStep(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred) {
+  if (step.is_fault() || step.after != 0 || step.at_ms != 0) return deferred.Add(step);
+  switch (step.action) {
+    case Action::kWait:
+      parts.deployment.For(Duration::Milliseconds(step.for_ms));
+      return;
+    case Action::kSync:
+      AwaitSync(parts, kSyncLimit);
+      return;
+    case Action::kVerify:
+      parts.clients.Hurry();
+      Verify(parts);
+      return;
+    case Action::kImport:
+      return ImportSnapshot(parts);
+    case Action::kRelease:
+      return ReleaseHolds(parts);
+    case Action::kOccupy:
+      return StartOnOccupiedCluster(parts);
+    case Action::kMisuse:
+      MisuseCommands(parts);
+      return;
+    case Action::kDamage:
+      return DamageFollower(parts, step.number);
+    default:
+      parts.clients.Hurry();
+      if (parts.deployment.For(kRunUp)) parts.terminals.Command(step);
+  }
+}
+
+class LiveMigration final : public Activity {
+ public:
+  LiveMigration(Deployment& deployment, Application& application, Backups& backups,
+                MigrationResult& result)
+      : deployment_(deployment),
+        backups_(backups),
+        result_(result),
+        parts_(deployment, application) {}
+
+  bool SetUp() override {
+    if (!deployment_.Form() || !AddUsers(deployment_, Side::kSource) ||
+        !AddUsers(deployment_, Side::kCluster)) {
+      return false;
+    }
+    parts_.proxies.StartAll();
+    parts_.application.driver().ConnectTo(Gateways(parts_.network, parts_.proxies.hosts()));
+    return parts_.clients.SetUp() && parts_.application.CreateData();
+  }
+
+  void Start() override {
+    if (parts_.plan.stray_proxy != 0) stray_.Start();
+    if (parts_.migration.hold_bytes != 0) parts_.watch.AllowExceededBudget();
+    if (parts_.migration.lease_ms != 0) parts_.watch.AllowExpiredBase();
+    deployment_.SayPhase(DescribePhase(parts_.watch.state()));
+    parts_.clients.Start();
+    parts_.schema.Start();
+    // The members of a cluster that is gone cannot be changed.
+    if (!Plans(Action::kLoseCluster)) parts_.reshaper.Start();
+    parts_.clients.Hurry();
+  }
+
+  bool Perform() override {
+    deployment_.For(Duration::Milliseconds(parts_.migration.load_ms));
+    for (const LiveStep& step : parts_.plan.steps) {
+      if (deployment_.ended() || parts_.terminals.cluster_lost()) break;
+      if (step.action == Action::kReuse) break;  // EndMigration performs it
+      if (PrimaryIsFinal()) backups_.StartOn(deployment_.primary());
+      PerformStep(step, parts_, deferred_);
+    }
+    result_.steps_not_reached = deferred_.waiting();
+    return deployment_.Until("the faults to end",
+                             [this] { return deployment_.now() >= deferred_.faults_until(); });
+  }
+
+  bool Finish() override {
+    parts_.proxies.StartAll();
+    if (!parts_.reshaper.Finish() || !EndMigration(parts_)) return false;
+    if (parts_.application.empty() && !backups_.wanted()) return true;
+    backups_.StartOn(deployment_.primary());
+    parts_.application.Start();
+    return deployment_.For(deployment_.outside().options().duration);
+  }
+
+  bool Check() override { return CheckMigration(parts_); }
+
+  void Collect(RunResult* result) override {
+    result->AddClients(parts_.clients.counters());
+    result->faults.insert(deferred_.counts().begin(), deferred_.counts().end());
+    result->faults.insert(parts_.network.fault_counts().begin(),
+                          parts_.network.fault_counts().end());
+  }
+
+ private:
+  bool Plans(Action action) const {
+    return absl::c_any_of(parts_.plan.steps,
+                          [action](const LiveStep& step) { return step.action == action; });
+  }
+
+  // Whether the primary keeps its role and its holds. A follower is not backed up.
+  bool PrimaryIsFinal() const {
+    if (Plans(Action::kRelease) || Plans(Action::kLoseCluster) || parts_.watch.RolesAreChanging()) {
+      return false;
+    }
+    const bool aborts = parts_.plan.end_abort || Plans(Action::kReuse);
+    return deployment_.primary() == Side::kSource ? aborts && !Plans(Action::kCutover)
+                                                  : !aborts && !Plans(Action::kRollback);
+  }
+
+  Deployment& deployment_;
+  Backups& backups_;
+  MigrationResult& result_;
+  LiveParts parts_;
+  DeferredSteps deferred_{parts_};
+  StrayProxy stray_{deployment_, parts_.network};
+};
+
+}  // namespace
+
+std::unique_ptr<Activity> MakeLiveMigration(Deployment& deployment, Application& application,
+                                            Backups& backups, MigrationResult& result) {
+  return std::make_unique<LiveMigration>(deployment, application, backups, result);
+}
+
+}  // namespace graphdb::sim
