@@ -6,7 +6,6 @@
 
 #include "sim/world/halt.h"
 #include "sim/world/halt_reason.h"
-#include "sim/world/other_database.h"
 
 namespace graphdb::sim {
 namespace {
@@ -27,7 +26,6 @@ std::vector<NodeEvent> FoldNodeEvents(const Recording& recording) {
   for (const RecordedMark& mark : recording.marks()) {
     if (mark.kind != Kind::kStart && mark.kind != Kind::kCrash && mark.kind != Kind::kHalt)
       continue;
-    if (mark.text == kOtherDatabase) continue;
     Latest& latest = nodes[mark.actor];
     if (mark.kind == Kind::kStart) {
       latest.restart = events.size();

@@ -124,6 +124,7 @@ void DrawTransfer(Dice dice, MigrationPlan* plan) {
   plan->read_only_first = OneIn(dice, 2);
   plan->import_stops = Numbers(dice, 2, 1, 8);
   plan->import_abort = OneIn(dice, 2);
+  plan->abandon_commands = OneIn(dice, 2);
   plan->import_faults = Faults(dice, kClusterNodes, 2, 300);
   plan->repair = OneIn(dice, 6);
   plan->compare_faults = Faults(dice, kClusterNodes, 1, 60);

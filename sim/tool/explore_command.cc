@@ -16,7 +16,7 @@
 #include "nlohmann/json.hpp"
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
-#include "sim/run/any_run.h"
+#include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/swarm/swarm.h"
 #include "sim/tool/arguments.h"
@@ -127,7 +127,7 @@ class Explorer {
         [&](uint64_t i) {
           SetCostlyChecks(true);
           TripwireArmed armed;
-          return ExecuteAnyRun(OptionsOf(round[i]), factory_, {});
+          return ExecuteRun(OptionsOf(round[i]), factory_, {});
         },
         [&](const RunResult& result) {
           Report(round[campaign.seeds[next++]], result);

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
-#include "sim/run/any_run.h"
+#include "sim/run/run.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/report.h"
@@ -144,7 +144,7 @@ int MigrateMain(const GivenOptions& args, const ProgramFactory& factory) {
       campaign,
       [&](uint64_t seed) {
         const TripwireArmed armed;
-        return ExecuteAnyRun(spec.OptionsFor(seed), factory, {});
+        return ExecuteRun(spec.OptionsFor(seed), factory, {});
       },
       [&](const RunResult& result) { return report.Add(result) || !arguments->fail_fast; });
   const double seconds = WallSeconds() - started;

@@ -13,7 +13,6 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/mutant_table.h"
-#include "sim/run/any_run.h"
 #include "sim/run/run.h"
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/swarm.h"
@@ -123,7 +122,7 @@ class Hunt {
         [&](uint64_t seed) {
           SetCostlyChecks(true);
           TripwireArmed armed;
-          return ExecuteAnyRun(OptionsOf(mutant, seed), factory_, {});
+          return ExecuteRun(OptionsOf(mutant, seed), factory_, {});
         },
         [&](const RunResult& result) {
           ++base->tried;

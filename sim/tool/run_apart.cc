@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/coding.h"
-#include "sim/run/any_run.h"
+#include "sim/run/run.h"
 #include "sim/tool/campaign.h"
 #include "sim/tripwire/tripwire.h"
 
@@ -52,7 +52,7 @@ Apart RunApart(const RunOptions& options, const ProgramFactory& factory, RunTrac
       [&](uint64_t) {
         SetCostlyChecks(true);
         TripwireArmed armed;
-        RunResult result = ExecuteAnyRun(options, factory, std::move(trace));
+        RunResult result = ExecuteRun(options, factory, std::move(trace));
         TripwireSafe outside_the_world;
         leave_notes(result);
         return result;

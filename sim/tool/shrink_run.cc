@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/check.h"
-#include "sim/run/any_run.h"
+#include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/tool/campaign.h"
 #include "sim/tool/replay_line.h"
@@ -89,7 +89,7 @@ class ProcessJudge final : public ShrinkJudge {
           trace.moments = moments;
           SetCostlyChecks(true);
           TripwireArmed armed;
-          return ExecuteAnyRun(attempts[attempt], factory_, std::move(trace));
+          return ExecuteRun(attempts[attempt], factory_, std::move(trace));
         },
         [&](const RunResult& result) {
           ++runs_;

@@ -21,7 +21,6 @@
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
-#include "sim/run/any_run.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/tool/arguments.h"
@@ -122,7 +121,7 @@ class Tool {
   RunResult RunOnce(const RunOptions& options, RunTrace trace) const {
     SetCostlyChecks(true);
     TripwireArmed armed;
-    return ExecuteAnyRun(options, factory_, std::move(trace));
+    return ExecuteRun(options, factory_, std::move(trace));
   }
 
   // The run as a file. Before it runs: it may die.

@@ -62,9 +62,7 @@ std::vector<Tracer> TracersFor(const Inquiry& inquiry) {
   return tracers;
 }
 
-// In a standard migration only one database runs at a time.
-Db DbOfVerdict(const Journal& journal, absl::string_view message) {
-  if (!journal.live()) return journal.event(journal.last_event()).db;
+Db DbOfVerdict(absl::string_view message) {
   return absl::StartsWith(message, "on the source: ") ? Db::kSource : Db::kCluster;
 }
 
@@ -127,7 +125,7 @@ std::optional<Cause> FindCause(const Journal& journal, const Recording& recordin
                   result.oracle,
                   result.message.substr(0, state_at),
                   failure.clue,
-                  DbOfVerdict(journal, result.message)};
+                  DbOfVerdict(result.message)};
   for (ShardId& group : inquiry.clue.groups) {
     if (!IsSourceGroup(group)) continue;
     group = SourceGroup(group);

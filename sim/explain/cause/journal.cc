@@ -39,8 +39,7 @@ void Journal::OnWorld(World& world, bool joins) {
   migrates_ = options.migration.has_value();
   live_ = migrates_ && options.migration->transfer == MigrationPlan::Transfer::kLive;
   reshapes_ = reshapes_ || options.reshape_mean > Duration();
-  const bool is_source = live_ ? joins : migrates_ && worlds_.empty();
-  const Db db = is_source ? Db::kSource : Db::kCluster;
+  const Db db = joins ? Db::kSource : Db::kCluster;
   worlds_[&world] = db;
   shards_[static_cast<size_t>(db)] = options.shards;
 }

@@ -192,7 +192,7 @@ void Flatten(const Proto& message, const std::string& prefix, Fields* fields) {
 std::string DbText(Db db) { return db == Db::kSource ? "the source" : "the cluster"; }
 
 std::string NodeText(const Journal& journal, Db db, NodeId node) {
-  const bool renamed = journal.live() && db == Db::kSource;
+  const bool renamed = journal.migrates() && db == Db::kSource;
   return ActorName(renamed ? SourceActor(node.value()) : NodeActor(node));
 }
 
