@@ -88,6 +88,7 @@ struct LivePlan {
   uint32_t stray_proxy = 0;
   // 1: the operator sends each request first to the node that is furthest behind.
   uint32_t ask_laggard = 0;
+  uint32_t abandon_percent = 0;  // of the operator's commands
 
   uint32_t pace_ms = 200;  // at most, between two requests of a client; less during a command
   uint32_t timeout_ms = 2000;

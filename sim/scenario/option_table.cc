@@ -19,8 +19,9 @@ constexpr uint64_t kHour = 3'600'000'000'000;  // in nanoseconds
 
 constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-founder", "restore"};
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
-constexpr const char* kDrills[] = {"none",     "users",      "members", "recover", "rebuild",
-                                   "transfer", "statements", "backup",  "zones",   "upgrade"};
+constexpr const char* kDrills[] = {"none",    "users",    "members",    "recover",
+                                   "rebuild", "transfer", "statements", "backup",
+                                   "zones",   "upgrade",  "abandon"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);

@@ -129,8 +129,7 @@ enum class Epilogue : uint8_t {
   kRestore  // the graph is restored into another cluster (sim/procedures/drills/restore_trial.h)
 };
 
-// A procedure that an operator carries out when the run has been judged, because it would disturb
-// the other oracles (sim/procedures/drills/drills.h).
+// A procedure that an operator carries out under load (sim/procedures/drills/drills.h).
 enum class Drill : uint8_t {
   kNone,
   kUsers,
@@ -141,7 +140,8 @@ enum class Drill : uint8_t {
   kStatements,
   kBackup,
   kZones,
-  kUpgrade
+  kUpgrade,
+  kAbandon
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the
