@@ -93,6 +93,24 @@ MaybeViolation RaftSafety::OnApplied(ShardId group, NodeId node, LogIndex index,
       {.nodes = {node, seen->second.first_seen_at}, .groups = {group}, .index = index}};
 }
 
+LogIndex RaftSafety::Forget(ShardId group, Term term, const LogView& log) {
+  leaders_.erase(leaders_.lower_bound({group, term}),
+                 leaders_.upper_bound({group, Term(UINT64_MAX)}));
+  FlatMap<uint64_t, Commit>& commits = committed_[group];
+  uint64_t fork = log.first.value();
+  for (auto it = commits.lower_bound(fork); it != commits.end(); ++it) {
+    const LogEntryView* const held = log.At(it->first);
+    if (held == nullptr || *held != it->second.entry) break;
+    fork = it->first + 1;
+  }
+  const auto truncate = [fork](auto& by_index) {
+    while (by_index.lower_bound(fork) != by_index.end()) by_index.erase(by_index.end() - 1);
+  };
+  truncate(commits);
+  truncate(digests_[group]);
+  return LogIndex(fork);
+}
+
 MaybeViolation CheckLogMatching(ShardId group, NodeId a, const LogView& log_a, NodeId b,
                                 const LogView& log_b) {
   const uint64_t begin = std::max(log_a.first.value(), log_b.first.value());

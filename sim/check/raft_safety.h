@@ -57,6 +57,10 @@ class RaftSafety {
   // What `node` wrote to its state for `index`, as a digest.
   MaybeViolation OnApplied(ShardId group, NodeId node, LogIndex index, uint64_t digest);
 
+  // `cluster recover` continues the group from `log`, in `term`. Forgets the commits that the log
+  // lacks and the leaders from that term on. Returns the first index that is no longer committed.
+  LogIndex Forget(ShardId group, Term term, const LogView& log);
+
   uint64_t committed_count() const { return committed_count_; }
   uint64_t digests_compared() const { return digests_compared_; }
 

@@ -95,8 +95,11 @@ void Operator::NoteFailure(const v1::ClientRequest& request, const Attempts& att
   ++turn_;
   ++repeats_;
   ++progress->attempt;
-  if (deployment_.world(attempts.side).faults_on()) progress->calm_since = deployment_.now();
-  if (deployment_.now() <= progress->calm_since + attempts.limit) return;
+  const Duration now = deployment_.now();
+  // The faults of some runs end only when the operator has finished.
+  if (deployment_.world(attempts.side).faults_on() && now < progress->begun + kGoalLimit)
+    progress->calm_since = now;
+  if (now <= progress->calm_since + attempts.limit) return;
   deployment_.FailToProgress(absl::StrCat(
       "a request to ", SideName(attempts.side), " still fails after the faults have ended",
       "\n    request: ", Excerpt(request), "\n    answer: ", Describe(result)));
@@ -104,7 +107,7 @@ void Operator::NoteFailure(const v1::ClientRequest& request, const Attempts& att
 
 void Operator::AskThen(const v1::ClientRequest& request, const Attempts& attempts,
                        const Done& done) {
-  Continue(request, attempts, done, {.calm_since = deployment_.now()});
+  Continue(request, attempts, done, {.begun = deployment_.now()});
 }
 
 // NOLINTBEGIN(misc-no-recursion): the request is repeated from a timer.
@@ -135,7 +138,7 @@ CallResult Operator::Await(const Pending& call) {
 }
 
 CallResult Operator::Ask(const v1::ClientRequest& request, const Attempts& attempts) {
-  Progress progress{.calm_since = deployment_.now()};
+  Progress progress{.begun = deployment_.now()};
   while (const std::optional<NodeId> node = NextGateway(attempts, progress.attempt)) {
     const Pending call = Send(attempts.side, *node, request);
     interrupted_.reset();

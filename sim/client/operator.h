@@ -101,7 +101,8 @@ class Operator {
  private:
   struct Progress {
     uint32_t attempt = 0;
-    Duration calm_since;
+    Duration begun;
+    Duration calm_since = begun;
   };
 
   void Continue(const v1::ClientRequest& request, const Attempts& attempts, const Done& done,

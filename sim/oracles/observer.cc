@@ -57,7 +57,7 @@ std::string DescribeReplicas(const World& world, ShardId group) {
 
 MaybeViolation Observer::Look() {
   for (const AppliedBatch& batch : world_.TakeApplied()) {
-    if (nodes_[batch.node.value()].disowned) continue;
+    if (IsDisowned(batch.node)) continue;
     if (auto v = safety_.OnApplied(batch.group, batch.node, batch.index, batch.digest)) return v;
   }
   for (const InstallBegun& begun : world_.TakeInstallsBegun()) {
@@ -84,7 +84,7 @@ MaybeViolation Observer::Look() {
         {.nodes = {id}}};
   }
   Node& node = nodes_[id.value()];
-  if (node.disowned) return std::nullopt;
+  if (IsDisowned(id)) return std::nullopt;
   if (node.incarnation != world_.incarnation(id)) {
     node.incarnation = world_.incarnation(id);
     node.groups.clear();
@@ -99,6 +99,37 @@ MaybeViolation Observer::Look() {
     if (!violation) violation = LookAtReplica(id, view, &node.groups[view.group]);
   });
   return violation;
+}
+
+void Observer::ExpectRecoveryWithout(NodeId node, StoreId store) {
+  Disown(node);
+  nodes_[node.value()].lost_store = store;
+  torn_through_ = oracle_.NewestIssued();
+}
+
+bool Observer::IsDisowned(NodeId node) {
+  Node& known = nodes_[node.value()];
+  if (known.disowned && known.lost_store && world_.Up(node)) {
+    const StoreId store = world_.program(node)->MemberStore();
+    known.disowned = store == StoreId() || store == known.lost_store;
+  }
+  return known.disowned;
+}
+
+// In a takeover, a follower appends a config in which it alone votes, and commits its whole log.
+void Observer::NoticeTakeover(NodeId node, const ReplicaView& view) {
+  if (view.is_leader || view.commit != view.last || view.last < view.first ||
+      view.last_term != view.term)
+    return;
+  const std::optional<VotersView> config = view.decision(view.last).voters;
+  if (!config || config->voters != std::vector{node} || !config->outgoing.empty()) return;
+  const LogIndex fork = safety_.Forget(view.group, view.term, CopyLog(view));
+  decided_[view.group] = {fork.Prev(), Timestamp(), world_.now()};
+  led_[view.group].term = view.term;
+  reads_.OnTakeover(view.group, view.term, fork);
+  if (view.group != kMetaGroup) return;
+  oracle_.OnTakeover(view.term);
+  issuer_.term = view.term;
 }
 
 bool Observer::RunsStill(NodeId node, uint64_t incarnation) const {
@@ -217,6 +248,7 @@ MaybeViolation Observer::LookAt(NodeId node, const ReplicaView& view, Seen* seen
 
 MaybeViolation Observer::LookAtCommits(NodeId node, const ReplicaView& view, Seen* seen) {
   if (view.commit <= seen->commit) return std::nullopt;
+  if (torn_through_) NoticeTakeover(node, view);
   for (LogIndex i = std::max(seen->commit.Next(), view.first); i <= view.commit && i <= view.last;
        i = i.Next()) {
     const Term leads = view.is_leader ? view.term : Term(0);
@@ -253,7 +285,7 @@ MaybeViolation Observer::CheckCommitOrder(const ReplicaView& view, LogIndex inde
 
 MaybeViolation Observer::CheckResolution(ShardId group, LogIndex index,
                                          const DecisionView& decision) {
-  if (decision.resolves == Timestamp()) return std::nullopt;
+  if (decision.resolves <= torn_through_.value_or(Timestamp())) return std::nullopt;
   const auto [first, fresh] = resolved_.emplace(decision.resolves, decision.commit_ts);
   if (fresh || first->second == decision.commit_ts) return std::nullopt;
   const auto text = [](Timestamp commit) {
@@ -271,7 +303,7 @@ MaybeViolation Observer::CheckResolution(ShardId group, LogIndex index,
 // A leader that dies in the middle of an event may have committed and answered what nobody
 // saw: only the newest one, once it has committed in its own term, is known to have all.
 bool Observer::HasAllCommitted(NodeId node, const ReplicaView& view) const {
-  if (!view.is_leader) return false;
+  if (!view.is_leader || nodes_[node.value()].disowned) return false;
   const auto led = led_.find(view.group);
   if (led == led_.end() || led->second.node != node || led->second.term != view.term) return false;
   if (view.applied < view.commit) return false;
@@ -290,10 +322,12 @@ MaybeViolation Observer::LookAtPrepared() {
     });
   }
   if (std::exchange(prepared_seen_, stand) == stand) return std::nullopt;
-  return CheckPrepared(world_.options().shards, [&](ShardId shard) {
+  MaybeViolation violation = CheckPrepared(world_.options().shards, [&](ShardId shard) {
     const auto found = holders.find(shard);
     return found == holders.end() ? nullptr : world_.engine(found->second);
   });
+  if (violation && torn_through_ && violation->clue.txn <= *torn_through_) return std::nullopt;
+  return violation;
 }
 
 bool Observer::AnyUnresolved(NodeFilter of) const {

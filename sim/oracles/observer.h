@@ -68,6 +68,8 @@ class Observer {
 
   // The node no longer belongs to this cluster, so its replicas are not compared with the others.
   void Disown(NodeId node) { nodes_[node.value()].disowned = true; }
+  // Permits `cluster recover` to do without this store. The node is disowned until it has another.
+  void ExpectRecoveryWithout(NodeId node, StoreId store);
 
   // Leaders of new terms since the run began.
   uint64_t leaders_seen() const { return leaders_seen_; }
@@ -110,6 +112,7 @@ class Observer {
     uint64_t incarnation = 0;
     FlatMap<ShardId, Seen> groups;
     bool disowned = false;
+    std::optional<StoreId> lost_store;
   };
 
   // The newest decision of a shard's log so far.
@@ -144,6 +147,8 @@ class Observer {
   bool RunsStill(NodeId node, uint64_t incarnation) const;
   void NoteIssuer(NodeId node, const ReplicaView& view);
   void ForgetIssuer();
+  bool IsDisowned(NodeId node);
+  void NoticeTakeover(NodeId node, const ReplicaView& view);
   MaybeViolation LookAtProposals(NodeId node, const ReplicaView& view);
   MaybeViolation LookAtReplica(NodeId node, const ReplicaView& view, Seen* seen);
   bool HasAllCommitted(NodeId node, const ReplicaView& view) const;
@@ -179,6 +184,8 @@ class Observer {
   FlatMap<ShardId, Decided> decided_;
   FlatMap<ShardId, Led> led_;
   Issuer issuer_;
+  // Set once a recovery is expected. It may tear the transactions that had begun by then.
+  std::optional<Timestamp> torn_through_;
   std::map<Timestamp, Timestamp> resolved_;  // start -> commit; 0: without effect
   uint64_t prepared_seen_ = 0;               // a hash of where the engines stood at the last look
   uint64_t leaders_seen_ = 0;

@@ -22,6 +22,17 @@ void OracleWatch::OnCommitted(const DecisionView& entry) {
   founded_ = std::max(founded_, entry.founded_bound);
 }
 
+Timestamp OracleWatch::NewestIssued() const {
+  Timestamp newest;
+  for (const auto& [term, range] : leaders_) newest = std::max(newest, range.last);
+  return newest;
+}
+
+void OracleWatch::OnTakeover(Term term) {
+  leaders_ = {{term, Range{Timestamp(), NewestIssued()}}};
+  newest_issuer_ = term;
+}
+
 MaybeViolation OracleWatch::Look(NodeId node, const ReplicaView& view) {
   if (!view.issues) return std::nullopt;
   Node& seen = nodes_[node.value()];

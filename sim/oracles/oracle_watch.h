@@ -29,6 +29,9 @@ class OracleWatch {
   void OnCommitted(const DecisionView& entry);
   // After each event of the node; its commits came first.
   MaybeViolation Look(NodeId node, const ReplicaView& view);
+  // A recovery uses the terms after `term` again. Their timestamps must still be above all others.
+  void OnTakeover(Term term);
+  Timestamp NewestIssued() const;
 
  private:
   struct Node {

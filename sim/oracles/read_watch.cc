@@ -83,6 +83,17 @@ MaybeViolation ReadWatch::OnCommitted(ShardId group, LogIndex index, const Decis
   return PassedBy(group, index, decision.commit_ts, of.newest_read);
 }
 
+void ReadWatch::OnTakeover(ShardId group, Term term, LogIndex fork) {
+  Group& of = groups_[group];
+  of.committed = fork.Prev();
+  // The takeover may commit old proposals below these reads, but the next floor must be above them.
+  of.newest_reads = {{term, std::exchange(of.newest_read, Timestamp())}};
+  of.floors.clear();
+  std::erase_if(of.alone, [fork](const auto& commit) { return commit.first >= fork; });
+  if (group != kMetaGroup) return;
+  std::erase_if(oracles_, [term](const auto& oracle) { return oracle.first >= term; });
+}
+
 // Reads of a later term are none of its business: what it commits comes too late.
 MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Replica* seen) {
   seen->has_floor = view.commit_floor.has_value();

@@ -75,6 +75,8 @@ class ReadWatch {
   }
   // The group has committed this entry.
   MaybeViolation OnCommitted(ShardId group, LogIndex index, const DecisionView& decision);
+  // A recovery in `term` has discarded the entries from `fork` on, and uses later terms again.
+  void OnTakeover(ShardId group, Term term, LogIndex fork);
   // As Look, once they are noted.
   MaybeViolation LookAtAnswered(NodeId node, const ReplicaView& view, Replica* seen) {
     const bool appended = std::exchange(seen->last, view.last) < view.last;

@@ -3,51 +3,29 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/migrate/transfer/importer.h"
-#include "sim/world/cluster_program.h"
+#include "sim/deployment/server_setup.h"
+#include "sim/procedures/drills/membership_answers.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
-
-constexpr Duration kOperatorPause = Duration::Milliseconds(100);
-// Far longer than the faults last.
-constexpr Duration kGoalLimit = Duration::Seconds(180);
-
-// The oracle `transactions` takes the limits from the knobs.
-void UseServerLimits(NodeKnobs* knobs) {
-  const cluster::NodeOptions server;
-  knobs->log_segment_bytes = server.log_segment_bytes;
-  knobs->log_bytes_max = server.log_bytes_max;
-  knobs->write_keys_max = server.tuning.write_keys_max;
-  knobs->write_bytes_max = server.tuning.write_bytes_max;
-  knobs->read_keys_max = server.tuning.read_keys_max;
-  knobs->read_ranges_max = server.tuning.read_ranges_max;
-  knobs->commit_bytes_max = server.tuning.commit_bytes_max;
-  knobs->piece_keys = server.tuning.piece_keys;
-}
 
 // Zones may leave a node without a vote in the meta group.
 bool HasZones(const Layout& layout) {
   return absl::c_any_of(layout.nodes, [](const NodeSettings& node) { return !node.zone.empty(); });
 }
 
-void Configure(Side side, const Layout& layout, cluster::NodeOptions* node) {
+void Configure(const Layout& layout, cluster::NodeOptions* node) {
   // Only a node that is added later has itself among its peers.
   const bool added = node->self.value() >= layout.size();
   if (!added) node->peers.resize(layout.size());
-  for (uint32_t n = 0; n < node->peers.size(); ++n) {
-    node->peers[n].name = ActorName(Host::Node(side, n).actor());
-    node->peers[n].client_address = Host::Node(side, n).address();
-  }
   const NodeSettings& given = layout.nodes[added ? 0 : node->self.value()];
   const cluster::NodeOptions server;
   node->standalone = layout.standalone;
-  node->tuning = server.tuning;
   node->max_append_entries = given.max_append_entries;
   node->transfer_bytes_per_second = given.transfer_bytes_per_second;
   node->adjacency_cache_lists = given.adjacency_cache_lists.value_or(server.adjacency_cache_lists);
   node->node_cache_bytes = given.node_cache_bytes.value_or(server.node_cache_bytes);
   node->memory_budget_bytes = given.memory_budget_bytes.value_or(server.memory_budget_bytes);
-  node->read_cache_bytes = server.read_cache_bytes;
   node->holds.retention = given.hold_retention.value_or(server.holds.retention);
   node->holds.lease = given.hold_lease.value_or(server.holds.lease);
   node->holds.budget_bytes = given.hold_budget_bytes.value_or(server.holds.budget_bytes);
@@ -84,14 +62,14 @@ Deployment::Setup Site::SetupOf(Side side) {
   options.founder = given.founder + 1;
   options.replication_factor = given.standalone ? 0 : given.replication_factor;
   options.version = shard::kNewestClusterVersion - (run_.change == Change::kUpgrade ? 1 : 0);
-  UseServerLimits(&options.knobs);
-  const ProgramFactory nodes = EditedClusterProgramFactory(
-      [side, &given](cluster::NodeOptions* node) { Configure(side, given, node); });
-  return {options, [this, side, nodes](const ProgramOptions& program, env::Env& env) {
-            if (side == Side::kCluster && restore_) return MakeRestoreProgram(&*restore_, env);
-            env.remote = &network_.RemoteOf(Host::Node(side, program.self.value()));
-            return nodes(program, env);
-          }};
+  Deployment::Setup setup = ServerSetup(
+      side, options, &network_, [&given](cluster::NodeOptions* node) { Configure(given, node); });
+  setup.factory = [this, side, nodes = setup.factory](const ProgramOptions& program,
+                                                      env::Env& env) {
+    return side == Side::kCluster && restore_ ? MakeRestoreProgram(&*restore_, env)
+                                              : nodes(program, env);
+  };
+  return setup;
 }
 
 void Site::NoteCommits(Side side, ShardId group, LogIndex index, const env::KvBatch& batch) {
@@ -126,16 +104,6 @@ bool Site::Start(Side side) {
          AwaitHealthy(side) && (layout(side).standalone || AwaitPlacement());
 }
 
-bool Site::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
-  const Duration end = deployment_.now() + kGoalLimit;
-  while (!deployment_.ended() && !attempt() && deployment_.For(kOperatorPause)) {
-    if (deployment_.now() <= end) continue;
-    deployment_.FailToProgress(
-        absl::StrCat("timed out after ", DurationText(kGoalLimit), " waiting for ", goal));
-  }
-  return !deployment_.ended();
-}
-
 std::optional<v1::AdminResponse> Site::Require(Side side, const v1::AdminRequest& request) {
   std::optional<v1::AdminResponse> answer;
   const auto ask = [&] { return (answer = terminals_.Require(side, request)).has_value(); };
@@ -150,22 +118,13 @@ std::optional<v1::MembershipState> Site::Members() {
 }
 
 bool Site::AwaitHealthy(Side side) {
-  v1::AdminRequest request;
-  request.mutable_cluster_status();
-  return Repeat(absl::StrCat(SideName(side), " to become healthy"), [&] {
-    const std::optional<v1::AdminResponse> answer = Require(side, request);
-    return answer && answer->cluster_status().voters() >= layout(side).size() &&
-           absl::c_all_of(answer->cluster_status().nodes(),
-                          [](const v1::NodeStatus& node) { return node.health() == v1::HEALTHY; });
-  });
+  return terminals_.first().AwaitHealthy(layout(side).size(), {.side = side});
 }
 
 bool Site::AwaitPlacement() {
   return Repeat("all nodes to join and all replicas to be in place", [&] {
     const std::optional<v1::MembershipState> state = Members();
-    const auto active = [](const auto& node) { return node.state() == v1::MemberInfo::ACTIVE; };
-    return state && absl::c_all_of(state->nodes(), active) &&
-           absl::c_all_of(state->shards(), [](const auto& shard) { return shard.settled(); });
+    return state && IsSettled(*state);
   });
 }
 

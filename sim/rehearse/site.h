@@ -50,7 +50,9 @@ class Site {
   bool Start(Side side);
   void Apply(Side side, NodeId node, FaultKind kind, Duration amount = {});
   // Repeats `attempt` until it succeeds. It is a failure of liveness if that takes too long.
-  bool Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt);
+  bool Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
+    return terminals_.first().Repeat(goal, attempt);
+  }
   // Repeats the request until it is answered. A refusal ends the run.
   std::optional<v1::AdminResponse> Require(Side side, const v1::AdminRequest& request);
   std::optional<v1::MembershipState> Members();

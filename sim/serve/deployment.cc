@@ -5,14 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/storage/keys.h"
-#include "sim/world/cluster_program.h"
+#include "sim/deployment/server_setup.h"
 
 namespace graphdb::sim {
 namespace {
 
 constexpr uint32_t kServedNodes = 3;
 constexpr uint32_t kServedShards = 3;
-constexpr Duration kCommandTimeout = Duration::Seconds(15);
 constexpr Duration kCommandPause = Duration::Milliseconds(50);
 constexpr Duration kCommitTime = Duration::Milliseconds(4);
 
@@ -26,22 +25,12 @@ RunOptions ServedOptions(uint64_t seed, Side side) {
   return options;
 }
 
-void UseServerLimits(cluster::NodeOptions* node) {
-  const cluster::NodeOptions server;
-  node->tuning = server.tuning;
-  node->max_append_entries = server.max_append_entries;
-  node->adjacency_cache_lists = server.adjacency_cache_lists;
-  node->node_cache_bytes = server.node_cache_bytes;
-  node->read_cache_bytes = server.read_cache_bytes;
-  node->log_segment_bytes = server.log_segment_bytes;
-  node->log_bytes_max = server.log_bytes_max;
-  node->log_entries_kept = server.log_entries_kept;
-}
+// A switch is refused until the follower has caught up.
+Attempts UntilAccepted() { return {.repeats = std::not_fn(Succeeded), .pause = kCommandPause}; }
 
-v1::MigrateRequest SwitchTo(Side primary) {
-  v1::MigrateRequest command;
-  primary == Side::kCluster ? command.mutable_cutover() : command.mutable_rollback();
-  return command;
+v1::ClientRequest SwitchTo(Side primary) {
+  return AdminCommand(primary == Side::kCluster ? "migrate { cutover {} }"
+                                                : "migrate { rollback {} }");
 }
 
 }  // namespace
@@ -52,12 +41,8 @@ ServedDeployment::ServedDeployment(const ServeSettings& settings,
       random_(StreamSeed(settings.seed, "serve.faults", 0)),
       source_(1),
       cluster_(kServedShards),
-      deployment_(settings.seed,
-                  Deployment::Setup{ServedOptions(settings.seed, Side::kSource),
-                                    NodesOf(Side::kSource, settings.clock_unix_ms)},
-                  {ServedOptions(settings.seed, Side::kCluster),
-                   NodesOf(Side::kCluster, settings.clock_unix_ms)},
-                  {}),
+      deployment_(settings.seed, SetupOf(Side::kSource, settings),
+                  SetupOf(Side::kCluster, settings), {}),
       network_(deployment_, {}) {
   deployment_.world(Side::kSource)
       .SetApplyListener(std::bind_front(&CommittedState::Apply, &source_));
@@ -70,28 +55,23 @@ ServedDeployment::~ServedDeployment() {
   deployment_.outside().loop().PurgeEnded();
 }
 
-ProgramFactory ServedDeployment::NodesOf(Side side, int64_t clock_unix_ms) {
-  const ProgramFactory nodes = EditedClusterProgramFactory([side](cluster::NodeOptions* node) {
-    for (uint32_t n = 0; n < node->peers.size(); ++n) {
-      node->peers[n].client_address = Host::Node(side, n).address();
-    }
-    UseServerLimits(node);
-  });
-  const int64_t offset_ms = clock_unix_ms - ClockModel().wall_unix_ms_at_start;
-  return [this, side, nodes, offset_ms](const ProgramOptions& options, env::Env& env) {
-    env.remote = &network_.RemoteOf(Host::Node(side, options.self.value()));
+Deployment::Setup ServedDeployment::SetupOf(Side side, const ServeSettings& settings) {
+  Deployment::Setup setup = ServerSetup(side, ServedOptions(settings.seed, side), &network_);
+  const int64_t offset_ms = settings.clock_unix_ms - ClockModel().wall_unix_ms_at_start;
+  setup.factory = [nodes = setup.factory, offset_ms](const ProgramOptions& options, env::Env& env) {
     static_cast<SimClock&>(env.clock).StepWall(offset_ms);
     return nodes(options, env);
   };
+  return setup;
 }
 
 bool ServedDeployment::Start() {
-  v1::MigrateRequest start;
-  start.set_start(Host::Node(Side::kSource, 0).address());
+  const std::string source = Host::Node(Side::kSource, 0).address();
+  const v1::ClientRequest start = AdminCommand("migrate { start: '" + source + "' }");
   if (!deployment_.Form() || !RunCommand(start) || !RunCommand(SwitchTo(Side::kCluster)))
     return false;
   migrate::WriteProxyOptions options;
-  options.primary = {start.start()};
+  options.primary = {source};
   for (const Host host : network_.NodesOf(Side::kCluster)) options.shadow.push_back(host.address());
   const Duration poll_interval = options.poll_interval;
   World& world = deployment_.outside();
@@ -101,31 +81,8 @@ bool ServedDeployment::Start() {
   return deployment_.For(poll_interval);
 }
 
-// NOLINTBEGIN(misc-no-recursion): the command is repeated from a timer.
-void ServedDeployment::Command(const v1::MigrateRequest& command, Duration begun,
-                               const std::function<void()>& done) {
-  v1::ClientRequest request;
-  *request.mutable_admin()->mutable_migrate() = command;
-  const auto answered = [=, this](const absl::Status& status, bool,
-                                  const v1::ClientResponse& response) {
-    if (status.ok() && response.error().code() == 0) return done();
-    if (deployment_.now() > begun + Deployment::kLimit) {
-      deployment_.FailToProgress(absl::StrCat("the command '", command.ShortDebugString(),
-                                              "' keeps failing: ", status.message(),
-                                              response.error().message()));
-    }
-    deployment_.After(kCommandPause, "serve.command", [=, this] { Command(command, begun, done); });
-  };
-  network_.Ask({Host::Kind::kClient, kFirstTerminal}, Host::Node(Side::kCluster, 0), request,
-               kCommandTimeout, answered);
-}
-// NOLINTEND(misc-no-recursion)
-
-bool ServedDeployment::RunCommand(const v1::MigrateRequest& command) {
-  calm_ = false;
-  Command(command, deployment_.now(), [this] { calm_ = true; });
-  while (!calm_ && !deployment_.ended()) deployment_.Step();
-  return !deployment_.ended();
+bool ServedDeployment::RunCommand(const v1::ClientRequest& command) {
+  return Succeeded(operator_.Ask(command, UntilAccepted()));
 }
 
 std::string ServedDeployment::Strike(CommitFault fault) {
@@ -157,12 +114,12 @@ std::string ServedDeployment::Strike(CommitFault fault) {
 
 void ServedDeployment::RollBackAndCutOver() {
   const auto cut_over = [this] {
-    Command(SwitchTo(Side::kCluster), deployment_.now(), [this] {
+    operator_.AskThen(SwitchTo(Side::kCluster), UntilAccepted(), [this](const CallResult&) {
       say_("the cluster is the primary");
       calm_ = true;
     });
   };
-  Command(SwitchTo(Side::kSource), deployment_.now(), [this, cut_over] {
+  operator_.AskThen(SwitchTo(Side::kSource), UntilAccepted(), [this, cut_over](const CallResult&) {
     say_("the single node is the primary");
     deployment_.After(Duration::Milliseconds(random_.Between(20, 200)), "serve.command", cut_over);
   });
@@ -185,9 +142,8 @@ bool ServedDeployment::CheckAtRest() {
   if (!deployment_.Until("the last fault to end", [this] { return calm_; })) return false;
   deployment_.EndFaults();
   // The rollback brings the source up to date.
-  v1::MigrateRequest abort;
-  abort.set_abort(true);
-  return RunCommand(SwitchTo(Side::kSource)) && CompareSides() && RunCommand(abort) &&
+  return RunCommand(SwitchTo(Side::kSource)) && CompareSides() &&
+         RunCommand(AdminCommand("migrate { abort: true }")) &&
          deployment_.CheckReplicas(Side::kSource) && deployment_.CheckReplicas(Side::kCluster);
 }
 

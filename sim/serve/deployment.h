@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "sim/client/operator.h"
 #include "sim/deployment/deployment.h"
 #include "sim/deployment/proxies.h"
 #include "sim/deployment/remote_network.h"
@@ -43,11 +44,8 @@ class ServedDeployment {
   std::string Strike(CommitFault fault);
 
  private:
-  ProgramFactory NodesOf(Side side, int64_t clock_unix_ms);
-  // Repeats the operator's command until it succeeds.
-  void Command(const v1::MigrateRequest& command, Duration begun,
-               const std::function<void()>& done);
-  bool RunCommand(const v1::MigrateRequest& command);
+  Deployment::Setup SetupOf(Side side, const ServeSettings& settings);
+  bool RunCommand(const v1::ClientRequest& command);
   void RollBackAndCutOver();
   void PlayAndEnd(FaultAction fault, FaultKind end, std::string ended);
   bool CompareSides();
@@ -58,6 +56,7 @@ class ServedDeployment {
   CommittedState cluster_;
   Deployment deployment_;
   RemoteNetwork network_;
+  Operator operator_{deployment_, kFirstTerminal, &network_};
   std::optional<ProxyProcess> proxy_;
   bool calm_ = true;
 };

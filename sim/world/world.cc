@@ -407,7 +407,7 @@ void World::Call(uint32_t client, NodeId gateway, const v1::ClientRequest& reque
     delay = delay + Duration::Nanoseconds(static_cast<int64_t>(
                         loop_.Draw(actor) % static_cast<uint64_t>(faults.late_max.nanoseconds())));
   }
-  if (!loop_.HasLife(NodeActor(gateway))) {
+  if (!loop_.HasLife(NodeActor(gateway)) || TurnsAway(gateway, client)) {
     CallResult refused;
     refused.kind = CallResult::Kind::kRefused;
     Settle(id, std::move(refused), "client.refused", id);

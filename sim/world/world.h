@@ -205,6 +205,11 @@ class World {
   // From now on, calls without credentials are made as this user. Bolt clients must do likewise.
   void LogIn(std::string user) { login_ = std::move(user); }
   const std::string& login() const { return login_; }
+  // The gateway refuses new connections of all other clients, until this is called with kNoNode.
+  void Reserve(NodeId gateway, uint32_t client) { reserved_ = {gateway, client}; }
+  bool TurnsAway(NodeId gateway, uint32_t client) const {
+    return gateway == reserved_.first && client != reserved_.second;
+  }
   // What LOAD CSV reads, on every node.
   SimCsvFiles& csv_files() { return csv_files_; }
   SimBucket& bucket() { return bucket_; }
@@ -386,6 +391,7 @@ class World {
   std::map<uint64_t, PendingCall> calls_;
   uint64_t next_call_ = 1;
   std::string login_;
+  std::pair<NodeId, uint32_t> reserved_ = {kNoNode, 0};
   bool faults_on_ = true;
   bool devices_fail_ = true;
   bool reshaping_ = false;

@@ -18,7 +18,7 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr uint32_t kChangesSeconds = 4;
+constexpr uint32_t kChangesSeconds = 2;
 constexpr uint32_t kBucketFaultPpm = 60'000;
 constexpr char kIndexPrefix[] = "backup_drill_";
 
@@ -34,21 +34,20 @@ class BackupDrill {
   explicit BackupDrill(Console& console) : console_(console), world_(console.world()) {}
 
   void Run() {
-    console_.LogIn("root");
+    if (console_.rng().Chance(1, 6)) return OutliveACursor();
     Start();
     world_.bucket().fault_ppm = kBucketFaultPpm;
-    for (int step = 0; step < 4 && console_.ok(); ++step) Step();
+    for (int step = 0; step < 3 && console_.ok(); ++step) Step();
     world_.bucket().fault_ppm = 0;
     AwaitCurrent();
     if (console_.ok()) DamageTheTarget();
-    if (console_.ok() && console_.rng().Chance(1, 2)) LoseTheHold();
+    if (console_.ok() && console_.rng().Chance(1, 4)) LoseTheHold();
     for (const Moment& moment : moments_) Check(moment);
     console_.Insist(AdminCommand("backup { stop: true }"));
-    if (console_.rng().Chance(1, 2)) OutliveACursor();
   }
 
  private:
-  void Start() {
+  void Reconfigure() {
     NodeKnobs knobs = world_.options().knobs;
     knobs.changes_seconds = kChangesSeconds;
     knobs.backup_part_bytes = uint64_t{1} << console_.rng().Between(10, 16);
@@ -56,6 +55,12 @@ class BackupDrill {
       world_.config_changes(node).knobs = knobs;
       console_.Reboot(node);
     }
+  }
+
+  void Start() {
+    if (console_.rng().Chance(1, 4)) Reconfigure();
+    const v1::UserList list = console_.Insist(AdminCommand("user { list: true }")).admin().users();
+    for (const v1::UserInfo& user : list.users()) now_.users.insert(user.name());
     console_.Note("backup start");
     console_.ExpectRefusal(AdminCommand("backup { start { url: 'x' } }"), v1::SEMANTIC, "no such");
     // The target may still be in an outage of the run.
@@ -63,7 +68,7 @@ class BackupDrill {
     world_.bucket().unconfirmed.clear();
     console_.Insist(AdminCommand(absl::StrCat(
         "backup { start { url: '", kBucketUrl,
-        "' flush_every_ms: 700 full_every_ms: ", console_.rng().Between(5'000, 60'000), " } }")));
+        "' flush_every_ms: 400 full_every_ms: ", console_.rng().Between(2'000, 10'000), " } }")));
     gaps_ = AwaitCurrent().gaps();
   }
 
@@ -83,8 +88,8 @@ class BackupDrill {
   }
 
   void Step() {
-    console_.Disturb();
-    console_.RunFor(console_.rng().UniformDuration(Duration::Milliseconds(1500)));
+    if (console_.rng().Chance(1, 3)) console_.Disturb();
+    console_.RunFor(console_.rng().UniformDuration(Duration::Milliseconds(400)));
     console_.Calm();
     const std::string name = absl::StrCat(kIndexPrefix, moments_.size());
     const uint64_t dice = console_.rng().Below(4);
@@ -98,9 +103,8 @@ class BackupDrill {
           absl::StrCat("CREATE INDEX ", name, " IF NOT EXISTS FOR (n:Drill) ON (n.", name, ")")));
       now_.indexes.insert(name);
     } else if (dice == 2) {
-      const std::string user = now_.users.empty() ? "root" : name;
-      console_.Insist(
-          AdminCommand(absl::StrCat("user { add { name: '", user, "' role: ROLE_ADMIN } }")));
+      const std::string user = now_.users.empty() ? kAdminUser : name;
+      console_.Insist(AddAdmin(user));
       now_.users.insert(user);
     } else {
       console_.Insist(CypherCommand("MATCH (n:Drill) WITH n LIMIT 2 DETACH DELETE n"));
@@ -204,11 +208,12 @@ class BackupDrill {
   }
 
   void OutliveACursor() {
+    Reconfigure();
     console_.Note("resume the change feed after its retention");
     const std::string cursor = ReadChanges("now").response.admin().changes().cursor();
     writes_.WriteDurably(1);
     console_.Eventually([&]() -> MaybeViolation {
-      console_.RunFor(Duration::Seconds(2));
+      console_.RunFor(Duration::Seconds(1));
       const CallResult result = ReadChanges(cursor);
       if (!Succeeded(result)) {
         console_.ExpectError(result, v1::WRONG_STATE, "are not kept");

@@ -1,12 +1,9 @@
 #include "sim/procedures/drills/console.h"
 
-#include <google/protobuf/text_format.h>
-
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/check.h"
 
 namespace graphdb::sim {
 namespace {
@@ -14,20 +11,17 @@ namespace {
 constexpr uint32_t kTimeoutMs = 5000;
 constexpr uint32_t kAdminTimeoutMs = 60'000;  // a digest waits for replicas that are down
 constexpr uint32_t kDropPpmMax = 100'000;
-constexpr uint64_t kEventsMax = 3'000'000;
 constexpr uint64_t kFirstSession = uint64_t{0xd1} << 52;
 constexpr size_t kShownBytesMax = 1500;
 
-CallResult Broken() { return {.kind = CallResult::Kind::kBroken, .response = {}}; }
-
 }  // namespace
 
-Console::Console(World& world, std::string oracle)
-    : world_(world),
+Console::Console(Deployment& deployment, std::string oracle)
+    : deployment_(deployment),
+      world_(deployment.outside()),
       oracle_(std::move(oracle)),
-      last_event_(world.loop().events_dispatched() + kEventsMax),
-      rng_(StreamSeed(world.options().seed, "drill", 0)) {
-  for (uint32_t n = 0; n < world.options().nodes; ++n) nodes_.emplace_back(n);
+      rng_(StreamSeed(world_.options().seed, "drill", 0)) {
+  for (uint32_t n = 0; n < world_.options().nodes; ++n) nodes_.emplace_back(n);
   gateways_ = nodes_;
 }
 
@@ -40,22 +34,21 @@ std::vector<NodeId> Console::AllBut(NodeId node) const {
 void Console::Note(const std::string& step) {
   if (!ok()) return;
   step_ = step;
-  world_.Record(TraceEvent::Kind::kFault, kWorldActor, 0, step);
-  if (world_.trace().enabled())
-    world_.trace().Line(env::LogLevel::kInfo, kWorldActor, "operator", step);
+  deployment_.SayStep(step);
 }
 
 // --- Expectations -------------------------------------------------------------
 
 bool Console::Expect(bool holds, absl::string_view complaint, Clue clue) {
-  if (holds || !ok()) return holds;
-  violation_ = Violation{oracle_, absl::StrCat(complaint, "\n    step: ", step_), std::move(clue)};
-  return false;
+  return holds || deployment_.Fail(Violation{
+                      oracle_, absl::StrCat(complaint, "\n    step: ", step_), std::move(clue)});
 }
 
 bool Console::ExpectAnswer(bool holds, absl::string_view complaint, const CallResult& result) {
-  return holds || Expect(false, absl::StrCat(complaint, "\n    last request: ", last_request_,
-                                             "\n    answer: ", Describe(result)));
+  return holds ||
+         Expect(false, absl::StrCat(complaint, "\n    last request: ",
+                                    last_request_.ShortDebugString().substr(0, kShownBytesMax),
+                                    "\n    answer: ", Describe(result)));
 }
 
 bool Console::ExpectError(const CallResult& result, v1::ErrorReason reason,
@@ -75,22 +68,6 @@ void Console::ExpectRefusal(const v1::ClientRequest& request, v1::ErrorReason re
 
 // --- Time ---------------------------------------------------------------------
 
-bool Console::RunUntil(Duration limit, absl::FunctionRef<bool()> condition) {
-  const auto over = std::make_shared<bool>(false);
-  world_.loop().After(limit, world_.ClientLife(kReliableClient), "operator.wait",
-                      [over] { *over = true; });
-  while (ok() && !condition()) {
-    if (*over || !world_.Step()) return false;
-    if (world_.loop().events_dispatched() < last_event_) continue;
-    Expect(false, absl::StrCat("the drill took more than ", kEventsMax, " events"));
-  }
-  return ok();
-}
-
-void Console::RunFor(Duration time) {
-  RunUntil(time, [] { return false; });
-}
-
 void Console::Eventually(absl::FunctionRef<MaybeViolation()> flaw) {
   for (const Duration end = world_.now() + kPatience; ok(); RunFor(kPoll)) {
     const MaybeViolation found = flaw();
@@ -104,6 +81,7 @@ void Console::Eventually(absl::FunctionRef<MaybeViolation()> flaw) {
 // --- Faults -------------------------------------------------------------------
 
 void Console::Disturb() {
+  if (!ok()) return;
   const NodeId node = DrawNode();
   const uint64_t dice = rng_.Below(9);
   if (!world_.Up(node)) return Restart(node);
@@ -166,6 +144,7 @@ void Console::HealNetwork() {
 }
 
 void Console::Calm() {
+  if (!ok()) return;
   HealNetwork();
   world_.StartWhoIsDown();
 }
@@ -173,30 +152,31 @@ void Console::Calm() {
 // --- Calls --------------------------------------------------------------------
 
 v1::ClientRequest Console::Complete(v1::ClientRequest request) {
-  if (!request.has_credentials()) request.mutable_credentials()->set_user(user_);
   request.set_session(kFirstSession + ++sessions_);
   request.set_sequence(1);
   return request;
 }
 
-Console::Pending Console::Send(NodeId gateway, const v1::ClientRequest& request) {
-  if (!ok()) return std::make_shared<std::optional<CallResult>>(Broken());
-  v1::ClientRequest complete = Complete(request);
-  if (request.timeout_ms() == 0) {
-    complete.set_timeout_ms(request.has_admin() ? kAdminTimeoutMs : kTimeoutMs);
-  }
-  last_request_ =
-      absl::StrCat(request.ShortDebugString().substr(0, kShownBytesMax), " to ", NodeName(gateway));
-  Pending call = std::make_shared<std::optional<CallResult>>();
-  world_.Call(kReliableClient, gateway, complete, /*write=*/false,
-              [call](CallResult result) { *call = std::move(result); });
-  return call;
+v1::ClientRequest Console::Prepare(v1::ClientRequest request) {
+  last_request_ = request;
+  if (request.timeout_ms() == 0)
+    request.set_timeout_ms(request.has_admin() ? kAdminTimeoutMs : kTimeoutMs);
+  return request;
 }
 
-CallResult Console::Await(const Pending& call) {
-  ExpectAnswer(RunUntil(kPatience, [&call] { return call->has_value(); }),
-               "a running node did not answer a request", Broken());
-  return call->value_or(Broken());
+Console::Pending Console::Send(NodeId gateway, const v1::ClientRequest& request) {
+  return operator_.Send(Side::kCluster, gateway, Complete(Prepare(request)));
+}
+
+Console::Pending Console::Abandon(const v1::ClientRequest& request) {
+  Note("abandon " + request.ShortDebugString());
+  const NodeId gateway = DrawGateway();
+  const uint64_t events = rng_.Below(uint64_t{4} << rng_.Below(5));
+  Pending call = operator_.Abandon(Side::kCluster, gateway, Prepare(request), events);
+  const uint64_t dice = rng_.Below(4);
+  if (dice == 0) Reboot(gateway);
+  if (dice == 1) Pause(gateway, rng_.UniformDuration(kPoll * 2));
+  return call;
 }
 
 CallResult Console::Call(NodeId gateway, const v1::ClientRequest& request) {
@@ -204,14 +184,12 @@ CallResult Console::Call(NodeId gateway, const v1::ClientRequest& request) {
 }
 
 CallResult Console::Settle(const v1::ClientRequest& request, std::optional<NodeId> gateway) {
-  const Duration end = world_.now() + kPatience;
-  for (repeated_ = false;; repeated_ = true) {  // ends with the time
-    CallResult result = Call(gateway.value_or(DrawGateway()), request);
-    if (!IsTransient(result) || !ok()) return result;
-    ExpectAnswer(world_.now() < end, "a request kept failing although the faults had ended",
-                 result);
-    RunFor(kPoll * 2);
-  }
+  const uint64_t repeats = operator_.repeats();
+  CallResult result = operator_.Ask(
+      Prepare(request),
+      {.gateway = [&] { return gateway.value_or(DrawGateway()); }, .limit = kPatience});
+  repeated_ = operator_.repeats() != repeats;
+  return result;
 }
 
 v1::ClientResponse Console::Insist(const v1::ClientRequest& request,

@@ -1,20 +1,18 @@
-// Console: an operator's terminal on a simulated cluster. Its calls block while the world runs, so
-// that a drill reads like the procedure in the manual.
+// Console: what a drill adds to the Operator: expectations, random gateways and faults. Its calls
+// block while the deployment runs, so that a drill reads like the procedure in the manual.
 //
-//   Console console(world, "users");
+//   Console console(deployment, "users");
 //   console.Insist(CypherCommand("CREATE ()"));
 //   console.ExpectRefusal(request, v1::WRONG_STATE, "no user is named");
-//   return console.violation();
 //
 // Invariants:
-//   1. The first failed expectation is the violation. From then on the world stands still, and
+//   1. The first failed expectation ends the run. From then on the world stands still, and
 //      every call returns at once with a broken connection.
 //
 // Deterministic thread only.
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,16 +28,16 @@ namespace graphdb::sim {
 
 class Console {
  public:
-  // Unset until the call has ended.
-  using Pending = std::shared_ptr<std::optional<CallResult>>;
+  using Pending = Operator::Pending;
 
+  static constexpr uint32_t kClient = kReliableClient - 1;
   // Bounds every wait.
   static constexpr Duration kPatience = Duration::Seconds(120);
   static constexpr Duration kPoll = Duration::Milliseconds(100);
 
-  // `world` outlives the console.
-  Console(World& world, std::string oracle);
+  Console(Deployment& deployment, std::string oracle);
 
+  Deployment& deployment() { return deployment_; }
   World& world() { return world_; }
   Random& rng() { return rng_; }
   const std::vector<NodeId>& nodes() const { return nodes_; }
@@ -53,13 +51,10 @@ class Console {
   std::vector<NodeId> AllBut(NodeId node) const;
   // The nodes that receive requests unless a call names one; at first, all.
   void SetGateways(std::vector<NodeId> gateways) { gateways_ = std::move(gateways); }
-  // The user of requests that have no credentials.
-  void LogIn(std::string user) { user_ = std::move(user); }
   // Announces a step in the trace and the recording.
   void Note(const std::string& step);
 
-  bool ok() const { return !violation_.has_value(); }
-  const MaybeViolation& violation() const { return violation_; }
+  bool ok() const { return !deployment_.ended(); }
   // These return `holds`. `complaint` says what is wrong otherwise.
   bool Expect(bool holds, absl::string_view complaint, Clue clue = {});
   bool ExpectAnswer(bool holds, absl::string_view complaint, const CallResult& result);
@@ -69,13 +64,16 @@ class Console {
                      absl::string_view text);
 
   // Tests the condition after every event. Returns false if the time is over first.
-  bool RunUntil(Duration limit, absl::FunctionRef<bool()> condition);
-  void RunFor(Duration time);
+  bool RunUntil(Duration limit, absl::FunctionRef<bool()> condition) {
+    return operator_.RunUntil(limit, condition);
+  }
+  void RunFor(Duration time) { deployment_.For(time); }
   // Polls until `flaw` returns nothing. The last flaw is the violation if that takes too long.
   void Eventually(absl::FunctionRef<MaybeViolation()> flaw);
 
   // Crashes or restarts a node, moves a leader, or changes the network.
   void Disturb();
+  void Strike(FaultKind kind, NodeId node, Duration amount = Duration());
   void Crash(NodeId node);
   void Restart(NodeId node);
   void Reboot(NodeId node);
@@ -86,11 +84,13 @@ class Console {
   // Heals the network and starts the nodes that are down.
   void Calm();
 
-  // Adds the credentials and a session of its own.
+  // Adds a session of its own.
   v1::ClientRequest Complete(v1::ClientRequest request);
   // Also adds a timeout, unless the request has one.
   Pending Send(NodeId gateway, const v1::ClientRequest& request);
-  CallResult Await(const Pending& call);
+  // Closes the connection soon after sending. Sometimes the gateway then stalls or restarts.
+  Pending Abandon(const v1::ClientRequest& request);
+  CallResult Await(const Pending& call) { return operator_.Await(call); }
   CallResult Call(NodeId gateway, const v1::ClientRequest& request);
   // Repeats the request until the result is not transient.
   CallResult Settle(const v1::ClientRequest& request, std::optional<NodeId> gateway = {});
@@ -100,20 +100,19 @@ class Console {
   v1::ClientResponse Insist(const v1::ClientRequest& request, std::optional<NodeId> gateway = {});
 
  private:
-  void Strike(FaultKind kind, NodeId node, Duration amount = Duration());
+  v1::ClientRequest Prepare(v1::ClientRequest request);
 
+  Deployment& deployment_;
   World& world_;
+  Operator operator_{deployment_, kClient};
   const std::string oracle_;
-  const uint64_t last_event_;  // of the budget
   Random rng_;
   std::vector<NodeId> nodes_;
   std::vector<NodeId> gateways_;
-  std::string user_;
   std::string step_;
-  std::string last_request_;
+  v1::ClientRequest last_request_;
   uint64_t sessions_ = 0;
   bool repeated_ = false;
-  MaybeViolation violation_;
 };
 
 }  // namespace graphdb::sim

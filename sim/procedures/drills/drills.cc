@@ -1,8 +1,10 @@
 #include "sim/procedures/drills/drills.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "sim/procedures/drills/procedures.h"
 #include "sim/procedures/drills/restore_trial.h"
@@ -23,13 +25,14 @@ struct Entry {
 constexpr Entry kDrills[] = {
     {.drill = Drill::kUsers, .oracle = "users", .run = &DrillUsers},
     {.drill = Drill::kMembers, .oracle = "membership", .run = &DrillMembers},
-    {.drill = Drill::kRecover, .oracle = "recover", .run = &DrillRecover},
+    {.drill = Drill::kRecover, .oracle = "recover", .run = &DrillRecoveryPlan},
     {.drill = Drill::kRebuild, .oracle = "rebuild", .run = &DrillRebuild},
     {.drill = Drill::kTransfer, .oracle = "transfer", .run = &DrillTransfer},
     {.drill = Drill::kStatements, .oracle = "statements", .run = &DrillStatements},
     {.drill = Drill::kBackup, .oracle = "backup", .run = &DrillBackup},
     {.drill = Drill::kZones, .oracle = "zones", .run = &DrillZones},
     {.drill = Drill::kUpgrade, .oracle = "upgrade-hold", .run = &DrillUpgrade},
+    {.drill = Drill::kAbandon, .oracle = "abandon", .run = &DrillAbandon},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.
@@ -45,38 +48,33 @@ void AwaitHeldMessages(Console& console) {
   }
 }
 
-// Returns false if a fault remains that an operator cannot mend in this way.
-bool ReplaceDamagedNodes(Console& console) {
+void ReplaceDamagedNodes(Console& console) {
   World& world = console.world();
   std::vector<NodeId> damaged;
   std::vector<NodeId> sound;
   for (const NodeId node : console.nodes()) {
-    if (world.Faulty(node) && !world.Damaged(node)) return false;
     (world.Damaged(node) ? damaged : sound).push_back(node);
   }
+  if (damaged.empty()) return;
   console.SetGateways(sound);
   for (const NodeId node : damaged) {
     world.config_changes(node).clears_bootstrap = true;
     world.Renew(node);
-    if (world.Faulty(node)) return false;
     console.Crash(node);
   }
   // A node that had lost its disk has introduced another store since. If such a message arrived
   // after `node replace`, the cluster would admit that store.
   const LinkProfile& network = world.options().network;
-  if (!damaged.empty()) {
-    console.RunFor(
-        std::max({network.tail_max, network.stale_ppm != 0 ? network.stale_max : Duration(),
-                  network.copy_ppm != 0 ? network.copy_max : Duration()}));
-  }
-  if (!damaged.empty()) AwaitHeldMessages(console);
+  console.RunFor(
+      std::max({network.tail_max, network.stale_ppm != 0 ? network.stale_max : Duration(),
+                network.copy_ppm != 0 ? network.copy_max : Duration()}));
+  AwaitHeldMessages(console);
   for (const NodeId node : damaged) {
     GRAPHDB_COVER("drill.damaged_node_replaced");
     RetireStoreOf(console, node);
     console.Restart(node);
   }
   console.SetGateways(console.nodes());
-  return true;
 }
 
 class Drills final : public Activity {
@@ -84,51 +82,73 @@ class Drills final : public Activity {
   Drills(Deployment& deployment, const ProgramFactory& factory)
       : deployment_(deployment), world_(deployment.outside()), factory_(factory) {}
 
+  bool SetUp() override {
+    // These drills add users.
+    const bool adds = options_.drill == Drill::kUsers || options_.drill == Drill::kBackup ||
+                      options_.drill == Drill::kAbandon;
+    if (adds && world_.login().empty()) world_.LogIn(kAdminUser);
+    return true;
+  }
+
+  bool Finish() override {
+    const Entry* const entry =
+        absl::c_find_if(kDrills, [this](const Entry& one) { return one.drill == options_.drill; });
+    if (entry == std::end(kDrills) || !CanBeMended()) return !deployment_.ended();
+    deployment_.SayPhase("drill");
+    Console& console = console_.emplace(deployment_, entry->oracle);
+    ReplaceDamagedNodes(console);
+    deployment_.Poll("the newest cluster version",
+                     [this] { return deployment_.observer(Side::kCluster).versions().Switched(); });
+    RegainShape(console);
+    if (console.ok() && !AwaitsOtherBackup()) entry->run(console);
+    RegainShape(console);
+    return console.ok();
+  }
+
   bool Conclude() override {
-    const RunOptions& options = world_.options();
-    for (uint32_t n = 0; n < options.nodes; ++n) {
-      if (world_.Faulty(NodeId(n))) return deployment_.Check(Side::kCluster, RunDrill(world_));
+    for (uint32_t n = 0; n < options_.nodes; ++n) {
+      if (world_.Faulty(NodeId(n))) return true;
     }
-    const NodeId asked(static_cast<uint32_t>(options.seed % options.nodes));
-    if (!deployment_.Check(Side::kCluster, CheckStatus(world_, asked))) return false;
-    if (options.epilogue != Epilogue::kNone) deployment_.SayPhase("epilogue");
-    if (options.epilogue == Epilogue::kRestore) {
-      const auto answer = Operator(deployment_, 0).Require(AdminCommand("snapshot {}"));
-      if (!answer) return false;
-      RestoreTrial trial(options, factory_, answer->admin().snapshot().data());
-      if (!deployment_.Check(Side::kCluster, trial.Run())) return false;
-      world_.loop().FoldIntoTrace("restored", trial.trace_hash());
-    } else if (options.epilogue != Epilogue::kNone) {
-      return WipeFounder(deployment_, options.epilogue == Epilogue::kWipeCutOffFounder);
+    const NodeId asked(static_cast<uint32_t>(options_.seed % options_.nodes));
+    if (!deployment_.Check(Side::kCluster, CheckStatus(deployment_, asked))) return false;
+    if (options_.epilogue != Epilogue::kNone) deployment_.SayPhase("epilogue");
+    if (options_.epilogue == Epilogue::kRestore) {
+      if (!TryRestore(deployment_, factory_)) return false;
+    } else if (options_.epilogue != Epilogue::kNone) {
+      return WipeFounder(deployment_, options_.epilogue == Epilogue::kWipeCutOffFounder);
     }
-    return deployment_.Check(Side::kCluster, RunDrill(world_));
+    if (console_ && options_.drill == Drill::kRecover) DrillRecover(*console_);
+    if (console_ && AwaitsOtherBackup()) DrillBackup(*console_);
+    return !deployment_.ended();
   }
 
  private:
+  // A cluster has one backup at a time.
+  bool AwaitsOtherBackup() const {
+    return options_.drill == Drill::kBackup && options_.backup_keep != Duration();
+  }
+
+  // A node that neither starts nor stops as it should is left to the oracle of liveness.
+  bool CanBeMended() {
+    const auto lasts = [](const FaultAction& fault) { return fault.forever && !Damages(fault); };
+    const auto ready = [this] { return world_.AllUp(); };
+    return options_.nodes >= kNodesMin && absl::c_none_of(options_.plan, lasts) &&
+           absl::c_none_of(options_.forming_plan, lasts) &&
+           deployment_.WaitFor(options_.ack_limit, ready) == Deployment::Waited::kMet &&
+           !deployment_.observer(Side::kCluster).recovery().OfGroups();
+  }
+
   Deployment& deployment_;
   World& world_;
   const ProgramFactory factory_;
+  const RunOptions& options_ = world_.options();
+  std::optional<Console> console_;  // set once the drill has begun
 };
 
 }  // namespace
 
 std::unique_ptr<Activity> MakeDrill(Deployment& deployment, const ProgramFactory& factory) {
   return std::make_unique<Drills>(deployment, factory);
-}
-
-MaybeViolation RunDrill(World& world) {
-  for (const Entry& entry : kDrills) {
-    if (entry.drill != world.options().drill || world.options().nodes < kNodesMin) continue;
-    world.SetWriteListener(nullptr);
-    world.SetDurableListener(nullptr);
-    Console console(world, entry.oracle);
-    if (!ReplaceDamagedNodes(console)) break;
-    console.Note("wait until the cluster is healthy");
-    AwaitWhole(console);
-    if (console.ok()) entry.run(console);
-    return console.violation();
-  }
-  return std::nullopt;
 }
 
 }  // namespace graphdb::sim

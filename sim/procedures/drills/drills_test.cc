@@ -25,12 +25,14 @@ RunOptions Options(Drill drill, uint64_t seed) {
 
 std::string Verdict(Drill drill, uint64_t seed, const std::string& mutant = "") {
   SetActiveMutant(mutant);
-  World world(Options(drill, seed), ClusterProgramFactory());
-  world.StartAll();
-  world.EndFaults();
-  const MaybeViolation violation = RunDrill(world);
+  Deployment deployment(seed, std::nullopt, {Options(drill, seed), ClusterProgramFactory()}, {});
+  const auto activity = MakeDrill(deployment, ClusterProgramFactory());
+  deployment.Form();
+  deployment.EndFaults();
+  if (activity->SetUp() && activity->Finish() && deployment.CheckReplicas(Side::kCluster))
+    activity->Conclude();
   SetActiveMutant("");
-  return violation ? violation->oracle + ": " + violation->message : "";
+  return deployment.SoFar().message;
 }
 
 bool Finds(Drill drill, const std::string& mutant) {
@@ -51,7 +53,7 @@ TEST(DrillsTest, TheProductPassesEveryDrill) {
 }
 
 TEST(DrillsTest, TheProductPassesTheDrillsOfOperations) {
-  for (const Drill drill : {Drill::kBackup, Drill::kZones, Drill::kUpgrade}) {
+  for (const Drill drill : {Drill::kBackup, Drill::kZones, Drill::kUpgrade, Drill::kAbandon}) {
     for (uint64_t seed = 1; seed <= 9; ++seed) {
       EXPECT_EQ(Verdict(drill, seed), "")
           << "drill " << static_cast<int>(drill) << ", seed " << seed;
@@ -83,23 +85,27 @@ bool LoseAChangeOfUsers(Console& console, NodeId survivor) {
 TEST(DrillsTest, ASurvivorThatHasLostAChangeOfUsersCanBeRecoveredAfterARestart) {
   int recovered = 0;
   for (const uint64_t seed : {1, 2, 4, 5, 7, 8}) {
-    World world(Options(Drill::kNone, seed), ClusterProgramFactory());
-    world.StartAll();
-    Console console(world, "users");
-    console.LogIn("root");
+    Deployment deployment(seed, std::nullopt,
+                          {Options(Drill::kNone, seed), ClusterProgramFactory()}, {});
+    deployment.Form();
+    deployment.EndFaults();
+    deployment.outside().LogIn("root");
+    Console console(deployment, "users");
     AwaitWhole(console);
     console.Insist(AdminCommand("user { add { name: 'root' role: ROLE_ADMIN } }"));
     console.Insist(AdminCommand("user { add { name: 'ada' role: ROLE_READER } }"));
     console.RunFor(Duration::Seconds(2));
     const NodeId survivor(2);
     if (!LoseAChangeOfUsers(console, survivor)) continue;
+    for (const NodeId lost : console.AllBut(survivor))
+      deployment.observer(Side::kCluster).ExpectRecoveryWithout(lost, StoreId());
     console.Reboot(survivor);
     console.SetGateways({survivor});
     console.Insist(AdminCommand("recover { lost: 'node1' lost: 'node2' apply: true }"));
     console.Insist(AdminCommand("user { remove: 'ada' }"));
     console.Insist(CypherCommand("MATCH (n) RETURN count(n)"));
     console.ExpectRefusal(As("ada", CypherCommand("RETURN 1")), v1::NOT_LOGGED_IN, "");
-    EXPECT_EQ(console.violation().value_or(Violation()).message, "") << "seed " << seed;
+    EXPECT_EQ(deployment.SoFar().message, "") << "seed " << seed;
     ++recovered;
   }
   EXPECT_GT(recovered, 0);

@@ -89,22 +89,21 @@ class MembersDrill {
   explicit MembersDrill(Console& console) : console_(console), world_(console.world()) {}
 
   void Run() {
-    writes_.WriteDurably(2);
     state_ = AwaitWhole(console_);
-    if (console_.ok() && console_.rng().Chance(1, 2)) StopALeaderGracefully();
-    if (console_.ok() && console_.rng().Chance(2, 3)) Balance();
-    for (int step = 0; step < 3 && console_.ok(); ++step) {
-      const uint64_t dice = console_.rng().Below(8);
+    if (console_.ok() && console_.rng().Chance(1, 2)) Balance();
+    for (uint64_t steps = 1 + console_.rng().Below(2); steps > 0 && console_.ok(); --steps) {
+      const uint64_t dice = console_.rng().Below(9);
       if (dice < 2) Move();
       if (dice == 2) Balance();
       if (dice == 3 || dice == 4) Drain(console_.DrawNode(), /*remove=*/dice == 4);
       if (dice == 5) SetAddresses(console_.DrawNode());
       if (dice == 6) AddAnAbsentNode();
       if (dice == 7) RefuseToReplaceAMajority();
+      if (dice == 8) StopALeaderGracefully();
       writes_.WriteDurably(1);
       state_ = AwaitWhole(console_);
     }
-    if (console_.ok()) SendIneffectiveCommands();
+    if (console_.ok() && console_.rng().Chance(1, 2)) SendIneffectiveCommands();
     writes_.Check(console_.DrawNode());
   }
 
@@ -132,17 +131,15 @@ class MembersDrill {
 
   // The node must hand over every group that it leads, and must not need its whole time limit.
   void StopALeaderGracefully() {
+    // The only replica of a shard has no successor.
+    if (AwaitWhole(console_).replication_factor() == 1) return;
     const NodeId node = world_.LeaderOf(ShardId(0)).value_or(NodeId(0));
     console_.Note(absl::StrCat("stop ", NodeName(node), " gracefully"));
-    FaultAction drain;
-    drain.kind = FaultKind::kDrain;
-    drain.target.node = node;
-    drain.amount = kDrainLimit;
-    world_.Apply(drain);
+    console_.Strike(FaultKind::kDrain, node, kDrainLimit);
     const bool stopped = console_.RunUntil(kDrainLimit / 2, [&] { return !world_.Up(node); });
     console_.Expect(stopped, NodeName(node) + " did not hand over its groups promptly",
                     {.nodes = {node}});
-    state_ = AwaitWhole(console_);
+    console_.Reboot(node);
   }
 
   void SendIneffectiveCommands() {
@@ -266,11 +263,13 @@ class MembersDrill {
     const std::string action =
         absl::StrCat("set_address { name: '", name, "' ", field, ": '[::1]:", ++ports_, "' }");
     Change(action);
-    if (console_.rng().Chance(1, 2)) return;
-    console_.Reboot(node);
+    if (console_.rng().Chance(1, 2)) console_.Reboot(node);
     AwaitWhole(console_);
     console_.Expect(!ChangeMembers(console_, action).changed(),
                     "a restart has undone `node set-address`", {.nodes = {node}});
+    Change(absl::StrReplaceAll(
+        "set_address { name: '$N' raft_address: '$N:9001' client_address: '$N:9000' }",
+        {{"$N", name}}));
   }
 
   void AddAnAbsentNode() {

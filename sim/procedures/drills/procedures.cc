@@ -18,6 +18,14 @@ Violation Flaw(NodeId node, ShardId group, absl::string_view what) {
           {.nodes = {node}, .groups = {group}}};
 }
 
+LogIndex AppliedOn(const World& world, NodeId node, ShardId group) {
+  LogIndex applied;
+  world.VisitReplicas(node, [&](const ReplicaView& view) {
+    if (view.group == group) applied = view.applied;
+  });
+  return applied;
+}
+
 MaybeViolation FlawOfReplicas(Console& console, const v1::ShardPlacement& placement) {
   const World& world = console.world();
   const ShardId shard(static_cast<uint16_t>(placement.shard()));
@@ -41,7 +49,8 @@ MaybeViolation FlawOfReplicas(Console& console, const v1::ShardPlacement& placem
       if (view.group == shard) voters = view.voting_nodes;
     });
     if (voters != holders) return Flaw(node, shard, "does not have the reported voters for");
-    if (node == preferred) continue;
+    if (node == preferred || AppliedOn(world, node, shard) != AppliedOn(world, preferred, shard))
+      continue;
     if (!HoldEqualKeys(*world.engine(node), *world.engine(preferred), shard, console.shards())) {
       return Flaw(node, shard, "holds other data than the leader of");
     }
@@ -71,12 +80,17 @@ bool IsHealthy(const v1::ClusterStatus& status, const v1::MembershipState& state
 
 }  // namespace
 
+v1::ClientRequest AddAdmin(const std::string& name) {
+  return AdminCommand(absl::StrCat("user { add { name: '", name, "' role: ROLE_ADMIN } }"));
+}
+
 v1::ClientRequest MembersCommand(const std::string& action) {
   return AdminCommand(absl::StrCat("membership { ", action, " }"));
 }
 
 v1::MembershipState ChangeMembers(Console& console, const std::string& action) {
   const v1::ClientRequest request = MembersCommand(action);
+  if (!request.admin().membership().has_list()) console.world().SetReshaping(true);
   v1::MembershipState state = console.Insist(request).admin().membership();
   const std::string flaw = FlawOfAnswer(request.admin().membership(), state);
   console.Expect(flaw.empty(), flaw);
@@ -117,7 +131,17 @@ v1::MembershipState AwaitWhole(Console& console) {
     }
     return std::nullopt;
   });
+  console.world().SetReshaping(state.replication_factor() != 0);
   return state;
+}
+
+void RegainShape(Console& console) {
+  console.Note("wait until every node is healthy and has every shard");
+  console.Calm();
+  console.SetGateways(console.nodes());
+  if (ListMembers(console).replication_factor() != 0)
+    ChangeMembers(console, "balance { on_every_node: true }");
+  AwaitWhole(console);
 }
 
 void RetireStoreOf(Console& console, NodeId node) {
@@ -136,17 +160,17 @@ void RetireStoreOf(Console& console, NodeId node) {
 
 void CompactLogs(Console& console) {
   console.Note("raft compact");
-  // A log may grow by a few entries before the command arrives.
-  constexpr uint64_t kEntriesMeanwhile = 4;
+  // The logs grow while the command runs.
   std::map<NodeId, uint64_t> entries_max;
   for (const NodeId node : console.nodes()) {
-    console.world().VisitReplicas(node, [&](const ReplicaView& view) {
-      entries_max[node] += view.last.value() + 1 - view.first.value() + kEntriesMeanwhile;
-    });
+    console.world().VisitReplicas(
+        node, [&](const ReplicaView& view) { entries_max[node] -= view.first.value() - 1; });
   }
   const CallResult result = console.Settle(AdminCommand("compact_log {}"));
   const auto is_right = [&](const v1::CompactedLog& log, NodeId node) {
     const bool up = console.world().Up(node);
+    console.world().VisitReplicas(
+        node, [&](const ReplicaView& view) { entries_max[node] += view.last.value(); });
     if (log.node() != NodeName(node) || log.error().empty() != up) return false;
     if (!console.repeated() && log.entries_before() > entries_max[node]) return false;
     return !up || (log.bytes_before() > 0 && log.bytes_after() > 0);

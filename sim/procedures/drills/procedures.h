@@ -11,6 +11,7 @@
 
 namespace graphdb::sim {
 
+v1::ClientRequest AddAdmin(const std::string& name);
 // `action` is a MembershipRequest in protobuf's text format.
 v1::ClientRequest MembersCommand(const std::string& action);
 // The command must succeed, and its answer must pass FlawOfAnswer.
@@ -18,8 +19,10 @@ v1::MembershipState ChangeMembers(Console& console, const std::string& action);
 v1::MembershipState ListMembers(Console& console);
 
 // Waits until the cluster calls itself settled and healthy, and until that is true: each shard has
-// exactly its target's replicas, these are equal, and its preferred node leads it.
+// exactly its target's replicas, these are equal at equal indexes, and its preferred node leads it.
 v1::MembershipState AwaitWhole(Console& console);
+// Ends the drill's faults, gives every node every shard, and waits likewise.
+void RegainShape(Console& console);
 // Runs `node replace` for a node that is down.
 void RetireStoreOf(Console& console, NodeId node);
 // Makes every running node flush its engine and shorten its log.

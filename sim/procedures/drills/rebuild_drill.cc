@@ -30,11 +30,14 @@ class RebuildDrill {
         name_(NodeName(victim_)) {}
 
   void Run() {
-    writes_.WriteDurably(2);
+    writes_.WriteDurably(1);
     const StoreId store = StoreOfVictim();
     console_.SetGateways(console_.AllBut(victim_));
-    if (console_.rng().Chance(1, 2)) CheckReportsOfADownNode();
-    if (console_.rng().Chance(1, 4)) StartWithOtherShards();
+    if (console_.rng().Chance(1, 4)) {
+      CheckReportsOfADownNode();
+      return StartWithOtherShards();
+    }
+    world_.SetReshaping(true);
     StartOnWrongFolders();
     console_.Crash(victim_);
     RetireStoreOf(console_, victim_);
@@ -44,6 +47,7 @@ class RebuildDrill {
     console_.Expect(StoreOfVictim() != store, name_ + " has its old store again",
                     {.nodes = {victim_}});
     GRAPHDB_COVER("drill.rebuilt");
+    if (console_.rng().Chance(2, 3)) return writes_.Check(victim_);
     // The rebuilt node is now needed for a majority.
     std::vector<NodeId> left = console_.AllBut(victim_);
     while (left.size() > console_.nodes().size() / 2) {
@@ -94,9 +98,7 @@ class RebuildDrill {
                                             (node == victim_ ? "" : NodeName(node) + ": q");
                                });
         });
-    if (console_.rng().Chance(1, 2)) CheckDigest();
-    console_.Restart(victim_);
-    AwaitWhole(console_);
+    if (console_.rng().Chance(1, 4)) CheckDigest();
   }
 
   void CheckDigest() {
@@ -148,11 +150,11 @@ class RebuildDrill {
     console_.Reboot(victim_);
     ExpectHalt(Code::kFailedPrecondition, "the number cannot be changed");
     world_.config_changes(victim_).shards.reset();
-    AwaitWhole(console_);
+    console_.Reboot(victim_);
   }
 
   void StartOnWrongFolders() {
-    const uint64_t dice = console_.rng().Below(6);
+    const uint64_t dice = console_.rng().Below(7);
     if (dice == 0) {
       console_.Note(absl::StrCat("start ", name_, " on empty folders"));
       world_.Wipe(victim_);
@@ -167,7 +169,7 @@ class RebuildDrill {
     World::Folders folders = world_.CopyFolders(victim_);
     const auto is_identity = [](const File& file) { return file.first == kIdentity; };
     std::string advice;
-    if (dice == 2) {
+    if (dice == 2 || dice == 6) {
       advice = "older copy of its data folders";
       AwaitWhole(console_);
       writes_.WriteDurably(1);

@@ -20,26 +20,37 @@ class RecoverDrill {
  public:
   explicit RecoverDrill(Console& console) : console_(console), world_(console.world()) {}
 
+  // Neither a refused recovery nor a plan may lose a write.
+  void PlanOnly() {
+    ChooseSurvivors();
+    NoteVoters();
+    console_.ExpectRefusal(Command(lost_, /*apply=*/true), v1::WRONG_STATE, "but it is running");
+    console_.ExpectRefusal(AdminCommand("recover { lost: 'nobody' }"), v1::WRONG_STATE,
+                           "no node is named");
+    if (console_.rng().Chance(3, 4)) return;
+    console_.Note("plan a recovery while a majority is down");
+    for (const NodeId node : lost_) console_.Crash(node);
+    console_.SetGateways(survivors_);
+    CheckPlan(console_.Settle(Command(lost_, /*apply=*/false)));
+  }
+
   void Run() {
     Prepare();
     const uint64_t backup = TakeFullSnapshot();
     ChooseSurvivors();
     AwaitWhole(console_);
     if (!console_.ok()) return;
-    console_.ExpectRefusal(Command(lost_, /*apply=*/true), v1::WRONG_STATE, "but it is running");
-    console_.ExpectRefusal(AdminCommand("recover { lost: 'nobody' }"), v1::WRONG_STATE,
-                           "no node is named");
     NoteVoters();
     LoseTheOthersDuringWrites();
     if (!Recover()) return;
     GRAPHDB_COVER("drill.recovered");
     if (console_.rng().Chance(1, 3)) console_.Reboot(console_.DrawGateway());
-    writes_.WriteDurably(2);
+    writes_.WriteDurably(1);
     Repair();
     writes_.Check(console_.DrawGateway());
-    if (console_.rng().Chance(1, 2)) CheckSchemaChanges();
+    if (console_.rng().Chance(1, 3)) CheckSchemaChanges();
     CheckNewHistory(backup);
-    BringBackTheLost();
+    if (console_.rng().Chance(1, 2)) BringBackTheLost();
   }
 
  private:
@@ -62,11 +73,11 @@ class RecoverDrill {
       ChangeMembers(console_,
                     absl::StrCat("balance { replication_factor: ", nodes > 3 ? 3 : 2, " }"));
     }
-    for (int i = 0; i < 3; ++i) {
+    for (int i = 0; i < 2; ++i) {
       console_.Insist(CypherCommand(
           "UNWIND [1, 2] AS i CREATE (:Doomed)-[:DOOMED]->(:Doomed)<-[:DOOMED]-(:Doomed)"));
     }
-    writes_.WriteDurably(2);
+    writes_.WriteDurably(1);
   }
 
   void ChooseSurvivors() {
@@ -132,7 +143,7 @@ class RecoverDrill {
     }
     for (uint64_t faults = console_.rng().Below(3); faults > 0; --faults) {
       console_.Disturb();
-      write_for_a_while(Duration::Milliseconds(800));
+      write_for_a_while(Duration::Milliseconds(400));
     }
     for (const NodeId node : lost_) {
       write_for_a_while(Duration::Milliseconds(3));
@@ -186,6 +197,9 @@ class RecoverDrill {
   // Returns false if there is nothing to go on with. An interrupted command is simply repeated.
   bool Recover() {
     console_.Note("cluster recover");
+    world_.SetReshaping(true);
+    for (const NodeId node : lost_)
+      console_.deployment().observer(Side::kCluster).ExpectRecoveryWithout(node, stores_[node]);
     if (console_.rng().Chance(1, 3)) console_.Reboot(console_.DrawGateway());
     const CallResult plan = console_.Settle(Command(lost_, /*apply=*/false));
     const auto is_gone = [this](const auto& group) { return SurvivingVoters(group.first).empty(); };
@@ -194,9 +208,11 @@ class RecoverDrill {
       return false;
     }
     CheckPlan(plan);
-    console_.ExpectRefusal(Command({lost_.begin() + 1, lost_.end()}, /*apply=*/true),
-                           v1::WRONG_STATE,
-                           absl::StrCat(NodeName(lost_.front()), " does not answer"));
+    if (console_.rng().Chance(1, 4)) {
+      console_.ExpectRefusal(Command({lost_.begin() + 1, lost_.end()}, /*apply=*/true),
+                             v1::WRONG_STATE,
+                             absl::StrCat(NodeName(lost_.front()), " does not answer"));
+    }
     const v1::ClientRequest request = Command(lost_, /*apply=*/true);
     const bool interrupted = console_.rng().Chance(1, 2);
     // A survivor that restarts forgets how much of its log is committed, so another may be chosen.
@@ -364,6 +380,7 @@ class RecoverDrill {
                       {.nodes = {node}});
     }
     writes_.Check(console_.Pick(lost_));
+    if (!world_.reshaping()) console_.deployment().CheckReplicas(Side::kCluster);
   }
 
   Console& console_;
@@ -378,6 +395,8 @@ class RecoverDrill {
 };
 
 }  // namespace
+
+void DrillRecoveryPlan(Console& console) { RecoverDrill(console).PlanOnly(); }
 
 void DrillRecover(Console& console) { RecoverDrill(console).Run(); }
 

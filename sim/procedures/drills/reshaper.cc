@@ -147,14 +147,12 @@ void Reshaper::CheckVoters() {
 
 std::string Reshaper::Describe() const {
   return absl::StrCat("the operator is still waiting for this step: ", doing_,
-                      "\n    last answer: ", last_answer_);
+                      "\n    last answer: ", sim::Describe(last_answer_));
 }
 
 void Reshaper::Note(std::string doing) {
   doing_ = std::move(doing);
-  world_.Record(TraceEvent::Kind::kFault, kWorldActor, 0, doing_);
-  if (world_.trace().enabled())
-    world_.trace().Line(env::LogLevel::kInfo, kWorldActor, "operator", doing_);
+  deployment_.SayStep(doing_);
 }
 
 void Reshaper::Fail(NodeId node, const std::string& what) {
@@ -386,23 +384,24 @@ void Reshaper::Forge(NodeId target) {
 Task<Reshaper::State> Reshaper::Ask(v1::MembershipRequest request) {
   v1::ClientRequest call;
   *call.mutable_admin()->mutable_membership() = std::move(request);
-  for (;;) {  // ends with the faults
-    const NodeId gateway = DrawNode();
-    const CallResult result = co_await Call(gateway, call);
-    const v1::ClientResponse& response = result.response;
-    if (result.kind == CallResult::Kind::kAnswered) last_answer_ = response.ShortDebugString();
-    if (response.admin().has_membership()) {
-      const v1::MembershipState& state = response.admin().membership();
-      const std::string flaw = FlawOfAnswer(call.admin().membership(), state);
-      if (!flaw.empty()) Fail(gateway, absl::StrCat("answered wrongly: ", flaw));
-      co_return state;
-    }
-    if (response.error().reason() == v1::SEMANTIC) {
-      Fail(gateway, absl::StrCat("refused a valid command: ", response.error().message()));
-    }
-    if (response.error().reason() == v1::WRONG_STATE) co_return std::nullopt;
-    (void)co_await Sleep(kPoll);
+  NodeId gateway;
+  const Attempts attempts{
+      .gateway = [&] { return gateway = DrawNode(); }, .pause = kPoll, .limit = kFinishLimit};
+  Completion<CallResult> answered;
+  operator_.AskThen(call, attempts,
+                    [answered](CallResult result) mutable { answered.Resolve(std::move(result)); });
+  const CallResult result = co_await answered;
+  last_answer_ = result;
+  const v1::ErrorInfo& error = result.response.error();
+  if (error.reason() == v1::WRONG_STATE) co_return std::nullopt;
+  if (error.code() != 0) {
+    Fail(gateway, absl::StrCat("refused a valid command: ", error.message()));
+    co_return std::nullopt;
   }
+  const v1::MembershipState& state = result.response.admin().membership();
+  const std::string flaw = FlawOfAnswer(call.admin().membership(), state);
+  if (!flaw.empty()) Fail(gateway, absl::StrCat("answered wrongly: ", flaw));
+  co_return state;
 }
 
 Task<v1::MembershipState> Reshaper::List() {
@@ -424,15 +423,14 @@ Task<v1::MembershipState> Reshaper::AwaitSettled() {
 
 Completion<CallResult> Reshaper::Call(NodeId gateway, const v1::ClientRequest& request) {
   Completion<CallResult> answered;
-  world_.Call(kReliableClient, gateway, request, /*write=*/false,
-              [answered](CallResult result) mutable { answered.Resolve(std::move(result)); });
+  operator_.Send(Side::kCluster, gateway, request,
+                 [answered](CallResult result) mutable { answered.Resolve(std::move(result)); });
   return answered;
 }
 
 Completion<bool> Reshaper::Sleep(Duration time) {
   Completion<bool> woken;
-  world_.loop().After(time, world_.ClientLife(kReliableClient), "operator.wait",
-                      [woken]() mutable { woken.Resolve(true); });
+  operator_.After(time, [woken]() mutable { woken.Resolve(true); });
   return woken;
 }
 

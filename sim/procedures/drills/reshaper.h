@@ -26,6 +26,7 @@
 #include "core/env/task.h"
 #include "proto/client.pb.h"
 #include "sim/check/history.h"
+#include "sim/client/operator.h"
 #include "sim/deployment/activity.h"
 #include "sim/deployment/deployment.h"
 
@@ -83,12 +84,13 @@ class Reshaper final : public Activity {
 
   Deployment& deployment_;
   World& world_;
+  Operator operator_{deployment_};
   Random rng_;
   bool running_ = false;
   bool only_moves_ =
       false;  // no node has been drained or replaced since all replicas were in place
   std::string doing_;
-  std::string last_answer_;
+  CallResult last_answer_;
   std::string cluster_id_;
   std::optional<std::pair<NodeId, StoreId>> outdated_;
   // The highest term of each group that a node has shown, by node and its incarnation.

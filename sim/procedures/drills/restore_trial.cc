@@ -15,7 +15,11 @@
 #include "core/shard/import_target.h"
 #include "core/storage/keys.h"
 #include "core/storage/restore_marker.h"
+#include "sim/client/operator.h"
 #include "sim/model/batches.h"
+#include "sim/model/snapshot_graph.h"
+#include "sim/world/restore_program.h"
+#include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
 namespace {
@@ -35,17 +39,9 @@ RunOptions OptionsOf(const RunOptions& run) {
   options.nodes = 1;
   options.shards = 1 + static_cast<uint32_t>(options.seed % 4);
   options.knobs = run.knobs;
+  options.buggify = run.buggify;
   options.version = shard::kNewestClusterVersion;  // the file may have indexes
   return options;
-}
-
-// False: the time is over before the condition holds.
-bool StepUntil(World& world, Duration limit, absl::FunctionRef<bool()> condition) {
-  const Duration end = world.loop().now() + limit;
-  while (!condition()) {
-    if (world.loop().now() > end || !world.Step()) return false;
-  }
-  return true;
 }
 
 // Of another graph, which `cluster` may have held before: a ring, in the order of its keys.
@@ -75,7 +71,7 @@ std::string OtherSnapshot(const std::string& cluster, uint64_t nodes) {
   return writer.TakeOutput();
 }
 
-// The swarm's clusters have no users. A file that does not verify is returned as it is.
+// A file that does not verify is returned as it is.
 std::string WithAdmin(const std::string& file) {
   struct Sink final : migrate::SnapshotSink {
     absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
@@ -113,30 +109,59 @@ bool DamageGraph(env::KvEngine& engine, Random& rng) {
 
 Violation Wrong(absl::string_view what) { return Violation{"restore", std::string(what)}; }
 
-}  // namespace
+class RestoreTrial {
+ public:
+  RestoreTrial(const RunOptions& run, const ProgramFactory& factory, std::string file);
+  RestoreTrial(const RestoreTrial&) = delete;
+  RestoreTrial& operator=(const RestoreTrial&) = delete;
 
-std::optional<v1::ClientResponse> AskUntilAnswered(World& world, NodeId node,
-                                                   const v1::ClientRequest& request) {
-  const Duration end = world.loop().now() + kLimit;
-  while (world.loop().now() < end) {
-    const auto answer = std::make_shared<std::optional<CallResult>>();
-    world.Call(kClient, node, request, /*write=*/false,
-               [answer](CallResult result) { *answer = std::move(result); });
-    if (!StepUntil(world, kLimit, [&] { return answer->has_value(); })) return std::nullopt;
-    const bool answered = (*answer)->kind == CallResult::Kind::kAnswered;
-    if (answered && (*answer)->response.error().code() == 0) return std::move((*answer)->response);
-    StepUntil(world, kPause, [] { return false; });
-  }
-  return std::nullopt;
-}
+  MaybeViolation Run();
+  RunResult SoFar() { return machine_->SoFar(); }
+
+ private:
+  enum class Runs : uint8_t { kRestore, kNodeIfMarked, kNode };
+
+  std::unique_ptr<Program> Make(const ProgramFactory& factory, const ProgramOptions& options,
+                                env::Env& env);
+  void TakeNewMachine() { machine_.emplace(seed_, std::nullopt, setup_, RunTrace()); }
+  Operator Terminal() { return Operator(*machine_, kClient); }
+  void Start(Runs runs);
+  void CutPower();
+  MaybeViolation RestoreDamaged();
+  void RestoreCutShort(const std::string& file);
+  MaybeViolation RestoreToItsEnd(const std::string& file);
+  MaybeViolation RestoreWhole();
+  MaybeViolation RestoreAgain();
+  MaybeViolation ExpectRefusal(const std::string& file, absl::string_view words);
+  MaybeViolation ForceConsistency();
+  std::optional<v1::ClientResponse> Ask(v1::ClientRequest request);
+  MaybeViolation JudgeAccess();
+  MaybeViolation Judge();
+  MaybeViolation JudgeReads(const SnapshotGraph& expected);
+  MaybeViolation JudgeNews(const SnapshotGraph& expected);
+
+  const bool with_user_;
+  const std::string file_;
+  Random rng_;
+  std::string other_file_;  // another snapshot, of the same cluster mostly
+  RestoreJob job_;
+  Runs runs_ = Runs::kRestore;
+  bool damages_ = false;        // the next restore finds its folder damaged
+  bool holds_a_graph_ = false;  // that a restore has finished
+  const uint64_t seed_;
+  const Deployment::Setup setup_;
+  std::optional<Deployment> machine_;
+};
 
 RestoreTrial::RestoreTrial(const RunOptions& run, const ProgramFactory& factory, std::string file)
     : with_user_(StreamSeed(run.seed, "restore.users", 0) % 2 == 0),
       file_(with_user_ ? WithAdmin(file) : std::move(file)),
       rng_(StreamSeed(run.seed, "restore.trial", 0)),
-      world_(OptionsOf(run), [this, factory](const ProgramOptions& options, env::Env& env) {
-        return Make(factory, options, env);
-      }) {
+      seed_(run.seed),
+      setup_{OptionsOf(run), [this, factory](const ProgramOptions& options, env::Env& env) {
+               return Make(factory, options, env);
+             }} {
+  TakeNewMachine();
   job_.batch = uint32_t{1} << rng_.Between(1, 9);
   // Now and then the file can't be read; it is tried again.
   if (rng_.Chance(1, 2)) job_.read_error_percent = rng_.Chance(1, 2) ? 3 : 30;
@@ -161,7 +186,7 @@ void RestoreTrial::Start(Runs runs) {
   FaultAction start;
   start.kind = FaultKind::kRestart;
   start.target.node = kOnly;
-  world_.Apply(start);
+  machine_->outside().Apply(start);
 }
 
 void RestoreTrial::CutPower() {
@@ -169,7 +194,7 @@ void RestoreTrial::CutPower() {
   crash.kind = FaultKind::kCrash;
   crash.target.node = kOnly;
   crash.power = true;
-  world_.Apply(crash);
+  machine_->outside().Apply(crash);
 }
 
 MaybeViolation RestoreTrial::RestoreDamaged() {
@@ -191,17 +216,17 @@ void RestoreTrial::RestoreCutShort(const std::string& file) {
   Start(Runs::kRestore);
   const uint64_t steps = 4 * (file.size() / LimitsOf(job_).piece_bytes) + 30;
   uint64_t left = rng_.Below(steps);
-  StepUntil(world_, kLimit, [&] { return left-- == 0 || job_.result.has_value(); });
+  Terminal().RunUntil(kLimit, [&] { return left-- == 0 || job_.result.has_value(); });
   CutPower();
   Start(Runs::kNodeIfMarked);
-  StepUntil(world_, kStartsFor, [] { return false; });
+  Terminal().RunUntil(kStartsFor, [] { return false; });
   CutPower();
 }
 
 MaybeViolation RestoreTrial::RestoreToItsEnd(const std::string& file) {
   job_.file = file;
   Start(Runs::kRestore);
-  const bool ended = StepUntil(world_, kLimit, [this] { return job_.result.has_value(); });
+  const bool ended = Terminal().RunUntil(kLimit, [this] { return job_.result.has_value(); });
   CutPower();
   if (ended) return std::nullopt;
   return Wrong("a restore did not finish");
@@ -260,27 +285,14 @@ MaybeViolation RestoreTrial::ForceConsistency() {
 
 std::optional<v1::ClientResponse> RestoreTrial::Ask(v1::ClientRequest request) {
   if (with_user_) request.mutable_credentials()->set_user(kRestoredAdmin);
-  return AskUntilAnswered(world_, kOnly, request);
+  return Terminal().Require(request);
 }
 
 // Rule A4: from the start of the node, a stranger gets only errors, and in the end a refusal.
 MaybeViolation RestoreTrial::JudgeAccess() {
-  v1::ClientRequest request;
-  request.mutable_admin()->mutable_raft_stats();
-  const Duration end = world_.loop().now() + kLimit;
-  while (world_.loop().now() < end) {
-    const auto answer = std::make_shared<std::optional<CallResult>>();
-    world_.Call(kClient, kOnly, request, /*write=*/false,
-                [answer](CallResult result) { *answer = std::move(result); });
-    if (!StepUntil(world_, kLimit, [&] { return answer->has_value(); })) break;
-    if ((*answer)->kind == CallResult::Kind::kAnswered) {
-      const v1::ErrorInfo& error = (*answer)->response.error();
-      if (error.code() == 0) return Wrong("the restored cluster served a client without a login");
-      if (error.reason() == v1::NOT_LOGGED_IN) return std::nullopt;
-    }
-    StepUntil(world_, kPause, [] { return false; });
-  }
-  return Wrong("the restored cluster did not ask for a login");
+  const CallResult result = Terminal().Ask(AdminCommand("raft_stats {}"), {.pause = kPause});
+  if (result.response.error().reason() == v1::NOT_LOGGED_IN) return std::nullopt;
+  return Wrong("the restored cluster did not ask for a login: " + Describe(result));
 }
 
 // Through the API: each node's lists lie in other places than a snapshot reads.
@@ -358,10 +370,7 @@ MaybeViolation RestoreTrial::Run() {
   if (before == 1) RestoreCutShort(file_);
   if (before == 2) RestoreCutShort(other_file_);
   // What is unfinished gives way to another file; a graph has to be taken away.
-  if (before == 2 && holds_a_graph_) {
-    world_.Wipe(kOnly);
-    CutPower();
-  }
+  if (before == 2 && holds_a_graph_) TakeNewMachine();
   if (auto violation = RestoreWhole()) return violation;
   if (rng_.Chance(1, 2)) {
     if (auto violation = RestoreAgain()) return violation;
@@ -372,7 +381,31 @@ MaybeViolation RestoreTrial::Run() {
   }
   GRAPHDB_COVER("run.restored");
   Start(Runs::kNode);
-  return Judge();
+  machine_->EndFaults();
+  if (auto violation = Judge()) return violation;
+  machine_->CheckReplicas(Side::kCluster);
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool TryRestore(Deployment& deployment, const ProgramFactory& factory) {
+  const auto answer = Operator(deployment, kClient).Require(AdminCommand("snapshot {}"));
+  if (!answer) return false;
+  // The other machine is not part of the run's recording.
+  WorldWatcher* const watcher = std::exchange(ActiveWorldWatcher(), nullptr);
+  auto trial = std::make_unique<RestoreTrial>(deployment.outside().options(), factory,
+                                              answer->admin().snapshot().data());
+  MaybeViolation violation = trial->Run();
+  const RunResult result = trial->SoFar();
+  trial.reset();
+  ActiveWorldWatcher() = watcher;
+  deployment.stepper(Side::kCluster).Activate(&deployment, Duration());
+  deployment.outside().loop().FoldIntoTrace("restored", result.trace_hash);
+  if (result.verdict != RunResult::Verdict::kOk)
+    violation =
+        Wrong(absl::StrCat("on the restored cluster: ", result.oracle, ": ", result.message));
+  return deployment.Check(Side::kCluster, violation);
 }
 
 }  // namespace graphdb::sim

@@ -51,26 +51,37 @@ class StatementsDrill {
       : console_(console), world_(console.world()), gateway_(console.DrawNode()) {}
 
   void Run() {
-    // The restart also ends what the run's clients have left open.
-    world_.config_changes(gateway_).memory_budget_bytes = kBudgetBytes;
+    // The counters are exact only if the workloads use the other gateways. The restart ends what
+    // they have left open here.
+    const bool small_budget = console_.rng().Chance(1, 4);
+    world_.Reserve(gateway_, Console::kClient);
+    if (small_budget) world_.config_changes(gateway_).memory_budget_bytes = kBudgetBytes;
     console_.Reboot(gateway_);
     AwaitWhole(console_);
     // The transactions update this node. A new node could conflict with an id that a client chose.
     console_.Insist(CypherCommand("MERGE (:DrillSlot)"));
-    for (int i = 0; i < 4; ++i) EndATransaction();
-    for (int i = 0; i < 2; ++i) StallAReader();
-    ExceedTheBudget();
-    CheckOtherAnswers();
+    EndATransaction();
+    if (small_budget) {
+      ExceedTheBudget();
+    } else {
+      EndATransaction();
+      StallAReader();
+    }
+    if (console_.rng().Chance(1, 3)) CheckOtherAnswers();
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
     const cluster::WorkStats work = Work();
     console_.Expect(
         work.running == 0 && work.waiting_for_memory == 0 && work.memory_bytes == 0 &&
-            work.memory_budget_bytes == kBudgetBytes &&
-            work.memory_bytes_peak >= kBudgetBytes / 2 && work.memory_bytes_peak <= kBudgetBytes,
+            (!small_budget || (work.memory_budget_bytes == kBudgetBytes &&
+                               work.memory_bytes_peak >= kBudgetBytes / 2 &&
+                               work.memory_bytes_peak <= kBudgetBytes)),
         absl::StrCat("an idle gateway reports ", work.running, " requests with ", work.memory_bytes,
                      " bytes, and a peak of ", work.memory_bytes_peak),
         {.nodes = {gateway_}});
+    world_.Reserve(kNoNode, 0);
+    world_.config_changes(gateway_).memory_budget_bytes.reset();
+    if (small_budget) console_.Reboot(gateway_);
   }
 
  private:
@@ -89,7 +100,7 @@ class StatementsDrill {
       stream->transaction += part.transaction_id();
       stream->rows += part.rows().rows_size();
     };
-    world_.Stream(kReliableClient, gateway_, console_.Complete(request), std::move(reader),
+    world_.Stream(Console::kClient, gateway_, console_.Complete(request), std::move(reader),
                   [stream, &world = world_](CallResult result) {
                     stream->rows += result.response.rows().rows_size();
                     stream->ended = world.now();

@@ -7,7 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/procedures/drills/restore_trial.h"
+#include "sim/client/operator.h"
 
 namespace graphdb::sim {
 namespace {
@@ -103,7 +103,7 @@ bool Fits(const v1::ClusterStatus& status, const Truth& truth, const RunOptions&
                       status.num_shards() == options.shards &&
                       status.nodes_size() == static_cast<int>(options.nodes);
   // A change of the members also changes which leaders are preferred.
-  const bool reshaped = options.reshape_mean > Duration();
+  const bool reshaped = options.reshape_mean > Duration() || options.drill != Drill::kNone;
   if (!counts || (!reshaped && status.preferred_leaders() != AllPreferred(truth, options)))
     return false;
   size_t led = 0;
@@ -163,11 +163,15 @@ std::string Describe(const Truth& truth) {
   return text;
 }
 
+std::optional<v1::ClientResponse> Ask(Deployment& deployment, NodeId asked, const char* command) {
+  return Operator(deployment, /*client=*/0).Require(AdminCommand(command), {.gateway = [asked] {
+                                                      return asked;
+                                                    }});
+}
+
 // The names of those that call themselves other than healthy; unset: no answer.
-std::optional<std::string> Ailing(World& world, NodeId asked) {
-  v1::ClientRequest request;
-  request.mutable_admin()->mutable_cluster_status();
-  const auto answer = AskUntilAnswered(world, asked, request);
+std::optional<std::string> Ailing(Deployment& deployment, NodeId asked) {
+  const auto answer = Ask(deployment, asked, "cluster_status {}");
   if (!answer) return std::nullopt;
   std::string names;
   for (const v1::NodeStatus& node : answer->admin().cluster_status().nodes()) {
@@ -194,36 +198,31 @@ MaybeViolation CheckServers(World& world) {
 }
 
 // What was wrong with a node passes, and what it thinks of itself.
-MaybeViolation CheckHealth(World& world, NodeId asked) {
-  const Duration end = world.loop().now() + kRecovers;
+MaybeViolation CheckHealth(Deployment& deployment, NodeId asked) {
+  const Duration end = deployment.now() + kRecovers;
   for (;;) {  // ends with the time
-    const std::optional<std::string> ailing = Ailing(world, asked);
+    const std::optional<std::string> ailing = Ailing(deployment, asked);
     if (!ailing || ailing->empty()) return std::nullopt;
-    if (world.loop().now() > end) {
+    if (deployment.now() > end) {
       return Violation{"status",
                        absl::StrCat("cluster status is still unhealthy after ",
                                     DurationText(kRecovers), " without faults\n    ", *ailing)};
     }
-    const Duration next = world.loop().now() + kAsksAgain;
-    while (world.loop().now() < next && world.Step()) {
-    }
+    const Duration next = deployment.now() + kAsksAgain;
+    deployment.Until("the next status", [&] { return deployment.now() >= next; });
   }
 }
 
 }  // namespace
 
-MaybeViolation CheckStatus(World& world, NodeId asked) {
-  std::vector<v1::ClientRequest> requests(4);
-  requests[0].mutable_admin()->mutable_raft_stats();
-  requests[1].mutable_admin()->mutable_shard_map();
-  requests[2].mutable_admin()->mutable_cluster_status();
-  requests[3].mutable_admin()->mutable_check_shard_map();
-  for (const v1::ClientRequest& request : requests) {
+MaybeViolation CheckStatus(Deployment& deployment, NodeId asked) {
+  World& world = deployment.outside();
+  for (const char* const command :
+       {"raft_stats {}", "shard_map {}", "cluster_status {}", "check_shard_map {}"}) {
     for (int i = 0; i < kTries; ++i) {
       const Truth before = Look(world);
-      const auto answer = AskUntilAnswered(world, asked, request);
-      if (!answer)
-        return Violation{"status", "a cluster without faults did not answer a status request"};
+      const auto answer = Ask(deployment, asked, command);
+      if (!answer) return std::nullopt;
       const Truth truth = Look(world);
       const bool calm = truth == before && truth.all_follow &&
                         truth.leaders.size() == world.options().shards + 1u;
@@ -236,7 +235,7 @@ MaybeViolation CheckStatus(World& world, NodeId asked) {
           {.nodes = {asked}}};
     }
   }
-  if (auto violation = CheckHealth(world, asked)) return violation;
+  if (auto violation = CheckHealth(deployment, asked)) return violation;
   return CheckServers(world);
 }
 

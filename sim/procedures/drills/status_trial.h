@@ -10,11 +10,11 @@
 // Deterministic thread only.
 #pragma once
 
-#include "sim/world/world.h"
+#include "sim/deployment/deployment.h"
 
 namespace graphdb::sim {
 
 // REQUIRES: every node is up and votes in every group.
-MaybeViolation CheckStatus(World& world, NodeId asked);
+MaybeViolation CheckStatus(Deployment& deployment, NodeId asked);
 
 }  // namespace graphdb::sim

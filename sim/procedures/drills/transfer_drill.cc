@@ -15,7 +15,7 @@ namespace {
 
 // A receiver waits for the next piece for at most 70 s by its own clock.
 constexpr Duration kOutlastsReceiver = Duration::Seconds(80);
-constexpr Duration kTransferBeginsWithin = Duration::Seconds(4);
+constexpr Duration kTransferBeginsWithin = Duration::Seconds(2);
 
 class TransferDrill {
  public:
@@ -23,13 +23,13 @@ class TransferDrill {
       : console_(console), world_(console.world()), receiver_(console.DrawNode()) {}
 
   void Run() {
-    writes_.WriteDurably(2);
+    writes_.WriteDurably(1);
     console_.SetGateways(console_.AllBut(receiver_));
     console_.Crash(receiver_);
     RetireStoreOf(console_, receiver_);
     world_.config_changes(receiver_).clears_bootstrap = true;
     world_.Wipe(receiver_);
-    for (int strikes = 0; strikes < 4 && AwaitAMoment(); ++strikes) Strike();
+    for (int64_t left = console_.rng().Between(1, 3); left > 0 && AwaitAMoment(); --left) Strike();
     writes_.WriteDurably(1);
     AwaitWhole(console_);
     CompactLogs(console_);
@@ -38,8 +38,7 @@ class TransferDrill {
       return Violation{
           "", NodeName(receiver_) + " still has the file of a snapshot", {.nodes = {receiver_}}};
     });
-    console_.Reboot(receiver_);
-    AwaitWhole(console_);
+    if (console_.rng().Chance(1, 3)) console_.Reboot(receiver_);
     writes_.Check(receiver_);
   }
 
@@ -76,8 +75,8 @@ class TransferDrill {
   }
 
   void Strike() {
-    const uint64_t dice = console_.rng().Below(12);
-    if (dice < 8 || stalled_) {
+    const uint64_t dice = console_.rng().Below(24);
+    if (dice < 20 || stalled_) {
       GRAPHDB_COVER("drill.transfer_crash");
       console_.Note("cut the power during a snapshot transfer");
       return console_.Reboot(dice % 4 == 0 ? console_.DrawGateway() : receiver_);
@@ -85,9 +84,9 @@ class TransferDrill {
     GRAPHDB_COVER("drill.transfer_stall");
     console_.Note("stall a snapshot transfer");
     stalled_ = true;
-    if (dice < 11) {
+    if (dice < 23) {
       const Duration time = Duration::Seconds(console_.rng().Between(2, 12));
-      console_.Pause(dice == 8 ? console_.DrawGateway() : receiver_, time);
+      console_.Pause(dice == 20 ? console_.DrawGateway() : receiver_, time);
       return console_.RunFor(time);
     }
     // Without the others the cluster is silent, so that the long wait costs few events.

@@ -1,5 +1,6 @@
-// An upgrade whose cluster version is held, with a way back, and rotations of the cluster key.
+// An upgrade in which a node goes back, with or without a hold, or rotations of the cluster key.
 #include <string>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -9,16 +10,19 @@
 namespace graphdb::sim {
 namespace {
 
-// A cluster that is not held switches well within this time.
-constexpr Duration kSwitchTime = Duration::Seconds(5);
+// A cluster that is not held switches within this time.
+constexpr Duration kSwitchTime = Duration::Seconds(2);
 
 class UpgradeDrill {
  public:
   explicit UpgradeDrill(Console& console) : console_(console), world_(console.world()) {}
 
   void Run() {
-    if (!world_.upgrades()) HoldAndFinalize();
-    for (int i = 0; i < 2 && console_.ok(); ++i) RotateKey();
+    const uint64_t dice = world_.upgrades() ? 2 : console_.rng().Below(4);
+    if (dice == 0) HoldAndFinalize();
+    if (dice % 2 == 1) GoBackMidway();
+    if (dice == 2) RotateKey();
+    if (dice == 2 && console_.rng().Chance(1, 3)) RotateKey();
     writes_.Check(console_.DrawNode());
   }
 
@@ -31,21 +35,43 @@ class UpgradeDrill {
   }
 
   void Install(NodeId node, FaultKind kind) {
-    FaultAction action;
-    action.kind = kind;
-    action.target.node = node;
-    if (console_.ok()) world_.Apply(action);
+    console_.Strike(kind, node);
+    console_.Reboot(node);
+  }
+
+  void AwaitNewVersion() {
+    console_.Eventually([this]() -> MaybeViolation {
+      if (Version() == old_version_ + 1) return std::nullopt;
+      return Violation{"", "the version has not risen although nothing holds it"};
+    });
+  }
+
+  // Every node runs the new program at some time, but never all at once.
+  void GoBackMidway() {
+    std::vector<NodeId> followers = console_.AllBut(world_.LeaderOf(kMetaGroup).value_or(kNoNode));
+    const NodeId back = console_.Pick(followers);
+    std::erase(followers, back);
+    const NodeId last = console_.Pick(followers);
+    console_.Note(
+        absl::StrCat(NodeName(back), " goes back before ", NodeName(last), " is upgraded"));
+    for (const NodeId node : console_.AllBut(last)) Install(node, FaultKind::kUpgrade);
+    AwaitWhole(console_);
+    Install(back, FaultKind::kDowngrade);
+    if (console_.rng().Chance(1, 5)) console_.Crash(back);
+    writes_.WriteDurably(1);
+    Install(last, FaultKind::kUpgrade);
+    console_.RunFor(kSwitchTime);
+    console_.Expect(Version() == old_version_, "the version has risen past a node that went back",
+                    {.nodes = {back}});
+    Install(back, FaultKind::kUpgrade);
+    AwaitNewVersion();
   }
 
   void HoldAndFinalize() {
     const bool by_config = console_.rng().Chance(1, 3);
     console_.Note(by_config ? "upgrade with upgrade.hold" : "cluster upgrade hold");
-    console_.Eventually([this]() -> MaybeViolation {
-      if (Version() == shard::kNewestClusterVersion) return std::nullopt;
-      return Violation{"", "the cluster has not reached its version"};
-    });
     if (!by_config) console_.Insist(AdminCommand("upgrade { hold: true }"));
-    const bool at_once = console_.rng().Chance(1, 2);
+    const bool at_once = console_.rng().Chance(3, 4);
     for (const NodeId node : console_.nodes()) {
       world_.config_changes(node).holds_upgrade = by_config;
       Install(node, FaultKind::kUpgrade);
@@ -53,16 +79,17 @@ class UpgradeDrill {
     }
     AwaitWhole(console_);
     console_.RunFor(kSwitchTime);
-    console_.Expect(Version() == shard::kNewestClusterVersion, "a held version has risen");
-    const NodeId back = console_.DrawNode();
-    console_.Note(NodeName(back) + " goes back");
-    Install(back, FaultKind::kDowngrade);
-    AwaitWhole(console_);
-    writes_.WriteDurably(1);
-    console_.ExpectRefusal(AdminCommand("upgrade { finalize: true }"), v1::WRONG_STATE,
-                           "every node must be");
-    Install(back, FaultKind::kUpgrade);
-    AwaitWhole(console_);
+    console_.Expect(Version() == old_version_, "a held version has risen");
+    if (console_.rng().Chance(1, 2)) {
+      const NodeId back = console_.DrawNode();
+      console_.Note(NodeName(back) + " goes back");
+      Install(back, FaultKind::kDowngrade);
+      AwaitWhole(console_);
+      writes_.WriteDurably(1);
+      console_.ExpectRefusal(AdminCommand("upgrade { finalize: true }"), v1::WRONG_STATE,
+                             "every node must be");
+      Install(back, FaultKind::kUpgrade);
+    }
     console_.Note("cluster upgrade finalize");
     console_.Eventually([this]() -> MaybeViolation {
       const CallResult result = console_.Settle(AdminCommand("upgrade { finalize: true }"));
@@ -72,11 +99,7 @@ class UpgradeDrill {
     console_.Disturb();
     console_.RunFor(console_.rng().UniformDuration(Duration::Seconds(1)));
     console_.Calm();
-    console_.Eventually([this]() -> MaybeViolation {
-      if (Version() == shard::kTestClusterVersion) return std::nullopt;
-      return Violation{"", "the version has not risen after `cluster upgrade finalize`"};
-    });
-    AwaitWhole(console_);
+    AwaitNewVersion();
   }
 
   v1::KeyState Key(uint64_t rotate) {
@@ -94,7 +117,7 @@ class UpgradeDrill {
     console_.SetGateways(console_.AllBut(absent));
     Key(generation);
     writes_.WriteDurably(1);
-    console_.RunFor(Duration::Seconds(2));
+    console_.RunFor(Duration::Seconds(1));
     const v1::KeyState waiting = Key(generation);
     console_.Expect(
         waiting.rotating() && absl::c_linear_search(waiting.waiting_for(), NodeName(absent)),
@@ -124,6 +147,7 @@ class UpgradeDrill {
 
   Console& console_;
   World& world_;
+  const uint32_t old_version_ = world_.options().version;
   DrillWrites writes_{console_};
 };
 

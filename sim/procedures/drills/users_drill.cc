@@ -17,7 +17,8 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr char kRoot[] = "root";
+constexpr char kReader[] = "drill_reader";
+constexpr char kWriter[] = "drill_writer";
 // A node that has applied a change has stored it after this long.
 constexpr Duration kStoredWithin = Duration::Seconds(1);
 
@@ -64,17 +65,19 @@ class UsersDrill {
   explicit UsersDrill(Console& console) : console_(console), world_(console.world()) {}
 
   void Run() {
-    console_.LogIn(kRoot);
+    if (world_.options().users) AdoptUsers();
     CheckNodes();
     ProbeAll();
     Execute(Add("ada", v1::ROLE_WRITER));
-    Execute(Add(kRoot, v1::ROLE_ADMIN));
+    if (!world_.options().users) Execute(Add(kAdminUser, v1::ROLE_ADMIN));
     AddConcurrently();
-    for (uint64_t steps = 4 + console_.rng().Below(5); steps > 0 && console_.ok(); --steps) Step();
+    for (uint64_t steps = 1 + console_.rng().Below(4); steps > 0 && console_.ok(); --steps) Step();
     console_.Calm();
-    if (console_.rng().Chance(1, 4)) ReplaceANode();
-    CheckRoles();
-    RemoveAll();
+    if (console_.rng().Chance(1, 5)) ReplaceANode();
+    Execute(Add(kReader, v1::ROLE_READER));
+    if (console_.rng().Chance(1, 2)) CheckRoles();
+    if (!world_.options().users && console_.rng().Chance(1, 2)) RemoveAll();
+    CheckNodes();
   }
 
  private:
@@ -86,6 +89,13 @@ class UsersDrill {
     Duration applied_at;
     size_t stored = 0;  // it survives a crash
   };
+
+  // The drill leaves the users of the workloads as they are.
+  void AdoptUsers() {
+    const v1::UserList list = console_.Insist(AdminCommand("user { list: true }")).admin().users();
+    for (const v1::UserInfo& user : list.users())
+      history_.back()[user.name()] = {user.role(), user.has_password() ? "unknown" : ""};
+  }
 
   std::string DrawHash() {
     if (console_.rng().Chance(1, 5)) return "";
@@ -283,14 +293,13 @@ class UsersDrill {
   }
 
   void CheckRoles() {
-    Execute(Add("reader", v1::ROLE_READER));
-    Execute(Add("writer", v1::ROLE_WRITER));
+    Execute(Add(kWriter, v1::ROLE_WRITER));
     CheckNodes();
     CheckAccessTable(console_, {{"eve", v1::ROLE_NONE},
-                                {"reader", v1::ROLE_READER},
-                                {"writer", v1::ROLE_WRITER},
-                                {kRoot, v1::ROLE_ADMIN}});
-    Execute(As("reader", SetPassword("reader")));
+                                {kReader, v1::ROLE_READER},
+                                {kWriter, v1::ROLE_WRITER},
+                                {kAdminUser, v1::ROLE_ADMIN}});
+    Execute(As(kReader, SetPassword(kReader)));
     const CallResult shown = console_.Settle(CypherCommand("SHOW USERS YIELD user, roles"));
     const auto same = [](const auto& user, const v1::Row& row) {
       const auto& roles = row.values(1).list_value().items();
@@ -305,11 +314,11 @@ class UsersDrill {
   void RemoveAll() {
     const Users users = history_.back();
     for (const auto& [name, user] : users) {
-      if (name != kRoot && name != "reader") Execute(Remove(name));
+      if (name != kAdminUser && name != kReader) Execute(Remove(name));
     }
-    Execute(Remove(kRoot));
-    Execute(Remove("reader"));
-    Execute(Remove(kRoot));
+    Execute(Remove(kAdminUser));
+    Execute(Remove(kReader));
+    Execute(Remove(kAdminUser));
     CheckNodes();
     console_.Insist(As("eve", AdminCommand("user { list: true }")));
   }

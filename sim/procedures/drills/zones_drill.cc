@@ -1,7 +1,7 @@
-// The nodes get zones, one zone fails, and then one node stays down with automatic repair enabled.
+// The nodes get zones. Then a zone fails or a node stays down, with automatic repair enabled.
 // The placement is judged by the voters that the groups really have.
 #include <bit>
-#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,7 +14,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr size_t kZones = 3;
-constexpr Duration kRepairAfter = Duration::Seconds(10);
+constexpr Duration kRepairAfter = Duration::Seconds(5);
 constexpr int64_t kMovesMax = 2;
 
 class ZonesDrill {
@@ -22,13 +22,23 @@ class ZonesDrill {
   explicit ZonesDrill(Console& console) : console_(console), world_(console.world()) {}
 
   void Run() {
-    writes_.WriteDurably(2);
-    ChangeMembers(console_, "balance { replication_factor: 3 }");
-    if (console_.rng().Chance(1, 2)) AwaitWhole(console_);
-    AssignZones();
+    // The cluster either spreads the replicas by itself, or knows the zones when it places them.
+    if (console_.rng().Chance(1, 2)) {
+      ChangeMembers(console_, "balance { replication_factor: 3 }");
+      AssignZones();
+      AwaitSpread();
+    } else {
+      AssignZones();
+    }
+    Balance();
+    if (!console_.ok() || console_.rng().Chance(1, 2)) return;
     console_.Insist(MembersCommand(absl::StrCat("repair_after_ms: ", kRepairAfter.milliseconds())));
-    if (console_.ok()) LoseAZone();
-    if (console_.ok() && console_.nodes().size() > kZones) LoseANode();
+    console_.nodes().size() > kZones&& console_.rng().Chance(1, 2) ? LoseANode() : LoseAZone();
+    // A node that returned a little later than the others would be repaired with good reason.
+    console_.Insist(MembersCommand("repair_after_ms: 0"));
+    console_.Calm();
+    console_.SetGateways(console_.nodes());
+    AwaitSpread();
     writes_.Check(console_.DrawNode());
   }
 
@@ -66,20 +76,43 @@ class ZonesDrill {
     });
   }
 
-  // Neighbours share a zone, so the placement without zones is a bad one.
   void AssignZones() {
     console_.Note("give each node a zone");
-    const size_t nodes = console_.nodes().size();
-    for (const NodeId node : console_.nodes()) {
-      const size_t zone = node.value() * kZones / nodes;
+    std::vector<NodeId> left = console_.nodes();
+    const Duration pause_max = Duration::Milliseconds(console_.rng().Chance(1, 4) ? 600 : 1);
+    for (size_t i = 0; !left.empty(); ++i) {
+      const NodeId node = console_.Pick(left);
+      std::erase(left, node);
+      const size_t zone = i <= kZones ? i % kZones : console_.rng().Below(kZones);
       zones_[zone] |= Bit(node);
       world_.config_changes(node).zone = absl::StrCat("zone-", zone);
       console_.Reboot(node);
-      console_.RunFor(console_.rng().UniformDuration(Duration::Seconds(1)));
+      console_.RunFor(console_.rng().UniformDuration(pause_max));
     }
+    console_.Eventually([this]() -> MaybeViolation {
+      const auto has_zone = [](const v1::MemberInfo& node) { return !node.zone().empty(); };
+      if (absl::c_all_of(List().nodes(), has_zone)) return std::nullopt;
+      return Violation{"", "a node is listed without its zone"};
+    });
+    if (console_.rng().Chance(3, 4)) return;
     console_.Disturb();
-    console_.RunFor(console_.rng().UniformDuration(Duration::Seconds(3)));
+    console_.RunFor(console_.rng().UniformDuration(Duration::Seconds(1)));
     console_.Calm();
+  }
+
+  void Balance() {
+    console_.Note("shard balance");
+    world_.SetReshaping(true);
+    const CallResult result = console_.Settle(MembersCommand("balance { replication_factor: 3 }"));
+    for (const v1::ShardPlacement& shard : result.response.admin().membership().shards()) {
+      std::set<std::string> zones;
+      for (const NodeId node : console_.nodes()) {
+        if (absl::c_linear_search(shard.target(), NodeName(node)))
+          zones.insert(world_.config_changes(node).zone);
+      }
+      console_.ExpectAnswer(zones.size() == kZones, "a shard has two replicas in one zone", result);
+    }
+    console_.ExpectAnswer(Succeeded(result), "a valid request was refused", result);
     AwaitSpread();
   }
 
@@ -123,37 +156,33 @@ class ZonesDrill {
     console_.SetGateways(others);
   }
 
-  // The first zone is the largest. Unless it has one node, its loss is no case for a repair.
+  // The first zone has several nodes if any has, so its loss is no case for a repair.
   void LoseAZone() {
     console_.Note("a zone fails");
     const std::string before = Targets();
     CrashAll(zones_[0]);
     writes_.WriteDurably(1);
-    console_.RunFor(kRepairAfter + Duration::Seconds(4));
+    console_.RunFor(kRepairAfter + Duration::Seconds(1));
     console_.Expect(Targets() == before,
                     "automatic repair has moved replicas although a zone is down");
     const v1::ClusterStatus status =
         console_.Insist(AdminCommand("cluster_status {}")).admin().cluster_status();
     console_.Expect(status.zones_size() == kZones && !status.zones(1).groups_lost().empty(),
                     "the status says that a second zone may fail: " + status.ShortDebugString());
-    // A node that returned a little later than the others would be repaired with good reason.
-    console_.Insist(MembersCommand("repair_after_ms: 0"));
-    console_.Calm();
-    console_.SetGateways(console_.nodes());
-    AwaitSpread();
-    console_.RunFor(Duration::Seconds(1));
-    console_.Insist(MembersCommand(absl::StrCat("repair_after_ms: ", kRepairAfter.milliseconds())));
   }
 
   void LoseANode() {
     const NodeId victim = console_.DrawNode();
     console_.Note(NodeName(victim) + " stays down");
-    const std::string before = Targets();
-    const Duration crashed = world_.now();
+    std::vector<uint64_t> before;
+    const auto shards = static_cast<uint16_t>(console_.shards());
+    for (uint16_t shard = 0; shard < shards; ++shard) before.push_back(VotersOf(ShardId(shard)));
     CrashAll(Bit(victim));
     console_.RunFor(kRepairAfter * 6 / 10);
-    console_.Expect(Targets() == before || world_.now() - crashed > kRepairAfter * 8 / 10,
-                    "automatic repair has not waited");
+    for (uint16_t shard = 0; shard < shards; ++shard) {
+      console_.Expect(before[shard] == 0 || (VotersOf(ShardId(shard)) & ~before[shard]) == 0,
+                      "automatic repair has not waited");
+    }
     bool rebooted = false;
     console_.Eventually([&]() -> MaybeViolation {
       const v1::MembershipState state = List();
@@ -165,7 +194,6 @@ class ZonesDrill {
       console_.Expect(moving <= kMovesMax, "automatic repair moves too many replicas at once");
       if (moving > 0 && !std::exchange(rebooted, true) && console_.rng().Chance(1, 2))
         console_.Reboot(console_.Pick(console_.AllBut(victim)));
-      const auto shards = static_cast<uint16_t>(console_.shards());
       for (uint16_t shard = 0; shard < shards; ++shard) {
         const uint64_t voters = VotersOf(ShardId(shard));
         if (std::popcount(voters) == 3 && (voters & Bit(victim)) == 0) continue;
@@ -175,10 +203,6 @@ class ZonesDrill {
       return std::nullopt;
     });
     writes_.WriteDurably(1);
-    console_.Note(NodeName(victim) + " returns");
-    console_.Calm();
-    console_.SetGateways(console_.nodes());
-    AwaitSpread();
   }
 
   Console& console_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,17 +17,25 @@ namespace {
 
 using Action = LiveStep::Action;
 
-constexpr Duration kTimeout = Duration::Seconds(15);
-// During the faults a request or its answer may vanish, and the operator loses patience sooner.
-constexpr Duration kTimeoutWithFaults = Duration::Seconds(3);
 constexpr Duration kPatienceWithFaults = Duration::Seconds(5);
-constexpr Duration kPause = Duration::Milliseconds(100);
-constexpr size_t kExcerptMax = 200;
 
-bool IsTemporary(const v1::ErrorInfo& error) {
-  const auto code = static_cast<absl::StatusCode>(error.code());
-  return code == absl::StatusCode::kUnavailable || code == absl::StatusCode::kDeadlineExceeded ||
-         code == absl::StatusCode::kAborted || error.reason() == v1::OUTCOME_UNKNOWN;
+LiveStep OppositeOf(const LiveStep& step) {
+  switch (step.action) {
+    case Action::kStart:
+      return {.action = Action::kAbort};
+    case Action::kResume:
+    case Action::kRepair:
+      return {.action = Action::kPause};
+    case Action::kPause:
+      return {.action = Action::kResume};
+    case Action::kThrottle:
+      return {.action = Action::kThrottle};
+    case Action::kRollback:
+    case Action::kAbort:
+      return {.action = Action::kCutover};
+    default:
+      return {.action = Action::kRollback};
+  }
 }
 
 // Whether the state is the one that the command asks for. Unset if the command has no such state.
@@ -79,65 +86,34 @@ uint32_t LaggardOf(const World& world) {
 
 }  // namespace
 
-std::optional<v1::ClientResponse> Terminals::Ask(Side side, const v1::ClientRequest& request) {
-  const std::vector<Host> nodes = network_.NodesOf(side);
-  const Duration begun = deployment_.now();
-  if (ask_laggard_) gateway_ = LaggardOf(deployment_.world(side));
-  // A source that was paused for a switch gives no snapshot until it has left the migration.
-  const auto lost = [&] {
-    return cluster_lost_ && (side == Side::kCluster ||
-                             (request.admin().has_snapshot() && !watch_.Serves(Side::kSource)));
+Attempts Terminals::AttemptsOn(Side side, bool snapshot) {
+  const auto gives_up = [=, this, begun = Duration()](uint32_t attempt) mutable {
+    if (attempt == 0) begun = deployment_.now();
+    if (attempt == 0 && ask_laggard_) first_.TurnTo(NodeId(LaggardOf(deployment_.world(side))));
+    if (deployment_.faults_on() && deployment_.now() > begun + kPatienceWithFaults) return true;
+    // A source that was paused for a switch gives no snapshot until it has left the migration.
+    return cluster_lost_ && (side == Side::kCluster || (snapshot && !watch_.Serves(Side::kSource)));
   };
-  while (!deployment_.ended() && !lost()) {
-    const auto answer = std::make_shared<std::optional<v1::ClientResponse>>();
-    network_.Ask({Host::Kind::kClient, kFirstTerminal}, nodes[gateway_ % nodes.size()], request,
-                 deployment_.faults_on() ? kTimeoutWithFaults : kTimeout,
-                 [answer](const absl::Status& status, bool, v1::ClientResponse response) {
-                   *answer = std::move(response);
-                   if (status.ok()) return;
-                   (*answer)->mutable_error()->set_code(static_cast<int32_t>(status.code()));
-                   (*answer)->mutable_error()->set_message(std::string(status.message()));
-                 });
-    interrupted_.reset();
-    const auto done = [&] { return answer->has_value() || interrupted_.has_value(); };
-    if (!deployment_.Until("the answer to an admin request", done)) break;
-    if (!interrupted_.has_value() && !IsTemporary((*answer)->error())) return *answer;
-    ++gateway_;
-    if (deployment_.faults_on() && deployment_.now() > begun + kPatienceWithFaults) break;
-    if (deployment_.now() > begun + Deployment::kLimit && answer->has_value()) {
-      deployment_.FailToProgress(absl::StrCat(
-          "a request to ", SideName(side), " still fails after the faults have ended: ",
-          request.ShortDebugString().substr(0, kExcerptMax), ": ", (*answer)->error().message()));
-    }
-    deployment_.For(interrupted_.value_or(kPause));
-  }
-  return std::nullopt;
+  return {.side = side, .gives_up = gives_up};
+}
+
+std::optional<v1::ClientResponse> Terminals::Ask(Side side, const v1::ClientRequest& request) {
+  CallResult result = first_.Ask(request, AttemptsOn(side, request.admin().has_snapshot()));
+  return Answered(result) ? std::optional(std::move(result.response)) : std::nullopt;
 }
 
 std::optional<v1::ClientResponse> Terminals::Admin(Side side, const v1::AdminRequest& request) {
-  v1::ClientRequest wrapped;
-  *wrapped.mutable_admin() = request;
-  return Ask(side, wrapped);
+  return Ask(side, AdminCommand(request));
 }
 
 std::optional<v1::AdminResponse> Terminals::Require(Side side, const v1::AdminRequest& request) {
-  std::optional<v1::ClientResponse> answer = Admin(side, request);
-  if (!answer) return std::nullopt;
-  if (answer->error().code() == 0) return std::move(*answer->mutable_admin());
-  deployment_.Fail("refusal", absl::StrCat(SideName(side), " refused a valid admin request: ",
-                                           request.ShortDebugString().substr(0, kExcerptMax), ": ",
-                                           answer->error().message()));
-  return std::nullopt;
+  const auto answer =
+      first_.Require(AdminCommand(request), AttemptsOn(side, request.has_snapshot()));
+  return answer ? std::optional(answer->admin()) : std::nullopt;
 }
 
 migrate::AdminCall Terminals::CallTo(Side side) {
-  return [this, side](const v1::AdminRequest& request) -> absl::StatusOr<v1::AdminResponse> {
-    std::optional<v1::ClientResponse> answer = Admin(side, request);
-    if (!answer) return absl::CancelledError("the operator has given up");
-    const v1::ErrorInfo& error = answer->error();
-    if (error.code() == 0) return std::move(*answer->mutable_admin());
-    return absl::Status(static_cast<absl::StatusCode>(error.code()), error.message());
-  };
+  return first_.AdminCall(AttemptsOn(side, /*snapshot=*/false));
 }
 
 v1::ClientRequest Terminals::RequestOf(const LiveStep& step) {
@@ -244,6 +220,20 @@ void Terminals::CheckStatus(size_t first_state, const v1::MigrationStatus& statu
 }
 
 std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
+  if (!deployment_.faults_on() || !rng_.Chance(abandon_percent_, 100)) return Run(step);
+  deployment_.SayStep(absl::StrCat("abandons `", StepText(step), "`"));
+  const NodeId gateway(static_cast<uint32_t>(rng_.Below(deployment_.outside().options().nodes)));
+  const uint64_t events = rng_.Below(uint64_t{4} << rng_.Below(7));
+  abandoned_.push_back(first_.Abandon(Side::kCluster, gateway, RequestOf(step), events));
+  return rng_.Chance(2, 3) && Run(OppositeOf(step)) ? Run(step) : std::nullopt;
+}
+
+bool Terminals::busy_in_background() const {
+  return in_background_ > 0 ||
+         absl::c_any_of(abandoned_, [](const auto& call) { return !call->has_value(); });
+}
+
+std::optional<v1::ClientResponse> Terminals::Run(const LiveStep& step) {
   deployment_.SayStep(absl::StrCat("runs `", StepText(step), "`"));
   const size_t first_state = watch_.states().size() - 1;
   std::optional<v1::ClientResponse> answer = Ask(Side::kCluster, RequestOf(step));
@@ -253,17 +243,13 @@ std::optional<v1::ClientResponse> Terminals::Command(const LiveStep& step) {
 
 void Terminals::CommandInBackground(const LiveStep& step) {
   deployment_.SayStep(absl::StrCat("a second terminal runs `", StepText(step), "`"));
-  const std::vector<Host> nodes = network_.NodesOf(Side::kCluster);
   const size_t first_state = watch_.states().size() - 1;
   ++in_background_;
-  network_.Ask({Host::Kind::kClient, kFirstTerminal + 1}, nodes[first_state % nodes.size()],
-               RequestOf(step), kTimeoutWithFaults,
-               [this, step, first_state](const absl::Status& status, bool,
-                                         const v1::ClientResponse& answer) {
-                 --in_background_;
-                 if (!status.ok() || IsTemporary(answer.error())) return;
-                 CheckAnswer(step, first_state, answer);
-               });
+  const NodeId gateway(static_cast<uint32_t>(first_state % deployment_.outside().options().nodes));
+  second_.Send(Side::kCluster, gateway, RequestOf(step), [=, this](const CallResult& result) {
+    --in_background_;
+    if (!IsTransient(result)) CheckAnswer(step, first_state, result.response);
+  });
 }
 
 std::optional<v1::MigrationStatus> Terminals::Status() {

@@ -10,8 +10,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "core/migrate/transfer/admin_call.h"
+#include "sim/client/operator.h"
 #include "sim/deployment/remote_network.h"
 #include "sim/procedures/live/migration_watch.h"
 #include "sim/scenario/live_plan.h"
@@ -40,15 +42,21 @@ class Terminals {
   std::optional<v1::MigrationStatus> Status();
   // Sends the command once from the second terminal.
   void CommandInBackground(const LiveStep& step);
-  bool busy_in_background() const { return in_background_ > 0; }
+  bool busy_in_background() const;
+  // During the faults, Command abandons this share of the commands. It then either gives up, or
+  // runs the opposite command and the abandoned one again.
+  void set_abandon_percent(uint32_t percent) { abandon_percent_ = percent; }
+  Operator& first() { return first_; }
 
   // The first terminal's program is killed, and the operator runs it again after `down_for`.
-  void Interrupt(Duration down_for) { interrupted_ = down_for; }
+  void Interrupt(Duration down_for) { first_.Interrupt(down_for); }
   // Requests to the cluster are given up at once.
   void set_cluster_lost(bool lost) { cluster_lost_ = lost; }
   bool cluster_lost() const { return cluster_lost_; }
 
  private:
+  Attempts AttemptsOn(Side side, bool snapshot);
+  std::optional<v1::ClientResponse> Run(const LiveStep& step);
   v1::ClientRequest RequestOf(const LiveStep& step);
   // `first_state`: the place in MigrationWatch::states at which the command was first sent.
   void CheckAnswer(const LiveStep& step, size_t first_state, const v1::ClientResponse& answer);
@@ -58,9 +66,12 @@ class Terminals {
   RemoteNetwork& network_;
   const MigrationWatch& watch_;
   const bool ask_laggard_;  // as in LivePlan
-  uint32_t gateway_ = 0;
+  Operator first_{deployment_, kFirstTerminal, &network_};
+  Operator second_{deployment_, kFirstTerminal + 1, &network_};
+  Random rng_{StreamSeed(deployment_.seed(), "terminals", 0)};
+  uint32_t abandon_percent_ = 0;
+  std::vector<Operator::Pending> abandoned_;
   uint32_t in_background_ = 0;
-  std::optional<Duration> interrupted_;
   bool cluster_lost_ = false;
 };
 
