@@ -25,7 +25,8 @@ void BoltClient::Run(NodeId gateway, const v1::BatchRequest& batch, bool write, 
   ++transactions_;
   done_ = std::move(done);
   if (socket_ != nullptr && (socket_->broken() || socket_->node() != gateway)) Disconnect();
-  const bool connects = socket_ == nullptr && world_.Up(gateway);
+  const bool connects =
+      socket_ == nullptr && world_.Up(gateway) && !world_.TurnsAway(gateway, client_);
   BoltScript script = connects ? Connect(gateway) : BoltScript();
   for (BoltStep& step : DrawBoltScript(batch, write, timeout, random_)) {
     script.push_back(std::move(step));

@@ -30,7 +30,7 @@ void BoltDialogueClient::Run(NodeId gateway, BoltDialogue dialogue, Done done) {
   // The sessions of the other clients are below 2^32.
   const uint64_t session = (uint64_t{client_} + 1) << 32 | ++dialogues_;
   WatchConnection(false);
-  if (!world_.Up(gateway)) return;
+  if (!world_.Up(gateway) || world_.TurnsAway(gateway, client_)) return;
   socket_ = std::make_shared<BoltSocket>(
       world_, BoltSocket::Options{client_, gateway, session,
                                   std::bind_front(&BoltDialogueClient::OnBytes, this)});

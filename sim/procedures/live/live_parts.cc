@@ -45,7 +45,9 @@ LiveParts::LiveParts(const RunOptions& source, const RunOptions& cluster, RunTra
       clients(deployment, network, watch, history, migration),
       terminals(deployment, network, watch, plan.ask_laggard != 0),
       schema(deployment.outside(), migration.seed, migration.schema_ms,
-             SendToEitherSide(network, watch)) {}
+             SendToEitherSide(network, watch)) {
+  terminals.set_abandon_percent(plan.abandon_percent);
+}
 
 ProgramFactory LiveParts::NodesOf(Side side) {
   const ProgramFactory nodes =
