@@ -238,6 +238,12 @@ control::JobResult Recover(control::JobRef job) {
   const v1::RecoverRequest& request = job->request.recover();
   const v1::Topology topology = context.host.Meta().topology();
   if (topology.revision() == 0) {
+    bool replays = false;
+    context.host.VisitHosts([&replays](const GroupHost& host) {
+      if (host.group() == kMetaGroup)
+        replays = !host.running() || host.applied().index < host.raft()->commit();
+    });
+    if (replays) co_return absl::UnavailableError("this node is still starting; try again");
     co_return absl::FailedPreconditionError("this command needs cluster version 4");
   }
   std::set<int> lost;
