@@ -52,6 +52,7 @@ LiveParts::LiveParts(Deployment& machines, Application& workloads)
   for (const Side side : kBothSides) deployment.SetPrograms(side, NodesOf(side));
   deployment.set_primary(Side::kSource);
   if (!application.empty()) history.AllowOtherClients();
+  terminals.set_abandon_percent(plan.abandon_percent);
 }
 
 ProgramFactory LiveParts::NodesOf(Side side) {
