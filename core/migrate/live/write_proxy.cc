@@ -327,11 +327,17 @@ void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse re
     return SendOrHold(request, routes_.AddressCount(request->target.side) > 1);
   }
   if (request->shifted && next == Next::kDone) ++counters_.shifted_reads;
-  const bool settled =
-      next == Next::kFail && (request->retry.IsSettledBy(response.error().reason()) ||
-                              GRAPHDB_MUTANT("rule-M4.proxy-retries-unordered"));
-  if (next != Next::kDone && request->retry.unknown() && !settled) {
-    return Fail(*request, absl::StatusCode::kUnavailable, response.error().message());
+  // A statement that finds nothing to write leaves no record, just as a refusal does. Neither keeps
+  // another retry with the same attempt number from committing later.
+  const v1::StatementKind kind = response.statement_kind();
+  const bool may_lack_record =
+      next != Next::kDone || kind == v1::STATEMENT_WRITE || kind == v1::STATEMENT_READ_WRITE;
+  const bool settled = (next == Next::kFail || next == Next::kDone) &&
+                       (request->retry.IsSettledBy(response.error().reason()) ||
+                        GRAPHDB_MUTANT("rule-M4.proxy-retries-unordered"));
+  if (may_lack_record && request->retry.unknown() && !settled) {
+    return Fail(*request, absl::StatusCode::kUnavailable,
+                next == Next::kDone ? request->problem : response.error().message());
   }
   Finish(*request, std::move(response));
   if (request->first_held.has_value() && (next == Next::kDone || next == Next::kFail)) {
