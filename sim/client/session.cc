@@ -242,7 +242,10 @@ void Session::OnResult(uint64_t attempt, CallResult result) {
   if (policy_.like_library && !Succeeded(result)) return RetryLikeLibrary(std::move(result));
   if (steps_ != nullptr) {
     steps_->Abandon();
-    const bool answered = result.kind == CallResult::Kind::kAnswered;
+    // A proxy reports its own broken connection in this way.
+    const bool relayed = host().kind == Host::Kind::kProxy &&
+                         result.response.error().reason() == v1::OUTCOME_UNKNOWN;
+    const bool answered = Answered(result) && !relayed;
     if (answered && result.response.error().code() == 0) {
       result.response = steps_->Result(result.response);
     } else if (!answered && !(write_ && steps_->commit_sent())) {

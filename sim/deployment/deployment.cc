@@ -60,10 +60,11 @@ ProgramFactory Deployment::Replaceable(Side side, ProgramFactory factory) {
   };
 }
 
-void Deployment::NoteWritten(Side side, const env::KvBatch& batch) {
+void Deployment::NoteWritten(Side side, const env::KvBatch& batch, bool follows) {
   for (const env::KvBatch::Op& op : batch.ops()) {
     if (op.kind != env::KvBatch::Kind::kPut) continue;
-    if (IsVersionKey(op.key) || storage::TagOfKey(op.key) == storage::Tag::kUniqueKey) {
+    if ((!follows && IsVersionKey(op.key)) ||
+        storage::TagOfKey(op.key) == storage::Tag::kUniqueKey) {
       written_[side].emplace(op.key, op.value);
     }
   }

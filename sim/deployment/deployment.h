@@ -50,7 +50,8 @@ class Deployment final : public PresentRun {
   void set_primary(Side side) { primary_ = side; }
   // In a migration: the versions that the side has committed itself, as opposed to copies.
   CollectWatch::Versions& written(Side side) { return written_[side]; }
-  void NoteWritten(Side side, const env::KvBatch& batch);
+  // A side that `follows` commits only unique keys.
+  void NoteWritten(Side side, const env::KvBatch& batch, bool follows = false);
   // Whether the last event was one of this node.
   bool JustRan(Side side, NodeId node) {
     return active_ == &stepper(side) && loop().last_ran() == NodeActor(node);

@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kDelayMax = Duration::Microseconds(300);
 constexpr Duration kNoticeMax = Duration::Milliseconds(500);  // of a broken connection
+constexpr Duration kKeepaliveTime = Duration::Seconds(10);    // until a silent one is given up
 // Some late requests overlap with the next few calls, and some with a whole switch.
 constexpr Duration kLateMax[] = {Duration::Milliseconds(30), Duration::Milliseconds(300),
                                  Duration::Seconds(3)};
@@ -183,10 +184,9 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
 void RemoteNetwork::Send(const Route& route, v1::ClientRequest request, Random& random) {
   const Duration notice = random.UniformDuration(kNoticeMax);
   if (IsCut(route.from, route.to) || Happens(random, rates_.lost_percent, "request-lost")) {
-    // The caller sees a failed connect, a broken connection, or nothing until its timeout.
+    // The caller sees a failed connect, a broken connection, or nothing for a long time.
     const uint64_t symptom = random.Below(4);
-    if (symptom != 0) Break(route, notice, /*sent=*/symptom != 1);
-    return;
+    return Break(route, symptom == 0 ? kKeepaliveTime : notice, /*sent=*/symptom != 1);
   }
   Duration delay = random.UniformDuration(kDelayMax);
   const bool late = Happens(random, rates_.late_percent, "request-late");
@@ -282,8 +282,9 @@ void RemoteNetwork::RespondWithPart(const Route& route, const v1::ClientResponse
   Random random(pending->loop->Draw(pending->life.actor));
   if (IsCut(route.to, route.from) || Happens(random, rates_.lost_percent, "response-lost")) {
     pending->broken = true;
-    if (random.Chance(3, 4)) Break(route, random.UniformDuration(kNoticeMax), /*sent=*/true);
-    return;
+    const bool noticed = random.Chance(3, 4);
+    return Break(route, noticed ? random.UniformDuration(kNoticeMax) : kKeepaliveTime,
+                 /*sent=*/true);
   }
   pending->responses.emplace_back(response.SerializeAsString(), response.last());
   const auto deliver = [pending] {

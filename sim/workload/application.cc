@@ -5,6 +5,7 @@
 #include "core/storage/element_keys.h"
 #include "sim/model/version_history.h"
 #include "sim/oracles/requests.h"
+#include "sim/scenario/live_plan.h"
 
 namespace graphdb::sim {
 
@@ -80,7 +81,14 @@ bool Application::CheckRetryRecords() {
 
 bool Application::CheckTransactions(Side side) {
   const env::KvReader* const engine = deployment_.FinalEngine(side);
-  if (engine == nullptr) return true;
+  // The timestamps of a cluster's earlier graph are unrelated to those of the copy that replaces
+  // it.
+  const auto occupies = [](const LiveStep& step) {
+    return step.action == LiveStep::Action::kOccupy;
+  };
+  const bool occupied = side == Side::kCluster && options_.migration &&
+                        absl::c_any_of(LivePlanOf(*options_.migration).steps, occupies);
+  if (engine == nullptr || occupied) return true;
   const Observer& observer = deployment_.observer(side);
   const TxnWatch& watch = observer.transactions();
   // A follower that is copied again loses even the versions that it once wrote.

@@ -400,7 +400,7 @@ bool TryRestore(Deployment& deployment, const ProgramFactory& factory) {
   const RunResult result = trial->SoFar();
   trial.reset();
   ActiveWorldWatcher() = watcher;
-  deployment.stepper(Side::kCluster).Activate(&deployment, Duration());
+  deployment.stepper(Side::kCluster).Activate(&deployment);
   deployment.outside().loop().FoldIntoTrace("restored", result.trace_hash);
   if (result.verdict != RunResult::Verdict::kOk)
     violation =

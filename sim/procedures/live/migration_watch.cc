@@ -74,6 +74,8 @@ void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env
   const uint64_t through = committed.shards()[group.value()].live().through();
   if (!committed.Apply(group, index, batch)) return;
   const v1::LiveRole& role = committed.shards()[group.value()].live().role();
+  const bool apart = side == Side::kCluster && !cluster_attached_;
+  deployment_.NoteWritten(side, batch, apart || role.mode() == v1::LIVE_FOLLOWER);
   NoteCommits(side, group, batch);
   if (role.epoch() != before.epoch() || role.mode() != before.mode()) {
     OnRole(side, group, before);
@@ -123,7 +125,6 @@ void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& b
   const v1::LiveMode mode = committed(side).shards()[shard.value()].live().role().mode();
   deployment_.Check(side, retries_.OnBatch(shard, mode, batch, &commits));
   if (mode != v1::LIVE_FOLLOWER) {
-    deployment_.NoteWritten(side, batch);
     for (const shard::RequestAge& fence : RetryWatch::FencesIn(shard, batch)) {
       history_.OnFence(fence.session, fence.sequence, {side == Side::kCluster, fence.ts, {}});
     }

@@ -118,12 +118,20 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
   target.Begin("comparison", faults);
   migrate::ComparisonOptions options;
   options.listed_max = std::numeric_limits<size_t>::max();
-  const absl::StatusOr<migrate::Comparison> comparison =
+  const MigrationPlan& plan = *target.world().options().migration;
+  options.now_ms = [&] { return static_cast<uint64_t>(target.world().now().milliseconds()); };
+  const uint64_t begun_ms = options.now_ms();
+  absl::StatusOr<migrate::Comparison> comparison =
       migrate::CompareGraphs(source.admin_call(), target.admin_call(), options);
+  // A fault on one side may outlast a short lease on the other. The operator then compares again.
+  if (!comparison.ok() && plan.lease_ms != 0 && options.now_ms() - begun_ms > plan.lease_ms / 2) {
+    target.deployment().EndFaults();
+    if (!source.WaitUntilHealthy() || !target.WaitUntilHealthy()) return std::nullopt;
+    comparison = migrate::CompareGraphs(source.admin_call(), target.admin_call(), options);
+  }
   Clue clue;
   std::string problem = comparison.ok() ? Mismatch(*comparison, expected, &clue)
                                         : absl::StrCat("failed: ", comparison.status().ToString());
-  const MigrationPlan& plan = *target.world().options().migration;
   if (problem.empty()) problem = WrongTotals(*comparison, *old_graph, expected);
   // A short lease may end before it is renewed.
   if (problem.empty() && plan.inspect && plan.lease_ms == 0 && !expected.empty()) {
