@@ -18,7 +18,7 @@
 #include "sim/explore/feature_pairs.h"
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
-#include "sim/run/any_run.h"
+#include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/swarm/swarm.h"
 #include "sim/tool/arguments.h"
@@ -112,7 +112,7 @@ class Explorer {
   RunResult Execute(const Trial& trial) const {
     SetCostlyChecks(true);
     TripwireArmed armed;
-    return ExecuteAnyRun(OptionsOf(trial), factory_, {});
+    return ExecuteRun(OptionsOf(trial), factory_, {});
   }
 
   // What the journal has of it is its beginning: results are written in order.

@@ -74,6 +74,8 @@ void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env
   const uint64_t through = committed.shards()[group.value()].live().through();
   if (!committed.Apply(group, index, batch)) return;
   const v1::LiveRole& role = committed.shards()[group.value()].live().role();
+  const bool apart = side == Side::kCluster && !cluster_attached_;
+  deployment_.NoteWritten(side, batch, apart || role.mode() == v1::LIVE_FOLLOWER);
   NoteCommits(side, group, batch);
   if (role.epoch() != before.epoch() || role.mode() != before.mode()) {
     OnRole(side, group, before);
@@ -185,6 +187,7 @@ void MigrationWatch::OnState(v1::LiveState next, bool adjacent) {
   if (adjacent) deployment_.Check(Side::kCluster, CheckEvents(state_, next));
   const bool is_step = next.epoch() != state_.epoch() || next.phase() != state_.phase();
   state_ = next;
+  deployment_.set_primary(primary());
   next.clear_audit();
   states_.push_back(std::move(next));
   if (is_step && on_step_) on_step_();
