@@ -248,6 +248,8 @@ void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare)
   NoteIfTooOld(node, started);
   Say(env::LogLevel::kError, life.actor, absl::StrCat("did not start: ", started.ToString()));
   loop_.End(life.actor);  // like a halt: Step buries it, the supervisor tries again
+  // A drill starts nodes between two events, and the next event must not find this one up.
+  if (!faults_on_) BuryTheHalted();
 }
 
 void World::ScheduleStart(NodeId node, Duration delay) {
