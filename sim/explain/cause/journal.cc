@@ -18,8 +18,6 @@ void Journal::On(const TraceEvent& event) {
 }
 
 void Journal::OnWorld(World& world, bool joins) {
-  // Of two databases that take turns, the source is the first.
-  if (databases() == 1 && world.options().migration) source_ = 0;
   if (joins) source_ = databases();
   worlds_[&world] = databases();
   shards_.push_back(world.options().shards);
