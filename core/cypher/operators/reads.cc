@@ -234,6 +234,8 @@ void RepeatNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   for (const auto& variable : hop->repeated->variables) inner.Add(variable.list_slot, Use::kFull);
   inner.AddAll({hop->slot, from_slot, to_slot}, Use::kFull);
   inner.AddAll(unlike, Use::kIdentity);
+  // The rows of one repetition are the argument of the next, whose conditions read these again.
+  inner.AddAll(hop->repeated->needs, Use::kFull);
   walk.WalkInner(*this, argument, inner, demand);
   demand.counts = true;
 }
