@@ -23,8 +23,10 @@ class TimeMarksTest : public ::testing::Test {
   ~TimeMarksTest() override { SetActiveMutant(""); }
 
   // Counts the writes that a read at the time of their acknowledgment does not see.
-  int CountWritesMissingAtTheirTime() {
+  // A single node is shut down in order after the last write.
+  int CountWritesMissingAtTheirTime(uint32_t nodes = 3) {
     RunOptions options;
+    options.nodes = nodes;
     options.shards = 1;
     options.clock_error_ppb_max = 0;
     options.version = shard::kNewestClusterVersion;
@@ -36,11 +38,12 @@ class TimeMarksTest : public ::testing::Test {
     Wait(Duration::Seconds(2));
     std::vector<int64_t> times;
     for (uint32_t write = 0; write < 120; ++write) {
-      if (write % 2 == 0) HandMetaTo(NodeId(write / 2 % 3));
+      if (nodes > 1 && write % 2 == 0) HandMetaTo(NodeId(write / 2 % 3));
       Query(absl::StrCat("CREATE (:W {n: ", write, "})"));
       times.push_back(ClockModel().wall_unix_ms_at_start + world_->now().milliseconds() + 1);
       Wait(Duration::Milliseconds(30));
     }
+    if (nodes == 1) ShutDown();
     Wait(Duration::Seconds(2));
     int missing = 0;
     for (size_t write = 0; write < times.size(); ++write) {
@@ -57,6 +60,15 @@ class TimeMarksTest : public ::testing::Test {
     const Duration until = world_->now() + time;
     while (world_->now() < until && world_->Step()) {
     }
+  }
+
+  void ShutDown() {
+    FaultAction action;
+    action.kind = FaultKind::kDrain;
+    action.target.node = NodeId(0);
+    action.amount = Duration::Seconds(1);
+    world_->Apply(action);
+    Wait(Duration::Seconds(5));
   }
 
   void HandMetaTo(NodeId to) {
@@ -88,6 +100,8 @@ class TimeMarksTest : public ::testing::Test {
 };
 
 TEST_F(TimeMarksTest, ATransferLosesNoTime) { EXPECT_EQ(CountWritesMissingAtTheirTime(), 0); }
+
+TEST_F(TimeMarksTest, AShutdownLosesNoTime) { EXPECT_EQ(CountWritesMissingAtTheirTime(1), 0); }
 
 TEST_F(TimeMarksTest, EachMutantOfTheTransferLosesTimes) {
   for (const char* mutant : {"rule-B5.transfer-stores-marks", "rule-B5.transfer-issues-nothing"}) {

@@ -154,6 +154,7 @@ class Node::Impl final : public PeerHandler,
   void Tick();
   void SlowTick();
   bool HandOver();
+  bool StoreLastMarks();
 
   NodeOptions options_;
   GuardedEnv guarded_;
@@ -175,6 +176,7 @@ class Node::Impl final : public PeerHandler,
   DiskWatch disk_{options_, env_};
   Gateway gateway_{options_, env_, router_};
   Admin admin_{options_, env_, identity_, router_, *this};
+  std::optional<bool> last_marks_stored_;  // unset until a drain has proposed them
   Drainer drainer_{env_, [this] { return HandOver(); }};
   ClientGate gate_{{roster_, groups_, bootstrap_, presence_, gateway_, admin_, drainer_}};
 
@@ -477,7 +479,21 @@ bool Node::Impl::HandOver() {
     GroupHost& group = *groups_.Find(id);
     if (group.is_leader()) leads |= membership_.HandAway(group, Meta());
   }
-  return !leads && gateway_.running() == 0 && gate_.past_reads() == 0;
+  return !leads && gateway_.running() == 0 && gate_.past_reads() == 0 && StoreLastMarks();
+}
+
+// A meta leader without a successor stores its time marks once before it stops (rule B5). Returns
+// false while it waits for that.
+bool Node::Impl::StoreLastMarks() {
+  if (!LeadsMeta() || !HasMajorityOfPeers()) return true;
+  if (!last_marks_stored_.has_value()) {
+    std::optional<v1::MetaRequest> store = groups_.meta_host()->marks().TakeUnsaved();
+    if (!store.has_value()) return true;
+    last_marks_stored_ = false;
+    groups_.meta_host()->Serve(*std::move(store),
+                               [this](const v1::MetaResponse&) { last_marks_stored_ = true; });
+  }
+  return *last_marks_stored_;
 }
 
 void Node::Impl::HandLeadership(ShardId group, NodeId to) {
