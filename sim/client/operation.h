@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "proto/client.pb.h"
@@ -28,6 +29,8 @@ struct PlannedOp {
   // its answer need not have a timestamp.
   bool verbatim = false;
   BoltDialogue dialogue = {};  // if it has messages, a driver sends them in place of the statement
+  // Statements that precede `query` in one explicit transaction. The outcome has the rows of all.
+  std::vector<v1::QueryRequest> earlier = {};
 };
 
 struct OpOutcome {

@@ -69,6 +69,7 @@ void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   request_.set_timeout_ms(static_cast<uint32_t>(policy.timeout.milliseconds()));
   write_ = op.write;
   verbatim_ = op.verbatim;
+  earlier_ = op.earlier;
   policy_ = policy;
   retry_ = client::SafeRetry(RetryOptionsOf(policy, op.write));
   attempts_ = 0;
@@ -148,10 +149,12 @@ void Session::Send(World::Done done) {
   }
   const uint32_t stepwise_ppm = world_.options().clients.stepwise_ppm;
   const bool may = stepwise_ppm != 0 && !verbatim_ && attempts_ == 1 && policy_.attempts_max > 0;
-  if (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm)) {
+  if (earlier_.empty() &&
+      (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm))) {
     return world_.Call(client_, gateway_, request_, write_, std::move(done));
   }
   steps_ = std::make_shared<Stepwise>(world_, client_, gateway_, Random(rng_.Below(UINT64_MAX)));
+  steps_->Prepend(earlier_);
   steps_->Start(request_, write_, std::move(done));
 }
 

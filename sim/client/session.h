@@ -80,6 +80,7 @@ class Session {
   std::string protocol_error_;
   BoltTranscript transcript_;
   v1::ErrorInfo error_;  // of the last attempt
+  std::vector<v1::QueryRequest> earlier_;
   bool verbatim_ = false;
   bool write_ = false;
   client::SafeRetry retry_;

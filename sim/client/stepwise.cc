@@ -1,5 +1,6 @@
 #include "sim/client/stepwise.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -24,6 +25,12 @@ bool Stepwise::Suits(const v1::ClientRequest& request) {
 
 Stepwise::Stepwise(World& world, uint32_t client, NodeId gateway, Random rng)
     : world_(world), client_(client), gateway_(gateway), rng_(rng) {}
+
+void Stepwise::Prepend(const std::vector<v1::QueryRequest>& statements) {
+  for (const v1::QueryRequest& query : statements) *steps_.emplace_back().mutable_query() = query;
+  // A few rivals should commit meanwhile, but not so many that every transaction conflicts.
+  if (!statements.empty()) long_pause_ = std::min(long_pause_, world_.options().think_mean * 2);
+}
 
 void Stepwise::Split(const v1::ClientRequest& request) {
   if (request.has_query()) *steps_.emplace_back().mutable_query() = request.query();
@@ -84,7 +91,8 @@ void Stepwise::OnStep(CallResult result) {
     return Finish({.kind = CallResult::Kind::kBroken, .response = {}});
   }
   merged_.MergeFrom(result.response);
-  const Duration pause = rng_.UniformDuration(Duration::Milliseconds(rng_.Chance(1, 5) ? 400 : 5));
+  const Duration pause =
+      rng_.UniformDuration(rng_.Chance(1, 5) ? long_pause_ : Duration::Milliseconds(5));
   world_.loop().After(pause, world_.ClientLife(client_), "client.step",
                       [self = shared_from_this()] { self->SendNext(); });
 }

@@ -22,6 +22,8 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
 
   Stepwise(World& world, uint32_t client, NodeId gateway, Random rng);
 
+  // Adds statements that run before the request. Must precede Start.
+  void Prepend(const std::vector<v1::QueryRequest>& statements);
   // `done` receives the result of the commit, or that of the first request that failed.
   void Start(const v1::ClientRequest& request, bool write, World::Done done);
   // Nothing more is sent, and `done` is not called.
@@ -43,6 +45,7 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
   Random rng_;
   bool write_ = false;
   std::vector<v1::ClientRequest> steps_;  // the last one commits
+  Duration long_pause_ = Duration::Milliseconds(400);
   size_t sent_ = 0;
   bool commit_sent_ = false;
   v1::ClientResponse merged_;
