@@ -29,10 +29,10 @@ constexpr uint64_t kOperationsMax = 1'000'000;  // of a client
 
 // Of MakeWorkload.
 constexpr absl::string_view kWorkloads[] = {
-    "append",   "bank",     "bolt",          "bulk",         "contention", "cypher",
-    "edges",    "elements", "examples",      "indexes",      "keys",       "leaves",
-    "operator", "pace",     "pace-handover", "phantoms",     "queries",    "register",
-    "reports",  "ring",     "search",        "search-edges", "skew",       "unique"};
+    "append",   "bank",     "bolt",          "bulk",       "contention",   "cypher",   "edges",
+    "elements", "examples", "hubs",          "identities", "indexes",      "keys",     "leaves",
+    "operator", "pace",     "pace-handover", "phantoms",   "queries",      "register", "reports",
+    "ring",     "search",   "search-edges",  "skew",       "transactions", "unique"};
 
 absl::Status TakeOption(LineReader& in, const Option& option, absl::string_view key,
                         RunOptions* options) {
