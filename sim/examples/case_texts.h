@@ -13,5 +13,7 @@ struct CaseText {
 };
 
 std::vector<CaseText> CaseTexts();
+// The content of sim/examples/identities.txt.
+const char* IdentityText();
 
 }  // namespace graphdb::sim

@@ -138,9 +138,9 @@ std::vector<Projected> Columns(const NaiveClause& clause, const std::vector<Naiv
       key.emplace_back(item.name, Evaluate(item.of, row, context));
     }
     const bool may_join = groups || clause.distinct;
-    const auto known = std::find_if(made.begin(), made.end(), [&](const Projected& other) {
-      return may_join && SameKeys(other.columns, key);
-    });
+    const auto known =
+        std::find_if(may_join ? made.begin() : made.end(), made.end(),
+                     [&](const Projected& other) { return SameKeys(other.columns, key); });
     const bool joins = known != made.end();
     if (!joins) made.push_back({std::move(key), {}});
     (joins ? *known : made.back()).of.push_back(row);

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/model/naive_constants.h"
-#include "sim/statements/expression_draw.h"
+#include "sim/statements/statement_parts.h"
 
 namespace graphdb::sim {
 namespace {
@@ -194,19 +194,12 @@ std::string ToText(const Answer& answer) {
 
 Statement ReadAllStatement(const std::string& label) {
   Statement s;
-  NaiveClause all;
-  all.patterns.emplace_back().places.emplace_back().name = "n";
+  NaiveClause all = ClauseOf(NaiveClause::Kind::kMatch, Alone(Named("n")));
   all.patterns[0].places[0].labels = {label};
-  NaiveClause edges;
-  edges.kind = NaiveClause::Kind::kOptionalMatch;
-  NaivePattern& hop = edges.patterns.emplace_back();
-  hop.places.resize(2);
-  hop.places[0].name = "n";
-  hop.places[1].name = "m";
-  hop.hops.resize(1);
-  hop.hops[0].name = "r";
-  NaiveClause result;
-  result.kind = NaiveClause::Kind::kReturn;
+  NaiveClause edges =
+      ClauseOf(NaiveClause::Kind::kOptionalMatch, Between(Named("n"), {}, Named("m")));
+  edges.patterns[0].hops[0].name = "r";
+  NaiveClause result = ClauseOf(NaiveClause::Kind::kReturn);
   for (const char* name : {"n", "r", "m"}) {
     NaiveItem& item = result.items.emplace_back();
     item.name = name;

@@ -37,6 +37,10 @@ class StatementDraw {
   Statement WriteNested();
   // A join of which mostly counts are returned.
   Statement Report();
+  // A graph with a hub, self-loops and parallel relationships, and statements that suit it.
+  Statement CreateHub();
+  Statement ReadHub();
+  Statement ChangeHub();
 
  private:
   using Clauses = std::vector<NaiveClause>;
@@ -86,6 +90,8 @@ class StatementDraw {
   Clauses MatchInSteps();
   NaiveClause MatchByValue();
   NaiveClause ReturnCounts();
+  NaiveClause MatchAroundHub(uint64_t hops, bool closes);
+  NaiveClause ReturnMixedAggregates();
 
   // Writing.
   NaiveMap Values();

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/statements/statement_draw.h"
+#include "sim/statements/statement_parts.h"
 
 namespace graphdb::sim {
 
@@ -94,12 +95,8 @@ void StatementDraw::AddWith(Clauses* clauses) {
   }
   clauses->push_back(std::move(with));
   if (dice < 4) return;
-  NaiveClause unwind;
-  unwind.kind = Kind::kUnwind;
-  unwind.list = ExpressionDraw::Variable(kBag);
-  unwind.name = "u";
   scope_.emplace_back("u", NaiveType::kInteger);
-  clauses->push_back(std::move(unwind));
+  clauses->push_back(UnwindAs(ExpressionDraw::Variable(kBag), "u"));
 }
 
 // Mostly fewer than a node has relationships.
@@ -125,18 +122,11 @@ StatementDraw::Clauses StatementDraw::CountWindow() {
     scope_ = {{"n1", NaiveType::kNode}};
     match.where = Simple();
   }
-  NaiveClause with;
-  with.kind = Kind::kWith;
-  with.items.push_back(Item(ExpressionDraw::Variable("n0")));
-  with.items.back().name = "n0";
+  NaiveClause with = WithOnly("n0");
   if (rng_.Chance(1, 2)) with.skip = rng_.Below(4);
   with.limit = FewRows();
   with.window_by_parameter = rng_.Chance(1, 3);
-  NaiveClause result;
-  result.kind = Kind::kReturn;
-  result.items.emplace_back().aggregate = Aggregate::kRows;
-  result.items.back().name = "c0";
-  return {std::move(match), std::move(with), std::move(result)};
+  return {std::move(match), std::move(with), Projection(Kind::kReturn, {CountRows()})};
 }
 
 StatementDraw::Clauses StatementDraw::ReadClauses() {
@@ -144,16 +134,12 @@ StatementDraw::Clauses StatementDraw::ReadClauses() {
   const bool unwinds = rng_.Chance(1, 8);
   const bool more = rng_.Chance(1, 4);
   if (unwinds) {
-    NaiveClause unwind;
-    unwind.kind = Kind::kUnwind;
-    unwind.name = "u";
     NaiveList list;
     const uint64_t items = 1 + rng_.Below(6);
     for (uint64_t i = 0; i < items; ++i) {
       list.push_back(rng_.Chance(1, 6) ? NaiveValue() : NaiveValue::Of(AnyK()));
     }
-    unwind.list = draw_.Value(NaiveValue::List(std::move(list)));
-    clauses.push_back(std::move(unwind));
+    clauses.push_back(UnwindAs(draw_.Value(NaiveValue::List(std::move(list))), "u"));
     scope_.emplace_back("u", NaiveType::kInteger);
   }
   NaiveClause match = MatchChain(rng_.Below(more ? 3 : 4));
@@ -162,11 +148,7 @@ StatementDraw::Clauses StatementDraw::ReadClauses() {
   clauses.push_back(std::move(match));
   if (rng_.Chance(1, 12)) {
     // Of those that have none there is no row.
-    NaiveClause items;
-    items.kind = Kind::kUnwind;
-    items.name = "u1";
-    items.list = ExpressionDraw::Property("n0", "l");
-    clauses.push_back(std::move(items));
+    clauses.push_back(UnwindAs(ExpressionDraw::Property("n0", "l"), "u1"));
     scope_.emplace_back("u1", NaiveType::kInteger);
   }
   const bool with = rng_.Chance(1, 4);
@@ -189,10 +171,7 @@ void StatementDraw::ReadUnion() {
     Clauses clauses;
     clauses.push_back(MatchChain(rng_.Below(2)));
     clauses.back().where = Simple();
-    NaiveClause all;
-    all.kind = Kind::kReturn;
-    all.items.push_back(Item(draw_.Draw(type, 2, false)));
-    all.items.back().name = "c0";
+    NaiveClause all = Projection(Kind::kReturn, {Column(draw_.Draw(type, 2, false))});
     all.distinct = rng_.Chance(1, 2);
     clauses.push_back(std::move(all));
     s_.query.parts.push_back(std::move(clauses));

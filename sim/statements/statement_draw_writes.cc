@@ -223,10 +223,7 @@ StatementDraw::Clauses StatementDraw::MergeEdge() {
   hop.name = "r0";
   if (rng_.Chance(1, 3)) hop.properties["a"] = draw_.DrawValue(NaiveType::kInteger);
   hop.e = NextE();
-  NaiveSet number;
-  number.target = "r0";
-  number.name = "e";
-  number.value = draw_.Value(NaiveValue::Of(hop.e));
+  NaiveSet number = Assignment("r0", "e", draw_.Value(NaiveValue::Of(hop.e)));
   merge.patterns.push_back(Between(Named("n0"), std::move(hop), Named("n1")));
   Bind(merge);
   if (rng_.Chance(1, 2)) merge.sets = Sets("r0", true, false);
@@ -325,14 +322,8 @@ StatementDraw::Clauses StatementDraw::CopyNode() {
   NaiveSet copy;
   copy.kind = rng_.Chance(2, 3) ? NaiveSet::Kind::kReplace : NaiveSet::Kind::kMerge;
   copy.target = "n0";
-  std::vector<Expression> from;
-  from.push_back(ExpressionDraw::Variable("n1"));
-  copy.value = ExpressionDraw::Call("$0", std::move(from));
-  NaiveSet name;
-  name.target = "n0";
-  name.name = "k";
-  name.value = k;
-  set.sets = {std::move(copy), std::move(name)};
+  copy.value = ExpressionDraw::Call("$0", {ExpressionDraw::Variable("n1")});
+  set.sets = {std::move(copy), Assignment("n0", "k", k)};
   clauses.push_back(std::move(set));
   AddTail(true, &clauses);
   return clauses;
@@ -352,11 +343,7 @@ StatementDraw::Clauses StatementDraw::SetOrRemove() {
   if (rng_.Chance(9, 10)) match.where = Where(true);
   Clauses clauses = {std::move(match)};
   if (rng_.Chance(1, 6)) {
-    NaiveClause with = ClauseOf(Kind::kWith);
-    with.distinct = true;
-    with.items.push_back(Item(ExpressionDraw::Variable(target)));
-    with.items.back().name = target;
-    clauses.push_back(std::move(with));
+    clauses.emplace_back(WithOnly(target)).distinct = true;
     scope_ = {{target, of_edge ? NaiveType::kEdge : NaiveType::kNode}};
     whole_ = {target};
     trails_.clear();

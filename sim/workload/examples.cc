@@ -6,12 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "sim/examples/drawn_cases.h"
+#include "sim/examples/identities.h"
 #include "sim/model/batches.h"
 
 namespace graphdb::sim {
 namespace {
 
 constexpr size_t kDrawnCases = 80;
+constexpr uint32_t kIdentityClientsMax = 1000;
 // The cluster must not choose the anchor's id, because an explicit transaction would then fail.
 constexpr uint64_t kAnchorOffset = 5'000'000;
 
@@ -41,6 +43,13 @@ ExamplesWorkload::ExamplesWorkload(uint64_t first_id, uint32_t clients, const Ru
   for (size_t i = order_.size() - 1; i > 0; --i) std::swap(order_[i], order_[rng.Below(i + 1)]);
 }
 
+ExamplesWorkload::ExamplesWorkload(uint64_t first_id)
+    : first_id_(first_id),
+      clients_(kIdentityClientsMax),
+      calm_(false),
+      set_(IdentityFiles()),
+      anchor_(absl::StrCat("Anchor", first_id)) {}
+
 void ExamplesWorkload::PutFiles(SimCsvFiles& files) const {
   for (const auto& [path, file] : set_.files) files.Put(path, file.rows, file.damaged);
 }
@@ -57,17 +66,23 @@ size_t ExamplesWorkload::PositionOf(const PlanContext& context) const {
 
 bool ExamplesWorkload::HasOperation(const PlanContext& context) const {
   // A bug can make every further case run until its timeout.
-  return PositionOf(context) < order_.size() && mismatches_.size() < set_.mismatches_max;
+  return (order_.empty() || PositionOf(context) < order_.size()) &&
+         mismatches_.size() < set_.mismatches_max;
 }
 
-PlannedOp ExamplesWorkload::Plan(const PlanContext& context, Random& rng) {
-  const size_t position = PositionOf(context);
+ExampleCase ExamplesWorkload::CaseAt(size_t position, Random& rng) const {
+  if (order_.empty()) return rng.Chance(1, 4) ? DrawExampleCase(rng) : DrawIdentityCase(rng);
   const size_t index = order_[position];
   // Most cases fail in the parser, which no fault can affect. Under faults half are drawn instead.
   const bool written = index < set_.cases.size() &&
                        (calm_ || (!set_.cases[index].calm_only &&
                                   (set_.cases[index].steps.size() > 1 || rng.Chance(1, 2))));
-  ExampleCase example = written ? set_.cases[index] : DrawExampleCase(rng);
+  return written ? set_.cases[index] : DrawExampleCase(rng);
+}
+
+PlannedOp ExamplesWorkload::Plan(const PlanContext& context, Random& rng) {
+  const size_t position = PositionOf(context);
+  ExampleCase example = CaseAt(position, rng);
   const TrialSetting setting{absl::StrCat("_", first_id_, "_", position, "_"), anchor_, calm_};
   running_.erase(context.client);
   return StartStep(

@@ -25,8 +25,10 @@ namespace graphdb::sim {
 class ExamplesWorkload final : public Workload {
  public:
   ExamplesWorkload(uint64_t first_id, uint32_t clients, const RunOptions& options, ExampleSet set);
+  // The workload `identities`, which draws all its cases and has no recorded answers.
+  explicit ExamplesWorkload(uint64_t first_id);
 
-  const char* name() const override { return "examples"; }
+  const char* name() const override { return order_.empty() ? "identities" : "examples"; }
   void PutFiles(SimCsvFiles& files) const override;
   std::vector<v1::BatchRequest> Setup() override;
   bool HasOperation(const PlanContext& context) const override;
@@ -50,6 +52,7 @@ class ExamplesWorkload final : public Workload {
   };
 
   size_t PositionOf(const PlanContext& context) const;
+  ExampleCase CaseAt(size_t position, Random& rng) const;
   static PlannedOp StartStep(Running& running);
 
   const uint64_t first_id_;

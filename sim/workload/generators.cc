@@ -13,6 +13,7 @@
 #include "sim/workload/contention.h"
 #include "sim/workload/edges.h"
 #include "sim/workload/elements.h"
+#include "sim/workload/examples.h"
 #include "sim/workload/indexes.h"
 #include "sim/workload/keys.h"
 #include "sim/workload/leaves.h"
@@ -271,13 +272,17 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "edges") return std::make_unique<EdgesWorkload>(FirstIdOf(index));
   if (name == "elements")
     return std::make_unique<ElementsWorkload>(FirstIdOf(index), write_keys_max);
+  if (name == "hubs")
+    return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kHubs);
+  if (name == "identities") return std::make_unique<ExamplesWorkload>(FirstIdOf(index));
   if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
   if (name == "keys") return MakeKeysWorkload(FirstIdOf(index));
   if (name == "leaves") return std::make_unique<LeavesWorkload>(FirstIdOf(index));
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));
   if (name == "pace") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/false);
   if (name == "pace-handover") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/true);
-  if (name == "phantoms") return MakePhantomsWorkload(FirstIdOf(index));
+  if (name == "phantoms" || name == "transactions")
+    return MakePhantomsWorkload(FirstIdOf(index), name == "transactions");
   if (name == "queries") return std::make_unique<QueriesWorkload>(FirstIdOf(index));
   if (name == "reports") {
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kReports);

@@ -46,6 +46,9 @@ constexpr char kAuditKeysText[] =
     "OPTIONAL MATCH (m:#L) RETURN found, collect(id(m)), collect(m.key)";
 constexpr char kSwapKeysText[] =
     "MATCH (a:#L {key: #A}) OPTIONAL MATCH (b:#L {key: #B}) SET a.key = #B, b.key = #A";
+// Each of the initial nodes takes the key that another one releases.
+constexpr char kRotateKeysText[] =
+    "MATCH (n:#L) WHERE n.key >= 14 SET n.key = 14 + (n.key + #A) % 8";
 
 std::multiset<int64_t> IntegersOf(const v1::Value& list) {
   std::multiset<int64_t> integers;
@@ -155,7 +158,7 @@ class KeysWorkload final : public Workload {
                                  "WITH count(*) AS merged ", kAuditKeysText),
                     a, b);
       case kSwapKeys:
-        return Fill(kSwapKeysText, a, b);
+        return Fill(any % 2 == 0 ? kRotateKeysText : kSwapKeysText, a, b);
       case kSwapAndAudit:
         return Fill(absl::StrCat(kSwapKeysText, " WITH count(*) AS swapped ", kAuditKeysText), a,
                     b);

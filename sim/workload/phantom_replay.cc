@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 
 namespace graphdb::sim {
 namespace {
@@ -36,7 +37,7 @@ bool PlaceUntimed(const Steps& untimed, Duration deadline, std::set<Order>* orde
       if (order.placed.contains(i) || untimed[i]->invoked > deadline) continue;
       Order next = order;
       next.placed.insert(i);
-      if (untimed[i]->statement.run(&next.graph) != untimed[i]->seen) continue;
+      if (OfLastStatement(untimed[i]->statement.run(&next.graph)) != untimed[i]->seen) continue;
       const auto [added, fresh] = orders->insert(std::move(next));
       if (fresh) open.push_back(&*added);
     }
@@ -64,17 +65,21 @@ std::string LastInfluence(const Steps& timed, size_t failed) {
     timed[i]->statement.run(&graph);
     if (std::exchange(before, would_see()) != timed[failed]->seen) continue;
     text = absl::StrCat("\n    that answer was right until ", Describe(*timed[i]), ": ",
-                        timed[i]->statement.query.text());
+                        timed[i]->statement.Text());
   }
   return text;
 }
 
+std::string SeenText(const Seen& seen) {
+  return absl::StrJoin(absl::StrSplit(absl::StrJoin(seen, " "), absl::StrCat(kNextStatement)), "|");
+}
+
 Violation Wrong(const Steps& timed, size_t failed, const Seen& expected) {
   const PhantomStep& step = *timed[failed];
-  return {"phantoms", absl::StrCat(Describe(step), " saw [", absl::StrJoin(step.seen, ", "),
-                                   "], but run alone at that timestamp it sees [",
-                                   absl::StrJoin(expected, ", "), "]\n    statement: ",
-                                   step.statement.query.text(), LastInfluence(timed, failed))};
+  return {"phantoms",
+          absl::StrCat(Describe(step), " saw [", SeenText(step.seen),
+                       "], but run alone at that timestamp it sees [", SeenText(expected),
+                       "]\n    statement: ", step.statement.Text(), LastInfluence(timed, failed))};
 }
 
 }  // namespace

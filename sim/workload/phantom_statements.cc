@@ -14,8 +14,14 @@ namespace {
 
 // Longer than the part of a value that an index key holds.
 constexpr size_t kLongPrefixBytes = 120;
+constexpr int64_t kChecksumModulus = 1'000'003;
 
 constexpr const char* kIndexed[] = {"n.<x>", "n.y", "n.<x>, n.y", "n.y, n.<x>"};
+
+// The condition keeps the maintained counts from answering it.
+constexpr ReadClause kScanReceipts = {
+    "MATCH (r:<Receipt>) WHERE r.number > 0 WITH count(r) AS c WITH [c]",
+    [](const PhantomGraph& graph, const ClauseArguments&) { return Seen{graph.receipts}; }};
 
 ClauseArguments DrawArguments(int64_t number, Random& rng) {
   ClauseArguments drawn;
@@ -94,8 +100,15 @@ class Composer {
   Composer(uint64_t first, int64_t number, Random& rng)
       : first_(first), number_(number), rng_(rng), speller_(first, rng, &statement_.query) {}
 
+  // From now on, reads return checksums instead of lists. A transaction that may write does not run
+  // collect() or a sum of floats on the read cache, because they depend on the order of the rows.
+  void UseChecksums() { checksums_ = true; }
+
   void Read(const ReadClause& clause, const ClauseArguments& arguments) {
-    const std::string text = speller_.Spell(clause.text, arguments);
+    std::string text = speller_.Spell(clause.text, arguments);
+    const bool sums = checksums_ && text.find("DISTINCT") == std::string::npos &&
+                      absl::StrReplaceAll({{"collect(", "sum(toInteger(1 + ("}}, &text) > 0;
+    if (sums) absl::StrAppend(&text, " % ", kChecksumModulus, ")) AS c WITH [c]");
     if (has_seen_) {
       absl::StrAppend(&text_, "CALL { ", text,
                       " AS found RETURN found } WITH seen + found AS seen ");
@@ -103,9 +116,13 @@ class Composer {
       absl::StrAppend(&text_, text, " AS seen ");
     }
     has_seen_ = true;
-    steps_.push_back([&clause, arguments](PhantomGraph* graph, Seen* seen) {
-      const Seen found = clause.run(*graph, arguments);
+    steps_.push_back([&clause, arguments, sums](PhantomGraph* graph, Seen* seen) {
+      Seen found = clause.run(*graph, arguments);
+      int64_t checksum = 0;
+      for (const int64_t value : found) checksum += 1 + value % kChecksumModulus;
+      if (sums) found = {checksum};
       seen->insert(seen->end(), found.begin(), found.end());
+      std::sort(std::find(seen->rbegin(), seen->rend(), kNextStatement).base(), seen->end());
     });
   }
 
@@ -119,13 +136,23 @@ class Composer {
 
   void WriteAny() {
     const WriteClause& clause = WriteClauses()[rng_.Below(WriteClauses().size())];
-    const ClauseArguments arguments = DrawArguments(number_, rng_);
+    // The second write of a transaction needs another tag for the node that it creates.
+    const int64_t tag = number_ + (statement_.write ? kStatementsPerClient / 2 : 0);
+    const ClauseArguments arguments = DrawArguments(tag, rng_);
     const std::string text = speller_.Spell(clause.text, arguments);
     absl::StrAppend(&text_, has_seen_ ? absl::StrCat("CALL { ", text, " } ")
                                       : absl::StrCat(text, " WITH count(*) AS written "));
     statement_.write = true;
     steps_.push_back(
         [&clause, arguments](PhantomGraph* graph, Seen*) { clause.run(graph, arguments); });
+  }
+
+  // The next statement keeps the parameters of this one.
+  void EndStatement() {
+    text_ += std::exchange(has_seen_, false) ? "RETURN seen" : "RETURN [] AS seen";
+    statement_.query.set_text(WithNames(std::exchange(text_, ""), first_));
+    statement_.earlier.push_back(statement_.query);
+    steps_.push_back([](PhantomGraph*, Seen* seen) { seen->push_back(kNextStatement); });
   }
 
   PhantomStatement Finish() && {
@@ -138,7 +165,6 @@ class Composer {
       Seen seen;
       for (const auto& step : steps) step(graph, &seen);
       if (write) ++graph->receipts;
-      std::sort(seen.begin(), seen.end());
       return seen;
     };
     return std::move(statement_);
@@ -152,10 +178,21 @@ class Composer {
   Speller speller_;
   std::string text_;
   bool has_seen_ = false;
+  bool checksums_ = false;
   std::vector<std::function<void(PhantomGraph*, Seen*)>> steps_;
 };
 
 }  // namespace
+
+Seen OfLastStatement(const Seen& seen) {
+  return {std::find(seen.rbegin(), seen.rend(), kNextStatement).base(), seen.end()};
+}
+
+std::string PhantomStatement::Text() const {
+  std::string text;
+  for (const v1::QueryRequest& one : earlier) absl::StrAppend(&text, one.text(), "; ");
+  return text + query.text();
+}
 
 v1::BatchRequest PhantomStatements::Setup() const {
   v1::BatchRequest batch;
@@ -187,6 +224,25 @@ PhantomStatement PhantomStatements::Draw(int64_t number, Random& rng) const {
     composer.WriteAny();
     if (shape < 8) composer.ReadAny();
   }
+  return std::move(composer).Finish();
+}
+
+PhantomStatement PhantomStatements::DrawTransaction(int64_t number, Random& rng) const {
+  Composer composer(first_, number, rng);
+  if (rng.Chance(3, 4)) composer.UseChecksums();
+  const uint64_t searches = 1 + rng.Below(3);
+  const uint64_t own_write = rng.Below(3 * searches);
+  for (uint64_t i = 0; i < searches; ++i) {
+    if (i == own_write) {
+      composer.WriteAny();
+      composer.EndStatement();
+      if (rng.Chance(1, 2)) composer.Read(DumpClauses()[rng.Below(DumpClauses().size())], {});
+    }
+    // Every rival changes the number of receipts, so a read that is not validated shows at once.
+    rng.Chance(1, 6) ? composer.Read(kScanReceipts, {}) : composer.ReadAny();
+    composer.EndStatement();
+  }
+  rng.Chance(1, 6) ? composer.ReadAny() : composer.WriteAny();
   return std::move(composer).Finish();
 }
 

@@ -47,13 +47,24 @@ struct PhantomGraph {
   friend auto operator<=>(const PhantomGraph&, const PhantomGraph&) = default;
 };
 
-// What a statement has read: tags, counts or sums, in ascending order.
+// What a statement has read: tags, counts or sums, in ascending order. In a transaction,
+// kNextStatement separates the statements.
 using Seen = std::vector<int64_t>;
+inline constexpr int64_t kNextStatement = INT64_MIN;
+
+// The part that a receipt stores.
+Seen OfLastStatement(const Seen& seen);
+
+// A statement's number is its client's number plus one, times this, plus its own.
+inline constexpr int64_t kStatementsPerClient = 100'000;
 
 struct PhantomStatement {
   v1::QueryRequest query;  // returns one row, whose only value is a list like Seen in any order
+  std::vector<v1::QueryRequest> earlier;  // such statements before it, in one transaction
   bool write = false;
   std::function<Seen(PhantomGraph*)> run;
+
+  std::string Text() const;
 };
 
 class PhantomStatements {
@@ -66,6 +77,8 @@ class PhantomStatements {
 
   // `number` is unique in the run, and larger than the tag of every pole.
   PhantomStatement Draw(int64_t number, Random& rng) const;
+  // An explicit transaction of several searches, which mostly ends with a write.
+  PhantomStatement DrawTransaction(int64_t number, Random& rng) const;
   // Creates or drops an index, which must not change the result of any other statement.
   v1::QueryRequest DrawSchemaChange(Random& rng) const;
   // Reads every node and relationship of the model.

@@ -16,9 +16,6 @@
 namespace graphdb::sim {
 namespace {
 
-// A statement's number is its client's number plus one, times this, plus its own.
-constexpr int64_t kStatementsPerClient = 100'000;
-
 Seen SeenIn(const v1::Row& row) {
   Seen seen = row.values().empty() ? Seen() : IntList(row.values(0));
   std::sort(seen.begin(), seen.end());
@@ -27,9 +24,10 @@ Seen SeenIn(const v1::Row& row) {
 
 class PhantomsWorkload final : public Workload {
  public:
-  explicit PhantomsWorkload(uint64_t first_id) : statements_(first_id) {}
+  PhantomsWorkload(uint64_t first_id, bool transactions)
+      : statements_(first_id), transactions_(transactions) {}
 
-  const char* name() const override { return "phantoms"; }
+  const char* name() const override { return transactions_ ? "transactions" : "phantoms"; }
   bool never_wrong() const override { return true; }
   std::vector<v1::BatchRequest> Setup() override { return {statements_.Setup()}; }
 
@@ -43,7 +41,9 @@ class PhantomsWorkload final : public Workload {
     const int64_t number =
         (context.client + 1) * kStatementsPerClient + static_cast<int64_t>(context.number);
     const PhantomStatement& statement = asked_[number].step.statement =
-        statements_.Draw(number, rng);
+        transactions_ && rng.Chance(2, 3) ? statements_.DrawTransaction(number, rng)
+                                          : statements_.Draw(number, rng);
+    op.earlier = statement.earlier;
     op.query = statement.query;
     op.write = statement.write;
     op.detail = static_cast<uint64_t>(number);
@@ -80,7 +80,7 @@ class PhantomsWorkload final : public Workload {
       if (!wrong.empty()) {
         return {Violation{"phantoms",
                           absl::StrCat(OpName(asked.step.client, asked.step.invoked), " ", wrong,
-                                       "\n    statement: ", asked.step.statement.query.text())}};
+                                       "\n    statement: ", asked.step.statement.Text())}};
       }
       const auto receipt = receipts_.find(number);
       if (asked.outcome != Outcome::kOk && receipt == receipts_.end()) continue;
@@ -108,8 +108,10 @@ class PhantomsWorkload final : public Workload {
     asked->step.completed = outcome.completed;
     if (outcome.outcome != Outcome::kOk) return;
     asked->step.at = outcome.commit;
-    asked->rows = outcome.rows.rows_size();
-    if (asked->rows > 0) asked->step.seen = SeenIn(outcome.rows.rows(0));
+    for (const v1::Row& row : outcome.rows.rows()) {
+      if (asked->rows++ > 0) asked->step.seen.push_back(kNextStatement);
+      for (const int64_t value : SeenIn(row)) asked->step.seen.push_back(value);
+    }
   }
 
   // Returns what is wrong with a statement's answer and receipts, or nothing.
@@ -118,14 +120,16 @@ class PhantomsWorkload final : public Workload {
     if (receipts > 1) return absl::StrCat("took effect ", receipts, " times");
     if (asked.outcome == Outcome::kFail && receipts > 0) return "failed, but took effect";
     if (asked.outcome != Outcome::kOk) return "";
-    if (asked.rows != 1) return absl::StrCat("returned ", asked.rows, " rows instead of one");
+    const int64_t rows = 1 + std::ssize(asked.step.statement.earlier);
+    if (asked.rows != rows) return absl::StrCat("returned ", asked.rows, " rows instead of ", rows);
     if (!asked.step.statement.write) return "";
     if (receipts == 0) return "was acknowledged, but had no effect";
-    const bool same = receipts_.find(number)->second == asked.step.seen;
+    const bool same = receipts_.find(number)->second == OfLastStatement(asked.step.seen);
     return same ? "" : "returned another result than it stored";
   }
 
   const PhantomStatements statements_;
+  const bool transactions_;
   std::map<int64_t, Asked> asked_;  // by number; 0 is the final read of the graph
   std::multimap<int64_t, Seen> receipts_;
   bool graph_read_ = false;
@@ -134,8 +138,8 @@ class PhantomsWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id) {
-  return std::make_unique<PhantomsWorkload>(first_id);
+std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, bool transactions) {
+  return std::make_unique<PhantomsWorkload>(first_id, transactions);
 }
 
 }  // namespace graphdb::sim

@@ -3,6 +3,8 @@
 // independent model (sim/workload/phantom_replay.h). In addition, every acknowledged write must
 // have exactly one receipt, and a failed write must have none.
 //
+// In the variant `transactions`, most operations are explicit transactions of several statements.
+//
 // What it does not see: a wrong validation that no run turns into a wrong answer. The oracle
 // `transactions` sees those, but only for the reads that a commit reports.
 //
@@ -16,6 +18,6 @@
 
 namespace graphdb::sim {
 
-std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id);
+std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, bool transactions);
 
 }  // namespace graphdb::sim

@@ -16,8 +16,8 @@ namespace {
 
 constexpr size_t kPossibleMax = 60;
 constexpr size_t kUnsettledMax = 3;
-constexpr uint32_t kQuestions = 40;  // of each client, in the end
-constexpr int64_t kReportEdges = 6;  // created before the first report
+constexpr uint32_t kQuestionsMax = 40;  // of each client, in the end
+constexpr int64_t kReportEdges = 6;     // created before the first report
 
 // A refusal because of what the statement says or of what it does to the graph.
 bool IsOfContent(v1::ErrorReason reason) {
@@ -82,12 +82,19 @@ void QueriesWorkload::DrawNext(Region* region, bool only_reads, Random& rng) con
   Statement& asked = region->asked;
   const bool has_other_plan = !asked.query.parts.empty() && !asked.writes && !asked.explained &&
                               !asked.needs_optimizer && !asked.plain_plan;
-  asked.plain_plan = (wide_ || reports_) && has_other_plan && rng.Chance(1, 6);
+  asked.plain_plan = (wide_ || reports_ || hubs_) && has_other_plan && rng.Chance(1, 6);
   if (asked.plain_plan) {
     GRAPHDB_COVER("queries.plain_plan");
     return;
   }
   if (AskOtherwise(&asked, rng)) return;
+  if (hubs_) {
+    StatementDraw draw(region->place, rng);
+    const bool empty = Settled(*region) && region->possible[0].graph.edges().empty();
+    const bool reads = only_reads || (!empty && rng.Chance(3, 4));
+    asked = reads ? draw.ReadHub() : empty ? draw.CreateHub() : draw.ChangeHub();
+    return;
+  }
   if (reports_ && region->place.next_e <= kReportEdges && !only_reads) {
     asked = StatementDraw(region->place, rng).WriteGraph(/*dense=*/true);
     return;
@@ -114,6 +121,7 @@ PlannedOp QueriesWorkload::Plan(const PlanContext& context, Random& rng) {
   Region& region = RegionOf(context.client);
   region.place.settled = Settled(region);
   DrawNext(&region, /*only_reads=*/false, rng);
+  ++region.operations;
   region.place.next_k += region.asked.nodes;
   region.place.next_e += region.asked.edges;
   PlannedOp op;
@@ -151,7 +159,8 @@ std::optional<PlannedOp> QueriesWorkload::NextFinal() {
 void QueriesWorkload::FinalDone(uint32_t reader, const OpOutcome& outcome) {
   Region& region = regions_[finals_.back()];
   JudgeAnswerOf(reader, outcome, &violation_, [&] { Judge(&region, outcome); });
-  const bool done = ++region.questions > kQuestions || region.lost || violation_.has_value();
+  const uint32_t questions = std::min(kQuestionsMax, 2 + region.operations / 4);
+  const bool done = ++region.questions > questions || region.lost || violation_.has_value();
   if (done) finals_.pop_back();
 }
 
@@ -288,7 +297,7 @@ void QueriesWorkload::JudgeAnswer(Region* region, const OpOutcome& outcome) {
   for (Possible& possible : region->possible) {
     NaiveAnswer ran = Run(statement.query, &possible.graph);
     // What failed here may not have been evaluated there.
-    if (ran.fate == NaiveAnswer::Fate::kMaybe && wide_ && !statement.writes) {
+    if (ran.fate == NaiveAnswer::Fate::kMaybe && (wide_ || hubs_) && !statement.writes) {
       left.push_back(std::move(possible));
       continue;
     }

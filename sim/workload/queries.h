@@ -5,14 +5,15 @@
 // on its own statements alone. One whose outcome stays unknown may take effect
 // later or never: the client then keeps all the graphs that are possible, and
 // every answer and every refusal rules some out. None left: the oracle "queries"
-// fails. In the end, when nothing is in the way any more, each is asked many questions.
+// fails. In the end, when nothing is in the way any more, each is asked more questions.
 //
 // The workload `cypher` is the wide variant. It also creates and drops indexes and constraints,
 // draws the statements of sim/workload/search_draw.h, and repeats some reads with a plain plan.
 // Both plans must give the answer of the model.
 //
 // The workload `reports` mostly reads with joins that are counted or grouped, which exercise the
-// operators of the read cache. It also repeats some of them with a plain plan.
+// operators of the read cache. It also repeats some of them with a plain plan. The workload `hubs`
+// does the same on a graph with one node of high degree (sim/statements/statement_draw_hubs.cc).
 //
 // What it does not see: races between clients (the other workloads are for
 // that); what the naive query doesn't know (sim/model/naive_query.h); ids.
@@ -34,14 +35,17 @@ namespace graphdb::sim {
 
 class QueriesWorkload final : public Workload {
  public:
-  enum class Variant : uint8_t { kBasic, kWide, kReports };
+  enum class Variant : uint8_t { kBasic, kWide, kReports, kHubs };
 
   explicit QueriesWorkload(uint64_t first_id, Variant variant = Variant::kBasic)
       : first_(first_id),
         wide_(variant == Variant::kWide),
-        reports_(variant == Variant::kReports) {}
+        reports_(variant == Variant::kReports),
+        hubs_(variant == Variant::kHubs) {}
 
-  const char* name() const override { return wide_ ? "cypher" : reports_ ? "reports" : "queries"; }
+  const char* name() const override {
+    return wide_ ? "cypher" : reports_ ? "reports" : hubs_ ? "hubs" : "queries";
+  }
   std::vector<v1::BatchRequest> Setup() override { return {}; }
   PlannedOp Plan(const PlanContext& context, Random& rng) override;
   void Done(const PlannedOp& op, const OpOutcome& outcome) override;
@@ -60,7 +64,8 @@ class QueriesWorkload final : public Workload {
     std::vector<Possible> possible = std::vector<Possible>(1);
     NaiveSchema schema;
     Statement asked;
-    bool lost = false;       // too many ways: nothing more is said of it
+    bool lost = false;  // too many ways: nothing more is said of it
+    uint32_t operations = 0;
     uint32_t questions = 0;  // asked in the end
   };
 
@@ -79,6 +84,7 @@ class QueriesWorkload final : public Workload {
   const uint64_t first_;
   const bool wide_;
   const bool reports_;
+  const bool hubs_;
   // Whether a write of a temporal value or a point has succeeded, and whether one has been refused
   // as by an older cluster version. After such a refusal, some node may always lag behind.
   bool temporals_stored_ = false;

@@ -97,6 +97,7 @@ TEST(QueriesEngineTest, EngineOnAnImageAndNaiveGraphAgree) {
   ImageUse image;
   Compare(QueriesWorkload::Variant::kReports, kWideGraphs, &image);
   Compare(QueriesWorkload::Variant::kWide, kWideGraphs / 2, &image);
+  Compare(QueriesWorkload::Variant::kHubs, kWideGraphs / 10, &image);
   EXPECT_GT(image.tasks, 1000);
   for (const char* name : {"CachedScan", "counted", "intersecting", "HashJoin", "Combine"}) {
     EXPECT_TRUE(absl::StrContains(image.plans, name)) << name;

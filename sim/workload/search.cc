@@ -19,14 +19,14 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr int64_t kSearched = 6;
+constexpr int64_t kSearched = 10;
 
-// Half of the ids lie in neighboring slots, so that they share one part of a vector search.
+// Most of the ids lie in neighboring slots, so that they share one part of a vector search.
 std::vector<uint64_t> SearchedIds(uint64_t first) {
   constexpr uint16_t kNeighbors = 512;
   std::vector<uint64_t> ids;
   for (uint64_t id = first; std::ssize(ids) < kSearched; ++id) {
-    if (std::ssize(ids) < kSearched / 2 || storage::SlotOfRaw(id).value() < kNeighbors)
+    if (std::ssize(ids) < kSearched / 3 || storage::SlotOfRaw(id).value() < kNeighbors)
       ids.push_back(id);
   }
   return ids;
@@ -46,7 +46,7 @@ enum Definition : uint8_t {
 };
 
 // A run concentrates on the claims of one index, on the constraints (kExistence), or on nothing.
-constexpr Definition kFocuses[] = {kFullText, kVector, kRange, kRange, kExistence, kDefinitions};
+constexpr Definition kFocuses[] = {kFullText, kVector, kRange, kExistence, kDefinitions};
 
 constexpr const char* kCreates[kDefinitions] = {
     "FULLTEXT INDEX <INDEX> FOR <ALL> ON EACH [e.text, e.title]",
@@ -89,6 +89,17 @@ constexpr Claim kClaims[] = {
 constexpr char kTally[] =
     "CALL () { MATCH <ALL> WHERE e.key >= 0 RETURN count(*) AS keys } <ONE> SET e.tally = keys";
 constexpr char kRelease[] = "<EACH> SET e.key = null, e.title = <TITLE>, e.vector = <VECTOR>";
+
+// Gives every element other values, so that searches have several pages and close candidates.
+std::string DrawFill(Random& rng) {
+  std::vector<std::string> rows;
+  for (int64_t i = 0; i < kSearched; ++i) {
+    rows.push_back(absl::StrJoin({DrawText(rng), DrawText(rng), DrawVector(rng)}, ", "));
+  }
+  return absl::StrCat("<EACH> WITH e, [[", absl::StrJoin(rows, "], ["),
+                      "]][e.tag] AS row SET e.text = row[0], e.title = row[1], e.vector = row[2], "
+                      "e.key = null, e.at = point({x: (e.tag + <K>) % 8, y: 0})");
+}
 
 double NumberIn(const v1::Value& value) {
   return value.has_int_value() ? static_cast<double>(value.int_value()) : value.float_value();
@@ -170,9 +181,8 @@ class SearchWorkload final : public Workload {
     PlannedOp op;
     op.write = true;
     const bool keeps_schema = focus_ <= kRange && slots_[focus_].created && rng.Chance(3, 4);
-    const std::string text = context.place == 0 && !keeps_schema
-                                 ? PlanChange(rng, &asked)
-                                 : PlanStatement(rng, &asked, &op.write);
+    const std::string text = context.place == 0 && !keeps_schema ? PlanChange(rng, &asked)
+                                                                 : PlanStatement(rng, &asked, &op);
     op.query.set_text(Filled(text, asked.index, rng));
     op.detail = ++operations_;
     asked_[op.detail] = std::move(asked);
@@ -246,39 +256,49 @@ class SearchWorkload final : public Workload {
     return absl::StrCat("CREATE ", kCreates[which]);
   }
 
+  // An element leaves the indexes or enters them.
+  std::string Replacement(Random& rng) const {
+    if (of_relationships_)
+      return "<ONE> CREATE (p)-[f:<LABEL>]->(p) SET f = properties(e) DELETE e";
+    // Outside the label, no search would see its claims.
+    return absl::StrCat(kRewrite, rng.Chance(1, 3) ? " REMOVE e:<LABEL>" : ", e:<LABEL>");
+  }
+
   std::string PlanWrite(Random& rng, Asked* asked) const {
     if (focus_ == kRange && rng.Chance(1, 3)) return kTally;
     uint64_t dice = rng.Below(16);
-    if (focus_ == kExistence) dice %= 4;
+    if (focus_ == kExistence) dice %= 8;
     if (focus_ <= kRange && rng.Chance(focus_ == kRange ? 2 : 1, 3))
       dice = rng.Chance(1, 3) ? 4 : 15;
     asked->repairs = dice < 2;
     if (asked->repairs) return kRepair;
     if (dice < 3 || focus_ == kExistence) return kViolations[rng.Below(std::size(kViolations))];
-    if (dice < 5) return kRelease;
+    if (dice < 5) return rng.Chance(1, 3) ? kRelease : DrawFill(rng);
     if (dice < 10) return kRewrite;
-    if (dice < 11 && of_relationships_) {
-      return "<ONE> CREATE (p)-[f:<LABEL>]->(p) SET f = properties(e) DELETE e";
-    }
-    if (dice < 11) {
-      // Outside the label, no search would see its claims.
-      return absl::StrCat(kRewrite, rng.Chance(1, 3) ? " REMOVE e:<LABEL>" : ", e:<LABEL>");
-    }
+    if (dice < 11) return Replacement(rng);
     const Claim& claim =
         kClaims[focus_ <= kRange ? uint64_t{focus_} : rng.Below(std::size(kClaims))];
     asked->index = claim.index;
     return claim.text;
   }
 
-  std::string PlanStatement(Random& rng, Asked* asked, bool* writes) const {
+  std::string PlanStatement(Random& rng, Asked* asked, PlannedOp* op) {
+    if (!std::exchange(filled_, true)) return DrawFill(rng);
     if (rng.Chance(focus_ == kRange ? 3 : 2, 4)) return PlanWrite(rng, asked);
-    const uint64_t kind = focus_ <= kRange && rng.Chance(2, 3) ? uint64_t{focus_} : rng.Below(3);
+    uint64_t kind = focus_ <= kRange && rng.Chance(2, 3) ? uint64_t{focus_} : rng.Below(3);
+    if (slots_[kind].number == 0) kind = kRange;  // a condition needs no index
     const SearchQuestion& question =
         asked->question.emplace(DrawQuestion(rng, kind, IsEuclidean()));
     if (question.index == SearchQuestion::Index::kFullText) asked->index = kFullText;
     if (question.index == SearchQuestion::Index::kVector) asked->index = kVector;
-    *writes = rng.Chance(1, 4);
-    return absl::StrCat(*writes ? absl::StrCat(kRewrite, " WITH count(*) AS written ") : "",
+    op->write = rng.Chance(1, 3);
+    // The search sees the writes of its own statement, or those of earlier statements.
+    for (uint64_t left = op->write ? rng.Below(3) : 0; left > 0; --left) {
+      op->earlier.emplace_back().set_text(
+          Filled(rng.Chance(1, 4) ? Replacement(rng) : kRewrite, asked->index, rng));
+    }
+    const bool writes = op->write && op->earlier.empty();
+    return absl::StrCat(writes ? absl::StrCat(kRewrite, " WITH count(*) AS written ") : "",
                         "CALL () { ", question.clauses,
                         " RETURN collect([id(e), score]) AS found } RETURN found, ", kState);
   }
@@ -356,6 +376,7 @@ class SearchWorkload final : public Workload {
   std::map<uint64_t, Asked> asked_;  // by PlannedOp::detail
   Definition focus_ = kDefinitions;
   uint64_t operations_ = 0;
+  bool filled_ = false;
   bool final_done_ = false;
   MaybeViolation violation_;
 };
