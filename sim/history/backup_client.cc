@@ -16,15 +16,8 @@ Duration SurelyKept(const World& world) { return world.options().backup_keep * 9
 
 // Whether the meta group has had a single leader, whose clock nobody has set. The first one leads
 // term 2.
-bool HasOneClock(const World& world) {
-  Term newest;
-  for (uint32_t node = 0; node < world.options().nodes; ++node) {
-    world.VisitReplicas(NodeId(node), [&newest](const ReplicaView& view) {
-      if (view.group == kMetaGroup) newest = std::max(newest, view.term);
-    });
-  }
-  return newest <= Term(2) &&
-         !world.fault_counts().contains(std::string(FaultKindName(FaultKind::kStepWall)));
+bool HasOneClock(const Caller& caller) {
+  return caller.MetaTerm() <= Term(2) && !caller.ClockWasSet();
 }
 
 }  // namespace
@@ -51,8 +44,10 @@ Task<bool> BackupClient::Run() {
   v1::StartBackup& start = *request.mutable_start();
   start.set_url(kBucketUrl);
   start.set_keep_ms(std::max<int64_t>(caller_.world().options().backup_keep.milliseconds(), 1000));
-  start.set_full_every_ms(rng.Chance(1, 4) ? 3'600'000 : rng.Between(2'000, 8'000));
-  start.set_flush_every_ms(rng.Between(400, 2'000));
+  start.set_full_every_ms(
+      rng.Chance(1, 4) ? 3'600'000
+                       : std::max<int64_t>(caller_.PacedMs(rng.Between(2'000, 8'000)), 1000));
+  start.set_flush_every_ms(std::max<int64_t>(caller_.PacedMs(rng.Between(400, 2'000)), 250));
   caller_.world().bucket().store.page_objects = size_t{1} << rng.Between(1, 8);
   (void)co_await Insist(request);
   request.set_status(true);
@@ -112,7 +107,7 @@ void BackupClient::CheckTarget(const v1::BackupStatus& status) {
 void BackupClient::CheckTime(const v1::Moment& moment) {
   for (const int64_t later_ms : {0, 1}) {
     // If the clock may have gone back, a time also stands for its later occurrence.
-    if (later_ms == 0 && !HasOneClock(caller_.world())) continue;
+    if (later_ms == 0 && !HasOneClock(caller_)) continue;
     const absl::StatusOr<Timestamp> at =
         TimestampOfTime(caller_.world().bucket().store, moment.unix_ms() + later_ms);
     // The millisecond of the oldest full snapshot itself precedes what can be restored.

@@ -4,6 +4,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -23,10 +24,19 @@ class Caller {
   World& world() { return world_; }
   Random& rng() { return rng_; }
 
+  // Under a dense load, runs are short, so the intervals of these clients follow the think time.
+  bool dense() const { return world_.options().think_mean < Duration::Milliseconds(100); }
+  int64_t PacedMs(int64_t ms) const {
+    return dense() ? ms * std::max<int64_t>(world_.options().think_mean.milliseconds(), 10) / 200
+                   : ms;
+  }
+
   // With `reader`, the responses before the last one go there.
   Completion<CallResult> Call(v1::ClientRequest request, World::Reader reader = {}) {
     // With small pages on slow links, a request takes long.
-    request.set_timeout_ms(static_cast<uint32_t>(finishing ? 20'000 : rng_.Between(2'000, 6'000)));
+    if (request.timeout_ms() == 0)
+      request.set_timeout_ms(
+          static_cast<uint32_t>(finishing ? 20'000 : rng_.Between(2'000, 6'000)));
     Completion<CallResult> answer;
     world_.Stream(kReliableClient, DrawGateway(), request, std::move(reader),
                   [answer](CallResult result) mutable { answer.Resolve(std::move(result)); });
@@ -35,6 +45,7 @@ class Caller {
 
   Completion<bool> Pause(Duration most) {
     Completion<bool> over;
+    most = Duration::Milliseconds(PacedMs(most.milliseconds()));
     const Duration time = finishing ? Duration::Milliseconds(100) : rng_.UniformDuration(most);
     world_.loop().After(time, world_.ClientLife(kReliableClient), "history.wait",
                         [over]() mutable { over.Resolve(true); });
@@ -63,6 +74,19 @@ class Caller {
   Timestamp IssuedWithin(Duration period) const {
     const auto first = issued.lower_bound(world_.now() - period);
     return first == issued.end() ? Timestamp() : first->second;
+  }
+
+  Term MetaTerm() const {
+    Term newest;
+    for (uint32_t node = 0; node < world_.options().nodes; ++node) {
+      world_.VisitReplicas(NodeId(node), [&newest](const ReplicaView& view) {
+        if (view.group == kMetaGroup) newest = std::max(newest, view.term);
+      });
+    }
+    return newest;
+  }
+  bool ClockWasSet() const {
+    return world_.fault_counts().contains(FaultKindName(FaultKind::kStepWall));
   }
 
   std::map<Duration, Timestamp> issued;  // each not before that time; both ascend

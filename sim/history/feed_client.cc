@@ -14,6 +14,9 @@ Task<bool> FeedClient::Run() {
     request.mutable_admin()->mutable_changes()->set_from(cursor_);
     request.mutable_admin()->mutable_changes()->set_until_now(finishing ||
                                                               caller_.rng().Chance(1, 2));
+    // A request that follows the feed lasts until its timeout.
+    if (caller_.dense() && !request.admin().changes().until_now())
+      request.set_timeout_ms(static_cast<uint32_t>(caller_.rng().Between(200, 800)));
     partial_.Clear();
     World::Reader reader;
     reader.on_part = [this](const v1::ClientResponse& part) { Take(part.admin().changes()); };

@@ -3,13 +3,17 @@
 namespace graphdb::sim {
 
 void HistoryClients::Start() {
-  if (caller_.world().options().backup_keep == Duration()) return;
+  const RunOptions& options = caller_.world().options();
+  const auto start = [this](Task<bool> client) {
+    ++running_;
+    Spawn(std::move(client), [this](bool) { --running_; });
+  };
+  if (options.knobs.history_seconds > 0 && caller_.dense()) start(times_.Run());
+  if (options.backup_keep == Duration()) return;
   started_ = true;
-  running_ = 3;
-  const auto ended = [this](bool) { --running_; };
-  Spawn(backup_.Run(), ended);
-  Spawn(feed_.Run(), ended);
-  Spawn(past_.Run(), ended);
+  start(backup_.Run());
+  start(feed_.Run());
+  start(past_.Run());
 }
 
 MaybeViolation HistoryClients::Judge(const env::KvReader& engine,

@@ -9,6 +9,7 @@
 #include "sim/history/backup_client.h"
 #include "sim/history/feed_client.h"
 #include "sim/history/past_client.h"
+#include "sim/history/time_client.h"
 
 namespace graphdb::sim {
 
@@ -16,7 +17,7 @@ class HistoryClients {
  public:
   explicit HistoryClients(World& world) : caller_(world) {}
 
-  // Does nothing unless RunOptions::backup_keep is set.
+  // TimeClient needs a retention and a dense load. The others need RunOptions::backup_keep.
   void Start();
   // From now on, each client catches up and ends.
   void Finish() { caller_.finishing = true; }
@@ -33,6 +34,7 @@ class HistoryClients {
   BackupClient backup_{caller_};
   FeedClient feed_{caller_};
   PastClient past_{caller_};
+  TimeClient times_{caller_};
   bool started_ = false;
   int running_ = 0;
 };
