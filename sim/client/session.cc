@@ -101,6 +101,7 @@ void Session::Open(const PlannedOp& op, SessionPolicy policy, Done done) {
   write_ = op.write;
   multi_shard_ = write_ && ShardsTouched(request_.batch(), gateways_.shards()) > 1;
   verbatim_ = op.verbatim || !may_fail;
+  earlier_ = op.earlier;
   policy_ = policy;
   retry_ = client::SafeRetry(RetryOptionsOf(policy, op.write));
   attempts_ = 0;
@@ -206,10 +207,12 @@ void Session::Send(World::Done done) {
   }
   const uint32_t stepwise_ppm = world().options().clients.stepwise_ppm;
   const bool may = stepwise_ppm != 0 && !verbatim_ && attempts_ == 1;
-  if (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm)) {
+  if (earlier_.empty() &&
+      (!may || !Stepwise::Suits(request_) || !Happens(ChoiceKind::kStepwise, stepwise_ppm))) {
     return gateways_.Call(client_, gateway_, request_, write_, std::move(done));
   }
   steps_ = std::make_shared<Stepwise>(gateways_, client_, gateway_, Random(rng_.Below(UINT64_MAX)));
+  steps_->Prepend(earlier_);
   steps_->Start(request_, write_, std::move(done));
 }
 
