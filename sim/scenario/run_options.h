@@ -216,7 +216,7 @@ struct RunOptions {
   std::optional<Tape> tape;
   std::vector<ClientOperations> operations;  // of clients that don't do all of theirs
   // Instead of all that has to do with workloads and plans: one node, its snapshot and the
-  // cluster that is restored from it (//sim/migrate). Rates and knobs count there as well.
+  // cluster that is restored from it (//sim/procedures). Rates and knobs count there as well.
   std::optional<MigrationPlan> migration;
   Epilogue epilogue = Epilogue::kNone;
   Drill drill = Drill::kNone;

@@ -36,14 +36,14 @@ constexpr Feature Batches(const char* name, uint32_t share, uint32_t cost_ms, ui
 }
 
 constexpr Feature Statements(const char* name, uint32_t share, uint32_t cost_ms, uint32_t clients,
-                             int64_t load_ms) {
+                             uint32_t operations, int64_t load_ms) {
   return {.name = name,
           .share = share,
           .cost_ms = cost_ms,
           .traits = kAny | kModelled,
           .load_ms = load_ms,
           .clients = clients,
-          .operations = 80,
+          .operations = operations,
           .sites = "query. image. schema. client. txn.con txn.own txn.search txn.short txn.coarse"};
 }
 
@@ -129,6 +129,14 @@ void DrawKinds(Random& rng, RunOptions* options) {
   DrawShortPlan({kKinds...}, rng, options);
 }
 
+// Placement has a choice only with several nodes and shards.
+void DrawZones(Random& rng, RunOptions* options) {
+  options->drill = Drill::kZones;
+  if (rng.Chance(1, 3)) return;
+  options->nodes = 5;
+  options->shards = 5;
+}
+
 void SetUsers(Random&, RunOptions* options) { options->users = true; }
 
 void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(options->seed); }
@@ -138,76 +146,81 @@ using enum FaultKind;
 // Cheap features come first. The features of a run are drawn in this order.
 constexpr Feature kFeatures[] = {
     Batches("register", 4, 7, 3),
-    Batches("append", 8, 7, 3),
+    Batches("append", 8, 8, 3),
     Batches("bank", 8, 9, 3),
     Batches("skew", 6, 8, 3),
-    Batches("edges", 8, 9, 3),
-    Batches("leaves", 6, 8, 2),
+    Batches("edges", 8, 10, 3),
+    Batches("leaves", 6, 9, 2),
     Batches("elements", 8, 10, 2),
     Batches("bolt", 20, 10, 2),
     Batches("operator", 6, 9, 1),
     With(kLowLimits, kModelled, Drawing(&DrawLimits, Batches("bulk", 6, 8, 1))),
-    Statements("ring", 4, 21, 2, 400),
-    Statements("unique", 6, 19, 5, 300),
-    Statements("cypher", 60, 71, 2, 600),
-    Statements("reports", 30, 70, 2, 600),
-    Statements("indexes", 15, 36, 4, 1'500),
-    Statements("phantoms", 15, 52, 4, 1'500),
-    Statements("keys", 20, 49, 4, 1'500),
-    Statements("search", 20, 43, 4, 1'500),
-    Statements("search-edges", 15, 58, 4, 1'500),
+    Statements("ring", 4, 15, 2, 50, 400),
+    Statements("unique", 6, 15, 5, 50, 300),
+    Statements("cypher", 40, 35, 2, 40, 400),
+    Statements("reports", 15, 35, 2, 40, 400),
+    Statements("hubs", 20, 35, 1, 30, 400),
+    With(0, kOldVersion, Statements("identities", 25, 25, 1, 60, 400)),
+    Statements("transactions", 20, 30, 3, 50, 700),
+    Statements("indexes", 15, 30, 4, 70, 1'500),
+    Statements("phantoms", 15, 40, 4, 60, 1'500),
+    Statements("keys", 20, 40, 4, 70, 1'500),
+    Statements("search", 20, 40, 4, 60, 1'500),
+    Statements("search-edges", 15, 40, 4, 60, 1'500),
 
-    Setting("read-cache", 40, 67, 600, "cypher reports", "image. query.ran_in", &DrawReadCache),
-    Setting("pieces", 10, 31, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
-    Setting("steps", 10, 22, 800, kTransactions, "txn.step", &DrawSteps),
-    With(0, kOldVersion, Setting("users", 4, 22, 400, "bolt cypher", "", &SetUsers)),
-    Setting("retries", 15, 29, 2'500, kTransactions, "", &DrawRetries),
-    Setting("collection", 15, 46, 5'000, "edges leaves elements indexes",
+    Setting("read-cache", 40, 77, 600, "cypher reports hubs transactions identities",
+            "image. query.ran_in", &DrawReadCache),
+    Setting("pieces", 10, 28, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
+    Setting("steps", 10, 28, 800, kTransactions, "txn.step", &DrawSteps),
+    With(0, kOldVersion, Setting("users", 4, 51, 400, "bolt cypher", "", &SetUsers)),
+    Setting("retries", 15, 31, 2'500, kTransactions, "", &DrawRetries),
+    Setting("collection", 15, 51, 5'000, "edges leaves elements indexes",
             "shard.versions_collected", &DrawShortRetention),
     With(0, kOldVersion,
-         Setting("history", 45, 52, 3'000, "bank elements edges indexes", "backup.", &DrawBackup)),
-    With(kPlanned, 0, Setting("schema-races", 25, 57, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
+         Setting("history", 45, 60, 3'000, "bank elements edges indexes", "backup.", &DrawBackup)),
+    With(kPlanned, 0, Setting("schema-races", 25, 54, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
 
     OnNodes(1, Faults("power", 15, 21, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
-    Faults("crashes", 25, 46, 4'000, "crash", &DrawKinds<kCrash>),
-    Faults("partitions", 25, 40, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
-    Faults("handovers", 20, 47, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
-    Faults("stalls", 15, 38, 4'000, "pause slow step",
+    Faults("crashes", 25, 48, 4'000, "crash", &DrawKinds<kCrash>),
+    Faults("partitions", 25, 46, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
+    Faults("handovers", 20, 48, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
+    Faults("stalls", 15, 51, 4'000, "pause slow step",
            &DrawKinds<kPause, kSlowLink, kSlowDisk, kStepWall>),
     Faults("network", 15, 41, 2'500, "", &DrawBadNetwork),
-    Faults("devices", 15, 38, 3'000, "", &DrawBadDevices),
-    Faults("sequences", 45, 47, 5'000, "", &DrawSequence),
-    With(kFounding, 0, Faults("founding", 15, 32, 2'000, "", &DrawFounding)),
-    With(kLosesNode, kLosesNode, Faults("damage", 15, 46, 4'000, "", &DrawDamage)),
-    With(kLosesNode, kLosesNode, Faults("minority", 15, 37, 3'000, "", &DrawForever)),
-    With(kOldVersion, 0, Faults("upgrade", 25, 51, 6'000, "upgrade", &DrawQuickUpgrade)),
+    Faults("devices", 15, 39, 3'000, "", &DrawBadDevices),
+    Faults("sequences", 45, 50, 5'000, "", &DrawSequence),
+    With(kFounding, 0, Faults("founding", 15, 45, 2'000, "", &DrawFounding)),
+    With(kLosesNode, kLosesNode, Faults("damage", 15, 37, 4'000, "", &DrawDamage)),
+    With(kLosesNode, kLosesNode, Faults("minority", 15, 42, 3'000, "", &DrawForever)),
+    With(kOldVersion, 0, Faults("upgrade", 25, 61, 6'000, "upgrade", &DrawQuickUpgrade)),
     With(0, kOldVersion | kLosesNode | kFounding | kProcedure,
-         Faults("reshape", 30, 150, 4'000, "reshaper.", &DrawReshaper)),
+         Faults("reshape", 30, 69, 4'000, "reshaper.", &DrawReshaper)),
 
-    OnNodes(1, Procedure("restore", 8, 23, 0, "run.restored", &SetEpilogue<Epilogue::kRestore>)),
-    Procedure("wiped-founder", 6, 60, 0, "",
+    OnNodes(1, Procedure("restore", 8, 28, 0, "run.restored", &SetEpilogue<Epilogue::kRestore>)),
+    Procedure("wiped-founder", 6, 46, 0, "",
               &SetEpilogue<Epilogue::kWipeFounder, Epilogue::kWipeCutOffFounder>),
-    Procedure("drill-users", 12, 100, 10'000, "", &SetDrill<Drill::kUsers>),
-    Procedure("drill-members", 12, 49, 10'000, "", &SetDrill<Drill::kMembers>),
+    Procedure("drill-users", 12, 44, 4'000, "", &SetDrill<Drill::kUsers>),
+    Procedure("drill-members", 12, 49, 4'000, "", &SetDrill<Drill::kMembers>),
     // A page of `shard repair` exceeds lowered limits.
     With(0, kLowLimits,
-         Procedure("drill-recover", 12, 61, 0, "drill.recovered", &SetDrill<Drill::kRecover>)),
-    Procedure("drill-rebuild", 10, 40, 10'000, "drill.rebuilt", &SetDrill<Drill::kRebuild>),
-    Procedure("drill-transfer", 10, 100, 10'000, "", &SetDrill<Drill::kTransfer>),
-    Procedure("drill-statements", 10, 100, 10'000, "", &SetDrill<Drill::kStatements>),
-    Procedure("drill-backup", 15, 64, 10'000, "backup.", &SetDrill<Drill::kBackup>),
-    OnNodes(4, Procedure("drill-zones", 15, 54, 10'000, "", &SetDrill<Drill::kZones>)),
-    Procedure("drill-upgrade", 10, 100, 10'000, "", &SetDrill<Drill::kUpgrade>),
+         Procedure("drill-recover", 12, 86, 0, "drill.recovered", &SetDrill<Drill::kRecover>)),
+    Procedure("drill-rebuild", 10, 38, 4'000, "drill.rebuilt", &SetDrill<Drill::kRebuild>),
+    Procedure("drill-transfer", 10, 50, 4'000, "", &SetDrill<Drill::kTransfer>),
+    Procedure("drill-statements", 10, 46, 4'000, "", &SetDrill<Drill::kStatements>),
+    Procedure("drill-backup", 15, 71, 4'000, "backup.", &SetDrill<Drill::kBackup>),
+    OnNodes(4, Procedure("drill-zones", 15, 68, 4'000, "", &DrawZones)),
+    Procedure("drill-upgrade", 10, 56, 4'000, "", &SetDrill<Drill::kUpgrade>),
+    Procedure("drill-abandon", 15, 40, 3'000, "", &SetDrill<Drill::kAbandon>),
     // A migration has its own plan of faults.
     With(0, kPlanned | kLowLimits,
-         Procedure("standard-migration", 50, 256, 10'000, "", &DrawStandardMigration)),
+         Procedure("standard-migration", 50, 183, 4'000, "", &DrawStandardMigration)),
     With(0, kPlanned | kLowLimits,
-         Procedure("live-migration", 80, 208, 5'000, "", &DrawLiveMigration)),
+         Procedure("live-migration", 80, 230, 5'000, "", &DrawLiveMigration)),
 
     // The first two judge latencies, which any other feature would disturb.
-    Alone("pace", 8, 107, &DrawPace),
-    Alone("contention", 10, 264, &DrawContention),
-    Alone("wide", 80, 197, &DrawWide),
+    Alone("pace", 8, 101, &DrawPace),
+    Alone("contention", 10, 324, &DrawContention),
+    Alone("wide", 80, 316, &DrawWide),
 };
 
 }  // namespace

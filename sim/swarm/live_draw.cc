@@ -313,6 +313,7 @@ MigrationPlan DrawLivePlan(Dice dice) {
   DrawLaggard(dice, &live);
   plan.inspect = OneIn(dice, 2);
   plan.lease_ms = OneOf<uint32_t>(dice, {0, 0, 2'500});
+  live.abandon_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 20, 50});
   plan.live = LivePlanText(live);
   return plan;
 }

@@ -11,6 +11,7 @@
 #include "sim/swarm/swarm_draw.h"
 #include "sim/swarm/swarm_engine.h"
 #include "sim/swarm/swarm_members.h"
+#include "sim/swarm/threshold_draw.h"
 
 namespace graphdb::sim {
 namespace {
@@ -33,6 +34,8 @@ void DrawMachines(const Chosen& features, Random& rng, RunOptions* options) {
   DrawSizes(rng, &options->knobs);
   DrawTransfers(rng, &options->knobs);
   if (rng.Chance(2, 3)) DrawTuning(options->seed, options);
+  if (rng.Chance(2, 3)) DrawThresholds(rng, options);
+  if (rng.Chance(1, 4)) options->knobs.history_seconds = 600;
 }
 
 // The cost of a run follows the number of operations, so clients think longer in a longer run.
@@ -87,6 +90,11 @@ RunOptions DrawSwarmOptions(uint64_t seed) {
   for (const Feature* feature : features) {
     Random own(StreamSeed(seed, absl::StrCat("swarm.feature.", feature->name), 0));
     if (feature->draw != nullptr) feature->draw(own, &options);
+  }
+  if (options.nodes == 1 && rng.Chance(1, 2)) {
+    // A lease or a record that never ends shows only when the clients are silent.
+    options.lull = Duration::Seconds(1);
+    options.duration = options.duration + options.lull;
   }
   FitAttemptsToSites(&options);
   CompletePlans(&options);

@@ -1,4 +1,5 @@
 // The swarm's migration runs: a drawn plan, with sizes and limits at their extremes.
+#include "sim/scenario/combinations.h"
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/migration_draw.h"
 #include "sim/swarm/swarm_draw.h"
@@ -24,6 +25,13 @@ void DrawLive(uint64_t seed, RunOptions* options) {
   DrawReshaping(seed, options);
 }
 
+void FitPlanToRun(RunOptions* options) {
+  options->migration->buggify = false;  // the swarm draws the sites itself
+  if (options->backup_keep != Duration()) options->migration->hold_bytes = 0;
+  // A plan that loses the cluster runs with its own clients only.
+  if (!CheckCombination(*options).ok()) options->workloads.clear();
+}
+
 }  // namespace
 
 RunOptions DrawLiveOptions(uint64_t seed) {
@@ -38,7 +46,7 @@ RunOptions DrawLiveOptions(uint64_t seed) {
 void DrawLiveMigration(Random& rng, RunOptions* options) {
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
-  options->migration->buggify = false;  // the swarm draws the sites itself
+  FitPlanToRun(options);
   DrawReshaping(options->seed, options);
 }
 
@@ -46,7 +54,7 @@ void DrawStandardMigration(Random& rng, RunOptions* options) {
   const MigrationDraw draw{.type2 = rng.Chance(3, 4), .damage_one_in = 4};
   options->migration = DrawMigrationPlan(
       draw, [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
-  options->migration->buggify = false;
+  FitPlanToRun(options);
 }
 
 }  // namespace graphdb::sim

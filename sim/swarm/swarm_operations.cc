@@ -64,7 +64,8 @@ void DrawDrill(uint64_t seed, RunOptions* options) {
       options->epilogue != Epilogue::kNone && options->epilogue != Epilogue::kRestore;
   if (wipes || options->version < shard::kNewestClusterVersion || rng.Chance(2, 3)) return;
   Drill drill = kDrills[rng.Below(std::size(kDrills))];
-  constexpr Drill kLaterDrills[] = {Drill::kBackup, Drill::kZones, Drill::kUpgrade};
+  constexpr Drill kLaterDrills[] = {Drill::kBackup, Drill::kZones, Drill::kUpgrade,
+                                    Drill::kAbandon};
   if (rng.Chance(1, 4)) drill = kLaterDrills[rng.Below(std::size(kLaterDrills))];
   if (drill == Drill::kZones) AddNodesForZones(rng, options);
   // A page of `shard repair` exceeds lowered limits of transactions.
@@ -92,6 +93,7 @@ void DrawBackup(Random& rng, RunOptions* options) {
   if (rng.Chance(3, 4))
     options->bucket_fault_ppm = static_cast<uint32_t>(rng.Between(10'000, 150'000));
   if (rng.Chance(2, 3)) knobs.backup_part_bytes = uint64_t{1} << rng.Between(8, 14);
+  if (rng.Chance(1, 3)) knobs.changes_seconds = 1;
   if (rng.Chance(1, 2)) knobs.feed_buffer_bytes = uint64_t{1} << rng.Between(9, 13);
 }
 

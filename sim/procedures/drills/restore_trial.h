@@ -9,7 +9,7 @@
 // Every other trial adds a user to the file, whom the cluster must require from its start.
 //
 // What it does not see: a cluster of several nodes that forms around what was restored
-// (//sim/migrate plays that).
+// (//sim/procedures plays that).
 //
 // Deterministic thread only.
 #pragma once
