@@ -21,48 +21,7 @@ uint64_t NextIdOn(ShardId shard, uint32_t shards, uint64_t from) {
 
 }  // namespace
 
-bool Liveness::Finish() {
-  driver_.StopLoad();
-  if (!deployment_.forms_cluster()) return true;
-  RunResult& result = deployment_.stepper(Side::kCluster).result();
-  const Observer& observer = deployment_.observer(Side::kCluster);
-  SendProbes();
-  const auto waited =
-      deployment_.WaitFor(world_.options().ack_limit, [&] { return Silences().empty(); });
-  result.slowest_ack = slowest_;
-  if (waited != Deployment::Waited::kTooLong) return waited == Deployment::Waited::kMet;
-  constexpr size_t kSilencesShown = 4;
-  std::string text;
-  Clue clue;
-  for (const Silence& silence : Silences()) {
-    const auto excuse = observer.recovery().OfWrite(silence.shard);
-    if (excuse) {
-      ++result.excused[WhyNotName(excuse->why)];
-      continue;
-    }
-    if (observer.recovery().CannotJoin(silence.gateway)) {
-      ++result.excused[WhyNotName(WhyNot::kNotJoined)];
-      continue;
-    }
-    if (clue.nodes.size() < kSilencesShown) {
-      absl::StrAppend(&text, "\n    ", GroupName(silence.shard), " through ",
-                      NodeName(silence.gateway), ": ", silence.asked);
-    }
-    clue.nodes.push_back(silence.gateway);
-    clue.groups.push_back(silence.shard);
-  }
-  if (text.empty()) return !deployment_.EndsUnrecoverable();
-  if (clue.nodes.size() > kSilencesShown) {
-    absl::StrAppend(&text, "\n    and ", clue.nodes.size() - kSilencesShown, " more");
-  }
-  return deployment_.Fail(Violation{
-      "liveness",
-      absl::StrCat("a write was not acknowledged within ", DurationText(world_.options().ack_limit),
-                   " of the end of the faults", text, observer.Describe()),
-      std::move(clue)});
-}
-
-void Liveness::SendProbes() {
+void Liveness::Start() {
   const RunOptions& options = world_.options();
   uint64_t next_id = FirstIdOf(kIdRange);
   for (uint32_t n = 0; n < options.nodes; ++n) {
@@ -70,7 +29,7 @@ void Liveness::SendProbes() {
     if (world_.Faulty(gateway)) continue;
     for (uint32_t s = 0; s < options.shards; ++s) {
       const ShardId shard(static_cast<uint16_t>(s));
-      const auto client = driver_.client_count() + static_cast<uint32_t>(probes_.size());
+      const auto client = first_client_ + static_cast<uint32_t>(probes_.size());
       Random rng(StreamSeed(options.seed, "client.session", client));
       probes_.push_back(
           {shard, gateway, std::make_unique<Session>(world_, client, rng, counters_)});
@@ -96,6 +55,47 @@ std::vector<Liveness::Silence> Liveness::Silences() const {
     silences.push_back({probe.shard, probe.gateway, probe.session->Describe()});
   }
   return silences;
+}
+
+bool LivenessCheck::Finish() {
+  driver_.StopLoad();
+  if (!deployment_.forms_cluster()) return true;
+  RunResult& result = deployment_.stepper(Side::kCluster).result();
+  const Observer& observer = deployment_.observer(Side::kCluster);
+  liveness_.Start();
+  const auto waited =
+      deployment_.WaitFor(world_.options().ack_limit, [&] { return liveness_.Done(); });
+  result.slowest_ack = liveness_.slowest();
+  if (waited != Deployment::Waited::kTooLong) return waited == Deployment::Waited::kMet;
+  constexpr size_t kSilencesShown = 4;
+  std::string text;
+  Clue clue;
+  for (const Liveness::Silence& silence : liveness_.Silences()) {
+    const auto excuse = observer.recovery().OfWrite(silence.shard);
+    if (excuse) {
+      ++result.excused[WhyNotName(excuse->why)];
+      continue;
+    }
+    if (observer.recovery().CannotJoin(silence.gateway)) {
+      ++result.excused[WhyNotName(WhyNot::kNotJoined)];
+      continue;
+    }
+    if (clue.nodes.size() < kSilencesShown) {
+      absl::StrAppend(&text, "\n    ", GroupName(silence.shard), " through ",
+                      NodeName(silence.gateway), ": ", silence.asked);
+    }
+    clue.nodes.push_back(silence.gateway);
+    clue.groups.push_back(silence.shard);
+  }
+  if (text.empty()) return !deployment_.EndsUnrecoverable();
+  if (clue.nodes.size() > kSilencesShown) {
+    absl::StrAppend(&text, "\n    and ", clue.nodes.size() - kSilencesShown, " more");
+  }
+  return deployment_.Fail(Violation{
+      "liveness",
+      absl::StrCat("a write was not acknowledged within ", DurationText(world_.options().ack_limit),
+                   " of the end of the faults", text, observer.Describe()),
+      std::move(clue)});
 }
 
 }  // namespace graphdb::sim

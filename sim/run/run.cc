@@ -41,7 +41,7 @@ class Run {
       procedures_.push_back(std::make_unique<ClusterLife>(deployment_, application_));
       procedures_.push_back(std::make_unique<Reshaper>(deployment_));
       if (deployment_.forms_cluster()) procedures_.push_back(MakeDrill(deployment_, factory));
-      procedures_.push_back(std::make_unique<Liveness>(deployment_, application_.driver()));
+      procedures_.push_back(std::make_unique<LivenessCheck>(deployment_, application_.driver()));
     } else if (options.migration->transfer == MigrationPlan::Transfer::kLive) {
       procedures_.push_back(MakeLiveMigration(deployment_, application_, backups_, result_));
     } else {
