@@ -139,7 +139,9 @@ constexpr Planted kPlanted[] = {
     {"rule-M2.waits-for-prepared",
      "transfer=restore source_nodes=3 source_shards=4 clients=8 ids=1000 think_ms=0 load_ms=20 "
      "fence_faults=pause:2@0+300"},
-    {"rule-M2.epoch", "transfer=restore source_nodes=3 source_shards=4 lost_percent=1 rollback=1"},
+    {"rule-M2.epoch",
+     "transfer=restore source_nodes=3 source_shards=4 lost_percent=1 rollback=1 "
+     "abandon_commands=1"},
     {"rule-M1.own-writes", "transfer=import wrong_files=1"},
     {"rule-M1.import-same-source", "transfer=import wrong_files=1"},
     {"rule-M1.import-no-gap", "transfer=import wrong_files=1"},
