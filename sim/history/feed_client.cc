@@ -36,12 +36,22 @@ Task<bool> FeedClient::Run() {
     reader.backlog = [] { return size_t{0}; };
     auto call = caller_.Call(request, std::move(reader));
     const CallResult result = co_await call;
+    if (HasExpired(result.response.error())) co_return true;
     if (caller_.Accept(result, "feed")) {
       Take(result.response.admin().changes());
       if (finishing) co_return true;
     }
     (void)co_await caller_.Pause(Duration::Seconds(3));
   }
+}
+
+// A cursor must be accepted if its timestamp was issued within the retention.
+bool FeedClient::HasExpired(const v1::ErrorInfo& error) const {
+  if (!absl::StrContains(error.message(), "are not kept")) return false;
+  // The nodes' clocks may run fast.
+  const Duration kept = Duration::Seconds(caller_.world().options().knobs.changes_seconds) * 9 / 10;
+  const Timestamp recent = caller_.IssuedWithin(kept);
+  return caller_.world().now() > kept && (recent == Timestamp() || last_ < recent);
 }
 
 void FeedClient::Take(const v1::ChangeBatch& batch) {

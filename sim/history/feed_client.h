@@ -23,6 +23,7 @@ class FeedClient {
   MaybeViolation Judge(const VersionHistory& model) const;
 
  private:
+  bool HasExpired(const v1::ErrorInfo& error) const;
   void Take(const v1::ChangeBatch& batch);
   void MoveTo(const std::string& cursor);
 

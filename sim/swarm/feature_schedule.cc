@@ -76,7 +76,8 @@ std::vector<const Feature*> FeaturesOfSeed(uint64_t seed) {
     return feature.clients != 0 && StartsWithAny(feature.name, lead.workloads);
   };
   if (!serves(*chosen.back())) add_any(Candidates(chosen, serves));
-  if (chosen.size() == 2 && lead.clients == 0) add_any(Candidates(chosen, earlier));
+  if (chosen.size() == 2 && lead.clients == 0 && rng.Chance(1, 3))
+    add_any(Candidates(chosen, earlier));
   return chosen;
 }
 

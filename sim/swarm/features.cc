@@ -31,7 +31,7 @@ constexpr Feature Batches(const char* name, uint32_t share, uint32_t cost_ms, ui
           .traits = kAny,
           .load_ms = 400,
           .clients = clients,
-          .operations = 60,
+          .operations = 45,
           .sites = "txn. storage. shard."};
 }
 
@@ -104,6 +104,14 @@ constexpr Feature With(uint32_t traits, uint32_t refuses, Feature feature) {
   return feature;
 }
 
+// A migration has its own clients and its own plan of faults.
+constexpr Feature Migration(const char* name, uint32_t share, uint32_t cost_ms, DrawFunction draw) {
+  Feature feature =
+      With(0, kPlanned | kLowLimits, Procedure(name, share, cost_ms, 15'000, "", draw));
+  feature.workloads = "";
+  return feature;
+}
+
 constexpr Feature OnNodes(uint32_t nodes_min, Feature feature) {
   feature.nodes_min = nodes_min;
   return feature;
@@ -145,82 +153,80 @@ using enum FaultKind;
 
 // Cheap features come first. The features of a run are drawn in this order.
 constexpr Feature kFeatures[] = {
-    Batches("register", 4, 7, 3),
-    Batches("append", 8, 8, 3),
-    Batches("bank", 8, 9, 3),
-    Batches("skew", 6, 8, 3),
-    Batches("edges", 8, 10, 3),
-    Batches("leaves", 6, 9, 2),
-    Batches("elements", 8, 10, 2),
-    Batches("bolt", 20, 10, 2),
-    Batches("operator", 6, 9, 1),
-    With(kLowLimits, kModelled, Drawing(&DrawLimits, Batches("bulk", 6, 8, 1))),
-    Statements("ring", 4, 15, 2, 50, 400),
-    Statements("unique", 6, 15, 5, 50, 300),
-    Statements("cypher", 40, 35, 2, 40, 400),
-    Statements("reports", 15, 35, 2, 40, 400),
-    Statements("hubs", 20, 35, 1, 30, 400),
-    With(0, kOldVersion, Statements("identities", 25, 25, 1, 60, 400)),
-    Statements("transactions", 20, 30, 3, 50, 700),
-    Statements("indexes", 15, 30, 4, 70, 1'500),
-    Statements("phantoms", 15, 40, 4, 60, 1'500),
-    Statements("keys", 20, 40, 4, 70, 1'500),
-    Statements("search", 20, 40, 4, 60, 1'500),
-    Statements("search-edges", 15, 40, 4, 60, 1'500),
+    Batches("register", 8, 8, 3),
+    Batches("append", 16, 10, 3),
+    Batches("bank", 14, 11, 3),
+    Batches("skew", 12, 10, 3),
+    Batches("edges", 14, 10, 3),
+    Batches("leaves", 10, 11, 2),
+    Batches("elements", 14, 10, 2),
+    Batches("bolt", 25, 12, 2),
+    Batches("operator", 8, 10, 1),
+    With(kLowLimits, kModelled, Drawing(&DrawLimits, Batches("bulk", 8, 7, 1))),
+    Statements("ring", 4, 23, 2, 50, 400),
+    Statements("unique", 6, 25, 5, 50, 300),
+    Statements("cypher", 40, 34, 2, 40, 400),
+    Statements("reports", 15, 28, 2, 40, 400),
+    Statements("hubs", 20, 29, 1, 30, 400),
+    With(0, kOldVersion, Statements("identities", 25, 39, 1, 60, 400)),
+    Statements("transactions", 20, 45, 3, 50, 700),
+    Statements("indexes", 15, 41, 4, 70, 1'500),
+    Statements("phantoms", 15, 43, 4, 60, 1'500),
+    Statements("keys", 20, 50, 4, 70, 1'500),
+    Statements("search", 20, 46, 4, 60, 1'500),
+    Statements("search-edges", 15, 57, 4, 60, 1'500),
 
-    Setting("read-cache", 40, 77, 600, "cypher reports hubs transactions identities",
+    Setting("read-cache", 40, 44, 600, "cypher reports hubs transactions identities",
             "image. query.ran_in", &DrawReadCache),
-    Setting("pieces", 10, 28, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
-    Setting("steps", 10, 28, 800, kTransactions, "txn.step", &DrawSteps),
+    Setting("pieces", 10, 19, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
+    Setting("steps", 10, 33, 800, kTransactions, "txn.step", &DrawSteps),
     With(0, kOldVersion, Setting("users", 4, 51, 400, "bolt cypher", "", &SetUsers)),
-    Setting("retries", 15, 31, 2'500, kTransactions, "", &DrawRetries),
-    Setting("collection", 15, 51, 5'000, "edges leaves elements indexes",
+    Setting("retries", 15, 30, 2'500, kTransactions, "", &DrawRetries),
+    Setting("collection", 15, 36, 5'000, "edges leaves elements indexes",
             "shard.versions_collected", &DrawShortRetention),
     With(0, kOldVersion,
-         Setting("history", 45, 60, 3'000, "bank elements edges indexes", "backup.", &DrawBackup)),
-    With(kPlanned, 0, Setting("schema-races", 25, 54, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
+         Setting("history", 45, 64, 2'200, "bank elements edges indexes", "backup.", &DrawBackup)),
+    With(kPlanned, 0, Setting("schema-races", 25, 50, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
 
-    OnNodes(1, Faults("power", 15, 21, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
-    Faults("crashes", 25, 48, 4'000, "crash", &DrawKinds<kCrash>),
-    Faults("partitions", 25, 46, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
-    Faults("handovers", 20, 48, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
-    Faults("stalls", 15, 51, 4'000, "pause slow step",
+    OnNodes(1, Faults("power", 15, 26, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
+    Faults("crashes", 25, 57, 4'000, "crash", &DrawKinds<kCrash>),
+    Faults("partitions", 25, 51, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
+    Faults("handovers", 20, 53, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
+    With(0, kOldVersion, Faults("times", 12, 40, 1'500, "transfer crash", &DrawMetaChanges)),
+    Faults("stalls", 15, 59, 4'000, "pause slow step",
            &DrawKinds<kPause, kSlowLink, kSlowDisk, kStepWall>),
-    Faults("network", 15, 41, 2'500, "", &DrawBadNetwork),
-    Faults("devices", 15, 39, 3'000, "", &DrawBadDevices),
-    Faults("sequences", 45, 50, 5'000, "", &DrawSequence),
-    With(kFounding, 0, Faults("founding", 15, 45, 2'000, "", &DrawFounding)),
-    With(kLosesNode, kLosesNode, Faults("damage", 15, 37, 4'000, "", &DrawDamage)),
-    With(kLosesNode, kLosesNode, Faults("minority", 15, 42, 3'000, "", &DrawForever)),
-    With(kOldVersion, 0, Faults("upgrade", 25, 61, 6'000, "upgrade", &DrawQuickUpgrade)),
+    Faults("network", 15, 36, 2'500, "", &DrawBadNetwork),
+    Faults("devices", 15, 49, 3'000, "", &DrawBadDevices),
+    Faults("sequences", 45, 48, 5'000, "", &DrawSequence),
+    With(kFounding, 0, Faults("founding", 15, 38, 2'000, "", &DrawFounding)),
+    With(kLosesNode, kLosesNode, Faults("damage", 15, 46, 4'000, "", &DrawDamage)),
+    With(kLosesNode, kLosesNode, Faults("minority", 15, 48, 3'000, "", &DrawForever)),
+    With(kOldVersion, 0, Faults("upgrade", 25, 54, 6'000, "upgrade", &DrawQuickUpgrade)),
     With(0, kOldVersion | kLosesNode | kFounding | kProcedure,
-         Faults("reshape", 30, 69, 4'000, "reshaper.", &DrawReshaper)),
+         Faults("reshape", 30, 84, 4'000, "reshaper.", &DrawReshaper)),
 
-    OnNodes(1, Procedure("restore", 8, 28, 0, "run.restored", &SetEpilogue<Epilogue::kRestore>)),
-    Procedure("wiped-founder", 6, 46, 0, "",
+    OnNodes(1, Procedure("restore", 8, 27, 0, "run.restored", &SetEpilogue<Epilogue::kRestore>)),
+    Procedure("wiped-founder", 6, 26, 0, "",
               &SetEpilogue<Epilogue::kWipeFounder, Epilogue::kWipeCutOffFounder>),
-    Procedure("drill-users", 12, 44, 4'000, "", &SetDrill<Drill::kUsers>),
-    Procedure("drill-members", 12, 49, 4'000, "", &SetDrill<Drill::kMembers>),
+    Procedure("drill-users", 12, 97, 6'000, "", &SetDrill<Drill::kUsers>),
+    Procedure("drill-members", 12, 97, 6'000, "", &SetDrill<Drill::kMembers>),
     // A page of `shard repair` exceeds lowered limits.
     With(0, kLowLimits,
-         Procedure("drill-recover", 12, 86, 0, "drill.recovered", &SetDrill<Drill::kRecover>)),
-    Procedure("drill-rebuild", 10, 38, 4'000, "drill.rebuilt", &SetDrill<Drill::kRebuild>),
-    Procedure("drill-transfer", 10, 50, 4'000, "", &SetDrill<Drill::kTransfer>),
-    Procedure("drill-statements", 10, 46, 4'000, "", &SetDrill<Drill::kStatements>),
-    Procedure("drill-backup", 15, 71, 4'000, "backup.", &SetDrill<Drill::kBackup>),
-    OnNodes(4, Procedure("drill-zones", 15, 68, 4'000, "", &DrawZones)),
-    Procedure("drill-upgrade", 10, 56, 4'000, "", &SetDrill<Drill::kUpgrade>),
-    Procedure("drill-abandon", 15, 40, 3'000, "", &SetDrill<Drill::kAbandon>),
-    // A migration has its own plan of faults.
-    With(0, kPlanned | kLowLimits,
-         Procedure("standard-migration", 50, 183, 4'000, "", &DrawStandardMigration)),
-    With(0, kPlanned | kLowLimits,
-         Procedure("live-migration", 80, 230, 5'000, "", &DrawLiveMigration)),
+         Procedure("drill-recover", 12, 108, 0, "drill.recovered", &SetDrill<Drill::kRecover>)),
+    Procedure("drill-rebuild", 10, 63, 6'000, "drill.rebuilt", &SetDrill<Drill::kRebuild>),
+    Procedure("drill-transfer", 10, 109, 6'000, "", &SetDrill<Drill::kTransfer>),
+    Procedure("drill-statements", 10, 129, 6'000, "", &SetDrill<Drill::kStatements>),
+    Procedure("drill-backup", 15, 163, 6'000, "backup.", &SetDrill<Drill::kBackup>),
+    OnNodes(4, Procedure("drill-zones", 15, 244, 6'000, "", &DrawZones)),
+    Procedure("drill-upgrade", 10, 72, 6'000, "", &SetDrill<Drill::kUpgrade>),
+    Procedure("drill-abandon", 15, 50, 6'000, "", &SetDrill<Drill::kAbandon>),
+    Migration("standard-migration", 55, 200, &DrawStandardMigration),
+    Migration("live-migration", 90, 300, &DrawLiveMigration),
 
     // The first two judge latencies, which any other feature would disturb.
-    Alone("pace", 8, 101, &DrawPace),
+    Alone("pace", 8, 109, &DrawPace),
     Alone("contention", 10, 324, &DrawContention),
-    Alone("wide", 80, 316, &DrawWide),
+    Alone("wide", 80, 278, &DrawWide),
 };
 
 }  // namespace

@@ -55,6 +55,7 @@ void DrawWorkloads(const Chosen& features, Random& rng, RunOptions* options) {
     operations = std::max<int64_t>(operations, feature->operations);
   }
   options->duration = Milliseconds(rng, load_ms * 3 / 4, load_ms * 5 / 4);
+  if (clients == 0) return;
   options->think_mean =
       Duration::Milliseconds(std::max(load_ms, span_ms)) * clients / (operations * 2);
 }

@@ -83,6 +83,7 @@ void DrawSteps(Random& rng, RunOptions* options);
 void DrawRetries(Random& rng, RunOptions* options);
 void DrawSchemaRaces(Random& rng, RunOptions* options);
 void DrawPowerLosses(Random& rng, RunOptions* options);
+void DrawMetaChanges(Random& rng, RunOptions* options);
 void DrawBadNetwork(Random& rng, RunOptions* options);
 void DrawBadDevices(Random& rng, RunOptions* options);
 void DrawSequence(Random& rng, RunOptions* options);

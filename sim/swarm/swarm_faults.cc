@@ -414,6 +414,22 @@ void DrawPowerLosses(Random& rng, RunOptions* options) {
   }
 }
 
+// Clients read at wall-clock times while the meta leader changes. Only a crash may lose a time.
+void DrawMetaChanges(Random& rng, RunOptions* options) {
+  options->knobs.history_seconds = 600;
+  options->think_mean = std::min(options->think_mean, Milliseconds(rng, 40, 90));
+  options->network.delay_mean = Milliseconds(rng, 1, 10);
+  const bool crashes = rng.Chance(1, 2);
+  for (Duration at = Milliseconds(rng, 100, 400); at < options->duration;
+       at = at + Milliseconds(rng, 50, 300) * (crashes ? 8 : 1)) {
+    FaultAction change = ActionAt(at, crashes ? FaultKind::kCrash : FaultKind::kTransfer);
+    change.target = {FaultTarget::Kind::kLeader, NodeId(), kMetaGroup};
+    if (!crashes) change.to = DrawNode({*options, {}, rng, nullptr});
+    options->plan.push_back(std::move(change));
+    if (crashes) options->plan.push_back(RestartOfAll(at + Milliseconds(rng, 10, 200)));
+  }
+}
+
 void DrawDamage(Random& rng, RunOptions* options) {
   const std::vector<NodeId> victims = VictimsOf(*options);
   const Draw draw{*options, victims, rng, &options->plan};

@@ -110,6 +110,7 @@ void DrawRetention(uint64_t seed, NodeKnobs* knobs) {
 void DrawShortRetention(Random& rng, RunOptions* options) {
   options->knobs.version_retention_periods = static_cast<uint32_t>(rng.Between(1, 4));
   options->knobs.txn_life_periods = 4;
+  options->knobs.history_seconds = 0;
   if (rng.Chance(1, 2))
     options->knobs.collect_entries_max = static_cast<uint32_t>(rng.Between(1, 40));
 }
