@@ -219,7 +219,11 @@ void DerivedState::Impl::FollowMeta(NodeId id, const cluster::Node& node, Watche
   if (released == watched.released || before == Timestamp() || watched.issued <= before) return;
   const bool keeps_past =
       world_.options().knobs.history_seconds > 0 && !world_.config_changes(id).knobs;
-  marks_.OnIssue({before, watched.issued, world_.program(id)->WallUnixMilliseconds(), keeps_past});
+  marks_.OnIssue({before,
+                  watched.issued,
+                  world_.program(id)->WallUnixMilliseconds(),
+                  keeps_past,
+                  {id, world_.incarnation(id)}});
 }
 
 // Checks follow events of the node itself, so a pause of the node counts as one check.

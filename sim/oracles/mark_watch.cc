@@ -57,6 +57,8 @@ MaybeViolation MarkWatch::OnEntry(const env::KvReader& before, const env::KvBatc
                                         mark.unix_ms, " in the mark of ", mark.timestamp.value()));
         }
         if (!issue.keeps_past || issue.after <= previous || !issues_.contains(issue.after)) break;
+        // A leader that used up its bound is followed without a gap.
+        if (issues_.at(issue.after).process != issue.process) break;
       }
     }
   }

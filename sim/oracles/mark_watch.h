@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <utility>
 
 #include "core/env/kv_engine.h"
 #include "sim/check/history.h"
@@ -23,6 +24,7 @@ class MarkWatch {
     Timestamp last;
     int64_t unix_ms = 0;  // on the clock of the issuing node
     bool keeps_past = false;
+    std::pair<NodeId, uint64_t> process;  // the issuing node and its incarnation
   };
 
   void OnIssue(const Issue& issue);

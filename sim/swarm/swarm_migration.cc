@@ -28,6 +28,9 @@ void DrawLive(uint64_t seed, RunOptions* options) {
 void FitPlanToRun(RunOptions* options) {
   options->migration->buggify = false;  // the swarm draws the sites itself
   if (options->backup_keep != Duration()) options->migration->hold_bytes = 0;
+  MigrationPlan& plan = *options->migration;
+  // A page costs more on three nodes, and workloads add many pages.
+  if (plan.source_nodes > 1 || !options->workloads.empty()) plan.page = std::max(plan.page, 10u);
   // A plan that loses the cluster runs with its own clients only.
   if (!CheckCombination(*options).ok()) options->workloads.clear();
 }

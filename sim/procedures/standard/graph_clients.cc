@@ -45,7 +45,11 @@ bool GraphClients::idle() const {
 void GraphClients::Think(uint32_t client) {
   Random rng(
       StreamSeed(options_.seed, "graph.think", (uint64_t{client} << 32) | clients_[client].number));
-  world_.loop().After(rng.UniformDuration(options_.think_max), world_.ClientLife(client),
+  // Clients slow down in a long run, or they would outpace a snapshot of tiny pages.
+  constexpr int64_t kFastOperations = 100;
+  const int64_t late = static_cast<int64_t>(clients_[client].number) - kFastOperations;
+  const Duration added = Duration::Milliseconds(std::clamp<int64_t>(late * 10, 0, 1'000));
+  world_.loop().After(rng.UniformDuration(options_.think_max + added), world_.ClientLife(client),
                       "client.think", [this, client] { Act(client); });
 }
 
