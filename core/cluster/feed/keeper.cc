@@ -18,6 +18,9 @@ namespace {
 constexpr Duration kRoundEvery = Duration::Seconds(2);
 constexpr uint64_t kSamplesPerRetention = 32;
 constexpr uint64_t kRenewalsPerRetention = 8;
+// A use is recorded with the stored clock, which advances only when time marks are stored: within a
+// second of each round.
+constexpr uint64_t kClockLagMs = 3'000;
 constexpr uint64_t kBudgetPercentMax = 70;
 // Under heavy writes, samples are also taken by size, so that dropping one frees only a share.
 constexpr uint64_t kBudgetPercentPerSample = 5;
@@ -87,7 +90,7 @@ Task<absl::Status> RunRound(const Context& context) {
   if (!meta.feed().has_hold()) co_return absl::OkStatus();
   const uint64_t retention_ms = RetentionMs(context);
   const uint64_t unused_from_ms =
-      meta.feed().used_ms() + retention_ms + 2 * retention_ms / kRenewalsPerRetention;
+      meta.feed().used_ms() + kClockLagMs + retention_ms + 2 * retention_ms / kRenewalsPerRetention;
   const absl::StatusOr<control::ClosedLog> log = co_await Close(context, meta);
   if (absl::IsDataLoss(log.status()) || meta.past().clock_ms() > unused_from_ms) {
     GRAPHDB_COVER("feed.hold_dropped");
