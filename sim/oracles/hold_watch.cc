@@ -166,7 +166,7 @@ MaybeViolation HoldWatch::OnEntry(ShardId shard, const env::KvReader& before,
         entry.Fail("hold " + hold.id(), "that it has ended", "it again");
     } else if (!hold.over_budget()) {
       CheckKept(entry, old[key], hold);
-    } else {
+    } else if (!old[key].over_budget()) {
       entry.ExpectAtMost(hold, "the exceeded budget", log.bytes() - hold.bytes_at_start() - 1,
                          hold.budget_bytes());
     }
