@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kSilenceMax = Duration::Seconds(20);           // its sender gives up sooner
 constexpr Duration kPipelinedSilenceMax = Duration::Seconds(70);  // likewise
-constexpr Threshold kEarlyPiecesMax{"snapshot-early-pieces", 64};
+constexpr size_t kEarlyPiecesMax = 64;                            // at least the sender's window
 constexpr Threshold kSyncBytes{"snapshot-sync-bytes", 16u << 20};
 constexpr Threshold kVerifyBytes{"snapshot-verify-bytes", 1u << 20};  // in one event
 
@@ -47,7 +47,7 @@ void SnapshotStage::Start() {
 void SnapshotStage::OnPiece(const v1::SnapshotPiece& piece) {
   const bool receives = phase_ == Phase::kIdle || phase_ == Phase::kWriting;
   if (receives && !piece.compressed().empty() && piece.offset() > staged_.bytes &&
-      early_.size() < kEarlyPiecesMax()) {
+      early_.size() < kEarlyPiecesMax) {
     early_.emplace(piece.offset(), piece);
   }
   if (phase_ == Phase::kCreating || phase_ == Phase::kWriting || phase_ == Phase::kFailed) return;
