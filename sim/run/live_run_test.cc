@@ -171,7 +171,7 @@ constexpr PlantedLive kPlantedLive[] = {
     {"rule-M4.proxy-retries-unordered", "exactly-once",
      "pace_ms=20 clients=4 ids=2 broken_percent=50 load_ms=3000"},
     {"rule-M5.fresh-round", "time-order", "pace_ms=20 steps=start,sync,shift:100,wait+500"},
-    {"rule-C3.follower-ends-deltas", "delta",
+    {"rule-C3.follower-ends-deltas", "holds",
      "steps=import,start,sync,cutover,wait+1000 end_abort=1"},
     {"prop-P30.same-timestamp", "comparison", "pace_ms=5 steps=start,sync,verify,verify"},
 };

@@ -84,7 +84,7 @@ class Application {
   void Begin(const BoltScript& steps, const v1::BatchRequest& batch) {
     Take({ServeInput::Kind::kOpen, ++opened_});
     Take({ServeInput::Kind::kData, opened_, BoltHandshake(kSpoken)});
-    BoltScript script = LoginScript(kSpoken);
+    BoltScript script = LoginScript(kSpoken, "");
     script.insert(script.end(), steps.begin(), steps.end());
     open_.emplace(opened_, Transaction{BoltExchange(script), batch, run_.now()});
   }

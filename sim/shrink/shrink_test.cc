@@ -92,7 +92,7 @@ bool Does(const RunOptions& options, uint32_t client, uint64_t number) {
 // The first draw of the swarm that has what these failures need.
 RunOptions BigRun() {
   for (uint64_t seed = 1;; ++seed) {
-    RunOptions options = DrawSwarmOptions(seed);
+    RunOptions options = DrawClusterOptions(seed);
     if (HasCrashOf(options, NodeId(1)) && options.plan.size() > 15 &&
         HasWorkload(options, "bank") && options.clients.late_ppm > 0 && options.shards > 2) {
       return options;
@@ -206,7 +206,7 @@ TEST(ShrinkTest, OfAMigrationWhatItNeedsStays) {
 
 TEST(PiecesTest, FaultsGoWithTheirEnds) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
-    const RunOptions options = DrawSwarmOptions(seed);
+    const RunOptions options = DrawClusterOptions(seed);
     const auto pairs = FaultsWithTheirEnds(options.plan);
     size_t actions = 0;
     for (const auto& pair : pairs) {
@@ -244,7 +244,7 @@ TEST(PiecesTest, ClientsAreRenumberedWithTheirOperations) {
 
 TEST(PiecesTest, NodesThatAreGoneAreNamedNowhere) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
-    const RunOptions less = WithNodes(DrawSwarmOptions(seed), 1);
+    const RunOptions less = WithNodes(DrawClusterOptions(seed), 1);
     for (const FaultPlan* plan : {&less.plan, &less.forming_plan}) {
       for (const FaultAction& action : *plan) {
         const std::string text = ToText(action);

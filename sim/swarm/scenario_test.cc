@@ -284,6 +284,7 @@ TEST(ScenarioTest, EveryOptionReadsBackEqual) {
   for (const Option& option : OptionTable()) {
     for (const uint64_t raw : {option.low, option.low + 1, option.high - 1, option.high}) {
       Scenario scenario;
+      scenario.options.version = shard::kNewestClusterVersion;  // as `users` requires
       option.set(scenario.options, raw);
       EXPECT_EQ(option.get(scenario.options), raw) << option.key;
       if (scenario.options.founder > scenario.options.nodes) {

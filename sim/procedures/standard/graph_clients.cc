@@ -48,7 +48,9 @@ void GraphClients::Think(uint32_t client) {
   // Clients slow down in a long run, or they would outpace a snapshot of tiny pages.
   constexpr int64_t kFastOperations = 100;
   const int64_t late = static_cast<int64_t>(clients_[client].number) - kFastOperations;
-  const Duration added = Duration::Milliseconds(std::clamp<int64_t>(late * 10, 0, 1'000));
+  const std::optional<MigrationPlan>& plan = world_.options().migration;
+  const int64_t added_max_ms = plan && plan->page < MigrationPlan().page ? 1'000 : 0;
+  const Duration added = Duration::Milliseconds(std::clamp<int64_t>(late * 10, 0, added_max_ms));
   world_.loop().After(rng.UniformDuration(options_.think_max + added), world_.ClientLife(client),
                       "client.think", [this, client] { Act(client); });
 }
