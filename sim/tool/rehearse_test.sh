@@ -115,8 +115,8 @@ finds() {
 }
 
 test_database_bugs() {
-  finds 'results: .* other rows' none storage.stale-adjacency
-  finds results none rule-T2.reader-waits
+  finds caches none storage.stale-adjacency
+  finds 'results: .* other rows' none rule-T2.reader-waits
   finds exactly-once none rule-T7.found
   finds comparison standard-migration rule-M1.restore-tombstones
   finds retry-records live-migration rule-M4.carries-results
