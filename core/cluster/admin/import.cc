@@ -236,6 +236,52 @@ absl::Status CheckBegin(const v1::ImportBegin& file) {
   return valid.ok() ? valid : absl::InvalidArgumentError(valid.message());
 }
 
+// Removes what unfinished imports have written, and decides that the earlier copy stays.
+State Undo(control::JobRef job, v1::CopyState copy) {
+  const control::Context& context = job->context;
+  // If some shards have removed their graph, all have to.
+  const v1::ImportStep step = copy.clear() ? v1::IMPORT_COPY : v1::IMPORT_BLOCK;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, step));
+  for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
+    control::ShardControls undo(1);
+    undo[0].first = ShardId(shard);
+    v1::UndoImport* const page = undo[0].second.mutable_undo_import();
+    page->set_token(copy.token());
+    page->set_entries_max(context.options.tuning.collect_entries_max);
+    do {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                                  co_await control::Control(context, undo));
+      if (control::AnyRefused(replies)) co_return ImportReplacedError();
+      page->set_after_key(replies[0].undo_after());
+    } while (!page->after_key().empty());
+  }
+  if (copy.through() == 0) {
+    copy.clear_source();
+    copy.clear_source_history();
+  }
+  copy.clear_partial_through();
+  copy.clear_records_done();
+  copy.clear_clear();
+  copy.clear_unreadable();
+  copy.set_aborted(true);
+  copy.set_phase(v1::COPY_ENDING);
+  co_return co_await Store(context, std::move(copy));
+}
+
+bool IsAborting(const v1::CopyState& copy) {
+  return copy.phase() == v1::COPY_BLOCKING && control::IsPartial(copy) &&
+         copy.snapshot_id().empty();
+}
+
+// An interrupted abort can leave parts of a relationship without its out edge, where no import
+// finds them. This uses the abort's token, so a late page cannot remove what is imported next.
+State FinishAbort(control::JobRef job, v1::CopyState copy) {
+  absl::StatusOr<v1::CopyState> undone = co_await Undo(job, std::move(copy));
+  if (undone.status() != ImportReplacedError()) co_return undone;
+  co_return co_await Load(job->context);
+}
+
 Progress Begin(control::JobRef job) {
   const control::Context& context = job->context;
   const uint64_t run = job->request.import().run();
@@ -257,6 +303,10 @@ Progress Begin(control::JobRef job) {
       co_return refusal;
     } else if (copy.run() != run || (idle && copy.aborted())) {
       if (took_over) co_return ImportReplacedError();
+      if (IsAborting(copy) && !GRAPHDB_MUTANT("rule-M1.import-finishes-abort")) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await FinishAbort(job, copy));
+        continue;
+      }
       GRAPHDB_CO_ASSIGN_OR_RETURN(const ImportPlan plan, co_await Preview(job, copy));
       if (plan == ImportPlan::kNothing && idle) co_return ProgressOf(copy, true);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
@@ -339,39 +389,6 @@ Progress Finish(control::JobRef job) {
   co_return ContendedError();
 }
 
-// Removes what unfinished imports have written, and decides that the earlier copy stays.
-State Undo(control::JobRef job, v1::CopyState copy) {
-  const control::Context& context = job->context;
-  // If some shards have removed their graph, all have to.
-  const v1::ImportStep step = copy.clear() ? v1::IMPORT_COPY : v1::IMPORT_BLOCK;
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, step));
-  for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
-    control::ShardControls undo(1);
-    undo[0].first = ShardId(shard);
-    v1::UndoImport* const page = undo[0].second.mutable_undo_import();
-    page->set_token(copy.token());
-    page->set_entries_max(context.options.tuning.collect_entries_max);
-    do {
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
-                                  co_await control::Control(context, undo));
-      if (control::AnyRefused(replies)) co_return ImportReplacedError();
-      page->set_after_key(replies[0].undo_after());
-    } while (!page->after_key().empty());
-  }
-  if (copy.through() == 0) {
-    copy.clear_source();
-    copy.clear_source_history();
-  }
-  copy.clear_partial_through();
-  copy.clear_records_done();
-  copy.clear_clear();
-  copy.clear_unreadable();
-  copy.set_aborted(true);
-  copy.set_phase(v1::COPY_ENDING);
-  co_return co_await Store(context, std::move(copy));
-}
-
 Progress Abort(control::JobRef job) {
   const control::Context& context = job->context;
   const uint64_t run = job->request.import().run();
@@ -389,6 +406,7 @@ Progress Abort(control::JobRef job) {
       if (took_over) co_return ImportReplacedError();
       // Once pages are removed, a repeated import cannot skip any record.
       copy.clear_records_done();
+      copy.clear_snapshot_id();  // see IsAborting
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await TakeOver(context, copy, run));
       took_over = copy.run() == run;
     } else {
