@@ -100,7 +100,8 @@ MigrationResult Direct(const RunOptions& options, const ProgramFactory& factory,
   GRAPHDB_CHECK_OK(CheckCombination(options));
   ResetCoverCounts();  // they decide which paths are rare
   SetCostlyChecks(true);
-  MigrationResult result = Run(options, factory, std::move(trace)).Execute();
+  const RunOptions effective = WithoutIgnoredOptions(options);
+  MigrationResult result = Run(effective, factory, std::move(trace)).Execute();
   SetCostlyChecks(false);
   return result;
 }

@@ -1,38 +1,32 @@
 #include "sim/scenario/combinations.h"
 
-#include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "sim/scenario/live_plan.h"
 
 namespace graphdb::sim {
 
-absl::Status CheckCombination(const RunOptions& options) {
-  const bool migrates = options.migration.has_value();
-  const MigrationPlan plan = options.migration.value_or(MigrationPlan());
-  const bool loses = absl::c_any_of(LivePlanOf(plan).steps, [](const LiveStep& step) {
-    return step.action == LiveStep::Action::kLoseCluster;
+RunOptions WithoutIgnoredOptions(RunOptions options) {
+  if (!options.migration) return options;
+  const bool loses_writes = absl::c_any_of(
+      LivePlanOf(*options.migration).steps,
+      [](const LiveStep& step) { return step.action == LiveStep::Action::kLoseCluster; });
+  std::erase_if(options.workloads, [loses_writes](const WorkloadSpec& spec) {
+    return loses_writes || spec.name.starts_with("pace") || spec.name == "contention" ||
+           spec.name == "examples";
   });
-  const bool needs_calm = absl::c_any_of(options.workloads, [](const WorkloadSpec& spec) {
-    return spec.name.starts_with("pace") || spec.name == "contention" || spec.name == "examples";
-  });
-  const std::pair<bool, const char*> rules[] = {
-      {loses && !options.workloads.empty(),
-       "a workload cannot run with the step lose-cluster, which loses acknowledged writes"},
-      {migrates && needs_calm,
-       "the workloads pace, pace-handover, contention and examples cannot run with a migration, "
-       "which delays or refuses requests"},
-      {options.backup_keep != Duration() && plan.hold_bytes != 0,
-       "backup cannot run with hold_bytes, which ends the backup's hold"},
-      {migrates && (options.drill != Drill::kNone || options.epilogue != Epilogue::kNone),
-       "a drill or an epilogue cannot run with a migration; use two scenarios"},
-      {options.users && options.version < shard::kHistoryClusterVersion,
-       "users need version 6 or later"},
-  };
-  for (const auto& [broken, message] : rules) {
-    if (broken) return absl::InvalidArgumentError(message);
+  if (options.migration->hold_bytes != 0 || options.version < shard::kOperationsClusterVersion) {
+    options.backup_keep = Duration();
   }
-  return absl::OkStatus();
+  options.drill = Drill::kNone;
+  options.epilogue = Epilogue::kNone;
+  return options;
+}
+
+absl::Status CheckCombination(const RunOptions& options) {
+  if (!options.users || options.version >= shard::kHistoryClusterVersion) return absl::OkStatus();
+  return absl::InvalidArgumentError("users need version 6 or later");
 }
 
 }  // namespace graphdb::sim

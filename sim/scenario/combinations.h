@@ -8,6 +8,10 @@
 
 namespace graphdb::sim {
 
+// Removes what cannot run with a migration (docs/simulator/migration-tests.md). Earlier releases
+// accepted and ignored these options, so they are not refused.
+RunOptions WithoutIgnoredOptions(RunOptions options);
+
 // InvalidArgument names the two options and the reason.
 absl::Status CheckCombination(const RunOptions& options);
 

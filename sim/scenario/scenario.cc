@@ -93,7 +93,8 @@ class Parser {
     }
     scenario_.options.name = "";
     size_t number = 0;
-    for (const absl::string_view raw : absl::StrSplit(text_, '\n')) {
+    const char line_end = absl::StrContains(text_, '\n') ? '\n' : '\r';
+    for (const absl::string_view raw : absl::StrSplit(text_, line_end)) {
       const absl::string_view line = absl::StripSuffix(raw, "\r");
       GRAPHDB_RETURN_IF_ERROR(Line(++number, line));
     }

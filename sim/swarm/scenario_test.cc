@@ -31,6 +31,10 @@ void ExpectReadsBackEqual(const Scenario& scenario) {
   ASSERT_TRUE(*parsed == scenario) << text;
 }
 
+TEST(ScenarioTest, LinesMayEndWithACarriageReturn) {
+  EXPECT_EQ(ErrorOf("# name: x\rnodes many\r"), "f.txt:2:7: 'many': expected a number from 1 to 9");
+}
+
 TEST(ScenarioTest, ReadsAWholeFile) {
   const auto parsed = ParseScenario(
       "# name: leader_crash\n"

@@ -32,7 +32,7 @@ void FitPlanToRun(RunOptions* options) {
   // A page costs more on three nodes, and workloads add many pages.
   if (plan.source_nodes > 1 || !options->workloads.empty()) plan.page = std::max(plan.page, 10u);
   // A plan that loses the cluster runs with its own clients only.
-  if (!CheckCombination(*options).ok()) options->workloads.clear();
+  *options = WithoutIgnoredOptions(*options);
 }
 
 }  // namespace
