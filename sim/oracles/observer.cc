@@ -268,7 +268,7 @@ MaybeViolation Observer::CheckCommitOrder(const ReplicaView& view, LogIndex inde
   RecordCommit(view, index, decision);
   if (decision.voters) recovery_.OnVoters(view.group, index, *decision.voters);
   if (view.group == kMetaGroup) oracle_.OnCommitted(decision);
-  transactions_.OnCommitted(view.group, decision);
+  transactions_.OnCommitted(view.group, index, decision);
   if (auto v = timestamps_.OnCommitted(view.group, index, decision)) return v;
   if (auto v = versions_.OnCommitted(view.group, index, decision)) return v;
   if (auto v = reads_.OnCommitted(view.group, index, decision)) return v;

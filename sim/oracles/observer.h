@@ -44,10 +44,11 @@ class Observer {
         transactions_(world.options().knobs),
         recovery_(world),
         versions_(world) {
-    world.SetWriteListener(
-        [this](NodeId node, ShardId group, const env::KvReader& before, const env::KvBatch& batch) {
-          collected_.OnWrite(node, group, before, batch);
-        });
+    world.SetWriteListener([this](NodeId node, ShardId group, LogIndex index,
+                                  const env::KvReader& before, const env::KvBatch& batch) {
+      collected_.OnWrite(node, group, before, batch);
+      transactions_.OnApplied(group, index, batch);
+    });
   }
 
   // After each event.

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/shard/node_filter.h"
@@ -16,6 +17,12 @@
 #include "sim/oracles/key_elements.h"
 
 namespace graphdb::sim {
+namespace {
+
+constexpr storage::Tag kVersionedTags[] = {storage::Tag::kNode, storage::Tag::kEdge,
+                                           storage::Tag::kRelationship, storage::Tag::kUniqueKey};
+
+}  // namespace
 
 // Transactions as messages name them.
 class TxnWatch::Names {
@@ -43,8 +50,7 @@ class TxnWatch::Versions {
  public:
   absl::Status Read(const env::KvReader& engine, const CollectWatch::Versions& collected) {
     for (const auto& [key, value] : collected) GRAPHDB_RETURN_IF_ERROR(Add(key, value));
-    for (const storage::Tag tag : {storage::Tag::kNode, storage::Tag::kEdge,
-                                   storage::Tag::kRelationship, storage::Tag::kUniqueKey}) {
+    for (const storage::Tag tag : kVersionedTags) {
       const storage::KeyRange all =
           storage::LogicalRange(tag, storage::SlotSet::All().ranges().front());
       const auto it = engine.Iterate(all.begin, all.end);
@@ -165,7 +171,7 @@ class TxnWatch::Versions {
   std::map<std::string, std::map<Timestamp, Version>> versions_;
 };
 
-void TxnWatch::OnCommitted(ShardId group, const DecisionView& decision) {
+void TxnWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& decision) {
   const bool resolves = decision.resolves != Timestamp();
   const Timestamp start = resolves ? decision.resolves : decision.txn;
   if (start == Timestamp()) return;
@@ -176,7 +182,23 @@ void TxnWatch::OnCommitted(ShardId group, const DecisionView& decision) {
   if (decision.commit_ts == Timestamp()) return;
   txn.commits.insert(decision.commit_ts);
   if (decision.one_shard && txn.first_alone == Timestamp()) txn.first_alone = decision.commit_ts;
+  if (decision.one_shard) txn.alone.emplace_back(group, index);
   txn.resolved = txn.resolved || resolves;
+}
+
+void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batch) {
+  stored_versions_[{group, index}] |= absl::c_any_of(batch.ops(), [](const env::KvBatch::Op& op) {
+    return op.kind == env::KvBatch::Kind::kPut &&
+           absl::c_linear_search(kVersionedTags, storage::TagOfKey(op.key));
+  });
+}
+
+bool TxnWatch::WasRefused(const Txn& txn) const {
+  return !txn.alone.empty() && !txn.resolved &&
+         absl::c_all_of(txn.alone, [this](const Entry& entry) {
+           const auto applied = stored_versions_.find(entry);
+           return applied != stored_versions_.end() && !applied->second;
+         });
 }
 
 std::vector<v1::TxnWrite> TxnWatch::WritesOf(const Txn& txn) {
@@ -320,6 +342,7 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
   const Names names(writes);
   std::map<Request, Timestamp> carried_out;
   for (const auto& [start, txn] : txns_) {
+    if (WasRefused(txn)) continue;
     Timestamp commit;
     std::string wrong = FindEffect(txn, &versions, &commit);
     if (wrong.empty() && commit == Timestamp()) continue;

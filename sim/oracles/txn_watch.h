@@ -45,7 +45,9 @@ class TxnWatch {
   explicit TxnWatch(const NodeKnobs& limits) : limits_(limits) {}
 
   // The group has committed an entry: each once, in the order of its log.
-  void OnCommitted(ShardId group, const DecisionView& decision);
+  void OnCommitted(ShardId group, LogIndex index, const DecisionView& decision);
+  // A replica writes `batch` for an entry. This may precede OnCommitted.
+  void OnApplied(ShardId group, LogIndex index, const env::KvBatch& batch);
   // `engine` has applied all that was committed, and no transaction is undecided. A
   // violation names the operations of `writes` that the transactions belong to. With
   // `holds_copies`, versions may also have come from an import or a migration.
@@ -55,17 +57,22 @@ class TxnWatch {
 
  private:
   using Request = std::pair<uint64_t, uint64_t>;  // session, sequence
+  using Entry = std::pair<ShardId, LogIndex>;
   struct Txn {
     Request request;
     std::map<std::pair<ShardId, uint32_t>, std::shared_ptr<const v1::TxnPart>> parts;  // by piece
     std::map<ShardId, uint32_t> pieces;  // that each shard was to get; 0: its part is whole
     std::set<Timestamp> commits;         // proposed; at most one of them took effect
     Timestamp first_alone;               // of the first copy, where one shard commits it; 0: none
+    std::vector<Entry> alone;            // the entries that commit it on one shard
     bool resolved = false;               // as committed
   };
   class Versions;
   class Names;
 
+  // Whether it was to commit on one shard, and none of those entries stored a version. A copy from
+  // another database may still have a version with the same key and timestamp.
+  bool WasRefused(const Txn& txn) const;
   // Of all its parts.
   static std::vector<v1::TxnWrite> WritesOf(const Txn& txn);
   // As FindEffect.
@@ -80,7 +87,8 @@ class TxnWatch {
   std::string WriterOf(const std::string& key, Timestamp ts, const Names& names) const;
 
   NodeKnobs limits_;
-  std::map<Timestamp, Txn> txns_;  // by start
+  std::map<Entry, bool> stored_versions_;  // of the entries that were applied
+  std::map<Timestamp, Txn> txns_;          // by start
 };
 
 }  // namespace graphdb::sim

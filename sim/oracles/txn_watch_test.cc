@@ -54,7 +54,7 @@ class TxnWatchTest : public testing::Test {
     decision.part = std::make_shared<v1::TxnPart>(std::move(part));
     decision.piece = piece_;
     decision.pieces = pieces_;
-    watch_.OnCommitted(ShardId(shard), decision);
+    watch_.OnCommitted(ShardId(shard), LogIndex(1), decision);
   }
   void Decided(uint64_t start, uint64_t commit) {
     DecisionView decision;
@@ -62,13 +62,13 @@ class TxnWatchTest : public testing::Test {
     decision.session = 7;
     decision.sequence = start;
     decision.commit_ts = Timestamp(commit);
-    watch_.OnCommitted(ShardId(0), decision);
+    watch_.OnCommitted(ShardId(0), LogIndex(1), decision);
   }
   void Resolved(uint16_t shard, uint64_t start, uint64_t commit) {
     DecisionView decision;
     decision.resolves = Timestamp(start);
     decision.commit_ts = Timestamp(commit);
-    watch_.OnCommitted(ShardId(shard), decision);
+    watch_.OnCommitted(ShardId(shard), LogIndex(1), decision);
   }
   std::string Wrong() const {
     const MaybeViolation violation = watch_.Check(kv_, collected_, writes_, counts_);
@@ -84,6 +84,18 @@ class TxnWatchTest : public testing::Test {
   uint32_t piece_ = 0;
   uint32_t pieces_ = 0;
 };
+
+TEST_F(TxnWatchTest, ACopiedVersionIsNotTheEffectOfARefusedWrite) {
+  Begins(0, 10, Writes({1}), 20);
+  Version(1, 20, "copied");
+  env::KvBatch batch;
+  watch_.OnApplied(ShardId(0), LogIndex(1), batch);
+  EXPECT_FALSE(watch_.Check(kv_, {}, {}, {}, /*holds_copies=*/true).has_value());
+  EXPECT_THAT(Wrong(), testing::HasSubstr("that no transaction wrote"));
+  storage::PutVersion(&batch, Key(1), Timestamp(20), "copied");
+  watch_.OnApplied(ShardId(0), LogIndex(1), batch);
+  EXPECT_TRUE(watch_.Check(kv_, {}, {}, {}, /*holds_copies=*/true).has_value());
+}
 
 TEST_F(TxnWatchTest, TakesEffectWholeOrNotAtAll) {
   Begins(0, 10, Writes({1}));

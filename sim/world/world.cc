@@ -236,7 +236,7 @@ void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare)
                                       ShardId group, LogIndex index, const env::KvBatch& batch) {
     const std::string key = program->AppliedRecordKey(group);
     if (!key.empty()) applied_.OnWrite(node, group, index, batch, key);
-    if (write_listener_) write_listener_(node, group, *engine(node), batch);
+    if (write_listener_) write_listener_(node, group, index, *engine(node), batch);
     if (batch_listener_) batch_listener_(node, group, index, batch);
     if (apply_listener_) apply_listener_(group, index, batch);
     if (auto* watcher = ActiveWorldWatcher()) watcher->OnWrite(*this, node, group, index, batch);

@@ -173,8 +173,8 @@ class World {
                                              absl::string_view bytes)>;
   void SetDurableListener(DurableListener listener);
   // Hears of every batch that a node's engine takes, before it is there.
-  using WriteListener = std::function<void(NodeId node, ShardId group, const env::KvReader& before,
-                                           const env::KvBatch& batch)>;
+  using WriteListener = std::function<void(NodeId node, ShardId group, LogIndex index,
+                                           const env::KvReader& before, const env::KvBatch& batch)>;
   void SetWriteListener(WriteListener listener) { write_listener_ = std::move(listener); }
   // Is called for the same batches, with the index of the log entry that they belong to.
   using ApplyListener = std::function<void(ShardId group, LogIndex index, const env::KvBatch&)>;
