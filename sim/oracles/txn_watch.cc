@@ -188,7 +188,7 @@ void TxnWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& de
 
 void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batch) {
   stored_versions_[{group, index}] |= absl::c_any_of(batch.ops(), [](const env::KvBatch::Op& op) {
-    return op.kind == env::KvBatch::Kind::kPut &&
+    return op.kind == env::KvBatch::Kind::kPut && op.key.size() >= storage::kKeyHeadBytes &&
            absl::c_linear_search(kVersionedTags, storage::TagOfKey(op.key));
   });
 }
