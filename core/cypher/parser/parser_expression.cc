@@ -378,10 +378,30 @@ Parser::ExprOr Parser::ParseWordAtom() {
   return Finish(std::move(expr));
 }
 
+// `[x IN l, 1]` is a list whose first item is a predicate.
+bool Parser::AtListComprehension() const {
+  if (!AtVariable() || !AtKeyword(Keyword::kIn, 1) || EndsOperand(2)) return false;
+  size_t depth = 0;
+  for (size_t i = 2; Peek(i).kind != TokenKind::kEnd; ++i) {
+    const TokenKind kind = Peek(i).kind;
+    if (kind == TokenKind::kLeftParen || kind == TokenKind::kLeftBracket ||
+        kind == TokenKind::kLeftBrace) {
+      ++depth;
+    } else if (kind == TokenKind::kRightParen || kind == TokenKind::kRightBracket ||
+               kind == TokenKind::kRightBrace) {
+      if (depth-- == 0) break;
+    } else if (depth == 0 && Peek(i - 1).kind != TokenKind::kDot) {
+      if (kind == TokenKind::kComma) return false;
+      // A WHEN of a CASE may have commas of its own.
+      if (kind == TokenKind::kPipe || AtWord("CASE WHERE", i)) break;
+    }
+  }
+  return true;
+}
+
 Parser::ExprOr Parser::ParseBracketAtom() {
   const uint32_t begin = Take().begin;
-  if (AtVariable() && AtKeyword(Keyword::kIn, 1) && !EndsOperand(2))
-    return ParseListComprehension(begin);
+  if (AtListComprehension()) return ParseListComprehension(begin);
   const bool named = AtVariable() && Peek(1).kind == TokenKind::kEqual;
   if (AtRelationshipsPattern(named ? 2 : 0)) return ParsePatternComprehension(begin);
   ExprPtr expr = NewExpr(ExprKind::kList, begin);

@@ -221,6 +221,7 @@ class Parser {
   ExprOr ParseAtom();
   ExprOr ParseWordAtom();
   ExprOr ParseNumber(bool negative);
+  bool AtListComprehension() const;
   ExprOr ParseBracketAtom();
   ExprOr ParseListComprehension(uint32_t begin);
   ExprOr ParsePatternComprehension(uint32_t begin);
