@@ -15,8 +15,15 @@ namespace graphdb {
 // The id of the planted bug, or null.
 const char* ActiveMutant();
 
+// While a mutant is active, this receives the id of every guard that is evaluated.
+inline void (*mutant_listener)(const char* id) = nullptr;  // LINT-OK(mutable-global): simulator
+
+[[gnu::cold]] inline bool IsActiveMutant(const char* id) {
+  if (mutant_listener != nullptr) mutant_listener(id);
+  return std::strcmp(ActiveMutant(), id) == 0;
+}
+
 }  // namespace graphdb
 
-#define GRAPHDB_MUTANT(id)                                      \
-  (__builtin_expect(::graphdb::ActiveMutant() != nullptr, 0) && \
-   std::strcmp(::graphdb::ActiveMutant(), id) == 0)
+#define GRAPHDB_MUTANT(id) \
+  (__builtin_expect(::graphdb::ActiveMutant() != nullptr, 0) && ::graphdb::IsActiveMutant(id))

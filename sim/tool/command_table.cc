@@ -228,6 +228,7 @@ CommandSpec Mutants() {
           {
               {"--only", "PREFIX", "Only the bugs whose ID starts with PREFIX"},
               {"--seeds", "N", "Most seeds to try from each seed base (default: 100000)"},
+              {"--seconds", "S", "Stop after S seconds of CPU time (default: no limit)"},
               {"--shrink", "S", "Seconds for shrinking each failure (default: 60)"},
               {"--table", "FILE", "Result table to resume and update (default: docs/mutants.md)"},
               {"--forget", "", "Discard the earlier results of the selected bugs"},

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <functional>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -17,6 +19,7 @@
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/swarm.h"
 #include "sim/tool/campaign.h"
+#include "sim/tool/guard_survey.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/shrink_run.h"
 #include "sim/tripwire/tripwire.h"
@@ -39,21 +42,29 @@ std::vector<KnownMutant> MutantsThatBegin(absl::string_view prefix) {
 }
 
 class Hunt {
+  using Kind = KnownMutant::Kind;
+
  public:
   Hunt(const MutantsArguments& arguments, const ProgramFactory& factory, bool statements)
       : arguments_(arguments), factory_(factory), statements_(statements) {}
 
   int Main() {
     Read();
-    const std::vector<KnownMutant> chosen = MutantsThatBegin(arguments_.only);
+    std::vector<KnownMutant> chosen = MutantsThatBegin(arguments_.only);
     for (const KnownMutant& mutant : chosen) {
       if (arguments_.forget) table_.of(mutant.id) = MutantResult();
     }
     if (!Write()) return kUsage;
+    std::erase_if(chosen, [](const KnownMutant& one) { return one.kind == Kind::kLater; });
+    // If the time runs out, every mutant has at least been sought from the earlier bases.
+    for (size_t b = 0; b < kSeedBases; ++b) {
+      for (const KnownMutant& mutant : chosen) {
+        if (!Search(mutant, b)) return kUsage;
+      }
+    }
     uint64_t seeds = 0;
     for (const KnownMutant& mutant : chosen) {
-      if (mutant.kind == KnownMutant::Kind::kLater) continue;
-      if (!HuntOne(mutant)) return kUsage;
+      if (!ShrinkFirstFailure(mutant)) return kUsage;
       seeds = std::max(seeds, table_.of(mutant.id).seeds());
     }
     const std::vector<std::string> missing = table_.Missing(chosen);
@@ -79,89 +90,106 @@ class Hunt {
     return false;
   }
 
-  bool HuntOne(const KnownMutant& mutant) {
-    MutantResult& result = table_.of(mutant.id);
-    const bool of_swarm = mutant.kind == KnownMutant::Kind::kSwarm;
-    const size_t bases = of_swarm ? kSeedBases : 1;
-    const uint64_t of_others =
-        mutant.kind == KnownMutant::Kind::kLive ? kLivePlansMax : kSeedsOfOtherKinds;
+  bool HasTimeLeft() const { return arguments_.seconds == 0 || CpuSeconds() < arguments_.seconds; }
+
+  // This and ShrinkFirstFailure return false if the table cannot be written.
+  bool Search(const KnownMutant& mutant, size_t b) {
+    const bool of_swarm = mutant.kind == Kind::kSwarm;
+    if ((b > 0 && !of_swarm) || !HasTimeLeft()) return true;
+    const uint64_t of_others = mutant.kind == Kind::kLive ? kLivePlansMax : kSeedsOfOtherKinds;
     const uint64_t seeds =
         std::min(arguments_.seeds, of_swarm ? LimitOf(mutant.tier).seeds : of_others);
-    for (size_t b = 0; b < bases; ++b) {
-      BaseResult& base = result.bases[b];
-      while (!base.found && base.tried < seeds) {
-        const std::string oracle = Step(mutant, b, seeds, &base);
-        if (result.oracle.empty()) result.oracle = oracle;
-        if (!Write()) return false;
-      }
-      if (base.found && !result.shrunk.known && arguments_.shrink_s > 0) {
-        Shrink(mutant, FirstSeed(b) + base.tried - 1, &result.shrunk);
-        if (!Write()) return false;
-      }
+    MutantResult& result = table_.of(mutant.id);
+    BaseResult& base = result.bases[b];
+    while (!base.found && base.tried < seeds && HasTimeLeft()) {
+      const std::string oracle = Step(mutant, b, seeds, &base);
+      if (result.oracle.empty()) result.oracle = oracle;
+      if (!Write()) return false;
     }
-    const bool found =
-        mutant.kind == KnownMutant::Kind::kLive ? result.bases[0].found : result.found_everywhere();
-    std::printf("%s: %s%llu seeds, %.0f s\n", mutant.id.c_str(),
-                found ? "" : "not found from every seed base, ",
-                static_cast<unsigned long long>(result.seeds()), result.seconds());
+    std::printf("%s: %sfound from base %zu in %llu seeds, %.0f s\n", mutant.id.c_str(),
+                base.found ? "" : "not ", b + 1, static_cast<unsigned long long>(base.tried),
+                base.seconds);
     std::fflush(stdout);
     return true;
   }
 
-  // Some more seeds of a base. Returns the oracle where one failed.
+  // Tries the next seeds of a base. Returns the oracle if one of them failed.
   std::string Step(const KnownMutant& mutant, size_t b, uint64_t seeds_max, BaseResult* base) {
+    const bool live = mutant.kind == Kind::kLive;
+    GuardSurvey& survey = live ? live_survey_ : swarm_survey_;
+    const uint64_t first = FirstSeed(b) + base->tried;
+    uint64_t last = FirstSeed(b) + std::min(base->tried + kSeedsPerStep, seeds_max) - 1;
     CampaignOptions campaign;
     campaign.jobs = arguments_.jobs;
     campaign.seed_timeout_s = kSeedTimeoutS;
-    const uint64_t end = std::min(base->tried + kSeedsPerStep, seeds_max);
-    for (uint64_t i = base->tried; i < end; ++i) campaign.seeds.push_back(FirstSeed(b) + i);
-    const double started = WallSeconds();
+    for (uint64_t seed = first; seed <= last; ++seed) campaign.seeds.push_back(seed);
+    survey.Extend(campaign);
+    std::erase_if(campaign.seeds, [&](uint64_t seed) { return !survey.Evaluates(seed, mutant.id); });
     std::string oracle;
+    size_t next = 0;
     RunCampaign(
-        campaign,
-        [&](uint64_t seed) {
-          SetCostlyChecks(true);
-          TripwireArmed armed;
-          return ExecuteRun(OptionsOf(mutant, seed), factory_, {});
-        },
+        campaign, [&](uint64_t seed) { return Execute(live, seed, mutant.id); },
         [&](const RunResult& result) {
-          ++base->tried;
+          const uint64_t seed = campaign.seeds[next++];
           if (result.verdict != RunResult::Verdict::kViolation) return true;
           oracle = result.oracle;
+          last = seed;
           return false;
         });
+    for (uint64_t seed = first; seed <= last; ++seed) {
+      ++base->tried;
+      base->seconds += survey.at(seed).cpu_seconds;
+      if (survey.at(seed).passed || !failing_seeds_.insert({live, seed}).second) continue;
+      std::printf("seed %llu of `run %s` does not pass even without a planted bug\n",
+                  static_cast<unsigned long long>(seed), live ? "--live" : "--swarm");
+    }
     base->found = !oracle.empty();
-    base->seconds += WallSeconds() - started;
     return oracle;
   }
 
-  void Shrink(const KnownMutant& mutant, uint64_t seed, ShrinkResult* out) {
-    const ShrinkLimits limits{arguments_.shrink_s, arguments_.jobs};
+  bool ShrinkFirstFailure(const KnownMutant& mutant) {
+    MutantResult& result = table_.of(mutant.id);
+    size_t b = 0;
+    while (b < kSeedBases && !result.bases[b].found) ++b;
+    if (b == kSeedBases || result.shrunk.known || arguments_.shrink_s == 0 || !HasTimeLeft()) {
+      return true;
+    }
+    const uint64_t seed = FirstSeed(b) + result.bases[b].tried - 1;
     const std::optional<Shrunk> shrunk =
-        ShrinkRun(OptionsOf(mutant, seed), limits, factory_, /*tell=*/false);
-    if (!shrunk) return;  // it took the time of its first run to fail
-    out->known = true;
+        ShrinkRun(OptionsOf(mutant.kind == Kind::kLive, seed, mutant.id),
+                  {arguments_.shrink_s, arguments_.jobs}, factory_, /*tell=*/false);
+    if (!shrunk) return true;  // it took the time of its first run to fail
     const ShrinkState& first = shrunk->first;
     const ShrinkState& smallest = shrunk->smallest;
-    out->faults = {first.planned_count(), smallest.planned_count()};
-    out->tape = {first.exception_count(), smallest.exception_count()};
-    out->operations = {first.operation_count(), smallest.operation_count()};
-    out->seconds = shrunk->seconds;
+    result.shrunk = {.known = true,
+                     .faults = {first.planned_count(), smallest.planned_count()},
+                     .tape = {first.exception_count(), smallest.exception_count()},
+                     .operations = {first.operation_count(), smallest.operation_count()},
+                     .seconds = shrunk->seconds};
+    return Write();
   }
 
-  RunOptions OptionsOf(const KnownMutant& mutant, uint64_t seed) const {
-    const bool live = mutant.kind == KnownMutant::Kind::kLive;
+  RunOptions OptionsOf(bool live, uint64_t seed, const std::string& mutant) const {
     RunOptions options = !statements_ ? DrawStoreOptions(seed)
                          : live       ? DrawLiveOptions(seed)
                                       : DrawSwarmOptions(seed);
-    options.mutant = mutant.id;
+    options.mutant = mutant;
     return options;
+  }
+
+  RunResult Execute(bool live, uint64_t seed, const std::string& mutant) const {
+    SetCostlyChecks(true);
+    TripwireArmed armed;
+    return ExecuteRun(OptionsOf(live, seed, mutant), factory_, {});
   }
 
   const MutantsArguments& arguments_;
   const ProgramFactory& factory_;
   const bool statements_;
   MutantTable table_;
+  GuardSurvey swarm_survey_{std::bind_front(&Hunt::Execute, this, false)};
+  GuardSurvey live_survey_{std::bind_front(&Hunt::Execute, this, true)};
+  std::set<std::pair<bool, uint64_t>> failing_seeds_;  // that have been reported; true: live
 };
 
 absl::Status ParseOne(const std::string& option, const std::string& value, MutantsArguments* out) {
@@ -175,8 +203,9 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Mutan
     }
     return Expected(option, value, absl::StrCat("a number from 1 to ", FirstSeed(1) - 1));
   }
-  if (option == "--shrink") {
-    if (absl::SimpleAtoi(value, &out->shrink_s)) return absl::OkStatus();
+  if (option == "--shrink" || option == "--seconds") {
+    uint32_t* const seconds = option == "--shrink" ? &out->shrink_s : &out->seconds;
+    if (absl::SimpleAtoi(value, seconds)) return absl::OkStatus();
     return Expected(option, value, "a number of seconds");
   }
   if (option == "--jobs") {

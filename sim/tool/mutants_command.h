@@ -15,6 +15,7 @@ namespace graphdb::sim {
 struct MutantsArguments {
   uint64_t seeds = 100'000;  // from each base, and no more than its tier allows
   uint32_t shrink_s = 60;    // for each that was found; 0: none
+  uint32_t seconds = 0;      // of CPU time for the whole command; 0: no limit
   uint32_t jobs = 0;         // 0: all cores
   std::string only;          // ids that begin so
   std::string table = "docs/mutants.md";

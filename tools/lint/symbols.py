@@ -42,6 +42,7 @@ _BANNED = [(rule, re.compile(pattern)) for rule, pattern in _BANNED]
 _STATE_ALLOWED = {
     "graphdb::(anonymous namespace)::g_context",
     "graphdb::(anonymous namespace)::g_costly_checks",
+    "graphdb::mutant_listener",
     "graphdb::threshold_override",
     "std::__ioinit",
     "std::__n4861::coroutine_handle<std::__n4861::noop_coroutine_promise>::_S_fr",
