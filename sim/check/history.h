@@ -15,6 +15,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "core/base/ids.h"
 #include "core/env/time.h"
 
@@ -73,5 +75,21 @@ struct Violation {
 };
 
 using MaybeViolation = std::optional<Violation>;
+
+// Returns `clue` with the two values. Call it only after the comparison has failed.
+Clue WithValues(const absl::AlphaNum& expected, const absl::AlphaNum& observed, Clue clue = {});
+
+// A failed comparison. Its message is "SUBJECT: expected EXPECTED, observed OBSERVED", and its clue
+// has both values.
+Violation Mismatch(absl::string_view oracle, absl::string_view subject,
+                   const absl::AlphaNum& expected, const absl::AlphaNum& observed, Clue clue = {});
+
+// The expected value of a bound: "at most 7".
+std::string AtMost(const absl::AlphaNum& bound);
+std::string AtLeast(const absl::AlphaNum& bound);
+// "timestamp 12", from which `explain` takes a subject.
+std::string TimestampText(Timestamp at);
+// "3 nodes and 2 relationships"
+std::string SizeText(uint64_t nodes, uint64_t relationships);
 
 }  // namespace graphdb::sim

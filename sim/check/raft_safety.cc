@@ -42,7 +42,8 @@ MaybeViolation RaftSafety::OnLeader(ShardId group, Term term, NodeId node) {
   return Violation{"election-safety",
                    absl::StrCat(Name(leader->second), " and ", Name(node), " are both leaders of ",
                                 Group(group), " in term ", term.value()),
-                   {.nodes = {leader->second, node}, .groups = {group}, .term = term}};
+                   WithValues(Name(leader->second), Name(node),
+                              {.nodes = {leader->second, node}, .groups = {group}, .term = term})};
 }
 
 MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, const LogView& log) {
@@ -53,15 +54,13 @@ MaybeViolation RaftSafety::OnLeaderLog(ShardId group, Term term, NodeId node, co
     if (it->second.term > term) continue;
     const LogEntryView* held = log.At(it->first);
     if (held != nullptr && *held == committed) continue;
-    return Violation{
+    const NodeId first = it->second.first_seen_at;
+    return Mismatch(
         "leader-completeness",
-        absl::StrCat(Group(group), " term ", term.value(), ": leader ", Name(node),
-                     held == nullptr ? " lacks" : " has a different", " entry ", it->first, " ",
-                     Show(committed), ", which was committed on ", Name(it->second.first_seen_at)),
-        {.nodes = {node, it->second.first_seen_at},
-         .groups = {group},
-         .index = LogIndex(it->first),
-         .term = term}};
+        absl::StrCat(Group(group), " term ", term.value(), ": entry ", it->first, " of leader ",
+                     Name(node), ", which was committed on ", Name(first)),
+        Show(committed), held == nullptr ? "none" : Show(*held),
+        {.nodes = {node, first}, .groups = {group}, .index = LogIndex(it->first), .term = term});
   }
   return std::nullopt;
 }
@@ -77,7 +76,9 @@ MaybeViolation RaftSafety::OnCommitted(ShardId group, NodeId node, LogIndex inde
       absl::StrCat(Group(group), " index ", index.value(), ": ", Name(node), " committed ",
                    Show(entry), ", but ", Name(commit->second.first_seen_at), " had committed ",
                    Show(commit->second.entry)),
-      {.nodes = {node, commit->second.first_seen_at}, .groups = {group}, .index = index}};
+      WithValues(
+          Show(commit->second.entry), Show(entry),
+          {.nodes = {node, commit->second.first_seen_at}, .groups = {group}, .index = index})};
 }
 
 MaybeViolation RaftSafety::OnApplied(ShardId group, NodeId node, LogIndex index, uint64_t digest) {
@@ -90,7 +91,8 @@ MaybeViolation RaftSafety::OnApplied(ShardId group, NodeId node, LogIndex index,
       absl::StrCat(Group(group), " at applied index ", index.value(), ": ", Name(node),
                    " has digest ", absl::Hex(digest), ", but ", Name(seen->second.first_seen_at),
                    " has ", absl::Hex(seen->second.value)),
-      {.nodes = {node, seen->second.first_seen_at}, .groups = {group}, .index = index}};
+      WithValues(absl::Hex(seen->second.value), absl::Hex(digest),
+                 {.nodes = {node, seen->second.first_seen_at}, .groups = {group}, .index = index})};
 }
 
 LogIndex RaftSafety::Forget(ShardId group, Term term, const LogView& log) {
@@ -121,11 +123,13 @@ MaybeViolation CheckLogMatching(ShardId group, NodeId a, const LogView& log_a, N
     const LogEntryView& y = *log_b.At(index - 1);
     const bool must_be_equal = matched_above || x.term == y.term;
     if (must_be_equal && !(x == y)) {
-      return Violation{"log-matching",
-                       absl::StrCat(Group(group), " index ", index - 1, ": ", Name(a), " has ",
-                                    Show(x), ", but ", Name(b), " has ", Show(y),
-                                    matched_above ? ", although a later entry matches" : ""),
-                       {.nodes = {a, b}, .groups = {group}, .index = LogIndex(index - 1)}};
+      return Violation{
+          "log-matching",
+          absl::StrCat(Group(group), " index ", index - 1, ": ", Name(a), " has ", Show(x),
+                       ", but ", Name(b), " has ", Show(y),
+                       matched_above ? ", although a later entry matches" : ""),
+          WithValues(Show(x), Show(y),
+                     {.nodes = {a, b}, .groups = {group}, .index = LogIndex(index - 1)})};
     }
     matched_above |= must_be_equal;
   }
