@@ -35,11 +35,10 @@ MaybeViolation AnswerWatch::Look() {
     time = before->second;
     if (world_.Awake(call.gateway)) time = time + passed;
     if (time <= call.timeout + call.timeout / 20 + kSlack) return;
-    violation =
-        Violation{"answers",
-                  absl::StrCat(NodeName(call.gateway), " has not answered client", call.client,
-                               " after ", DurationText(time),
-                               ", although the request's timeout is ", DurationText(call.timeout))};
+    violation = Mismatch(
+        "answers", absl::StrCat(NodeName(call.gateway), " has not answered client", call.client),
+        "an answer within " + DurationText(call.timeout), "none after " + DurationText(time),
+        {.nodes = {call.gateway}});
   });
   waited_ = std::move(waited);
   return violation;

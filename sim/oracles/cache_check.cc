@@ -54,10 +54,8 @@ MaybeViolation CheckCachedNode(const env::KvReader& engine, const storage::NodeC
                                         .value_or(*cached)
                                         .value_or(storage::Versioned{Timestamp(), true, {}});
   if (stored == *cached) return std::nullopt;
-  return Violation{"caches",
-                   absl::StrCat("node ", id.value(), " in the node cache: expected ",
-                                VersionText(stored), ", observed ", VersionText(*cached)),
-                   {.elements = {id.value()}}};
+  return Mismatch("caches", absl::StrCat("node ", id.value(), " in the node cache"),
+                  VersionText(stored), VersionText(*cached), {.elements = {id.value()}});
 }
 
 MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& prefix,
@@ -75,10 +73,8 @@ MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& p
     return std::nullopt;
   }
   const uint64_t id = storage::NodeOfKey(prefix).value();
-  return Violation{"caches",
-                   absl::StrCat("a list of node ", id, " in the adjacency cache: expected ",
-                                ListText(stored), ", observed ", ListText(list)),
-                   {.elements = {id}}};
+  return Mismatch("caches", absl::StrCat("a list of node ", id, " in the adjacency cache"),
+                  ListText(stored), ListText(list), {.elements = {id}});
 }
 
 MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::RecordCache& cache) {
@@ -87,10 +83,9 @@ MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::Re
     for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
       if (!cache.Contradicts(it->key(), it->value())) continue;
       const std::optional<std::string> cached = cache.Get(it->key()).value_or(std::nullopt);
-      return Violation{
-          "caches", absl::StrCat(storage::DescribeKey(it->key()), " in the record cache: expected ",
-                                 absl::BytesToHexString(it->value()), ", observed ",
-                                 cached ? absl::BytesToHexString(*cached) : "none")};
+      return Mismatch("caches", storage::DescribeKey(it->key()) + " in the record cache",
+                      absl::BytesToHexString(it->value()),
+                      cached ? absl::BytesToHexString(*cached) : "none");
     }
   }
   return std::nullopt;
@@ -118,12 +113,12 @@ MaybeViolation CheckVectorPart(const env::KvReader& engine, ShardId shard, const
     const std::optional<graph::Vector> vector = graph::VectorOf(value->second, dimensions);
     const uint64_t id = element.id.value();
     if (!vector.has_value() || HasRow(part, id, version.ts, *vector)) return;
-    violation = Violation{
+    violation = Mismatch(
         "caches",
-        absl::StrCat("element ", id, " in the vector cache as of timestamp ", part.as_of.value(),
-                     ": expected a code of ", value->second.ToString(), " from timestamp ",
-                     version.ts.value(), ", observed none"),
-        {.groups = {shard}, .elements = {id}}};
+        absl::StrCat("element ", id, " in the vector cache as of timestamp ", part.as_of.value()),
+        absl::StrCat("a code of ", value->second.ToString(), " from timestamp ",
+                     version.ts.value()),
+        "none", {.groups = {shard}, .elements = {id}});
   };
   ForEachNewest(engine, KeysOfSlots(kind == "r" ? Tag::kEdge : Tag::kNode, first, last), part.as_of,
                 check);

@@ -48,8 +48,7 @@ class QuietEngine {
 
 MaybeViolation CheckAtMost(const char* what, uint64_t most, uint64_t observed) {
   if (observed <= most) return std::nullopt;
-  return Violation{"leaks", absl::StrCat(what, ": expected at most ", most,
-                                         " for the running requests, observed ", observed)};
+  return Mismatch("leaks", what, AtMost(most) + " for the running requests", observed);
 }
 
 // What belongs to a request ends with it.
@@ -234,15 +233,15 @@ void DerivedState::Impl::CheckLeases(NodeId id, ShardId shard, const txn::Leader
   for (const txn::LeaderMemory::Lease& lease : memory.leases) {
     const uint64_t age = memory.lease_ticks - lease.renewed;
     if (age <= kLeaseTicks && leader.checks <= kChecksPerTickMax) continue;
-    const std::string difference =
-        age > kLeaseTicks
-            ? absl::StrCat("an age of at most ", kLeaseTicks, " ticks, observed ", age)
-            : absl::StrCat("it to age every 100ms, observed no tick for ",
-                           DurationText(kCheckPeriod * kChecksPerTickMax));
-    Report(id, Violation{"leases",
-                         absl::StrCat(GroupName(shard), ", the lease of transaction ",
-                                      lease.priority, ": expected ", difference),
-                         {.groups = {shard}, .txn = Timestamp(lease.priority)}});
+    const bool old = age > kLeaseTicks;
+    Report(id,
+           Mismatch("leases",
+                    absl::StrCat(GroupName(shard), ", the lease of transaction ", lease.priority),
+                    old ? absl::StrCat("an age of at most ", kLeaseTicks, " ticks")
+                        : "it to age every 100ms",
+                    old ? absl::StrCat(age)
+                        : "no tick for " + DurationText(kCheckPeriod * kChecksPerTickMax),
+                    {.groups = {shard}, .txn = Timestamp(lease.priority)}));
   }
 }
 

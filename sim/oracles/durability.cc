@@ -9,12 +9,22 @@
 namespace graphdb::sim {
 namespace {
 
-Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what,
-                 LogIndex index = {}) {
-  return Violation{"durability",
-                   absl::StrCat(NodeName(node), " (", GroupName(view.group), ", term ",
-                                view.term.value(), ") ", what),
-                   {.nodes = {node}, .groups = {view.group}, .index = index, .term = view.term}};
+Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what, LogIndex index = {},
+                 const Clue& values = {}) {
+  return Violation{
+      "durability",
+      absl::StrCat(NodeName(node), " (", GroupName(view.group), ", term ", view.term.value(), ") ",
+                   what),
+      WithValues(values.expected, values.observed,
+                 {.nodes = {node}, .groups = {view.group}, .index = index, .term = view.term})};
+}
+
+// `what` is a term or an index of the replica.
+Violation OutOfBounds(NodeId node, const ReplicaView& view, absl::string_view what,
+                      const Clue& values, LogIndex index = {}) {
+  return Broken(node, view,
+                absl::StrCat(what, " ", values.observed, "; expected ", values.expected), index,
+                values);
 }
 
 // The term of an entry that the replica holds; false where it is in no log any more.
@@ -92,23 +102,23 @@ MaybeViolation Durability::LookAtRecovered(NodeId node, const ReplicaView& view)
     return std::nullopt;
   }
   if (!was->terms.empty() && term > was->terms.back()) return std::nullopt;
-  return Broken(node, view,
-                absl::StrCat("restarted with a log that ends at entry ", view.last.value(),
-                             ", but its disk held entries up to ", was->last().value()),
-                was->last());
+  return OutOfBounds(
+      node, view, "restarted with a log that ends at entry",
+      WithValues(AtLeast(was->last().value()) + ", as on its disk", view.last.value()),
+      was->last());
 }
 
 MaybeViolation Durability::LookAtClaims(NodeId node, const ReplicaView& view,
                                         const DurableGroup& held, Seen* seen) {
   if (view.term < held.hard.term) {
-    return Broken(
-        node, view,
-        absl::StrCat("has lost term ", held.hard.term.value(), ", which was on its disk"));
+    return OutOfBounds(
+        node, view, "has term",
+        WithValues(AtLeast(held.hard.term.value()) + ", as on its disk", view.term.value()));
   }
   if (view.commit > view.last && view.commit >= view.first) {
-    return Broken(
-        node, view,
-        absl::StrCat("has commit index ", view.commit.value(), ", beyond the end of its log"),
+    return OutOfBounds(
+        node, view, "has commit index",
+        WithValues(AtMost(view.last.value()) + ", the end of its log", view.commit.value()),
         view.commit);
   }
   for (const auto& [name, now, before] : {std::tuple("applied", view.applied, &seen->applied),
@@ -122,10 +132,14 @@ MaybeViolation Durability::LookAtClaims(NodeId node, const ReplicaView& view,
                     now);
     }
     if (!TermOf(view, now, &term) || held.Holds(now, term)) continue;
-    return Broken(node, view,
-                  absl::StrCat("treats entry ", now.value(), " of term ", term.value(), " as ",
-                               name, ", but a crash could still lose it"),
-                  now);
+    return Broken(
+        node, view,
+        absl::StrCat("treats entry ", now.value(), " of term ", term.value(), " as ", name,
+                     ", but a crash could still lose it"),
+        now,
+        WithValues(
+            absl::StrCat("a durable entry ", now.value(), " of term ", term.value()),
+            absl::StrCat("a durable log without it, which ends at entry ", held.last().value())));
   }
   return std::nullopt;
 }
@@ -160,9 +174,9 @@ MaybeViolation Durability::Look(NodeId node, const ReplicaView& view) {
   }
   const LogIndex replay = of.commit_at_start.emplace(view.group, held->hard.commit).first->second;
   if (view.campaigns && view.applied < replay) {
-    return Broken(node, view,
-                  absl::StrCat("started an election at applied index ", view.applied.value(),
-                               ", but its disk has commit index ", replay.value()));
+    return OutOfBounds(
+        node, view, "started an election at applied index",
+        WithValues(AtLeast(replay.value()) + ", its durable commit index", view.applied.value()));
   }
   if (auto v = LookAtClaims(node, view, *held, &seen)) return v;
   if (view.is_leader) {

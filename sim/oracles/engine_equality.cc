@@ -41,7 +41,8 @@ MaybeViolation CompareEngines(const World& world, NodeId node_a, NodeId node_b) 
         absl::StrCat(NodeName(node_a), " and ", NodeName(node_b),
                      " hold different data at the end of the run\n    ", NodeName(node_a), " has ",
                      Show(*a), "\n    ", NodeName(node_b), " has ", Show(*b)),
-        {.nodes = {node_a, node_b}, .elements = ElementsOfKey(first.key())}};
+        WithValues(Show(*a), Show(*b),
+                   {.nodes = {node_a, node_b}, .elements = ElementsOfKey(first.key())})};
   }
 }
 

@@ -21,10 +21,8 @@ using storage::Tag;
 struct HoldEntry {
   void Fail(absl::string_view subject, absl::string_view expected, const absl::AlphaNum& observed) {
     if (violation) return;
-    violation = Violation{"holds",
-                          absl::StrCat(GroupName(shard), ", ", subject, ": expected ", expected,
-                                       ", observed ", observed),
-                          {.groups = {shard}}};
+    violation = Mismatch("holds", absl::StrCat(GroupName(shard), ", ", subject), expected, observed,
+                         {.groups = {shard}});
   }
   void ExpectEqual(absl::string_view what, uint64_t expected, uint64_t observed) {
     if (observed != expected) Fail(what, absl::StrCat(expected), observed);
@@ -32,7 +30,7 @@ struct HoldEntry {
   void ExpectAtMost(const v1::ShardHold& hold, absl::string_view what, uint64_t most,
                     uint64_t observed) {
     if (observed > most)
-      Fail(absl::StrCat(what, " under hold ", hold.id()), absl::StrCat("at most ", most), observed);
+      Fail(absl::StrCat(what, " under hold ", hold.id()), AtMost(most), observed);
   }
   std::string ChangeKey(uint64_t number) const {
     std::string key = storage::ShardKey(Tag::kChangeLog, shard, "");
@@ -158,8 +156,7 @@ MaybeViolation HoldWatch::OnEntry(ShardId shard, const env::KvReader& before,
   // The clock of a node may gain up to a tenth.
   const uint64_t clock_max =
       known.first_clock_ms + (now - *known.first_hold_at).milliseconds() * 9 / 8 + 1;
-  if (log.clock_ms() > clock_max)
-    entry.Fail("the hold clock", absl::StrCat("at most ", clock_max), log.clock_ms());
+  if (log.clock_ms() > clock_max) entry.Fail("the hold clock", AtMost(clock_max), log.clock_ms());
   for (const auto& [key, hold] : holds) {
     if (!old.contains(key)) {
       if (known.ended.contains(key) && hold.kind() != v1::HOLD_MIGRATION)

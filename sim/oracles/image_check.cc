@@ -18,10 +18,11 @@ namespace {
 
 using image::Number;
 
-// These return the first difference, or an empty string.
-std::string CompareValues(const image::GraphImage& image, const image::Properties& properties,
-                          Number element, const image::ColumnNumbers& listed,
-                          const graph::PropertyMap& expected) {
+// These return the values of the first difference.
+std::optional<Clue> CompareValues(const image::GraphImage& image,
+                                  const image::Properties& properties, Number element,
+                                  const image::ColumnNumbers& listed,
+                                  const graph::PropertyMap& expected) {
   for (size_t i = 0; i < properties.column_count(); ++i) {
     const image::PropertyColumn& column = properties.column(static_cast<uint16_t>(i));
     if (column.dropped) continue;
@@ -29,47 +30,47 @@ std::string CompareValues(const image::GraphImage& image, const image::Propertie
     const auto wanted = expected.find(column.key);
     const bool absent = wanted == expected.end();
     if (absent ? view.kind != image::ValueKind::kAbsent : wanted->second != image::ValueOf(view)) {
-      return absl::StrCat("expected ", column.key, " = ",
-                          absent ? "null" : wanted->second.ToString(), ", observed ",
-                          image::ValueOf(view).ToString());
+      return WithValues(
+          absl::StrCat(column.key, " = ", absent ? "null" : wanted->second.ToString()),
+          image::ValueOf(view).ToString());
     }
     const image::ValueBlock* const block = column.blocks.Find(element >> image.block_bits);
     if (block == nullptr) continue;
     const bool has_kind = block->kind() == view.kind || block->kind() == image::ValueKind::kEncoded;
     if (absent ? !block->has_gaps() : !has_kind || !absl::c_binary_search(listed, i)) {
-      return absl::StrCat("expected the summaries of column ", column.key, " to allow ",
-                          image::ValueOf(view).ToString(), ", observed that they exclude it");
+      return WithValues(absl::StrCat("the summaries of column ", column.key, " to allow ",
+                                     image::ValueOf(view).ToString()),
+                        "that they exclude it");
     }
   }
   for (const auto& [key, value] : expected) {
     const image::PropertyColumn* const column = properties.Find(key);
     if (column == nullptr ? properties.complete() : column->blocks.size() == 0) {
-      return absl::StrCat("expected ", key, " = ", value.ToString(), ", observed no column");
+      return WithValues(absl::StrCat(key, " = ", value.ToString()), "no column");
     }
   }
-  return "";
+  return std::nullopt;
 }
 
-std::string CompareElement(const image::GraphImage& image, const graph::Node& node) {
+std::optional<Clue> CompareElement(const image::GraphImage& image, const graph::Node& node) {
   const Number number = image.Find(node.id);
-  if (number == image::kNoNumber) return "expected it to exist, observed none";
+  if (number == image::kNoNumber) return WithValues("it to exist", "none");
   const image::LabelSet& set = image.nodes.set(image.nodes.SetOf(number));
   if (set.labels != node.labels) {
-    return absl::StrCat("expected the labels [", absl::StrJoin(node.labels, ", "), "], observed [",
-                        absl::StrJoin(set.labels, ", "), "]");
+    return WithValues(absl::StrCat("the labels [", absl::StrJoin(node.labels, ", "), "]"),
+                      absl::StrCat("[", absl::StrJoin(set.labels, ", "), "]"));
   }
   return CompareValues(image, image.node_properties, number, set.columns, node.properties);
 }
 
-std::string CompareElement(const image::GraphImage& image,
-                           const graph::Relationship& relationship) {
+std::optional<Clue> CompareElement(const image::GraphImage& image,
+                                   const graph::Relationship& relationship) {
   const Number number = image.Find(relationship);
-  if (number == image::kNoNumber) return "expected it to exist, observed none";
+  if (number == image::kNoNumber) return WithValues("it to exist", "none");
   const image::RelationshipType& type =
       image.relationships.type(image.relationships.TypeOf(number));
   const Number ends[] = {image.nodes.Find(relationship.start), image.nodes.Find(relationship.end)};
-  if (ends[0] == ends[1] && !type.has_loops)
-    return "expected a loop, observed a type without loops";
+  if (ends[0] == ends[1] && !type.has_loops) return WithValues("a loop", "a type without loops");
   for (const image::Side side : {image::kStart, image::kEnd}) {
     const image::Neighbors list = type.sides[side].Of(ends[side]);
     const size_t at =
@@ -87,8 +88,9 @@ std::string CompareElement(const image::GraphImage& image,
       observed = "that its type excludes the labels of that node";
     }
     if (observed == nullptr) continue;
-    return absl::StrCat("expected it in the list of its ", side == image::kStart ? "start" : "end",
-                        " node, observed ", observed);
+    return WithValues(
+        absl::StrCat("it in the list of its ", side == image::kStart ? "start" : "end", " node"),
+        observed);
   }
   return CompareValues(image, image.relationship_properties, number, type.columns,
                        relationship.properties);
@@ -98,11 +100,10 @@ template <typename Element>
 MaybeViolation CompareAll(const image::GraphImage& image, const char* kind,
                           const std::vector<Element>& elements) {
   for (const Element& element : elements) {
-    const std::string difference = CompareElement(image, element);
-    if (difference.empty()) continue;
-    return Violation{"image",
-                     absl::StrCat(kind, " ", element.id.value(), ": ", difference),
-                     {.elements = {element.id.value()}}};
+    const std::optional<Clue> values = CompareElement(image, element);
+    if (!values) continue;
+    return Mismatch("image", absl::StrCat(kind, " ", element.id.value()), values->expected,
+                    values->observed, {.elements = {element.id.value()}});
   }
   return std::nullopt;
 }
@@ -156,8 +157,7 @@ MaybeViolation ImageModel::CheckCounts(const image::GraphImage& image) const {
   MaybeViolation violation;
   const auto expect = [&violation](absl::string_view what, size_t expected, auto observed) {
     if (violation || expected == static_cast<size_t>(observed)) return;
-    violation =
-        Violation{"image", absl::StrCat(what, ": expected ", expected, ", observed ", observed)};
+    violation = Mismatch("image", what, expected, observed);
   };
   expect("nodes", nodes_.size(), image.nodes.live());
   expect("relationships", relationships_.size(), image.relationships.live());

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
@@ -142,8 +143,9 @@ void AddTextTotals(const v1::IndexState& state, Scan* scan) {
 using Faults = std::vector<IndexFault>;
 
 IndexFault FaultOf(IndexFault::Kind kind, ShardId shard, absl::string_view key,
-                   absl::string_view what) {
-  Violation violation{"indexes", absl::StrCat(GroupName(shard), " ", what), {.groups = {shard}}};
+                   absl::string_view what, Clue clue = {}) {
+  clue.groups = {shard};
+  Violation violation{"indexes", absl::StrCat(GroupName(shard), " ", what), std::move(clue)};
   // An entry ends with the node's id and the timestamp of its version.
   constexpr size_t kTailBytes = 2 * sizeof(uint64_t);
   if (kind == IndexFault::Kind::kEntry && key.size() >= kTailBytes) {
@@ -167,16 +169,20 @@ void CheckEntries(const env::KvReader& engine, ShardId shard, const v1::IndexSta
     for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
       const auto entry = expected.extract(std::string(it->key()));
       if (!entry.empty() && entry.mapped().first == it->value()) continue;
-      faults->push_back(
-          FaultOf(IndexFault::Kind::kEntry, shard, it->key(),
-                  absl::StrCat("has the index entry ", storage::DescribeKey(it->key()),
-                               ", which no index and version of an element explains")));
+      faults->push_back(FaultOf(
+          IndexFault::Kind::kEntry, shard, it->key(),
+          absl::StrCat("has the index entry ", storage::DescribeKey(it->key()),
+                       ", which no index and version of an element explains"),
+          entry.empty()
+              ? WithValues("no entry", storage::DescribeKey(it->key()))
+              : WithValues(absl::CHexEscape(entry.mapped().first), absl::CHexEscape(it->value()))));
     }
   }
   for (const auto& [entry, needed] : expected) {
     if (!needed.second) continue;
     faults->push_back(FaultOf(IndexFault::Kind::kEntry, shard, entry,
-                              "lacks the index entry " + storage::DescribeKey(entry)));
+                              "lacks the index entry " + storage::DescribeKey(entry),
+                              WithValues(storage::DescribeKey(entry), "no entry")));
   }
 }
 
@@ -195,7 +201,8 @@ void CheckCounts(const env::KvReader& engine, ShardId shard, const Scan& scan, F
                                            name[0] == 'n'   ? "nodes"
                                            : name[0] == 'r' ? "relationships"
                                                             : "the full-text total",
-                                           " `", name.substr(1), "`, but a scan finds ", count)));
+                                           " `", name.substr(1), "`, but a scan finds ", count),
+                              WithValues(count, stored[name])));
   }
 }
 

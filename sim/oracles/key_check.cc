@@ -114,13 +114,12 @@ class KeyReplay {
       if (right) continue;
       std::vector<uint64_t> elements(nodes.begin(), nodes.end());
       if (key.has_value()) elements.push_back(*key);
-      return Violation{
-          "unique-keys",
-          absl::StrCat("at timestamp ", ts.value(), ", a scan of `", set_.label(),
-                       "` finds the nodes [", absl::StrJoin(nodes, ", "), "] for the value ", hash,
-                       ", but its key in set ", set_.generation(),
-                       key.has_value() ? absl::StrCat(" names node ", *key) : " is absent"),
-          {.elements = std::move(elements)}};
+      return Mismatch("unique-keys",
+                      absl::StrCat("at timestamp ", ts.value(), ", the key of `", set_.label(),
+                                   "` for the value ", hash, " in set ", set_.generation()),
+                      absl::StrCat("the nodes [", absl::StrJoin(nodes, ", "), "] of a scan"),
+                      key.has_value() ? absl::StrCat("node ", *key) : "none",
+                      {.elements = std::move(elements)});
     }
     return std::nullopt;
   }

@@ -16,10 +16,8 @@ std::vector<shard::TimeMark> MarksOf(absl::string_view block) {
   return shard::UnpackMarks(RecordOrEmpty<v1::MarkBlock>(block).marks());
 }
 
-Violation WrongMark(Timestamp ts, const std::string& difference) {
-  return Violation{"time-marks",
-                   absl::StrCat("timestamp ", ts.value(), ": ", difference),
-                   {.groups = {kMetaGroup}}};
+Violation WrongMark(Timestamp ts, const std::string& expected, const std::string& observed) {
+  return Mismatch("time-marks", TimestampText(ts), expected, observed, {.groups = {kMetaGroup}});
 }
 
 }  // namespace
@@ -41,9 +39,8 @@ MaybeViolation MarkWatch::OnEntry(const env::KvReader& before, const env::KvBatc
     const std::vector<shard::TimeMark> marks = MarksOf(op.value);
     for (const shard::TimeMark& mark : marks) {
       if (mark.timestamp <= last) {
-        return WrongMark(
-            mark.timestamp,
-            absl::StrCat("expected ascending marks, observed it after ", last.value()));
+        return WrongMark(mark.timestamp, "ascending marks",
+                         absl::StrCat("it after ", last.value()));
       }
       const Timestamp previous = std::exchange(last, mark.timestamp);
       auto it = issues_.lower_bound(mark.timestamp);
@@ -52,9 +49,8 @@ MaybeViolation MarkWatch::OnEntry(const env::KvReader& before, const env::KvBatc
       for (;; --it) {
         const Issue& issue = it->second;
         if (issue.unix_ms != mark.unix_ms) {
-          return WrongMark(issue.last,
-                           absl::StrCat("expected the time ", issue.unix_ms, ", observed ",
-                                        mark.unix_ms, " in the mark of ", mark.timestamp.value()));
+          return WrongMark(issue.last, absl::StrCat("the time ", issue.unix_ms),
+                           absl::StrCat(mark.unix_ms, " in the mark of ", mark.timestamp.value()));
         }
         if (!issue.keeps_past || issue.after <= previous || !issues_.contains(issue.after)) break;
         // A leader that used up its bound is followed without a gap.

@@ -204,14 +204,15 @@ MaybeViolation Observer::CheckVote(NodeId voter, const ReplicaView& view) const 
       const bool asked = other.group == view.group && other.replica == view.vote &&
                          other.campaigns && other.term == view.term;
       if (!asked || std::pair(other.last_term, other.last) >= own) return;
-      violation =
-          Violation{"vote",
-                    absl::StrCat(GroupName(view.group), " term ", view.term.value(), ": ",
-                                 NodeName(voter), ", whose log ends with entry ", view.last.value(),
-                                 " of term ", view.last_term.value(), ", votes for ",
-                                 NodeName(NodeId(n)), ", whose log ends with entry ",
-                                 other.last.value(), " of term ", other.last_term.value()),
-                    {.nodes = {voter, NodeId(n)}, .groups = {view.group}, .term = view.term}};
+      const auto end = [](const ReplicaView& of) {
+        return absl::StrCat("entry ", of.last.value(), " of term ", of.last_term.value());
+      };
+      violation = Mismatch(
+          "vote",
+          absl::StrCat(GroupName(view.group), " term ", view.term.value(), ": ", NodeName(voter),
+                       " votes for ", NodeName(NodeId(n)), "; the end of the candidate's log"),
+          AtLeast(end(view)), end(other),
+          {.nodes = {voter, NodeId(n)}, .groups = {view.group}, .term = view.term});
     });
   }
   return violation;
@@ -276,11 +277,12 @@ MaybeViolation Observer::CheckCommitOrder(const ReplicaView& view, LogIndex inde
   const Timestamp before = decided.highest;
   decided.highest = std::max(before, decision.commit_ts);
   if (!decision.one_shard || decision.commit_ts > before) return std::nullopt;
-  return Violation{"commit-order",
-                   absl::StrCat(GroupName(view.group), " index ", index.value(),
-                                ": a single-shard commit at timestamp ", decision.commit_ts.value(),
-                                " follows a decision at the later timestamp ", before.value()),
-                   {.groups = {view.group}, .index = index, .txn = decision.txn}};
+  return Mismatch(
+      "commit-order",
+      absl::StrCat(GroupName(view.group), " index ", index.value(), ": a single-shard commit"),
+      absl::StrCat("a timestamp above the earlier decision at ", before.value()),
+      TimestampText(decision.commit_ts),
+      {.groups = {view.group}, .index = index, .txn = decision.txn});
 }
 
 MaybeViolation Observer::CheckResolution(ShardId group, LogIndex index,
@@ -292,12 +294,11 @@ MaybeViolation Observer::CheckResolution(ShardId group, LogIndex index,
     return commit == Timestamp() ? std::string("aborted")
                                  : absl::StrCat("committed at ", commit.value());
   };
-  return Violation{
-      "resolution",
-      absl::StrCat(GroupName(group), " index ", index.value(), ": transaction ",
-                   decision.resolves.value(), " is resolved as ", text(decision.commit_ts),
-                   ", but was resolved earlier as ", text(first->second)),
-      {.groups = {group}, .index = index, .txn = decision.resolves}};
+  return Mismatch("resolution",
+                  absl::StrCat(GroupName(group), " index ", index.value(), ": transaction ",
+                               decision.resolves.value(), " is resolved again"),
+                  text(first->second), text(decision.commit_ts),
+                  {.groups = {group}, .index = index, .txn = decision.resolves});
 }
 
 // A leader that dies in the middle of an event may have committed and answered what nobody

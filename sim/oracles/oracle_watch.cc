@@ -8,11 +8,13 @@
 namespace graphdb::sim {
 namespace {
 
-Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what) {
+Violation Broken(NodeId node, const ReplicaView& view, absl::string_view what,
+                 const Clue& values = {}) {
   return Violation{"timestamps",
                    absl::StrCat(NodeName(node), " issued timestamps up to ", view.issued.value(),
                                 " in term ", view.term.value(), ", but ", what),
-                   {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+                   WithValues(values.expected, values.observed,
+                              {.nodes = {node}, .groups = {view.group}, .term = view.term})};
 }
 
 }  // namespace
@@ -51,7 +53,8 @@ MaybeViolation OracleWatch::Look(NodeId node, const ReplicaView& view) {
 MaybeViolation OracleWatch::LookAtIssue(NodeId node, const ReplicaView& view, Node* seen) {
   if (view.issued > bound_) {
     return Broken(node, view,
-                  absl::StrCat("the log reserves timestamps only up to ", bound_.value()));
+                  absl::StrCat("the log reserves timestamps only up to ", bound_.value()),
+                  WithValues(AtMost(bound_.value()), view.issued.value()));
   }
   Range& own = leaders_[view.term];
   own.last = view.issued;
@@ -59,9 +62,13 @@ MaybeViolation OracleWatch::LookAtIssue(NodeId node, const ReplicaView& view, No
     const bool older = term < view.term && range.last > own.above;
     const bool newer = term > view.term && own.last > range.above;
     if (!older && !newer) continue;
+    const auto text = [](const auto& of) {
+      return absl::StrCat(of.above.value() + 1, " to ", of.last.value());
+    };
     return Broken(node, view,
-                  absl::StrCat("the leader of term ", term.value(), " had issued ",
-                               range.above.value() + 1, " to ", range.last.value()));
+                  absl::StrCat("the leader of term ", term.value(), " had issued ", text(range)),
+                  WithValues(absl::StrCat("timestamps ", older ? "above " : "below ", text(range)),
+                             text(own)));
   }
   if (MaybeViolation found = LookAtConfirmation(node, view, seen)) return found;
   seen->issued = view.issued;

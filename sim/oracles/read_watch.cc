@@ -13,12 +13,17 @@ namespace {
 constexpr size_t kAloneMax = 256;
 
 Violation PassedBy(ShardId group, LogIndex index, Timestamp commit, Timestamp read) {
-  return Violation{"read-floor",
-                   absl::StrCat(GroupName(group), " index ", index.value(),
-                                ": a single-shard commit at timestamp ", commit.value(),
-                                " had not been applied when a read at timestamp ", read.value(),
-                                " was answered"),
-                   {.groups = {group}, .index = index}};
+  return Mismatch("read-floor",
+                  absl::StrCat(GroupName(group), " index ", index.value(),
+                               ": a single-shard commit that an answered read had not seen"),
+                  absl::StrCat("a timestamp above the read at ", read.value()),
+                  TimestampText(commit), {.groups = {group}, .index = index});
+}
+
+// "node1 leads shard=0 in term 3"
+std::string Leads(NodeId node, const ReplicaView& view) {
+  return absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
+                      view.term.value());
 }
 
 }  // namespace
@@ -39,13 +44,12 @@ MaybeViolation ReadWatch::LookAtConfirmed(NodeId node, const ReplicaView& view, 
   if (seen->due.size() > view.reads_waiting) NoteConfirmed(view, seen);
   for (; seen->due.size() > view.reads_waiting; seen->due.pop_front()) {
     if (view.reads_index >= seen->due.front()) continue;
-    return Violation{
-        "read-index",
-        absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
-                     view.term.value(), " and confirms a read at index ", view.reads_index.value(),
-                     ", but index ", seen->due.front().value(),
-                     " was committed before the read was requested"),
-        {.nodes = {node}, .groups = {view.group}, .index = seen->due.front(), .term = view.term}};
+    return Mismatch(
+        "read-index", Leads(node, view) + " and confirms a read",
+        absl::StrCat("at least index ", seen->due.front().value(),
+                     ", committed before the request"),
+        absl::StrCat("index ", view.reads_index.value()),
+        {.nodes = {node}, .groups = {view.group}, .index = seen->due.front(), .term = view.term});
   }
   return std::nullopt;
 }
@@ -106,12 +110,11 @@ MaybeViolation ReadWatch::LookAtFloor(NodeId node, const ReplicaView& view, Repl
   for (const auto& [term, read] : groups_[view.group].newest_reads) {
     if (term >= view.term) break;
     if (read <= *view.commit_floor) continue;
-    return Violation{"read-floor",
-                     absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
-                                  view.term.value(), " with read floor ",
-                                  view.commit_floor->value(), ", but a read at timestamp ",
-                                  read.value(), " was answered in term ", term.value()),
-                     {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+    return Mismatch("read-floor",
+                    absl::StrCat(Leads(node, view), " after a read in term ", term.value()),
+                    absl::StrCat("at least read floor ", read.value()),
+                    absl::StrCat("read floor ", view.commit_floor->value()),
+                    {.nodes = {node}, .groups = {view.group}, .term = view.term});
   }
   return std::nullopt;
 }
@@ -147,26 +150,22 @@ bool ReadWatch::MayBeMarked(const ReplicaView& view, const Replica& seen) {
 MaybeViolation ReadWatch::LookAtNewestRead(NodeId node, const ReplicaView& view, Replica* seen) {
   seen->newest_read = view.newest_read;
   if (view.is_leader && view.newest_read > seen->covered && !MayBeMarked(view, *seen)) {
-    return Violation{"read-floor",
-                     absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ",
-                                  view.term.value(), " and answered a read at timestamp ",
-                                  view.newest_read.value(),
-                                  ", but its leadership was confirmed only for timestamps up to ",
-                                  seen->covered.value()),
-                     {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+    return Mismatch("read-floor", Leads(node, view) + " and answered a read",
+                    absl::StrCat("at most timestamp ", seen->covered.value(),
+                                 ", for which its leadership was confirmed"),
+                    TimestampText(view.newest_read),
+                    {.nodes = {node}, .groups = {view.group}, .term = view.term});
   }
   Group& of = groups_[view.group];
   of.newest_read = std::max(of.newest_read, view.newest_read);
   if (view.newest_read > Timestamp()) of.newest_reads[view.term] = view.newest_read;
   const auto later = of.floors.upper_bound(view.term);
   if (later != of.floors.end() && view.newest_read > later->second) {
-    return Violation{
-        "read-floor",
-        absl::StrCat(NodeName(node), " led ", GroupName(view.group), " in term ", view.term.value(),
-                     " and answered a read at timestamp ", view.newest_read.value(),
-                     ", but the leader of term ", later->first.value(), " began with read floor ",
-                     later->second.value()),
-        {.nodes = {node}, .groups = {view.group}, .term = later->first}};
+    return Mismatch("read-floor", Leads(node, view) + " and answered a read",
+                    absl::StrCat("at most timestamp ", later->second.value(),
+                                 ", the first read floor of term ", later->first.value()),
+                    TimestampText(view.newest_read),
+                    {.nodes = {node}, .groups = {view.group}, .term = later->first});
   }
   for (auto it = of.alone.rbegin(); it != of.alone.rend() && it->first > view.applied; ++it) {
     if (it->second > view.newest_read) continue;

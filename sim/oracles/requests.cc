@@ -34,23 +34,24 @@ absl::Status AddCommits(const env::KvReader& engine, ShardId shard, bool copies,
   return it->status();
 }
 
-std::string Wrong(const WriteOutcome& write, const std::vector<Timestamp>* commits, bool all_kept) {
-  if (commits == nullptr) {
-    const bool lost = write.outcome == Outcome::kOk && write.writes_surely && all_kept;
-    return lost ? "was acknowledged, but no shard has a record of it" : "";
-  }
-  if (commits->size() > 1) {
-    return absl::StrCat("was committed twice, at timestamps ", (*commits)[0].value(), " and ",
-                        (*commits)[1].value());
-  }
-  if (write.outcome == Outcome::kFail) {
-    return absl::StrCat("was refused, but was committed at timestamp ", commits->front().value());
-  }
-  if (write.outcome == Outcome::kOk && write.commit != commits->front()) {
-    return absl::StrCat("was acknowledged at timestamp ", write.commit.value(),
-                        ", but was committed at ", commits->front().value());
-  }
-  return "";
+bool Agrees(const WriteOutcome& write, const std::vector<Timestamp>& commits, bool all_kept) {
+  if (commits.empty()) return write.outcome != Outcome::kOk || !write.writes_surely || !all_kept;
+  if (commits.size() > 1 || write.outcome == Outcome::kFail) return false;
+  return write.outcome != Outcome::kOk || write.commit == commits.front();
+}
+
+Violation Disagreement(const WriteOutcome& write, const std::vector<Timestamp>& commits) {
+  std::string expected = "at most one commit";
+  if (write.outcome == Outcome::kFail) expected = "no commit after a refusal";
+  if (write.outcome == Outcome::kOk)
+    expected = absl::StrCat("the acknowledged commit at ", write.commit.value());
+  std::string observed;
+  for (const Timestamp at : commits)
+    absl::StrAppend(&observed, observed.empty() ? "" : " and ", "a commit at ", at.value());
+  return Mismatch("requests",
+                  absl::StrCat(OpName(write.client, write.invoked), " (request ", write.sequence,
+                               " of session ", write.session, ")"),
+                  expected, commits.empty() ? "no record on any shard" : observed);
 }
 
 }  // namespace
@@ -71,13 +72,8 @@ MaybeViolation CheckRequests(const std::vector<std::pair<const env::KvReader*, u
     }
   }
   for (const WriteOutcome& write : writes) {
-    const auto found = commits.find({write.session, write.sequence});
-    const std::string wrong =
-        Wrong(write, found == commits.end() ? nullptr : &found->second, all_kept);
-    if (wrong.empty()) continue;
-    return Violation{"requests",
-                     absl::StrCat(OpName(write.client, write.invoked), " (request ", write.sequence,
-                                  " of session ", write.session, ") ", wrong)};
+    const std::vector<Timestamp>& found = commits[{write.session, write.sequence}];
+    if (!Agrees(write, found, all_kept)) return Disagreement(write, found);
   }
   return std::nullopt;
 }

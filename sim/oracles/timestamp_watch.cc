@@ -17,11 +17,11 @@ MaybeViolation TimestampWatch::OnCommitted(ShardId group, LogIndex index,
     if (ts == Timestamp()) continue;
     const Use& first = uses_.emplace(ts, use).first->second;
     if (first.txn == use.txn && first.commits == use.commits) continue;
-    return Violation{
-        "timestamps",
-        absl::StrCat(GroupName(group), " index ", index.value(), ": timestamp ", ts.value(),
-                     " is used twice, for ", text(use), " and for ", text(first)),
-        {.groups = {group}, .index = index, .txn = decision.txn}};
+    return Mismatch("timestamps",
+                    absl::StrCat(GroupName(group), " index ", index.value(), ": timestamp ",
+                                 ts.value(), " is used twice"),
+                    absl::StrCat("only ", text(first)), absl::StrCat("also ", text(use)),
+                    {.groups = {group}, .index = index, .txn = decision.txn});
   }
   return std::nullopt;
 }

@@ -129,7 +129,9 @@ class TxnWatch::Versions {
                        absl::StrCat("a client was told that at timestamp ", told[i].at.value(),
                                     " the graph has ", told[i].nodes, " nodes and ", told[i].edges,
                                     " relationships, but the stored versions give ", there[i].nodes,
-                                    " and ", there[i].edges)};
+                                    " and ", there[i].edges),
+                       WithValues(SizeText(there[i].nodes, there[i].edges),
+                                  SizeText(told[i].nodes, told[i].edges))};
     }
     return std::nullopt;
   }
@@ -209,7 +211,8 @@ std::vector<v1::TxnWrite> TxnWatch::WritesOf(const Txn& txn) {
   return writes;
 }
 
-std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* commit) {
+std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* commit,
+                                 Clue* clue) {
   const std::vector<v1::TxnWrite> writes = WritesOf(txn);
   std::set<Timestamp> effects;
   for (const v1::TxnWrite& write : writes) {
@@ -218,16 +221,20 @@ std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* 
     }
   }
   if (effects.size() > 1) {
+    *clue = WithValues("one commit timestamp",
+                       absl::StrCat(effects.begin()->value(), " and ", effects.rbegin()->value()));
     return absl::StrCat("took effect twice, at ", effects.begin()->value(), " and at ",
                         effects.rbegin()->value());
   }
   if (effects.empty()) {
     *commit = Timestamp();
     if (!txn.resolved || writes.empty()) return "";
+    *clue = WithValues(absl::StrCat(writes.size(), " stored writes"), "none");
     return "was resolved as committed, but none of its writes is stored";
   }
   *commit = *effects.begin();
   if (txn.first_alone != Timestamp() && txn.first_alone != *commit) {
+    *clue = WithValues("no commit after a refusal", absl::StrCat("a commit at ", commit->value()));
     return absl::StrCat("took effect at ", commit->value(), ", but had been refused at ",
                         txn.first_alone.value());
   }
@@ -239,7 +246,7 @@ std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* 
   return "";
 }
 
-std::string TxnWatch::CheckLimit(const Txn& txn) const {
+std::string TxnWatch::CheckLimit(const Txn& txn, Clue* clue) const {
   size_t keys = 0, bytes = 0, keys_read = 0, ranges = 0, of_a_shard = 0;
   for (const v1::TxnWrite& write : WritesOf(txn)) {
     if (storage::IsUniqueKey(write.key())) continue;  // the limits do not count them
@@ -265,13 +272,14 @@ std::string TxnWatch::CheckLimit(const Txn& txn) const {
   };
   for (const auto& account : accounts) {
     if (account.amount <= account.most) continue;
+    *clue = WithValues(AtMost(account.most), absl::StrCat(account.amount, " ", account.what));
     return absl::StrCat("took effect with ", account.amount, " ", account.what, "; ", account.limit,
                         " is ", account.most);
   }
   return "";
 }
 
-std::string TxnWatch::CheckPieces(const Txn& txn) const {
+std::string TxnWatch::CheckPieces(const Txn& txn, Clue* clue) const {
   for (const auto& [shard, pieces] : txn.pieces) {
     for (uint32_t piece = 0; piece < pieces; ++piece) {
       const std::string name = absl::StrCat("piece ", piece, " on shard ", shard.value());
@@ -280,6 +288,7 @@ std::string TxnWatch::CheckPieces(const Txn& txn) const {
       const v1::TxnPart& part = *found->second;
       const int items = part.writes_size() + part.read_keys_size() + part.read_ranges_size();
       if (static_cast<uint64_t>(items) <= limits_.piece_keys) continue;
+      *clue = WithValues(AtMost(limits_.piece_keys), items, {.groups = {shard}});
       return absl::StrCat("took effect with ", items, " keys and ranges in its ", name);
     }
   }
@@ -344,10 +353,11 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
   for (const auto& [start, txn] : txns_) {
     if (WasRefused(txn)) continue;
     Timestamp commit;
-    std::string wrong = FindEffect(txn, &versions, &commit);
+    Clue clue;
+    std::string wrong = FindEffect(txn, &versions, &commit, &clue);
     if (wrong.empty() && commit == Timestamp()) continue;
-    if (wrong.empty()) wrong = CheckLimit(txn);
-    if (wrong.empty()) wrong = CheckPieces(txn);
+    if (wrong.empty()) wrong = CheckLimit(txn, &clue);
+    if (wrong.empty()) wrong = CheckPieces(txn, &clue);
     if (wrong.empty()) wrong = CheckTouched(start, commit, txn, versions, names);
     const auto [before, first] = carried_out.emplace(txn.request, start);
     if (wrong.empty() && !first) {
@@ -356,8 +366,8 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
                            " of session ", txn.request.first);
     }
     if (wrong.empty()) continue;
-    return Violation{
-        "transactions", absl::StrCat(names.Of(start, txn), " ", wrong), {.txn = start}};
+    clue.txn = start;
+    return Violation{"transactions", absl::StrCat(names.Of(start, txn), " ", wrong), clue};
   }
   if (MaybeViolation violation = versions.Unexplained(); violation && !holds_copies)
     return violation;

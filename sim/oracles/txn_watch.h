@@ -76,11 +76,11 @@ class TxnWatch {
   // Of all its parts.
   static std::vector<v1::TxnWrite> WritesOf(const Txn& txn);
   // As FindEffect.
-  std::string CheckLimit(const Txn& txn) const;
-  std::string CheckPieces(const Txn& txn) const;
+  std::string CheckLimit(const Txn& txn, Clue* clue) const;
+  std::string CheckPieces(const Txn& txn, Clue* clue) const;
   // What is wrong, to follow the transaction's name; empty: nothing. Leaves the timestamp
   // at which it took effect; 0: never.
-  static std::string FindEffect(const Txn& txn, Versions* versions, Timestamp* commit);
+  static std::string FindEffect(const Txn& txn, Versions* versions, Timestamp* commit, Clue* clue);
   std::string CheckTouched(Timestamp start, Timestamp commit, const Txn& txn,
                            const Versions& versions, const Names& names) const;
   // Who wrote the version of the key, as Names names it.

@@ -28,12 +28,12 @@ MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
   if (decision.version <= seen.version) return std::nullopt;  // proposed twice
   // A cluster may be founded at any version.
   if (decision.version != seen.version + 1 && !decision.founds) {
-    return Wrong(absl::StrCat(GroupName(group), " switches from version ", seen.version, " to ",
-                              decision.version));
+    return Mismatch("version", GroupName(group) + " switches to its next version", seen.version + 1,
+                    decision.version, {.groups = {group}});
   }
   if (group != kMetaGroup && decision.version > groups_[kMetaGroup].version) {
-    return Wrong(absl::StrCat(GroupName(group), " switches to version ", decision.version,
-                              ", meta is at ", groups_[kMetaGroup].version));
+    return Mismatch("version", GroupName(group) + " switches to a version before meta",
+                    AtMost(groups_[kMetaGroup].version), decision.version, {.groups = {group}});
   }
   seen = Group{decision.version, index};
   return group == kMetaGroup ? OnSwitchOfMeta(decision.version) : std::nullopt;
@@ -44,9 +44,11 @@ MaybeViolation VersionWatch::Look(NodeId node, const ReplicaView& view) {
   const auto group = groups_.find(view.group);
   if (group == groups_.end() || group->second.version <= program) return std::nullopt;
   if (view.applied < group->second.since) return std::nullopt;
-  return Wrong(absl::StrCat(NodeName(node), " supports cluster versions up to ", program,
-                            " but keeps applying ", GroupName(view.group), " at version ",
-                            group->second.version));
+  return Mismatch("version",
+                  absl::StrCat(NodeName(node), " applies ", GroupName(view.group),
+                               " at a version that it does not support"),
+                  AtMost(program), group->second.version,
+                  {.nodes = {node}, .groups = {view.group}});
 }
 
 MaybeViolation VersionWatch::LookAtProposals(NodeId node, const ReplicaView& view,
@@ -61,9 +63,10 @@ MaybeViolation VersionWatch::LookAtProposals(NodeId node, const ReplicaView& vie
     for (const NodeId member : members_) {
       const uint32_t program = world_.ProgramVersion(member);
       if (member == node || program >= version || !hears(member)) continue;
-      return Wrong(absl::StrCat(NodeName(node), " proposes version ", version, " although ",
-                                NodeName(member), " reports that it supports versions only up to ",
-                                program));
+      return Mismatch("version",
+                      absl::StrCat(NodeName(node), " proposes a version that ", NodeName(member),
+                                   " does not support"),
+                      AtMost(program), version, {.nodes = {node, member}});
     }
   }
   return std::nullopt;
