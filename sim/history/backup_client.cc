@@ -92,8 +92,9 @@ void BackupClient::CheckTarget(const v1::BackupStatus& status) {
     return Fail(absl::StrCat("cannot restore ", what, ": ", restored.status().message()));
   const Timestamp reached = restored->marker.to_seq;
   if (at == Timestamp() ? reached < newest : reached != at) {
-    return Fail(absl::StrCat("a restore of ", what, " has timestamp ", reached.value(),
-                             "; the status promises ", newest.value()));
+    return caller_.Fail(Mismatch("backup", "a restore of " + what,
+                                 at == Timestamp() ? AtLeast(TimestampText(newest)) : what,
+                                 TimestampText(reached)));
   }
   restored_.push_back(*std::move(restored));
   // Both moments must lie strictly inside what can be restored.
@@ -112,19 +113,20 @@ void BackupClient::CheckTime(const v1::Moment& moment) {
         TimestampOfTime(caller_.world().bucket().store, moment.unix_ms() + later_ms);
     // The millisecond of the oldest full snapshot itself precedes what can be restored.
     if (at.ok() ? (at->value() >= moment.timestamp()) == (later_ms == 1) : later_ms == 0) continue;
-    Fail(absl::StrCat("timestamp ", moment.timestamp(), " has the time ", moment.unix_ms(),
-                      ", but a restore to ", moment.unix_ms() + later_ms, " gives ",
-                      at.ok() ? absl::StrCat(at->value()) : at.status().ToString()));
+    caller_.Fail(Mismatch(
+        "backup", absl::StrCat("a restore to ", later_ms, " ms after the time ", moment.unix_ms()),
+        absl::StrCat(later_ms == 1 ? "at least" : "less than", " timestamp ", moment.timestamp()),
+        at.ok() ? TimestampText(*at) : at.status().ToString()));
   }
 }
 
 MaybeViolation BackupClient::Judge(const VersionHistory& model) const {
   for (const Restored& restored : restored_) {
     const Timestamp at = restored.marker.to_seq;
-    const std::string difference = Difference(restored.graph, model.At(at));
-    if (difference.empty()) continue;
-    return Violation{"backup",
-                     absl::StrCat("restored to timestamp ", at.value(), ": ", difference)};
+    MaybeViolation violation = CompareStates("backup", "the restore", restored.graph, model.At(at));
+    if (!violation) continue;
+    absl::StrAppend(&violation->message, "; it was restored to timestamp ", at.value());
+    return violation;
   }
   return std::nullopt;
 }

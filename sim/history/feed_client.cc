@@ -59,8 +59,9 @@ void FeedClient::Take(const v1::ChangeBatch& batch) {
     partial_.MergeFrom(part);
     if (part.cursor().empty()) continue;
     if (part.commit_timestamp() <= last_.value()) {
-      caller_.Fail(Violation{"feed", absl::StrCat("commit ", part.commit_timestamp(),
-                                                  " arrived after the cursor ", cursor_)});
+      caller_.Fail(Mismatch("feed", "the commit after the cursor " + cursor_,
+                            "one after " + TimestampText(last_),
+                            absl::StrCat("commit ", part.commit_timestamp())));
     }
     received_.push_back(partial_);
     partial_.Clear();
@@ -72,7 +73,7 @@ void FeedClient::Take(const v1::ChangeBatch& batch) {
 void FeedClient::MoveTo(const std::string& cursor) {
   uint64_t at = 0;
   if (!absl::SimpleAtoi(cursor.substr(cursor.find(':') + 1), &at) || at < last_.value())
-    return caller_.Fail(Violation{"feed", absl::StrCat("cursor ", cursor, " follows ", cursor_)});
+    return caller_.Fail(Mismatch("feed", "the next cursor", AtLeast(cursor_), cursor));
   cursor_ = cursor;
   last_ = Timestamp(at);
   if (first_ == Timestamp()) first_ = last_;
@@ -98,7 +99,8 @@ MaybeViolation FeedClient::Judge(const VersionHistory& model) const {
                      clue};
   }
   if (expected.empty()) return std::nullopt;
-  return Violation{"feed", absl::StrCat("commit ", expected.begin()->first.value(), " is missing")};
+  return Mismatch("feed", absl::StrCat("commit ", expected.begin()->first.value()),
+                  ChangesText(expected.begin()->second).substr(0, 1000), "none");
 }
 
 }  // namespace graphdb::sim

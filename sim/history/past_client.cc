@@ -66,9 +66,17 @@ MaybeViolation PastClient::Judge(const VersionHistory& model) const {
       if (element.has_node()) expected.insert(element.node().SerializeAsString());
     }
     if (expected == reading.nodes) continue;
-    return Violation{"past", absl::StrCat("the ", reading.nodes.size(), " nodes read at timestamp ",
-                                          reading.at.value(), " differ from the ", expected.size(),
-                                          " of that moment")};
+    // The first node of `nodes` that `others` lacks.
+    const auto text = [](const auto& nodes, const auto& others) {
+      v1::NodeValue node;
+      const auto own = std::find_if(nodes.begin(), nodes.end(),
+                                    [&](const std::string& one) { return !others.contains(one); });
+      const bool found = own != nodes.end() && node.ParseFromString(*own);
+      return absl::StrCat(nodes.size(), " nodes",
+                          found ? " with node { " + node.ShortDebugString() + " }" : "");
+    };
+    return Mismatch("past", absl::StrCat("a read at timestamp ", reading.at.value()),
+                    text(expected, reading.nodes), text(reading.nodes, expected));
   }
   return std::nullopt;
 }

@@ -69,10 +69,10 @@ Task<bool> TimeClient::CheckTime(Sample sample, bool after) {
   if (at == Timestamp()) co_return false;
   if (after && sample.term != served_term_) GRAPHDB_COVER("past.time_before_transfer");
   if ((at >= sample.timestamp) == after) co_return true;
-  caller_.Fail(Violation{
-      "past", absl::StrCat("a read at ", time, " got timestamp ", at.value(), ", but timestamp ",
-                           sample.timestamp.value(),
-                           after ? " was returned before" : " was requested after", " that time")});
+  caller_.Fail(Mismatch(
+      "past", "a read at " + time,
+      absl::StrCat(after ? "at least" : "less than", " timestamp ", sample.timestamp.value()),
+      TimestampText(at)));
   co_return false;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/element_digest.h"
@@ -145,6 +146,25 @@ class Replay {
   const Timestamp ts_;
 };
 
+std::string KindOf(const graph::Node& node) { return absl::StrJoin(node.labels, ":"); }
+
+std::string KindOf(const graph::Relationship& r) {
+  return absl::StrCat(r.type, " from ", r.start.value(), " to ", r.end.value());
+}
+
+// "(Account {balance: 95}) of version 12"
+template <typename Map>
+std::string StateOf(const Map& elements, uint64_t id) {
+  const auto it = elements.find(id);
+  if (it == elements.end()) return "absent";
+  std::vector<std::string> properties;
+  for (const auto& [key, value] : it->second.element.properties) {
+    properties.push_back(absl::StrCat(key, ": ", value.ToString()));
+  }
+  return absl::StrCat("(", KindOf(it->second.element), " {", absl::StrJoin(properties, ", "),
+                      "}) of version ", it->second.ts.value());
+}
+
 // The first id where the two maps differ, and how; empty: none.
 template <typename Map>
 std::string DifferenceOf(absl::string_view what, const Map& found, const Map& expected,
@@ -176,19 +196,27 @@ std::string DifferenceOf(absl::string_view what, const Map& found, const Map& ex
   return "";
 }
 
-bool SameNode(uint64_t id, const v1::ElementResult& answer, const LedgerGraph& expected) {
+bool SameNode(uint64_t id, const v1::ElementResult& answer, const LedgerGraph& expected,
+              Clue* clue) {
   const auto it = expected.nodes.find(id);
-  if (it == expected.nodes.end()) return !answer.has_node();
+  const bool exists = it != expected.nodes.end();
   v1::NodeValue node;
-  graph::ToProto(it->second.element, &node);
-  return answer.node().SerializeAsString() == node.SerializeAsString();
+  if (exists) graph::ToProto(it->second.element, &node);
+  if (exists ? answer.node().SerializeAsString() == node.SerializeAsString() : !answer.has_node())
+    return true;
+  if (clue == nullptr) return false;
+  clue->expected = exists ? absl::StrCat("node { ", node.ShortDebugString(), " }") : "absent";
+  clue->observed = answer.has_node() ? answer.ShortDebugString() : "absent";
+  return false;
 }
 
 bool SameList(const v1::Expand& asked, const v1::EdgeList& answer, const LedgerGraph& expected,
-              std::vector<uint64_t>* ids) {
+              Clue* clue) {
   std::map<uint64_t, std::string> listed;
   for (const v1::RelationshipValue& edge : answer.edges()) {
-    if (!listed.emplace(edge.id(), edge.SerializeAsString()).second) return false;
+    if (listed.emplace(edge.id(), edge.SerializeAsString()).second) continue;
+    if (clue != nullptr) *clue = WithValues("one entry", "two entries", {.elements = {edge.id()}});
+    return false;
   }
   std::map<uint64_t, std::string> wanted;
   for (const auto& [id, r] : expected.relationships) {
@@ -198,11 +226,19 @@ bool SameList(const v1::Expand& asked, const v1::EdgeList& answer, const LedgerG
     graph::ToProto(r.element, &edge);
     wanted[id] = edge.SerializeAsString();
   }
-  if (listed == wanted) return true;
+  if (listed == wanted || clue == nullptr) return listed == wanted;
   std::vector<std::pair<uint64_t, std::string>> different;
   std::set_symmetric_difference(listed.begin(), listed.end(), wanted.begin(), wanted.end(),
                                 std::back_inserter(different));
-  if (ids != nullptr) ids->push_back(different.front().first);
+  const uint64_t id = different.front().first;
+  const auto text = [id](const std::map<uint64_t, std::string>& list) {
+    v1::RelationshipValue edge;
+    if (!list.contains(id) || !edge.ParseFromString(list.at(id)))
+      return absl::StrCat("no relationship ", id);
+    return absl::StrCat("relationship { ", edge.ShortDebugString(), " }");
+  };
+  clue->elements.push_back(id);
+  *clue = WithValues(text(wanted), text(listed), *clue);
   return false;
 }
 
@@ -219,27 +255,42 @@ storage::GraphDigest LedgerGraph::Digest() const {
   return digest;
 }
 
-std::string Difference(const LedgerGraph& found, const LedgerGraph& expected,
-                       std::vector<uint64_t>* ids) {
-  uint64_t id = 0;
-  std::string difference = DifferenceOf("node", found.nodes, expected.nodes, &id);
-  if (difference.empty()) {
-    difference = DifferenceOf("relationship", found.relationships, expected.relationships, &id);
-  }
-  if (!difference.empty() && ids != nullptr) ids->push_back(id);
-  return difference;
+std::string Difference(const LedgerGraph& found, const LedgerGraph& expected, Clue* clue) {
+  const auto compare = [clue](absl::string_view what, const auto& actual, const auto& wanted) {
+    uint64_t id = 0;
+    std::string difference = DifferenceOf(what, actual, wanted, &id);
+    if (!difference.empty() && clue != nullptr) {
+      *clue = WithValues(StateOf(wanted, id), StateOf(actual, id), {.elements = {id}});
+    }
+    return difference;
+  };
+  const std::string of_nodes = compare("node", found.nodes, expected.nodes);
+  if (!of_nodes.empty()) return of_nodes;
+  return compare("relationship", found.relationships, expected.relationships);
+}
+
+MaybeViolation CompareStats(absl::string_view oracle, absl::string_view subject,
+                            const v1::Stats& stats, const storage::GraphDigest& expected) {
+  const std::string digest = expected.exact.ToHex();
+  if (stats.nodes() == expected.nodes && stats.edges() == expected.edges &&
+      stats.digest() == digest)
+    return std::nullopt;
+  return Mismatch(
+      oracle, subject, SizeText(expected.nodes, expected.edges) + " with digest " + digest,
+      absl::StrCat(SizeText(stats.nodes(), stats.edges()), " with digest ", stats.digest()));
 }
 
 std::string CompareReads(const v1::BatchRequest& batch, const v1::BatchResult& result,
-                         const LedgerGraph& expected, std::vector<uint64_t>* ids) {
+                         const LedgerGraph& expected, Clue* clue) {
   for (int i = 0; i < batch.ops_size(); ++i) {
     const v1::ElementResult& answer = ResultAt(result, i);
     const bool same = batch.ops(i).has_get_node()
-                          ? SameNode(batch.ops(i).get_node().id(), answer, expected)
-                          : SameList(batch.ops(i).expand(), answer.edges(), expected, ids);
+                          ? SameNode(batch.ops(i).get_node().id(), answer, expected, clue)
+                          : SameList(batch.ops(i).expand(), answer.edges(), expected, clue);
     if (!same) {
       const v1::ElementOp& op = batch.ops(i);
-      if (ids != nullptr) ids->push_back(op.has_get_node() ? op.get_node().id() : op.expand().id());
+      if (clue != nullptr)
+        clue->elements.push_back(op.has_get_node() ? op.get_node().id() : op.expand().id());
       return absl::StrCat(batch.ops(i).ShortDebugString(), " was answered with ",
                           answer.ShortDebugString());
     }

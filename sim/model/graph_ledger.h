@@ -23,6 +23,7 @@
 #include "core/storage/digest.h"
 #include "core/storage/elements.h"
 #include "proto/client.pb.h"
+#include "sim/check/history.h"
 
 namespace graphdb::sim {
 
@@ -34,14 +35,18 @@ struct LedgerGraph {
   storage::GraphDigest Digest() const;
 };
 
-// Empty where they are equal; else the first element that differs. Its id is added to `ids`.
-std::string Difference(const LedgerGraph& found, const LedgerGraph& expected,
-                       std::vector<uint64_t>* ids = nullptr);
+// Empty where they are equal; else the first element that differs. Its id and both of its states
+// are stored in `clue`.
+std::string Difference(const LedgerGraph& found, const LedgerGraph& expected, Clue* clue = nullptr);
+
+// Compares the counts and the digest that `stats` reports with those of the graph.
+MaybeViolation CompareStats(absl::string_view oracle, absl::string_view subject,
+                            const v1::Stats& stats, const storage::GraphDigest& expected);
 
 // What GetNode and Expand answered against the graph; empty: equal. The ids of the elements that
-// differ are added to `ids`.
+// differ are added to `clue`, and both answers are stored there.
 std::string CompareReads(const v1::BatchRequest& batch, const v1::BatchResult& result,
-                         const LedgerGraph& expected, std::vector<uint64_t>* ids = nullptr);
+                         const LedgerGraph& expected, Clue* clue = nullptr);
 
 // Applies the stored versions whose timestamps `takes` accepts. It completes a ledger's graph with
 // the elements of other clients, whose own oracles judge their values.

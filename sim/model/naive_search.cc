@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <functional>
+#include <map>
 #include <set>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace graphdb::sim {
@@ -47,6 +48,24 @@ void ScoreField(const NaiveTexts& texts, size_t field, const std::vector<std::st
     const double damping = 0.3 + 0.9 * static_cast<double>(words.size()) * all / length;
     if (times > 0) (*scores)[id] += weight * times / (times + damping);
   }
+}
+
+// "[7 (score 0.5), 3 (score 0.25)]"
+std::string HitsText(const std::vector<NaiveHit>& hits) {
+  const auto append = [](std::string* out, const NaiveHit& hit) {
+    absl::StrAppend(out, hit.id, " (score ", hit.score, ")");
+  };
+  return absl::StrCat("[", absl::StrJoin(hits, ", ", append), "]");
+}
+
+// An element that `longer` lists more often than `shorter` does.
+int64_t FirstSurplus(const std::vector<NaiveHit>& longer, const std::vector<NaiveHit>& shorter) {
+  std::map<int64_t, int> unmatched;
+  for (const NaiveHit& hit : shorter) ++unmatched[hit.id];
+  for (const NaiveHit& hit : longer) {
+    if (--unmatched[hit.id] < 0) return hit.id;
+  }
+  return 0;
 }
 
 }  // namespace
@@ -91,26 +110,35 @@ double NaiveSimilarity(const std::vector<double>& a, const std::vector<double>& 
   return static_cast<double>(0.5 + dot(a, b) / std::sqrt(dot(a, a) * dot(b, b)) / 2);
 }
 
-std::string CompareHits(const std::vector<NaiveHit>& found, const NaiveScores& scores,
-                        size_t count) {
-  std::vector<double> best;
-  for (const auto& [id, score] : scores) best.push_back(score);
-  std::sort(best.begin(), best.end(), std::greater<>());
+std::string CompareHits(const std::vector<NaiveHit>& found, const NaiveScores& scores, size_t count,
+                        Clue* clue) {
+  std::vector<NaiveHit> best;
+  for (const auto& [id, score] : scores) best.push_back({id, score});
+  std::stable_sort(best.begin(), best.end(),
+                   [](const NaiveHit& a, const NaiveHit& b) { return a.score > b.score; });
   best.resize(std::min(best.size(), count));
+  const auto wrong = [&](int64_t id, std::string what) {
+    *clue = WithValues(HitsText(best), HitsText(found), {.elements = {static_cast<uint64_t>(id)}});
+    return what;
+  };
   if (found.size() != best.size()) {
-    return absl::StrCat("found ", found.size(), " elements instead of ", best.size());
+    return wrong(found.size() < best.size() ? FirstSurplus(best, found) : FirstSurplus(found, best),
+                 absl::StrCat("found ", found.size(), " elements instead of ", best.size()));
   }
   std::set<int64_t> seen;
   for (size_t i = 0; i < found.size(); ++i) {
     const auto [id, score] = found[i];
     const auto right = scores.find(id);
-    if (right == scores.end()) return absl::StrCat("found element ", id, ", which does not match");
-    if (!seen.insert(id).second) return absl::StrCat("found element ", id, " twice");
+    if (right == scores.end())
+      return wrong(id, absl::StrCat("found element ", id, ", which does not match"));
+    if (!seen.insert(id).second) return wrong(id, absl::StrCat("found element ", id, " twice"));
     if (!(std::abs(score - right->second) <= kScoreTolerance)) {
-      return absl::StrCat("gave element ", id, " the score ", score, " instead of ", right->second);
+      return wrong(id, absl::StrCat("gave element ", id, " the score ", score, " instead of ",
+                                    right->second));
     }
-    if (best[i] - score > kScoreTolerance) {
-      return absl::StrCat("put element ", id, " at rank ", i + 1, ", but a better one exists");
+    if (best[i].score - score > kScoreTolerance) {
+      return wrong(
+          id, absl::StrCat("put element ", id, " at rank ", i + 1, ", but a better one exists"));
     }
   }
   return "";

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/check/history.h"
+
 namespace graphdb::sim {
 
 using NaiveScores = std::map<int64_t, double>;  // by id
@@ -33,8 +35,8 @@ struct NaiveHit {
 };
 
 // Empty if `found` lists the `count` best of `scores` in their order, apart from ties and rounding.
-// Otherwise it says what is wrong.
-std::string CompareHits(const std::vector<NaiveHit>& found, const NaiveScores& scores,
-                        size_t count);
+// Otherwise it says what is wrong, and `clue` gets both lists and the element at fault.
+std::string CompareHits(const std::vector<NaiveHit>& found, const NaiveScores& scores, size_t count,
+                        Clue* clue);
 
 }  // namespace graphdb::sim

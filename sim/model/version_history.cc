@@ -49,22 +49,25 @@ std::map<Timestamp, VersionHistory::State> VersionHistory::Commits(Timestamp abo
   return commits;
 }
 
-std::string Difference(const VersionHistory::State& found, const VersionHistory::State& expected) {
+MaybeViolation CompareStates(absl::string_view oracle, absl::string_view subject,
+                             const VersionHistory::State& found,
+                             const VersionHistory::State& expected) {
+  const auto differs = [&](const std::string& key) {
+    const auto text = [&key](const VersionHistory::State& state) -> std::string {
+      if (!state.contains(key)) return "none";
+      return absl::StrCat("the version of timestamp ", state.at(key).at.value());
+    };
+    return Mismatch(
+        oracle, absl::StrCat(subject, ": ", storage::DescribeForUsers(key)), text(expected),
+        text(found) == text(expected) ? "other contents at that timestamp" : text(found));
+  };
   for (const auto& [key, version] : expected) {
-    const auto other = found.find(key);
-    if (other != found.end() && other->second == version) continue;
-    return absl::StrCat(storage::DescribeForUsers(key), " should have its version of timestamp ",
-                        version.at.value(), ", but ",
-                        other == found.end()
-                            ? "is missing"
-                            : absl::StrCat("has one of ", other->second.at.value()));
+    if (!found.contains(key) || found.at(key) != version) return differs(key);
   }
   for (const auto& [key, version] : found) {
-    if (expected.contains(key)) continue;
-    return absl::StrCat(storage::DescribeForUsers(key), " of timestamp ", version.at.value(),
-                        " should not be there");
+    if (!expected.contains(key)) return differs(key);
   }
-  return "";
+  return std::nullopt;
 }
 
 v1::ElementChange ElementOf(const std::string& key, const VersionHistory::Version& version) {

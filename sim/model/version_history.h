@@ -15,6 +15,7 @@
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
 #include "proto/client.pb.h"
+#include "sim/check/history.h"
 
 namespace graphdb::sim {
 
@@ -42,8 +43,10 @@ class VersionHistory {
   std::map<std::string, std::map<Timestamp, std::optional<std::string>>> versions_;
 };
 
-// Empty if they are equal; otherwise the first element that differs.
-std::string Difference(const VersionHistory::State& found, const VersionHistory::State& expected);
+// Reports the first element that differs.
+MaybeViolation CompareStates(absl::string_view oracle, absl::string_view subject,
+                             const VersionHistory::State& found,
+                             const VersionHistory::State& expected);
 // As clients see the element.
 v1::ElementChange ElementOf(const std::string& key, const VersionHistory::Version& version);
 

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/storage/element_keys.h"
+#include "sim/check/history.h"
 #include "sim/model/version_history.h"
 #include "sim/oracles/requests.h"
 #include "sim/scenario/live_plan.h"
@@ -115,10 +116,10 @@ bool Application::CheckCountsOfMigration() {
     }
     if (found == told) continue;
     return deployment_.Fail(
-        "transactions",
-        absl::StrCat("a client was told that at timestamp ", told.at.value(), " the graph has ",
-                     told.nodes, " nodes and ", told.edges, " relationships, but the commits give ",
-                     found.nodes, " and ", found.edges));
+        Mismatch("transactions",
+                 absl::StrCat("the size of the graph that a client was told for timestamp ",
+                              told.at.value()),
+                 SizeText(found.nodes, found.edges), SizeText(told.nodes, told.edges)));
   }
   return true;
 }

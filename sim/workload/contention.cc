@@ -65,11 +65,11 @@ class ContentionWorkload final : public Workload {
     const Duration limit = op.verbatim ? kCommitsWithin * 2 : kCommitsWithin;
     if (outcome.outcome == Outcome::kOk && took <= limit) return;
     violation_ =
-        Violation{"starvation",
-                  absl::StrCat("in a run without faults, ", OpName(op.client, outcome.invoked),
-                               ", an update of ", op.detail, " nodes, ended with ",
-                               v1::ErrorReason_Name(outcome.reason), " after ", DurationText(took),
-                               "; it must commit within ", DurationText(limit))};
+        Mismatch("starvation",
+                 absl::StrCat("in a run without faults, ", OpName(op.client, outcome.invoked),
+                              ", an update of ", op.detail, " nodes"),
+                 "a commit within " + DurationText(limit),
+                 absl::StrCat(v1::ErrorReason_Name(outcome.reason), " after ", DurationText(took)));
   }
 
   std::optional<PlannedOp> NextFinal() override {
@@ -83,8 +83,7 @@ class ContentionWorkload final : public Workload {
     if (violation_ || outcome.rows.rows_size() != 1) return;
     const int64_t stored = outcome.rows.rows(0).values(0).int_value();
     if (stored == hits_) return;
-    violation_ = Violation{"starvation", absl::StrCat(hits_, " updates were acknowledged, but the ",
-                                                      "counters add up to ", stored)};
+    violation_ = Mismatch("starvation", "the count of acknowledged updates", hits_, stored);
   }
 
  private:

@@ -183,10 +183,10 @@ void Driver::NoteRefusal(const Client& client, const OpOutcome& outcome) {
                      IsOfContent(outcome.reason);
   if (wrong_refusal_ || !wrong) return;
   wrong_refusal_ =
-      Violation{"refusal", absl::StrCat(OpName(client.session->client(), outcome.invoked),
-                                        " (workload ", client.workload->name(),
-                                        ") was refused with ", v1::ErrorReason_Name(outcome.reason),
-                                        ", although its request is valid")};
+      Mismatch("refusal",
+               absl::StrCat(OpName(client.session->client(), outcome.invoked), " (workload ",
+                            client.workload->name(), ") was refused"),
+               "success, because its request is valid", v1::ErrorReason_Name(outcome.reason));
 }
 
 void Driver::NoteAnswer(const Client& client, const PlannedOp& op, const OpOutcome& outcome) {

@@ -173,12 +173,12 @@ void EdgesWorkload::CheckLook(const PlannedOp& op, const OpOutcome& outcome) {
   }
   for (const auto& [id, sides] : seen) {
     if (sides == 3) continue;
-    look_violation_ = Violation{
+    look_violation_ = Mismatch(
         "graph-symmetry",
         absl::StrCat(OpName(op.client, outcome.invoked), " read both ends of relationship ", id,
-                     " (node ", a, " to node ", b, ") in one transaction, but saw it only at its ",
-                     sides == 1 ? "source" : "destination"),
-        {.elements = {id, a, b}}};
+                     " (node ", a, " to node ", b, ") in one transaction"),
+        "it at both ends", sides == 1 ? "it only at its source" : "it only at its destination",
+        {.elements = {id, a, b}});
     return;
   }
 }
@@ -205,11 +205,11 @@ void EdgesWorkload::NoteSeen(uint32_t client, const OpOutcome& look) {
 MaybeViolation EdgesWorkload::CheckSeen() const {
   const auto wrong = [](const Edge& edge, absl::string_view reader, Timestamp seen,
                         absl::string_view what, Timestamp then) {
-    return Violation{"time-travel",
-                     absl::StrCat(reader, " saw relationship ", edge.id, " (node ", edge.start,
-                                  " to node ", edge.end, ") at timestamp ", seen.value(),
-                                  ", but it ", what, " at ", then.value()),
-                     {.elements = {edge.id, edge.start, edge.end}}};
+    return Mismatch("time-travel",
+                    absl::StrCat(reader, " read relationship ", edge.id, " (node ", edge.start,
+                                 " to node ", edge.end, ") at timestamp ", seen.value()),
+                    absl::StrCat("none, because it ", what, " at ", then.value()),
+                    "the relationship", {.elements = {edge.id, edge.start, edge.end}});
   };
   for (const auto& [tag, edge] : edges_) {
     if (edge.created == Outcome::kOk && edge.first_seen < edge.commit) {
@@ -346,9 +346,8 @@ MaybeViolation EdgesWorkload::CheckNodeLedger() const {
   }
   for (const auto& [id, contest] : contests_) {
     if (contest.won > 1) {
-      return Violation{"unique-id",
-                       absl::StrCat("node ", id, " was created ", contest.won, " times"),
-                       {.elements = {id}}};
+      return Mismatch("unique-id", absl::StrCat("the creations of node ", id), AtMost(1),
+                      contest.won, {.elements = {id}});
     }
     if (contest.won == 1) {
       ledger.Acknowledged(id);

@@ -363,9 +363,11 @@ void ElementsWorkload::Judge(const v1::BatchRequest& batch, const OpOutcome& out
   const bool too_large = model.KeysWritten() > write_keys_max_;
   if (too_large && !answered && outcome.reason == v1::LIMIT) return;
   if (too_large && answered && verdict == Carried::kFits) {
-    violation_ = Violation{
-        "elements", absl::StrCat("a batch that writes ", model.KeysWritten(),
-                                 " keys was accepted; txn.write_keys_max is ", write_keys_max_)};
+    violation_ =
+        Violation{"elements",
+                  absl::StrCat("a batch that writes ", model.KeysWritten(),
+                               " keys was accepted; txn.write_keys_max is ", write_keys_max_),
+                  WithValues(AtMost(write_keys_max_), model.KeysWritten())};
   } else if (answered && verdict != Carried::kFits) {
     violation_ = Violation{
         "elements", absl::StrCat(model.about(),
@@ -373,13 +375,14 @@ void ElementsWorkload::Judge(const v1::BatchRequest& batch, const OpOutcome& out
   } else if (!answered && verdict == Carried::kRefused && model.reason() != v1::REASON_NONE &&
              model.reason() != outcome.reason) {
     violation_ =
-        Violation{"elements", absl::StrCat(model.about(), " was refused with ",
-                                           v1::ErrorReason_Name(outcome.reason), " instead of ",
-                                           v1::ErrorReason_Name(model.reason()))};
+        Mismatch("elements", absl::StrCat(model.about(), " was refused"),
+                 v1::ErrorReason_Name(model.reason()), v1::ErrorReason_Name(outcome.reason));
   } else if (!answered && verdict != Carried::kRefused) {
-    violation_ = Violation{"elements", absl::StrCat("a valid batch was refused (",
-                                                    v1::ErrorReason_Name(outcome.reason), "): {",
-                                                    batch.ShortDebugString(), "}")};
+    violation_ =
+        Violation{"elements",
+                  absl::StrCat("a valid batch was refused (", v1::ErrorReason_Name(outcome.reason),
+                               "): {", batch.ShortDebugString(), "}"),
+                  WithValues("success", v1::ErrorReason_Name(outcome.reason))};
   }
   if (answered) *region = std::move(after);
 }

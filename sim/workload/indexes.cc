@@ -140,7 +140,8 @@ class IndexesWorkload final : public Workload {
         std::any_of(definitions_.begin(), definitions_.end(),
                     [](const auto& one) { return one.second != State::kUnknown; });
     if (op.detail == kCreateFresh && outcome.reason == v1::CONSTRAINT && supported) {
-      Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "` was refused as a duplicate"));
+      Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "`"),
+           WithValues("success", "a refusal as a duplicate"));
     }
     if (outcome.outcome != Outcome::kOk) return;
     if (op.detail == kCreate || op.detail == kCreateFresh) definitions_[changing_] = State::kExists;
@@ -149,8 +150,9 @@ class IndexesWorkload final : public Workload {
       const v1::Stats& stats = outcome.admin.stats();
       counts_.push_back({Timestamp(stats.timestamp()), stats.nodes(), stats.edges()});
     }
-    const std::string wrong = Judge(static_cast<Kind>(op.detail), outcome.rows);
-    if (!wrong.empty()) Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "` ", wrong));
+    if (const auto clue = Judge(static_cast<Kind>(op.detail), outcome.rows)) {
+      Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "`"), *clue);
+    }
   }
 
   std::optional<PlannedOp> NextFinal() override {
@@ -165,8 +167,8 @@ class IndexesWorkload final : public Workload {
   // SHOW INDEXES is repeated until every index is online, so a stuck one fails `liveness`.
   void FinalDone(uint32_t client, const OpOutcome& outcome) override {
     if (finals_done_ < std::size(kFinal)) {
-      const std::string wrong = Judge(kFinal[finals_done_++].kind, outcome.rows);
-      if (!wrong.empty()) Fail(client, outcome, absl::StrCat("the final read ", wrong));
+      const std::optional<Clue> clue = Judge(kFinal[finals_done_++].kind, outcome.rows);
+      if (clue) Fail(client, outcome, "the final read", *clue);
       return;
     }
     std::set<std::string> listed;
@@ -179,10 +181,9 @@ class IndexesWorkload final : public Workload {
     for (const auto& [name, state] : definitions_) {
       if (state == State::kUnknown || (listed.count(name) != 0) == (state == State::kExists))
         continue;
-      Fail(client, outcome,
-           absl::StrCat("`", name,
-                        state == State::kGone ? "` was dropped, but exists"
-                                              : "` was created, but does not exist"));
+      Fail(client, outcome, absl::StrCat("`", name, "` in SHOW INDEXES"),
+           state == State::kGone ? WithValues("no row after its DROP", "a row")
+                                 : WithValues("a row after its CREATE", "none"));
     }
   }
 
@@ -223,28 +224,28 @@ class IndexesWorkload final : public Workload {
     return op;
   }
 
-  static std::string Judge(Kind kind, const v1::QueryRows& rows) {
+  static std::optional<Clue> Judge(Kind kind, const v1::QueryRows& rows) {
     std::vector<int64_t> values;
     for (const v1::Row& row : rows.rows()) values.push_back(FirstInt(row));
     const auto only = [&](int64_t value) { return values == std::vector<int64_t>{value}; };
     const std::set<int64_t> distinct(values.begin(), values.end());
     const bool all_keys = values.size() == kNodes && distinct.size() == kNodes;
     const bool sorted = std::is_sorted(values.begin(), values.end());
-    const char* expected = nullptr;
-    if (kind == kOwnWrites && !only(1)) expected = "its own node";
-    if (kind == kCount && !only(kNodes)) expected = "the number of nodes";
+    std::string expected;
+    if (kind == kOwnWrites && !only(1)) expected = "[1], its own node";
+    if (kind == kCount && !only(kNodes))
+      expected = absl::StrCat("[", kNodes, "], the number of nodes");
     if (kind == kOnDuty && distinct != std::set<int64_t>{1}) expected = "a node on duty";
     if (kind == kKeysRead && !all_keys) expected = "a different key for each node";
     if (kind == kKeysInOrder && !(all_keys && sorted)) expected = "every key, in order";
-    if (expected == nullptr) return "";
-    return absl::StrCat("returned [", absl::StrJoin(values, ", "), "] instead of ", expected);
+    if (expected.empty()) return std::nullopt;
+    return WithValues(expected, absl::StrCat("[", absl::StrJoin(values, ", "), "]"));
   }
 
-  void Fail(uint32_t client, const OpOutcome& outcome, const std::string& what) {
+  void Fail(uint32_t client, const OpOutcome& outcome, const std::string& what, const Clue& clue) {
     if (violation_) return;
-    JudgeAnswerOf(client, outcome, &violation_, [&] {
-      violation_ = Violation{"searches", absl::StrCat(OpName(client, outcome.invoked), ": ", what)};
-    });
+    JudgeAnswerOf(client, outcome, &violation_,
+                  [&] { violation_ = Mismatch("searches", what, clue.expected, clue.observed); });
   }
 
   const uint64_t first_;

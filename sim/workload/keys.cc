@@ -92,10 +92,13 @@ class KeysWorkload final : public Workload {
     const bool ok = outcome.outcome == Outcome::kOk;
     if (op.detail == kCreateKeyConstraint && ok) created_ = outcome.completed;
     if (violation_ || op.verbatim) return;
-    const std::string wrong = ok ? JudgeRows(op, outcome) : JudgeRefusal(op, outcome);
+    Clue clue;
+    const std::string wrong = ok ? JudgeRows(op, outcome, &clue) : JudgeRefusal(op, outcome);
     if (wrong.empty()) return;
-    violation_ = Violation{"keys", absl::StrCat(OpName(op.client, outcome.invoked), " ", wrong,
-                                                "\n    ", op.query.text())};
+    violation_ = Violation{
+        "keys",
+        absl::StrCat(OpName(op.client, outcome.invoked), " ", wrong, "\n    ", op.query.text()),
+        clue};
   }
 
   std::optional<PlannedOp> NextFinal() override {
@@ -209,7 +212,7 @@ class KeysWorkload final : public Workload {
                                                         : "";
   }
 
-  std::string JudgeRows(const PlannedOp& op, const OpOutcome& outcome) const {
+  std::string JudgeRows(const PlannedOp& op, const OpOutcome& outcome, Clue* clue) const {
     const v1::QueryRows& rows = outcome.rows;
     if (op.detail == kAuditLinks && rows.rows_size() > 0) return "saw a merged relationship twice";
     if (op.detail != kAuditKeys && op.detail != kMergeAndAudit && op.detail != kSwapAndAudit) {
@@ -219,8 +222,10 @@ class KeysWorkload final : public Workload {
     const std::multiset<int64_t> found = IntegersOf(rows.rows(0).values(0));
     const std::multiset<int64_t> scanned = IntegersOf(rows.rows(0).values(1));
     if (found != scanned) {
-      return absl::StrCat("found the nodes [", absl::StrJoin(found, ", "),
-                          "] by their keys, but a scan found [", absl::StrJoin(scanned, ", "), "]");
+      *clue = WithValues("[" + absl::StrJoin(scanned, ", ") + "]",
+                         "[" + absl::StrJoin(found, ", ") + "]");
+      return absl::StrCat("found the nodes ", clue->observed, " by their keys, but a scan found ",
+                          clue->expected);
     }
     const bool enforced = !drops_ && created_.has_value() && *created_ < outcome.invoked;
     const std::multiset<int64_t> keys = IntegersOf(rows.rows(0).values(2));

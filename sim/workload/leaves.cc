@@ -81,12 +81,12 @@ MaybeViolation LeavesWorkload::CheckSnapshots() const {
       if (leaf.hub != snapshot.hub || leaf.created != Outcome::kOk) continue;
       const bool seen = snapshot.tags.count(tag) > 0;
       if (seen == (leaf.commit <= snapshot.at)) continue;
-      return Violation{"time-travel",
-                       absl::StrCat(snapshot.reader, " read node ", leaf.hub, " at timestamp ",
-                                    snapshot.at.value(), seen ? " and saw" : " and did not see",
-                                    " its relationship with tag ", tag, ", which was committed at ",
-                                    leaf.commit.value()),
-                       {.elements = {leaf.hub}, .tag = tag}};
+      return Mismatch("time-travel",
+                      absl::StrCat(snapshot.reader, " read node ", leaf.hub, " at timestamp ",
+                                   snapshot.at.value(), "; its relationship with tag ", tag,
+                                   ", committed at ", leaf.commit.value()),
+                      seen ? "absent" : "present", seen ? "present" : "absent",
+                      {.elements = {leaf.hub}, .tag = tag});
     }
   }
   return std::nullopt;

@@ -109,9 +109,9 @@ std::optional<PlannedOp> OperatorWorkload::NextFinal() {
 
 // --- Judging ------------------------------------------------------------------
 
-void OperatorWorkload::Wrong(uint32_t client, absl::string_view what) {
+void OperatorWorkload::Wrong(uint32_t client, absl::string_view what, const Clue& clue) {
   if (violation_) return;
-  violation_ = Violation{"operator", absl::StrCat(what, " (client", client, ")")};
+  violation_ = Violation{"operator", absl::StrCat(what, " (client", client, ")"), clue};
 }
 
 void OperatorWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
@@ -136,14 +136,9 @@ void OperatorWorkload::JudgeFinal(uint32_t client, const v1::AdminResponse& answ
   const LedgerGraph before = std::exchange(final_graph_, std::move(snapshot->graph));
   // Where something has still come between the two, nothing can be said.
   if (finals_asked_ == 1 || !Difference(before, final_graph_).empty()) return;
-  const storage::GraphDigest digest = before.Digest();
-  const bool same = final_stats_.nodes() == digest.nodes && final_stats_.edges() == digest.edges &&
-                    final_stats_.digest() == digest.exact.ToHex();
-  if (same) return;
-  Wrong(client,
-        absl::StrCat("stats report ", final_stats_.nodes(), " nodes, ", final_stats_.edges(),
-                     " relationships, digest ", final_stats_.digest(), ", but a snapshot has ",
-                     digest.nodes, ", ", digest.edges, ", ", digest.exact.ToHex()));
+  const auto found =
+      CompareStats("operator", "stats after a snapshot", final_stats_, before.Digest());
+  if (found) Wrong(client, *found);
 }
 
 void OperatorWorkload::Wrote(const PlannedOp& op, const OpOutcome& outcome, Part* part) {
@@ -192,9 +187,9 @@ void OperatorWorkload::JudgeSnapshot(uint32_t client, const OpOutcome& outcome,
                  absl::StrCat("the snapshot cannot be read: ", snapshot.status().ToString()));
   }
   if (outcome.commit <= parts_[client].last) {
-    return Wrong(client, absl::StrCat("the snapshot has timestamp ", outcome.commit.value(),
-                                      ", but was requested after a write was acknowledged at ",
-                                      parts_[client].last.value()));
+    return Wrong(client, Mismatch("operator", "a snapshot after an acknowledged write",
+                                  "one after " + TimestampText(parts_[client].last),
+                                  TimestampText(outcome.commit)));
   }
   const storage::GraphDigest& whole = snapshot->summary.digest;
   counts_.push_back({outcome.commit, whole.nodes, whole.edges});
@@ -215,9 +210,10 @@ void OperatorWorkload::JudgeOwnPart(uint32_t client, Timestamp at, const LedgerG
   }
   const absl::StatusOr<LedgerGraph> expected = part.ledger.At(at);
   if (!expected.ok()) return Wrong(client, expected.status().ToString());
-  const std::string difference = Difference(here, *expected);
+  Clue clue;
+  const std::string difference = Difference(here, *expected, &clue);
   if (!difference.empty()) {
-    Wrong(client, absl::StrCat("snapshot at ", at.value(), ": ", difference));
+    Wrong(client, absl::StrCat("snapshot at ", at.value(), ": ", difference), clue);
   }
 }
 
@@ -239,9 +235,10 @@ void OperatorWorkload::JudgeWhole(uint32_t client, Timestamp at, const LedgerGra
     sum += balance->second.integer();
   }
   if (sum != accounts * kInitialBalance) {
-    Wrong(client,
-          absl::StrCat("snapshot at ", at.value(), ": ", accounts, " accounts have a total of ",
-                       sum, ", expected ", accounts * kInitialBalance));
+    Wrong(client, Mismatch("operator",
+                           absl::StrCat("snapshot at ", at.value(), ": the total of ", accounts,
+                                        " accounts"),
+                           accounts * kInitialBalance, sum));
   }
 }
 
@@ -256,13 +253,13 @@ void OperatorWorkload::JudgeStats(uint32_t client, const v1::Stats& stats) {
       edges += scanned.edges();
     } else if (scanned.digest() != leader->second->digest()) {
       Wrong(client,
-            absl::StrCat("replicas of a shard differ at ", stats.timestamp(), ": ",
-                         leader->second->ShortDebugString(), " and ", scanned.ShortDebugString()));
+            Mismatch("operator", absl::StrCat("replicas of a shard differ at ", stats.timestamp()),
+                     leader->second->ShortDebugString(), scanned.ShortDebugString()));
     }
   }
   if (nodes != stats.nodes() || edges != stats.edges()) {
-    Wrong(client, absl::StrCat("stats report ", stats.nodes(), " nodes and ", stats.edges(),
-                               " relationships, but the shards add up to ", nodes, " and ", edges));
+    Wrong(client, Mismatch("operator", "the sum of the shards in stats", SizeText(nodes, edges),
+                           SizeText(stats.nodes(), stats.edges())));
   }
   if (stats.replicas_equal() != (stats.skipped_size() == 0)) {
     Wrong(client, absl::StrCat("stats: ", stats.skipped_size(),
@@ -282,7 +279,8 @@ void OperatorWorkload::JudgeMap(uint32_t client, const v1::ShardMap& map) {
   }
   const auto bad = std::find_if(owners.begin(), owners.end(), [](uint32_t n) { return n != 1; });
   if (bad == owners.end()) return;
-  Wrong(client, absl::StrCat("shard map: slot ", bad - owners.begin(), " has ", *bad, " owners"));
+  Wrong(client,
+        Mismatch("operator", absl::StrCat("the owners of slot ", bad - owners.begin()), 1, *bad));
 }
 
 void OperatorWorkload::JudgeRaft(uint32_t client, const v1::RaftStats& stats) {

@@ -64,7 +64,8 @@ class OperatorWorkload final : public Workload {
   void JudgeMap(uint32_t client, const v1::ShardMap& map);
   void JudgeRaft(uint32_t client, const v1::RaftStats& stats);
   // Keeps the first.
-  void Wrong(uint32_t client, absl::string_view what);
+  void Wrong(uint32_t client, absl::string_view what, const Clue& clue = {});
+  void Wrong(uint32_t client, const Violation& found) { Wrong(client, found.message, found.clue); }
 
   const uint64_t first_;
   std::map<uint32_t, Part> parts_;  // by client

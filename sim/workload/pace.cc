@@ -94,10 +94,9 @@ class PaceWorkload final : public Workload {
     latencies_[op.detail].push_back(took);
     const std::string request = absl::StrCat(OpName(op.client, outcome.invoked), ", ", limits.what);
     if (outcome.outcome != Outcome::kOk) {
-      Fail(absl::StrCat(request, ", ended with ", v1::ErrorReason_Name(outcome.reason)));
+      Fail(request, "success", v1::ErrorReason_Name(outcome.reason));
     } else if (took > longest) {
-      Fail(absl::StrCat(request, ", took ", DurationText(took), "; the limit is ",
-                        DurationText(longest)));
+      Fail(request, AtMost(DurationText(longest)), DurationText(took));
     }
   }
 
@@ -109,15 +108,15 @@ class PaceWorkload final : public Workload {
       const Duration median = all[all.size() / 2];
       const Duration limit = Duration::Milliseconds(kLimits[kind].median_ms);
       if (handovers_ || median <= limit) continue;
-      Fail(absl::StrCat("the median time of ", kLimits[kind].what, " was ", DurationText(median),
-                        "; the limit is ", DurationText(limit)));
+      Fail(absl::StrCat("the median time of ", kLimits[kind].what), AtMost(DurationText(limit)),
+           DurationText(median));
     }
     return {violation_, false};
   }
 
  private:
-  void Fail(const std::string& what) {
-    violation_ = Violation{"pace", absl::StrCat("in a run without faults, ", what)};
+  void Fail(const std::string& what, absl::string_view expected, absl::string_view observed) {
+    violation_ = Mismatch("pace", "in a run without faults, " + what, expected, observed);
   }
 
   const uint64_t first_;

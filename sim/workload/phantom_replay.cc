@@ -79,7 +79,8 @@ Violation Wrong(const Steps& timed, size_t failed, const Seen& expected) {
   return {"phantoms",
           absl::StrCat(Describe(step), " saw [", SeenText(step.seen),
                        "], but run alone at that timestamp it sees [", SeenText(expected),
-                       "]\n    statement: ", step.statement.Text(), LastInfluence(timed, failed))};
+                       "]\n    statement: ", step.statement.Text(), LastInfluence(timed, failed)),
+          WithValues("[" + SeenText(expected) + "]", "[" + SeenText(step.seen) + "]")};
 }
 
 }  // namespace

@@ -186,7 +186,8 @@ void QueriesWorkload::Violate(const Region& region, const std::string& answered,
       absl::StrCat(
           "statement: ", query.text(), "\n    parameters: ", query.parameters().ShortDebugString(),
           "\n    answer: ", answered, "\n    expected by the reference model: ", expected, " (",
-          region.possible.size(), " possible states were checked)", Describe(region.schema))};
+          region.possible.size(), " possible states were checked)", Describe(region.schema)),
+      WithValues(expected, answered)};
 }
 
 bool QueriesWorkload::Settled(const Region& region) {

@@ -78,22 +78,23 @@ void RingWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
 void RingWorkload::CheckRotation(const PlannedOp& op, const OpOutcome& outcome) {
   const v1::QueryCounters& counters = outcome.rows.counters();
   if (counters.relationships_created() == 3 && counters.relationships_deleted() == 3) return;
-  violation_ = Violation{
-      "ring", absl::StrCat(OpName(op.client, outcome.completed), " rotated the ring at node ",
-                           Parameter(op), ", and the result reports ",
-                           counters.relationships_created(), " relationships created and ",
-                           counters.relationships_deleted(), " deleted instead of 3 and 3")};
+  violation_ = Mismatch(
+      "ring",
+      absl::StrCat(OpName(op.client, outcome.completed), " rotated the ring at node ",
+                   Parameter(op)),
+      "3 relationships created and 3 deleted",
+      absl::StrCat(counters.relationships_created(), " and ", counters.relationships_deleted()));
 }
 
 void RingWorkload::CheckWalk(const PlannedOp& op, const OpOutcome& outcome) {
   const uint64_t from = Parameter(op);
   const v1::QueryRows& rows = outcome.rows;
   if (rows.rows_size() == 1 && NodeId64(rows.rows(0), 0) == from) return;
-  violation_ = Violation{
-      "ring", absl::StrCat(OpName(op.client, outcome.completed), " followed ", kNodes,
-                           " links from node ", from, " and should have returned to it, but got ",
-                           rows.rows_size(), " rows, the first with node ",
-                           rows.rows_size() == 0 ? 0 : NodeId64(rows.rows(0), 0))};
+  violation_ = Mismatch(
+      "ring", absl::StrCat(OpName(op.client, outcome.completed), " followed ", kNodes, " links"),
+      absl::StrCat("1 row with node ", from),
+      absl::StrCat(rows.rows_size(), " rows, the first with node ",
+                   rows.rows_size() == 0 ? 0 : NodeId64(rows.rows(0), 0)));
 }
 
 std::optional<PlannedOp> RingWorkload::NextFinal() {

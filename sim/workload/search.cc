@@ -192,8 +192,10 @@ class SearchWorkload final : public Workload {
   void Done(const PlannedOp& op, const OpOutcome& outcome) override {
     const auto entry = asked_.find(op.detail);
     if (entry == asked_.end()) return;
-    const std::string wrong = Judge(entry->second, outcome);
-    if (!wrong.empty()) Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "` ", wrong));
+    Clue clue;
+    const std::string wrong = Judge(entry->second, outcome, &clue);
+    if (!wrong.empty())
+      Fail(op.client, outcome, absl::StrCat("`", op.query.text(), "` ", wrong), clue);
     if (entry->second.creates && outcome.outcome == Outcome::kOk)
       slots_[entry->second.index].created = true;
     if (entry->second.drops && outcome.outcome == Outcome::kOk)
@@ -342,7 +344,7 @@ class SearchWorkload final : public Workload {
     return wrong && error.error_type() != "LimitExceeded" ? "was refused: " + error.message() : "";
   }
 
-  std::string Judge(const Asked& asked, const OpOutcome& outcome) const {
+  std::string Judge(const Asked& asked, const OpOutcome& outcome, Clue* clue) const {
     if (outcome.outcome != Outcome::kOk) return JudgeRefusal(asked, outcome);
     if (!asked.question.has_value()) return "";
     if (outcome.rows.rows_size() != 1) return "did not return one row";
@@ -359,13 +361,15 @@ class SearchWorkload final : public Workload {
       found.push_back({hit.list_value().items(0).int_value(), NumberIn(hit.list_value().items(1))});
     }
     const std::string wrong =
-        CompareHits(found, asked.question->expected(elements), asked.question->count);
+        CompareHits(found, asked.question->expected(elements), asked.question->count, clue);
     return wrong.empty() ? FindSharedClaim(elements) : wrong;
   }
 
-  void Fail(uint32_t client, const OpOutcome& outcome, const std::string& what) {
+  void Fail(uint32_t client, const OpOutcome& outcome, const std::string& what,
+            const Clue& clue = {}) {
     if (violation_) return;
-    JudgeAnswerOf(client, outcome, &violation_, [&] { violation_ = Violation{"searches", what}; });
+    JudgeAnswerOf(client, outcome, &violation_,
+                  [&] { violation_ = Violation{"searches", what, clue}; });
   }
 
   const uint64_t first_;

@@ -45,11 +45,9 @@ void UniqueWorkload::Found(int64_t key, int64_t node, uint32_t client) {
   Key& known = keys_[key];
   if (known.node == 0) known.node = node;
   if (known.node == node || violation_) return;
-  violation_ =
-      Violation{"unique",
-                absl::StrCat("key ", key, " belongs to node ", known.node, ", but client", client,
-                             " got node ", node),
-                {.elements = {static_cast<uint64_t>(known.node), static_cast<uint64_t>(node)}}};
+  violation_ = Mismatch(
+      "unique", absl::StrCat("the node that client", client, " got for key ", key), known.node,
+      node, {.elements = {static_cast<uint64_t>(known.node), static_cast<uint64_t>(node)}});
 }
 
 void UniqueWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
@@ -61,9 +59,9 @@ void UniqueWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
     JudgeAnswerOf(op.client, outcome, &violation_,
                   [&] { Found(KeyOf(op), Int(outcome.rows.rows(0), 0), op.client); });
   } else if (!violation_) {
-    violation_ = Violation{
-        "unique", absl::StrCat(OpName(op.client, outcome.invoked), " merged key ", KeyOf(op),
-                               " and got ", outcome.rows.rows_size(), " rows instead of 1")};
+    violation_ = Mismatch(
+        "unique", absl::StrCat(OpName(op.client, outcome.invoked), " merged key ", KeyOf(op)),
+        "1 row", outcome.rows.rows_size());
   }
 }
 
@@ -85,11 +83,9 @@ void UniqueWorkload::FinalDone(uint32_t client, const OpOutcome& outcome) {
   for (const auto& [number, key] : keys_) {
     const auto counted = static_cast<uint64_t>(merges[number]);
     if (violation_ || (counted >= key.merges && counted <= key.merges + key.unknown)) continue;
-    violation_ =
-        Violation{"unique",
-                  absl::StrCat("key ", number, " was merged ", key.merges, " times (", key.unknown,
-                               " more have an unknown outcome), but its counter is ", counted),
-                  {.elements = {static_cast<uint64_t>(key.node)}}};
+    violation_ = Mismatch("unique", absl::StrCat("the count of merges of key ", number),
+                          absl::StrCat(key.merges, " to ", key.merges + key.unknown), counted,
+                          {.elements = {static_cast<uint64_t>(key.node)}});
   }
 }
 

@@ -138,8 +138,10 @@ class BackupDrill {
       if (absl::StartsWith(index.name, kIndexPrefix)) indexes.insert(index.name);
     }
     for (const graph::UserRecord& user : restored->marker.users) users.insert(user.name);
-    console_.Expect(restored->marker.digest == moment.digest,
-                    "the graph differs from a snapshot of that moment");
+    if (restored->marker.digest != moment.digest) {
+      console_.Expect(false, "the graph differs from a snapshot of that moment",
+                      WithValues(moment.digest, restored->marker.digest));
+    }
     const auto text = [](const auto& index_names, const auto& user_names) {
       return absl::StrCat(
           "indexes: ", index_names.empty() ? "none" : absl::StrJoin(index_names, ", "),
@@ -203,7 +205,7 @@ class BackupDrill {
     }
     writes_.WriteDurably(1);
     world_.bucket().down_until = Duration();
-    console_.Expect(AwaitCurrent().gaps() == gaps_ + 1, "the status does not report one more gap");
+    console_.ExpectEqual("the gaps in the status", gaps_ + 1, AwaitCurrent().gaps());
     Remember();
     AwaitCurrent();
   }

@@ -44,21 +44,29 @@ bool Console::Expect(bool holds, absl::string_view complaint, Clue clue) {
                       oracle_, absl::StrCat(complaint, "\n    step: ", step_), std::move(clue)});
 }
 
-bool Console::ExpectAnswer(bool holds, absl::string_view complaint, const CallResult& result) {
-  return holds ||
-         Expect(false, absl::StrCat(complaint, "\n    last request: ",
-                                    last_request_.ShortDebugString().substr(0, kShownBytesMax),
-                                    "\n    answer: ", Describe(result)));
+bool Console::ExpectEqual(absl::string_view subject, uint64_t expected, uint64_t observed,
+                          Clue clue) {
+  if (observed == expected) return true;
+  const Violation found = Mismatch(oracle_, subject, expected, observed, std::move(clue));
+  return Expect(false, found.message, found.clue);
+}
+
+bool Console::ExpectAnswer(bool holds, absl::string_view complaint, const CallResult& result,
+                           absl::string_view expected) {
+  return holds || Expect(false,
+                         absl::StrCat(complaint, "\n    last request: ",
+                                      last_request_.ShortDebugString().substr(0, kShownBytesMax),
+                                      "\n    answer: ", Describe(result)),
+                         WithValues(expected, "the answer " + Describe(result)));
 }
 
 bool Console::ExpectError(const CallResult& result, v1::ErrorReason reason,
                           absl::string_view text) {
   const v1::ErrorInfo& error = result.response.error();
-  return ExpectAnswer(
-      error.code() != 0 && error.reason() == reason && absl::StrContains(error.message(), text),
-      absl::StrCat("a request did not fail with ", v1::ErrorReason_Name(reason), " and '", text,
-                   "'"),
-      result);
+  if (error.code() != 0 && error.reason() == reason && absl::StrContains(error.message(), text))
+    return true;
+  const std::string expected = absl::StrCat(v1::ErrorReason_Name(reason), " and '", text, "'");
+  return ExpectAnswer(false, "a request did not fail with " + expected, result, expected);
 }
 
 void Console::ExpectRefusal(const v1::ClientRequest& request, v1::ErrorReason reason,
@@ -195,7 +203,7 @@ CallResult Console::Settle(const v1::ClientRequest& request, std::optional<NodeI
 v1::ClientResponse Console::Insist(const v1::ClientRequest& request,
                                    std::optional<NodeId> gateway) {
   CallResult result = Settle(request, gateway);
-  ExpectAnswer(Succeeded(result), "a valid request was refused", result);
+  ExpectAnswer(Succeeded(result), "a valid request was refused", result, "success");
   return std::move(result.response);
 }
 

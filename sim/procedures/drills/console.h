@@ -57,7 +57,10 @@ class Console {
   bool ok() const { return !deployment_.ended(); }
   // These return `holds`. `complaint` says what is wrong otherwise.
   bool Expect(bool holds, absl::string_view complaint, Clue clue = {});
-  bool ExpectAnswer(bool holds, absl::string_view complaint, const CallResult& result);
+  bool ExpectEqual(absl::string_view subject, uint64_t expected, uint64_t observed, Clue clue = {});
+  // Without `expected`, `explain` shows the drill's rule as the expected value.
+  bool ExpectAnswer(bool holds, absl::string_view complaint, const CallResult& result,
+                    absl::string_view expected = {});
   // The error must have this reason, and its message must contain `text`.
   bool ExpectError(const CallResult& result, v1::ErrorReason reason, absl::string_view text);
   void ExpectRefusal(const v1::ClientRequest& request, v1::ErrorReason reason,

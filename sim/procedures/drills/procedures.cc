@@ -215,10 +215,8 @@ void DrillWrites::Check(NodeId gateway) {
   for (const v1::Row& row : response.rows().rows())
     counts[row.values(0).int_value()] = row.values(1).int_value();
   for (const int64_t group : durable_) {
-    console_.Expect(counts[group] == 3,
-                    absl::StrCat(NodeName(gateway), " finds ", counts[group],
-                                 " of the 3 relationships of an acknowledged write"),
-                    {.nodes = {gateway}});
+    console_.ExpectEqual("the relationships of an acknowledged write", 3, counts[group],
+                         {.nodes = {gateway}});
   }
 }
 

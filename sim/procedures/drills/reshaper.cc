@@ -113,9 +113,12 @@ void Reshaper::CheckTerms() {
     world_.VisitReplicas(node, [&](const ReplicaView& view) {
       Term& highest = terms_[{node, world_.incarnation(node), view.group}];
       if (view.term < highest) {
-        Fail(node, view.group,
-             absl::StrCat("has a replica of ", GroupName(view.group), " in term ",
-                          view.term.value(), " after one in term ", highest.value()));
+        if (!violation_)
+          violation_ =
+              Mismatch("membership",
+                       absl::StrCat("the term of ", NodeName(node), " in ", GroupName(view.group)),
+                       AtLeast(highest.value()), view.term.value(),
+                       {.nodes = {node}, .groups = {view.group}});
       }
       highest = std::max(highest, view.term);
     });

@@ -107,7 +107,9 @@ bool DamageGraph(env::KvEngine& engine, Random& rng) {
   return true;
 }
 
-Violation Wrong(absl::string_view what) { return Violation{"restore", std::string(what)}; }
+Violation Wrong(absl::string_view what, const Clue& clue = {}) {
+  return Violation{"restore", std::string(what), clue};
+}
 
 class RestoreTrial {
  public:
@@ -253,8 +255,8 @@ MaybeViolation RestoreTrial::ExpectRefusal(const std::string& file, absl::string
   if (absl::IsFailedPrecondition(status) && absl::StrContains(status.message(), words)) {
     return std::nullopt;
   }
-  return Wrong(absl::StrCat("restore should have refused a file with '", words,
-                            "', but says: ", status.ToString()));
+  return Mismatch("restore", "the restore of a wrong file",
+                  absl::StrCat("a refusal with '", words, "'"), status.ToString());
 }
 
 // `restore --force-consistency` on the folder of a finished restore replaces the graph exactly if
@@ -307,9 +309,10 @@ MaybeViolation RestoreTrial::JudgeReads(const SnapshotGraph& expected) {
   }
   const auto answer = Ask(request);
   if (!answer) return Wrong("the restored cluster did not answer a read");
-  const std::string difference = CompareReads(*batch, answer->batch(), expected.graph);
+  Clue clue;
+  const std::string difference = CompareReads(*batch, answer->batch(), expected.graph, &clue);
   if (difference.empty()) return std::nullopt;
-  return Wrong(absl::StrCat("read: ", difference));
+  return Wrong(absl::StrCat("read: ", difference), clue);
 }
 
 // Rule M1: what comes is newer than the snapshot, and has ids of its own.
@@ -320,14 +323,14 @@ MaybeViolation RestoreTrial::JudgeNews(const SnapshotGraph& expected) {
   if (!answer) return Wrong("the restored cluster did not accept a write");
   const migrate::SnapshotHeader& header = expected.summary.header;
   if (answer->commit_timestamp() <= header.to_seq.value()) {
-    return Wrong(
-        absl::StrCat("the restored cluster committed at timestamp ", answer->commit_timestamp(),
-                     ", which is not above the snapshot's timestamp ", header.to_seq.value()));
+    return Mismatch("restore", "the first commit of the restored cluster",
+                    "one after " + TimestampText(header.to_seq),
+                    absl::StrCat("timestamp ", answer->commit_timestamp()));
   }
   const uint64_t id = ResultAt(answer->batch(), 0).node().id();
   if (id > header.id_bound && expected.graph.nodes.count(id) == 0) return std::nullopt;
-  return Wrong(absl::StrCat("the restored cluster assigned node id ", id,
-                            ", but the source had assigned ids up to ", header.id_bound));
+  return Mismatch("restore", "the first node id of the restored cluster",
+                  absl::StrCat("an unused one above ", header.id_bound), absl::StrCat("node ", id));
 }
 
 MaybeViolation RestoreTrial::Judge() {
@@ -342,8 +345,9 @@ MaybeViolation RestoreTrial::Judge() {
   if (!answer) return Wrong("the restored cluster did not produce a snapshot");
   const absl::StatusOr<SnapshotGraph> found = ReadSnapshot(answer->admin().snapshot().data());
   if (!found.ok()) return Wrong(found.status().ToString());
-  const std::string difference = Difference(found->graph, expected->graph);
-  if (!difference.empty()) return Wrong(difference);
+  Clue clue;
+  const std::string difference = Difference(found->graph, expected->graph, &clue);
+  if (!difference.empty()) return Wrong(difference, clue);
   const graph::History& history = found->summary.header.history;
   const std::string& source = migrate::HistoryId(expected->summary.header);
   if (history.id == source || history.parent != source) {

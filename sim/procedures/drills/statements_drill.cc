@@ -225,8 +225,8 @@ class StatementsDrill {
                             "a rollback failed", rolled_back);
     }
     console_.RunFor(Console::kPoll);
-    console_.Expect(Work().stopped_total == stopped_before + (dice < 4 ? 1 : 0),
-                    "the count of stopped requests is wrong", {.nodes = {gateway_}});
+    console_.ExpectEqual("the count of stopped requests", stopped_before + (dice < 4 ? 1 : 0),
+                         Work().stopped_total, {.nodes = {gateway_}});
     Terminate(id, "Transaction not found.");
   }
 
@@ -261,8 +261,9 @@ class StatementsDrill {
     console_.RunFor(Console::kPoll);
     const Duration took = stream->ended - stream->sent;
     if (took > kPromptly * 3 && took < kPromptly * 4) return;  // too near to the threshold of 1 s
-    console_.Expect(Work().slow_total == slow_before + (took > Duration::Seconds(1) ? 1 : 0),
-                    "the count of slow statements is wrong", {.nodes = {gateway_}});
+    console_.ExpectEqual("the count of slow statements",
+                         slow_before + (took > Duration::Seconds(1) ? 1 : 0), Work().slow_total,
+                         {.nodes = {gateway_}});
   }
 
   void ExceedTheBudget() {
@@ -272,8 +273,8 @@ class StatementsDrill {
     console_.ExpectError(
         console_.Settle(Padded(CypherCommand("RETURN 1"), kBudgetBytes / 8 * 15 / 16), gateway_),
         v1::LIMIT, "query.memory_budget");
-    console_.Expect(Work().memory_refusals_total == refusals_before + 1,
-                    "the count of refused requests is wrong", {.nodes = {gateway_}});
+    console_.ExpectEqual("the count of refused requests", refusals_before + 1,
+                         Work().memory_refusals_total, {.nodes = {gateway_}});
     const StreamRef first = Open(Padded(ManyRows(), kLargeRequestBytes), SIZE_MAX);
     console_.RunFor(kPromptly);
     v1::ClientRequest request = Padded(ManyRows(), kLargeRequestBytes);
@@ -283,8 +284,8 @@ class StatementsDrill {
     console_.RunFor(kPromptly);
     ExpectListed(*second, request.query().text(), "Waiting for memory");
     console_.Insist(CypherCommand("RETURN 1"), gateway_);
-    console_.Expect(Work().waiting_for_memory == 1 && Work().running == 2,
-                    "the count of waiting requests is wrong", {.nodes = {gateway_}});
+    console_.ExpectEqual("waiting requests", 1, Work().waiting_for_memory, {.nodes = {gateway_}});
+    console_.ExpectEqual("running requests", 2, Work().running, {.nodes = {gateway_}});
     if (gives_up)
       console_.ExpectError(console_.Await(second->last), v1::TIMED_OUT, "while it waited for room");
     first->unread = 0;

@@ -61,8 +61,8 @@ class UpgradeDrill {
     writes_.WriteDurably(1);
     Install(last, FaultKind::kUpgrade);
     console_.RunFor(kSwitchTime);
-    console_.Expect(Version() == old_version_, "the version has risen past a node that went back",
-                    {.nodes = {back}});
+    console_.ExpectEqual("the version after a node went back", old_version_, Version(),
+                         {.nodes = {back}});
     Install(back, FaultKind::kUpgrade);
     AwaitNewVersion();
   }
@@ -79,7 +79,7 @@ class UpgradeDrill {
     }
     AwaitWhole(console_);
     console_.RunFor(kSwitchTime);
-    console_.Expect(Version() == old_version_, "a held version has risen");
+    console_.ExpectEqual("the held version", old_version_, Version());
     if (console_.rng().Chance(1, 2)) {
       const NodeId back = console_.DrawNode();
       console_.Note(NodeName(back) + " goes back");
@@ -140,8 +140,8 @@ class UpgradeDrill {
       }
       return std::nullopt;
     });
-    console_.Expect(Key(generation).generation() == generation + 1,
-                    "a repeated request has replaced the key again");
+    console_.ExpectEqual("the key's generation after a repeated request", generation + 1,
+                         Key(generation).generation());
     AwaitWhole(console_);
   }
 

@@ -268,8 +268,8 @@ void LiveClients::CheckResponse(uint32_t client, const v1::ClientResponse& respo
   int64_t expected = 0;
   for (const v1::Row& row : response.rows().rows()) {
     if (row.values(1).int_value() == ++expected) continue;
-    deployment_.Fail("live-read", absl::StrCat(name, " received row ", row.values(1).int_value(),
-                                               " of its result in place of row ", expected));
+    deployment_.Fail(Mismatch("live-read", absl::StrCat(name, " received a wrong row"), expected,
+                              row.values(1).int_value()));
   }
   if (error.reason() == v1::NO_SUCH_ELEMENT && UpdatesAnchor(request.batch)) {
     deployment_.Fail(Violation{

@@ -283,10 +283,10 @@ bool Ending::CheckRefusesWrites(Side side) {
     if (error.reason() == v1::WRITES_DISABLED && named == Host::Node(OtherSide(side), 0))
       return true;
     if (error.code() == 0 || deployment_.now() > end) {
-      return deployment_.Fail("fence",
-                              absl::StrCat("at the end ", SideName(side),
-                                           " does not refuse a write with the primary's address: ",
-                                           error.code() == 0 ? "it succeeds" : error.message()));
+      return deployment_.Fail(Mismatch("fence",
+                                       absl::StrCat("a write to ", SideName(side), " at the end"),
+                                       "WRITES_DISABLED with the primary's address",
+                                       error.code() == 0 ? "success" : error.message()));
     }
     if (!deployment_.For(kPause)) return false;
   }
@@ -301,11 +301,9 @@ bool Ending::CheckGraph(Side side, const LedgerGraph& graph) {
   const v1::Stats& stats = answer->stats();
   const storage::GraphDigest digest = graph.Digest();
   if (stats.digest() != digest.exact.ToHex()) {
-    return deployment_.Fail("graph-ledger",
-                            absl::StrCat("at the end ", SideName(side), " has ", stats.nodes(),
-                                         " nodes, ", stats.edges(), " relationships and digest ",
-                                         stats.digest(), "; the ledger has ", digest.nodes, ", ",
-                                         digest.edges, " and ", digest.exact.ToHex()));
+    return deployment_.Check(
+        Side::kCluster,
+        CompareStats("graph-ledger", absl::StrCat(SideName(side), " at the end"), stats, digest));
   }
   return stats.halves_equal() ||
          deployment_.Fail("graph-ledger", absl::StrCat("a relationship is stored incompletely on ",
@@ -325,8 +323,8 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
   const absl::StatusOr<MigrationFile> delta = ReadMigrationFile(answer->admin().snapshot().data());
   if (!delta.ok()) return deployment_.Fail("delta", delta.status().message());
   Clue clue;
-  const std::string difference = Difference(
-      Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue.elements);
+  const std::string difference =
+      Difference(Applied(Applied(LedgerGraph(), *base, base->to), *delta, delta->to), graph, &clue);
   return difference.empty() ||
          deployment_.Fail(Violation{
              "delta", "a snapshot with its delta differs from the ledger: " + difference, clue});

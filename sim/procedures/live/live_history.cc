@@ -43,7 +43,7 @@ MaybeViolation CheckRead(const Request& request, Timestamp at, const LedgerGraph
   const v1::BatchResult& result = request.write ? request.first_result : request.response.batch();
   Clue clue;
   const std::string difference = result.results_size() == asked.ops_size()
-                                     ? CompareReads(asked, result, graph, &clue.elements)
+                                     ? CompareReads(asked, result, graph, &clue)
                                      : absl::StrCat("it has ", result.results_size(), " results");
   if (difference.empty()) return std::nullopt;
   return Violation{
@@ -164,7 +164,7 @@ MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
         "exactly-once",
         absl::StrCat(NameOf(write), " was reported as failed (", write.response.error().message(),
                      "), but was committed ", Where(*kept)),
-        ClueOf(write, *kept)};
+        WithValues("no commit", "a commit " + Where(*kept), ClueOf(write, *kept))};
   }
   if (write.outcome != Outcome::kOk || reported) return std::nullopt;
   return Violation{
@@ -172,7 +172,9 @@ MaybeViolation LiveHistory::CheckOutcome(const Request& write) const {
       absl::StrCat(NameOf(write), " was acknowledged at timestamp ",
                    write.response.commit_timestamp(), ", but was ",
                    kept == nullptr ? "never committed" : "committed differently " + Where(*kept)),
-      ClueOf(write, {.ts = {}, .result = write.response.batch()})};
+      WithValues(absl::StrCat("a commit at ", write.response.commit_timestamp()),
+                 kept == nullptr ? "none" : "a commit " + Where(*kept),
+                 ClueOf(write, {.ts = {}, .result = write.response.batch()}))};
 }
 
 MaybeViolation LiveHistory::CheckIds() const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -57,6 +58,17 @@ bool MigrationWatch::RolesAreChanging() const {
 
 std::vector<std::string> MigrationWatch::Differences(Timestamp at) const {
   return DifferingKeys(source_.ContentAt(at), cluster_.ContentAt(at));
+}
+
+Clue MigrationWatch::ClueOfDifference(const std::string& key, Timestamp at) const {
+  const auto text = [&](Side side) {
+    const CommittedState::Content content =
+        (side == Side::kSource ? source_ : cluster_).ContentAt(at);
+    const auto it = content.find(key);
+    return absl::StrCat(it == content.end() ? "absent" : absl::CHexEscape(it->second), " on ",
+                        SideName(side));
+  };
+  return WithValues(text(primary()), text(OtherSide(primary())), {.elements = ElementsOfKey(key)});
 }
 
 void MigrationWatch::OnBatch(Side side, ShardId group, LogIndex index, const env::KvBatch& batch) {
@@ -163,8 +175,8 @@ void MigrationWatch::OnRole(Side side, ShardId shard, const v1::LiveRole& before
     deployment_.outside().trace().Line(env::LogLevel::kInfo, kWorldActor, "migration", change);
   }
   if (role.epoch() <= before.epoch()) {
-    deployment_.Fail(Violation{"epoch", absl::StrCat(change, ", after epoch ", before.epoch()),
-                               ClueOf(side, shard)});
+    deployment_.Fail(
+        Mismatch("epoch", change, AtLeast(before.epoch() + 1), role.epoch(), ClueOf(side, shard)));
   }
   // With --arbiter-lost the operator vouches that the cluster is not running.
   if (Serves(Side::kSource) && Serves(Side::kCluster) && !abandoned_) {
@@ -219,7 +231,7 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
                 absl::StrCat("the digests differ at the fence, and the sides differ in ",
                              keys.size(), " keys", keys.empty() ? "" : ", first in ",
                              keys.empty() ? "" : storage::DescribeKey(keys[0])),
-                {.elements = keys.empty() ? std::vector<uint64_t>() : ElementsOfKey(keys[0])}});
+                keys.empty() ? Clue() : ClueOfDifference(keys[0], kMaxTimestamp)});
 }
 
 void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
@@ -230,9 +242,9 @@ void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
   }
   if (history_.newest_commit().value() > next.last_switch().fence_timestamp()) {
     deployment_.Fail(
-        "fence", absl::StrCat("the fence timestamp of the ", name, " is ",
-                              next.last_switch().fence_timestamp(), ", but a write committed at ",
-                              history_.newest_commit().value()));
+        Mismatch("fence", "the fence of the " + name,
+                 absl::StrCat("at least the commit timestamp ", history_.newest_commit().value()),
+                 absl::StrCat("timestamp ", next.last_switch().fence_timestamp())));
   }
   CheckDigests();
   deployment_.Check(Side::kCluster, retries_.CheckFollower(committed(OtherSide(primary()))));
@@ -242,7 +254,7 @@ void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
       Violation{"switch",
                 absl::StrCat("the ", name, " was decided while the sides differed in ", keys.size(),
                              " keys, first in ", storage::DescribeKey(keys[0])),
-                {.elements = ElementsOfKey(keys[0])}});
+                ClueOfDifference(keys[0], kMaxTimestamp)});
 }
 
 void MigrationWatch::CheckCheckpoint(const v1::LiveState& next) {
@@ -261,7 +273,7 @@ void MigrationWatch::CheckCheckpoint(const v1::LiveState& next) {
                   absl::StrCat("a checkpoint says that ", SideName(OtherSide(primary())),
                                " is complete through timestamp ", through.value(),
                                ", but the sides differ there in ", storage::DescribeKey(key)),
-                  {.elements = ElementsOfKey(key)}});
+                  ClueOfDifference(key, through)});
     return;
   }
 }
@@ -295,7 +307,7 @@ void MigrationWatch::CheckDigest(Side side, ShardId shard) {
       Violation{"digest",
                 absl::StrCat(NameOf(side, shard), " maintains the digest ", maintained.ToHex(),
                              ", but its keys have the digest ", sum.ToHex()),
-                ClueOf(side, shard)});
+                WithValues(sum.ToHex(), maintained.ToHex(), ClueOf(side, shard))});
 }
 
 }  // namespace graphdb::sim

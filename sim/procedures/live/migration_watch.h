@@ -71,6 +71,8 @@ class MigrationWatch {
   void CheckFollowerEntry(Side side, ShardId shard, uint64_t through, const env::KvBatch& batch);
   void NoteCommits(Side side, ShardId shard, const env::KvBatch& batch);
   void CheckAlarms(const v1::LiveState& next);
+  // The primary's record is the expected value.
+  Clue ClueOfDifference(const std::string& key, Timestamp at) const;
   void CheckSwitch(const v1::LiveState& next);
   void CheckCheckpoint(const v1::LiveState& next);
   void CheckDigest(Side side, ShardId shard);

@@ -98,11 +98,10 @@ bool Verify(LiveParts& parts) {
            key == storage::NodeKey(ElementId(IdOf(FixedNode::kStray)));
   });
   if (result->differences() != static_cast<uint64_t>(damaged)) {
-    return parts.deployment.Fail(Violation{
+    return parts.deployment.Fail(Mismatch(
         "comparison",
-        absl::StrCat("`verify` reports ", result->differences(), " differences at timestamp ",
-                     result->timestamp(), ", but ", damaged, " nodes were damaged"),
-        ClueOf(*comparison)});
+        absl::StrCat("the differences that `verify` reports at timestamp ", result->timestamp()),
+        damaged, result->differences(), ClueOf(*comparison)));
   }
   return parts.terminals.Admin(Side::kCluster, request).has_value();
 }

@@ -185,9 +185,9 @@ void Terminals::CheckAnswer(const LiveStep& step, size_t first_state,
     const bool advises =
         absl::StrContains(error.message(), "; ") || absl::StrContains(error.message(), "already");
     if (error.reason() == v1::WRONG_STATE && advises) return;
-    deployment_.Fail("command",
-                     absl::StrCat(name, "was refused with ", v1::ErrorReason_Name(error.reason()),
-                                  " instead of WRONG_STATE and advice: ", error.message()));
+    deployment_.Fail(
+        Mismatch("command", name + "was refused", "WRONG_STATE and advice",
+                 absl::StrCat(v1::ErrorReason_Name(error.reason()), ": ", error.message())));
     return;
   }
   bool reached = false;

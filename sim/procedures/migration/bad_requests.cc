@@ -169,12 +169,11 @@ std::vector<BadRequest> BadImportSteps(uint64_t run, const MigrationFile& file) 
 MaybeViolation CheckRefused(const BadRequest& bad, const v1::ErrorInfo& error) {
   const auto code = static_cast<absl::StatusCode>(error.code());
   if (code == bad.code && absl::StrContains(error.message(), bad.words)) return std::nullopt;
-  return Violation{
+  return Mismatch(
       "refusal",
-      absl::StrCat("the request `", bad.request.ShortDebugString().substr(0, kExcerptMax),
-                   "` was answered with \"", absl::Status(code, error.message()).ToString(),
-                   "\"; expected ", absl::StatusCodeToString(bad.code), " with \"", bad.words,
-                   "\"")};
+      absl::StrCat("the request `", bad.request.ShortDebugString().substr(0, kExcerptMax), "`"),
+      absl::StrCat(absl::StatusCodeToString(bad.code), " with \"", bad.words, "\""),
+      absl::Status(code, error.message()).ToString());
 }
 
 }  // namespace graphdb::sim

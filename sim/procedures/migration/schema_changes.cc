@@ -124,25 +124,27 @@ MaybeViolation CheckSameDefinitions(const IndexDefinitions& found, const IndexDe
                                     absl::string_view where) {
   if (const IndexDefinitions missing = graph::Without(expected, found); !missing.empty()) {
     return Violation{"definitions",
-                     absl::StrCat(where, " lacks ", graph::Describe(missing.front()))};
+                     absl::StrCat(where, " lacks ", graph::Describe(missing.front())),
+                     WithValues(graph::Describe(missing.front()), "none")};
   }
   const IndexDefinitions extra = graph::Without(found, expected);
   if (extra.empty()) return std::nullopt;
   return Violation{"definitions",
-                   absl::StrCat(where, " should not have ", graph::Describe(extra[0]))};
+                   absl::StrCat(where, " should not have ", graph::Describe(extra[0])),
+                   WithValues("none", graph::Describe(extra[0]))};
 }
 
 MaybeViolation CheckAcknowledged(const IndexDefinitions& found, const KnownDefinitions& before,
                                  const KnownDefinitions& after, absl::string_view where) {
   for (const graph::IndexDefinition& missing : graph::Without(before.present, found)) {
     if (std::count(after.present.begin(), after.present.end(), missing) == 0) continue;
-    return Violation{"definitions", absl::StrCat(where, " lacks ", graph::Describe(missing),
-                                                 ", whose CREATE was acknowledged")};
+    return Mismatch("definitions", absl::StrCat(where, " after an acknowledged CREATE"),
+                    graph::Describe(missing), "none");
   }
   for (const graph::IndexDefinition& one : found) {
     if (!before.dropped.contains(one.name)) continue;
-    return Violation{"definitions", absl::StrCat(where, " has ", graph::Describe(one),
-                                                 ", whose DROP was acknowledged")};
+    return Mismatch("definitions", absl::StrCat(where, " after an acknowledged DROP"), "none",
+                    graph::Describe(one));
   }
   return std::nullopt;
 }

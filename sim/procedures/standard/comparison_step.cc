@@ -41,20 +41,21 @@ void AddDifferences(const Elements& source, const Elements& target, Differences*
 }
 
 // Empty if the comparison has reported exactly `expected`.
-std::string Mismatch(const migrate::Comparison& comparison, Differences expected, Clue* clue) {
+std::string WrongList(const migrate::Comparison& comparison, Differences expected, Clue* clue) {
   const size_t count = expected.size();
   for (const migrate::Difference& found : comparison.listed) {
     const std::string& key = found.source ? found.source->key() : found.target->key();
     const char* const kind = KindOfDifference(found.source.has_value(), found.target.has_value());
     const auto entry = expected.extract(key);
     if (entry && entry.mapped() == kind) continue;
-    clue->elements = ElementsOfKey(key);
+    *clue = WithValues(entry ? entry.mapped() : "equal", kind, {.elements = ElementsOfKey(key)});
     return absl::StrCat("reports ", storage::DescribeKey(key), " as ", kind,
-                        ", but in the ledgers it is ", entry ? entry.mapped() : "equal");
+                        ", but in the ledgers it is ", clue->expected);
   }
   if (comparison.differences() != count || comparison.listed.size() != count) {
-    return absl::StrCat("counts ", comparison.differences(), " differences and lists ",
-                        comparison.listed.size(), ", but the ledgers have ", count);
+    *clue = WithValues(count, absl::StrCat(comparison.differences(), " differences, of which ",
+                                           comparison.listed.size(), " are listed"));
+    return absl::StrCat("counts ", clue->observed, ", but the ledgers have ", count);
   }
   return "";
 }
@@ -130,7 +131,7 @@ std::optional<uint64_t> CheckComparison(Database& source, Database& target,
     comparison = migrate::CompareGraphs(source.admin_call(), target.admin_call(), options);
   }
   Clue clue;
-  std::string problem = comparison.ok() ? Mismatch(*comparison, expected, &clue)
+  std::string problem = comparison.ok() ? WrongList(*comparison, expected, &clue)
                                         : absl::StrCat("failed: ", comparison.status().ToString());
   if (problem.empty()) problem = WrongTotals(*comparison, *old_graph, expected);
   // A short lease may end before it is renewed.

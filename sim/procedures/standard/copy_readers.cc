@@ -77,9 +77,8 @@ void CopyReaders::Read(Session& session) {
 
 void CopyReaders::Check(const v1::BatchRequest& batch, const OpOutcome& outcome) {
   if (violation_) return;
-  Clue clue;
-  const std::string not_earlier = CompareReads(batch, outcome.result, *earlier_, &clue.elements);
-  const std::string not_next = CompareReads(batch, outcome.result, *next_, &clue.elements);
+  const std::string not_earlier = CompareReads(batch, outcome.result, *earlier_);
+  const std::string not_next = CompareReads(batch, outcome.result, *next_);
   std::string problem;
   if (!not_earlier.empty() && !not_next.empty()) {
     problem = absl::StrCat("saw neither the earlier copy (", not_earlier, ") nor the new one (",
@@ -91,6 +90,9 @@ void CopyReaders::Check(const v1::BatchRequest& batch, const OpOutcome& outcome)
   }
   if (!not_earlier.empty() && !next_seen_) next_seen_ = outcome.completed;
   if (problem.empty()) return;
+  Clue clue;
+  for (const LedgerGraph* copy : {earlier_, next_})
+    CompareReads(batch, outcome.result, *copy, &clue);
   violation_ = Violation{"import", absl::StrCat("a read during an import ", problem), clue};
 }
 

@@ -161,8 +161,9 @@ std::optional<v1::ReadOnlyState> Database::RequireReadOnly(bool enable) {
   const v1::ReadOnlyState& state = answer->read_only();
   const uint32_t shards = world().options().shards;
   if (state.shards_read_only() == (enable ? shards : 0)) return state;
-  Fail("fence", absl::StrCat("readonly ", enable ? "enable" : "disable", " succeeded with ",
-                             state.shards_read_only(), " of ", shards, " shards read-only"));
+  Check(Mismatch(
+      "fence", absl::StrCat("the read-only shards after readonly ", enable ? "enable" : "disable"),
+      enable ? shards : 0, state.shards_read_only()));
   return std::nullopt;
 }
 
@@ -215,9 +216,8 @@ bool Database::CheckRefusesWrites(absl::string_view when) {
     std::optional<OpOutcome> outcome;
     for (uint32_t i = 0; !outcome || outcome->reason != v1::WRITES_DISABLED; ++i) {
       if (i == kAttemptsMax) {
-        return Fail("fence", absl::StrCat("a write ", when, " is refused with ",
-                                          v1::ErrorReason_Name(outcome->reason),
-                                          " instead of WRITES_DISABLED"));
+        return Check(Mismatch("fence", absl::StrCat("the refusal of a write ", when),
+                              "WRITES_DISABLED", v1::ErrorReason_Name(outcome->reason)));
       }
       if (i > 0 && !For(kOperatorPause)) return false;
       outcome.reset();
@@ -248,7 +248,7 @@ bool Database::CheckReads(const LedgerGraph& expected, absl::string_view when) {
     clients_.Read(batch, [&](const OpOutcome& outcome) { result = outcome.result; });
     if (!Until("the answer to a read", [&] { return result.has_value(); })) return false;
     Clue clue;
-    const std::string difference = CompareReads(batch, *result, expected, &clue.elements);
+    const std::string difference = CompareReads(batch, *result, expected, &clue);
     if (difference.empty()) continue;
     return Check(Violation{std::string(oracle_),
                            absl::StrCat("a read ", when, " differs from the ledger: ", difference),
@@ -264,13 +264,9 @@ bool Database::CheckDigests(const LedgerGraph& expected, absl::string_view when)
   const std::optional<v1::AdminResponse> answer = Require(request);
   if (!answer) return false;
   const v1::Stats& stats = answer->stats();
-  const storage::GraphDigest digest = expected.Digest();
-  if (stats.digest() != digest.exact.ToHex() || stats.nodes() != digest.nodes ||
-      stats.edges() != digest.edges) {
-    return Fail(oracle_,
-                absl::StrCat("the graph ", when, " has ", stats.nodes(), " nodes, ", stats.edges(),
-                             " relationships and digest ", stats.digest(), "; the ledger has ",
-                             digest.nodes, ", ", digest.edges, " and ", digest.exact.ToHex()));
+  if (MaybeViolation found = CompareStats(oracle_, "the graph", stats, expected.Digest())) {
+    absl::StrAppend(&found->message, " (", when, ")");
+    return Check(found);
   }
   if (!stats.halves_equal()) {
     return Fail(oracle_, absl::StrCat("a relationship is stored incompletely ", when));

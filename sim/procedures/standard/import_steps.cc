@@ -59,7 +59,7 @@ std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
   std::optional<absl::Status> status = Run(command);
   if (!status) return std::nullopt;
   if (!status->ok() && !absl::IsCancelled(*status)) {
-    cluster_.Fail("import", absl::StrCat("a valid file was refused: ", status->ToString()));
+    cluster_.Check(Mismatch("import", "a valid file was refused", "OK", status->ToString()));
     return std::nullopt;
   }
   if (!status->ok()) ++result_.imports_interrupted;
@@ -68,8 +68,9 @@ std::optional<absl::Status> ImportSteps::Continue(const MigrationFile& file,
   const Unfinished left =
       unfinished_ && unfinished_->file_id == file.id ? *unfinished_ : Unfinished();
   if (left.exact ? tally_.resumed_at != left.stored : tally_.resumed_at < left.stored) {
-    cluster_.Fail("import", absl::StrCat("an import resumes after record ", tally_.resumed_at,
-                                         ", but the cluster has ", left.stored, " of that file"));
+    cluster_.Check(Mismatch("import", "the record after which an import resumes",
+                            left.exact ? absl::StrCat(left.stored) : AtLeast(left.stored),
+                            tally_.resumed_at));
     return std::nullopt;
   }
   unfinished_ = {file.id, tally_.stored, left.exact && command.crash_after == 0};
@@ -97,8 +98,9 @@ bool ImportSteps::ExpectRefusal(const std::string& bytes, absl::string_view what
   if (!status) return false;
   ++result_.wrong_files_refused;
   return (absl::IsFailedPrecondition(*status) && absl::StrContains(status->message(), advice)) ||
-         cluster_.Fail("import", absl::StrCat("an unfinished import was resumed with ", what,
-                                              ", and the answer was: ", status->ToString()));
+         cluster_.Check(
+             Mismatch("import", absl::StrCat("an unfinished import was resumed with ", what),
+                      absl::StrCat("FAILED_PRECONDITION with '", advice, "'"), status->ToString()));
 }
 
 // The importer streams the file, so it may have sent most of it before it finds the damage.
@@ -125,10 +127,10 @@ bool ImportSteps::Abort(const MigrationFile& earlier) {
   const bool known = !unfinished_ || !unfinished_->maybe_aborted;
   const bool needed = std::exchange(unfinished_, std::nullopt).has_value();
   if ((known && progress->done() != needed) || progress->through() != earlier.to.value()) {
-    return cluster_.Fail("import",
-                         absl::StrCat("an abort ", needed ? "with" : "without",
-                                      " an unfinished import over the copy at ", earlier.to.value(),
-                                      " reports {", progress->ShortDebugString(), "}"));
+    return cluster_.Check(Mismatch(
+        "import", "the report of an abort",
+        absl::StrCat(needed ? "done" : "not done", ", through timestamp ", earlier.to.value()),
+        progress->ShortDebugString()));
   }
   return cluster_.Check(readers_.violation()) &&
          cluster_.CheckDigests(earlier.graph, "after `import --abort`") &&

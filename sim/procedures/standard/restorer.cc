@@ -85,8 +85,8 @@ bool Restorer::Restore(Database& cluster, const MigrationFile& file) {
   if (!job_.result->ok() && !Rerun(cluster, file, damaged)) return false;
   const Timestamp through = (*job_.result)->to_seq;
   return through == file.to ||
-         cluster.Fail("restore", absl::StrCat("the folder is complete through ", through.value(),
-                                              ", but the file ends at ", file.to.value()));
+         cluster.Check(Mismatch("restore", "the end of the restored folder", TimestampText(file.to),
+                                TimestampText(through)));
 }
 
 std::optional<absl::Status> Restorer::Offer(Database& cluster, const std::string& delta) {
@@ -140,8 +140,8 @@ bool Restorer::Rerun(Database& cluster, const MigrationFile& file, bool damaged)
   const bool engine_may_fail = plan_.write_error_percent + plan_.flush_error_percent > 0;
   const bool unavailable = absl::IsUnavailable(refusal);
   if (unavailable ? !engine_may_fail : !damaged) {
-    return cluster.Fail(
-        "restore", absl::StrCat("a valid file was refused without a fault: ", refusal.ToString()));
+    return cluster.Check(
+        Mismatch("restore", "a valid file was refused without a fault", "OK", refusal.ToString()));
   }
   result_.refused_for = unavailable ? "engine failure" : "damaged copy";
   result_.way = Way::kRerun;
@@ -150,9 +150,8 @@ bool Restorer::Rerun(Database& cluster, const MigrationFile& file, bool damaged)
   cluster.world().LetDevicesFail(false);
   if (!RunOnce(cluster, /*crash_after=*/0, /*power=*/true)) return false;
   return job_.result->ok() ||
-         cluster.Fail("restore",
-                      absl::StrCat("a valid file was refused after the faults had ended: ",
-                                   job_.result->status().ToString()));
+         cluster.Check(Mismatch("restore", "a valid file was refused after the faults had ended",
+                                "OK", job_.result->status().ToString()));
 }
 
 }  // namespace graphdb::sim

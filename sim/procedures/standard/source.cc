@@ -193,9 +193,9 @@ bool Source::TakeDelta(File kind) {
     if (!Take(request, {}, &file)) return false;
     if (file && file->from > files_.back().to) {
       if (!holds_may_end()) {
-        return database_.Fail("delta",
-                              absl::StrCat("a delta without --base begins at ", file->from.value(),
-                                           ", after the last file at ", files_.back().to.value()));
+        return database_.Check(Mismatch("delta", "the start of a delta without --base",
+                                        AtMost(TimestampText(files_.back().to)),
+                                        TimestampText(file->from)));
       }
       delta_with_gap_ = std::exchange(file, std::nullopt);
     }
@@ -272,8 +272,9 @@ bool Source::CheckFiles() {
   }
   for (size_t i = 1; i < files_.size(); ++i) {
     if (files_[i].from <= files_[i - 1].to) continue;
-    return database_.Fail("delta", absl::StrCat("a delta begins at ", files_[i].from.value(),
-                                                ", after its base at ", files_[i - 1].to.value()));
+    return database_.Check(Mismatch("delta", "the start of a delta",
+                                    AtMost(TimestampText(files_[i - 1].to)),
+                                    TimestampText(files_[i].from)));
   }
   for (const MigrationFile* file : {&files_.front(), &files_.back()}) {
     if (plan_.inspect && !database_.Check(TryFile(*file, plan_.seed))) return false;
@@ -297,7 +298,7 @@ bool Source::CheckFile(MigrationFile* file) {
     std::optional<LedgerGraph> expected = database_.GraphAt(at);
     if (!expected) return false;
     Clue clue;
-    const std::string difference = Difference(Applied(*base, *file, at), *expected, &clue.elements);
+    const std::string difference = Difference(Applied(*base, *file, at), *expected, &clue);
     if (!difference.empty()) {
       return database_.Check(Violation{
           oracle,
@@ -320,20 +321,19 @@ bool Source::CheckFile(MigrationFile* file) {
   }
   if (!database_.Check(CheckConstraintsHold(file->indexes, file->graph, "a file"))) return false;
   return file->delta || file->digest == file->graph.Digest().exact.ToHex() ||
-         database_.Fail(oracle, "the file's digest differs from the ledger's");
+         database_.Check(Mismatch(oracle, "the file's digest", file->graph.Digest().exact.ToHex(),
+                                  file->digest));
 }
 
 bool Source::CheckFenceHeld() {
   if (!database_.CheckRefusesWrites("while the database was read-only")) return false;
   const Timestamp last = database_.clients().last();
-  if (last > fence_) {
-    return database_.Fail("fence", absl::StrCat("a write was acknowledged at ", last.value(),
-                                                ", above the fence timestamp ", fence_.value()));
-  }
-  return last <= files_.back().to ||
-         database_.Fail("fence",
-                        absl::StrCat("a write was acknowledged at ", last.value(),
-                                     ", after the last file at ", files_.back().to.value()));
+  const Timestamp bound = std::min(fence_, files_.back().to);
+  return last <= bound ||
+         database_.Check(Mismatch("fence",
+                                  last > fence_ ? "a write was acknowledged above the fence"
+                                                : "a write was acknowledged after the last file",
+                                  AtMost(TimestampText(bound)), TimestampText(last)));
 }
 
 bool Source::RollBack() {

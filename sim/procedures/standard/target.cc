@@ -217,13 +217,11 @@ bool Target::ExpectRefusal(const std::optional<absl::Status>& answer, absl::stri
                            absl::string_view advice, bool running) {
   if (!answer) return false;
   const char* const oracle = running ? "import" : "restore";
-  if (answer->ok()) return database_.Fail(oracle, absl::StrCat(file, " was accepted"));
-  ++result_.wrong_files_refused;
-  if (absl::IsFailedPrecondition(*answer) && absl::StrContains(answer->message(), advice)) {
-    return true;
-  }
-  return database_.Fail(
-      oracle, absl::StrCat(file, " was refused for the wrong reason: ", answer->ToString()));
+  if (!answer->ok()) ++result_.wrong_files_refused;
+  return (absl::IsFailedPrecondition(*answer) && absl::StrContains(answer->message(), advice)) ||
+         database_.Check(Mismatch(oracle, file,
+                                  absl::StrCat("FAILED_PRECONDITION with '", advice, "'"),
+                                  answer->ToString()));
 }
 
 bool Target::Repair(const MigrationFile& file) {
@@ -245,18 +243,18 @@ bool Target::CutOver() {
   const GraphClients& clients = database_.clients();
   const MigrationFile& last = source_.files().back();
   if (clients.first() <= last.to) {
-    return database_.Fail("restored-cluster",
-                          absl::StrCat("the cluster committed at ", clients.first().value(),
-                                       ", but its copy of the source reaches ", last.to.value()));
+    return database_.Check(Mismatch("restored-cluster", "the cluster's first commit",
+                                    "one after " + TimestampText(last.to),
+                                    TimestampText(clients.first())));
   }
   uint64_t largest = last.id_bound;
   for (const auto& [id, node] : last.graph.nodes) {
     if (storage::IsPlainId(id)) largest = std::max(largest, id);
   }
   if (clients.lowest_choice() == 0 || clients.lowest_choice() > largest) return true;
-  return database_.Fail("restored-cluster",
-                        absl::StrCat("the cluster chose node id ", clients.lowest_choice(),
-                                     ", but the source has used ids up to ", largest));
+  return database_.Check(Mismatch("restored-cluster", "the lowest node id that the cluster chose",
+                                  AtLeast(largest + 1),
+                                  absl::StrCat("node ", clients.lowest_choice())));
 }
 
 bool Target::CheckRefusesImport(const MigrationFile& file) {
