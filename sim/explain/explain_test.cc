@@ -3,6 +3,7 @@
 #include "absl/strings/match.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sim/check/raft_safety.h"
 #include "sim/explain/brief.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/node_events.h"
@@ -10,6 +11,8 @@
 #include "sim/explain/recording.h"
 #include "sim/explain/story.h"
 #include "sim/model/batches.h"
+#include "sim/model/graph_ledger.h"
+#include "sim/model/naive_search.h"
 
 namespace graphdb::sim {
 namespace {
@@ -178,6 +181,45 @@ TEST(ExplainTest, TheRuleAndTheMessageStandInForValues) {
   EXPECT_THAT(Findings(result, {}), HasSubstr("the rule of `new`"));
   result.clue = {.expected = "1", .observed = "2"};
   EXPECT_EQ(Findings(result, {}), "Expected:   1\nObserved:   2\n");
+}
+
+std::string FindingsOf(const Clue& clue) {
+  RunResult result = Failed("a message");
+  result.clue = clue;
+  return Findings(result, {});
+}
+
+TEST(ExplainTest, AMismatchHasBothValuesAndKeepsItsSubject) {
+  const Violation found = Mismatch("holds", "the clock", AtMost(7), 9, {.groups = {ShardId(2)}});
+  EXPECT_EQ(found.message, "the clock: expected at most 7, observed 9");
+  EXPECT_EQ(FindingsOf(found.clue), "Expected:   at most 7\nObserved:   9\n");
+  EXPECT_THAT(found.clue.groups, testing::ElementsAre(ShardId(2)));
+}
+
+TEST(ExplainTest, ReplicasThatDifferShowBothDigests) {
+  RaftSafety safety;
+  EXPECT_FALSE(safety.OnApplied(ShardId(0), NodeId(0), LogIndex(1), 0xab));
+  const MaybeViolation found = safety.OnApplied(ShardId(0), NodeId(1), LogIndex(1), 0xcd);
+  ASSERT_TRUE(found);
+  EXPECT_EQ(FindingsOf(found->clue), "Expected:   ab\nObserved:   cd\n");
+}
+
+TEST(ExplainTest, AWrongSearchShowsBothListsAndTheMissingElement) {
+  Clue clue;
+  EXPECT_NE(CompareHits({{7, 2}}, {{5, 1}, {7, 2}}, 2, &clue), "");
+  EXPECT_EQ(FindingsOf(clue),
+            "Expected:   [7 (score 2), 5 (score 1)]\nObserved:   [7 (score 2)]\n");
+  EXPECT_THAT(clue.elements, testing::ElementsAre(5u));
+}
+
+TEST(ExplainTest, AGraphThatDiffersShowsBothStatesOfTheElement) {
+  LedgerGraph ledger;
+  ledger.nodes[5] = {{ElementId(5), {"Account"}, {}}, Timestamp(12)};
+  Clue clue;
+  EXPECT_NE(Difference(LedgerGraph(), ledger, &clue), "");
+  EXPECT_EQ(clue.expected, "(Account {}) of version 12");
+  EXPECT_EQ(clue.observed, "absent");
+  EXPECT_THAT(clue.elements, testing::ElementsAre(5u));
 }
 
 TEST(ExplainTest, FaultsDoNotPushAMarkedEventOffTheFirstScreen) {

@@ -31,7 +31,7 @@ expect() {
 
 scenario live 'nodes 3' 'migration transfer=live steps=start,sync,wait+500,cutover'
 expect live rule-M1.stores-tombstones '^Cause: .* stream batch' '^Afterwards: .* the digest' \
-  '^Stop there: .* --until event:'
+  '^Stop there: .* --until event:' '^Expected: +[0-9a-f]{32}$' '^Observed: +[0-9a-f]{32}$'
 expect live rule-M4.carries-results '^> .* source shard=.* stores the result of request' \
   '^> .* carries request' 'has no record' '!^Cause:'
 expect live rule-M1.stream-both-halves '^At the end: .* in edge' '^> .* stream batch' '!^Cause:'
@@ -48,7 +48,8 @@ expect members rule-P2.erase-data '^> .* deletes its replica of shard' '^> .* of
 
 scenario indexes 'nodes 3' 'shards 2' 'duration 3s' 'think 20ms' 'workload indexes clients=5'
 expect indexes rule-X1.drops-entries '^Cause: .* schema revision' \
-  '^Afterwards: .* has the index entry of element [0-9]+, which no index'
+  '^Afterwards: .* has the index entry of element [0-9]+, which no index' \
+  '^Expected: +no entry$' '!^Observed: .* which no index'
 
 scenario install 'nodes 3' 'shards 1' 'duration 3s' 'node log-kept=16' 'think 20ms' \
   'workload indexes clients=3' 'at 1s crash node3' 'at 2900ms restart node3'
