@@ -17,6 +17,16 @@ TEST(MutantsOnTest, OnlyTheActiveMutantIsOn) {
   EXPECT_FALSE(GRAPHDB_MUTANT("rule-X1.a"));
 }
 
+TEST(MutantsOnTest, TheListenerHearsOnlyEvaluatedGuards) {
+  static std::string heard;
+  mutant_listener = [](const char* id) { heard += id; };
+  SetActiveMutant("b");
+  EXPECT_TRUE(GRAPHDB_MUTANT("a") || GRAPHDB_MUTANT("b") || GRAPHDB_MUTANT("c"));
+  SetActiveMutant("");
+  mutant_listener = nullptr;
+  EXPECT_EQ(heard, "ab");
+}
+
 TEST(MutantsOnTest, CoverCountsByName) {
   ResetCoverCounts();
   GRAPHDB_COVER("test.path");

@@ -24,7 +24,7 @@ constexpr uint64_t FirstSeed(size_t base) { return 1 + 1'000'000 * static_cast<u
 struct BaseResult {
   uint64_t tried = 0;  // seeds
   bool found = false;  // by the last of them
-  double seconds = 0;  // of wall time
+  double seconds = 0;  // of CPU time, for those seeds without the mutant
 };
 
 struct ShrinkResult {

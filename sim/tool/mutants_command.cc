@@ -124,7 +124,8 @@ class Hunt {
     campaign.seed_timeout_s = kSeedTimeoutS;
     for (uint64_t seed = first; seed <= last; ++seed) campaign.seeds.push_back(seed);
     survey.Extend(campaign);
-    std::erase_if(campaign.seeds, [&](uint64_t seed) { return !survey.Evaluates(seed, mutant.id); });
+    std::erase_if(campaign.seeds,
+                  [&](uint64_t seed) { return !survey.Evaluates(seed, mutant.id); });
     std::string oracle;
     size_t next = 0;
     RunCampaign(
