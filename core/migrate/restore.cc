@@ -247,7 +247,8 @@ absl::Status Restore::MarkUnfinished() {
     // Only if needed: a range deletion makes the engine compact what is ingested above it.
     for (const storage::Tag tag : kElementTags) {
       const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);
-      if (folder_.has_elements) batch.DeleteRange(range.begin, range.end);
+      if (folder_.has_elements && !GRAPHDB_MUTANT("rule-M1.restore-clears"))
+        batch.DeleteRange(range.begin, range.end);
     }
   }
   GRAPHDB_RETURN_IF_ERROR(

@@ -121,7 +121,7 @@ TEST(ProtocolTest, WhatIsRestoredIsTheSameGraph) {
   options.duration = Duration::Seconds(4);
   options.workloads = {{"edges", 2}, {"elements", 2}};
   options.epilogue = Epilogue::kRestore;
-  // Each has another restore: damaged before, cut short before, or neither.
+  // Each has other restores, some of which are cut short.
   for (options.seed = 1; options.seed <= 8; ++options.seed) {
     EXPECT_EQ(ExecuteRun(options, ClusterProgramFactory(), {}).message, "") << options.seed;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 
 namespace graphdb::cluster::control {
 namespace {
@@ -13,6 +14,7 @@ constexpr Duration kTryFor = Duration::Seconds(6);
 constexpr Duration kPause = Duration::Milliseconds(50);
 // A transaction whose gateway has failed is aborted after two seconds.
 constexpr Duration kSettlesWithin = Duration::Seconds(20);
+constexpr Duration kLateBy = Duration::Milliseconds(15);
 constexpr Duration kSettlePauseFirst = Duration::Milliseconds(2);
 
 absl::Status OldVersionError() {
@@ -23,6 +25,7 @@ absl::Status OldVersionError() {
 
 Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, ShardId shard,
                                                        v1::ShardControl control) {
+  if (GRAPHDB_BUGGIFY("cluster.late_control")) (void)co_await context.router.Sleep(kLateBy);
   const Instant begun = context.env.clock.Monotonic();
   v1::ShardRequest request;
   *request.mutable_control() = std::move(control);

@@ -5,19 +5,19 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/migrate/snapshot_reader.h"
 #include "core/migrate/snapshot_writer.h"
 #include "core/migrate/verify.h"
-#include "core/shard/import_target.h"
 #include "core/storage/keys.h"
 #include "core/storage/restore_marker.h"
 #include "sim/client/operator.h"
 #include "sim/model/batches.h"
 #include "sim/model/snapshot_graph.h"
+#include "sim/procedures/drills/copy_trials.h"
 #include "sim/world/restore_program.h"
 #include "sim/world/world_watcher.h"
 
@@ -30,6 +30,8 @@ constexpr Duration kLimit = Duration::Seconds(60);
 constexpr Duration kPause = Duration::Milliseconds(50);
 constexpr Duration kStartsFor = Duration::Milliseconds(300);
 constexpr int kNodesRead = 30;
+constexpr int kFewRestores = 20;
+constexpr int kManyRestores = 120;
 constexpr char kRestoredAdmin[] = "restored";
 
 RunOptions OptionsOf(const RunOptions& run) {
@@ -91,22 +93,6 @@ std::string WithAdmin(const std::string& file) {
   return sink.writer->TakeOutput();
 }
 
-// Removes a version of an element or gives it another value. Returns false if there is none.
-bool DamageGraph(env::KvEngine& engine, Random& rng) {
-  std::vector<std::string> keys;
-  for (const storage::KeyRange& range : shard::VersionRanges(storage::SlotSet::All())) {
-    for (auto it = engine.Iterate(range.begin, range.end); it->Valid(); it->Next()) {
-      keys.emplace_back(it->key());
-    }
-  }
-  if (keys.empty()) return false;
-  env::KvBatch batch;
-  const std::string& key = keys[rng.Below(keys.size())];
-  rng.Chance(2, 3) ? batch.Delete(key) : batch.Put(key, "damaged");
-  GRAPHDB_CHECK_OK(engine.Write(kMetaGroup, LogIndex(0), std::move(batch)));
-  return true;
-}
-
 Violation Wrong(absl::string_view what, const Clue& clue = {}) {
   return Violation{"restore", std::string(what), clue};
 }
@@ -129,13 +115,9 @@ class RestoreTrial {
   Operator Terminal() { return Operator(*machine_, kClient); }
   void Start(Runs runs);
   void CutPower();
-  MaybeViolation RestoreDamaged();
   void RestoreCutShort(const std::string& file);
   MaybeViolation RestoreToItsEnd(const std::string& file);
   MaybeViolation RestoreWhole();
-  MaybeViolation RestoreAgain();
-  MaybeViolation ExpectRefusal(const std::string& file, absl::string_view words);
-  MaybeViolation ForceConsistency();
   std::optional<v1::ClientResponse> Ask(v1::ClientRequest request);
   MaybeViolation JudgeAccess();
   MaybeViolation Judge();
@@ -148,7 +130,6 @@ class RestoreTrial {
   std::string other_file_;  // another snapshot, of the same cluster mostly
   RestoreJob job_;
   Runs runs_ = Runs::kRestore;
-  bool damages_ = false;        // the next restore finds its folder damaged
   bool holds_a_graph_ = false;  // that a restore has finished
   const uint64_t seed_;
   const Deployment::Setup setup_;
@@ -173,7 +154,6 @@ RestoreTrial::RestoreTrial(const RunOptions& run, const ProgramFactory& factory,
 // Without a marker there is nothing that a node should not start on.
 std::unique_ptr<Program> RestoreTrial::Make(const ProgramFactory& factory,
                                             const ProgramOptions& options, env::Env& env) {
-  damages_ = damages_ && DamageGraph(env.kv, rng_);
   if (runs_ == Runs::kRestore) return MakeRestoreProgram(&job_, env);
   const auto marker = storage::ReadRestoreMarker(env.kv);
   const bool marked = marker.ok() && marker->has_value();
@@ -197,20 +177,6 @@ void RestoreTrial::CutPower() {
   crash.target.node = kOnly;
   crash.power = true;
   machine_->outside().Apply(crash);
-}
-
-MaybeViolation RestoreTrial::RestoreDamaged() {
-  std::string flipped = file_;
-  char& byte = flipped[rng_.Below(flipped.size())];
-  byte = static_cast<char>(byte ^ (1 << rng_.Below(8)));
-  if (auto violation = RestoreToItsEnd(flipped)) return violation;
-  if (job_.result->ok()) return Wrong("restore accepted a snapshot file with a flipped bit");
-  // Each of its lines is whole, and often no more than the last one is missing.
-  const size_t within = rng_.Chance(1, 2) ? file_.size() - 2 : rng_.Below(file_.size() - 1);
-  const std::string cut = file_.substr(0, file_.rfind('\n', within) + 1);
-  if (auto violation = RestoreToItsEnd(cut)) return violation;
-  if (job_.result->ok()) return Wrong("restore accepted a truncated snapshot file");
-  return std::nullopt;
 }
 
 void RestoreTrial::RestoreCutShort(const std::string& file) {
@@ -238,51 +204,6 @@ MaybeViolation RestoreTrial::RestoreWhole() {
   if (auto violation = RestoreToItsEnd(file_)) return violation;
   if (job_.result->ok()) return std::nullopt;
   return Wrong(absl::StrCat("refused: ", job_.result->status().ToString()));
-}
-
-// Into the folder of a finished restore: the same file changes nothing, another is refused.
-MaybeViolation RestoreTrial::RestoreAgain() {
-  const bool same = rng_.Chance(1, 3);
-  if (auto violation = RestoreToItsEnd(same ? file_ : other_file_)) return violation;
-  if (job_.result->ok() == same) return std::nullopt;
-  return Wrong(same ? "restore refused to repeat the same snapshot"
-                    : "restore accepted a different snapshot into a restored data folder");
-}
-
-MaybeViolation RestoreTrial::ExpectRefusal(const std::string& file, absl::string_view words) {
-  if (auto violation = RestoreToItsEnd(file)) return violation;
-  const absl::Status& status = job_.result->status();
-  if (absl::IsFailedPrecondition(status) && absl::StrContains(status.message(), words)) {
-    return std::nullopt;
-  }
-  return Mismatch("restore", "the restore of a wrong file",
-                  absl::StrCat("a refusal with '", words, "'"), status.ToString());
-}
-
-// `restore --force-consistency` on the folder of a finished restore replaces the graph exactly if
-// it is damaged. It does not go back to an older snapshot, nor change to another source.
-MaybeViolation RestoreTrial::ForceConsistency() {
-  const migrate::SnapshotHeader header = ReadSnapshot(file_)->summary.header;
-  job_.incremental = true;
-  if (auto violation = ExpectRefusal(file_, "not a delta")) return violation;
-  job_.incremental = false;
-  job_.force_consistency = true;
-  const bool own = rng_.Chance(1, 2);
-  const bool refusable = !own || (header.history.id.empty() && header.to_seq > Timestamp(1));
-  if (refusable) {
-    const std::string other = OtherSnapshot(own ? header.cluster : std::string(32, 'c'), 2);
-    if (auto violation = ExpectRefusal(other, own ? "older snapshot" : "an empty folder")) {
-      return violation;
-    }
-  }
-  damages_ = rng_.Chance(2, 3);
-  if (auto violation = RestoreWhole()) return violation;
-  const bool damaged = std::exchange(damages_, false);
-  if (damaged) GRAPHDB_COVER("run.restore_repaired");
-  using Result = migrate::Restore::Outcome;
-  if (job_.outcome == (damaged ? Result::kRepaired : Result::kUnchanged)) return std::nullopt;
-  return Wrong(damaged ? "restore --force-consistency did not repair a damaged graph"
-                       : "restore --force-consistency replaced an intact graph");
 }
 
 std::optional<v1::ClientResponse> RestoreTrial::Ask(v1::ClientRequest request) {
@@ -359,6 +280,14 @@ MaybeViolation RestoreTrial::Judge() {
 }
 
 MaybeViolation RestoreTrial::Run() {
+  const bool imports = absl::c_linear_search(setup_.options.buggify, "cluster.late_control");
+  if (auto violation = TryFolders(imports ? kManyRestores : kFewRestores, rng_)) return violation;
+  if (imports) {
+    Start(Runs::kNode);
+    const auto ready = [this] { return machine_->observer(Side::kCluster).versions().Switched(); };
+    if (!machine_->Poll("the newest cluster version", ready)) return std::nullopt;
+    return TryImports(*machine_, rng_);
+  }
   const auto read = [this](uint64_t offset, uint64_t bytes) -> absl::StatusOr<std::string> {
     return offset < file_.size() ? file_.substr(offset, bytes) : std::string();
   };
@@ -367,22 +296,12 @@ MaybeViolation RestoreTrial::Run() {
   const bool own = rng_.Chance(3, 4);
   const std::string cluster = own ? verified->header.cluster : std::string(32, 'c');
   other_file_ = OtherSnapshot(cluster, 1 + rng_.Below(40));
-  const uint64_t before = rng_.Below(4);
-  if (before == 0) {
-    if (auto violation = RestoreDamaged()) return violation;
-  }
+  const uint64_t before = rng_.Below(3);
   if (before == 1) RestoreCutShort(file_);
   if (before == 2) RestoreCutShort(other_file_);
   // What is unfinished gives way to another file; a graph has to be taken away.
   if (before == 2 && holds_a_graph_) TakeNewMachine();
   if (auto violation = RestoreWhole()) return violation;
-  if (rng_.Chance(1, 2)) {
-    if (auto violation = RestoreAgain()) return violation;
-  }
-  // A node that has run on the folder rules a repair out.
-  if (!(before == 1 && holds_a_graph_) && rng_.Chance(2, 3)) {
-    if (auto violation = ForceConsistency()) return violation;
-  }
   GRAPHDB_COVER("run.restored");
   Start(Runs::kNode);
   machine_->EndFaults();

@@ -2,9 +2,11 @@
 // the cluster that it founds has to hold the same graph, as an operator would find it:
 // every element at its own timestamp, both lists of every node, nothing given out twice.
 //
-// Before that a copy that is damaged is refused, or the machine dies while it restores this
-// snapshot or another, and no node starts on what that leaves. After it only the same file is
-// taken again. The other node is a deployment of its own, without faults.
+// Before that the machine may die while it restores this snapshot or another, and no node starts on
+// what that leaves. The other node is a deployment of its own, without faults.
+//
+// The trial begins with TryFolders. If the site `cluster.late_control` is on, the other node runs
+// TryImports instead of the restore.
 //
 // Every other trial adds a user to the file, whom the cluster must require from its start.
 //

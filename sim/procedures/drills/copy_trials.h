@@ -1,0 +1,18 @@
+// Random commands that load the files of SourceFiles, against a model of what each must do. Any
+// command may be interrupted at any step, and the next one need not be the same.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "core/env/random.h"
+#include "sim/deployment/deployment.h"
+
+namespace graphdb::sim {
+
+// `graphdb restore` with all its options, on folders without a node. Files and folders get damaged.
+MaybeViolation TryFolders(int commands, Random& rng);
+// `import`, also with --force-consistency and --abort, and then `readonly` among writes. The
+// cluster has one node and is empty.
+MaybeViolation TryImports(Deployment& machine, Random& rng);
+
+}  // namespace graphdb::sim

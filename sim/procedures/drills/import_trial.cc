@@ -1,0 +1,255 @@
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
+#include "core/migrate/transfer/importer.h"
+#include "sim/client/operator.h"
+#include "sim/model/batches.h"
+#include "sim/model/snapshot_graph.h"
+#include "sim/oracles/stored_versions.h"
+#include "sim/procedures/drills/copy_trials.h"
+#include "sim/procedures/drills/source_files.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr NodeId kOnly{0};
+constexpr int kImportCommands = 20;
+constexpr int kFenceRounds = 6;
+constexpr uint64_t kNodesPerWrite = 3;
+
+// What the cluster holds. It has no source if both timestamps are 0.
+struct Copy {
+  uint32_t source = 0;
+  Timestamp through;  // of the graph that it serves
+  Timestamp partial;  // of an unfinished import
+
+  friend auto operator<=>(const Copy&, const Copy&) = default;
+};
+
+// The copy while the file is being imported. It is unset if the file is refused, and has no partial
+// timestamp if the file is not needed.
+std::optional<Copy> Begun(const Copy& copy, const SourceFiles::File& file, bool force) {
+  const Timestamp to = file.header.to_seq;
+  const Copy replaced{file.source, Timestamp(), to};
+  if (file.header.from_seq > copy.through) return std::nullopt;
+  if (copy == Copy()) return replaced;
+  if (copy.source != file.source) {
+    return force && copy.source + file.source == 1 ? std::optional(replaced) : std::nullopt;
+  }
+  if (force) return to == copy.through && copy.partial == Timestamp() ? copy : replaced;
+  if (to < copy.partial || (to < copy.through && !file.header.delta)) return std::nullopt;
+  return to <= copy.through ? copy : Copy{copy.source, copy.through, to};
+}
+
+class ImportTrial {
+ public:
+  ImportTrial(Deployment& machine, Random& rng) : machine_(machine), rng_(rng) {}
+
+  MaybeViolation Run() {
+    for (int i = 0; i < kImportCommands && !machine_.ended(); ++i) {
+      const bool unfinished = unsettled_ || possible_.rbegin()->partial != Timestamp();
+      ++run_;
+      calls_left_ = rng_.Chance(2, 5) ? rng_.Below(6) : UINT64_MAX;
+      if (auto violation = rng_.Chance(unfinished ? 4 : 1, 12) ? Abort() : Import())
+        return violation;
+      if (auto violation = unsettled_ ? std::nullopt : Judge()) return violation;
+    }
+    calls_left_ = UINT64_MAX;
+    ++run_;
+    if (auto violation = Abort()) return violation;
+    GRAPHDB_COVER("run.imported");
+    for (int i = 0; i < kFenceRounds; ++i) {
+      if (auto violation = FenceAmongWrites()) return violation;
+      if (auto violation = i % 2 == 0 ? InterruptARelease() : std::nullopt) return violation;
+    }
+    return std::nullopt;
+  }
+
+ private:
+  void RunEvents(uint64_t events) {
+    terminal_.RunUntil(Duration::Milliseconds(200), [&events] { return events-- == 0; });
+  }
+
+  void CrashDuring(const v1::ClientRequest& request, uint64_t events) {
+    terminal_.Send(Side::kCluster, kOnly, request);
+    RunEvents(rng_.Below(events));
+    FaultAction fault;
+    fault.target.node = kOnly;
+    fault.power = true;
+    for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kRestart}) {
+      fault.kind = kind;
+      machine_.outside().Apply(fault);
+    }
+    unsettled_ = true;
+  }
+
+  // The program ends between two requests, or the node loses power during one.
+  absl::StatusOr<v1::AdminResponse> Call(v1::AdminRequest request) {
+    if (calls_left_-- != 0) return terminal_.AdminCall()(std::move(request));
+    if (!request.import().has_batch() || rng_.Chance(1, 3)) {
+      CrashDuring(AdminCommand(request), uint64_t{30} << rng_.Below(4));
+    }
+    return absl::CancelledError("");
+  }
+
+  // A transaction that has seen the earlier graph must neither read on nor commit.
+  MaybeViolation CheckFloors(Timestamp through) {
+    for (uint32_t n = 0; n < machine_.outside().options().shards; ++n) {
+      const v1::ShardStateRecord state =
+          StoredState(*machine_.outside().engine(kOnly), ShardId(static_cast<uint16_t>(n)));
+      const uint64_t floor = std::min(state.read_floor(), state.start_ts_floor());
+      const uint64_t least = std::max(through.value(), last_read_) + 1;
+      if (floor < least) return Mismatch("import", "the floors after it", AtLeast(least), floor);
+    }
+    return std::nullopt;
+  }
+
+  MaybeViolation Abort() {
+    if (calls_left_ != UINT64_MAX) calls_left_ = 0;
+    const absl::Status status = migrate::AbortImport(call_, run_).status();
+    for (const Copy& copy : status.ok() ? std::exchange(possible_, {}) : possible_) {
+      possible_.insert(copy.through == Timestamp() ? Copy() : Copy{copy.source, copy.through, {}});
+    }
+    if (status.ok()) unsettled_ = false;
+    if (status.ok() || absl::IsCancelled(status)) return std::nullopt;
+    return Mismatch("import", "import --abort", "OK", status.ToString());
+  }
+
+  MaybeViolation Import() {
+    const Copy last = *possible_.rbegin();
+    const bool full = rng_.Chance(last.through == Timestamp() ? 7 : 3, 8);
+    const bool force = full && rng_.Chance(1, 4);
+    const Timestamp near = rng_.Chance(1, 2) ? std::max(last.partial, last.through) : last.through;
+    // The same file resumes its import.
+    if (!file_ || last.partial == Timestamp() || force || rng_.Chance(2, 3)) {
+      file_ = files_.Draw(last.source, near, full, rng_);
+    }
+    migrate::Importer importer(call_, {.run = run_,
+                                       .repair_to_digest = force ? file_->digest.exact.ToHex() : "",
+                                       .batch_elements = 2 << rng_.Below(3)});
+    migrate::SnapshotReader reader(&importer);
+    absl::Status status = reader.Feed(file_->bytes);
+    if (status.ok()) status = reader.Finish().status();
+    const migrate::ImportReport& report = importer.report();
+    const bool interrupted = absl::IsCancelled(importer.cluster_error());
+    const bool refused = absl::IsFailedPrecondition(importer.cluster_error()) && !report.begun;
+    for (const Copy& copy : std::exchange(possible_, {})) {
+      const std::optional<Copy> begun = Begun(copy, *file_, force);
+      const bool needed = begun && begun->partial != Timestamp();
+      const Copy done = needed ? Copy{begun->source, begun->partial, {}} : copy;
+      if ((refused && !begun) || (interrupted && !report.begun)) possible_.insert(copy);
+      if (interrupted && needed) possible_.insert(*begun);
+      if (interrupted && needed && unsettled_ && report.begun) possible_.insert(done);
+      if (status.ok() && begun && needed != report.unneeded &&
+          report.through == done.through.value()) {
+        possible_.insert(done);
+      }
+    }
+    if (status.ok()) unsettled_ = false;
+    if (!possible_.empty()) {
+      return status.ok() && report.begun ? CheckFloors(file_->header.to_seq) : std::nullopt;
+    }
+    return Violation{"import",
+                     absl::StrCat("the import of ", file_->header.snapshot_id,
+                                  force ? " with --force-consistency" : "", " into a copy through ",
+                                  last.through.value(), " (unfinished: ", last.partial.value(),
+                                  ") must not end with ", status.ToString())};
+  }
+
+  MaybeViolation Judge() {
+    const auto status = terminal_.Require(AdminCommand("cluster_status {}"));
+    if (!status) return std::nullopt;
+    const v1::CopyOrigin& origin = status->admin().cluster_status().origin();
+    std::erase_if(possible_, [&origin](const Copy& copy) {
+      return copy.through.value() != origin.through() ||
+             (copy.partial != Timestamp()) != origin.importing();
+    });
+    if (possible_.empty()) {
+      return Violation{"import", "the origin in the status is wrong: " + origin.ShortDebugString()};
+    }
+    if (possible_.size() > 1) return std::nullopt;
+    const Copy& copy = *possible_.begin();
+    if (copy.partial == Timestamp()) {
+      return CompareStates(
+          "import", "the copy", StoredAt(*machine_.outside().engine(kOnly), kMaxTimestamp),
+          copy == Copy() ? VersionHistory::State() : files_.At(copy.source, copy.through));
+    }
+    if (copy.through == Timestamp()) return std::nullopt;
+    const auto stats = terminal_.Require(AdminCommand("stats { digest: true }"));
+    if (!stats) return std::nullopt;
+    last_read_ = stats->admin().stats().timestamp();
+    return CompareStats("import", "the graph during an import", stats->admin().stats(),
+                        files_.Write(copy.source, {}, copy.through, false).digest);
+  }
+
+  // Rule M2, while writes and an earlier `readonly disable` are under way.
+  MaybeViolation FenceAmongWrites() {
+    std::vector<Operator::Pending> writes;
+    for (int i = 0; i < 3; ++i) {
+      writes.push_back(terminal_.Send(Side::kCluster, kOnly, NewNodes()));
+      RunEvents(rng_.Below(12));
+    }
+    const auto fence = terminal_.Require(AdminCommand("read_only { enable: true }"));
+    if (!fence) return std::nullopt;
+    const uint64_t at = fence->admin().read_only().fence_timestamp();
+    for (const Operator::Pending& write : writes) {
+      const CallResult result = terminal_.Await(write);
+      if (!Succeeded(result) || result.response.commit_timestamp() < at) continue;
+      return Mismatch("fence", "a commit", AtMost(at), result.response.commit_timestamp());
+    }
+    const auto overtaken =
+        terminal_.Send(Side::kCluster, kOnly, AdminCommand("read_only { enable: true }"));
+    RunEvents(rng_.Below(20));
+    terminal_.Ask(AdminCommand("read_only {}"));
+    terminal_.Await(overtaken);
+    terminal_.Require(AdminCommand("read_only {}"));
+    return std::nullopt;
+  }
+
+  // A hold that is left on some shards must not give a delta that lacks the others.
+  MaybeViolation InterruptARelease() {
+    const auto base = terminal_.Require(AdminCommand("snapshot {}"));
+    if (!base) return std::nullopt;
+    const std::string id =
+        ReadSnapshot(base->admin().snapshot().data())->summary.header.snapshot_id;
+    if (!Succeeded(terminal_.Ask(NewNodes()))) return std::nullopt;
+    CrashDuring(AdminCommand("hold { release: '" + id + "' }"), /*events=*/40);
+    const CallResult delta =
+        terminal_.Ask(AdminCommand("snapshot { incremental: true base_id: '" + id + "' }"));
+    const uint64_t records = delta.response.admin().snapshot().records();
+    if (!Succeeded(delta) || records >= kNodesPerWrite) return std::nullopt;
+    return Mismatch("delta", "the records of a delta", kNodesPerWrite, records);
+  }
+
+  v1::ClientRequest NewNodes() {
+    v1::ClientRequest request;
+    for (uint64_t n = 0; n < kNodesPerWrite; ++n)
+      AddCreateNode(request.mutable_batch(), ++run_, "N");
+    return request;
+  }
+
+  Deployment& machine_;
+  Random& rng_;
+  const SourceFiles files_{rng_};
+  Operator terminal_{machine_};
+  const migrate::AdminCall call_ = [this](v1::AdminRequest one) { return Call(std::move(one)); };
+  std::set<Copy> possible_ = {Copy()};  // several, until a command shows what a crash has left
+  bool unsettled_ = false;              // no command has succeeded since the last crash
+  std::optional<SourceFiles::File> file_;
+  uint64_t run_ = 0;  // also gives the ids of new nodes
+  uint64_t calls_left_ = 0;
+  uint64_t last_read_ = 0;  // a timestamp
+};
+
+}  // namespace
+
+MaybeViolation TryImports(Deployment& machine, Random& rng) {
+  return ImportTrial(machine, rng).Run();
+}
+
+}  // namespace graphdb::sim
