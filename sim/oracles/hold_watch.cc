@@ -112,6 +112,25 @@ void CheckSummary(HoldEntry& entry, const Holds& holds) {
   if (!changes.empty() && !entry.old_state.import().copying()) CheckLogged(entry);
 }
 
+// Rule M2, for an entry that stores the state of a shard.
+MaybeViolation CheckFences(ShardId shard, const env::KvReader& before, const env::KvBatch& batch) {
+  const std::string state_key = shard::StateKey(shard);
+  const auto put = std::find_if(batch.ops().rbegin(), batch.ops().rend(),
+                                [&](const env::KvBatch::Op& op) { return op.key == state_key; });
+  if (put == batch.ops().rend()) return std::nullopt;
+  HoldEntry entry{shard, before, batch};
+  entry.state = RecordOrEmpty<v1::ShardStateRecord>(put->value);
+  const v1::WriteFence& old = entry.old_state.write_fence();
+  const v1::WriteFence& fence = entry.state.write_fence();
+  if (fence.epoch() < old.epoch()) entry.Fail("the fence", AtLeast(old.epoch()), fence.epoch());
+  const storage::KeyRange prepared = shard::PreparedRange(shard);
+  if (fence.timestamp() != 0 && old.timestamp() == 0 &&
+      before.Iterate(prepared.begin, prepared.end)->Valid()) {
+    entry.Fail("the fence timestamp", "no prepared transaction", "one");
+  }
+  return entry.violation;
+}
+
 }  // namespace
 
 void HoldWatch::OnMeta(const v1::MetaStateView& meta) {
@@ -124,6 +143,7 @@ void HoldWatch::OnMeta(const v1::MetaStateView& meta) {
 
 MaybeViolation HoldWatch::OnEntry(ShardId shard, const env::KvReader& before,
                                   const env::KvBatch& batch, Duration now) {
+  if (auto violation = CheckFences(shard, before, batch)) return violation;
   Shard& known = shards_[shard];
   const storage::KeyRange keys =
       storage::PrefixRange(storage::ShardKey(Tag::kShardMeta, shard, "hold/"));
