@@ -14,6 +14,7 @@ void HistoryClients::Start() {
   start(backup_.Run());
   start(feed_.Run());
   start(past_.Run());
+  if (options.knobs.hold_budget_bytes > NodeKnobs().hold_budget_bytes) start(files_.Run());
 }
 
 MaybeViolation HistoryClients::Judge(const env::KvReader& engine,
@@ -24,6 +25,7 @@ MaybeViolation HistoryClients::Judge(const env::KvReader& engine,
   for (const auto& [key, value] : collected) model.Add(key, value);
   if (auto found = backup_.Judge(model)) return found;
   if (auto found = feed_.Judge(model)) return found;
+  if (auto found = files_.Judge(model)) return found;
   return past_.Judge(model);
 }
 

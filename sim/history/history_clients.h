@@ -8,6 +8,7 @@
 
 #include "sim/history/backup_client.h"
 #include "sim/history/feed_client.h"
+#include "sim/history/file_client.h"
 #include "sim/history/past_client.h"
 #include "sim/history/time_client.h"
 
@@ -18,6 +19,7 @@ class HistoryClients {
   explicit HistoryClients(World& world) : caller_(world) {}
 
   // TimeClient needs a retention and a dense load. The others need RunOptions::backup_keep.
+  // FileClient also needs a budget for holds above the default, which no run uses up.
   void Start();
   // From now on, each client catches up and ends.
   void Finish() { caller_.finishing = true; }
@@ -33,6 +35,7 @@ class HistoryClients {
   Caller caller_;
   BackupClient backup_{caller_};
   FeedClient feed_{caller_};
+  FileClient files_{caller_};
   PastClient past_{caller_};
   TimeClient times_{caller_};
   bool started_ = false;

@@ -95,6 +95,7 @@ void DrawBackup(Random& rng, RunOptions* options) {
   if (rng.Chance(2, 3)) knobs.backup_part_bytes = uint64_t{1} << rng.Between(8, 14);
   if (rng.Chance(1, 3)) knobs.changes_seconds = 1;
   if (rng.Chance(1, 2)) knobs.feed_buffer_bytes = uint64_t{1} << rng.Between(9, 13);
+  if (rng.Chance(1, 2)) knobs.hold_budget_bytes *= 2;  // for FileClient
 }
 
 }  // namespace graphdb::sim
