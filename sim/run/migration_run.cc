@@ -59,7 +59,7 @@ RunOptions SourceOptions(RunOptions options) {
 
 RunOptions TargetOptions(RunOptions options) {
   options.seed = StreamSeed(options.seed, "migration.world", kClusterNodes);
-  options.nodes = kClusterNodes;
+  options.nodes = LivePlanOf(*options.migration).cluster_nodes;  // also 3 without a live plan
   options.shards = options.migration->shards;
   options.kv.flush_error_ppm = options.migration->flush_error_percent * kPpmPerPercent;
   options.kv.write_error_ppm = options.migration->write_error_percent * kPpmPerPercent;

@@ -37,6 +37,7 @@ struct Number {
 };
 
 constexpr Number kNumbers[] = {{"proxies", &LivePlan::proxies, 1, kProxiesMax},
+                               {"cluster_nodes", &LivePlan::cluster_nodes, 1, 3},
                                {"held_max", &LivePlan::held_max, 1, kAny},
                                {"stray_proxy", &LivePlan::stray_proxy, 0, 1},
                                {"ask_laggard", &LivePlan::ask_laggard, 0, 1},

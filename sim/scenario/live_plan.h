@@ -82,6 +82,7 @@ struct LiveStep {
 inline constexpr uint32_t kProxiesMax = 3;
 
 struct LivePlan {
+  uint32_t cluster_nodes = 3;
   uint32_t proxies = 1;
   uint32_t held_max = 4000;  // requests that a proxy may hold
   // 1: another proxy has the cluster's addresses, but an unrelated database as its source.

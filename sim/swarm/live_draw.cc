@@ -1,5 +1,6 @@
 #include "sim/swarm/live_draw.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <tuple>
 #include <utility>
@@ -16,6 +17,7 @@ using Steps = std::vector<LiveStep>;
 using Who = LiveStep::Who;
 
 constexpr int kEpisodes = 7;
+constexpr uint32_t kCondensedBy = 6;
 constexpr int kDisturbancesMax = 3;  // of one episode
 
 // What the operator does between two periods in which the follower catches up.
@@ -286,6 +288,23 @@ void DrawLaggard(Dice dice, LivePlan* live) {
   if (live->ask_laggard != 0) live->steps.insert(live->steps.begin(), first.begin(), first.end());
 }
 
+// Replication and idle time cost most of a run. This plan has little of both, and more episodes.
+void Condense(Dice dice, MigrationPlan* plan, LivePlan* live) {
+  plan->source_nodes = live->cluster_nodes = 1;
+  plan->load_ms /= kCondensedBy;
+  live->pace_ms /= 2;
+  Steps more;
+  bool cut_over = false;
+  for (int i = 0; i < kEpisodes; ++i) {
+    for (const LiveStep& step : DrawDisturbances(dice, 1)) more.push_back(step);
+    for (const LiveStep& step : DrawEpisode(dice, &cut_over)) more.push_back(step);
+  }
+  more.push_back(Do(Action::kRollback));
+  const auto synced = std::find(live->steps.begin(), live->steps.end(), Do(Action::kSync));
+  live->steps.insert(std::next(synced), more.begin(), more.end());
+  for (LiveStep& step : live->steps) step.for_ms = (step.for_ms + kCondensedBy - 1) / kCondensedBy;
+}
+
 }  // namespace
 
 MigrationPlan DrawLivePlan(Dice dice) {
@@ -314,6 +333,7 @@ MigrationPlan DrawLivePlan(Dice dice) {
   plan.inspect = OneIn(dice, 2);
   plan.lease_ms = OneOf<uint32_t>(dice, {0, 0, 2'500});
   live.abandon_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 20, 50});
+  if (dice(5) >= 2) Condense(dice, &plan, &live);
   plan.live = LivePlanText(live);
   return plan;
 }

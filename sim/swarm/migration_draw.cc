@@ -148,6 +148,14 @@ MigrationPlan DrawMigrationPlan(const MigrationDraw& draw, Dice dice) {
     plan.import_switch = OneOf<uint32_t>(dice, {0, 1, 2, 3, 6});
     plan.lease_ms = OneOf<uint32_t>(dice, {0, 0, 0, 0, 3'000});
   }
+  // Most plans spend little time on waiting for nodes.
+  if (dice(3) != 0) {
+    for (uint32_t* const ms : {&plan.node2_ms, &plan.node3_ms}) *ms /= 8;
+    for (PlannedFault& fault : plan.forming) {
+      fault.at_ms /= 8;
+      fault.for_ms = 20 + fault.for_ms / 8;
+    }
+  }
   return plan;
 }
 

@@ -1,5 +1,6 @@
 // The swarm's migration runs: a drawn plan, with sizes and limits at their extremes.
 #include "sim/scenario/combinations.h"
+#include "sim/scenario/live_plan.h"
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/migration_draw.h"
 #include "sim/swarm/swarm_draw.h"
@@ -17,17 +18,24 @@ void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) DrawTuning(seed, options);
 }
 
+void DrawMembers(uint64_t seed, RunOptions* options) {
+  DrawReshaping(seed, options);
+  if (LivePlanOf(*options->migration).cluster_nodes == 1) options->reshape_mean = Duration();
+}
+
 void DrawLive(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.live_plan", 0));
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
   DrawSmallNodes(seed, rng, options);
-  DrawReshaping(seed, options);
+  DrawMembers(seed, options);
 }
 
 void FitPlanToRun(RunOptions* options) {
   options->migration->buggify = false;  // the swarm draws the sites itself
   if (options->backup_keep != Duration()) options->migration->hold_bytes = 0;
+  // A migration counts on being the only one that takes files.
+  options->knobs.hold_budget_bytes = NodeKnobs().hold_budget_bytes;
   MigrationPlan& plan = *options->migration;
   // A page costs more on three nodes, and workloads add many pages.
   if (plan.source_nodes > 1 || !options->workloads.empty()) plan.page = std::max(plan.page, 10u);
@@ -50,7 +58,7 @@ void DrawLiveMigration(Random& rng, RunOptions* options) {
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
   FitPlanToRun(options);
-  DrawReshaping(options->seed, options);
+  DrawMembers(options->seed, options);
 }
 
 void DrawStandardMigration(Random& rng, RunOptions* options) {
