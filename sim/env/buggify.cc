@@ -12,6 +12,7 @@ constexpr const char* kSites[] = {
     "client.seems_gone",
     "cluster.early_compaction",
     "cluster.early_flush",
+    "cluster.late_control",
     "cluster.leader_forgotten",
     "cluster.needless_detour",
     "cluster.proposal_refused",

@@ -145,6 +145,12 @@ void DrawZones(Random& rng, RunOptions* options) {
   options->shards = 5;
 }
 
+void DrawCopies(Random&, RunOptions* options) {
+  options->epilogue = Epilogue::kRestore;
+  std::erase(options->buggify, "cluster.late_control");
+  options->buggify.emplace_back("cluster.late_control");
+}
+
 void SetUsers(Random&, RunOptions* options) { options->users = true; }
 
 void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(options->seed); }
@@ -206,6 +212,7 @@ constexpr Feature kFeatures[] = {
          Faults("reshape", 30, 93, 4'000, "reshaper.", &DrawReshaper)),
 
     OnNodes(1, Procedure("restore", 8, 29, 0, "run.restored", &SetEpilogue<Epilogue::kRestore>)),
+    OnNodes(1, Procedure("copies", 35, 70, 0, "run.imported", &DrawCopies)),
     Procedure("wiped-founder", 6, 43, 0, "",
               &SetEpilogue<Epilogue::kWipeFounder, Epilogue::kWipeCutOffFounder>),
     Procedure("drill-users", 12, 64, 6'000, "", &SetDrill<Drill::kUsers>),
