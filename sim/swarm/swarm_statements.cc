@@ -39,6 +39,29 @@ void DrawSchemaRaces(Random& rng, RunOptions* options) {
   options->clients.anonymous_ppm = static_cast<uint32_t>(rng.Below(300'000));
 }
 
+// The attempts of a request overtake each other. Those of `leaves` get other ids each time, so they
+// mostly meet on no shard, and only the fences keep two of them from committing.
+void DrawLateAttempts(Random& rng, RunOptions* options) {
+  options->nodes = 1;
+  options->shards = static_cast<uint32_t>(rng.Between(2, 4));
+  options->workloads.push_back({rng.Chance(5, 6) ? "leaves" : "append", 8u});
+  options->buggify = {"txn.reads_late", "txn.timestamp_asked_late"};
+  ClientFaults& clients = options->clients;
+  const bool forgets = rng.Chance(1, 2);
+  options->duration = Duration::Seconds(forgets ? 8 : 2);
+  options->think_mean = Duration::Milliseconds(forgets ? 300 : 100);
+  clients.lost_ppm = forgets ? 100'000 : 50'000;
+  clients.late_ppm = static_cast<uint32_t>(rng.Between(250'000, 450'000));
+  clients.late_max = forgets ? Duration::Seconds(7) : Milliseconds(rng, 500, 1'500);
+  clients.impatient_ppm = static_cast<uint32_t>(rng.Between(300'000, 700'000));
+  if (!forgets) return;
+  // Many attempts arrive after the shards have forgotten their request.
+  clients.tardy_ppm = 400'000;
+  clients.tardy_max = clients.late_max;
+  options->knobs.txn_life_periods = 4;
+  options->knobs.dedupe_retention_periods = 6;
+}
+
 // The workload judges latencies, so the knobs that add round trips keep their defaults.
 void DrawPace(Random& rng, RunOptions* options) {
   options->nodes = rng.Chance(1, 4) ? 5 : 3;
