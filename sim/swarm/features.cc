@@ -233,6 +233,7 @@ constexpr Feature kFeatures[] = {
     // The first two judge latencies, which any other feature would disturb.
     Alone("pace", 8, 138, &DrawPace),
     Alone("contention", 10, 362, &DrawContention),
+    Alone("late-attempts", 20, 16, &DrawLateAttempts),
     Alone("wide", 80, 409, &DrawWide),
 };
 
