@@ -21,6 +21,7 @@ constexpr Duration kBackoffFirst = Duration::Milliseconds(5);
 constexpr Duration kBackoffMax = Duration::Milliseconds(200);
 constexpr uint32_t kLongBackoff = 6;  // an attempt whose pause is the longest
 constexpr uint32_t kAttemptsPerTurn = 4;
+constexpr uint32_t kSpuriousConflictsMax = 2;  // of a request
 // A transaction that may write takes this many further timestamps (rule T3).
 constexpr Threshold kSpareTimestamps{"spare-timestamps", 15};
 // txn.commit_reserve: the end of a timeout in which no commit starts.
@@ -50,7 +51,15 @@ struct TransactionManager::Attempts {
   Footprints footprints = {};  // of the last attempt, if it has lost a conflict
   std::unique_ptr<Reservation> reservation = {};
   Contention unwatched = {};  // of a request without a control
+  uint32_t spurious_conflicts = 0;
 
+  // Only a request that the gateway runs again loses one, so that no client sees it.
+  bool LosesSpuriously() {
+    if (!repeats || spurious_conflicts == kSpuriousConflictsMax) return false;
+    if (!GRAPHDB_BUGGIFY("txn.conflict_spurious")) return false;
+    ++spurious_conflicts;
+    return true;
+  }
   Contention& contention() { return guard.control ? guard.control->contention : unwatched; }
 };
 
@@ -346,6 +355,8 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
     } else if (attempts->queues && !attempts->turn.has_value() &&
                attempts->reservation == nullptr && running_->queue.Taken(attempts->key)) {
       status = absl::AbortedError("conflict: earlier requests are waiting to write the same key");
+    } else if (attempts->LosesSpuriously()) {
+      status = absl::AbortedError("conflict: another transaction was in the way");
     }
   }
   RunOutcome outcome;
