@@ -157,6 +157,7 @@ absl::Status IntentFinder::AddRangeReaders(uint32_t kinds, const Touched& touche
   for (const v1::TxnWrite* write : touched.writes) {
     if (WriteKind(write->key()) != kEdgeWrite) break;  // edges sort first
     const absl::string_view node = EdgePrefixOf(write->key());
+    if (node == last && GRAPHDB_MUTANT("rule-T1.edge-ranges-of-all-nodes")) break;
     if (node == last) continue;
     last = node;
     GRAPHDB_RETURN_IF_ERROR(AddRangesOver(EdgeRangeIntentsOf(node), touched, out));
