@@ -82,6 +82,8 @@ void DrawLimits(Random& rng, RunOptions* options);
 void DrawSteps(Random& rng, RunOptions* options);
 void DrawRetries(Random& rng, RunOptions* options);
 void DrawSchemaRaces(Random& rng, RunOptions* options);
+void DrawLongPrepares(Random& rng, RunOptions* options);
+void DrawRewrites(Random& rng, RunOptions* options);
 void DrawLateAttempts(Random& rng, RunOptions* options);
 void DrawPowerLosses(Random& rng, RunOptions* options);
 void DrawMetaChanges(Random& rng, RunOptions* options);

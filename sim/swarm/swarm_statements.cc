@@ -39,6 +39,24 @@ void DrawSchemaRaces(Random& rng, RunOptions* options) {
   options->clients.anonymous_ppm = static_cast<uint32_t>(rng.Below(300'000));
 }
 
+// Transactions stay prepared while many others are validated.
+void DrawLongPrepares(Random& rng, RunOptions* options) {
+  options->shards = std::max(options->shards, 2u);
+  const char* const site = rng.Chance(3, 4) ? "txn.timestamp_asked_late" : "txn.resolve_unsent";
+  if (std::count(options->buggify.begin(), options->buggify.end(), site) == 0) {
+    options->buggify.emplace_back(site);
+  }
+}
+
+// Each kind of search has its own way to find the transaction's own writes.
+void DrawRewrites(Random& rng, RunOptions* options) {
+  constexpr const char* kVariants[] = {"rewrites", "rewrites", "keys-rewrites", "search-rewrites",
+                                       "search-edges-rewrites"};
+  for (WorkloadSpec& spec : options->workloads) {
+    if (spec.name == "rewrites") spec.name = kVariants[rng.Below(std::size(kVariants))];
+  }
+}
+
 // The attempts of a request overtake each other. Those of `leaves` get other ids each time, so they
 // mostly meet on no shard, and only the fences keep two of them from committing.
 void DrawLateAttempts(Random& rng, RunOptions* options) {

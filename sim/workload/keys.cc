@@ -58,10 +58,10 @@ std::multiset<int64_t> IntegersOf(const v1::Value& list) {
 
 class KeysWorkload final : public Workload {
  public:
-  explicit KeysWorkload(uint64_t first_id)
-      : first_(first_id), label_(absl::StrCat("Keyed", first_id)) {}
+  KeysWorkload(uint64_t first_id, bool rewrites)
+      : rewrites_(rewrites), first_(first_id), label_(absl::StrCat("Keyed", first_id)) {}
 
-  const char* name() const override { return "keys"; }
+  const char* name() const override { return rewrites_ ? "keys-rewrites" : "keys"; }
   Verdict Check() override { return {violation_, false}; }
 
   std::vector<v1::BatchRequest> Setup() override {
@@ -82,6 +82,7 @@ class KeysWorkload final : public Workload {
       created_.reset();
       return Command(kDropKeyConstraint, "DROP CONSTRAINT #L IF EXISTS");
     }
+    if (rewrites_ && rng.Chance(2, 3)) return DrawRewrites(rng);
     auto kind = static_cast<KeyOp>(rng.Below(kKeyOps));
     // A duplicate would keep the constraint from being created.
     if (kind == kCreateKeys && !created_.has_value() && !rng.Chance(1, 8)) kind = kDeleteKey;
@@ -205,6 +206,16 @@ class KeysWorkload final : public Workload {
     return op;
   }
 
+  // One transaction moves, frees and takes the same keys, and looks them up in between.
+  PlannedOp DrawRewrites(Random& rng) const {
+    PlannedOp op = Draw(kSwapAndAudit, rng);
+    for (int64_t left = rng.Between(2, 4); left > 0; --left) {
+      const auto kind = static_cast<KeyOp>(rng.Below(kCreateKeys));
+      op.earlier.emplace_back().set_text(TextOf(kind, rng));
+    }
+    return op;
+  }
+
   static std::string JudgeRefusal(const PlannedOp& op, const OpOutcome& outcome) {
     const bool refused = outcome.reason == v1::SEMANTIC || outcome.reason == v1::SYNTAX ||
                          (outcome.reason == v1::CONSTRAINT && op.detail != kCreateKeys);
@@ -218,9 +229,19 @@ class KeysWorkload final : public Workload {
     if (op.detail != kAuditKeys && op.detail != kMergeAndAudit && op.detail != kSwapAndAudit) {
       return "";
     }
-    if (rows.rows_size() != 1 || rows.rows(0).values_size() != 3) return "did not get one row";
-    const std::multiset<int64_t> found = IntegersOf(rows.rows(0).values(0));
-    const std::multiset<int64_t> scanned = IntegersOf(rows.rows(0).values(1));
+    if (rows.rows().empty() || rows.rows_size() > 1 + std::ssize(op.earlier)) {
+      return "did not get one row for each audit";
+    }
+    for (const v1::Row& row : rows.rows()) {
+      if (std::string wrong = JudgeAudit(row, outcome, clue); !wrong.empty()) return wrong;
+    }
+    return "";
+  }
+
+  std::string JudgeAudit(const v1::Row& row, const OpOutcome& outcome, Clue* clue) const {
+    if (row.values_size() != 3) return "did not get three columns";
+    const std::multiset<int64_t> found = IntegersOf(row.values(0));
+    const std::multiset<int64_t> scanned = IntegersOf(row.values(1));
     if (found != scanned) {
       *clue = WithValues("[" + absl::StrJoin(scanned, ", ") + "]",
                          "[" + absl::StrJoin(found, ", ") + "]");
@@ -228,7 +249,7 @@ class KeysWorkload final : public Workload {
                           clue->expected);
     }
     const bool enforced = !drops_ && created_.has_value() && *created_ < outcome.invoked;
-    const std::multiset<int64_t> keys = IntegersOf(rows.rows(0).values(2));
+    const std::multiset<int64_t> keys = IntegersOf(row.values(2));
     for (const int64_t key : keys) {
       const auto value = static_cast<uint64_t>(key);
       const bool is_created = value >= kFirstCreated && value < kFirstInitial;
@@ -242,6 +263,7 @@ class KeysWorkload final : public Workload {
     return "";
   }
 
+  const bool rewrites_;
   const uint64_t first_;
   const std::string label_;
   bool drops_ = false;
@@ -255,8 +277,8 @@ class KeysWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> MakeKeysWorkload(uint64_t first_id) {
-  return std::make_unique<KeysWorkload>(first_id);
+std::unique_ptr<Workload> MakeKeysWorkload(uint64_t first_id, bool rewrites) {
+  return std::make_unique<KeysWorkload>(first_id, rewrites);
 }
 
 }  // namespace graphdb::sim

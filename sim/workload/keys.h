@@ -21,6 +21,7 @@
 
 namespace graphdb::sim {
 
-std::unique_ptr<Workload> MakeKeysWorkload(uint64_t first_id);
+// With `rewrites`, most operations are transactions of several writes and lookups.
+std::unique_ptr<Workload> MakeKeysWorkload(uint64_t first_id, bool rewrites);
 
 }  // namespace graphdb::sim

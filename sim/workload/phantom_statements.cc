@@ -136,9 +136,13 @@ class Composer {
 
   void WriteAny() {
     const WriteClause& clause = WriteClauses()[rng_.Below(WriteClauses().size())];
-    // The second write of a transaction needs another tag for the node that it creates.
-    const int64_t tag = number_ + (statement_.write ? kStatementsPerClient / 2 : 0);
-    const ClauseArguments arguments = DrawArguments(tag, rng_);
+    Write(clause, DrawArguments(number_, rng_));
+  }
+
+  // At most ten in a transaction.
+  void Write(const WriteClause& clause, ClauseArguments arguments) {
+    // Each write of a transaction needs another tag for the node that it creates.
+    if (writes_++ > 0) arguments.number += kStatementsPerClient / 20 * (8 + writes_);
     const std::string text = speller_.Spell(clause.text, arguments);
     absl::StrAppend(&text_, has_seen_ ? absl::StrCat("CALL { ", text, " } ")
                                       : absl::StrCat(text, " WITH count(*) AS written "));
@@ -177,6 +181,7 @@ class Composer {
   PhantomStatement statement_;
   Speller speller_;
   std::string text_;
+  int64_t writes_ = 0;
   bool has_seen_ = false;
   bool checksums_ = false;
   std::vector<std::function<void(PhantomGraph*, Seen*)>> steps_;
@@ -243,6 +248,28 @@ PhantomStatement PhantomStatements::DrawTransaction(int64_t number, Random& rng)
     composer.EndStatement();
   }
   rng.Chance(1, 6) ? composer.ReadAny() : composer.WriteAny();
+  return std::move(composer).Finish();
+}
+
+PhantomStatement PhantomStatements::DrawRewrites(int64_t number, Random& rng) const {
+  Composer composer(first_, number, rng);
+  if (rng.Chance(1, 2)) composer.UseChecksums();
+  const ClauseArguments focus = DrawArguments(number, rng);
+  const ReadClause& usual = ReadClauses()[rng.Below(ReadClauses().size())];
+  for (int64_t left = rng.Between(3, 6); left > 0; --left) {
+    ClauseArguments arguments = DrawArguments(number, rng);
+    if (rng.Chance(3, 4)) {
+      arguments.label = focus.label;
+      arguments.type = focus.type;
+      arguments.p = focus.p;
+    }
+    // The first five clauses change a pole.
+    const size_t clauses = rng.Chance(1, 3) ? 5 : WriteClauses().size();
+    composer.Write(WriteClauses()[rng.Below(clauses)], arguments);
+    composer.Read(rng.Chance(2, 3) ? usual : ReadClauses()[rng.Below(ReadClauses().size())],
+                  arguments);
+    if (left > 1 && rng.Chance(2, 3)) composer.EndStatement();
+  }
   return std::move(composer).Finish();
 }
 

@@ -79,6 +79,8 @@ class PhantomStatements {
   PhantomStatement Draw(int64_t number, Random& rng) const;
   // An explicit transaction of several searches, which mostly ends with a write.
   PhantomStatement DrawTransaction(int64_t number, Random& rng) const;
+  // A transaction that writes the same few elements again and again, and searches after each write.
+  PhantomStatement DrawRewrites(int64_t number, Random& rng) const;
   // Creates or drops an index, which must not change the result of any other statement.
   v1::QueryRequest DrawSchemaChange(Random& rng) const;
   // Reads every node and relationship of the model.

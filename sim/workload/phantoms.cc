@@ -24,10 +24,10 @@ Seen SeenIn(const v1::Row& row) {
 
 class PhantomsWorkload final : public Workload {
  public:
-  PhantomsWorkload(uint64_t first_id, bool transactions)
-      : statements_(first_id), transactions_(transactions) {}
+  PhantomsWorkload(uint64_t first_id, absl::string_view name)
+      : statements_(first_id), name_(name) {}
 
-  const char* name() const override { return transactions_ ? "transactions" : "phantoms"; }
+  const char* name() const override { return name_.c_str(); }
   bool never_wrong() const override { return true; }
   std::vector<v1::BatchRequest> Setup() override { return {statements_.Setup()}; }
 
@@ -41,8 +41,9 @@ class PhantomsWorkload final : public Workload {
     const int64_t number =
         (context.client + 1) * kStatementsPerClient + static_cast<int64_t>(context.number);
     const PhantomStatement& statement = asked_[number].step.statement =
-        transactions_ && rng.Chance(2, 3) ? statements_.DrawTransaction(number, rng)
-                                          : statements_.Draw(number, rng);
+        name_ == "rewrites"                           ? statements_.DrawRewrites(number, rng)
+        : name_ == "transactions" && rng.Chance(2, 3) ? statements_.DrawTransaction(number, rng)
+                                                      : statements_.Draw(number, rng);
     op.earlier = statement.earlier;
     op.query = statement.query;
     op.write = statement.write;
@@ -129,7 +130,7 @@ class PhantomsWorkload final : public Workload {
   }
 
   const PhantomStatements statements_;
-  const bool transactions_;
+  const std::string name_;
   std::map<int64_t, Asked> asked_;  // by number; 0 is the final read of the graph
   std::multimap<int64_t, Seen> receipts_;
   bool graph_read_ = false;
@@ -138,8 +139,8 @@ class PhantomsWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, bool transactions) {
-  return std::make_unique<PhantomsWorkload>(first_id, transactions);
+std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, absl::string_view name) {
+  return std::make_unique<PhantomsWorkload>(first_id, name);
 }
 
 }  // namespace graphdb::sim

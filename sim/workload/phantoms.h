@@ -4,6 +4,7 @@
 // have exactly one receipt, and a failed write must have none.
 //
 // In the variant `transactions`, most operations are explicit transactions of several statements.
+// In `rewrites`, each one alternates between writes of the same few elements and searches.
 //
 // What it does not see: a wrong validation that no run turns into a wrong answer. The oracle
 // `transactions` sees those, but only for the reads that a commit reports.
@@ -18,6 +19,7 @@
 
 namespace graphdb::sim {
 
-std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, bool transactions);
+// `name` is "phantoms", "transactions" or "rewrites".
+std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, absl::string_view name);
 
 }  // namespace graphdb::sim

@@ -155,13 +155,14 @@ bool Violates(Definition constraint, const SearchedElements& elements) {
 
 class SearchWorkload final : public Workload {
  public:
-  SearchWorkload(uint64_t first_id, bool of_relationships)
-      : first_(first_id),
+  SearchWorkload(uint64_t first_id, absl::string_view name)
+      : name_(name),
+        first_(first_id),
         ids_(SearchedIds(first_id)),
-        of_relationships_(of_relationships),
+        of_relationships_(absl::StrContains(name, "edges")),
         label_(absl::StrCat("Searched", first_id)) {}
 
-  const char* name() const override { return of_relationships_ ? "search-edges" : "search"; }
+  const char* name() const override { return name_.c_str(); }
   Verdict Check() override { return {violation_, false}; }
 
   std::vector<v1::BatchRequest> Setup() override {
@@ -230,6 +231,7 @@ class SearchWorkload final : public Workload {
     bool drops = false;
     bool repairs = false;
     std::optional<SearchQuestion> question;
+    int rows = 1;  // one for each time that the question is asked
   };
 
   uint64_t IdOf(int64_t i) const { return ids_[static_cast<size_t>(i)]; }
@@ -293,6 +295,13 @@ class SearchWorkload final : public Workload {
         asked->question.emplace(DrawQuestion(rng, kind, IsEuclidean()));
     if (question.index == SearchQuestion::Index::kFullText) asked->index = kFullText;
     if (question.index == SearchQuestion::Index::kVector) asked->index = kVector;
+    const std::string search =
+        absl::StrCat("CALL () { ", question.clauses,
+                     " RETURN collect([id(e), score]) AS found } RETURN found, ", kState);
+    if (absl::EndsWith(name_, "rewrites")) {
+      PlanRewrites(search, rng, asked, op);
+      return search;
+    }
     op->write = rng.Chance(1, 3);
     // The search sees the writes of its own statement, or those of earlier statements.
     for (uint64_t left = op->write ? rng.Below(3) : 0; left > 0; --left) {
@@ -300,9 +309,19 @@ class SearchWorkload final : public Workload {
           Filled(rng.Chance(1, 4) ? Replacement(rng) : kRewrite, asked->index, rng));
     }
     const bool writes = op->write && op->earlier.empty();
-    return absl::StrCat(writes ? absl::StrCat(kRewrite, " WITH count(*) AS written ") : "",
-                        "CALL () { ", question.clauses,
-                        " RETURN collect([id(e), score]) AS found } RETURN found, ", kState);
+    return absl::StrCat(writes ? absl::StrCat(kRewrite, " WITH count(*) AS written ") : "", search);
+  }
+
+  // The same few elements are written again and again, and `search` follows each write.
+  void PlanRewrites(const std::string& search, Random& rng, Asked* asked, PlannedOp* op) const {
+    asked->rows = static_cast<int>(rng.Between(2, 4));
+    const std::string some = absl::StrCat("<EACH> AND e.tag % 3 = ", rng.Below(3));
+    for (int i = 0; i < asked->rows; ++i) {
+      if (i > 0) op->earlier.emplace_back().set_text(Filled(search, asked->index, rng));
+      const std::string write = rng.Chance(1, 4) ? Replacement(rng) : kRewrite;
+      op->earlier.emplace_back().set_text(
+          Filled(absl::StrReplaceAll(write, {{"<ONE>", some}}), asked->index, rng));
+    }
   }
 
   std::string Filled(const std::string& text, Definition index, Random& rng) const {
@@ -347,8 +366,14 @@ class SearchWorkload final : public Workload {
   std::string Judge(const Asked& asked, const OpOutcome& outcome, Clue* clue) const {
     if (outcome.outcome != Outcome::kOk) return JudgeRefusal(asked, outcome);
     if (!asked.question.has_value()) return "";
-    if (outcome.rows.rows_size() != 1) return "did not return one row";
-    const v1::Row& row = outcome.rows.rows(0);
+    if (outcome.rows.rows_size() != asked.rows) return "did not return one row for each search";
+    for (const v1::Row& row : outcome.rows.rows()) {
+      if (std::string wrong = JudgeRow(asked, row, clue); !wrong.empty()) return wrong;
+    }
+    return "";
+  }
+
+  std::string JudgeRow(const Asked& asked, const v1::Row& row, Clue* clue) const {
     const SearchedElements elements = ElementsIn(row.values(1));
     for (size_t constraint = kExistence; constraint < kDefinitions; ++constraint) {
       if (WasInForce(asked, constraint) &&
@@ -372,6 +397,7 @@ class SearchWorkload final : public Workload {
                   [&] { violation_ = Violation{"searches", what, clue}; });
   }
 
+  const std::string name_;
   const uint64_t first_;
   const std::vector<uint64_t> ids_;
   const bool of_relationships_;
@@ -387,8 +413,8 @@ class SearchWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> MakeSearchWorkload(uint64_t first_id, bool of_relationships) {
-  return std::make_unique<SearchWorkload>(first_id, of_relationships);
+std::unique_ptr<Workload> MakeSearchWorkload(uint64_t first_id, absl::string_view name) {
+  return std::make_unique<SearchWorkload>(first_id, name);
 }
 
 }  // namespace graphdb::sim

@@ -8,7 +8,7 @@
 //   - No two have the same key, the word "solo" or the vector [0, 0, 1]. An element takes one of
 //     these only after a search has found no other with it.
 //
-// What it does not see: analyzers, and fuzzy or sloppy queries (core/graph/text/text_test.cc).
+// What it does not see: analyzers, and sloppy phrases (core/graph/text/text_test.cc).
 //
 // Deterministic thread only.
 #pragma once
@@ -20,6 +20,8 @@
 
 namespace graphdb::sim {
 
-std::unique_ptr<Workload> MakeSearchWorkload(uint64_t first_id, bool of_relationships);
+// `name` is "search" or "search-edges". With the suffix "-rewrites", a transaction repeats its
+// search after each of several writes.
+std::unique_ptr<Workload> MakeSearchWorkload(uint64_t first_id, absl::string_view name);
 
 }  // namespace graphdb::sim

@@ -132,7 +132,7 @@ absl::Status DistributedTransaction::Put(std::string key, std::optional<std::str
   buffered.create = buffered.create || create;
   buffered.value = std::move(value);
   buffered.number = ++last_write_;
-  NoteWriteForSearches(entry->first);
+  if (fresh || !GRAPHDB_MUTANT("rule-X3.own-rewrites")) NoteWriteForSearches(entry->first);
   if (GRAPHDB_MUTANT("rule-T8.write-limit")) return absl::OkStatus();
   const size_t keys_max = LimitOf(limits.write_keys_max, kOneEntryWriteKeys);
   if (writes_.size() > keys_max) return Limit("txn.write_keys_max", keys_max);
