@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -34,22 +35,56 @@ NaiveTexts TextsOf(const SearchedElements& elements) {
   return texts;
 }
 
+// Spellings of the query for all words that begin like `word`.
+std::string PrefixQuery(const std::string& word, uint64_t spelling) {
+  const std::string prefix = word.substr(0, 2);
+  // The bounds are words themselves, so it matters whether they are included.
+  const std::string closed = prefix == "re" ? "[red TO reed]" : "[" + word + " TO " + word + "]";
+  const std::string open = prefix == "re"   ? "{green TO sky}"
+                           : prefix == "gr" ? "{blue TO red}"
+                           : prefix == "bl" ? "[* TO green}"
+                                            : "{reed TO sl]";
+  const std::string queries[] = {prefix + "*", "/" + prefix + ".+/", prefix + "?*", closed, open};
+  return queries[spelling];
+}
+
+// Spellings of the query for one word. The last doubles the score, and the one before omits titles.
+std::string WordQuery(const std::string& word, uint64_t spelling) {
+  // With a further letter, it is two or more edits away from the other words.
+  const std::string queries[] = {absl::AsciiStrToUpper(word), word + "x~1",
+                                 "+(text:" + word + " title:" + word + ")", "text:(" + word + ")",
+                                 word + "^2"};
+  return queries[spelling];
+}
+
+NaiveScores ScoreWord(NaiveTexts texts, const std::string& word, uint64_t spelling) {
+  for (auto& [id, fields] : texts) fields.resize(spelling == 3 ? 1 : 2);
+  NaiveScores scores = ScorePhrase(texts, {word});
+  // As in Lucene, an edit costs the share of one letter.
+  const double similarity = spelling == 1 ? 1 - 1 / static_cast<double>(word.size()) : 1;
+  for (auto& [id, score] : scores) score *= spelling == 4 ? 2 : similarity;
+  return scores;
+}
+
 SearchQuestion DrawFullText(Random& rng) {
   const std::string a = DrawWord(rng);
-  const std::string b = DrawWord(rng);
+  const uint64_t second = rng.Below(std::size(kVocabulary));  // a word, or a spelling
+  const std::string b = kVocabulary[second];
   const uint64_t form = rng.Below(6);
-  const std::string queries[] = {a + " " + b,          a + " AND " + b,
-                                 a + " NOT " + b,      "\"" + a + " " + b + "\"",
-                                 a.substr(0, 2) + "*", a};
+  const bool signs = a < b;
+  const std::string queries[] = {
+      a + (signs ? " " : " OR ") + b,   signs ? "+" + a + " +" + b : a + " AND " + b,
+      a + (signs ? " -" : " NOT ") + b, "\"" + a + " " + b + "\"",
+      PrefixQuery(a, second),           WordQuery(a, second)};
   SearchQuestion question;
   question.index = SearchQuestion::Index::kFullText;
   question.clauses = absl::StrCat("CALL db.index.fulltext.<QUERY>('<INDEX>', '", queries[form],
                                   "') YIELD <YIELD> AS e, score");
-  question.expected = [a, b, form](const SearchedElements& elements) {
+  question.expected = [a, b, second, form](const SearchedElements& elements) {
     const NaiveTexts texts = TextsOf(elements);
     if (form == 3) return ScorePhrase(texts, {a, b});
     if (form == 4) return ScorePrefix(texts, a.substr(0, 2));
-    if (form == 5) return ScorePhrase(texts, {a});
+    if (form == 5) return ScoreWord(texts, a, second);
     return CombineScores(ScorePhrase(texts, {a}), static_cast<NaiveOperator>(form),
                          ScorePhrase(texts, {b}));
   };
