@@ -31,6 +31,9 @@ struct PlannedOp {
   BoltDialogue dialogue = {};  // if it has messages, a driver sends them in place of the statement
   // Statements that precede `query` in one explicit transaction. The outcome has the rows of all.
   std::vector<v1::QueryRequest> earlier = {};
+  // In place of all the above: a begin and requests of its transaction, each sent once, whatever
+  // the earlier ones were answered.
+  std::vector<v1::ClientRequest> script = {};
 };
 
 struct OpOutcome {
@@ -48,6 +51,7 @@ struct OpOutcome {
   v1::ErrorInfo error = {};                            // of the last attempt, if it was refused
   v1::StatementKind kind = v1::STATEMENT_UNSPECIFIED;  // kOk, of a query
   BoltTranscript transcript = {};                      // of a dialogue
+  std::vector<v1::ClientResponse> answers = {};        // to a script, as far as they arrived
 };
 
 }  // namespace graphdb::sim

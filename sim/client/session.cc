@@ -123,7 +123,33 @@ void Session::Open(const PlannedOp& op, SessionPolicy policy, Done done) {
 void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {
   Open(op, std::move(policy), std::move(done));
   if (!op.dialogue.messages.empty()) return RunDialogue(op.dialogue);
+  script_ = op.script;
+  if (!script_.empty()) return ContinueScript();
   op.over_bolt ? RunOverBolt() : Attempt();
+}
+
+void Session::ContinueScript() {
+  v1::ClientRequest request = script_[answers_.size()];
+  request.set_timeout_ms(request_.timeout_ms());
+  if (!answers_.empty()) request.mutable_transaction()->set_id(answers_[0].transaction_id());
+  // The begin's call is answered twice: when the transaction opens, and when it ends.
+  const auto answered = [this, attempt = ++attempt_id_](CallResult result) {
+    if (attempt != attempt_id_) return;
+    ++attempt_id_;
+    world().loop().Cancel(timer_);
+    const bool opened = !result.response.transaction_id().empty() || !answers_.empty();
+    const bool goes_on = opened && Answered(result);
+    if (goes_on) answers_.push_back(std::move(result.response));
+    if (goes_on && answers_.size() < script_.size()) return ContinueScript();
+    if (!gateways_.Up(gateway_)) TurnTo(1);
+    Finish(goes_on ? Outcome::kOk : Outcome::kInfo, v1::REASON_NONE, {});
+  };
+  ++counters_.attempts;
+  gateways_.Call(client_, gateway_, request, request.has_commit(), answered,
+                 request.has_begin() ? World::Done(answered) : nullptr);
+  timer_ = world().loop().After(
+      policy_.timeout + kGrace, world().ClientLife(client_), "client.timeout",
+      [answered] { answered({.kind = CallResult::Kind::kBroken, .response = {}}); });
 }
 
 // Later attempts only ask for the outcome of the commit, which any gateway can tell.
@@ -364,6 +390,7 @@ void Session::Finish(Outcome outcome, v1::ErrorReason reason, v1::ClientResponse
   done.error = std::exchange(error_, {});
   done.kind = response.statement_kind();
   done.transcript = std::exchange(transcript_, {});
+  done.answers = std::exchange(answers_, {});
   if (outcome == Outcome::kOk) done.commit = Timestamp(response.commit_timestamp());
   if (response.has_batch()) done.result = std::move(*response.mutable_batch());
   if (response.has_admin()) done.admin = std::move(*response.mutable_admin());

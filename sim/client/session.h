@@ -85,6 +85,8 @@ class Session {
   void Attempt();
   void RunOverBolt();
   void RunDialogue(const BoltDialogue& dialogue);
+  // Sends the first request of `script_` that has no answer.
+  void ContinueScript();
   void Send(World::Done done);
   // Asks the gateway so many nodes further on from now on.
   void TurnTo(uint64_t step);
@@ -111,6 +113,8 @@ class Session {
   std::shared_ptr<BoltDialogueClient> dialogues_;  // likewise
   std::string protocol_error_;
   BoltTranscript transcript_;
+  std::vector<v1::ClientRequest> script_;
+  std::vector<v1::ClientResponse> answers_;
   v1::ErrorInfo error_;  // of the last attempt
   std::vector<v1::QueryRequest> earlier_;
   bool verbatim_ = false;

@@ -139,7 +139,7 @@ Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::Tra
   const bool failed = response.error().code() != 0 || !statement.stopped().ok();
   if (open->end.has_value()) {
     open->may_end.Resolve(true);
-  } else if (failed) {
+  } else if (failed && !GRAPHDB_MUTANT("rule-T9.failure-ends")) {
     End(open, absl::AbortedError("the transaction was rolled back, because a statement failed"));
   }
   co_return response;
