@@ -37,6 +37,7 @@ constexpr const char* kSites[] = {
     "txn.answer_lost",
     "txn.busy",
     "txn.coarse_filters",
+    "txn.conflict_spurious",
     "txn.constraints_in_steps",
     "txn.janitor_asks_early",
     "txn.janitor_decides_early",

@@ -68,6 +68,7 @@ MaybeViolation Observer::Look() {
     if (auto v = versions_.OnTooOld(stopped)) return v;
   }
   if (collected_.violation()) return collected_.violation();
+  if (conflicts_.violation()) return conflicts_.violation();
   const ActorId actor = world_.loop().last_ran();
   if (!IsNodeActor(actor)) return std::nullopt;
   const NodeId id = NodeOf(actor);
@@ -270,6 +271,7 @@ MaybeViolation Observer::CheckCommitOrder(const ReplicaView& view, LogIndex inde
   if (decision.voters) recovery_.OnVoters(view.group, index, *decision.voters);
   if (view.group == kMetaGroup) oracle_.OnCommitted(decision);
   transactions_.OnCommitted(view.group, index, decision);
+  conflicts_.OnCommitted(view.group, index, decision);
   if (auto v = timestamps_.OnCommitted(view.group, index, decision)) return v;
   if (auto v = versions_.OnCommitted(view.group, index, decision)) return v;
   if (auto v = reads_.OnCommitted(view.group, index, decision)) return v;

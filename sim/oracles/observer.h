@@ -19,6 +19,7 @@
 #include "sim/check/raft_safety.h"
 #include "sim/oracles/admission_watch.h"
 #include "sim/oracles/collect_watch.h"
+#include "sim/oracles/conflict_watch.h"
 #include "sim/oracles/durability.h"
 #include "sim/oracles/leadership.h"
 #include "sim/oracles/oracle_watch.h"
@@ -48,6 +49,7 @@ class Observer {
                                   const env::KvReader& before, const env::KvBatch& batch) {
       collected_.OnWrite(node, group, before, batch);
       transactions_.OnApplied(group, index, batch);
+      conflicts_.OnApplied(group, index, before, batch);
     });
   }
 
@@ -179,6 +181,7 @@ class Observer {
   ReadWatch reads_;
   TimestampWatch timestamps_;
   TxnWatch transactions_;
+  ConflictWatch conflicts_;
   CollectWatch collected_;
   Recovery recovery_;
   VersionWatch versions_;

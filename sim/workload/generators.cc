@@ -20,11 +20,13 @@
 #include "sim/workload/operator.h"
 #include "sim/workload/pace.h"
 #include "sim/workload/phantoms.h"
+#include "sim/workload/protocol.h"
 #include "sim/workload/queries.h"
 #include "sim/workload/ring.h"
 #include "sim/workload/search.h"
 #include "sim/workload/skew.h"
 #include "sim/workload/unique.h"
+#include "sim/workload/webs.h"
 
 namespace graphdb::sim {
 namespace {
@@ -276,22 +278,25 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kHubs);
   if (name == "identities") return std::make_unique<ExamplesWorkload>(FirstIdOf(index));
   if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
-  if (name == "keys") return MakeKeysWorkload(FirstIdOf(index));
+  if (name == "keys" || name == "keys-rewrites")
+    return MakeKeysWorkload(FirstIdOf(index), name != "keys");
   if (name == "leaves") return std::make_unique<LeavesWorkload>(FirstIdOf(index));
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));
   if (name == "pace") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/false);
   if (name == "pace-handover") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/true);
-  if (name == "phantoms" || name == "transactions")
-    return MakePhantomsWorkload(FirstIdOf(index), name == "transactions");
+  if (name == "phantoms" || name == "transactions" || name == "rewrites")
+    return MakePhantomsWorkload(FirstIdOf(index), name);
+  if (name == "protocol") return MakeProtocolWorkload(FirstIdOf(index));
   if (name == "queries") return std::make_unique<QueriesWorkload>(FirstIdOf(index));
   if (name == "reports") {
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kReports);
   }
   if (name == "ring") return std::make_unique<RingWorkload>(FirstIdOf(index));
-  if (name == "search") return MakeSearchWorkload(FirstIdOf(index), /*of_relationships=*/false);
-  if (name == "search-edges")
-    return MakeSearchWorkload(FirstIdOf(index), /*of_relationships=*/true);
+  if (name == "search" || name == "search-edges" || name == "search-rewrites" ||
+      name == "search-edges-rewrites")
+    return MakeSearchWorkload(FirstIdOf(index), name);
   if (name == "unique") return std::make_unique<UniqueWorkload>(FirstIdOf(index));
+  if (name == "webs") return MakeWebsWorkload(FirstIdOf(index));
   return nullptr;
 }
 
