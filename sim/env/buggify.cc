@@ -23,6 +23,7 @@ constexpr const char* kSites[] = {
     "cluster.snapshot_resent_soon",
     "image.evicted",
     "live.tiny_parts",
+    "query.batch_conflicts",
     "query.needless_combine",
     "raft.append_again",
     "raft.read_waits_a_round",

@@ -35,6 +35,10 @@ struct ExampleStep {
   bool on_system = false;
   bool read_only = false;
   bool auto_commit = false;
+  // For the two sides of an identity, in place of `expected`.
+  bool compared = false;  // its rows and counters are kept for the next step
+  bool repeats = false;   // they must equal those of the previous step
+  bool ordered = false;   // the order of the rows counts
 };
 
 struct ExampleCase {

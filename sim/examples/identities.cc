@@ -1,5 +1,7 @@
 #include "sim/examples/identities.h"
 
+#include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <utility>
 
@@ -19,6 +21,11 @@ constexpr int kGraphNodes = 5;
 constexpr char kGraphContent[] =
     "COLLECT { MATCH (x:G@@) RETURN [x.k, x.c, size(keys(x)), x:L@@, COLLECT { MATCH (x)-[r]->(y) "
     "RETURN [type(r), r.w, size(keys(r)), y.k] AS z ORDER BY z }] AS o ORDER BY o }";
+constexpr char kFullContent[] =
+    "MATCH (x:G@@) RETURN properties(x), x:L@@, "
+    "apoc.coll.sort([(x)-[r]->(y) | [type(r), r.e, r.w, size(keys(r)), y.k]])";
+constexpr char kPlainPlan[] = "/*+ plain */ ";
+constexpr size_t kQueriesPerState = 6;
 
 struct Identity {
   int line = 0;
@@ -39,7 +46,7 @@ std::vector<Identity> DrawIdentities(absl::string_view section, size_t count, Ra
   while (drawn.size() < count) {
     const auto& [line, text] = lines[rng.Below(lines.size())];
     const std::vector<absl::string_view> sides = absl::StrSplit(text, " == ");
-    drawn.push_back({line, sides.at(0), sides.at(1)});
+    drawn.push_back({line, sides.front(), sides.back()});
   }
   return drawn;
 }
@@ -152,7 +159,106 @@ ExampleCase DrawGraphCase(Random& rng) {
            CompareSides("WITH 0 AS row", 1, {{write.line, kGraphContent, copy}})}};
 }
 
+// Each property but k is missing from some nodes, or from none, so that its column has no nulls.
+// Half of the graphs have a ring, whose length the bounds of a pattern then meet exactly.
+std::string DrawDenseGraph(Random& rng) {
+  const int64_t nodes = rng.Between(3, 7);
+  const uint64_t gaps = rng.Below(3);
+  const auto maybe = [&](const std::string& entry) { return rng.Chance(gaps, 5) ? "" : entry; };
+  std::vector<std::string> parts;
+  for (int64_t k = 0; k < nodes; ++k) {
+    std::string node = absl::StrCat("(n", k, ":G@@", Pick(rng, {"", ":L@@"}), " {k: ", k);
+    node += maybe(", c: ?");
+    node += maybe(", f: ? / 2.0 - 1");
+    node += maybe(", s: " + Pick(rng, {"''", "'a'", "'ab'", "'ba'", "'a rather long text'"}));
+    node += maybe(", v: " + Pick(rng, {"?", "?", "?.5", "'a'", "true", "[?]"}));
+    parts.push_back(WithIntegers(node + "})", 0, 3, rng));
+  }
+  const int64_t ring = rng.Chance(1, 2) ? rng.Between(2, std::min<int64_t>(nodes, 5)) : 0;
+  const int64_t count = std::max<int64_t>(ring, rng.Between(nodes - 1, nodes + 2));
+  for (int64_t e = 0; e < count; ++e) {
+    int64_t from = e < ring ? e : rng.Between(0, nodes - 1);
+    int64_t to = e < ring ? (e + 1) % ring : rng.Between(0, nodes - 1);
+    if (rng.Chance(1, 5)) std::swap(from, to);
+    const std::string type = Pick(rng, {"T", "T", "T", "U"});
+    const std::string weight = WithIntegers(maybe(", w: ?"), 0, 3, rng);
+    parts.push_back(absl::StrCat("(n", from, ")-[:", type, " {e: ", e, weight, "}]->(n", to, ")"));
+  }
+  return "CALL () { CREATE " + absl::StrJoin(parts, ", ") + " } ";
+}
+
+std::string DrawCondition(absl::string_view node, Random& rng) {
+  const std::string text =
+      Pick(rng, {"true", "true", "_:L@@", "NOT _:L@@", "_.c = ?", "_.c <> ?", "_.k <= ?", "_.k > ?",
+                 "_.f < ? - 1", "_.c IS NULL", "_.c IN [?, ?]", "_.s STARTS WITH 'a'", "_.v >= ?",
+                 "(_.c > ? OR _.f > 0)", "(_.k = ? OR _:L@@)"});
+  return WithIntegers(absl::StrReplaceAll(text, {{"_", node}}), 0, 3, rng);
+}
+
+// Replaces the placeholders that identities.txt describes, alike on both sides.
+std::array<std::string, 2> DrawSides(const Identity& identity, Random& rng) {
+  std::vector<std::pair<std::string, std::string>> values = {{"BAG(", "apoc.coll.sort("}};
+  for (const std::string mark : {"~", "^"}) {
+    const uint64_t direction = rng.Below(4);
+    values.emplace_back("<" + mark, direction == 0 ? "<-" : "-");
+    values.emplace_back(mark + ">", direction == 1 ? "->" : "-");
+  }
+  for (const char* name : {"$T", "$U"})
+    values.emplace_back(name, Pick(rng, {"", "", ":T", ":T", ":U|T"}));
+  for (const char* name : {"$x", "$y"})
+    values.emplace_back(name, Pick(rng, {"c", "c", "f", "s", "v", "k"}));
+  for (const char* name : {"$D", "$E"}) values.emplace_back(name, Pick(rng, {"ASC", "DESC"}));
+  for (const std::string node : {"a", "b"})
+    values.emplace_back("$p" + node, DrawCondition(node, rng));
+  const int64_t high = rng.Between(1, 4);
+  values.emplace_back("$hi", absl::StrCat(high));
+  values.emplace_back("$lo", absl::StrCat(rng.Chance(1, 2) ? 1 : rng.Between(0, high)));
+  values.emplace_back("$i", absl::StrCat(rng.Between(0, 3)));
+  values.emplace_back("$j", absl::StrCat(rng.Between(1, 4)));
+  values.emplace_back("$op", Pick(rng, {"=", "<>", "<", "<=", ">", ">="}));
+  const uint64_t salt = rng.Next();
+  const auto expand = [&](absl::string_view side) {
+    std::string text;
+    bool inside = true;
+    for (const absl::string_view part : absl::StrSplit(side, '`')) {
+      inside = !inside;
+      const std::vector<absl::string_view> options = absl::StrSplit(part, ';');
+      const uint64_t choice = Random(salt + options.size()).Below(options.size());
+      absl::StrAppend(&text, inside ? options[choice] : part);
+    }
+    return absl::StrReplaceAll(text, values);
+  };
+  return {expand(identity.left), expand(identity.right)};
+}
+
+// The right side runs without the optimizer, and therefore also without the read cache.
+void AddSides(const Identity& identity, bool writes, bool on_copy, Random& rng, ExampleCase* out) {
+  const auto [left, right] = DrawSides(identity, rng);
+  ExampleStep step = WritingStep(left, identity.line);
+  step.writes = writes;
+  step.compared = true;
+  step.ordered = left.find(" ORDER BY ", left.rfind("RETURN ")) != std::string::npos;
+  out->steps.push_back(step);
+  step.origin += " (expected from: " + left + ")";
+  step.text = kPlainPlan + (on_copy ? OnCopy(right) : right);
+  step.repeats = true;
+  out->steps.push_back(std::move(step));
+}
+
 }  // namespace
+
+ExampleCase DrawPlansCase(Random& rng) {
+  const std::string create = DrawDenseGraph(rng);
+  ExampleCase drawn{{WritingStep(create + OnCopy(create), 0)}};
+  for (const Identity& update : DrawIdentities("Updates", 2, rng)) {
+    for (const Identity& query : DrawIdentities("Queries", kQueriesPerState, rng)) {
+      AddSides(query, /*writes=*/false, /*on_copy=*/false, rng, &drawn);
+    }
+    AddSides(update, /*writes=*/true, /*on_copy=*/true, rng, &drawn);
+    AddSides({update.line, kFullContent, kFullContent}, false, true, rng, &drawn);
+  }
+  return drawn;
+}
 
 ExampleCase DrawIdentityCase(Random& rng) {
   if (rng.Chance(1, 3)) return DrawGraphCase(rng);

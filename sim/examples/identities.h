@@ -10,6 +10,8 @@
 namespace graphdb::sim {
 
 ExampleCase DrawIdentityCase(Random& rng);
+// Runs pairs of whole statements on one drawn graph, before and after a pair that changes it.
+ExampleCase DrawPlansCase(Random& rng);
 // Has no cases, only the files that the identities load.
 ExampleSet IdentityFiles();
 

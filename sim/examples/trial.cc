@@ -35,9 +35,8 @@ std::string CountersText(const v1::QueryCounters& c) {
   return text;
 }
 
-std::string ResultText(const v1::QueryRows& rows) {
+std::vector<std::string> RowsAndCounters(const v1::QueryRows& rows) {
   std::vector<std::string> parts;
-  if (rows.columns_size() > 0) parts.push_back(absl::StrJoin(rows.columns(), " | "));
   for (const v1::Row& row : rows.rows()) {
     parts.push_back(absl::StrJoin(
         row.values(), " | ",
@@ -46,6 +45,12 @@ std::string ResultText(const v1::QueryRows& rows) {
   if (const std::string counters = CountersText(rows.counters()); !counters.empty()) {
     parts.push_back("stats:" + counters);
   }
+  return parts;
+}
+
+std::string ResultText(const v1::QueryRows& rows) {
+  std::vector<std::string> parts = RowsAndCounters(rows);
+  if (rows.columns_size() > 0) parts.insert(parts.begin(), absl::StrJoin(rows.columns(), " | "));
   for (const v1::Notification& note : rows.notifications()) {
     parts.push_back(absl::StrCat(note.code(), " (", note.title(), "): ", note.description()));
   }
@@ -94,7 +99,10 @@ bool IsSchemaChange(absl::string_view text) {
 }
 
 // These errors depend on nothing but the statement and the elements of its case.
-bool IsOfStatement(absl::string_view type) {
+bool IsOfStatement(absl::string_view type, const ExampleStep& step) {
+  for (const char* name : {"SemanticError", "EntityNotFound", "ProcedureNotFound"}) {
+    if (step.compared && absl::EndsWith(type, name)) return true;
+  }
   for (const char* name : {"SyntaxError", "TypeError", "ArgumentError", "ArithmeticError",
                            "ParameterMissing", "ExternalResourceFailed"}) {
     if (absl::EndsWith(type, name)) return true;
@@ -160,7 +168,7 @@ TrialVerdict ExampleTrial::Judge(const v1::ErrorInfo& error, const v1::QueryRows
       describe(wanted.type, wanted.detail, wanted.reason, static_cast<int>(wanted.code));
   if (actual == expected && (setting_.calm || !refused)) return JudgeMessage(error.message());
   const std::string shown = absl::StrCat(actual, ": ", error.message());
-  if (!IsOfStatement(error.error_type())) return Disturbed(shown);
+  if (!IsOfStatement(error.error_type(), step_)) return Disturbed(shown);
   return Mismatch(shown, wanted.type.empty() ? step_.expected : expected);
 }
 
@@ -183,12 +191,20 @@ TrialVerdict ExampleTrial::Judge(const BoltTranscript& transcript) const {
   const std::string actual = ExampleText(failure);
   const std::string code =
       EntryOf(failure, "code").string_value() + EntryOf(failure, "neo4j_code").string_value();
-  if (actual == expected && (setting_.calm || IsOfStatement(code))) return JudgeMessage(message);
-  if (!IsOfStatement(code)) return Disturbed(actual);
+  if (actual == expected && (setting_.calm || IsOfStatement(code, step_)))
+    return JudgeMessage(message);
+  if (!IsOfStatement(code, step_)) return Disturbed(actual);
   return Mismatch(actual, step_.error.type.empty() ? step_.expected : expected);
 }
 
 TrialVerdict ExampleTrial::JudgeRows(const v1::QueryRows& rows) const {
+  if (step_.compared) {
+    std::vector<std::string> parts = RowsAndCounters(rows);
+    if (!step_.ordered) std::sort(parts.begin(), parts.end());
+    const std::string answer = absl::StrJoin(parts, kPartSeparator);
+    if (step_.repeats && answer != setting_.previous) return Mismatch(answer, setting_.previous);
+    return {.answer = answer};
+  }
   const std::string actual = ResultText(rows);
   if (!step_.error.type.empty()) return Mismatch(actual, step_.error.type);
   TrialVerdict whole = Compare(actual, step_.expected);

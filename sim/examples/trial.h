@@ -19,9 +19,10 @@
 namespace graphdb::sim {
 
 struct TrialSetting {
-  std::string tag;     // makes the names of this execution of the case unique
-  std::string anchor;  // a label that exactly one node has
-  bool calm = false;   // there is no fault and no other client
+  std::string tag;            // makes the names of this execution of the case unique
+  std::string anchor;         // a label that exactly one node has
+  bool calm = false;          // there is no fault and no other client
+  std::string previous = {};  // TrialVerdict::answer of the previous step
 };
 
 struct TrialVerdict {
@@ -29,6 +30,7 @@ struct TrialVerdict {
 
   Kind kind = Kind::kPassed;
   std::string message = {};
+  std::string answer = {};  // of a compared step
 };
 
 class ExampleTrial {

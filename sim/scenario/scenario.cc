@@ -29,39 +29,11 @@ constexpr size_t kChoicesMax = 100'000;
 constexpr uint64_t kOperationsMax = 1'000'000;  // of a client
 
 // Of MakeWorkload.
-constexpr absl::string_view kWorkloads[] = {"append",
-                                            "bank",
-                                            "bolt",
-                                            "bulk",
-                                            "contention",
-                                            "cypher",
-                                            "edges",
-                                            "elements",
-                                            "examples",
-                                            "hubs",
-                                            "identities",
-                                            "indexes",
-                                            "keys",
-                                            "keys-rewrites",
-                                            "leaves",
-                                            "operator",
-                                            "pace",
-                                            "pace-handover",
-                                            "phantoms",
-                                            "protocol",
-                                            "queries",
-                                            "register",
-                                            "reports",
-                                            "rewrites",
-                                            "ring",
-                                            "search",
-                                            "search-edges",
-                                            "search-edges-rewrites",
-                                            "search-rewrites",
-                                            "skew",
-                                            "transactions",
-                                            "unique",
-                                            "webs"};
+constexpr absl::string_view kWorkloads =
+    "append bank bolt bulk contention cypher edges elements examples hubs identities indexes keys "
+    "keys-rewrites leaves operator pace pace-handover phantoms plans protocol queries register "
+    "reports rewrites ring search search-edges search-edges-rewrites search-rewrites skew "
+    "transactions unique webs";
 
 absl::Status TakeOption(LineReader& in, const Option& option, absl::string_view key,
                         RunOptions* options) {
@@ -236,9 +208,9 @@ class Parser {
   }
 
   absl::Status Workload(LineReader& in) {
-    if (std::find(std::begin(kWorkloads), std::end(kWorkloads), in.Peek()) ==
-        std::end(kWorkloads)) {
-      return in.Error(absl::StrJoin(kWorkloads, " or "));
+    const std::vector<absl::string_view> names = absl::StrSplit(kWorkloads, ' ');
+    if (std::find(names.begin(), names.end(), in.Peek()) == names.end()) {
+      return in.Error(absl::StrJoin(names, " or "));
     }
     WorkloadSpec spec;
     spec.name = std::string(in.Take());

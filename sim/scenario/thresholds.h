@@ -76,6 +76,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"create-prefetch-paths", 1, 2},
     {"joined-clauses", 1, 2},
     {"clauses-ahead", 1, 2},
+    {"buffer-bytes", 64, 2048},
     {"column-decoded-bytes", 1, 16},
     {"column-intermediates", 1, 8},
     {"column-call-bytes", 1, 128},

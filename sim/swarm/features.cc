@@ -177,6 +177,7 @@ constexpr Feature kFeatures[] = {
     Statements("reports", 15, 34, 2, 40, 400),
     Statements("hubs", 20, 33, 1, 30, 400),
     With(0, kOldVersion, Statements("identities", 25, 43, 1, 60, 400)),
+    With(0, kOldVersion, Statements("plans", 70, 60, 1, 4, 400)),
     Statements("transactions", 20, 50, 3, 50, 700),
     Drawing(&DrawRewrites, Statements("rewrites", 25, 50, 2, 30, 1'000)),
     Statements("indexes", 15, 46, 4, 70, 1'500),
@@ -185,7 +186,7 @@ constexpr Feature kFeatures[] = {
     Statements("search", 20, 57, 4, 60, 1'500),
     Statements("search-edges", 15, 71, 4, 60, 1'500),
 
-    Setting("read-cache", 40, 43, 600, "cypher reports hubs transactions identities",
+    Setting("read-cache", 40, 43, 600, "cypher reports hubs transactions identities plans",
             "image. query.ran_in", &DrawReadCache),
     Setting("pieces", 10, 29, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
     Setting("steps", 10, 24, 800, kTransactions, "txn.step", &DrawSteps),

@@ -13,6 +13,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr size_t kDrawnCases = 80;
+constexpr uint64_t kPlansCasesMax = 3;  // for each client; a case has over 30 statements
 constexpr uint32_t kIdentityClientsMax = 1000;
 // The cluster must not choose the anchor's id, because an explicit transaction would then fail.
 constexpr uint64_t kAnchorOffset = 5'000'000;
@@ -43,10 +44,11 @@ ExamplesWorkload::ExamplesWorkload(uint64_t first_id, uint32_t clients, const Ru
   for (size_t i = order_.size() - 1; i > 0; --i) std::swap(order_[i], order_[rng.Below(i + 1)]);
 }
 
-ExamplesWorkload::ExamplesWorkload(uint64_t first_id)
+ExamplesWorkload::ExamplesWorkload(uint64_t first_id, bool plans)
     : first_id_(first_id),
       clients_(kIdentityClientsMax),
       calm_(false),
+      plans_(plans),
       set_(IdentityFiles()),
       anchor_(absl::StrCat("Anchor", first_id)) {}
 
@@ -65,12 +67,14 @@ size_t ExamplesWorkload::PositionOf(const PlanContext& context) const {
 }
 
 bool ExamplesWorkload::HasOperation(const PlanContext& context) const {
+  if (plans_ && context.number >= kPlansCasesMax) return false;
   // A bug can make every further case run until its timeout.
   return (order_.empty() || PositionOf(context) < order_.size()) &&
          mismatches_.size() < set_.mismatches_max;
 }
 
 ExampleCase ExamplesWorkload::CaseAt(size_t position, Random& rng) const {
+  if (plans_) return DrawPlansCase(rng);
   if (order_.empty()) return rng.Chance(1, 4) ? DrawExampleCase(rng) : DrawIdentityCase(rng);
   const size_t index = order_[position];
   // Most cases fail in the parser, which no fault can affect. Under faults half are drawn instead.
@@ -111,6 +115,7 @@ void ExamplesWorkload::Done(const PlannedOp& op, const OpOutcome& outcome) {
                                    ? running.trial->Judge(error, outcome.rows, outcome.kind)
                                    : running.trial->Judge(outcome.transcript);
   if (verdict.kind == TrialVerdict::Kind::kMismatch) mismatches_.push_back(verdict.message);
+  running.setting.previous = verdict.answer;
   if (verdict.kind == TrialVerdict::Kind::kPassed &&
       ++running.step < running.example.steps.size()) {
     return;

@@ -25,10 +25,13 @@ namespace graphdb::sim {
 class ExamplesWorkload final : public Workload {
  public:
   ExamplesWorkload(uint64_t first_id, uint32_t clients, const RunOptions& options, ExampleSet set);
-  // The workload `identities`, which draws all its cases and has no recorded answers.
-  explicit ExamplesWorkload(uint64_t first_id);
+  // The workloads `identities` and `plans`, which draw all their cases and have no recorded
+  // answers.
+  ExamplesWorkload(uint64_t first_id, bool plans);
 
-  const char* name() const override { return order_.empty() ? "identities" : "examples"; }
+  const char* name() const override {
+    return plans_ ? "plans" : order_.empty() ? "identities" : "examples";
+  }
   void PutFiles(SimCsvFiles& files) const override;
   std::vector<v1::BatchRequest> Setup() override;
   bool HasOperation(const PlanContext& context) const override;
@@ -58,6 +61,7 @@ class ExamplesWorkload final : public Workload {
   const uint64_t first_id_;
   const uint32_t clients_;
   const bool calm_;
+  const bool plans_ = false;
   const ExampleSet set_;
   const std::string anchor_;
   std::vector<size_t> order_;            // an index beyond the cases stands for a drawn case

@@ -276,7 +276,8 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
     return std::make_unique<ElementsWorkload>(FirstIdOf(index), write_keys_max);
   if (name == "hubs")
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kHubs);
-  if (name == "identities") return std::make_unique<ExamplesWorkload>(FirstIdOf(index));
+  if (name == "identities" || name == "plans")
+    return std::make_unique<ExamplesWorkload>(FirstIdOf(index), name == "plans");
   if (name == "indexes") return MakeIndexesWorkload(FirstIdOf(index));
   if (name == "keys" || name == "keys-rewrites")
     return MakeKeysWorkload(FirstIdOf(index), name != "keys");

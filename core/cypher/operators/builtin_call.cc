@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -220,6 +221,9 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
   absl::Status status = co_await ForEachResult(inner, plan, parameters, keep);
   outcome->counters = inner.counters;
   status.Update(inner.CheckDangling());
+  if (status.ok() && options().run_transactions && GRAPHDB_BUGGIFY("query.batch_conflicts")) {
+    co_return absl::AbortedError("conflict");
+  }
   co_return RenderError(status, plan.text());
 }
 

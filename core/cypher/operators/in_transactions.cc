@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/buggify.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/operators/subquery.h"
@@ -165,7 +167,7 @@ class InTransactionsOperator : public Operator {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await rebinder.Read());
     if (rebinder.found_elements()) RebindImports(rebinder, rows);
     MemoryCharge charge(inner);
-    group.results.clear();
+    if (!GRAPHDB_MUTANT("query.batch-forgets-attempt")) group.results.clear();
     for (size_t i = 0; i < rows.rows(); ++i) {
       SubqueryRun run(inner, plan_, rows.row(i));
       GRAPHDB_CO_RETURN_IF_ERROR(co_await run.AddAll(charge, &group.results));
@@ -178,6 +180,7 @@ class InTransactionsOperator : public Operator {
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await inner.FetchWanted());
     group.counters = inner.counters;
+    if (GRAPHDB_BUGGIFY("query.batch_conflicts")) co_return absl::AbortedError("conflict");
     co_return inner.CheckDangling();
   }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/trails.h"
@@ -196,7 +197,8 @@ class Reach : public VarHop {
     // Without a direction, two paths that began differently and meet are a cycle, too.
     const bool meet = plan_.direction == graph::Direction::kBoth && known->first != to.first &&
                       known->depth + to.depth <= length_max();
-    if (to.node == start.from || meet) EmitStart(to.start, out);
+    if (to.node == start.from || (meet && !GRAPHDB_MUTANT("query.reach-meets")))
+      EmitStart(to.start, out);
   }
 
   void EmitStart(size_t start, Batch* out) {

@@ -17,6 +17,14 @@ namespace {
 
 // A larger record is decoded at once, because each read of a property would search it again.
 constexpr Threshold kUndecodedBytesMax{"undecoded-bytes", 512};
+// Only the simulator lowers it below Limits::adjacency_bytes_max.
+constexpr Threshold kBufferBytesMax{"buffer-bytes", SIZE_MAX};
+
+ExecuteOptions WithBufferLimit(ExecuteOptions options) {
+  uint64_t& bytes = options.limits.adjacency_bytes_max;
+  bytes = std::min<uint64_t>(bytes, kBufferBytesMax());
+  return options;
+}
 
 absl::Status Decode(NodeRecord& record) {
   GRAPHDB_ASSIGN_OR_RETURN(record.node, graph::DecodeNode(record.node.id, record.stored));
@@ -71,7 +79,7 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
     : transaction_(transaction),
       parameters_(parameters),
       writes_(writes),
-      options_(std::move(options)) {
+      options_(WithBufferLimit(std::move(options))) {
   eval_.parameters = &parameters_;
   eval_.limits = &options_.limits;
   eval_.random = options_.random;
