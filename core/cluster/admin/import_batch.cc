@@ -144,7 +144,15 @@ absl::Status CheckBatch(const control::Context& context, const v1::CopyState& co
   return absl::OkStatus();
 }
 
-// Deletes, at the file's timestamp, what the cluster has in the batch's range and the file lacks.
+// The file does not say when an element was deleted. A relationship takes the earliest timestamp
+// that is possible, because a later one may have its id, and the tombstone must not hide that.
+uint64_t DeletionTimestamp(const v1::CopyState& copy, const v1::ReadEntry& absent) {
+  if (storage::TagOfKey(absent.key()) == storage::Tag::kNode) return copy.to_timestamp();
+  if (GRAPHDB_MUTANT("rule-M1.import-reused-id")) return copy.to_timestamp();
+  return std::min(std::max(absent.version(), copy.through()) + 1, copy.to_timestamp());
+}
+
+// Deletes what the cluster has in the batch's range and the file lacks.
 Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState copy) {
   const v1::ImportBatch& batch = job->request.import().batch();
   v1::ReadRequest read;
@@ -163,7 +171,7 @@ Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState c
       if (in_file != batch.elements().end() && in_file->key() == entry.key()) continue;
       v1::StoredElement tombstone;
       tombstone.set_key(entry.key());
-      tombstone.set_timestamp(copy.to_timestamp());
+      tombstone.set_timestamp(DeletionTimestamp(copy, entry));
       tombstone.set_deleted(true);
       GRAPHDB_CO_RETURN_IF_ERROR(rounds.Add(tombstone));
       ++removed;

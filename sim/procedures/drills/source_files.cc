@@ -20,9 +20,10 @@ constexpr uint32_t kSources = 3;
 constexpr uint64_t kMoments = 12;
 constexpr uint64_t kIds = 5;
 
-// Node 1 is never deleted. A relationship may take over the id of another one.
-void Change(Timestamp at, Random& rng, std::map<uint64_t, graph::Relationship>* edges,
-            State* state) {
+// Node 1 is never deleted. A relationship may take the id of one that an earlier commit has
+// deleted.
+void Change(Timestamp at, const State& before, Random& rng,
+            std::map<uint64_t, graph::Relationship>* edges, State* state) {
   const auto drop = [state](const graph::Relationship& edge) {
     state->erase(storage::OutKey(edge));
     state->erase(storage::InKey(edge));
@@ -43,7 +44,8 @@ void Change(Timestamp at, Random& rng, std::map<uint64_t, graph::Relationship>* 
   } else {
     const uint64_t id = 1 + rng.Below(kIds);
     if (const auto old = edges->extract(id)) drop(old.mapped());
-    if (!state->contains(storage::NodeKey(other))) return;
+    const bool was_taken = before.contains(storage::RelationshipKey(RelationshipId(id)));
+    if (was_taken || !state->contains(storage::NodeKey(other))) return;
     const graph::Relationship& edge = (*edges)[id] = {RelationshipId(id), "R", node, other, {}};
     (*state)[storage::OutKey(edge)] = {at, graph::EncodeRelationshipProperties(properties)};
     (*state)[storage::InKey(edge)] = {at, ""};
@@ -71,8 +73,9 @@ SourceFiles::SourceFiles(Random& rng) : states_(kSources) {
     State state;
     std::map<uint64_t, graph::Relationship> edges;
     for (uint64_t at = 1; at <= kMoments; ++at) {
+      const State before = state;
       for (uint64_t i = at == 1 ? 8 : 1 + rng.Below(4); i > 0; --i) {
-        Change(Timestamp(at), rng, &edges, &state);
+        Change(Timestamp(at), before, rng, &edges, &state);
       }
       states[Timestamp(at)] = state;
     }
