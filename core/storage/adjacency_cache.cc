@@ -123,6 +123,7 @@ void AdjacencyCache::Clear() {
 
 std::unique_ptr<AdjacencyCache> AdjacencyCache::Lend(const std::vector<KeyRange>& ranges,
                                                      Timestamp ts) {
+  if (GRAPHDB_BUGGIFY("storage.adjacency_cleared")) Clear();
   auto lent = std::make_unique<AdjacencyCache>(lists_max_, list_edges_max_);
   lent->generation_ = generation_;
   for (const KeyRange& range : ranges) {

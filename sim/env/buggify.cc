@@ -34,6 +34,7 @@ constexpr const char* kSites[] = {
     "schema.keys_complete_late",
     "schema.step_is_slow",
     "shard.oracle_busy",
+    "storage.adjacency_cleared",
     "storage.adjacency_forgotten",
     "txn.answer_lost",
     "txn.busy",

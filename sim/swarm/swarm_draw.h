@@ -78,6 +78,7 @@ void WidenSlowLinks(RunOptions* options);
 void DrawReadCache(Random& rng, RunOptions* options);
 void DrawPieces(Random& rng, RunOptions* options);
 void DrawShortRetention(Random& rng, RunOptions* options);
+void DrawSlowWorkers(Random& rng, RunOptions* options);
 void DrawLimits(Random& rng, RunOptions* options);
 void DrawSteps(Random& rng, RunOptions* options);
 void DrawRetries(Random& rng, RunOptions* options);

@@ -115,6 +115,16 @@ void DrawShortRetention(Random& rng, RunOptions* options) {
     options->knobs.collect_entries_max = static_cast<uint32_t>(rng.Between(1, 40));
 }
 
+// Reads run on workers, and take so long that commits change what they have read.
+void DrawSlowWorkers(Random& rng, RunOptions* options) {
+  options->knobs.inline_read_steps = 0;
+  options->knobs.inline_expression_work = 0;
+  options->knobs.adjacency_cache_lists = 1000;
+  options->worker_delay_max = Milliseconds(rng, 50, 400);
+  options->think_mean = options->think_mean / 4;
+  options->duration = options->duration / 2;
+}
+
 void DrawLimits(Random& rng, RunOptions* options) {
   options->knobs.write_keys_max = static_cast<uint64_t>(rng.Between(32, 80));
   options->knobs.write_bytes_max = static_cast<uint64_t>(rng.Between(20'000, 50'000));
