@@ -183,6 +183,17 @@ std::string SimDiskState::DurableBytes(absl::string_view name) const {
   return bytes;
 }
 
+uint64_t SimDiskState::DurableSize(absl::string_view name) const {
+  const auto it = durable_names_.find(std::string(name));
+  return it == durable_names_.end() ? 0 : files_.at(it->second).size;
+}
+
+std::vector<std::string> SimDiskState::DurableNames() const {
+  std::vector<std::string> names;
+  for (const auto& [name, inode] : durable_names_) names.push_back(name);
+  return names;
+}
+
 void SimDiskState::Install(const std::string& name, std::string bytes) {
   const uint64_t inode = next_id_++;
   File& file = files_[inode];

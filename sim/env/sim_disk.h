@@ -105,6 +105,8 @@ class SimDiskState {
   void EndFaults();
   // The whole file as the durable face has it; empty where the name is not durable.
   std::string DurableBytes(absl::string_view name) const;
+  uint64_t DurableSize(absl::string_view name) const;
+  std::vector<std::string> DurableNames() const;
   // Hears of each write that a Sync made durable under a durable name. It survives
   // crashes of the node, not of this object.
   using DurableListener =

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/oracles/log_audit.h"
 
 namespace graphdb::sim {
 namespace {
@@ -36,7 +37,7 @@ bool TermOf(const ReplicaView& view, LogIndex index, Term* term) {
 
 }  // namespace
 
-Durability::Durability(World& world) : nodes_(world.options().nodes) {
+Durability::Durability(World& world) : world_(world), nodes_(world.options().nodes) {
   world.SetDurableListener(
       [this](NodeId node, absl::string_view file, uint64_t offset, absl::string_view bytes) {
         Node& of = nodes_[node.value()];
@@ -47,7 +48,20 @@ Durability::Durability(World& world) : nodes_(world.options().nodes) {
         }
         const std::string problem = of.log.OnDurable(file, offset, bytes);
         if (of.problem.empty()) of.problem = problem;
+        if (raft::SegmentOfName(file) != 0) Audit(node);
       });
+}
+
+// An audit reads the whole log, so the periodic ones become rarer as a run goes on.
+void Durability::Audit(NodeId node) {
+  constexpr uint64_t kWritesPerAuditMin = 100;
+  Node& of = nodes_[node.value()];
+  ++of.writes;
+  if (audited_ || !of.log.complete() || world_.Damaged(node)) return;
+  const bool discarded = std::exchange(of.audited_discards, of.log.discards()) != of.log.discards();
+  if (!discarded && of.writes < of.next_audit + kWritesPerAuditMin) return;
+  if (!discarded) of.next_audit = 2 * of.writes;
+  audited_ = AuditLog(node, world_.disk(node), of.log);
 }
 
 void Durability::OnStart(NodeId node) {
@@ -166,6 +180,7 @@ MaybeViolation Durability::LookAtLeader(NodeId node, const ReplicaView& view, Se
 MaybeViolation Durability::Look(NodeId node, const ReplicaView& view) {
   Node& of = nodes_[node.value()];
   if (!of.problem.empty()) return Broken(node, view, of.problem);
+  if (audited_) return audited_;
   const DurableGroup* held = of.log.Find(view.group);
   if (held == nullptr) return std::nullopt;
   Seen& seen = of.groups[view.group];

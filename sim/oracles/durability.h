@@ -11,6 +11,7 @@
 //   - A snapshot's install begins only once its record is durable (rule L6).
 //   - A replica campaigns only once it has applied its durable commit (rule L1).
 //   - A commit index lies within the log.
+//   - A restart at this moment would recover that log (AuditLog).
 //
 // What it does not see: programs that have no such log; what happens within one event.
 //
@@ -57,8 +58,12 @@ class Durability {
     FlatMap<ShardId, LogIndex> commit_at_start;  // durable then
     FlatMap<ShardId, Seen> groups;
     std::string problem;
+    uint64_t writes = 0;  // that have become durable
+    uint64_t next_audit = 0;
+    uint64_t audited_discards = 0;
   };
 
+  void Audit(NodeId node);
   MaybeViolation LookAtClaims(NodeId node, const ReplicaView& view, const DurableGroup& held,
                               Seen* seen);
   MaybeViolation LookAtLeader(NodeId node, const ReplicaView& view, Seen* seen);
@@ -66,7 +71,9 @@ class Durability {
   bool Voted(NodeId voter, const ReplicaView& leader) const;
   bool Holds(NodeId node, ShardId group, LogIndex index, Term term) const;
 
+  const World& world_;
   std::vector<Node> nodes_;
+  MaybeViolation audited_;  // the first failure
 };
 
 }  // namespace graphdb::sim

@@ -69,16 +69,19 @@ std::string DurableLog::Apply(const raft::Record& record) {
     case RecordKind::kEntry:
       if (record.index <= group.start) return "an entry precedes the start of the log";
       if (record.index > group.last().Next()) return "an entry leaves a gap in the log";
+      discards_ += record.index <= group.last();
       group.terms.resize(record.index.value() - group.start.value() - 1);
       group.terms.push_back(record.term);
       return "";
     case RecordKind::kInstalling:
+      ++discards_;
       group.installing = record.index;
       return "";
     case RecordKind::kInstalled: {
       raft::SnapshotMeta meta;
       bool keep_suffix = false;
       if (!raft::DecodeInstalled(record.body, &meta, &keep_suffix).ok()) return "unreadable";
+      ++discards_;
       if (!keep_suffix) group.terms.clear();
       StartAt(meta.index, &group);
       group.installing = LogIndex(0);
@@ -97,6 +100,7 @@ std::string DurableLog::Apply(const raft::Record& record) {
       return SetHardState(state->hard_state, &group);
     }
     case RecordKind::kRemoved:
+      ++discards_;
       groups_.erase(record.shard);
       return "";
     case RecordKind::kCreated:

@@ -46,6 +46,11 @@ class DurableLog {
   std::string OnDurable(absl::string_view file, uint64_t offset, absl::string_view bytes);
   // Null where nothing of the group is durable.
   const DurableGroup* Find(ShardId group) const;
+  const FlatMap<ShardId, DurableGroup>& groups() const { return groups_; }
+  // Whether it has heard of the log from its first segment on, and has counted every block.
+  bool complete() const { return alone_ != 0 && Counts() && waiting_.empty(); }
+  // The records so far that have discarded entries other than by compaction, or a whole replica.
+  uint64_t discards() const { return discards_; }
 
  private:
   struct Block {
@@ -70,6 +75,7 @@ class DurableLog {
   uint64_t newest_ = 0;         // segment whose first block is durable
   uint64_t named_ = 0;          // newest segment that the one before it names
   std::vector<Block> waiting_;  // of the newest, which nothing names yet
+  uint64_t discards_ = 0;
 };
 
 }  // namespace graphdb::sim

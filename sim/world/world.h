@@ -105,6 +105,7 @@ class World {
   void Renew(NodeId node);
   // Whether a fault has damaged its disk for good. It may not have noticed yet.
   bool Damaged(NodeId node) const { return slots_[node.value()].damage.has_value(); }
+  const SimDiskState& disk(NodeId node) const { return slots_[node.value()].disk_state; }
   // The files in the node's Raft folder; empty if it is down. Requires that no device fails.
   std::vector<std::string> FileNames(NodeId node) const;
   // An operator's changes to a node's config. They take effect at its next start.

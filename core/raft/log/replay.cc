@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/raft/codec.h"
 
@@ -23,7 +24,7 @@ absl::Status Replay::ApplyEntry(const Record& record, uint64_t segment) {
                                             entry.index.value(), " at or below the log's start ",
                                             group.state.start_index.value()));
   }
-  if (record.kind == RecordKind::kEntry) {
+  if (record.kind == RecordKind::kEntry && !GRAPHDB_MUTANT("raft-log.replay-truncates")) {
     group.entries.erase(group.entries.lower_bound(entry.index), group.entries.end());
   }
   const LogIndex index = entry.index;
