@@ -11,8 +11,8 @@ namespace graphdb::sim {
 
 // `graphdb restore` with all its options, on folders without a node. Files and folders get damaged.
 MaybeViolation TryFolders(int commands, Random& rng);
-// `import`, also with --force-consistency and --abort, and then `readonly` among writes. The
-// cluster has one node and is empty.
+// `import`, also with --force-consistency and --abort, and then `readonly` and snapshots among
+// writes. The cluster has one node and is empty.
 MaybeViolation TryImports(Deployment& machine, Random& rng);
 
 }  // namespace graphdb::sim

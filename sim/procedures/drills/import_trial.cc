@@ -65,6 +65,7 @@ class ImportTrial {
     GRAPHDB_COVER("run.imported");
     for (int i = 0; i < kFenceRounds; ++i) {
       if (auto violation = FenceAmongWrites()) return violation;
+      if (auto violation = SnapshotAmongWrites()) return violation;
       if (auto violation = i % 2 == 0 ? InterruptARelease() : std::nullopt) return violation;
     }
     return std::nullopt;
@@ -211,6 +212,25 @@ class ImportTrial {
     return std::nullopt;
   }
 
+  // Rule C1: a write that races with the start of a snapshot is in that file or in its delta.
+  MaybeViolation SnapshotAmongWrites() {
+    const auto snapshot = terminal_.Send(Side::kCluster, kOnly, AdminCommand("snapshot {}"));
+    std::vector<Operator::Pending> writes;
+    for (int i = 0; i < 2; ++i) {
+      RunEvents(rng_.Below(20));
+      writes.push_back(terminal_.Send(Side::kCluster, kOnly, NewNodes()));
+    }
+    const auto base = ReadSnapshot(terminal_.Await(snapshot).response.admin().snapshot().data());
+    uint64_t later = 0;
+    for (const Operator::Pending& write : writes) {
+      const CallResult result = terminal_.Await(write);
+      if (!base.ok() || !Succeeded(result)) continue;
+      if (result.response.commit_timestamp() > base->summary.header.to_seq.value())
+        later += kNodesPerWrite;
+    }
+    return base.ok() ? CheckDelta(base->summary.header.snapshot_id, later) : std::nullopt;
+  }
+
   // A hold that is left on some shards must not give a delta that lacks the others.
   MaybeViolation InterruptARelease() {
     const auto base = terminal_.Require(AdminCommand("snapshot {}"));
@@ -219,11 +239,15 @@ class ImportTrial {
         ReadSnapshot(base->admin().snapshot().data())->summary.header.snapshot_id;
     if (!Succeeded(terminal_.Ask(NewNodes()))) return std::nullopt;
     CrashDuring(AdminCommand("hold { release: '" + id + "' }"), /*events=*/40);
+    return CheckDelta(id, kNodesPerWrite);
+  }
+
+  MaybeViolation CheckDelta(const std::string& id, uint64_t least) {
     const CallResult delta =
         terminal_.Ask(AdminCommand("snapshot { incremental: true base_id: '" + id + "' }"));
     const uint64_t records = delta.response.admin().snapshot().records();
-    if (!Succeeded(delta) || records >= kNodesPerWrite) return std::nullopt;
-    return Mismatch("delta", "the records of a delta", kNodesPerWrite, records);
+    if (!Succeeded(delta) || records >= least) return std::nullopt;
+    return Mismatch("delta", "the records of a delta", AtLeast(least), records);
   }
 
   v1::ClientRequest NewNodes() {
