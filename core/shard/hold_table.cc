@@ -75,7 +75,7 @@ bool HoldTable::Take(const v1::TakeHold& take, const v1::ChangeLogState& log) {
 bool HoldTable::Renew(const v1::RenewHold& renew, const v1::ChangeLogState& log) {
   v1::ShardHold* const hold = Find(renew.id());
   if (hold == nullptr || hold->over_budget()) return false;
-  if (IsFinished(*hold)) return true;
+  if (IsFinished(*hold) && !GRAPHDB_MUTANT("rule-C3.finished-is-final")) return true;
   hold->set_expires_ms(log.clock_ms() + renew.duration_ms());
   if (hold->timestamp() == 0) {
     hold->set_timestamp(renew.timestamp());

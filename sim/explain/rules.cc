@@ -33,6 +33,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kRules[] = {
     {"durability", "a node relies only on data that its disk cannot lose"},
     {"election-safety", "a term has at most one leader"},
     {"elements queries results", "the answer equals that of the model"},
+    {"entries", "each entry of a hold or a live migration changes a shard as its rule says"},
     {"epoch", "a shard changes its role only with a higher epoch"},
     {"exactly-once leaves requests", "a write takes effect at most once, and as reported"},
     {"examples", "the answer equals the recorded one"},

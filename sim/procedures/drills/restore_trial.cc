@@ -18,6 +18,7 @@
 #include "sim/model/batches.h"
 #include "sim/model/snapshot_graph.h"
 #include "sim/procedures/drills/copy_trials.h"
+#include "sim/procedures/drills/entry_trial.h"
 #include "sim/world/restore_program.h"
 #include "sim/world/world_watcher.h"
 
@@ -280,6 +281,8 @@ MaybeViolation RestoreTrial::Judge() {
 }
 
 MaybeViolation RestoreTrial::Run() {
+  Random entries(StreamSeed(seed_, "restore.entries", 0));
+  if (auto violation = TryEntries(entries)) return violation;
   const bool imports = absl::c_linear_search(setup_.options.buggify, "cluster.late_control");
   if (auto violation = TryFolders(imports ? kManyRestores : kFewRestores, rng_)) return violation;
   if (imports) {
