@@ -159,11 +159,30 @@ ExampleCase DrawGraphCase(Random& rng) {
            CompareSides("WITH 0 AS row", 1, {{write.line, kGraphContent, copy}})}};
 }
 
+// The values at which a column kernel could differ from the evaluation of one row. A graph takes
+// each property from a few neighbors in its list, so that equal and nearly equal values meet.
+std::string DrawExtremes(uint64_t offset, uint64_t gaps, Random& rng) {
+  static constexpr absl::string_view kLists[] = {
+      "g: 0;-1;-9223372036854775808;9223372036854775807;9007199254740993;9007199254740992;"
+      "-9007199254740993;4294967296",
+      "h: -0.0;0.0;0.0 / 0;9223372036854775808.0;9007199254740992.0;-(0.0 / 0);-1.0 / 0;-1.0",
+      "t: 'aaa';'aba';'aaaab';'aaaaa';'aaaaaaa';'aaaaaaaa';'aaaaaaaab';'\xc3\xa9'",
+      "z: 1;1.0;true;[1];[1.0];'a';date('2024-02-29');date('1969-12-31')"};
+  std::string text;
+  for (const absl::string_view list : kLists) {
+    const std::vector<absl::string_view> values = absl::StrSplit(list.substr(3), ';');
+    const absl::string_view value = values[(offset + rng.Below(4)) % values.size()];
+    if (!rng.Chance(gaps, 5)) absl::StrAppend(&text, ", ", list.substr(0, 3), value);
+  }
+  return text;
+}
+
 // Each property but k is missing from some nodes, or from none, so that its column has no nulls.
 // Half of the graphs have a ring, whose length the bounds of a pattern then meet exactly.
 std::string DrawDenseGraph(Random& rng) {
   const int64_t nodes = rng.Between(3, 7);
   const uint64_t gaps = rng.Below(3);
+  const uint64_t offset = rng.Below(8);
   const auto maybe = [&](const std::string& entry) { return rng.Chance(gaps, 5) ? "" : entry; };
   std::vector<std::string> parts;
   for (int64_t k = 0; k < nodes; ++k) {
@@ -172,6 +191,7 @@ std::string DrawDenseGraph(Random& rng) {
     node += maybe(", f: ? / 2.0 - 1");
     node += maybe(", s: " + Pick(rng, {"''", "'a'", "'ab'", "'ba'", "'a rather long text'"}));
     node += maybe(", v: " + Pick(rng, {"?", "?", "?.5", "'a'", "true", "[?]"}));
+    node += DrawExtremes(offset, gaps, rng);
     parts.push_back(WithIntegers(node + "})", 0, 3, rng));
   }
   const int64_t ring = rng.Chance(1, 2) ? rng.Between(2, std::min<int64_t>(nodes, 5)) : 0;
@@ -207,6 +227,7 @@ std::array<std::string, 2> DrawSides(const Identity& identity, Random& rng) {
     values.emplace_back(name, Pick(rng, {"", "", ":T", ":T", ":U|T"}));
   for (const char* name : {"$x", "$y"})
     values.emplace_back(name, Pick(rng, {"c", "c", "f", "s", "v", "k"}));
+  for (const char* name : {"$X", "$Y"}) values.emplace_back(name, Pick(rng, {"g", "h", "t", "z"}));
   for (const char* name : {"$D", "$E"}) values.emplace_back(name, Pick(rng, {"ASC", "DESC"}));
   for (const std::string node : {"a", "b"})
     values.emplace_back("$p" + node, DrawCondition(node, rng));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "core/base/mutant.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/expression/text_search.h"
 #include "core/cypher/value/compare.h"
@@ -83,7 +84,8 @@ Result CompareDatums(Op op, const Column& left, const Column& right, size_t rows
 // Many processors divide floats several times as fast. Below 2^52, the rounded quotient does not
 // reach the next integer.
 int64_t Quotient(int64_t a, int64_t b) {
-  if (static_cast<uint64_t>(a | b) >> 52 != 0) return a / b;
+  if (static_cast<uint64_t>(a | b) >> 52 != 0 && !GRAPHDB_MUTANT("query.large-quotient"))
+    return a / b;
   return static_cast<int64_t>(static_cast<double>(a) / static_cast<double>(b));
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/base/threshold.h"
 
 namespace graphdb::cypher {
@@ -47,7 +48,8 @@ std::optional<Column> ListSets::In(const Column& items, const Datum& list, size_
   Picks groups;
   set->items.Find({&items}, rows, &groups);
   for (size_t row = 0; row < rows; ++row) {
-    const bool is_nan = items.type == Column::Type::kFloat && std::isnan(items.Float(row));
+    const bool is_nan = items.type == Column::Type::kFloat && std::isnan(items.Float(row)) &&
+                        !GRAPHDB_MUTANT("query.nan-in-list");
     out.words[row] = groups[row] != GroupTable::kNoGroup && !is_nan;
     if (items.IsNull(row) || (out.words[row] == 0 && set->has_null)) out.SetNull(row);
   }
