@@ -62,8 +62,13 @@ class Checker {
     return text;
   }
 
-  Violation Bad(absl::string_view what, std::string message) const {
-    return Violation{absl::StrCat("list-append.", what), std::move(message)};
+  Violation Bad(absl::string_view what, std::string message, Clue clue) const {
+    return Violation{absl::StrCat("list-append.", what), std::move(message), std::move(clue)};
+  }
+
+  Clue OfRead(const Mop& read, const absl::AlphaNum& expected,
+              const absl::AlphaNum& observed) const {
+    return WithValues(expected, observed, names_.of_file ? Clue() : Clue{.elements = {read.key}});
   }
 
   // Where a client tried again, what failed says nothing of the value.
@@ -101,42 +106,56 @@ class Checker {
   MaybeViolation CheckRead(uint32_t op, size_t place) {
     const Mop& mop = history_[op].mops[place];
     Key& key = keys_[mop.key];
+    const auto without = [&](int64_t value) {
+      return OfRead(mop, absl::StrCat("a list without ", value), ShowList(mop.list));
+    };
     std::vector<int64_t> sorted = mop.list;
     std::sort(sorted.begin(), sorted.end());
     const auto twice = std::adjacent_find(sorted.begin(), sorted.end());
     if (twice != sorted.end()) {
       return Bad("duplicate",
-                 absl::StrCat("value ", *twice, " appears twice in a list\n    ", Show(op)));
+                 absl::StrCat("value ", *twice, " appears twice in a list\n    ", Show(op)),
+                 OfRead(mop, absl::StrCat("a list with ", *twice, " once"), ShowList(mop.list)));
     }
     const Write* before = nullptr;
     for (const int64_t value : mop.list) {
       const Write* write = key.writes.Find(value);
       if (write == nullptr) {
-        return Bad("garbage", absl::StrCat("a read returned ", value,
-                                           ", which no transaction appended\n    ", Show(op)));
+        return Bad("garbage",
+                   absl::StrCat("a read returned ", value, ", which no transaction appended\n    ",
+                                Show(op)),
+                   without(value));
       }
       if (history_[write->op].outcome == Outcome::kFail) {
-        return Bad("G1a", absl::StrCat("a read returned ", value,
-                                       ", which a failed transaction appended\n    ", Show(op),
-                                       "\n    ", Show(write->op)));
+        return Bad(
+            "G1a",
+            absl::StrCat("a read returned ", value, ", which a failed transaction appended\n    ",
+                         Show(op), "\n    ", Show(write->op)),
+            without(value));
       }
       if (write->op == op && write->place > place) {
-        return Bad("internal", absl::StrCat("a transaction read ", value,
-                                            " before it appended it\n    ", Show(op)));
+        return Bad(
+            "internal",
+            absl::StrCat("a transaction read ", value, " before it appended it\n    ", Show(op)),
+            without(value));
       }
       if (before != nullptr && before->op == write->op && before->place > write->place) {
         return Bad("incompatible-order",
                    absl::StrCat("a read returned the appends of one transaction out of order\n    ",
-                                Show(op), "\n    ", Show(write->op)));
+                                Show(op), "\n    ", Show(write->op)),
+                   OfRead(mop, absl::StrCat(value, " earlier in the list"), ShowList(mop.list)));
       }
       before = write;
     }
     if (!mop.list.empty()) {
       const Write* write = key.writes.Find(mop.list.back());
       if (write->op != op && !write->last_of_op_on_key) {
-        return Bad("G1b", absl::StrCat("a read ended with ", mop.list.back(),
-                                       ", an intermediate value of another transaction\n    ",
-                                       Show(op), "\n    ", Show(write->op)));
+        return Bad("G1b",
+                   absl::StrCat("a read ended with ", mop.list.back(),
+                                ", an intermediate value of another transaction\n    ", Show(op),
+                                "\n    ", Show(write->op)),
+                   OfRead(mop, absl::StrCat("a list that continues after ", mop.list.back()),
+                          ShowList(mop.list)));
       }
     }
     if (mop.list.size() > key.order.size()) {
@@ -165,7 +184,10 @@ class Checker {
         return Bad(
             "internal",
             absl::StrCat("a transaction's read contradicts its own earlier reads or writes\n    ",
-                         Show(op)));
+                         Show(op)),
+            OfRead(mop,
+                   suffix ? ShowList(expected->second) : "a list that ends with " + ShowList(mine),
+                   ShowList(mop.list)));
       }
       known[mop.key] = mop.list;
     }
@@ -178,11 +200,14 @@ class Checker {
       for (const Mop& mop : history_[op].mops) {
         if (mop.kind != Mop::Kind::kReadList) continue;
         const Key& key = keys_[mop.key];
-        if (std::equal(mop.list.begin(), mop.list.end(), key.order.begin())) continue;
-        return Bad("incompatible-order",
-                   absl::StrCat("two reads of key ", names_.Key(mop.key),
-                                " disagree on the order of its values\n    ", Show(op), "\n    ",
-                                Show(key.longest_reader)));
+        const auto [read, due] = std::mismatch(mop.list.begin(), mop.list.end(), key.order.begin());
+        if (read == mop.list.end()) continue;
+        return Bad(
+            "incompatible-order",
+            absl::StrCat("two reads of key ", names_.Key(mop.key),
+                         " disagree on the order of its values\n    ", Show(op), "\n    ",
+                         Show(key.longest_reader)),
+            OfRead(mop, absl::StrCat(*due, " at position ", read - mop.list.begin()), *read));
       }
     }
     return std::nullopt;
@@ -300,11 +325,13 @@ class Checker {
     static constexpr const char* kWhy[] = {"overwritten by", "read by", "did not see",
                                            "completed before"};
     std::string message = "these transactions form a dependency cycle, so no serial order exists:";
+    std::string path = absl::StrCat("T", cycle.front().from);
     for (const DependencyEdge& edge : cycle) {
+      absl::StrAppend(&path, " -- ", kWhy[static_cast<int>(edge.why)], " T", edge.to);
       absl::StrAppend(&message, "\n    ", Show(edge.from), " -- ", kWhy[static_cast<int>(edge.why)],
                       " T", edge.to);
     }
-    return Bad(name, std::move(message));
+    return Bad(name, std::move(message), WithValues("no dependency cycle", path));
   }
 
   const History& history_;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "sim/check/register_zones.h"
 
@@ -15,19 +16,21 @@ std::string Show(const std::optional<int64_t>& value) {
   return value ? absl::StrCat(*value) : "nothing";
 }
 
-std::string Show(const Op& op, const HistoryNames& names) {
-  const Mop& mop = op.mops[0];
-  const std::string text = absl::StrCat(names.Operation(op), " (", names.Answer(op), ") ");
+std::string Show(const Mop& mop) {
   switch (mop.kind) {
     case Mop::Kind::kRead:
-      return absl::StrCat(text, "read ", Show(mop.value));
+      return absl::StrCat("read ", Show(mop.value));
     case Mop::Kind::kCas:
-      return absl::StrCat(text, "cas ", Show(mop.expected), " -> ", Show(mop.value));
+      return absl::StrCat("cas ", Show(mop.expected), " -> ", Show(mop.value));
     case Mop::Kind::kMismatch:
-      return absl::StrCat(text, "cas ", Show(mop.expected), " -> ", Show(mop.value), " refused");
+      return absl::StrCat("cas ", Show(mop.expected), " -> ", Show(mop.value), " refused");
     default:
-      return absl::StrCat(text, "write ", Show(mop.value));
+      return absl::StrCat("write ", Show(mop.value));
   }
+}
+
+std::string Show(const Op& op, const HistoryNames& names) {
+  return absl::StrCat(names.Operation(op), " (", names.Answer(op), ") ", Show(op.mops[0]));
 }
 
 // One line for each; of many the first and the last.
@@ -47,7 +50,8 @@ std::string Lines(const History& history, const std::vector<size_t>& ops,
 
 struct Judged {
   LinearizeVerdict verdict = LinearizeVerdict::kLinearizable;
-  std::string proof;  // kViolation
+  std::string proof;          // kViolation
+  std::string observed = {};  // likewise: the operations of the proof, in one line
 };
 
 // `ops`: those on one register.
@@ -64,16 +68,23 @@ Judged JudgeOne(const History& history, const std::vector<size_t>& ops, uint64_t
     for (size_t& call : proof) call = ops[call];
     return Lines(history, proof, names);
   };
+  const auto in_short = [&](const std::vector<size_t>& proof) {
+    return absl::StrJoin(proof, ", ", [&](std::string* out, size_t call) {
+      *out += Show(history[ops[call]].mops[0]);
+    });
+  };
   const ZoneAnswer zones = JudgeByZones(calls);
   if (zones.verdict == LinearizeVerdict::kLinearizable) return {zones.verdict, ""};
   if (zones.verdict == LinearizeVerdict::kViolation) {
-    return {zones.verdict, absl::StrCat(zones.why, lines(zones.proof))};
+    return {zones.verdict, absl::StrCat(zones.why, lines(zones.proof)),
+            absl::StrCat(zones.why, " ", in_short(zones.proof))};
   }
   const LinearizeResult search = Linearize<RegisterModel>(calls, budget);
   if (search.verdict != LinearizeVerdict::kViolation) return {search.verdict, ""};
   return {search.verdict,
           absl::StrCat("the first operation cannot be ordered after the others:\n    ",
-                       Show(history[ops[search.stuck]], names), lines(search.last))};
+                       Show(history[ops[search.stuck]], names), lines(search.last)),
+          absl::StrCat(in_short({search.stuck}), " after ", in_short(search.last))};
 }
 
 }  // namespace
@@ -109,9 +120,10 @@ RegisterVerdict CheckRegisters(const History& history, uint64_t budget_per_key,
     if (judged.verdict != LinearizeVerdict::kViolation) continue;
     const std::string name = names.Key(key);  // empty in a file without keys
     verdict.verdict = judged.verdict;
-    verdict.violation =
-        Violation{"register", absl::StrCat("register", name.empty() ? "" : " ", name,
-                                           " is not linearizable; ", judged.proof)};
+    verdict.violation = Violation{"register",
+                                  absl::StrCat("register", name.empty() ? "" : " ", name,
+                                               " is not linearizable; ", judged.proof),
+                                  WithValues("the value of the latest write", judged.observed)};
     if (!names.of_file) verdict.violation->clue.elements = {key};
     return verdict;
   }

@@ -17,7 +17,8 @@ MaybeViolation CheckWriteSkew(const std::vector<SkewSide>& acknowledged) {
         "write-skew",
         absl::StrCat(OpName(side.client, side.at), " and ",
                      OpName(other->second->client, other->second->at),
-                     " both committed, but neither saw the other's write to pair ", side.pair)};
+                     " both committed, but neither saw the other's write to pair ", side.pair),
+        WithValues("at least 1 of the 2 transactions sees the other's write", 0)};
   }
   return std::nullopt;
 }

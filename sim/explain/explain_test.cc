@@ -3,7 +3,9 @@
 #include "absl/strings/match.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sim/check/list_append.h"
 #include "sim/check/raft_safety.h"
+#include "sim/check/register.h"
 #include "sim/explain/brief.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/node_events.h"
@@ -194,6 +196,26 @@ TEST(ExplainTest, AMismatchHasBothValuesAndKeepsItsSubject) {
   EXPECT_EQ(found.message, "the clock: expected at most 7, observed 9");
   EXPECT_EQ(FindingsOf(found.clue), "Expected:   at most 7\nObserved:   9\n");
   EXPECT_THAT(found.clue.groups, testing::ElementsAre(ShardId(2)));
+}
+
+History OneOperation(const Mop& mop) {
+  return {{0, Duration::Seconds(1), Duration::Seconds(2), Outcome::kOk, {mop}}};
+}
+
+TEST(ExplainTest, AWrongListIsShownWithItsElement) {
+  const MaybeViolation found =
+      CheckListAppend(OneOperation({Mop::Kind::kReadList, 5, {}, {}, {7}}));
+  ASSERT_TRUE(found);
+  EXPECT_EQ(FindingsOf(found->clue), "Expected:   a list without 7\nObserved:   [7]\n");
+  EXPECT_THAT(found->clue.elements, testing::ElementsAre(5u));
+}
+
+TEST(ExplainTest, AWrongRegisterShowsTheValueThatWasRead) {
+  const MaybeViolation found =
+      CheckRegisters(OneOperation({Mop::Kind::kRead, 5, 7, {}, {}}), 1000).violation;
+  ASSERT_TRUE(found);
+  EXPECT_THAT(found->clue.observed, HasSubstr("read 7"));
+  EXPECT_THAT(found->clue.elements, testing::ElementsAre(5u));
 }
 
 TEST(ExplainTest, ReplicasThatDifferShowBothDigests) {

@@ -90,8 +90,10 @@ std::string Loss(const env::KvReader& before, const env::KvBatch& batch, const s
              : "";
 }
 
-// A version that may go at a floor below `due`; empty: there is none.
-std::string GoesBefore(const env::KvReader& engine, const storage::KeyRange& range, Timestamp due) {
+// The key of a version that may go at a floor below `due`, and that floor.
+std::optional<std::pair<std::string, Timestamp>> GoesBefore(const env::KvReader& engine,
+                                                            const storage::KeyRange& range,
+                                                            Timestamp due) {
   std::string key;
   Timestamp newer;  // the version of `key` before this one
   for (auto it = engine.Iterate(range.begin, range.end); it->Valid(); it->Next()) {
@@ -101,11 +103,12 @@ std::string GoesBefore(const env::KvReader& engine, const storage::KeyRange& ran
     const absl::StatusOr<bool> tombstone = storage::IsTombstone(it->key(), it->value());
     const bool hidden = logical == key;
     const bool goes = hidden || (tombstone.ok() && *tombstone);
-    if (goes && (hidden ? newer : ts) < due) return storage::DescribeKey(it->key());
+    const Timestamp floor = hidden ? newer : ts;
+    if (goes && floor < due) return std::pair(std::string(it->key()), floor);
     key.assign(logical.data(), logical.size());
     newer = ts;
   }
-  return "";
+  return std::nullopt;
 }
 
 // A retry record is removed through its entry in the table of ages. Returns the key of a record
@@ -144,11 +147,14 @@ void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& befo
     if (IsOfVoidKeySet(*state, op.key)) continue;
     const std::string loss = Loss(before, batch, op.key, state->read_floor);
     if (loss.empty()) continue;
-    violation_ = Violation{"collection",
-                           absl::StrCat(NodeName(node), " removed ", storage::DescribeKey(op.key),
-                                        " from ", GroupName(group), " at read floor ",
-                                        state->read_floor.value(), ", but ", loss),
-                           {.nodes = {node}, .groups = {group}, .elements = ElementsOfKey(op.key)}};
+    violation_ = Violation{
+        "collection",
+        absl::StrCat(NodeName(node), " removed ", storage::DescribeKey(op.key), " from ",
+                     GroupName(group), " at read floor ", state->read_floor.value(), ", but ",
+                     loss),
+        WithValues(storage::DescribeKey(op.key) + " is kept",
+                   absl::StrCat("removed at read floor ", state->read_floor.value()),
+                   {.nodes = {node}, .groups = {group}, .elements = ElementsOfKey(op.key)})};
   }
 }
 
@@ -156,10 +162,11 @@ MaybeViolation CheckCollectDue(const env::KvReader& engine, uint32_t shards) {
   for (uint32_t s = 0; s < shards; ++s) {
     const ShardId shard(static_cast<uint16_t>(s));
     if (const std::string record = RecordWithoutAge(engine, shard); !record.empty()) {
-      return Violation{"collection",
-                       absl::StrCat(GroupName(shard), " never removes the retry record ",
-                                    storage::DescribeKey(record)),
-                       {.groups = {shard}}};
+      return Violation{
+          "collection",
+          absl::StrCat(GroupName(shard), " never removes the retry record ",
+                       storage::DescribeKey(record)),
+          WithValues("an entry in the table of ages", "no entry", {.groups = {shard}})};
     }
     const auto state = shard::LoadShardState(shard, engine);
     // A pass that is under way finds the rest itself.
@@ -168,15 +175,18 @@ MaybeViolation CheckCollectDue(const env::KvReader& engine, uint32_t shards) {
     const Timestamp due = none ? kMaxTimestamp : state->collect_due;
     for (const storage::Tag tag : kVersioned) {
       for (const storage::SlotRange& span : state->slots.ranges()) {
-        const std::string left = GoesBefore(engine, storage::LogicalRange(tag, span), due);
-        if (left.empty()) continue;
+        const auto left = GoesBefore(engine, storage::LogicalRange(tag, span), due);
+        if (!left) continue;
         return Violation{
             "collection",
-            absl::StrCat(GroupName(shard), " never collects ", left, ": ",
-                         none ? "no collection is scheduled"
-                              : absl::StrCat("the next collection is scheduled for timestamp ",
-                                             due.value())),
-            {.groups = {shard}}};
+            absl::StrCat(
+                GroupName(shard), " never collects ", storage::DescribeKey(left->first), ": ",
+                none
+                    ? "no collection is scheduled"
+                    : absl::StrCat("the next collection is scheduled for timestamp ", due.value())),
+            WithValues("a collection at " + TimestampText(left->second) + " or earlier",
+                       none ? "none" : TimestampText(due),
+                       {.groups = {shard}, .elements = ElementsOfKey(left->first)})};
       }
     }
   }

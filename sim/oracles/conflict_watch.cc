@@ -109,7 +109,9 @@ void ConflictWatch::Judge(ShardId group, LogIndex index, const Entry& entry) {
                        own.txn.value(), " although it conflicts with a prepared one: transaction ",
                        writer.decision.txn.value(), " writes ", storage::DescribeKey(write.key()),
                        ", which transaction ", user.decision.txn.value(), " ", use),
-          {.groups = {group}, .txn = own.txn, .elements = ElementsOfKey(write.key())}};
+          WithValues(absl::StrCat("transaction ", own.txn.value(), " is refused"),
+                     own.one_shard ? "committed" : "prepared",
+                     {.groups = {group}, .txn = own.txn, .elements = ElementsOfKey(write.key())})};
     }
   };
   for (const auto& [start, pieces] : entry.prepared) {

@@ -49,7 +49,8 @@ Violation WithHalts(const World& world, Violation violation) {
     const Halt& halt = world.last_halt(node);
     if (cause.empty() && IsUnexpected(world, node, stalled)) {
       cause = absl::StrCat(Describe(node, halt), "\n    ");
-      violation.clue = {.nodes = {node}, .halted_at = halt.first};
+      violation.clue = WithValues(NodeName(node) + " keeps running", halt.reason.ToString(),
+                                  {.nodes = {node}, .halted_at = halt.first});
     } else {
       absl::StrAppend(&others, "\n    ", Describe(node, halt));
     }

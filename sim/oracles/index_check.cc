@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
@@ -237,11 +238,18 @@ void CheckConstraint(const v1::IndexDefinition& constraint,
   const std::vector<std::string> names(constraint.properties().begin(),
                                        constraint.properties().end());
   const char* const entity = constraint.relationships() ? "relationship" : "node";
-  const auto fail = [&](const std::string& who, std::vector<uint64_t> ids) {
-    faults->push_back({IndexFault::Kind::kConstraint, constraint.name(),
-                       Violation{"constraints",
-                                 absl::StrCat(who, " constraint `", constraint.name(), "`"),
-                                 {.elements = std::move(ids)}}});
+  const auto values_of = [&names](const graph::Node& node) {
+    return absl::StrJoin(names, ", ", [&node](std::string* out, const std::string& name) {
+      const auto it = node.properties.find(name);
+      absl::StrAppend(out, name, ": ",
+                      it == node.properties.end() ? "absent" : it->second.ToString());
+    });
+  };
+  const auto fail = [&](const std::string& who, Clue clue) {
+    faults->push_back(
+        {IndexFault::Kind::kConstraint, constraint.name(),
+         Violation{"constraints", absl::StrCat(who, " constraint `", constraint.name(), "`"),
+                   std::move(clue)}});
   };
   std::map<std::string, uint64_t> owners;
   for (const ElementVersion& version : newest) {
@@ -251,13 +259,19 @@ void CheckConstraint(const v1::IndexDefinition& constraint,
       continue;
     }
     const uint64_t id = node.id.value();
-    if (BreaksAlone(constraint, node)) fail(absl::StrCat(entity, " ", id, " violates the"), {id});
+    if (BreaksAlone(constraint, node)) {
+      const std::string types = absl::StrJoin(graph::TypeNames(constraint.types()), " | ");
+      fail(absl::StrCat(entity, " ", id, " violates the"),
+           WithValues(constraint.types() == 0 ? "a value" : types, values_of(node),
+                      {.elements = {id}}));
+    }
     const std::optional<std::string> key = graph::ExactKeyOf(node.properties, names);
     if (!key || !constraint.unique()) continue;
     const auto [owner, first] = owners.emplace(*key, id);
     if (first) continue;
     fail(absl::StrCat(entity, "s ", owner->second, " and ", id, " violate the uniqueness"),
-         {owner->second, id});
+         WithValues(absl::StrCat("1 ", entity, " with ", values_of(node)), 2,
+                    {.elements = {owner->second, id}}));
   }
 }
 

@@ -11,6 +11,7 @@
 #include "core/shard/shard_map.h"
 #include "core/shard/validation.h"
 #include "core/storage/keys.h"
+#include "sim/oracles/key_elements.h"
 
 namespace graphdb::sim {
 namespace {
@@ -38,7 +39,8 @@ void AddListed(const v1::PreparedRecord& head, const v1::PreparedRecord& keys, E
 }
 
 // Adds the intents that the shard's prepared transactions should have, and checks their summary.
-absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, Expected* expected) {
+absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, Expected* expected,
+                         Clue* clue) {
   v1::PreparedSummary summary;
   shard::CountHolders(0, 0, &summary);
   const auto add = [&](const v1::PreparedRecord& head) -> absl::Status {
@@ -51,6 +53,7 @@ absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, Expected* e
                                shard::GetRecord<v1::PreparedRecord>(
                                    engine, "piece", shard::PieceKey(shard, start, piece)));
       if (!keys.has_value()) {
+        *clue = WithValues(absl::StrCat("piece ", piece), "absent", {.txn = start});
         return absl::DataLossError(absl::StrCat("transaction ", start.value(), " lacks a piece"));
       }
       AddListed(head, *keys, expected);
@@ -66,6 +69,7 @@ absl::Status AddPrepared(const env::KvReader& engine, ShardId shard, Expected* e
   }
   if (state.has_value() && state->has_prepared() &&
       state->prepared().SerializeAsString() != summary.SerializeAsString()) {
+    *clue = WithValues(summary.ShortDebugString(), state->prepared().ShortDebugString());
     return absl::DataLossError(
         absl::StrCat("shard ", shard.value(), " has a wrong summary of its prepared transactions"));
   }
@@ -114,8 +118,14 @@ absl::StatusOr<MaybeViolation> CheckOne(ShardId shard, const v1::PreparedRecord&
   return Of(shard, txn, " with writes, but its home shard records it as resolved everywhere");
 }
 
-Violation About(absl::string_view key, absl::string_view what) {
-  return Violation{"intents", absl::StrCat("the ", storage::DescribeKey(key), what)};
+Violation About(absl::string_view key, bool missing) {
+  const std::string logical = storage::UnwrapKey(key).value_or(storage::Unwrapped()).logical_key;
+  const std::string intent = "the " + storage::DescribeKey(key);
+  return Violation{"intents",
+                   intent + (missing ? " of a prepared transaction is missing"
+                                     : " belongs to no prepared transaction"),
+                   WithValues(missing ? intent : "no intent", missing ? "no intent" : intent,
+                              {.elements = ElementsOfKey(logical)})};
 }
 
 }  // namespace
@@ -124,18 +134,19 @@ MaybeViolation CheckIntents(const env::KvReader& engine, uint32_t shards) {
   Expected expected;
   std::set<std::string>& due = expected.due;
   for (uint32_t shard = 0; shard < shards; ++shard) {
-    const absl::Status status =
-        AddPrepared(engine, ShardId(static_cast<uint16_t>(shard)), &expected);
-    if (!status.ok()) return Violation{"intents", std::string(status.message())};
+    const ShardId id(static_cast<uint16_t>(shard));
+    Clue clue;
+    const absl::Status status = AddPrepared(engine, id, &expected, &clue);
+    clue.groups = {id};
+    if (!status.ok()) return Violation{"intents", std::string(status.message()), clue};
   }
   for (const auto it = engine.Iterate("", "\xff"); it->Valid(); it->Next()) {
     if (!IsIntent(it->key())) continue;
     const std::string key(it->key());
-    if (due.erase(key) == 0 && !expected.optional.contains(key)) {
-      return About(it->key(), " belongs to no prepared transaction");
-    }
+    if (due.erase(key) == 0 && !expected.optional.contains(key))
+      return About(key, /*missing=*/false);
   }
-  if (!due.empty()) return About(*due.begin(), " of a prepared transaction is missing");
+  if (!due.empty()) return About(*due.begin(), /*missing=*/true);
   return std::nullopt;
 }
 

@@ -157,7 +157,8 @@ MaybeViolation Leadership::JudgeLonely(ShardId id, const Group& group) const {
         absl::StrCat(NodeName(NodeId(n)), " still leads ", GroupName(id), " in term ",
                      replica.term.value(), ", although it has had no contact with a quorum for ",
                      DurationText(kLonelyMax)),
-        {.nodes = {NodeId(n)}, .groups = {id}, .term = replica.term}};
+        WithValues(absl::StrCat("a leader in contact with ", AtLeast(count_ / 2 + 1), " nodes"),
+                   heard, {.nodes = {NodeId(n)}, .groups = {id}, .term = replica.term})};
   }
   return std::nullopt;
 }
@@ -216,7 +217,11 @@ MaybeViolation Leadership::JudgeDeposed(ShardId id, Group* group) const {
       absl::StrCat(NodeName(NodeId(*before)), " lost the leadership of ", GroupName(id),
                    " without a transfer, although its links to a quorum had been healthy for ",
                    DurationText(kCalmBefore)),
-      {.nodes = {NodeId(*before)}, .groups = {id}}};
+      WithValues(NodeName(NodeId(*before)) + " leads",
+                 newest ? absl::StrCat(NodeName(NodeId(*newest)), " leads term ",
+                                       group->replicas[*newest].term.value())
+                        : "no leader",
+                 {.nodes = {NodeId(*before)}, .groups = {id}})};
 }
 
 MaybeViolation Leadership::JudgeAstray(ShardId id, Group* group) const {
@@ -236,7 +241,10 @@ MaybeViolation Leadership::JudgeAstray(ShardId id, Group* group) const {
                      GroupName(id), " and does not follow ", NodeName(NodeId(leader)),
                      ", which leads term ", leading.term.value(),
                      ", although their links have been healthy for ", DurationText(kAstrayMax)),
-        {.nodes = {NodeId(n), NodeId(leader)}, .groups = {id}, .term = leading.term}};
+        WithValues(
+            absl::StrCat("a follower in term ", leading.term.value()),
+            absl::StrCat(replica.follows ? "a" : "no", " follower in term ", replica.term.value()),
+            {.nodes = {NodeId(n), NodeId(leader)}, .groups = {id}, .term = leading.term})};
   }
   return std::nullopt;
 }
@@ -264,7 +272,8 @@ MaybeViolation Leadership::OnHandOver(NodeId node, const ReplicaView& view) {
       absl::StrCat(NodeName(node), " leads ", GroupName(view.group), " in term ", view.term.value(),
                    " and still refuses writes because of a leadership transfer that began ",
                    DurationText(since), " ago"),
-      {.nodes = {node}, .groups = {view.group}, .term = view.term}};
+      WithValues("a transfer of " + AtMost(DurationText(kAttemptMax)), DurationText(since),
+                 {.nodes = {node}, .groups = {view.group}, .term = view.term})};
 }
 
 }  // namespace graphdb::sim
