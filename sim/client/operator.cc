@@ -100,9 +100,11 @@ void Operator::NoteFailure(const v1::ClientRequest& request, const Attempts& att
   if (deployment_.world(attempts.side).faults_on() && now < progress->begun + kGoalLimit)
     progress->calm_since = now;
   if (now <= progress->calm_since + attempts.limit) return;
-  deployment_.FailToProgress(absl::StrCat(
-      "a request to ", SideName(attempts.side), " still fails after the faults have ended",
-      "\n    request: ", Excerpt(request), "\n    answer: ", Describe(result)));
+  deployment_.FailToProgress(
+      absl::StrCat("a request to ", SideName(attempts.side),
+                   " still fails after the faults have ended", "\n    request: ", Excerpt(request),
+                   "\n    answer: ", Describe(result)),
+      "OK", Describe(result));
 }
 
 void Operator::AskThen(const v1::ClientRequest& request, const Attempts& attempts,
@@ -127,7 +129,8 @@ void Operator::Continue(const v1::ClientRequest& request, const Attempts& attemp
 bool Operator::AwaitAnswer(absl::FunctionRef<bool()> answered) {
   const Duration end = deployment_.now() + kGoalLimit;
   while (deployment_.Step() && !answered()) {
-    if (deployment_.now() > end) deployment_.FailToProgress("a node did not answer the operator");
+    if (deployment_.now() > end)
+      deployment_.FailToProgress("a node did not answer the operator", "an answer");
   }
   return !deployment_.ended();
 }
@@ -207,7 +210,7 @@ bool Operator::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt)
   while (!deployment_.ended() && !attempt() && deployment_.For(Attempts().pause)) {
     if (deployment_.now() <= end) continue;
     deployment_.FailToProgress(
-        absl::StrCat("timed out after ", DurationText(kGoalLimit), " waiting for ", goal));
+        absl::StrCat("timed out after ", DurationText(kGoalLimit), " waiting for ", goal), goal);
   }
   return !deployment_.ended();
 }

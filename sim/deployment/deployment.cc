@@ -140,8 +140,10 @@ bool Deployment::CheckEngines(Side side) {
          Check(side, stepper(side).derived().CheckAll()) &&
          Check(side, CheckIndexes(engine, options.shards)) &&
          (versions <= options.versions_max ||
-          Fail("collection", absl::StrCat("an engine holds ", versions,
-                                          " versions, versions-max is ", options.versions_max)));
+          Fail(Violation{"collection",
+                         absl::StrCat("an engine holds ", versions, " versions, versions-max is ",
+                                      options.versions_max),
+                         WithValues(AtMost(options.versions_max), versions)}));
 }
 
 bool Deployment::EndsUnrecoverable() {
@@ -160,7 +162,9 @@ bool Deployment::Await(absl::string_view goal, Duration limit, absl::FunctionRef
   if (waited != Waited::kTooLong) return waited == Waited::kMet;
   return !EndsUnrecoverable() &&
          FailToProgress(absl::StrCat("the cluster has not ", goal, " within ", DurationText(limit),
-                                     detail ? detail() : ""));
+                                     detail ? detail() : ""),
+                        absl::StrCat("the cluster has ", goal),
+                        "a timeout after " + DurationText(limit));
 }
 
 RunResult Deployment::SoFar() {
@@ -209,11 +213,14 @@ bool Deployment::Fail(absl::string_view oracle, absl::string_view message) {
   return Fail(Violation{std::string(oracle), std::string(message)});
 }
 
-bool Deployment::FailToProgress(absl::string_view message) {
-  if (!source_) return Fail("liveness", absl::StrCat(message, cluster_.observer().Describe()));
-  return Fail("liveness",
-              absl::StrCat(message, "\n    on the source:", source_->observer().Describe(),
-                           "\n    on the cluster:", cluster_.observer().Describe()));
+bool Deployment::FailToProgress(absl::string_view message, absl::string_view expected,
+                                absl::string_view observed) {
+  const std::string source =
+      source_ ? absl::StrCat("\n    on the source:", source_->observer().Describe(),
+                             "\n    on the cluster:")
+              : "";
+  return Fail(Violation{"liveness", absl::StrCat(message, source, cluster_.observer().Describe()),
+                        WithValues(expected, observed)});
 }
 
 bool Deployment::Step() {

@@ -100,8 +100,10 @@ class Deployment final : public PresentRun {
   bool Fail(absl::string_view oracle, absl::string_view message);
   // True if there is no violation. The violation's nodes and groups are those of `side`.
   bool Check(Side side, const MaybeViolation& violation);
-  // A failure of liveness, with the state of both sides.
-  bool FailToProgress(absl::string_view message);
+  // A failure of liveness, with the state of both sides. `expected` is the awaited event, and
+  // `observed` is what happened instead.
+  bool FailToProgress(absl::string_view message, absl::string_view expected = "the step ends",
+                      absl::string_view observed = "a timeout");
 
   bool Step();
   // Dispatches the events that are due within `time`. The clock stops at the last of them.

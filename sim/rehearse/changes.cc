@@ -107,8 +107,10 @@ class Procedure {
     });
     if (!compared) return std::nullopt;
     if (comparison->differences() == 0) return *std::move(comparison);
-    deployment_.Fail("comparison", absl::StrCat("the cluster differs from the source in ",
-                                                comparison->differences(), " of its elements"));
+    deployment_.Fail(Violation{"comparison",
+                               absl::StrCat("the cluster differs from the source in ",
+                                            comparison->differences(), " of its elements"),
+                               WithValues("0 differences", comparison->differences())});
     return std::nullopt;
   }
 

@@ -141,8 +141,9 @@ const v1::QueryRows* Clients::Require(Call call, const std::string& place) {
   if (phase_ == Phase::kSetUp) {
     deployment_.Fail("input", message);
   } else {
-    deployment_.Fail(IsCausedByStatement(response.error().reason()) ? "invariant" : "liveness",
-                     message);
+    deployment_.Fail(
+        Violation{IsCausedByStatement(response.error().reason()) ? "invariant" : "liveness",
+                  message, WithValues("OK", CauseOf(response.error()))});
   }
   return nullptr;
 }
@@ -169,7 +170,8 @@ bool Clients::CheckNoRows(const Statement& invariant, const v1::QueryRows& rows)
       invariant.place, ": ", named ? "'" + invariant.name + "'" : "the invariant", " returns rows");
   if (phase_ == Phase::kSetUp)
     return deployment_.Fail("input", what + " before the load begins" + table);
-  return deployment_.Fail("invariant", what + table);
+  return deployment_.Fail(
+      Violation{"invariant", what + table, WithValues("no rows", RowText(rows.rows(0)))});
 }
 
 void Clients::StartLoad() {

@@ -11,6 +11,7 @@
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/check/time_order.h"
+#include "sim/oracles/key_elements.h"
 #include "sim/rehearse/model_graph.h"
 
 namespace graphdb::sim::rehearse {
@@ -70,8 +71,11 @@ MaybeViolation CheckCopy(const Versions& expected, const Versions& cluster, Time
   const Lines keys =
       DifferingKeys(ContentBefore(expected, kMaxTimestamp), ContentBefore(cluster, before));
   if (keys.empty()) return std::nullopt;
-  return Violation{"copy", absl::StrCat("the migration lost or changed ", keys.size(),
-                                        " keys, the first being ", storage::DescribeKey(keys[0]))};
+  return Violation{
+      "copy",
+      absl::StrCat("the migration lost or changed ", keys.size(), " keys, the first being ",
+                   storage::DescribeKey(keys[0])),
+      WithValues("0 differing keys", keys.size(), {.elements = ElementsOfKey(keys[0])})};
 }
 
 Lines SortedRows(const v1::QueryRows& rows) {
@@ -97,7 +101,10 @@ MaybeViolation CheckOutcome(const Call& call, const LiveHistory::Request& reques
                    absl::StrCat(call.Describe(), " committed at timestamp ", committed, ", but ",
                                 request.outcome == Outcome::kOk
                                     ? absl::StrCat("was acknowledged at ", reported)
-                                    : "failed with: " + request.response.error().message())};
+                                    : "failed with: " + request.response.error().message()),
+                   WithValues(TimestampText(Timestamp(committed)),
+                              request.outcome == Outcome::kOk ? TimestampText(Timestamp(reported))
+                                                              : "an error")};
 }
 
 // Replays the calls that share one axis of timestamps.
@@ -178,7 +185,8 @@ class Replay {
     return Violation{"results",
                      absl::StrCat(call.Describe(), " ", what, " than in a serial execution",
                                   "\n    only in the database: ", OnlyIn(actual, expected),
-                                  "\n    only in the model:    ", OnlyIn(expected, actual))};
+                                  "\n    only in the model:    ", OnlyIn(expected, actual)),
+                     WithValues(OnlyIn(expected, actual), OnlyIn(actual, expected))};
   }
 
   Site& site_;

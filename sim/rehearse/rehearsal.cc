@@ -79,7 +79,9 @@ class Rehearsal {
     request.mutable_stats()->set_structure(true);
     const std::optional<v1::AdminResponse> answer = site_.Require(Side::kCluster, request);
     return answer && (answer->stats().halves_equal() ||
-                      deployment_.Fail("graph-symmetry", "a relationship is stored incompletely"));
+                      deployment_.Fail(Violation{
+                          "graph-symmetry", "a relationship is stored incompletely",
+                          WithValues("equal digests of both directions", "different digests")}));
   }
 
   bool CheckDefinitions() {
@@ -88,8 +90,10 @@ class Rehearsal {
         migrate::CompareIndexes(terminals.CallTo(Side::kSource), terminals.CallTo(Side::kCluster));
     if (!indexes.ok()) return deployment_.Fail("definitions", indexes.status().message());
     return indexes->only_in_source.empty() ||
-           deployment_.Fail("definitions",
-                            "the cluster lacks the " + graph::Describe(indexes->only_in_source[0]));
+           deployment_.Fail(
+               Violation{"definitions",
+                         "the cluster lacks the " + graph::Describe(indexes->only_in_source[0]),
+                         WithValues(graph::Describe(indexes->only_in_source[0]), "absent")});
   }
 
   bool CheckTransactions(Side side) {

@@ -136,7 +136,9 @@ bool Site::Import(Side side, const std::string& file) {
     absl::Status status = reader.Feed(file);
     if (status.ok()) status = reader.Finish().status();
     if (status.ok() || absl::IsCancelled(importer.cluster_error())) return status.ok();
-    return deployment_.Fail("import", absl::StrCat("a valid file was refused: ", status.message()));
+    return deployment_.Fail(Violation{"import",
+                                      absl::StrCat("a valid file was refused: ", status.message()),
+                                      WithValues("OK", status.ToString())});
   });
 }
 
@@ -151,8 +153,9 @@ bool Site::Restore(std::string file, bool incremental) {
   Apply(Side::kCluster, founder, FaultKind::kCrash);
   const absl::Status status = restore_->result->status();
   restore_.reset();
-  return status.ok() ||
-         deployment_.Fail("restore", absl::StrCat("a valid file was refused: ", status.message()));
+  return status.ok() || deployment_.Fail(Violation{
+                            "restore", absl::StrCat("a valid file was refused: ", status.message()),
+                            WithValues("OK", status.ToString())});
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -95,7 +95,7 @@ bool LivenessCheck::Finish() {
       "liveness",
       absl::StrCat("a write was not acknowledged within ", DurationText(world_.options().ack_limit),
                    " of the end of the faults", text, observer.Describe()),
-      std::move(clue)});
+      WithValues("0 unacknowledged writes", clue.nodes.size(), clue)});
 }
 
 }  // namespace graphdb::sim

@@ -26,7 +26,8 @@ bool Backups::Finish() {
   }
   return deployment_.FailToProgress(
       "the backup, the change feed or a read of the past has not caught up; last error: " +
-      clients_->last_error());
+          clients_->last_error(),
+      "the readers of the history catch up");
 }
 
 bool Backups::Check() {

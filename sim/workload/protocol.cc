@@ -76,7 +76,7 @@ std::vector<ApiStep> DrawApiScript(ProtocolPlace place, Random& rng, PlannedOp* 
 
 // Returns what is wrong, or nothing.
 std::string JudgeApiScript(const std::vector<ApiStep>& steps, const PlannedOp& op,
-                           const OpOutcome& outcome, Marks* marks) {
+                           const OpOutcome& outcome, Marks* marks, Clue* clue) {
   for (const ApiStep& step : steps) (*marks)[step.mark] = Outcome::kFail;
   std::string sent = steps[0].name;
   std::vector<int64_t> written;
@@ -97,8 +97,12 @@ std::string JudgeApiScript(const std::vector<ApiStep>& steps, const PlannedOp& o
       for (const ApiStep& step : steps) marks->erase(step.mark);
       break;
     }
-    if (blamed && valid) return absl::StrCat(sent, ": the last was refused: ", error.message());
+    if (blamed && valid) {
+      *clue = WithValues("OK", error.message());
+      return absl::StrCat(sent, ": the last was refused: ", error.message());
+    }
     if (error.code() == 0 && !valid && !op.script[i].has_rollback()) {
+      *clue = WithValues("an error", "OK");
       return sent + ": the last succeeded";
     }
     written.push_back(steps[i].mark);
@@ -142,12 +146,13 @@ class ProtocolWorkload final : public Workload {
   }
 
   void Done(const PlannedOp& op, const OpOutcome& outcome) override {
-    const std::string wrong = op.script.empty()
-                                  ? trials_.at(op.client).Judge(outcome.transcript, &marks_)
-                                  : JudgeApiScript(scripts_.at(op.client), op, outcome, &marks_);
+    Clue clue;
+    const std::string wrong =
+        op.script.empty() ? trials_.at(op.client).Judge(outcome.transcript, &marks_, &clue)
+                          : JudgeApiScript(scripts_.at(op.client), op, outcome, &marks_, &clue);
     if (wrong.empty() || violation_) return;
     violation_ =
-        Violation{"protocol", absl::StrCat(OpName(op.client, outcome.invoked), ": ", wrong)};
+        Violation{"protocol", absl::StrCat(OpName(op.client, outcome.invoked), ": ", wrong), clue};
   }
 
   std::optional<PlannedOp> NextFinal() override {

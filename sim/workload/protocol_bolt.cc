@@ -3,6 +3,7 @@
 #include <deque>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
@@ -342,10 +343,11 @@ BoltTrial::BoltTrial(const ProtocolPlace& place, Random& rng) {
   }
 }
 
-std::string BoltTrial::Judge(const BoltTranscript& transcript, Marks* marks) const {
+std::string BoltTrial::Judge(const BoltTranscript& transcript, Marks* marks, Clue* clue) const {
   const std::string agreed = {0, 0, static_cast<char>(version_ % 10),
                               static_cast<char>(version_ / 10)};
   if (!transcript.version.empty() && transcript.version != agreed) {
+    *clue = WithValues(absl::BytesToHexString(agreed), absl::BytesToHexString(transcript.version));
     return absl::StrCat("the handshake did not choose version ", version_ / 10, ".", version_ % 10);
   }
   for (const Request& request : requests_) (*marks)[request.mark] = Outcome::kFail;
@@ -354,7 +356,8 @@ std::string BoltTrial::Judge(const BoltTranscript& transcript, Marks* marks) con
   auto bytes = transcript.answers.begin();
   for (const Request& request : requests_) {
     absl::StrAppend(&sent, " ", request.name);
-    if (!model.Ignores(request) && model.ErrorOf(request).empty()) {
+    const std::string refusal = model.Ignores(request) ? "IGNORED" : model.ErrorOf(request);
+    if (refusal.empty()) {
       if (request.name == "RUN" && !model.in_transaction) marks->erase(request.mark);
       for (const int64_t mark : model.uncommitted) {
         if (request.name == "COMMIT") marks->erase(mark);
@@ -365,11 +368,17 @@ std::string BoltTrial::Judge(const BoltTranscript& transcript, Marks* marks) con
     do {
       if (bytes == transcript.answers.end()) return "";
       answer = DecodeWireMessage(*bytes++, dialect_);
-      if (!answer.ok()) return absl::StrCat(sent, ": ", answer.status().message());
+      if (!answer.ok()) {
+        *clue = WithValues("a valid message", answer.status().message());
+        return absl::StrCat(sent, ": ", answer.status().message());
+      }
       if (answer->tag == kRecordAnswer) records.push_back(answer->fields.at(0));
     } while (answer->tag == kRecordAnswer);
     const std::string wrong = JudgeAnswer(request, *answer, records, &model, marks);
-    if (!wrong.empty()) return absl::StrCat(sent, " ", wrong);
+    if (wrong.empty()) continue;
+    *clue = WithValues(refusal.empty() ? "SUCCESS with the model's rows and summary" : refusal,
+                       absl::StrCat(request.name, " ", wrong));
+    return absl::StrCat(sent, " ", wrong);
   }
   return "";
 }

@@ -33,8 +33,8 @@ class BoltTrial {
   BoltTrial(const ProtocolPlace& place, Random& rng);
 
   const BoltDialogue& dialogue() const { return dialogue_; }
-  // Returns what is wrong, or nothing.
-  std::string Judge(const BoltTranscript& transcript, Marks* marks) const;
+  // Returns what is wrong, or nothing. `clue` receives the expected and the observed answer.
+  std::string Judge(const BoltTranscript& transcript, Marks* marks, Clue* clue) const;
 
   struct Request {
     std::string name;

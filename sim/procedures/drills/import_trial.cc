@@ -155,23 +155,33 @@ class ImportTrial {
     if (!possible_.empty()) {
       return status.ok() && report.begun ? CheckFloors(file_->header.to_seq) : std::nullopt;
     }
-    return Violation{"import",
-                     absl::StrCat("the import of ", file_->header.snapshot_id,
-                                  force ? " with --force-consistency" : "", " into a copy through ",
-                                  last.through.value(), " (unfinished: ", last.partial.value(),
-                                  ") must not end with ", status.ToString())};
+    return Violation{
+        "import",
+        absl::StrCat("the import of ", file_->header.snapshot_id,
+                     force ? " with --force-consistency" : "", " into a copy through ",
+                     last.through.value(), " (unfinished: ", last.partial.value(),
+                     ") must not end with ", status.ToString()),
+        WithValues(Begun(last, *file_, force)
+                       ? absl::StrCat("a copy through ",
+                                      std::max(last.through, file_->header.to_seq).value())
+                       : "a refusal",
+                   absl::StrCat(status.ToString(), ", through ", report.through))};
   }
 
   MaybeViolation Judge() {
     const auto status = terminal_.Require(AdminCommand("cluster_status {}"));
     if (!status) return std::nullopt;
     const v1::CopyOrigin& origin = status->admin().cluster_status().origin();
+    const Copy due = *possible_.begin();
     std::erase_if(possible_, [&origin](const Copy& copy) {
       return copy.through.value() != origin.through() ||
              (copy.partial != Timestamp()) != origin.importing();
     });
     if (possible_.empty()) {
-      return Violation{"import", "the origin in the status is wrong: " + origin.ShortDebugString()};
+      return Violation{"import", "the origin in the status is wrong: " + origin.ShortDebugString(),
+                       WithValues(absl::StrCat("through ", due.through.value(),
+                                               due.partial != Timestamp() ? ", importing" : ""),
+                                  origin.ShortDebugString())};
     }
     if (possible_.size() > 1) return std::nullopt;
     const Copy& copy = *possible_.begin();

@@ -82,6 +82,10 @@ std::string WhyAuditIsWrong(const v1::LiveState& before, const v1::LiveState& af
              : "";
 }
 
+std::string Summary(const v1::LiveState& state) {
+  return absl::StrCat("\"", DescribePhase(state), "\" at epoch ", state.epoch());
+}
+
 }  // namespace
 
 std::string DescribePhase(const v1::LiveState& state) {
@@ -110,10 +114,10 @@ MaybeViolation CheckTransition(const v1::LiveState& before, const v1::LiveState&
   const std::string why = WhyIllegal(before, after);
   if (why.empty()) return std::nullopt;
   return Violation{"transition",
-                   absl::StrCat("the migration went from \"", DescribePhase(before), "\" at epoch ",
-                                before.epoch(), " to \"", DescribePhase(after), "\" at epoch ",
-                                after.epoch(), ", but ", why),
-                   {.groups = {kMetaGroup}}};
+                   absl::StrCat("the migration went from ", Summary(before), " to ", Summary(after),
+                                ", but ", why),
+                   WithValues("a legal successor of " + Summary(before), Summary(after),
+                              {.groups = {kMetaGroup}})};
 }
 
 MaybeViolation CheckAudit(const v1::LiveState& before, const v1::LiveState& after) {
@@ -122,7 +126,7 @@ MaybeViolation CheckAudit(const v1::LiveState& before, const v1::LiveState& afte
   return Violation{
       "audit",
       absl::StrCat("in the phase \"", DescribePhase(after), "\" the audit log is wrong: ", why),
-      {.groups = {kMetaGroup}}};
+      WithValues("an intact log that ends in " + Summary(after), why, {.groups = {kMetaGroup}})};
 }
 
 }  // namespace graphdb::sim

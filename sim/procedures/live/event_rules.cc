@@ -302,10 +302,11 @@ MaybeViolation CheckEvents(const v1::LiveState& before, const v1::LiveState& aft
   const uint64_t known = before.audit().empty() ? 0 : before.audit().rbegin()->number();
   Model model(before, after);
   std::string name = "a checkpoint";
-  const auto violation = [&](absl::string_view what) {
+  const auto violation = [&](absl::string_view what, absl::string_view due,
+                             absl::string_view seen) {
     return Violation{"transition",
                      absl::StrCat("in the phase \"", DescribePhase(before), "\", ", name, what),
-                     {.groups = {kMetaGroup}}};
+                     WithValues(due, seen, {.groups = {kMetaGroup}})};
   };
   int events = 0;
   for (const v1::MigrationAuditEntry& entry : after.audit()) {
@@ -313,16 +314,24 @@ MaybeViolation CheckEvents(const v1::LiveState& before, const v1::LiveState& aft
     name = absl::StrCat("the event `", entry.event(), "` (", entry.detail(), ")");
     // A checkpoint that has two events is applied with the first.
     if (++events == 2 && entry.event() == "read-mismatch") continue;
-    if (!model.Apply(entry)) return violation(" is not allowed, or is recorded incompletely");
-    if (entry.unix_ms() == 0) return violation(" has no time");
+    if (!model.Apply(entry)) {
+      return violation(" is not allowed, or is recorded incompletely",
+                       "an event that the phase allows", name);
+    }
+    if (entry.unix_ms() == 0) return violation(" has no time", "a time above 0", "0");
   }
-  if (events == 0 && !model.ApplyCheckpoint()) return violation(" takes progress back");
+  if (events == 0 && !model.ApplyCheckpoint()) {
+    return violation(" takes progress back", AtLeast(before.stream().progress().ShortDebugString()),
+                     after.stream().progress().ShortDebugString());
+  }
   const auto expected = FieldsOf(model.state());
   const auto found = FieldsOf(after);
   for (size_t i = 0; i < found.size(); ++i) {
     if (found[i].second == expected[i].second) continue;
     return violation(absl::StrCat(" left `", found[i].first, "` at \"", found[i].second,
-                                  "\"; expected \"", expected[i].second, "\""));
+                                  "\"; expected \"", expected[i].second, "\""),
+                     absl::StrCat(found[i].first, " \"", expected[i].second, "\""),
+                     absl::StrCat(found[i].first, " \"", found[i].second, "\""));
   }
   return std::nullopt;
 }

@@ -29,7 +29,7 @@ bool Eventually(LiveParts& parts, absl::string_view what, absl::FunctionRef<bool
   while (!attempt() && parts.deployment.For(kPause)) {
     if (state.epoch() != epoch || state.paused() || state.phase() == v1::MIGRATION_STOPPED) break;
     if (parts.deployment.now() > end) {
-      return parts.deployment.FailToProgress(absl::StrCat("timed out waiting for ", what));
+      return parts.deployment.FailToProgress(absl::StrCat("timed out waiting for ", what), what);
     }
   }
   return !parts.deployment.ended();
@@ -123,10 +123,15 @@ bool InspectAudit(LiveParts& parts) {
   const auto same = [](const auto& a, const auto& b) {
     return a.SerializeAsString() == b.SerializeAsString();
   };
+  const auto log = [](const auto& one) {
+    return absl::StrCat(one.audit_size(), " entries after the hash '", one.audit_base_hash(), "'");
+  };
   const v1::LiveState& state = parts.watch.state();
   return (absl::c_equal(answer->migrate().audit(), state.audit(), same) &&
           answer->migrate().audit_base_hash() == state.audit_base_hash()) ||
-         parts.deployment.Fail("audit", "`migrate audit` does not return the stored log");
+         parts.deployment.Fail(
+             Violation{"audit", "`migrate audit` does not return the stored log",
+                       WithValues(log(state), log(answer->migrate()), {.groups = {kMetaGroup}})});
 }
 
 }  // namespace

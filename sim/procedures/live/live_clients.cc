@@ -190,9 +190,10 @@ bool LiveClients::Require(const v1::BatchRequest& batch, bool write, Host host, 
     // An earlier request has created the node.
     if (request->response.error().reason() == v1::CONSTRAINT) return true;
     if (deployment_.now() > end) {
-      return deployment_.FailToProgress(absl::StrCat(host.address(), " does not serve a ",
-                                                     write ? "write" : "read", ": ",
-                                                     request->response.error().message()));
+      return deployment_.FailToProgress(
+          absl::StrCat(host.address(), " does not serve a ", write ? "write" : "read", ": ",
+                       request->response.error().message()),
+          "OK", request->response.error().message());
     }
     if (!deployment_.For(kRequirePause)) return false;
   }

@@ -110,8 +110,10 @@ bool Ending::DriveToTheEnd() {
   for (int commands = 0; !HasEnded(watch_.state()); ++commands) {
     if (commands == kCommandsMax) {
       const std::optional<v1::MigrationStatus> status = terminals_.Status();
-      return status && deployment_.FailToProgress(absl::StrCat(
-                           "the migration does not come to an end: ", status->ShortDebugString()));
+      return status &&
+             deployment_.FailToProgress(absl::StrCat("the migration does not come to an end: ",
+                                                     status->ShortDebugString()),
+                                        "the migration ends", status->ShortDebugString());
     }
     TakeNextStep();
     if (deployment_.ended()) return false;

@@ -127,8 +127,11 @@ void MigrationWatch::OnLinkResponse(const v1::ClientResponse& response) {
   GRAPHDB_CHECK(reply.ParseFromString(response.admin().migration_link()));
   const bool completes_round = reply.resolved() != 0 && !reply.refused();
   if (!completes_round || reply.state().role().mode() == v1::LIVE_PRIMARY) return;
-  deployment_.Fail("fence", absl::StrCat("the source is fenced, but offers timestamp ",
-                                         reply.timestamp(), " for shifted reads"));
+  deployment_.Fail(
+      Violation{"fence",
+                absl::StrCat("the source is fenced, but offers timestamp ", reply.timestamp(),
+                             " for shifted reads"),
+                WithValues("no timestamp", absl::StrCat("timestamp ", reply.timestamp()))});
 }
 
 void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& batch) {
@@ -149,7 +152,7 @@ void MigrationWatch::NoteCommits(Side side, ShardId shard, const env::KvBatch& b
           "fence",
           absl::StrCat(NameOf(side, shard), " committed a write at timestamp ", record.commit_ts(),
                        ", but ", SideName(primary()), " is the primary"),
-          clue});
+          WithValues("no commit", TimestampText(Timestamp(record.commit_ts())), clue)});
     }
     const LiveHistory::Commit commit{side == Side::kCluster, Timestamp(record.commit_ts()), {}};
     deployment_.Check(Side::kCluster,
@@ -237,8 +240,12 @@ void MigrationWatch::CheckAlarms(const v1::LiveState& next) {
 void MigrationWatch::CheckSwitch(const v1::LiveState& next) {
   const std::string name = DescribePhase(state_);
   if (Serves(primary())) {
-    deployment_.Fail("fence", absl::StrCat("the ", name, " was decided while ", SideName(primary()),
-                                           " still served clients"));
+    deployment_.Fail(
+        Violation{"fence",
+                  absl::StrCat("the ", name, " was decided while ", SideName(primary()),
+                               " still served clients"),
+                  WithValues("every shard is fenced", absl::StrCat(SideName(primary()), " serves"),
+                             {.groups = {kMetaGroup}})});
   }
   if (history_.newest_commit().value() > next.last_switch().fence_timestamp()) {
     deployment_.Fail(

@@ -122,10 +122,16 @@ void ImportSnapshot(LiveParts& parts) {
   const migrate::ImportReport& report = importer.report();
   if (status.ok() && (report.through < file->commit_timestamp() ||
                       report.records != file->admin().snapshot().records())) {
-    parts.deployment.Fail("import", "an import succeeded before the cluster had the file's data");
+    parts.deployment.Fail(Violation{
+        "import", "an import succeeded before the cluster had the file's data",
+        WithValues(absl::StrCat(file->admin().snapshot().records(), " records through timestamp ",
+                                file->commit_timestamp()),
+                   absl::StrCat(report.records, " records through timestamp ", report.through))});
   }
   if (status.ok() || !importer.cluster_error().ok()) return;
-  parts.deployment.Fail("import", "the source wrote an invalid snapshot: " + status.ToString());
+  parts.deployment.Fail(Violation{"import",
+                                  "the source wrote an invalid snapshot: " + status.ToString(),
+                                  WithValues("OK", status.ToString())});
 }
 
 void ReleaseHolds(LiveParts& parts) {

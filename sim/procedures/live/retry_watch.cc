@@ -47,9 +47,11 @@ bool HasTrace(const CommittedState& side, Request request, bool fence_suffices) 
   return false;
 }
 
-Violation About(Request request, absl::string_view what) {
-  return Violation{"retry-records", absl::StrCat("request ", request.second, " of session ",
-                                                 request.first, " ", what)};
+Violation About(Request request, absl::string_view what, Clue clue) {
+  return Violation{
+      "retry-records",
+      absl::StrCat("request ", request.second, " of session ", request.first, " ", what),
+      std::move(clue)};
 }
 
 // Such a transaction belongs to no client. It may write nothing of the graph.
@@ -73,7 +75,11 @@ MaybeViolation RetryWatch::OnBatch(ShardId shard, v1::LiveMode mode, const env::
   if (mode == v1::LIVE_FOLLOWER) return std::nullopt;
   for (const shard::RequestAge& fence : FencesIn(shard, batch)) {
     const Request request(fence.session, fence.sequence);
-    if (mode == v1::LIVE_FENCED) return About(request, "was settled by a side that does not serve");
+    if (mode == v1::LIVE_FENCED) {
+      return About(
+          request, "was settled by a side that does not serve",
+          WithValues("no retry fence", "one at " + TimestampText(fence.ts), {.groups = {shard}}));
+    }
     fenced_.insert(request);
   }
   return std::nullopt;
@@ -86,11 +92,13 @@ std::vector<shard::RequestAge> RetryWatch::FencesIn(ShardId shard, const env::Kv
 MaybeViolation RetryWatch::CheckFollower(const CommittedState& follower) const {
   for (const Request& request : committed_) {
     if (HasTrace(follower, request, /*fence_suffices=*/false)) continue;
-    return About(request, "was committed, but the new primary has no record of that");
+    return About(request, "was committed, but the new primary has no record of that",
+                 WithValues("its result", "absent"));
   }
   for (const Request& request : fenced_) {
     if (HasTrace(follower, request, /*fence_suffices=*/true)) continue;
-    return About(request, "was fenced by a retry, but the new primary has no record of that");
+    return About(request, "was fenced by a retry, but the new primary has no record of that",
+                 WithValues("its result or its retry fence", "absent"));
   }
   return std::nullopt;
 }

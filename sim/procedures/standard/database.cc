@@ -224,8 +224,11 @@ bool Database::CheckRefusesWrites(absl::string_view when) {
       clients_.Write(batch, NodeId(n), [&](OpOutcome done) { outcome = std::move(done); });
       if (!Until("the answer to a write", [&] { return outcome.has_value(); })) return false;
       if (outcome->outcome != Outcome::kOk) continue;
-      return Fail("fence", absl::StrCat(NodeName(NodeId(n)), " accepted a write ", when, ": ",
-                                        OpName(clients_.writes().back().client, outcome->invoked)));
+      return Check(
+          Violation{"fence",
+                    absl::StrCat(NodeName(NodeId(n)), " accepted a write ", when, ": ",
+                                 OpName(clients_.writes().back().client, outcome->invoked)),
+                    WithValues("WRITES_DISABLED", "OK", {.nodes = {NodeId(n)}})});
     }
   }
   return true;
@@ -304,8 +307,12 @@ bool Database::CheckControlState() {
   for (uint16_t shard = 0; shard < static_cast<uint16_t>(options.shards); ++shard) {
     const auto state = shard::LoadShardState(ShardId(shard), *world().engine(NodeId(0)));
     if (state.ok() && state->write_fence.enabled() == read_only_) continue;
-    return Fail("fence", absl::StrCat("shard ", shard, " is ", read_only_ ? "not " : "",
-                                      "read-only, against the last readonly command"));
+    return Check(
+        Violation{"fence",
+                  absl::StrCat("shard ", shard, " is ", read_only_ ? "not " : "",
+                               "read-only, against the last readonly command"),
+                  WithValues(read_only_ ? "read-only" : "writable",
+                             read_only_ ? "writable" : "read-only", {.groups = {ShardId(shard)}})});
   }
   v1::AdminRequest request;
   request.mutable_hold()->set_list(true);

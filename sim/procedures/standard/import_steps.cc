@@ -42,7 +42,9 @@ bool ImportSteps::Import(const MigrationFile& file, const MigrationFile& earlier
     if (plan_.import_abort && !Abort(earlier)) return false;
   }
   if (const std::string why = tally_.WhyReportIsWrong(report_, file, earlier); !why.empty()) {
-    return cluster_.Fail("import", "the report of an import is wrong: " + why);
+    return cluster_.Check(
+        Violation{"import", "the report of an import is wrong: " + why,
+                  WithValues("a report of the file through " + TimestampText(file.to), why)});
   }
   readers_.Stop();
   if (!cluster_.Until("the last reads of an import", [&] { return readers_.idle(); })) return false;
@@ -109,7 +111,10 @@ bool ImportSteps::ImportDamaged(const MigrationFile& file, const MigrationFile& 
   if (damaged == file.bytes) return true;
   const std::optional<absl::Status> status = Run({.bytes = damaged});
   if (!status) return false;
-  if (status->ok()) return cluster_.Fail("import", "a damaged copy was imported");
+  if (status->ok()) {
+    return cluster_.Check(
+        Violation{"import", "a damaged copy was imported", WithValues("an error", "OK")});
+  }
   if (report_.begun) unfinished_ = Unfinished();
   result_.way = MigrationResult::Way::kRerun;
   result_.refused_for = "damaged copy";
@@ -121,8 +126,9 @@ bool ImportSteps::Abort(const MigrationFile& earlier) {
   const absl::StatusOr<v1::ImportProgress> progress =
       migrate::AbortImport(cluster_.admin_call(), ++runs_);
   if (!progress.ok()) {
-    return cluster_.Fail("import",
-                         absl::StrCat("the abort failed: ", progress.status().ToString()));
+    return cluster_.Check(
+        Violation{"import", absl::StrCat("the abort failed: ", progress.status().ToString()),
+                  WithValues("OK", progress.status().ToString())});
   }
   const bool known = !unfinished_ || !unfinished_->maybe_aborted;
   const bool needed = std::exchange(unfinished_, std::nullopt).has_value();

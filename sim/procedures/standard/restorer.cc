@@ -116,7 +116,11 @@ bool Restorer::RunOnce(Database& cluster, uint64_t crash_after, bool power) {
   while (!job_.result.has_value() && (crash_after == 0 || events < crash_after)) {
     if (!cluster.deployment().Step()) return false;
     if (cluster.JustRan(kFirst)) ++events;
-    if (cluster.world().now() > end) return cluster.Fail("liveness", "the restore does not end");
+    if (cluster.world().now() > end) {
+      return cluster.Check(
+          Violation{"liveness", "the restore does not end",
+                    WithValues("the restore ends", "a timeout", {.nodes = {kFirst}})});
+    }
   }
   // Whether the command has ended or not, only what is durable stays.
   cluster.Stop(kFirst, power);

@@ -148,7 +148,9 @@ bool Source::Fence() {
   const std::optional<v1::ReadOnlyState> state = database_.SetReadOnly(true);
   if (!state) return false;
   fence_ = Timestamp(state->fence_timestamp());
-  return fence_ > Timestamp() || database_.Fail("fence", "readonly enable returned no timestamp");
+  return fence_ > Timestamp() ||
+         database_.Check(Violation{"fence", "readonly enable returned no timestamp",
+                                   WithValues(AtLeast(1), 0)});
 }
 
 bool Source::RestartWhileFenced() {

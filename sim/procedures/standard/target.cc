@@ -208,7 +208,14 @@ bool Target::OfferWrongFiles(size_t applied, bool running) {
   if (old.delta && running &&
       (!report.unneeded || report.begun || !report.finished || report.written != 0 ||
        report.records != old.versions.size() || report.through != copy.to.value())) {
-    return database_.Fail("import", "the report for a delta that was already applied is wrong");
+    return database_.Check(Violation{
+        "import", "the report for a delta that was already applied is wrong",
+        WithValues(
+            absl::StrCat("0 of ", old.versions.size(), " records written, through ",
+                         copy.to.value(), ", unneeded"),
+            absl::StrCat(report.written, " of ", report.records, " records written, through ",
+                         report.through, report.unneeded ? ", unneeded" : "",
+                         report.begun ? ", begun" : "", report.finished ? "" : ", unfinished"))});
   }
   return !running || database_.CheckDigests(copy.graph, "after wrong files were offered");
 }
@@ -232,7 +239,9 @@ bool Target::Repair(const MigrationFile& file) {
     return database_.CheckDigests(file.graph, "after --force-consistency") &&
            CheckDefinitions(file);
   }
-  return database_.Fail("import", absl::StrCat("--force-consistency failed: ", answer->ToString()));
+  return database_.Check(Violation{"import",
+                                   absl::StrCat("--force-consistency failed: ", answer->ToString()),
+                                   WithValues("OK", answer->ToString())});
 }
 
 bool Target::CutOver() {
