@@ -175,6 +175,7 @@ MaybeViolation Observer::LookAtReplica(NodeId node, const ReplicaView& view, See
     seen->generation = view.generation;
     durability_.OnDeleted(node, view.group);
   }
+  promotions_.Look(node, view);
   if (auto v = LookAtProposals(node, view)) return v;
   // Of a read it matters what was committed before it was asked for.
   if (auto v = reads_.Look(node, view, &seen->reads)) return v;
@@ -268,7 +269,10 @@ MaybeViolation Observer::CheckCommitOrder(const ReplicaView& view, LogIndex inde
   decided.at = world_.loop().now();
   const DecisionView decision = view.decision(index);
   RecordCommit(view, index, decision);
-  if (decision.voters) recovery_.OnVoters(view.group, index, *decision.voters);
+  if (decision.voters) {
+    recovery_.OnVoters(view.group, index, *decision.voters);
+    if (auto v = promotions_.OnVoters(view.group, index, *decision.voters)) return v;
+  }
   if (view.group == kMetaGroup) oracle_.OnCommitted(decision);
   transactions_.OnCommitted(view.group, index, decision);
   conflicts_.OnCommitted(view.group, index, decision);

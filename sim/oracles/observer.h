@@ -23,6 +23,7 @@
 #include "sim/oracles/durability.h"
 #include "sim/oracles/leadership.h"
 #include "sim/oracles/oracle_watch.h"
+#include "sim/oracles/promotion_watch.h"
 #include "sim/oracles/read_watch.h"
 #include "sim/oracles/recovery.h"
 #include "sim/oracles/timestamp_watch.h"
@@ -178,6 +179,7 @@ class Observer {
   Leadership leadership_;
   Durability durability_;
   OracleWatch oracle_;
+  PromotionWatch promotions_;
   ReadWatch reads_;
   TimestampWatch timestamps_;
   TxnWatch transactions_;
