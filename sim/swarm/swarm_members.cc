@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "core/env/random.h"
+#include "sim/swarm/swarm_draw.h"
 
 namespace graphdb::sim {
 namespace {
@@ -45,9 +46,13 @@ void DrawTransfers(Random& rng, NodeKnobs* knobs) {
 
 void DrawReshaper(Random& rng, RunOptions* options) {
   options->reshape_mean = Duration::Milliseconds(rng.Between(100, 800));
-  options->nodes = std::max(options->nodes, static_cast<uint32_t>(rng.Between(3, 5)));
-  if (rng.Chance(1, 2)) options->replication_factor = 3;
-  if (options->replication_factor == 3 && rng.Chance(1, 4)) options->nodes = 7;
+  // A replica can move only if some node lacks it.
+  const bool moves = rng.Chance(3, 4);
+  const auto nodes = static_cast<uint32_t>(rng.Between(moves ? 4 : 3, 5));
+  options->nodes = std::max(options->nodes, nodes);
+  if (moves) options->replication_factor = 3;
+  if (moves && rng.Chance(1, 6)) options->nodes = 7;
+  if (rng.Chance(1, 2)) DrawShortPlan({FaultKind::kTransfer, FaultKind::kCut}, rng, options);
   options->reshapes_founder = rng.Chance(2, 3);
 }
 

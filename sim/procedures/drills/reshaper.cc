@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kPoll = Duration::Milliseconds(200);
 // Long enough for every node to have told the others about its disk and its log.
 constexpr Duration kNewsSpread = Duration::Seconds(3);
+constexpr Duration kDeletionTime = Duration::Milliseconds(20);
 constexpr uint32_t kMetaVotersMin = 5;  // of a cluster with more nodes
 constexpr uint32_t kCopiesMin = 3;
 constexpr char kForged[] = "this refusal is forged";
@@ -67,6 +68,7 @@ MaybeViolation Reshaper::Look() {
   CheckTerms();
   CheckDeletions();
   CheckRemoved();
+  InterruptDeletions();
   return violation_;
 }
 
@@ -90,6 +92,31 @@ void Reshaper::CheckDeletions() {
       }
     });
   }
+}
+
+// A deletion takes a few writes, which a crash at a random time hardly ever meets.
+void Reshaper::InterruptDeletions() {
+  const ActorId actor = world_.loop().last_ran();
+  if (!IsNodeActor(actor) || !world_.faults_on() || world_.options().plan.empty()) return;
+  const NodeId node = NodeOf(actor);
+  if (!world_.Up(node)) return;
+  uint32_t replicas = 0;
+  world_.VisitReplicas(node, [&replicas](const ReplicaView&) { ++replicas; });
+  const uint32_t before = std::exchange(replicas_[{node, world_.incarnation(node)}], replicas);
+  if (replicas >= before || rng_.Chance(1, 2)) return;
+  Spawn(CrashSoon(node), [](bool) {});
+}
+
+Task<bool> Reshaper::CrashSoon(NodeId node) {
+  FaultAction action;
+  action.target.node = node;
+  action.power = rng_.Chance(1, 2);
+  for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kRestart}) {
+    (void)co_await Sleep(rng_.UniformDuration(kDeletionTime));
+    action.kind = kind;
+    if (world_.faults_on()) world_.Apply(action);
+  }
+  co_return true;
 }
 
 // Rule P1.

@@ -72,6 +72,8 @@ class Reshaper final : public Activity {
   void CheckTerms();
   void CheckDeletions();
   void CheckRemoved();
+  void InterruptDeletions();
+  Task<bool> CrashSoon(NodeId node);
   bool Votes(NodeId node, ShardId group) const;
   bool CanLoseADisk() const;
   bool IsCalm() const;
@@ -97,6 +99,8 @@ class Reshaper final : public Activity {
   std::map<std::tuple<NodeId, uint64_t, ShardId>, Term> terms_;
   // The number of deletions of each group that a node has shown, likewise.
   std::map<std::tuple<NodeId, uint64_t, ShardId>, uint32_t> generations_;
+  // The number of replicas that a node has shown last, likewise.
+  std::map<std::pair<NodeId, uint64_t>, uint32_t> replicas_;
   std::optional<NodeId> removed_;
   // The epoch and the voting nodes of the newest config that each group has shown.
   std::map<ShardId, std::pair<LogIndex, uint64_t>> configs_;
