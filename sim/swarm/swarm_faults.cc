@@ -402,6 +402,11 @@ void DrawShortPlan(absl::Span<const FaultKind> kinds, Random& rng, RunOptions* o
 
 void DrawPowerLosses(Random& rng, RunOptions* options) {
   DrawDevices(rng, options);
+  // The log is read only when a node starts, and most of a large segment is empty.
+  if (rng.Chance(1, 4)) {
+    options->knobs.log_segment_bytes = 32u << 10;
+    options->disk.short_read_ppm = static_cast<uint32_t>(rng.Between(30'000, 100'000));
+  }
   for (Duration at = Milliseconds(rng, 50, 600); at < options->duration;
        at = at + Milliseconds(rng, 300, 1'600)) {
     FaultAction crash = ActionAt(at, FaultKind::kCrash);

@@ -104,13 +104,13 @@ void DrawForever(Random& rng, RunOptions* options) {
     if (DrawNeverThere(draw, node, &options->forming_plan)) continue;
     const Duration at = DrawOnset(draw);
     const uint64_t kind = rng.Below(14);
-    if (kind < 3) {
+    if (kind < 2) {
       DrawGone(draw, node, at);
-    } else if (kind < 5) {
+    } else if (kind < 3) {
       DrawCuts(draw, node, Cuts::kBoth, at);
-    } else if (kind < 7) {
+    } else if (kind < 5) {
       DrawCuts(draw, node, Cuts::kDeaf, at);
-    } else if (kind < 9) {
+    } else if (kind < 7) {
       DrawCuts(draw, node, Cuts::kMute, at);
     } else if (kind < 11) {
       DrawCuts(draw, node, some_links ? Cuts::kBoth : Cuts::kSome, at);

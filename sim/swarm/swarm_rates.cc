@@ -162,9 +162,14 @@ void DrawBadNetwork(Random& rng, RunOptions* options) {
 void DrawBadDevices(Random& rng, RunOptions* options) {
   DrawDevices(rng, options);
   DrawDeviceErrors(options->seed, options);
-  if (rng.Chance(1, 3)) {
+  if (rng.Chance(1, 2)) {
     options->kv.behind_ppm = static_cast<uint32_t>(rng.Between(2'000, 20'000));
     options->kv.behind_max = Milliseconds(rng, 20, 1'000);
+  }
+  if (rng.Chance(1, 3)) options->kv.read_error_ppm = static_cast<uint32_t>(rng.Between(500, 3'000));
+  if (rng.Chance(1, 4)) {
+    options->kv.stall_ppm = static_cast<uint32_t>(rng.Between(3'000, 20'000));
+    options->kv.stall_max = Milliseconds(rng, 50, 500);
   }
   DrawShortPlan({FaultKind::kFailSync, FaultKind::kFailWrite, FaultKind::kMisread}, rng, options);
 }

@@ -85,6 +85,10 @@ void DrawQuickUpgrade(Random& rng, RunOptions* options) {
     at = at + Milliseconds(rng, 300, 1'200);
     Restart(draw, FaultKind::kDowngrade, node, at);
   }
+  // The old program must refuse to start if the cluster has switched by then.
+  const NodeId regretted = DrawNode(draw);
+  at = at + Milliseconds(rng, 1'500, 3'000);
+  if (rng.Chance(1, 2)) Restart(draw, FaultKind::kDowngrade, regretted, at);
 }
 
 }  // namespace graphdb::sim
