@@ -129,7 +129,8 @@ enum class Epilogue : uint8_t {
   kNone,
   kWipeFounder,        // its disk is emptied; it has to ask first, and is refused
   kWipeCutOffFounder,  // as above, and it can't ask anybody for a while (rule I1)
-  kRestore  // the graph is restored into another cluster (sim/procedures/drills/restore_trial.h)
+  kRestore,  // the graph is restored into another cluster (sim/procedures/drills/restore_trial.h)
+  kRaft      // random runs of single Raft groups (sim/procedures/drills/raft_trial.h)
 };
 
 // A procedure that an operator carries out under load (sim/procedures/drills/drills.h).

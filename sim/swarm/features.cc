@@ -151,6 +151,15 @@ void DrawCopies(Random&, RunOptions* options) {
   options->buggify.emplace_back("cluster.late_control");
 }
 
+// The cluster of this run only has to start.
+void DrawRaftGroups(Random&, RunOptions* options) {
+  options->nodes = 1;
+  options->shards = 1;
+  options->duration = Duration::Milliseconds(100);
+  options->workloads = {{"register", 1}};
+  options->epilogue = Epilogue::kRaft;
+}
+
 void SetUsers(Random&, RunOptions* options) { options->users = true; }
 
 void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(options->seed); }
@@ -212,6 +221,7 @@ constexpr Feature kFeatures[] = {
     Faults("devices", 15, 43, 3'000, "", &DrawBadDevices),
     Faults("sequences", 45, 54, 5'000, "", &DrawSequence),
     With(kFounding, 0, Faults("founding", 15, 47, 2'000, "", &DrawFounding)),
+    With(kFounding, kPlanned | kProcedure, Faults("mistakes", 10, 30, 400, "", &DrawMistake)),
     With(kLosesNode, kLosesNode, Faults("damage", 15, 43, 4'000, "", &DrawDamage)),
     With(kLosesNode, kLosesNode, Faults("minority", 15, 46, 3'000, "", &DrawForever)),
     With(kOldVersion, 0, Faults("upgrade", 25, 66, 6'000, "upgrade", &DrawQuickUpgrade)),
@@ -240,6 +250,7 @@ constexpr Feature kFeatures[] = {
     // The first two judge latencies, which any other feature would disturb.
     Alone("pace", 8, 138, &DrawPace),
     Alone("contention", 10, 362, &DrawContention),
+    Alone("raft-groups", 40, 50, &DrawRaftGroups),
     Alone("late-attempts", 20, 17, &DrawLateAttempts),
     Alone("wide", 80, 409, &DrawWide),
 };

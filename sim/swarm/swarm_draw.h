@@ -92,6 +92,8 @@ void DrawBadNetwork(Random& rng, RunOptions* options);
 void DrawBadDevices(Random& rng, RunOptions* options);
 void DrawSequence(Random& rng, RunOptions* options);
 void DrawFounding(Random& rng, RunOptions* options);
+// The run must have no other faults: a second founder that reaches nobody founds a cluster.
+void DrawMistake(Random& rng, RunOptions* options);
 void DrawDamage(Random& rng, RunOptions* options);
 void DrawStandardMigration(Random& rng, RunOptions* options);
 void DrawLiveMigration(Random& rng, RunOptions* options);

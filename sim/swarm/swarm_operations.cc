@@ -85,6 +85,13 @@ void DrawOperations(uint64_t seed, RunOptions* options) {
   DrawDrill(seed, options);
 }
 
+void DrawMistake(Random& rng, RunOptions* options) {
+  constexpr Mistake kMistakes[] = {Mistake::kPeers, Mistake::kShards, Mistake::kBootstrap};
+  options->warm_up = false;
+  options->mistake = kMistakes[rng.Below(std::size(kMistakes))];
+  options->founder = static_cast<uint32_t>(1 + rng.Below(options->nodes));
+}
+
 void DrawBackup(Random& rng, RunOptions* options) {
   NodeKnobs& knobs = options->knobs;
   knobs.history_seconds = rng.Chance(1, 2) ? 600 : static_cast<uint32_t>(rng.Between(2, 10));

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "sim/procedures/drills/procedures.h"
+#include "sim/procedures/drills/raft_trial.h"
 #include "sim/procedures/drills/restore_trial.h"
 #include "sim/procedures/drills/status_trial.h"
 #include "sim/procedures/drills/wiped_founder.h"
@@ -114,6 +115,8 @@ class Drills final : public Activity {
     if (options_.epilogue != Epilogue::kNone) deployment_.SayPhase("epilogue");
     if (options_.epilogue == Epilogue::kRestore) {
       if (!TryRestore(deployment_, factory_)) return false;
+    } else if (options_.epilogue == Epilogue::kRaft) {
+      if (!TryRaftGroups(deployment_)) return false;
     } else if (options_.epilogue != Epilogue::kNone) {
       return WipeFounder(deployment_, options_.epilogue == Epilogue::kWipeCutOffFounder);
     }

@@ -1,0 +1,14 @@
+// Plays random runs of single Raft groups (core/raft/harness/random_run.h). They have no nodes or
+// clients, so they reach many more elections, truncations and config changes than a cluster does.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "sim/deployment/deployment.h"
+
+namespace graphdb::sim {
+
+// False if the run has ended.
+bool TryRaftGroups(Deployment& deployment);
+
+}  // namespace graphdb::sim
