@@ -2,6 +2,7 @@
 
 #include "core/env/random.h"
 #include "core/raft/harness/random_run.h"
+#include "sim/procedures/drills/log_trial.h"
 
 namespace graphdb::sim {
 
@@ -22,7 +23,8 @@ bool TryRaftGroups(Deployment& deployment) {
     return deployment.Fail("liveness",
                            "a Raft group committed nothing after its faults ended:" + run.stalled);
   }
-  return true;
+  const std::string lost = TryLogCrashes(rng.Next());
+  return lost.empty() || deployment.Fail("durability", "the Raft log after a crash: " + lost);
 }
 
 }  // namespace graphdb::sim

@@ -19,6 +19,7 @@ using State = VersionHistory::State;
 constexpr uint32_t kSources = 3;
 constexpr uint64_t kMoments = 12;
 constexpr uint64_t kIds = 5;
+constexpr uint64_t kRelationshipIds = 4;
 
 // Node 1 is never deleted. A relationship may take the id of one that an earlier commit has
 // deleted.
@@ -42,7 +43,7 @@ void Change(Timestamp at, const State& before, Random& rng,
       return (one.second.start == node || one.second.end == node) && drop(one.second);
     });
   } else {
-    const uint64_t id = 1 + rng.Below(kIds);
+    const uint64_t id = 1 + rng.Below(kRelationshipIds);
     if (const auto old = edges->extract(id)) drop(old.mapped());
     const bool was_taken = before.contains(storage::RelationshipKey(RelationshipId(id)));
     if (was_taken || !state->contains(storage::NodeKey(other))) return;
@@ -85,7 +86,8 @@ SourceFiles::SourceFiles(Random& rng) : states_(kSources) {
 SourceFiles::File SourceFiles::Draw(uint32_t source, Timestamp through, bool full,
                                     Random& rng) const {
   const auto near = static_cast<int64_t>(through.value());
-  const auto to = std::clamp<int64_t>(near + rng.Between(-1, 3), full ? 1 : 2, kMoments);
+  const int64_t ahead = rng.Between(-1, full && rng.Chance(1, 2) ? 7 : 3);
+  const auto to = std::clamp<int64_t>(near + ahead, full ? 1 : 2, kMoments);
   const int64_t from = full ? 0 : std::clamp<int64_t>(near + rng.Between(-2, 1), 1, to - 1);
   if (rng.Chance(1, 8)) source = static_cast<uint32_t>(rng.Below(kSources));
   return Write(source, Timestamp(from), Timestamp(to), rng.Chance(1, 2));

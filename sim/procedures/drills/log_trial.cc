@@ -1,13 +1,6 @@
-// Goal: the node-wide log on the simulated disk loses nothing that it called
-// durable, through power cuts, process crashes and failing calls; and each
-// mutant of rules L3 to L5 in it is seen.
-// Method: random batches of three groups against a model that keeps the state
-// after every batch; after a crash the recovered state has to be one of those at
-// or after the last batch that completed.
-#include <gtest/gtest.h>
+#include "sim/procedures/drills/log_trial.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <memory>
 #include <string>
@@ -17,7 +10,6 @@
 #include "core/env/event_log.h"
 #include "core/raft/log/block.h"
 #include "core/raft/log/node_log.h"
-#include "sim/env/mutants_on.h"
 #include "sim/env/sim_disk.h"
 #include "sim/env/sim_process.h"
 
@@ -283,38 +275,12 @@ class Rig : public raft::NodeLogHost {
   std::string problem_;
 };
 
-constexpr int kIncarnations = 8;
-constexpr int kSteps = 120;
-
-TEST(LogCrashTest, NothingAcknowledgedIsLost) {
-  SetActiveMutant("");
-  for (uint64_t seed = 1; seed <= 300; ++seed) {
-    const std::string problem = Rig(seed).Run(kIncarnations, kSteps);
-    ASSERT_EQ(problem, "") << "seed " << seed;
-  }
-}
-
-class LogMutantTest : public ::testing::TestWithParam<const char*> {};
-
-TEST_P(LogMutantTest, IsFound) {
-  SetActiveMutant(GetParam());
-  uint64_t found = 0;
-  for (uint64_t seed = 1; seed <= 400 && found == 0; ++seed) {
-    if (!Rig(seed).Run(kIncarnations, kSteps).empty()) found = seed;
-  }
-  SetActiveMutant("");
-  EXPECT_NE(found, 0u) << GetParam() << " was not found";
-  std::printf("%s found by seed %llu\n", GetParam(), static_cast<unsigned long long>(found));
-}
-
-// rule-L3.twice and rule-L4.mark need damage of what was durable, which this
-// disk does not show by itself: core/raft/log has their tests.
-INSTANTIATE_TEST_SUITE_P(Rules, LogMutantTest,
-                         ::testing::Values("rule-L3.sync", "rule-L3.fsync-poison", "rule-L3.crc",
-                                           "rule-L3.address", "rule-L3.dir-sync",
-                                           "rule-L3.rewrite-tail", "rule-L4.cut",
-                                           "rule-L5.log-kept", "rule-L5.remove-early",
-                                           "rule-L5.idle-hard-state", "rule-L5.move-live"));
-
 }  // namespace
+
+std::string TryLogCrashes(uint64_t seed) {
+  constexpr int kIncarnations = 8;
+  constexpr int kSteps = 120;
+  return Rig(seed).Run(kIncarnations, kSteps);
+}
+
 }  // namespace graphdb::sim
