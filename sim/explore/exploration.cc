@@ -10,6 +10,9 @@
 namespace graphdb::sim {
 namespace {
 
+// The seeds for pairs begin so far behind the first seed that the others never reach them.
+constexpr uint64_t kPairSeedsOffset = uint64_t{1} << 32;
+
 // 0, 1, 2, 4, 8 ...: how often matters by its magnitude.
 int Magnitude(uint64_t count) { return 64 - (count == 0 ? 64 : __builtin_clzll(count)); }
 
@@ -19,8 +22,9 @@ void Add(absl::string_view what, Features* features) {
 
 }  // namespace
 
-Features FeaturesOf(const RunResult& result) {
+Features FeaturesOf(const RunResult& result, const std::vector<std::string>& pairs) {
   Features features = result.constellations;
+  for (const std::string& pair : pairs) features.push_back(HashOfPair(pair));
   for (const auto& [probe, count] : result.cover) {
     Add(absl::StrCat("probe ", probe, " ", Magnitude(count)), &features);
   }
@@ -34,9 +38,24 @@ Features FeaturesOf(const RunResult& result) {
   return features;
 }
 
+Exploration::Exploration(const ExploreOptions& options)
+    : options_(options),
+      pairs_(options.first_seed + kPairSeedsOffset),
+      next_seed_(options.first_seed) {}
+
+std::optional<uint64_t> Exploration::SeedForPair(size_t position) {
+  if (!options_.seeks_pairs_after.has_value() || position % 4 != 2) return std::nullopt;
+  if (next_seed_ - options_.first_seed < *options_.seeks_pairs_after) return std::nullopt;
+  return pairs_.NextSeed();
+}
+
 Exploration::Round Exploration::Next() {
   Round round;
   while (round.size() < kRound && !exhausted_) {
+    if (const std::optional<uint64_t> seed = SeedForPair(round.size())) {
+      round.push_back({*seed, *seed});
+      continue;
+    }
     const bool guided = options_.guided && !corpus_.empty() && round.size() % 2 == 1;
     if (!guided) {
       round.push_back({next_seed_, next_seed_});
@@ -53,10 +72,13 @@ Exploration::Round Exploration::Next() {
 
 Features Exploration::Take(const Trial& trial, const Features& features) {
   Features fresh;
+  bool behaved_anew = false;
   for (const uint32_t feature : features) {
-    if (seen_.insert(feature).second) fresh.push_back(feature);
+    if (!seen_.insert(feature).second) continue;
+    fresh.push_back(feature);
+    if (!pairs_.NoteMet(feature)) behaved_anew = true;
   }
-  if (fresh.empty()) return fresh;
+  if (!behaved_anew) return fresh;
   if (corpus_.size() == kCorpusMax) corpus_.erase(corpus_.begin());
   if (corpus_.empty() || corpus_.back() != trial.profile) corpus_.push_back(trial.profile);
   return fresh;

@@ -21,9 +21,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
+#include "sim/explore/pair_seeker.h"
 #include "sim/run/run.h"
 
 namespace graphdb::sim {
@@ -39,12 +42,14 @@ struct ExploreOptions {
   uint64_t first_seed = 1;
   uint64_t last_seed = ~uint64_t{0};
   bool guided = false;  // every second trial, once there is a corpus
+  // After this many seeds, every fourth trial is for a pair of features that has not met.
+  std::optional<uint64_t> seeks_pairs_after = {};
 };
 
 using Features = std::vector<uint32_t>;  // hashes, sorted, each once
 
-// What a run showed.
-Features FeaturesOf(const RunResult& result);
+// What a run showed, including the `pairs` of features that met in it.
+Features FeaturesOf(const RunResult& result, const std::vector<std::string>& pairs = {});
 
 class Exploration {
  public:
@@ -52,8 +57,7 @@ class Exploration {
   static constexpr size_t kRound = 64;
   static constexpr size_t kCorpusMax = 4096;
 
-  explicit Exploration(const ExploreOptions& options)
-      : options_(options), next_seed_(options.first_seed) {}
+  explicit Exploration(const ExploreOptions& options);
 
   // Empty where every seed has been tried.
   Round Next();
@@ -64,7 +68,10 @@ class Exploration {
   size_t features_seen() const { return seen_.size(); }
 
  private:
+  std::optional<uint64_t> SeedForPair(size_t position);
+
   const ExploreOptions options_;
+  PairSeeker pairs_;
   uint64_t next_seed_;
   bool exhausted_ = false;
   uint64_t guided_ = 0;

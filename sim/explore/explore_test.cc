@@ -1,8 +1,10 @@
 #include <string>
+#include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/explore/exploration.h"
+#include "sim/explore/feature_pairs.h"
 #include "sim/explore/journal.h"
 #include "sim/explore/probes.h"
 
@@ -44,6 +46,28 @@ TEST(ExplorationTest, AGuidedOneRunsProfilesAgainThatShowedSomethingNew) {
     ++guided;
   }
   EXPECT_EQ(guided, Exploration::kRound / 2);
+}
+
+TEST(ExplorationTest, APairThatHasNotMetGetsALimitedNumberOfTrials) {
+  Exploration exploration({.first_seed = 1, .seeks_pairs_after = 1});
+  std::vector<std::string> met = CompatiblePairs();
+  const std::string missing = "bank+crashes";
+  ASSERT_EQ(std::erase(met, missing), 1u);
+  exploration.Take({1, 1}, FeaturesOf(RunResult(), met));
+  EXPECT_THAT(exploration.corpus(), IsEmpty());
+  uint64_t next_uniform = 1;
+  uint32_t aimed = 0;
+  for (int round = 0; round < 2; ++round) {
+    for (const Trial& trial : exploration.Next()) {
+      if (trial.seed == next_uniform) {
+        ++next_uniform;
+        continue;
+      }
+      EXPECT_THAT(PairsPlanned(trial.profile), testing::Contains(missing));
+      ++aimed;
+    }
+  }
+  EXPECT_EQ(aimed, PairSeeker::kAttemptsMax);
 }
 
 TEST(ExplorationTest, TheSameFeaturesLeadToTheSameTrials) {

@@ -1,6 +1,7 @@
 #include "sim/explore/feature_pairs.h"
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/swarm/features.h"
 #include "sim/swarm/swarm.h"
@@ -22,8 +23,10 @@ bool HasSentRequests(absl::string_view workload, const RunOptions& options,
                      const RunResult& result) {
   size_t client = 0;
   for (const WorkloadSpec& spec : options.workloads) {
+    const bool is_variant =
+        spec.name == workload || (workload == "rewrites" && absl::EndsWith(spec.name, workload));
     for (uint32_t i = 0; i < spec.clients && client < result.operations.size(); ++i, ++client) {
-      if (spec.name == workload && result.operations[client] > 0) return true;
+      if (is_variant && result.operations[client] > 0) return true;
     }
   }
   return false;
@@ -45,6 +48,8 @@ std::vector<std::string> CompatiblePairs() {
   for (const Feature& feature : SwarmFeatures()) all.push_back(&feature);
   return PairsOf(all);
 }
+
+std::vector<std::string> PairsPlanned(uint64_t profile) { return PairsOf(FeaturesOfSeed(profile)); }
 
 std::vector<std::string> PairsMet(uint64_t profile, const RunResult& result) {
   if (result.verdict == RunResult::Verdict::kUndecided || !result.unrecoverable.empty()) return {};

@@ -12,6 +12,8 @@ namespace graphdb::sim {
 
 // Each pair is named like "bank+crashes".
 std::vector<std::string> CompatiblePairs();
+// The pairs that the swarm has chosen for `profile`.
+std::vector<std::string> PairsPlanned(uint64_t profile);
 // `result` is that of a run with the swarm's options for `profile`. A feature counts only if its
 // clients have sent requests, or its probes or faults have occurred.
 std::vector<std::string> PairsMet(uint64_t profile, const RunResult& result);

@@ -100,16 +100,18 @@ TEST(CommandLineTest, TheLastValueWinsAndAValueMayBeEmptyOrLookLikeAnOption) {
   EXPECT_EQ(parsed->break_on, "--x [a,b]");
 }
 
-TEST(ExploreArgumentsTest, ARangeIsRunAsItIsAndTimeIsGuided) {
+TEST(ExploreArgumentsTest, ARangeIsRunAsItIsAndTimeSeeksPairs) {
   const auto range = ParseExplore({"--seeds", "3..9", "--json=x"});
   ASSERT_TRUE(range.ok());
   EXPECT_EQ(range->options.first_seed, 3u);
   EXPECT_EQ(range->options.last_seed, 9u);
   EXPECT_FALSE(range->options.guided);
+  EXPECT_FALSE(range->options.seeks_pairs_after.has_value());
   EXPECT_EQ(range->json, "x");
   const auto timed = ParseExplore({"--seconds", "60", "--seed-base", "7"});
   ASSERT_TRUE(timed.ok());
-  EXPECT_TRUE(timed->options.guided);
+  EXPECT_FALSE(timed->options.guided);
+  EXPECT_TRUE(timed->options.seeks_pairs_after.has_value());
   EXPECT_EQ(timed->options.first_seed, 7u);
   EXPECT_FALSE(ParseExplore({"--seeds", "3..9", "--seed-base", "7"}).ok());
 }

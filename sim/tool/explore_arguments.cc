@@ -78,8 +78,9 @@ absl::StatusOr<ExploreArguments> ParseExploreArguments(const GivenOptions& args)
     arguments.out = arguments.json + ".d";
     arguments.out_given = false;
   }
-  // A range is asked for to be run as it is; time is best spent on what is new.
-  if (given.count("--guided") == 0) arguments.options.guided = given.count("--seeds") == 0;
+  // A range is run as it is. Otherwise the first minutes keep to the shares of the features.
+  constexpr uint64_t kSeedsBeforePairs = 8'000;
+  if (given.count("--seeds") == 0) arguments.options.seeks_pairs_after = kSeedsBeforePairs;
   return arguments;
 }
 

@@ -153,12 +153,14 @@ class Explorer {
     line.events = result.events;
     line.oracle = result.oracle;
     line.message = result.message;
-    line.fresh = exploration_.Take(trial, FeaturesOf(result));
     for (const auto& [probe, count] : result.cover) out_.Reach(probe);
+    std::vector<std::string> pairs;
     if (double cpu = 0; statements_ && absl::SimpleAtod(result.attachment, &cpu)) {
       features_.AddRun(trial.profile, cpu);
-      for (const std::string& pair : PairsMet(trial.profile, result)) out_.Meet(pair);
+      pairs = PairsMet(trial.profile, result);
     }
+    for (const std::string& pair : pairs) out_.Meet(pair);
+    line.fresh = exploration_.Take(trial, FeaturesOf(result, pairs));
     totals_.Add(result);
     out_.Append(line);
     Count(line);
@@ -334,6 +336,7 @@ int ExploreMain(const GivenOptions& args, const ProgramFactory& factory, bool st
   }
   arguments->commit = CommitOr(arguments->commit);
   if (arguments->jobs == 0) arguments->jobs = Cores();
+  if (!statements) arguments->options.seeks_pairs_after.reset();
   return Explorer(*arguments, factory, statements).Main();
 }
 
