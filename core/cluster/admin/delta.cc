@@ -38,10 +38,15 @@ absl::StatusOr<Timestamp> ChooseBase(const v1::SnapshotRequest& request,
         " has no hold on this database, so the changes since then are unknown", kTakeFullSnapshot,
         ", or, if the hold of an earlier file remains, pass the base as a file instead of an id"));
   }
+  // Of two concurrent snapshots, the one that took its hold first may have the later timestamp.
+  const v1::HoldInfo* oldest = nullptr;
   for (const control::HoldView& hold : holds) {
     if (hold.info.kind() != v1::HOLD_SNAPSHOT || !hold.finished || !KeepsChanges(hold)) continue;
-    *base_id = hold.info.id();
-    return Timestamp(hold.info.timestamp());
+    if (oldest == nullptr || hold.info.timestamp() < oldest->timestamp()) oldest = &hold.info;
+  }
+  if (oldest != nullptr) {
+    *base_id = oldest->id();
+    return Timestamp(oldest->timestamp());
   }
   return absl::FailedPreconditionError(absl::StrCat(
       "no full snapshot has a hold, so there is no base for a delta", kTakeFullSnapshot));
