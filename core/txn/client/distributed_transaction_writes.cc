@@ -43,9 +43,11 @@ absl::Status Validate(const graph::Relationship& relationship, ShardClient& clie
 }  // namespace
 
 AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
-  if (node.id.value() == 0) {
+  while (node.id.value() == 0) {
     const absl::StatusOr<uint64_t> id = co_await ChooseNodeId(node);
     if (!id.ok()) co_return id.status();
+    // A client may have given this id to a node that the transaction has already written.
+    if (writes_.contains(storage::NodeKey(ElementId(*id)))) continue;
     node.id = ElementId(*id);
     chosen_keys_.push_back(storage::NodeKey(node.id));
   }
