@@ -151,6 +151,8 @@ class ZonesDrill {
         others.push_back(node);
       } else {
         console_.Crash(node);
+        // Rule P6 is about silent nodes, so late copies of their messages must not arrive.
+        for (const NodeId peer : console_.AllBut(node)) console_.Cut(node, peer);
       }
     }
     console_.SetGateways(others);
