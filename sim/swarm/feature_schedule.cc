@@ -72,8 +72,11 @@ std::vector<const Feature*> FeaturesOfSeed(uint64_t seed) {
     // A prime stride varies the kind of companion within a short search.
     chosen.push_back(companions[turn.number / period * 101 % companions.size()]);
   }
-  const auto serves = [&lead](const Feature& feature) {
-    return feature.clients != 0 && StartsWithAny(feature.name, lead.workloads);
+  // A companion such as the read cache has no effect without one of its own workloads.
+  const Feature& served =
+      !chosen.back()->workloads.empty() && rng.Chance(1, 2) ? *chosen.back() : lead;
+  const auto serves = [&served](const Feature& feature) {
+    return feature.clients != 0 && StartsWithAny(feature.name, served.workloads);
   };
   if (!serves(*chosen.back())) add_any(Candidates(chosen, serves));
   if (chosen.size() == 2 && lead.clients == 0 && rng.Chance(1, 3))
