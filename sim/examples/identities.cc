@@ -266,6 +266,17 @@ void AddSides(const Identity& identity, bool writes, bool on_copy, Random& rng, 
   out->steps.push_back(std::move(step));
 }
 
+// The statement fails after some of its rows may have been sent.
+ExampleCase DrawLateFailure(Random& rng) {
+  const std::string rows = Pick(rng, {"3", "40", "1500"});
+  ExampleStep step;
+  step.origin = "a division by zero in the last row";
+  step.text = absl::StrCat("UNWIND range(1, ", rows, ") AS x RETURN 1 / (", rows, " - x)");
+  step.expected = "by zero";
+  step.error = FindErrorClass("ArithmeticError", "DivisionByZero").value_or(ErrorClass());
+  return {{step}};
+}
+
 }  // namespace
 
 ExampleCase DrawPlansCase(Random& rng) {
@@ -282,6 +293,7 @@ ExampleCase DrawPlansCase(Random& rng) {
 }
 
 ExampleCase DrawIdentityCase(Random& rng) {
+  if (rng.Chance(1, 12)) return DrawLateFailure(rng);
   if (rng.Chance(1, 3)) return DrawGraphCase(rng);
   const std::string bindings = DrawBindings("ijflmnpqstvdeu", rng);
   return {{CompareSides(bindings, kBindings, DrawIdentities("Values", 8, rng))}};

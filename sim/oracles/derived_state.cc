@@ -155,6 +155,7 @@ void DerivedState::Impl::OnBatch(NodeId id, ShardId group, LogIndex index,
     MaybeViolation violation = group == kMetaGroup
                                    ? marks_.OnEntry(before, batch)
                                    : holds_.OnEntry(group, before, batch, world_.now());
+    if (!violation && group != kMetaGroup) violation = CheckJournalTrim(group, before, batch);
     if (violation) violation->clue.index = index;
     Report(id, std::move(violation));
   }

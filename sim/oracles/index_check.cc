@@ -22,6 +22,7 @@
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/oracles/key_check.h"
+#include "sim/oracles/stored_versions.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -320,6 +321,29 @@ MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards) {
   if (!faults.ok()) return Violation{"indexes", std::string(faults.status().message())};
   if (faults->empty()) return CheckUniqueKeys(engine, shards);
   return faults->front().violation;
+}
+
+MaybeViolation CheckJournalTrim(ShardId shard, const env::KvReader& before,
+                                const env::KvBatch& batch) {
+  const auto drops = [](const env::KvBatch::Op& op) {
+    return op.kind == env::KvBatch::Kind::kDelete &&
+           storage::TagOfKey(op.key) == storage::Tag::kJournal;
+  };
+  if (absl::c_none_of(batch.ops(), drops)) return std::nullopt;
+  v1::ShardStateRecord state = StoredState(before, shard);
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.key == shard::StateKey(shard)) state = RecordOrEmpty<v1::ShardStateRecord>(op.value);
+  }
+  const uint64_t from = state.indexes().journal_from();
+  std::string first_kept = storage::ShardKey(storage::Tag::kJournal, shard, "");
+  PutBig64(&first_kept, from + 1);
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (from == 0 || !drops(op) || op.key < first_kept) continue;
+    return Mismatch("indexes", absl::StrCat("the journal of ", GroupName(shard)),
+                    absl::StrCat("every commit above timestamp ", from), "the removal of one",
+                    {.groups = {shard}});
+  }
+  return std::nullopt;
 }
 
 }  // namespace graphdb::sim

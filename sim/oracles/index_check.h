@@ -38,4 +38,8 @@ absl::StatusOr<std::vector<IndexFault>> FindIndexFaults(const env::KvReader& eng
 // The first of the faults, or else what the oracle `unique-keys` finds.
 MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards);
 
+// Checks one entry of a shard: the journal must not claim to have the commits that it drops.
+MaybeViolation CheckJournalTrim(ShardId shard, const env::KvReader& before,
+                                const env::KvBatch& batch);
+
 }  // namespace graphdb::sim

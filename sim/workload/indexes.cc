@@ -26,6 +26,7 @@ enum Kind : uint8_t {
   kOwnWrites,
   kKeysRead,
   kKeysInOrder,
+  kOneInOrder,
   kCount,
   kOnDuty,
   kStats,
@@ -65,6 +66,13 @@ constexpr Statement kStatements[] = {
      "MATCH (n:<L>) WHERE n.key IS NOT NULL RETURN n.key ORDER BY n.key LIMIT 9"},
     {kCount, false, "MATCH (n:<L>) RETURN count(n)"},
     {kOnDuty, false, "MATCH (n:<L> {duty: 1}) RETURN n.duty"},
+    // The filter rejects most nodes, so these need several pages of the index.
+    {kOneInOrder, false,
+     "MATCH (n:<L>) WHERE n.key >= 0 AND n.tag + 0 = <A> WITH n ORDER BY n.key LIMIT 1 "
+     "RETURN count(n)"},
+    {kOneInOrder, false,
+     "MATCH (n:<L>) WHERE n.tag IS NOT NULL AND n.tag + 0 = <A> WITH n ORDER BY n.tag LIMIT 1 "
+     "RETURN count(n)"},
     // A search meets writes that do not search themselves, which the oracle `transactions` judges.
     {kWrite, true, "MATCH (f) WHERE id(f) = <F> SET f:<L>Flag"},
     {kWrite, true, "MATCH (f) WHERE id(f) = <F> REMOVE f:<L>Flag"},
@@ -233,6 +241,7 @@ class IndexesWorkload final : public Workload {
     const bool sorted = std::is_sorted(values.begin(), values.end());
     std::string expected;
     if (kind == kOwnWrites && !only(1)) expected = "[1], its own node";
+    if (kind == kOneInOrder && !only(1)) expected = "[1], the node with that tag";
     if (kind == kCount && !only(kNodes))
       expected = absl::StrCat("[", kNodes, "], the number of nodes");
     if (kind == kOnDuty && distinct != std::set<int64_t>{1}) expected = "a node on duty";

@@ -48,6 +48,11 @@ class Rig : public raft::NodeLogHost {
     if (seed % 7 == 1) faults_.name_error_ppm = 10'000;
     options_.segment_bytes = 48 << 10;
     options_.log_bytes_max = seed % 2 == 0 ? 200 << 10 : 1 << 30;
+    // The live entries of the idle group then need several blocks to move.
+    if (random_.Chance(1, 2)) {
+      options_.block_bytes_max = 7000;
+      idle_odds_ = 3;
+    }
     states_.push_back({});
   }
 
@@ -133,7 +138,7 @@ class Rig : public raft::NodeLogHost {
       group.hard_state.vote = ReplicaId(1 + random_.Below(3));
       write.hard_state = group.hard_state;
     }
-    if (shard.value() != 2 || random_.Chance(1, 20)) AddEntries(group, &write);
+    if (shard.value() != 2 || random_.Chance(1, idle_odds_)) AddEntries(group, &write);
     Append({{write}}, std::move(model));
   }
 
@@ -272,6 +277,7 @@ class Rig : public raft::NodeLogHost {
   std::vector<Model> states_;  // after each batch; [0]: nothing
   size_t acked_ = 0;
   uint64_t unique_ = 0;
+  uint64_t idle_odds_ = 20;  // group 2 appends in one of so many of its steps
   std::string problem_;
 };
 
