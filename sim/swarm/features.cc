@@ -189,7 +189,7 @@ constexpr Feature kFeatures[] = {
     With(0, kOldVersion, Statements("plans", 60, 26, 1, 4, 400)),
     Statements("transactions", 20, 50, 3, 50, 700),
     Drawing(&DrawRewrites, Statements("rewrites", 30, 44, 2, 30, 1'000)),
-    Statements("indexes", 15, 46, 4, 70, 1'500),
+    Drawing(&DrawSearchPages, Statements("indexes", 25, 46, 4, 70, 1'500)),
     Statements("phantoms", 15, 55, 4, 60, 1'500),
     Statements("keys", 20, 51, 4, 70, 1'500),
     Statements("search", 20, 57, 4, 60, 1'500),

@@ -84,6 +84,7 @@ void DrawSteps(Random& rng, RunOptions* options);
 void DrawRetries(Random& rng, RunOptions* options);
 void DrawSchemaRaces(Random& rng, RunOptions* options);
 void DrawLongPrepares(Random& rng, RunOptions* options);
+void DrawSearchPages(Random& rng, RunOptions* options);
 void DrawRewrites(Random& rng, RunOptions* options);
 void DrawLateAttempts(Random& rng, RunOptions* options);
 void DrawPowerLosses(Random& rng, RunOptions* options);

@@ -48,6 +48,13 @@ void DrawLongPrepares(Random& rng, RunOptions* options) {
   }
 }
 
+// A search then merges several pages from several shards.
+void DrawSearchPages(Random& rng, RunOptions* options) {
+  if (rng.Chance(1, 2)) return;
+  options->shards = std::max(options->shards, 2u);
+  options->knobs.thresholds["search-page-nodes"] = 1;
+}
+
 // Each kind of search has its own way to find the transaction's own writes.
 void DrawRewrites(Random& rng, RunOptions* options) {
   constexpr const char* kVariants[] = {"rewrites", "rewrites", "keys-rewrites", "search-rewrites",
