@@ -25,6 +25,7 @@ constexpr Duration kImpatientMax = Duration::Milliseconds(30);
 constexpr Duration kTardyMax = Duration::Seconds(3);
 constexpr Duration kBackoffMin = Duration::Milliseconds(10);
 constexpr uint32_t kDoublingsMax = 6;
+constexpr uint32_t kShortRetentionPeriods = 20;  // 10 s
 
 // A workload judges each refusal, so only a request that must succeed is repeated after one.
 client::RetryOptions RetryOptionsOf(const SessionPolicy& policy, bool write) {
@@ -230,6 +231,11 @@ void Session::Send(World::Done done) {
     v1::ClientRequest settle = request_;
     settle.mutable_commit();
     return gateways_.Call(client_, gateway_, settle, write_, std::move(done));
+  }
+  // A write that must succeed could otherwise be delayed until the shards have forgotten it.
+  if (policy_.attempts_max == 0 && write_ &&
+      world().options().knobs.dedupe_retention_periods < kShortRetentionPeriods) {
+    return gateways_.Call(kReliableClient, gateway_, request_, write_, std::move(done));
   }
   const uint32_t stepwise_ppm = world().options().clients.stepwise_ppm;
   const bool may = stepwise_ppm != 0 && !verbatim_ && attempts_ == 1;
