@@ -57,7 +57,7 @@ TEST(ExplorationTest, APairThatHasNotMetGetsALimitedNumberOfTrials) {
   EXPECT_THAT(exploration.corpus(), IsEmpty());
   uint64_t next_uniform = 1;
   uint32_t aimed = 0;
-  for (int round = 0; round < 2; ++round) {
+  for (int round = 0; round < 5; ++round) {
     for (const Trial& trial : exploration.Next()) {
       if (trial.seed == next_uniform) {
         ++next_uniform;

@@ -18,7 +18,7 @@ uint32_t HashOfPair(absl::string_view pair);
 class PairSeeker {
  public:
   // A pair is given up after this many runs in which one of its features had no effect.
-  static constexpr uint32_t kAttemptsMax = 12;
+  static constexpr uint32_t kAttemptsMax = 60;
 
   explicit PairSeeker(uint64_t first_seed);
 

@@ -17,6 +17,7 @@ constexpr uint32_t kOldVersion = 1 << 4;  // the cluster may begin at an earlier
 constexpr uint32_t kProcedure = 1 << 5;   // it occupies the operator
 constexpr uint32_t kFounding = 1 << 6;    // it disturbs the founding of the cluster
 constexpr uint32_t kPlanned = 1 << 7;     // it has a plan of faults
+constexpr uint32_t kKeepsPast = 1 << 8;   // no version is collected during its runs
 
 constexpr char kTransactions[] = "append bank register skew edges";
 constexpr char kSchemas[] = "indexes phantoms keys search";
@@ -204,8 +205,10 @@ constexpr Feature kFeatures[] = {
     Setting("steps", 10, 24, 800, kTransactions, "txn.step", &DrawSteps),
     With(0, kOldVersion, Setting("users", 4, 40, 400, "bolt cypher", "", &SetUsers)),
     Setting("retries", 15, 29, 2'500, kTransactions, "", &DrawRetries),
-    Setting("collection", 15, 53, 5'000, "edges leaves elements indexes",
-            "shard.versions_collected", &DrawShortRetention),
+    // A new leader counts the retention from its election, so this needs a long run.
+    With(0, kKeepsPast,
+         Setting("collection", 20, 60, 8'000, "edges leaves elements indexes",
+                 "shard.versions_collected", &DrawShortRetention)),
     With(0, kOldVersion,
          Setting("history", 45, 63, 2'200, "bank elements edges indexes", "backup.", &DrawBackup)),
     With(kPlanned, 0, Setting("schema-races", 25, 59, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
@@ -214,7 +217,8 @@ constexpr Feature kFeatures[] = {
     Faults("crashes", 25, 53, 4'000, "crash", &DrawKinds<kCrash>),
     Faults("partitions", 25, 46, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
     Faults("handovers", 20, 48, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
-    With(0, kOldVersion, Faults("times", 12, 48, 1'500, "transfer crash", &DrawMetaChanges)),
+    With(kKeepsPast, kOldVersion,
+         Faults("times", 12, 48, 1'500, "transfer crash", &DrawMetaChanges)),
     Faults("stalls", 15, 52, 4'000, "pause slow step",
            &DrawKinds<kPause, kSlowLink, kSlowDisk, kStepWall>),
     Faults("network", 15, 47, 2'500, "", &DrawBadNetwork),
