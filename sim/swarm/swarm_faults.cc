@@ -407,8 +407,11 @@ void DrawPowerLosses(Random& rng, RunOptions* options) {
     options->knobs.log_segment_bytes = 32u << 10;
     options->disk.short_read_ppm = static_cast<uint32_t>(rng.Between(30'000, 100'000));
   }
+  // A leader collects versions only after it has run for a few seconds.
+  const bool collects =
+      options->knobs.version_retention_periods < NodeKnobs().version_retention_periods;
   for (Duration at = Milliseconds(rng, 50, 600); at < options->duration;
-       at = at + Milliseconds(rng, 300, 1'600)) {
+       at = at + Milliseconds(rng, 300, collects ? 7'000 : 1'600)) {
     FaultAction crash = ActionAt(at, FaultKind::kCrash);
     crash.target = kEverybody;
     crash.power = rng.Chance(2, 3);
