@@ -207,34 +207,42 @@ std::string MutantTable::Markdown(const std::vector<KnownMutant>& mutants) const
   for (size_t i = 0; i < kColumns; ++i) table += "---|";
   table += "\n";
   std::vector<ShrinkResult> shrunk;
-  size_t swarm = 0, others = 0, others_found = 0, live = 0, live_found = 0;
+  struct Tally {
+    const char* name;
+    size_t mutants = 0;
+    size_t found = 0;
+  };
+  Tally swarm{"swarm"}, live{"live"}, others{"count and unit"}, total{"Total"};
+  size_t from_every_base = 0;
+  std::vector<std::string> missing;
   for (const KnownMutant& mutant : mutants) {
     const auto known = results_.find(mutant.id);
     const MutantResult result = known == results_.end() ? MutantResult() : known->second;
     table += Row(mutant, result);
-    if (mutant.kind == KnownMutant::Kind::kSwarm) {
-      ++swarm;
-    } else if (mutant.kind == KnownMutant::Kind::kLive) {
-      ++live;
-      live_found += result.bases[0].found ? 1 : 0;
-    } else if (mutant.kind != KnownMutant::Kind::kLater) {
-      ++others;
-      others_found += result.bases[0].found ? 1 : 0;
-    }
     if (result.shrunk.known) shrunk.push_back(result.shrunk);
+    if (mutant.kind == KnownMutant::Kind::kLater) continue;
+    Tally* const kind = mutant.kind == KnownMutant::Kind::kSwarm  ? &swarm
+                        : mutant.kind == KnownMutant::Kind::kLive ? &live
+                                                                  : &others;
+    for (Tally* const tally : {kind, &total}) {
+      ++tally->mutants;
+      tally->found += result.bases[0].found ? 1 : 0;
+    }
+    if (kind != &others && !result.bases[0].found) missing.push_back(mutant.id);
+    if (kind == &swarm && result.Within(LimitOf(mutant.tier))) ++from_every_base;
   }
-  const std::vector<std::string> missing = Missing(mutants);
-  const size_t swarm_found = swarm - (missing.size() - (live - live_found));
-  std::string text = kHead;
-  absl::StrAppendFormat(&text,
-                        "| Kind | Mutants | Found by random runs |\n|---|--:|--:|\n"
-                        "| swarm | %d | %d |\n| live | %d | %d |\n| count and unit | %d | %d |\n"
-                        "| Total | %d | %d |\n",
-                        swarm, swarm_found, live, live_found, others, others_found,
-                        swarm + live + others, swarm_found + live_found + others_found);
-  absl::StrAppend(&text, "\nMutants of the kinds `swarm` and `live` that are not confirmed: ",
-                  missing.empty() ? "none" : absl::StrCat("`", absl::StrJoin(missing, "`, `"), "`"),
-                  ".\n", Medians(shrunk), kResultsHead, table, kReasonsHead);
+  std::string text =
+      absl::StrCat(kHead, "| Kind | Mutants | Found from the first base |\n|---|--:|--:|\n");
+  for (const Tally& tally : {swarm, live, others, total}) {
+    absl::StrAppend(&text, "| ", tally.name, " | ", tally.mutants, " | ", tally.found, " |\n");
+  }
+  absl::StrAppend(&text,
+                  "\nMutants of the kind `swarm` that were found in time from all three bases: ",
+                  from_every_base, ".\n");
+  absl::StrAppend(
+      &text, "\nMutants of the kinds `swarm` and `live` that were not found from the first base: ",
+      missing.empty() ? "none" : absl::StrCat("`", absl::StrJoin(missing, "`, `"), "`"), ".\n",
+      Medians(shrunk), kResultsHead, table, kReasonsHead);
   for (const KnownMutant& mutant : mutants) {
     if (mutant.why.empty()) continue;
     const bool later = mutant.kind == KnownMutant::Kind::kLater;
