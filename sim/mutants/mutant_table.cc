@@ -43,7 +43,7 @@ constexpr char kResultsHead[] = R"(
 | Column | Meaning |
 |---|---|
 | Oracle | The [oracle](oracles.md) that reported the first failure |
-| Base 1 to 3 | The number of seeds up to the first failure, and the CPU time that they take without the mutant |
+| Base 1 to 3 | The seeds up to the first failure, and their CPU time without the mutant |
 | Faults, Tape, Operations | The size of the first failing run before and after shrinking |
 | Shrunk in | The time that shrinking took, at most 60 s by default |
 

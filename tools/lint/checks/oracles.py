@@ -6,7 +6,7 @@ from tree import Finding
 
 _PAGE = "docs/oracles.md"
 _NAMED = re.compile(
-    r'\b(?:Violation\{|Fail\(|GiveUp\(|oracle = )\s*(?:absl::StrCat\()?"([a-z][a-z.-]*)"'
+    r'\b(?:Violation\{|Mismatch\(|Fail\(|GiveUp\(|oracle = )\s*(?:absl::StrCat\()?"([a-z][a-z.-]*)"'
 )
 _ROW = re.compile(r"\|\s*(`[^|]*`)[^|]*\|")
 _NAME = re.compile(r"`([a-z][a-z.-]*)`")
