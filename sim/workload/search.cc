@@ -295,7 +295,7 @@ class SearchWorkload final : public Workload {
         asked->question.emplace(DrawQuestion(rng, kind, IsEuclidean()));
     if (question.index == SearchQuestion::Index::kFullText) asked->index = kFullText;
     if (question.index == SearchQuestion::Index::kVector) asked->index = kVector;
-    const std::string search =
+    std::string search =
         absl::StrCat("CALL () { ", question.clauses,
                      " RETURN collect([id(e), score]) AS found } RETURN found, ", kState);
     if (absl::EndsWith(name_, "rewrites")) {

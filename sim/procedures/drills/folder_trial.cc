@@ -200,7 +200,7 @@ class FolderTrial {
     if (source_ != command.file.source || header.from_seq > marker_->to_seq) return {};
     Marker same = *marker_;
     if (command.options.without_users || header.to_seq == same.to_seq) same.users = after.users;
-    const Effect unchanged{Result::kUnchanged, same, same};
+    Effect unchanged{Result::kUnchanged, same, same};
     if (node_has_run_) {
       if (force || !repeated || (command.options.without_users && same != marker_)) return {};
       return {Result::kUnchanged, marker_, marker_};
