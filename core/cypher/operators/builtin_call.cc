@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cypher/expression/arguments.h"
+#include "core/cypher/operators/batch_conflict.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/runtime/operator.h"
 #include "core/cypher/value/error.h"
@@ -221,7 +221,7 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
   absl::Status status = co_await ForEachResult(inner, plan, parameters, keep);
   outcome->counters = inner.counters;
   status.Update(inner.CheckDangling());
-  if (status.ok() && options().run_transactions && GRAPHDB_BUGGIFY("query.batch_conflicts")) {
+  if (status.ok() && options().run_transactions && BatchLosesConflict()) {
     co_return absl::AbortedError("conflict");
   }
   co_return RenderError(status, plan.text());

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/buggify.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/operators/batch_conflict.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"
@@ -180,7 +180,7 @@ class InTransactionsOperator : public Operator {
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await inner.FetchWanted());
     group.counters = inner.counters;
-    if (GRAPHDB_BUGGIFY("query.batch_conflicts")) co_return absl::AbortedError("conflict");
+    if (BatchLosesConflict()) co_return absl::AbortedError("conflict");
     co_return inner.CheckDangling();
   }
 
