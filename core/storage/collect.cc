@@ -21,15 +21,20 @@ class Sweep {
   Sweep(const CollectOptions& options, env::KvBatch* batch) : options_(options), batch_(batch) {}
 
   // Where the step before ended: what comes next may be hidden by that version.
-  absl::Status ResumeBehind(const std::string& after) {
+  absl::Status ResumeBehind(const env::KvReader& reader, const std::string& after) {
     absl::string_view logical;
     Timestamp ts;
     if (!SplitVersionedKey(after, &logical, &ts)) {
       return absl::DataLossError(absl::StrCat(DescribeKey(after), ": collection can't go on here"));
     }
     logical_.assign(logical.data(), logical.size());
-    newer_ = ts;
     step_.after = after;
+    // An import or a migration may have removed that version since, so only a stored one counts.
+    const std::string at_floor = VersionedKey(logical_, options_.floor);
+    const std::unique_ptr<env::KvIterator> it =
+        reader.Iterate(std::min(at_floor, after), after + '\0');
+    if (it->Valid()) newer_ = ts;
+    GRAPHDB_RETURN_IF_ERROR(it->status());
     return absl::OkStatus();
   }
 
@@ -117,7 +122,7 @@ absl::StatusOr<CollectStep> CollectVersions(const env::KvReader& reader,
                                             env::KvBatch* batch) {
   GRAPHDB_CHECK_GT(options.entries_max, 0u);
   Sweep sweep(options, batch);
-  if (!after.empty()) GRAPHDB_RETURN_IF_ERROR(sweep.ResumeBehind(after));
+  if (!after.empty()) GRAPHDB_RETURN_IF_ERROR(sweep.ResumeBehind(reader, after));
   const std::string begin = after.empty() ? after : after + '\0';
   for (const KeyRange& range : ranges) {
     if (range.end <= begin) continue;
