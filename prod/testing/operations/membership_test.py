@@ -18,6 +18,9 @@ def lose_writes_of_shard_zero(cluster, *statements):
     behind.stop()
     for statement in statements:
         cluster.cli("exec", statement)
+    # A commit is acknowledged once its home shard has decided it. If that shard lost the decision
+    # now, the others would abort their parts. A read of everything waits until they have committed.
+    cluster.cli("exec", "MATCH (n) OPTIONAL MATCH (n)-[r]-() RETURN count(n.i), count(r.i)")
     for node in lost:
         node.kill()
     behind.start()
