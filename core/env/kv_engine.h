@@ -126,6 +126,10 @@ class KvEngine : public KvReader {
   virtual void Ingest(ShardId shard, LogIndex index, std::unique_ptr<SortedLoad> load, Done done) {
     done(absl::UnimplementedError("this engine has no loads"));
   }
+  // Reads every stored file in the background, past any cache, and compares it with its checksums.
+  // `done` gets kDataLoss with the name of the first damaged file; other errors are no evidence of
+  // damage. A rate of 0 means no limit. At most one verification may be under way.
+  virtual void Verify(uint64_t bytes_per_second, Done done) { done(absl::OkStatus()); }
 };
 
 }  // namespace graphdb::env
