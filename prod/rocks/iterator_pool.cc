@@ -1,10 +1,12 @@
 #include "prod/rocks/iterator_pool.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "core/base/check.h"
+#include "prod/rocks/read_watch.h"
 #include "prod/rocks/rocks_common.h"
 
 namespace graphdb::prod {
@@ -24,7 +26,7 @@ struct IteratorPool::Cursor {
   std::string lower;
   std::string upper;
   rocksdb::Slice bound;
-  std::unique_ptr<rocksdb::Iterator> iterator;
+  std::optional<WatchedIterator> iterator;
 };
 
 class IteratorPool::Iterator final : public env::KvIterator {
@@ -55,7 +57,7 @@ class IteratorPool::Iterator final : public env::KvIterator {
  private:
   IteratorPool* const pool_;
   std::unique_ptr<Cursor> cursor_;
-  rocksdb::Iterator& it_;
+  WatchedIterator& it_;
   bool beyond_ = false;
 };
 
@@ -80,7 +82,7 @@ std::unique_ptr<IteratorPool::Cursor> IteratorPool::Take(bool by_prefix) {
   options.iterate_upper_bound = &cursor->bound;
   options.total_order_seek = !by_prefix;
   options.prefix_same_as_start = by_prefix;
-  cursor->iterator.reset(db_.NewIterator(options));
+  cursor->iterator.emplace(db_, options);
   return cursor;
 }
 

@@ -25,9 +25,12 @@
 #include "prod/env/job_thread.h"
 #include "prod/env/thread_priority.h"
 #include "prod/rocks/btree_memtable.h"
+#include "prod/rocks/file_verifier.h"
 #include "prod/rocks/idle_compaction.h"
 #include "prod/rocks/info_log.h"
 #include "prod/rocks/iterator_pool.h"
+#include "prod/rocks/manifest_guard.h"
+#include "prod/rocks/read_watch.h"
 #include "prod/rocks/rocks_common.h"
 #include "prod/rocks/stall_watch.h"
 #include "prod/rocks/table_load.h"
@@ -52,7 +55,7 @@ absl::StatusOr<std::optional<std::string>> GetFrom(rocksdb::DB& db,
   rocksdb::ReadOptions options;
   options.snapshot = snapshot;
   std::string value;
-  const rocksdb::Status status = db.Get(options, ToSlice(key), &value);
+  const rocksdb::Status status = WatchedGet(db, options, ToSlice(key), &value);
   if (status.IsNotFound()) return std::optional<std::string>();
   if (!status.ok()) return ToStatus(status);
   return std::optional<std::string>(std::move(value));
@@ -141,21 +144,23 @@ struct Tokens {
   }
 };
 
-// Called by RocksDB's own threads: all it does is post.
+// Called by RocksDB's own threads.
 class FlushListener : public rocksdb::EventListener {
  public:
-  FlushListener(RocksKv::Post post, std::shared_ptr<Tokens> tokens)
-      : post_(std::move(post)), tokens_(std::move(tokens)) {}
+  FlushListener(RocksKv::Post post, std::shared_ptr<Tokens> tokens, ManifestGuard* manifest)
+      : post_(std::move(post)), tokens_(std::move(tokens)), manifest_(manifest) {}
 
   // The file is in the synced manifest by now. With one column family memtables
   // are committed in order, so all up to its last sequence is durable.
-  void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo& info) override {
+  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override {
+    manifest_->Record(*db);
     post_([tokens = tokens_, sequence = info.largest_seqno] { tokens->Through(sequence); });
   }
 
  private:
   const RocksKv::Post post_;
   const std::shared_ptr<Tokens> tokens_;
+  ManifestGuard* const manifest_;
 };
 
 // At the default priority a compaction would take the processor from statements and logins.
@@ -259,7 +264,14 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   out.bottommost_compression = rocksdb::kZSTD;
   // One thread writes at a time.
   out.allow_concurrent_memtable_write = false;
-  out.max_background_jobs = 2;
+  // Before 8.7, a flush that fails can misorder or delete the results of a concurrent one.
+  out.max_background_flushes = 1;
+  out.max_background_compactions = static_cast<int>(options.compaction_threads);
+  // ADR 0094 relies on these cross-checks, whatever the defaults of a later version are.
+  out.paranoid_checks = true;
+  out.force_consistency_checks = true;
+  out.flush_verify_memtable_count = true;
+  out.verify_sst_unique_id_in_manifest = true;
   // An error sticks, and the node stops and recovers: RocksDB does not try again
   // behind our back, and a flush that was asked for always ends.
   out.max_bgerror_resume_count = 0;
@@ -324,8 +336,34 @@ struct RocksKv::Impl {
     return queue.has_value() ? queue->AwaitPrefix(key) : absl::OkStatus();
   }
   absl::Status AwaitAll() { return queue.has_value() ? queue->AwaitAll() : absl::OkStatus(); }
+  absl::Status Flush() {
+    GRAPHDB_RETURN_IF_ERROR(ToStatus(db->Flush(rocksdb::FlushOptions())));
+    manifest.Record(*db);
+    return absl::OkStatus();
+  }
+  absl::Status Ingest(const std::vector<std::string>& files) {
+    if (files.empty()) return absl::OkStatus();
+    rocksdb::IngestExternalFileOptions options;
+    options.move_files = true;
+    options.write_global_seqno = false;
+    options.verify_checksums_before_ingest = true;
+    const rocksdb::Status status = db->IngestExternalFile(files, options);
+    iterators->Outdate();
+    manifest.Record(*db);
+    return ToStatus(status);
+  }
+  // Returns a function that passes a result to `done` from any thread.
+  absl::AnyInvocable<void(absl::Status)> Completion(Done done) {
+    return [this, done = std::move(done)](absl::Status status) mutable {
+      post([shared = tokens, done = std::move(done), status = std::move(status)]() mutable {
+        if (shared->alive) done(std::move(status));
+      });
+    };
+  }
 
   Post post;
+  std::unique_ptr<rocksdb::Env> env;
+  ManifestGuard manifest;
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
   std::unique_ptr<rocksdb::DB> db;
@@ -334,20 +372,26 @@ struct RocksKv::Impl {
   std::optional<WriteQueue> queue;
   rocksdb::Options table_options;
   uint64_t loads = 0;
+  std::optional<FileVerifier> verifier;
   // Last: they end before the database is closed.
   std::optional<JobThread> reclaims;
+  std::optional<JobThread> verifications;  // from the first Verify on
   JobThread flushes;
 };
 
 absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
-  rocksdb::Env* env = options.env != nullptr ? options.env : rocksdb::Env::Default();
-  GRAPHDB_RETURN_IF_ERROR(CheckFormat(env, options.folder));
   auto impl = std::make_unique<Impl>();
+  impl->table_options = EngineOptions(options);  // without `env`, because a load may outlive it
+  impl->env = NewWatchedEnv(options.env);
+  rocksdb::Env* const env = impl->env.get();
+  GRAPHDB_RETURN_IF_ERROR(CheckFormat(env, options.folder));
+  GRAPHDB_RETURN_IF_ERROR(ManifestGuard::Check(*env, options.folder));
   impl->post = options.post;
-  rocksdb::Options rocks = EngineOptions(options);
-  impl->table_options = rocks;
+  rocksdb::Options rocks = impl->table_options;
+  rocks.env = env;
   rocks.info_log = OpenInfoLog(options.folder);
-  rocks.listeners.push_back(std::make_shared<FlushListener>(options.post, impl->tokens));
+  rocks.listeners.push_back(
+      std::make_shared<FlushListener>(options.post, impl->tokens, &impl->manifest));
   rocks.listeners.push_back(std::make_shared<CompactionPriority>());
   if (options.reports_stalls) {
     StallWatch::LiftLimits(&rocks);
@@ -361,6 +405,8 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
                         absl::StrCat(opened.message(), " (in ", options.folder, ")"));
   }
   impl->db.reset(db);
+  impl->manifest.Record(*db);
+  impl->verifier.emplace(*db);
   RemoveLoads(env, options.folder);
   if (options.reclaims_ranges) impl->reclaims.emplace();
   impl->iterators.emplace(*db, nullptr);
@@ -380,6 +426,7 @@ RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 RocksKv::~RocksKv() {
   impl_->tokens->alive = false;
+  impl_->verifier->Cancel();
   if (impl_->reclaims.has_value()) impl_->db->DisableManualCompaction();
 }
 
@@ -408,19 +455,9 @@ std::unique_ptr<env::SortedLoad> RocksKv::NewLoad() {
 
 // Ingested files are durable at once. The listener hears of the index with the batch that follows.
 void RocksKv::Ingest(ShardId, LogIndex, std::unique_ptr<env::SortedLoad> load, Done done) {
-  const std::shared_ptr<TableLoad> tables(static_cast<TableLoad*>(load.release()));
-  impl_->flushes.Add([impl = impl_.get(), tables,
-                      shared = std::make_shared<Done>(std::move(done))] {
-    rocksdb::IngestExternalFileOptions options;
-    options.move_files = true;
-    options.write_global_seqno = false;
-    const absl::Status status =
-        tables->files().empty() ? absl::OkStatus()
-                                : ToStatus(impl->db->IngestExternalFile(tables->files(), options));
-    impl->iterators->Outdate();
-    impl->post([tokens = impl->tokens, status, shared] {
-      if (tokens->alive) (*shared)(status);
-    });
+  impl_->flushes.Add([impl = impl_.get(), load = std::move(load),
+                      complete = impl_->Completion(std::move(done))]() mutable {
+    complete(impl->Ingest(static_cast<TableLoad&>(*load).files()));
   });
 }
 
@@ -444,14 +481,19 @@ RocksKv::Statistics RocksKv::statistics() const {
 
 absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
   GRAPHDB_RETURN_IF_ERROR(impl_->AwaitAll());
-  rocksdb::IngestExternalFileOptions options;
-  impl_->iterators->Outdate();
-  options.move_files = true;
-  options.write_global_seqno = false;
-  return ToStatus(impl_->db->IngestExternalFile(files, options));
+  return impl_->Ingest(files);
 }
 
-absl::Status RocksKv::VerifyFiles() const { return ToStatus(impl_->db->VerifyChecksum()); }
+void RocksKv::Verify(uint64_t bytes_per_second, Done done) {
+  if (!impl_->verifications.has_value()) impl_->verifications.emplace();
+  impl_->verifications->Add([impl = impl_.get(), bytes_per_second,
+                             complete = impl_->Completion(std::move(done))]() mutable {
+    UseBackgroundPriority();
+    complete(impl->verifier->Run(bytes_per_second));
+  });
+}
+
+absl::Status RocksKv::VerifyFiles() const { return impl_->verifier->Run(0); }
 
 std::unique_ptr<env::KvReader> RocksKv::Snapshot() {
   const absl::Status written = impl_->AwaitAll();
@@ -465,8 +507,7 @@ void RocksKv::RequestFlush(Done done) {
   // std::function wants to copy; the completion is moved out when it runs.
   auto shared = std::make_shared<Done>(std::move(done));
   impl_->flushes.Add([impl = impl_.get(), sequence, shared, written] {
-    const absl::Status status =
-        written.ok() ? ToStatus(impl->db->Flush(rocksdb::FlushOptions())) : written;
+    const absl::Status status = written.ok() ? impl->Flush() : written;
     impl->post([tokens = impl->tokens, sequence, status, shared] {
       if (!tokens->alive) return;
       if (status.ok()) tokens->Through(sequence);

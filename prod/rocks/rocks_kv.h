@@ -47,6 +47,7 @@ class RocksKv : public env::KvEngine {
     Post post;
     uint64_t block_cache_bytes = 256 << 20;
     uint64_t write_buffer_bytes = 64 << 20;
+    uint32_t compaction_threads = 1;
     // If set, Write never waits and the caller must watch Stalled. Otherwise RocksDB delays Write.
     bool reports_stalls = false;
     // If set, the error of a large write is returned by later calls (write_queue.h).
@@ -68,13 +69,14 @@ class RocksKv : public env::KvEngine {
   std::unique_ptr<env::SortedLoad> NewLoad() override;
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override;
+  void Verify(uint64_t bytes_per_second, Done done) override;
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
 
   // Adopts table files with disjoint key ranges, atomically and durably, and removes their names.
   absl::Status Ingest(const std::vector<std::string>& files);
-  // Reads every table file and checks the checksum of each block.
+  // Does the work of Verify on the calling thread, at full speed.
   absl::Status VerifyFiles() const;
 
   struct Statistics {
