@@ -106,6 +106,10 @@ ResourcesConfig ReadResources(const YamlSection& storage, const YamlSection& que
   storage.Bytes("block_cache", 8 * kMiB, kBytesMax, &out.block_cache_bytes);
   storage.Bytes("node_cache", 0, kBytesMax, &out.node_cache_bytes);
   storage.Bytes("write_buffer", kMiB, 4096 * kMiB, &out.write_buffer_bytes);
+  constexpr uint64_t kCompactionThreadsMax = 64;
+  uint64_t compactions = out.compaction_threads;
+  storage.Integer("compaction_threads", 1, kCompactionThreadsMax, &compactions);
+  out.compaction_threads = static_cast<uint32_t>(compactions);
   query.Bytes("memory_budget", 16 * kMiB, kBytesMax, &out.memory_budget_bytes);
   query.Bytes("read_cache", 0, kBytesMax, &out.read_cache_bytes);
   uint64_t threads = out.worker_threads;

@@ -148,6 +148,7 @@ struct ResourcesConfig {
   uint64_t read_cache_bytes = 0;      // query.read_cache
   uint32_t worker_threads = 0;        // query.worker_threads
   uint64_t slow_statement_ms = 1000;  // query.slow_threshold; 0: no statement is logged
+  uint32_t compaction_threads = 0;    // storage.compaction_threads
 };
 
 struct Config {

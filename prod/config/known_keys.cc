@@ -31,7 +31,7 @@ const Sections& NodeSections() {
       {"grpc.tls", {"enabled", "cert_file", "key_file", "ca_file", "client_ca_file"}},
       {"storage",
        {"data_dir", "disk_backed_edges", "cache_size", "block_cache", "node_cache", "write_buffer",
-        "min_free"}},
+        "compaction_threads", "min_free"}},
       {"query",
        {"memory_budget", "read_cache", "worker_threads", "slow_threshold", "import_dir",
         "import_urls"}},

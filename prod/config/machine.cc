@@ -93,6 +93,7 @@ ResourcesConfig DefaultResources(const Machine& machine) {
   resources.memory_budget_bytes = Share(machine, 4, 64, 64 << 10);
   resources.read_cache_bytes = Share(machine, 8, 16, 64 << 10);
   resources.worker_threads = std::clamp<uint32_t>(machine.processors, 2, kWorkerThreadsMax);
+  resources.compaction_threads = std::clamp<uint32_t>(machine.processors / 2, 1, 8);
   return resources;
 }
 

@@ -45,9 +45,9 @@ TEST(MachineTest, TheLowestLimitOfAnyAncestorApplies) {
 
 TEST(MachineTest, DefaultsFollowTheMachine) {
   EXPECT_THAT(DefaultResources(kHost),
-              FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 16, 1000));
+              FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 16, 1000, 8));
   EXPECT_THAT(DefaultResources({100 * kMiB, 1}),
-              FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 2, 1000));
+              FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 2, 1000, 1));
 }
 
 TEST(MachineTest, KeysReplaceTheDefaults) {
@@ -55,16 +55,17 @@ TEST(MachineTest, KeysReplaceTheDefaults) {
   const absl::StatusOr<Config> config =
       ParseConfig(file +
                       "storage.block_cache: 1GiB\nstorage.write_buffer: 2MiB\n"
-                      "storage.node_cache: 0B\n"
+                      "storage.node_cache: 0B\nstorage.compaction_threads: 5\n"
                       "query: {memory_budget: 32MiB, read_cache: 0B,"
                       " worker_threads: 3, slow_threshold: 250ms}",
                   "c.yaml");
   ASSERT_TRUE(config.ok()) << config.status();
-  EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 3, 250));
+  EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 3, 250, 5));
   for (const std::string line :
        {"storage.block_cache: 1MiB", "storage.write_buffer: 1KiB", "query.memory_budget: 1MiB",
         "query.worker_threads: 0", "query.slow_threshold: 250", "query.slow_threshold: 2h",
-        "query.slow_threshold: -1ms", "query.slow_threshold: [1s]"}) {
+        "query.slow_threshold: -1ms", "query.slow_threshold: [1s]", "storage.compaction_threads: 0",
+        "storage.compaction_threads: 65"}) {
     EXPECT_THAT(std::string(ParseConfig(file + line, "c.yaml").status().message()),
                 HasSubstr(line.substr(0, line.find(':')) + ": got"));
   }

@@ -10,6 +10,7 @@
 
 #include "core/base/status_macros.h"
 #include "prod/milestone2/scratch_folder.h"
+#include "prod/rocks/read_watch.h"
 
 namespace graphdb::milestone2 {
 namespace {
@@ -35,7 +36,9 @@ rocksdb::WriteOptions WithoutLog() {
 
 absl::StatusOr<std::unique_ptr<ScratchStore>> ScratchStore::Create(const std::string& folder,
                                                                    Use use) {
+  static rocksdb::Env* const env = prod::NewWatchedEnv(nullptr).release();
   rocksdb::Options options;
+  options.env = env;
   options.create_if_missing = true;
   options.avoid_flush_during_shutdown = true;
   options.allow_concurrent_memtable_write = false;
@@ -76,7 +79,8 @@ absl::Status ScratchStore::Delete(absl::string_view key) {
 
 absl::StatusOr<std::optional<std::string>> ScratchStore::Get(absl::string_view key) {
   std::string value;
-  const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), ToSlice(key), &value);
+  const rocksdb::Status status =
+      prod::WatchedGet(*db_, rocksdb::ReadOptions(), ToSlice(key), &value);
   if (status.IsNotFound()) return std::optional<std::string>();
   GRAPHDB_RETURN_IF_ERROR(Checked(folder_, status));
   return std::optional<std::string>(std::move(value));
@@ -85,12 +89,12 @@ absl::StatusOr<std::optional<std::string>> ScratchStore::Get(absl::string_view k
 absl::Status ScratchStore::Scan(absl::string_view prefix, Visit visit) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> entry(db_->NewIterator(options));
-  for (entry->Seek(ToSlice(prefix)); entry->Valid() && entry->key().starts_with(ToSlice(prefix));
-       entry->Next()) {
-    GRAPHDB_RETURN_IF_ERROR(visit(ToView(entry->key()), ToView(entry->value())));
+  prod::WatchedIterator entry(*db_, options);
+  for (entry.Seek(ToSlice(prefix)); entry.Valid() && entry.key().starts_with(ToSlice(prefix));
+       entry.Next()) {
+    GRAPHDB_RETURN_IF_ERROR(visit(ToView(entry.key()), ToView(entry.value())));
   }
-  return Checked(folder_, entry->status());
+  return Checked(folder_, entry.status());
 }
 
 }  // namespace graphdb::milestone2

@@ -130,6 +130,7 @@ absl::Status Server::Impl::OpenStorage() {
   options.post = post;
   options.block_cache_bytes = config.resources.block_cache_bytes;
   options.write_buffer_bytes = config.resources.write_buffer_bytes;
+  options.compaction_threads = config.resources.compaction_threads;
   options.reports_stalls = true;
   options.queues_large_writes = true;
   options.compacts_when_idle = true;
