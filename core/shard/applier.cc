@@ -63,7 +63,8 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
   }
   CountInTestFormat();
   GRAPHDB_RETURN_IF_ERROR(RunBody(command));
-  GRAPHDB_RETURN_IF_ERROR(LogChanges());
+  GRAPHDB_ASSIGN_OR_RETURN(const bool recorded, recorder_.Finish());
+  if (recorded) PutState();
   return UpdateIndexes(command.body_case());
 }
 
@@ -401,7 +402,7 @@ void Applier::PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::st
   batch_->Put(DedupeKey(shard_, txn.session(), txn.sequence()), EncodeRecord(record));
   batch_->Put(DedupeAgeKey(shard_, commit_ts, txn.session(), txn.sequence()),
               std::string(1, kRecordFormat));
-  if (HasStream(state_)) LogRetry(CommittedRetry(txn.session(), txn.sequence(), record));
+  if (HasStream(state_)) recorder_.AddRetry(CommittedRetry(txn.session(), txn.sequence(), record));
 }
 
 absl::Status Applier::Decide(const v1::Decide& decide) {
@@ -528,7 +529,7 @@ absl::Status Applier::Fence(const v1::Fence& fence) {
   batch_->Put(key, EncodeRecord(record));
   batch_->Put(FenceAgeKey(shard_, Timestamp(fence.fence_ts()), fence.session(), fence.sequence()),
               std::string(1, kRecordFormat));
-  if (HasStream(state_)) LogRetry(FencedRetry(fence.session(), fence.sequence(), record));
+  if (HasStream(state_)) recorder_.AddRetry(FencedRetry(fence.session(), fence.sequence(), record));
 
   const storage::KeyRange range = PendingRange(shard_, fence.session(), fence.sequence());
   std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);

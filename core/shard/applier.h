@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
+#include "core/shard/change_recorder.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/shard/validation.h"
@@ -113,13 +114,10 @@ class Applier {
   bool SetWriteFence(const v1::WriteFence& wanted);
   // Sets the verdict if a fence, an import or a live migration stops client writes.
   bool RefusesWrites(Timestamp start_ts);
-  // Adds what was decided about a client's request to the entry's change record.
-  void LogRetry(v1::RetryRecord retry);
   // Writes a version for a transaction and adds it to the entry's change record. `adds`: the key is
   // known to have no live version.
   absl::Status PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
                               absl::string_view value, bool adds);
-  absl::Status LogChanges();
   absl::Status NoteEarlierWrites();
 
   absl::StatusOr<std::optional<v1::TxnRecord>> Record(const v1::TxnId& txn) const;
@@ -136,9 +134,9 @@ class Applier {
   ApplyResult* const result_;
   v1::ShardStateRecord state_;
   storage::SlotSet slots_;
-  v1::ChangeRecord change_;        // an entry commits at most one transaction
+  // An entry commits at most one transaction.
+  ChangeRecorder recorder_{shard_, reader_, &state_, batch_};
   std::vector<size_t> additions_;  // as in DeriveContext
-  uint64_t held_bytes_ = 0;        // what this entry adds to the budgets of holds
 };
 
 }  // namespace graphdb::shard

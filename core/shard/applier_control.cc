@@ -7,7 +7,6 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
-#include "core/shard/change_log.h"
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
 #include "core/shard/index/build.h"
@@ -82,9 +81,11 @@ absl::StatusOr<bool> Applier::ChangeHolds(const v1::ShardControl& control) {
   v1::ChangeLogState* const log = state_.mutable_changes();
   bool accepted = true;
   if (control.has_take_hold()) {
-    // The change log of a follower lacks the versions that it copies.
-    const bool possible = ServesClients(state_) || !control.take_hold().hold().keeps_changes();
-    accepted = possible && holds.Take(control.take_hold(), *log);
+    accepted = MayTake(control.take_hold(), state_) && holds.Take(control.take_hold(), *log);
+    // The timestamps of the stream may be below those that the shard has logged on its own.
+    const bool follows = control.take_hold().follows_stream() != 0 && !ServesClients(state_) &&
+                         state_.cluster_version() >= kIntegrityClusterVersion;
+    if (accepted && follows && !log->logging()) log->clear_highest();
   }
   if (control.has_renew_hold()) accepted = holds.Renew(control.renew_hold(), *log);
   if (control.has_release_hold()) accepted = holds.Release(control.release_hold(), log);
@@ -144,46 +145,9 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
   if (HasStream(state_)) {
     LiveDigest digest(reader_, state_.mutable_live()->mutable_digest());
     GRAPHDB_RETURN_IF_ERROR(digest.NoteWrite({key, ts, tombstone, value}));
-    held_bytes_ += 1;  // so that the state is stored even if the hold has ended
+    recorder_.Charge(1);  // so that the state is stored even if the hold has ended
   }
-  if (state_.changes().bytes_limit() == 0) return absl::OkStatus();  // there is no hold
-  held_bytes_ += key.size() + value.size();
-  if (!state_.changes().logging() || !storage::IsElementKey(key)) return absl::OkStatus();
-  if (tombstone && GRAPHDB_MUTANT("rule-C1.logs-deletes")) return absl::OkStatus();
-  change_.set_commit_ts(ts.value());
-  v1::TxnWrite* const write = change_.add_writes();
-  write->set_key(std::string(key));
-  write->set_value(std::string(value));
-  write->set_tombstone(tombstone);
-  return absl::OkStatus();
-}
-
-void Applier::LogRetry(v1::RetryRecord retry) {
-  if (!state_.changes().logging()) return;
-  held_bytes_ += retry.ByteSizeLong();
-  *change_.mutable_retry() = std::move(retry);
-}
-
-absl::Status Applier::LogChanges() {
-  if (held_bytes_ == 0) return absl::OkStatus();
-  v1::ChangeLogState* const log = state_.mutable_changes();
-  if (state_.cluster_version() >= kOperationsClusterVersion && log->logging()) {
-    log->set_highest(std::max(log->highest(), change_.commit_ts()));
-    change_.set_highest(log->highest());
-    if (GRAPHDB_MUTANT("rule-B1.records-know-highest")) change_.set_highest(change_.commit_ts());
-    change_.set_resolved(log->resolved());
-    change_.set_bytes_before(log->bytes());
-  }
-  log->set_bytes(log->bytes() + held_bytes_);
-  if (change_.writes_size() > 0 || change_.has_retry()) {
-    AppendChange(shard_, std::move(change_), log, batch_);
-  }
-  if (log->bytes_limit() != 0 && log->bytes() > log->bytes_limit()) {
-    GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
-    holds.Store(log, batch_);
-  }
-  PutState();
-  return absl::OkStatus();
+  return recorder_.AddWrite({key, ts, tombstone, value});
 }
 
 // Version 1 does not record whether clients have written, but every commit leaves a dedupe record

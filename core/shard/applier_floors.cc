@@ -42,6 +42,10 @@ absl::Status Applier::SetVersion(uint32_t version) {
       GRAPHDB_RETURN_IF_ERROR(it->status());
     }
   }
+  if (reaches(kIntegrityClusterVersion) && state_.live().role().mode() == v1::LIVE_FOLLOWER &&
+      state_.live().through() != 0) {
+    state_.mutable_live()->set_stored_earlier(true);
+  }
   state_.set_cluster_version(version);
   PutState();
   return absl::OkStatus();

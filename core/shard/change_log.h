@@ -5,6 +5,7 @@
 //   1. A record is written in the same engine batch as the versions it describes.
 //   2. Records are numbered densely, so a missing number proves a loss.
 //   3. Records are in the order of the shard's log, which is not the order of commit timestamps.
+//   4. The follower of a live migration may log a write more than once.
 //
 // Pure functions over a reader or a batch. Deterministic thread only.
 #pragma once

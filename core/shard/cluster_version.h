@@ -35,8 +35,10 @@ inline constexpr uint32_t kKeysClusterVersion = 7;
 inline constexpr uint32_t kIndexKindsClusterVersion = 8;
 // Adds time marks, continuous backup, the change feed, zones, automatic repair and key rotation.
 inline constexpr uint32_t kOperationsClusterVersion = 9;
+// Adds deleted values to change records, and the change feed on the follower of a live migration.
+inline constexpr uint32_t kIntegrityClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kOperationsClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

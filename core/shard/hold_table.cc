@@ -42,6 +42,14 @@ absl::StatusOr<HoldTable> HoldTable::Load(ShardId shard, const env::KvReader& re
   return table;
 }
 
+uint64_t HoldTable::FeedBytesLimit() const {
+  uint64_t limit = 0;
+  for (const v1::ShardHold& hold : holds_) {
+    if (KeepsFeed(hold)) limit = std::max(limit, BytesLimit(hold));
+  }
+  return limit;
+}
+
 v1::ShardHold* HoldTable::Find(const std::string& id) {
   const auto found = std::find_if(holds_.begin(), holds_.end(),
                                   [&id](const v1::ShardHold& hold) { return hold.id() == id; });
@@ -151,9 +159,9 @@ void HoldTable::ReleaseStream(v1::ChangeLogState* log) {
   RemoveIf([](const v1::ShardHold& hold) { return hold.kind() == v1::HOLD_MIGRATION; }, log);
 }
 
-void HoldTable::StopKeepingChanges() {
+void HoldTable::StopKeepingChanges(absl::FunctionRef<bool(const v1::ShardHold&)> affected) {
   for (v1::ShardHold& hold : holds_) {
-    if (!hold.keeps_changes()) continue;
+    if (!hold.keeps_changes() || !affected(hold)) continue;
     hold.clear_keeps_changes();
     changed_.push_back(hold.id());
   }

@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
@@ -33,11 +34,18 @@ inline bool IsFinished(const v1::ShardHold& hold) {
   return hold.timestamp() != 0 && hold.keeps_versions_from() == 0;
 }
 
+// Whether the hold has every change for the feed since it was taken or advanced.
+inline bool KeepsFeed(const v1::ShardHold& hold) {
+  return hold.kind() == v1::HOLD_FEED && hold.keeps_changes() && !hold.over_budget();
+}
+
 class HoldTable {
  public:
   static absl::StatusOr<HoldTable> Load(ShardId shard, const env::KvReader& reader);
 
   const std::vector<v1::ShardHold>& holds() const { return holds_; }
+  // The size of the log beyond which no hold keeps the feed; 0 if none keeps it now.
+  uint64_t FeedBytesLimit() const;
 
   // Each returns false if the request is refused.
   bool Take(const v1::TakeHold& take, const v1::ChangeLogState& log);
@@ -53,8 +61,8 @@ class HoldTable {
   void TakeForStream(v1::ShardHold hold, const std::string& inherit, const v1::ChangeLogState& log);
   void AdvanceStream(const v1::CloseStream& applied, const v1::ChangeLogState& log);
   void ReleaseStream(v1::ChangeLogState* log);
-  // The shard is about to receive versions that are not in its change log.
-  void StopKeepingChanges();
+  // The change log is about to differ from the versions, for the holds that `affected` selects.
+  void StopKeepingChanges(absl::FunctionRef<bool(const v1::ShardHold&)> affected);
 
   // Ends the holds whose time or budget is used up, writes the table, updates the summary in
   // `log`, and removes the change records that no hold needs.

@@ -7,6 +7,8 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/change_recorder.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_digest.h"
@@ -23,6 +25,17 @@ uint64_t ReadFloorLimit(const v1::ShardStateRecord& state) {
   }
   const v1::LiveShard& live = state.live();
   return live.role().mode() == v1::LIVE_FENCED ? live.serves_to() : live.collect_below();
+}
+
+bool MayTake(const v1::TakeHold& take, const v1::ShardStateRecord& state) {
+  if (take.follows_stream() == 0 || state.cluster_version() < kIntegrityClusterVersion) {
+    return ServesClients(state) || !take.hold().keeps_changes();
+  }
+  return take.hold().kind() == v1::HOLD_FEED && Follows(state.live().role(), take.follows_stream());
+}
+
+bool LiveSide::HasIntegrityVersion() const {
+  return state_->cluster_version() >= kIntegrityClusterVersion;
 }
 
 bool LiveSide::Accepts(const v1::SetLiveRole& set) const {
@@ -47,6 +60,7 @@ absl::StatusOr<bool> LiveSide::SetRole(const v1::SetLiveRole& set) {
     // The shard stops as it is, so that its state tells whether it has unfinished copies.
     if (role().mode() == v1::LIVE_FOLLOWER) wanted.set_mode(v1::LIVE_FOLLOWER);
     wanted.set_stream(role().stream());
+    GRAPHDB_RETURN_IF_ERROR(EndFeed());
   }
   v1::LiveShard* const live = state_->mutable_live();
   if (ServesClients(*state_) && !ServesClients(wanted.mode())) {
@@ -61,6 +75,18 @@ absl::StatusOr<bool> LiveSide::SetRole(const v1::SetLiveRole& set) {
   return true;
 }
 
+// The other side may have given out cursors after commits that this side will never have.
+absl::Status LiveSide::EndFeed() {
+  if (!HasIntegrityVersion() || ServesClients(*state_) ||
+      GRAPHDB_MUTANT("rule-B7.ends-without-arbiter")) {
+    return absl::OkStatus();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
+  holds.StopKeepingChanges(KeepsFeed);
+  holds.Store(state_->mutable_changes(), batch_);
+  return absl::OkStatus();
+}
+
 absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
   GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
   v1::ChangeLogState* const log = state_->mutable_changes();
@@ -70,7 +96,14 @@ absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
   const bool ends = set.role().stream() == 0;
   if (ends || set.base() == 0) state_->mutable_live()->clear_digest();
   if (!ends && set.role().mode() == v1::LIVE_FOLLOWER) {
-    if (!GRAPHDB_MUTANT("rule-C3.follower-ends-deltas")) holds.StopKeepingChanges();
+    // After a switch, the stream continues the commits that this shard has logged itself.
+    const bool feed_continues = HasIntegrityVersion() && role().mode() == v1::LIVE_FENCED &&
+                                !GRAPHDB_MUTANT("rule-B7.old-primary-keeps");
+    if (!GRAPHDB_MUTANT("rule-C3.follower-ends-deltas")) {
+      holds.StopKeepingChanges([feed_continues](const v1::ShardHold& hold) {
+        return !feed_continues || !KeepsFeed(hold);
+      });
+    }
     if (set.base() == 0) holds.ReleaseAll(log);
     BeginToFollow(set.base());
   } else if (!ends) {
@@ -106,6 +139,8 @@ void LiveSide::BeginToFollow(uint64_t base) {
   live->set_through(base);
   live->set_highest(std::max(live->highest(), base));
   live->clear_collect_below();
+  live->clear_highest_stored();
+  live->clear_stored_earlier();
 }
 
 void LiveSide::NoteProgress(const v1::ApplyCopy& copy) {
@@ -122,9 +157,22 @@ void LiveSide::NoteProgress(const v1::ApplyCopy& copy) {
   live->set_id_bound(std::max(live->id_bound(), copy.id_bound()));
 }
 
+void LiveSide::Store(const storage::VersionView& version) {
+  if (!version.tombstone) {
+    storage::PutVersion(batch_, version.key, version.ts, version.value);
+  } else if (!GRAPHDB_MUTANT("rule-M1.stores-tombstones")) {
+    storage::PutTombstone(batch_, version.key, version.ts);
+  }
+  if (state_->collect_due() == 0 || version.ts.value() < state_->collect_due()) {
+    state_->set_collect_due(version.ts.value());
+  }
+  if (HasIntegrityVersion() && version.ts.value() > state_->live().highest_stored()) {
+    state_->mutable_live()->set_highest_stored(version.ts.value());
+  }
+}
+
 absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
-  const bool current =
-      role().mode() == v1::LIVE_FOLLOWER && copy.stream() == role().stream() && !role().abandoned();
+  const bool current = Follows(role(), copy.stream());
   if (copy.stream() == 0 || (!current && !GRAPHDB_MUTANT("rule-M4.stream-token"))) return false;
   bool owned = true;
   // Whether the keys ascend from the digest's cursor, as those of a backfill's next page do.
@@ -148,24 +196,20 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
     live->mutable_digest()->set_cursor(storage::PrefixRange(std::string(last_key)).end);
   }
   LiveDigest digest(reader_, live->mutable_digest());
+  ChangeRecorder recorder(shard_, reader_, state_, batch_);
   GRAPHDB_RETURN_IF_ERROR(
       storage::ForEachVersion(copy.versions(), [&](const storage::VersionView& version) {
         // The tombstone that hid this version may have been collected.
         if (version.ts.value() <= live->through() && !GRAPHDB_MUTANT("rule-M1.ignores-applied")) {
           return absl::OkStatus();
         }
-        if (!version.tombstone) {
-          storage::PutVersion(batch_, version.key, version.ts, version.value);
-        } else if (!GRAPHDB_MUTANT("rule-M1.stores-tombstones")) {
-          storage::PutTombstone(batch_, version.key, version.ts);
-        }
-        if (state_->collect_due() == 0 || version.ts.value() < state_->collect_due()) {
-          state_->set_collect_due(version.ts.value());
-        }
+        Store(version);
+        GRAPHDB_RETURN_IF_ERROR(recorder.AddCopy(version));
         if (!backfills || !ascending) return digest.NoteWrite(version);
         digest.NoteOnlyVersion(version);
         return absl::OkStatus();
       }));
+  GRAPHDB_RETURN_IF_ERROR(recorder.Finish().status());
   const Timestamp age(std::max(copy.age(), live->highest()));
   GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, batch_));
   return true;

@@ -5,6 +5,7 @@
 //   2. A role entry states the whole role, so a shard may miss any epoch.
 //   3. A primary takes the hold of its stream in the entry that lets it serve clients.
 //   4. A follower collects no version above `through`, and ignores those at or below it.
+//   5. While a follower has an intact hold of the feed, it logs every element that it stores.
 //
 // Lives for one log entry. Deterministic thread only.
 #pragma once
@@ -15,10 +16,14 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
+#include "core/storage/packed_versions.h"
 #include "core/storage/slots.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
+
+// `readonly disable --arbiter-lost` raises a side's epoch by at least this much.
+inline constexpr uint64_t kAbandonedEpochStep = uint64_t{1} << 32;
 
 inline bool ServesClients(v1::LiveMode mode) {
   return mode == v1::LIVE_NONE || mode == v1::LIVE_PRIMARY;
@@ -29,6 +34,12 @@ inline bool ServesClients(const v1::ShardStateRecord& state) {
 inline bool HasStream(const v1::ShardStateRecord& state) {
   return state.live().role().stream() != 0;
 }
+inline bool Follows(const v1::LiveRole& role, uint64_t stream) {
+  return role.mode() == v1::LIVE_FOLLOWER && role.stream() == stream && !role.abandoned();
+}
+
+// A follower logs the versions that it copies for no hold but that of the feed.
+bool MayTake(const v1::TakeHold& take, const v1::ShardStateRecord& state);
 
 // The read floor may not rise above this. The oracle of a side that does not serve clients runs on,
 // but its timestamps say nothing about the versions that the side has or will receive.
@@ -53,8 +64,11 @@ class LiveSide {
   const v1::LiveRole& role() const { return state_->live().role(); }
   bool Accepts(const v1::SetLiveRole& set) const;
   absl::Status ChangeStream(const v1::SetLiveRole& set);
+  absl::Status EndFeed();
+  bool HasIntegrityVersion() const;
   void BeginToFollow(uint64_t base);
   void NoteProgress(const v1::ApplyCopy& copy);
+  void Store(const storage::VersionView& version);
 
   const ShardId shard_;
   const storage::SlotSet& slots_;

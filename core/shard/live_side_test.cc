@@ -366,5 +366,114 @@ TEST(LiveDigestTest, IsTheSameForAnyOrderOfWritesAndScans) {
   }
 }
 
+class FeedSide : public Side {
+ public:
+  explicit FeedSide(v1::LiveMode mode, uint32_t version = kIntegrityClusterVersion) {
+    SwitchTo(version);
+    Set(Role(mode, 1, 1, mode == v1::LIVE_FOLLOWER ? 1 : 0));
+  }
+
+  void SwitchTo(uint32_t version) {
+    v1::ShardCommand command;
+    command.mutable_cluster_version()->set_version(version);
+    Run(command);
+  }
+  bool TakeFeedHold(uint64_t follows_stream = 0, uint64_t budget_bytes = 1 << 24) {
+    v1::ShardControl control;
+    control.mutable_take_hold()->set_duration_ms(1000);
+    control.mutable_take_hold()->set_follows_stream(follows_stream);
+    v1::ShardHold* const hold = control.mutable_take_hold()->mutable_hold();
+    hold->set_id("feed");
+    hold->set_kind(v1::HOLD_FEED);
+    hold->set_taken_at(1);
+    hold->set_keeps_changes(true);
+    hold->set_budget_bytes(budget_bytes);
+    return Control(control);
+  }
+  // The last logged write.
+  std::string Before() const {
+    v1::ReadChanges all;
+    all.set_end(1000);
+    const v1::ChangePage page = *ReadChanges(kShard, engine(), all, {1000, 1 << 24});
+    return page.records().empty() ? "none" : page.records().rbegin()->writes().rbegin()->before();
+  }
+};
+
+TEST(LiveFeedTest, ATombstoneHasTheDeletedValueOnlyForTheFeedAndFromVersion10) {
+  const auto before = [](uint32_t version, bool feed) {
+    FeedSide side(v1::LIVE_PRIMARY, version);
+    side.Commit(1, 2, WriteOf(1, "Last"));
+    if (feed) side.TakeFeedHold();
+    side.Commit(3, 4, WriteOf(1, ""));
+    return side.Before();
+  };
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-B8.logs-before", [&] {
+    return before(kIntegrityClusterVersion, true) == Record(1, "Last");
+  }));
+  EXPECT_EQ(before(kIntegrityClusterVersion, false), "");
+  EXPECT_EQ(before(kOperationsClusterVersion, true), "");
+}
+
+TEST(LiveFeedTest, AFollowerLogsOnlyUnderTheHoldOfItsStream) {
+  EXPECT_FALSE(FeedSide(v1::LIVE_FOLLOWER, kOperationsClusterVersion).TakeFeedHold(1));
+  FeedSide side(v1::LIVE_FOLLOWER);
+  side.Apply(Packed(1, 5));
+  EXPECT_EQ(side.Logged(), 0);
+  EXPECT_EQ(side.Reply().live().highest_stored(), 5U);
+  EXPECT_FALSE(side.TakeFeedHold(0));
+  EXPECT_FALSE(side.TakeFeedHold(2));
+  EXPECT_TRUE(side.TakeFeedHold(1));
+  side.Apply(Packed(1, 7) + Packed(2, 7) + Packed(3, 6));
+  EXPECT_EQ(side.Logged(), 2);
+}
+
+TEST(LiveFeedTest, AFollowerFindsTheDeletedValueInTheSameEntry) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-B8.same-entry", [] {
+    FeedSide side(v1::LIVE_FOLLOWER);
+    side.TakeFeedHold(1);
+    side.Apply(Packed(1, 5, "First"));
+    side.Apply(Packed(1, 6, "Last") + Packed(1, 7, ""));
+    return side.Before() == Record(1, "Last");
+  }));
+}
+
+TEST(LiveFeedTest, LargeDeletedValuesAreDividedAmongRecords) {
+  FeedSide side(v1::LIVE_FOLLOWER);
+  const std::string label(600'000, 'L');
+  std::string tombstones;
+  for (uint64_t node = 1; node <= 4; ++node) {
+    side.Apply(Packed(node, 5, label));
+    tombstones += Packed(node, 6, "");
+  }
+  side.TakeFeedHold(1);
+  side.Apply(tombstones);
+  EXPECT_EQ(side.Logged(), 2);
+}
+
+TEST(LiveFeedTest, AFollowerKnowsThatItHasStoredVersionsBeforeVersion10) {
+  FeedSide side(v1::LIVE_FOLLOWER, kOperationsClusterVersion);
+  side.Apply(Packed(1, 5));
+  EXPECT_EQ(side.Reply().live().highest_stored(), 0U);
+  side.SwitchTo(kIntegrityClusterVersion);
+  EXPECT_TRUE(side.Reply().live().stored_earlier());
+}
+
+TEST(LiveFeedTest, TheOldPrimaryKeepsItsFeedUnlessItLeavesWithoutTheArbiter) {
+  const auto logged = [](bool leaves) {
+    FeedSide side(v1::LIVE_PRIMARY);
+    side.TakeFeedHold();
+    side.Commit(1, 2, WriteOf(1));
+    side.Set(Role(v1::LIVE_FENCED, 2, 1));
+    side.Set(Role(v1::LIVE_FOLLOWER, 3, 3, 4));
+    side.Apply(Packed(2, 5), 4, 3);
+    v1::SetLiveRole leave = Role(v1::LIVE_FENCED, 4, 3);
+    leave.mutable_role()->set_abandoned(true);
+    if (leaves) side.Set(leave);
+    return side.Logged();
+  };
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-B7.old-primary-keeps", [&] { return logged(false) == 2; }));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-B7.ends-without-arbiter", [&] { return logged(true) == 0; }));
+}
+
 }  // namespace
 }  // namespace graphdb::shard
