@@ -7,9 +7,13 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/control/feed_state.h"
 #include "core/cluster/control/meta_cell.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/standing_hold.h"
+#include "core/cluster/feed/migration_role.h"
+#include "core/shard/cluster_version.h"
+#include "core/shard/live_side.h"
 
 namespace graphdb::cluster::feed {
 namespace {
@@ -17,13 +21,14 @@ namespace {
 // A stream that is far behind has to sort the changes of one such period at a time.
 constexpr Duration kRoundEvery = Duration::Seconds(2);
 constexpr uint64_t kSamplesPerRetention = 32;
-constexpr uint64_t kRenewalsPerRetention = 8;
 // A use is recorded with the stored clock, which advances only when time marks are stored: within a
 // second of each round.
 constexpr uint64_t kClockLagMs = 3'000;
 constexpr uint64_t kBudgetPercentMax = 70;
 // Under heavy writes, samples are also taken by size, so that dropping one frees only a share.
 constexpr uint64_t kBudgetPercentPerSample = 5;
+// A shard that has refused the hold during a switch of the primary may serve a moment later.
+constexpr int kTakesMax = 3;
 
 using control::Context;
 using Edit = control::CellEdit<v1::FeedState>;
@@ -33,34 +38,31 @@ uint64_t RetentionMs(const Context& context) {
   return static_cast<uint64_t>(context.options.history.changes_retention.milliseconds());
 }
 
-Task<MetaOr> Update(const Context& context, v1::MetaStateView meta, Edit edit) {
-  return control::UpdateCell<v1::FeedState>(context, std::move(meta), std::move(edit));
-}
-
-Task<absl::StatusOr<uint64_t>> ReadClockMs(const Context& context) {
-  const v1::FindMarks nothing;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::FoundMarks found,
-                              co_await control::FindMarks(context, nothing));
-  co_return found.clock_ms();
-}
-
-Task<MetaOr> Drop(const Context& context, v1::MetaStateView meta) {
-  const v1::StandingHold hold = meta.feed().hold();
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await control::ReleaseStandingHold(context, hold));
-  const Edit forget = [&hold](const v1::MetaStateView&, v1::FeedState* state) {
-    if (state->hold().id() != hold.id()) return absl::OkStatus();
-    state->clear_hold();
-    state->clear_sample_clocks_ms();
-    state->clear_sample_timestamps();
-    return absl::OkStatus();
-  };
-  co_return co_await Update(context, std::move(meta), forget);
-}
-
 Task<absl::StatusOr<control::ClosedLog>> Close(const Context& context,
-                                               const v1::MetaStateView& meta) {
+                                               const v1::MetaStateView& meta,
+                                               control::ControlReplies* shards) {
   GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(meta.feed().hold(), meta));
-  co_return co_await control::CloseLog(context, meta.feed().hold());
+  co_return co_await control::CloseLog(context, meta.feed().hold(), shards);
+}
+
+// The log of a follower is complete through a timestamp of the primary. It is not read, so the
+// result has no ranges. Unset unless every shard follows the same stream and has the hold.
+std::optional<control::ClosedLog> FollowedLog(const control::ControlReplies& shards,
+                                              const std::string& hold_id) {
+  if (shards.empty()) return std::nullopt;
+  control::ClosedLog log;
+  log.at = kMaxTimestamp;
+  for (const v1::ShardControlReply& one : shards) {
+    const v1::ShardHold* const hold = control::FindFeedHold(one, hold_id);
+    if (hold == nullptr || !shard::Follows(one.live().role(), shards[0].live().role().stream())) {
+      return std::nullopt;
+    }
+    log.at = std::min(log.at, Timestamp(one.live().through()));
+    const uint64_t used = one.change_bytes() - hold->bytes_at_start();
+    log.budget_used_percent =
+        std::max(log.budget_used_percent, used * 100 / std::max<uint64_t>(hold->budget_bytes(), 1));
+  }
+  return log;
 }
 
 // Adds a sample if one is due, and removes the old ones. Returns the newest of those, or 0.
@@ -71,7 +73,8 @@ Timestamp Resample(const v1::PastState& past, uint64_t retention_ms, const contr
   if (clocks.empty() || *clocks.rbegin() + retention_ms / kSamplesPerRetention < past.clock_ms() ||
       log.budget_used_percent / kBudgetPercentPerSample > static_cast<uint64_t>(clocks.size())) {
     clocks.Add(past.clock_ms());
-    timestamps.Add(past.last_timestamp());
+    // The follower of a live migration has the primary's timestamps, not those of its own oracle.
+    timestamps.Add(log.ranges.empty() ? log.at.value() : past.last_timestamp());
   }
   Timestamp through;
   for (bool crowded = log.budget_used_percent > kBudgetPercentMax; !clocks.empty();
@@ -89,12 +92,14 @@ Task<absl::Status> RunRound(const Context& context) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   if (!meta.feed().has_hold()) co_return absl::OkStatus();
   const uint64_t retention_ms = RetentionMs(context);
-  const uint64_t unused_from_ms =
-      meta.feed().used_ms() + kClockLagMs + retention_ms + 2 * retention_ms / kRenewalsPerRetention;
-  const absl::StatusOr<control::ClosedLog> log = co_await Close(context, meta);
+  const uint64_t unused_from_ms = meta.feed().used_ms() + kClockLagMs + retention_ms +
+                                  2 * retention_ms / control::kFeedRenewalsPerRetention;
+  control::ControlReplies shards;
+  absl::StatusOr<control::ClosedLog> log = co_await Close(context, meta, &shards);
+  if (auto followed = FollowedLog(shards, meta.feed().hold().id())) log = *std::move(followed);
   if (absl::IsDataLoss(log.status()) || meta.past().clock_ms() > unused_from_ms) {
     GRAPHDB_COVER("feed.hold_dropped");
-    co_return (co_await Drop(context, meta)).status();
+    co_return (co_await control::DropFeedHold(context, meta)).status();
   }
   GRAPHDB_CO_RETURN_IF_ERROR(log.status());
   v1::FeedState next = meta.feed();
@@ -104,47 +109,37 @@ Task<absl::Status> RunRound(const Context& context) {
     if (state->revision() == next.revision()) *state = next;
     return absl::OkStatus();
   };
-  co_return (co_await Update(context, meta, store)).status();
+  co_return (co_await control::UpdateCell<v1::FeedState>(context, meta, store)).status();
 }
 
 }  // namespace
 
-Task<MetaOr> EnsureHold(const Context& context, v1::MetaStateView meta) {
+Task<MetaOr> EnsureHold(const Context& context, v1::MetaStateView meta,
+                        control::ControlReplies* shards) {
   if (meta.feed().has_hold()) {
-    const absl::Status status = (co_await Close(context, meta)).status();
+    const absl::Status status = (co_await Close(context, meta, shards)).status();
     if (absl::IsDataLoss(status)) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Drop(context, meta));
-    } else {
-      GRAPHDB_CO_RETURN_IF_ERROR(status);
+      GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await control::DropFeedHold(context, meta));
+    } else if (shards->empty()) {  // otherwise they have the hold, whether or not they serve now
+      co_return status;
     }
   }
   if (meta.feed().has_hold()) co_return meta;
   const std::string history = control::HistoryOf(meta).id;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t clock_ms, co_await ReadClockMs(context));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::StandingHold hold,
-                              co_await control::TakeStandingHold(context, v1::HOLD_FEED, history));
-  const Edit record = [&](const v1::MetaStateView&, v1::FeedState* state) {
-    if (state->has_hold()) return absl::OkStatus();
-    *state->mutable_hold() = hold;
-    state->set_used_ms(clock_ms);
-    return absl::OkStatus();
-  };
-  GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, record));
-  if (meta.feed().hold().id() != hold.id())
-    (void)co_await control::ReleaseStandingHold(context, hold);
-  co_return meta;
-}
-
-Task<absl::Status> NoteUse(const Context& context) {
-  const uint64_t period_ms = RetentionMs(context) / kRenewalsPerRetention;
-  const Edit renew = [period_ms](const v1::MetaStateView& meta, v1::FeedState* state) {
-    const uint64_t now_ms = meta.past().clock_ms();
-    if (state->has_hold() && state->used_ms() + period_ms < now_ms) state->set_used_ms(now_ms);
-    return absl::OkStatus();
-  };
-  const v1::MetaStateView& known = context.host.Meta();
-  if (known.feed().used_ms() + period_ms >= known.past().clock_ms()) co_return absl::OkStatus();
-  co_return (co_await Update(context, known, renew)).status();
+  const v1::ShardControl nothing;
+  absl::StatusOr<v1::StandingHold> hold;
+  for (int attempt = 0; attempt < kTakesMax && !hold.ok(); ++attempt) {
+    hold = co_await control::TakeStandingHold(context, v1::HOLD_FEED, history);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(*shards, co_await control::ControlAll(context, nothing));
+    const bool migrates = !shards->front().live().role().migration_id().empty();
+    if (!migrates || RedirectOf(*shards, Timestamp()).has_value()) break;
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(hold.status());
+  // The side that was lost may have given out cursors of this history after commits of its own.
+  const bool forked = meta.cluster_version() >= shard::kIntegrityClusterVersion &&
+                      shards->front().live().role().epoch() >= shard::kAbandonedEpochStep;
+  const std::string cursor_history = forked ? hold->id() : std::string();
+  co_return co_await control::RecordFeedHold(context, meta, *hold, cursor_history);
 }
 
 void Keeper::Tick() {

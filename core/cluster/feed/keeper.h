@@ -2,7 +2,8 @@
 //
 // The first client takes the hold, so a database without such clients logs nothing. From then on,
 // the leader of the meta group lets the hold drop what is older than history.changes_retention or
-// beyond its budget. It releases the hold when no client has asked for that long.
+// beyond its budget. It releases the hold when no client has asked for that long. The follower of
+// a live migration does the same with the hold that the driver has given it.
 //
 // Deterministic thread only.
 #pragma once
@@ -10,14 +11,15 @@
 #include <optional>
 
 #include "core/cluster/control/context.h"
+#include "core/cluster/control/shard_control.h"
 
 namespace graphdb::cluster::feed {
 
-// Takes the hold unless there is an intact one, and notes that it is in use.
+// Takes the hold unless there is an intact one. `shards` receives the shards' last replies, if
+// there are any, also after an error.
 Task<absl::StatusOr<v1::MetaStateView>> EnsureHold(const control::Context& context,
-                                                   v1::MetaStateView meta);
-// A stream calls this in every round. It changes the meta state only now and then.
-Task<absl::Status> NoteUse(const control::Context& context);
+                                                   v1::MetaStateView meta,
+                                                   control::ControlReplies* shards);
 
 class Keeper {
  public:

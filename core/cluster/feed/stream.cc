@@ -1,6 +1,7 @@
 #include "core/cluster/feed/stream.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,9 +12,11 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/control/feed_state.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/standing_hold.h"
 #include "core/cluster/feed/keeper.h"
+#include "core/cluster/feed/migration_role.h"
 #include "core/cluster/feed/transaction_buffer.h"
 #include "core/env/workers.h"
 #include "core/shard/change_log.h"
@@ -33,7 +36,10 @@ class Stream {
   explicit Stream(control::JobRef job) : job_(std::move(job)), context_(job_->context) {}
 
   control::JobResult Run() {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await Begin());
+    if (const absl::Status begun = co_await Begin(); !begun.ok()) {
+      if (auto redirect = RedirectOf(shards_, now_)) co_return *std::move(redirect);
+      co_return begun;
+    }
     Instant succeeded = context_.env.clock.Monotonic();
     for (Duration pause = kPauseMin;;) {  // ends with the client or its deadline
       const uint64_t sent_before = batches_sent_;
@@ -41,6 +47,10 @@ class Stream {
       const Instant now = context_.env.clock.Monotonic();
       if (status.ok()) succeeded = now;
       const bool may_retry = absl::IsUnavailable(status) && now - succeeded < kRetryFor;
+      if (auto redirect = RedirectOf(shards_, now_); redirect.has_value()) {
+        GRAPHDB_COVER("feed.redirected");
+        if (!may_retry || !AwaitsSwitch(*redirect)) co_return *std::move(redirect);
+      }
       if (!status.ok() && !may_retry) co_return status;
       if (status.ok() && job_->request.changes().until_now() && cursor_ >= now_) break;
       GRAPHDB_CO_RETURN_IF_ERROR(CheckMayGoOn());
@@ -59,9 +69,16 @@ class Stream {
                      "; start from `now`, and read the graph at the first cursor's timestamp"));
   }
 
+  // The switch may yet be cancelled, and only a proxy can look for the new primary.
+  bool AwaitsSwitch(const v1::ClientResponse& redirect) const {
+    return redirect.error().redirect().kind() == v1::Redirect::PAUSED &&
+           !job_->request.changes().through_proxy() &&
+           (now_ == Timestamp() || now_ >= PrimarySince(shards_));
+  }
+
   v1::ClientResponse CursorResponse() const {
     v1::ClientResponse response;
-    response.mutable_admin()->mutable_changes()->set_cursor(CursorText(hold_.history(), cursor_));
+    response.mutable_admin()->mutable_changes()->set_cursor(CursorText(history_, cursor_));
     return response;
   }
 
@@ -75,17 +92,14 @@ class Stream {
   }
 
   // Returns 0 for "now" and "oldest".
-  Task<absl::StatusOr<Timestamp>> ParseFrom(const v1::MetaStateView& meta) {
+  Task<absl::StatusOr<Timestamp>> ParseFrom() {
     const std::string& from = job_->request.changes().from();
     if (from.empty() || from == "now" || from == "oldest") co_return Timestamp();
     uint64_t number = 0;
     if (from.find(':') == kHistoryBytes &&
         absl::SimpleAtoi(from.substr(kHistoryBytes + 1), &number) && number != 0) {
-      const std::string history = control::HistoryOf(meta).id;
-      if (from.compare(0, kHistoryBytes, history) == 0) co_return Timestamp(number);
-      co_return Gone(absl::StrCat("it belongs to history ",
-                                  absl::CHexEscape(from.substr(0, kHistoryBytes)),
-                                  " and this database has history ", history));
+      asked_history_ = from.substr(0, kHistoryBytes);
+      co_return Timestamp(number);
     }
     const absl::StatusOr<NamedMoment> moment = ParseMoment(from);
     if (!moment.ok()) {
@@ -93,7 +107,17 @@ class Stream {
           absl::StrCat("from: ", moment.status().message(), ", a cursor, `now` or `oldest`"));
     }
     if (!moment->is_time()) co_return moment->timestamp;
+    from_time_ = true;
     co_return co_await control::ResolveMoment(context_, *moment);
+  }
+
+  // Requires the shards' replies.
+  absl::Status OfAnotherHistory(const std::string& own) const {
+    const bool migrated = PrimarySince(shards_) != Timestamp();
+    return Gone(
+        absl::StrCat("it belongs to history ", absl::CHexEscape(asked_history_),
+                     " and this database has history ", own,
+                     migrated ? ", as it has not taken over that feed in its live migration" : ""));
   }
 
   Task<absl::Status> Begin() {
@@ -103,33 +127,65 @@ class Stream {
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await control::AwaitOperationsVersion(
                                                             context_, "the change feed"));
-    GRAPHDB_CO_ASSIGN_OR_RETURN(cursor_, co_await ParseFrom(meta));
-    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await EnsureHold(context_, meta));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(cursor_, co_await ParseFrom());
+    const std::string own = control::HistoryOf(meta).id;
+    // A cursor that has to be refused does not make the database keep its changes.
+    if (!asked_history_.empty() && asked_history_ != own && !meta.feed().has_hold()) {
+      const v1::ShardControl nothing;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(shards_, co_await control::ControlAll(context_, nothing));
+      // The database may have been given the hold, and have become the primary, in the meantime.
+      GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await context_.MetaState());
+      if (!meta.feed().has_hold()) co_return OfAnotherHistory(own);
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await EnsureHold(context_, meta, &shards_));
     hold_ = meta.feed().hold();
-    GRAPHDB_CO_ASSIGN_OR_RETURN(now_, co_await context_.router.GetTimestamp());
+    history_ = control::CursorHistory(meta.feed());
+    if (asked_history_.empty() || asked_history_ == history_) co_return absl::OkStatus();
+    co_return OfAnotherHistory(history_);
+  }
+
+  // Only a timestamp that the shards have closed as the primary is below all later commits of
+  // either side of a live migration.
+  absl::Status BeginAt(Timestamp closed) {
+    now_ = closed;
     if (cursor_ > now_) {
-      co_return absl::FailedPreconditionError(absl::StrCat(
+      return absl::FailedPreconditionError(absl::StrCat(
           "timestamp ", cursor_.value(), " is in the future; the database is at ", now_.value()));
+    }
+    if (from_time_ && cursor_ < PrimarySince(shards_)) {
+      return absl::FailedPreconditionError(
+          "that time is before this database became the primary of its live migration; give a "
+          "cursor or a commit timestamp instead");
     }
     if (cursor_ == Timestamp() && job_->request.changes().from() != "oldest") {
       cursor_ = now_;
       job_->caller.reply(CursorResponse());
     }
-    co_return absl::OkStatus();
+    return absl::OkStatus();
+  }
+
+  absl::Status TooOld(Timestamp changes_above) const {
+    const bool migrated = changes_above < PrimarySince(shards_);
+    return Gone(absl::StrCat(
+        migrated ? "the change log that this database has taken over in its live migration"
+                 : "the change log",
+        " begins after timestamp ", changes_above.value()));
   }
 
   Task<absl::Status> RunRound() {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await NoteUse(context_));
-    absl::StatusOr<control::ClosedLog> log = co_await control::CloseLog(context_, hold_);
+    shards_.clear();
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await control::NoteFeedUse(context_));
+    absl::StatusOr<control::ClosedLog> log = co_await control::CloseLog(context_, hold_, &shards_);
+    if (RedirectOf(shards_, now_).has_value()) co_return absl::UnavailableError("not the primary");
     if (absl::IsDataLoss(log.status())) co_return Gone(log.status().message());
     GRAPHDB_CO_RETURN_IF_ERROR(log.status());
+    if (now_ == Timestamp()) GRAPHDB_CO_RETURN_IF_ERROR(BeginAt(log->at));
     if (cursor_ == Timestamp()) cursor_ = log->changes_above;
     if (cursor_ < log->changes_above && !GRAPHDB_MUTANT("rule-B6.no-gap")) {
       GRAPHDB_COVER("feed.cursor_too_old");
-      co_return Gone(
-          absl::StrCat("the change log begins after timestamp ", log->changes_above.value()));
+      co_return TooOld(log->changes_above);
     }
-    TransactionBuffer buffer(hold_.history(), cursor_, log->at,
+    TransactionBuffer buffer(history_, cursor_, log->at,
                              context_.options.history.feed_buffer_bytes);
     // By shard: every commit up to this timestamp has been read.
     std::vector<Timestamp> complete;
@@ -200,7 +256,11 @@ class Stream {
   const control::Context& context_;
   const uint64_t users_revision_ = context_.host.Meta().users().revision();
   v1::StandingHold hold_;
-  Timestamp now_;     // when the stream began
+  std::string history_;             // of the cursors
+  std::string asked_history_;       // empty unless the stream begins at a cursor
+  bool from_time_ = false;          // it begins at a time of this database's clock
+  control::ControlReplies shards_;  // of the last attempt; empty if they did not answer
+  Timestamp now_;                   // of the first round
   Timestamp cursor_;  // Every transaction through it has been sent. 0: the oldest that is kept.
   uint64_t batches_sent_ = 0;
   bool caught_up_ = true;

@@ -1,9 +1,11 @@
 #include "core/cluster/feed/transaction_buffer.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/proto_convert.h"
@@ -13,26 +15,45 @@
 namespace graphdb::cluster::feed {
 namespace {
 
+// Without a record, the element has no labels and no properties.
+absl::StatusOr<v1::Value> ElementValue(const storage::LogicalKey& key, const std::string* record) {
+  v1::Value value;
+  if (key.tag == storage::Tag::kNode) {
+    graph::Node node;
+    node.id = key.node;
+    if (record != nullptr) {
+      GRAPHDB_ASSIGN_OR_RETURN(node, graph::DecodeNode(key.node, *record));
+    }
+    graph::ToProto(node, value.mutable_node_value());
+    return value;
+  }
+  graph::Relationship relationship{key.relationship, key.type, key.node, key.other, {}};
+  if (record != nullptr) {
+    GRAPHDB_ASSIGN_OR_RETURN(relationship.properties, graph::DecodeRelationshipProperties(*record));
+  }
+  graph::ToProto(relationship, value.mutable_relationship_value());
+  return value;
+}
+
 absl::StatusOr<v1::ElementChange> ChangeOf(const v1::TxnWrite& write) {
   GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(write.key()));
   v1::ElementChange change;
   change.set_deleted(write.tombstone());
-  if (key.tag == storage::Tag::kNode) {
-    graph::Node node;
-    node.id = key.node;
-    if (!write.tombstone()) {
-      GRAPHDB_ASSIGN_OR_RETURN(node, graph::DecodeNode(key.node, write.value()));
-    }
-    graph::ToProto(node, change.mutable_node());
-    return change;
+  GRAPHDB_ASSIGN_OR_RETURN(v1::Value after,
+                           ElementValue(key, write.tombstone() ? nullptr : &write.value()));
+  if (after.has_node_value()) {
+    change.set_allocated_node(after.release_node_value());
+  } else {
+    change.set_allocated_relationship(after.release_relationship_value());
   }
-  graph::Relationship relationship{key.relationship, key.type, key.node, key.other, {}};
-  if (!write.tombstone()) {
-    GRAPHDB_ASSIGN_OR_RETURN(relationship.properties,
-                             graph::DecodeRelationshipProperties(write.value()));
+  if (write.tombstone() && !write.before().empty()) {
+    GRAPHDB_ASSIGN_OR_RETURN(*change.mutable_before(), ElementValue(key, &write.before()));
   }
-  graph::ToProto(relationship, change.mutable_relationship());
   return change;
+}
+
+size_t BytesOf(const v1::TxnWrite& write) {
+  return sizeof(write) + write.key().size() + write.value().size() + write.before().size();
 }
 
 // The order of the shards' records depends on when they were read, and this one does not.
@@ -41,6 +62,14 @@ bool ComesFirst(const v1::TxnWrite& a, const v1::TxnWrite& b) {
     return storage::TagOfKey(write.key()) != storage::Tag::kNode;
   };
   return is_edge(a) != is_edge(b) ? is_edge(b) : a.key() < b.key();
+}
+
+// The follower of a live migration logs a write again if it receives it again.
+void Arrange(std::vector<v1::TxnWrite>* writes) {
+  absl::c_sort(*writes, ComesFirst);
+  if (GRAPHDB_MUTANT("rule-B7.no-repeats")) return;
+  const auto same = [](const v1::TxnWrite& a, const v1::TxnWrite& b) { return a.key() == b.key(); };
+  writes->erase(std::unique(writes->begin(), writes->end(), same), writes->end());
 }
 
 }  // namespace
@@ -54,7 +83,7 @@ void TransactionBuffer::Add(const v1::ChangeRecord& record) {
   if (at <= from_ || at > to_) return;
   Transaction& transaction = transactions_[at];
   for (const v1::TxnWrite& write : record.writes()) {
-    const size_t bytes = sizeof(write) + write.key().size() + write.value().size();
+    const size_t bytes = BytesOf(write);
     transaction.writes.push_back(write);
     transaction.bytes += bytes;
     bytes_ += bytes;
@@ -74,7 +103,7 @@ absl::StatusOr<std::vector<v1::ChangeBatch>> TransactionBuffer::Take(Timestamp t
   while (!transactions_.empty() && transactions_.begin()->first <= through) {
     auto entry = transactions_.extract(transactions_.begin());
     bytes_ -= entry.mapped().bytes;
-    absl::c_sort(entry.mapped().writes, ComesFirst);
+    Arrange(&entry.mapped().writes);
     v1::ChangedTransaction* transaction = nullptr;
     for (const v1::TxnWrite& write : entry.mapped().writes) {
       if (bytes >= batch_bytes) {
@@ -88,7 +117,7 @@ absl::StatusOr<std::vector<v1::ChangeBatch>> TransactionBuffer::Take(Timestamp t
         batches.back().clear_cursor();
       }
       GRAPHDB_ASSIGN_OR_RETURN(*transaction->add_changes(), ChangeOf(write));
-      bytes += sizeof(write) + write.key().size() + write.value().size();
+      bytes += BytesOf(write);
     }
     if (transaction == nullptr) continue;
     transaction->set_cursor(CursorText(history_, entry.key()));

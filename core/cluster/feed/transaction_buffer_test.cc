@@ -2,6 +2,7 @@
 // of a transaction has a cursor.
 #include "core/cluster/feed/transaction_buffer.h"
 
+#include "core/graph/codec.h"
 #include "core/storage/keys.h"
 #include "gtest/gtest.h"
 
@@ -37,6 +38,28 @@ TEST(TransactionBufferTest, JoinsAndOrdersRecordsWithinItsRange) {
   EXPECT_EQ(Take(buffer, 6, 1 << 20), "5x2 [h:6]");
   EXPECT_EQ(Take(buffer, 9, 1 << 20), "7x1 [h:9]");
   EXPECT_EQ(Take(buffer, 9, 1 << 20), "");
+}
+
+TEST(TransactionBufferTest, AWriteThatIsLoggedTwiceIsSentOnce) {
+  TransactionBuffer buffer("h", Timestamp(0), Timestamp(9), 1 << 20);
+  for (const uint64_t node : {1, 2, 1}) buffer.Add(Deletion(5, node));
+  EXPECT_EQ(Take(buffer, 9, 1 << 20), "5x2 [h:9]");
+}
+
+TEST(TransactionBufferTest, ADeletionHasTheEarlierStateOnlyInBefore) {
+  TransactionBuffer buffer("h", Timestamp(0), Timestamp(9), 1 << 20);
+  v1::ChangeRecord record = Deletion(5, 1);
+  record.mutable_writes(0)->set_before(graph::EncodeNode({ElementId(1), {"City"}, {}}));
+  buffer.Add(record);
+  buffer.Add(Deletion(5, 2));  // as an earlier cluster version has logged it
+  const v1::ChangedTransaction found = buffer.Take(Timestamp(9), 1 << 20)->at(0).transactions(0);
+  ASSERT_EQ(found.changes_size(), 2);
+  for (const v1::ElementChange& change : found.changes()) {
+    EXPECT_TRUE(change.deleted());
+    EXPECT_TRUE(change.node().labels().empty());
+    EXPECT_EQ(change.before().node_value().ShortDebugString(),
+              change.node().id() == 1 ? R"(id: 1 labels: "City")" : "");
+  }
 }
 
 TEST(TransactionBufferTest, KeepsItsFirstTransactionWholeWhenItIsFull) {

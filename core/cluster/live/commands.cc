@@ -23,6 +23,11 @@ constexpr Duration kCommandTime = Duration::Seconds(6);
 constexpr Duration kCompareIndexesWait = Duration::Milliseconds(200);
 constexpr Duration kSettleWait = Duration::Seconds(2);
 
+bool IsSwitch(const v1::MigrateRequest& request) {
+  return (request.has_cutover() && !request.cutover().dry_run()) ||
+         (request.has_rollback() && !request.rollback().dry_run());
+}
+
 // One command at the driver's node.
 class Command {
  public:
@@ -207,10 +212,8 @@ Task<absl::Status> Command::Switch(bool to_cluster) {
 
 Task<absl::Status> Command::Act() {
   if (request_.has_start()) co_return co_await Start();
+  if (IsSwitch(request_)) co_return co_await Switch(request_.has_cutover());
   if (request_.has_cutover() || request_.has_rollback()) {
-    if (!request_.cutover().dry_run() && !request_.rollback().dry_run()) {
-      co_return co_await Switch(request_.has_cutover());
-    }
     (void)co_await AwaitChecks(Purpose::kSwitch);
     co_return CheckMaySwitch(request_.has_cutover(), store_.Known());
   }
@@ -236,6 +239,13 @@ Task<absl::StatusOr<v1::MigrateResponse>> Command::Run() {
   v1::MigrateResponse response;
   response.set_changed(changed_);
   *response.mutable_status() = StatusOf(driver_, state);
+  if (IsSwitch(request_)) {
+    v1::MigrationStatus& status = *response.mutable_status();
+    status.clear_feed_loss();
+    if (state.last_switch().has_feed_loss()) {
+      *status.mutable_feed_loss() = state.last_switch().feed_loss();
+    }
+  }
   if (request_.has_audit()) {
     *response.mutable_audit() = state.audit();
     response.set_audit_base_hash(state.audit_base_hash());

@@ -9,6 +9,7 @@
 #include "core/cluster/live/start.h"
 #include "core/cluster/live/status.h"
 #include "core/cluster/live/switch.h"
+#include "core/shard/live_side.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -173,7 +174,7 @@ Task<absl::Status> Driver::Assign(v1::LiveState state, Side side) {
 
 // Always fails, because the step cannot continue.
 Task<absl::Status> Driver::OnRefusal(v1::LiveState state, Side side, v1::SideState found) {
-  const bool left = found.role().epoch() >= state.epoch() + kAbandonedEpochStep / 2;
+  const bool left = found.role().epoch() >= state.epoch() + shard::kAbandonedEpochStep / 2;
   if (side == Side::kSource && left && !GRAPHDB_MUTANT("rule-M3.abandoned-stops")) {
     GRAPHDB_COVER("live.abandoned");
     const StateStore::Edit abandon = [&](v1::LiveState* next) {

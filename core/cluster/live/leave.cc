@@ -128,7 +128,8 @@ control::JobResult LeaveMigration(control::JobRef job) {
   state->set_num_shards(context.options.num_shards);
   if (role.mode() != v1::LIVE_NONE) {
     // The shards stop as they are. Runs of the command that began at different epochs agree.
-    const uint64_t beyond = (role.epoch() / kAbandonedEpochStep + 2) * kAbandonedEpochStep;
+    const uint64_t beyond =
+        (role.epoch() / shard::kAbandonedEpochStep + 2) * shard::kAbandonedEpochStep;
     if (!role.abandoned()) role.set_epoch(beyond);
     role.set_abandoned(true);
     role.set_mode(v1::LIVE_FENCED);

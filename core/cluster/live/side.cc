@@ -13,6 +13,7 @@
 #include "core/cluster/control/hold.h"
 #include "core/cluster/live/bolt_addresses.h"
 #include "core/cluster/live/side_changes.h"
+#include "core/cluster/live/side_feed.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_digest.h"
@@ -159,29 +160,40 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::A
 
 SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   if (copy.through() > kTimestampMax) co_return absl::InvalidArgumentError("through is too large");
+  // A shard finds the value that a tombstone replaces among what it has applied before (rule B8).
+  // A backfill, which has no `through`, brings no tombstones.
+  const bool in_order = copy.through() != 0 && !GRAPHDB_MUTANT("rule-B8.parts-in-order");
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> copies, ByShard(context, std::move(copy)));
-  control::ShardControls controls;
-  std::vector<ShardId> shards;
+  std::vector<control::ShardControls> waves;  // one after the other
   for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
     if (!every_shard && copies[shard].versions().empty() && copies[shard].retries().empty()) {
       continue;
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> parts,
                                 SplitCopy(std::move(copies[shard]), kEntryBytesMax()));
-    for (v1::ApplyCopy& part : parts) {
-      shards.emplace_back(shard);
-      controls.emplace_back(shards.back(), v1::ShardControl());
-      *controls.back().second.mutable_apply_copy() = std::move(part);
+    for (size_t i = 0; i < parts.size(); ++i) {
+      const size_t wave = in_order ? i : 0;
+      if (wave == waves.size()) waves.emplace_back();
+      waves[wave].emplace_back(ShardId(shard), v1::ShardControl());
+      *waves[wave].back().second.mutable_apply_copy() = std::move(parts[i]);
     }
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
-                              co_await control::Control(context, std::move(controls)));
-  const bool refused = control::AnyRefused(replies);
-  ControlReplies last;  // of each shard
-  for (size_t i = 0; i < replies.size(); ++i) {
-    if (i == 0 || shards[i] != shards[i - 1]) last.emplace_back();
-    if (replies[i].applied_index() > last.back().applied_index()) last.back().Swap(&replies[i]);
+  bool refused = false;
+  std::map<ShardId, v1::ShardControlReply> newest;
+  for (control::ShardControls& wave : waves) {
+    std::vector<ShardId> shards;
+    for (const auto& one : wave) shards.push_back(one.first);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
+                                co_await control::Control(context, std::move(wave)));
+    refused = control::AnyRefused(replies);
+    for (size_t i = 0; i < replies.size(); ++i) {
+      v1::ShardControlReply& known = newest[shards[i]];
+      if (replies[i].applied_index() > known.applied_index()) known.Swap(&replies[i]);
+    }
+    if (refused) break;
   }
+  ControlReplies last;
+  for (auto& one : newest) last.push_back(std::move(one.second));
   v1::SideReply reply = Summarize(context, last);
   reply.set_refused(refused);
   co_return reply;
@@ -246,6 +258,7 @@ v1::SideReply Summarize(const Context& context, const ControlReplies& replies) {
     AddHold(shard, &state);
   }
   DescribeIndexes(context, replies, &state);
+  DescribeFeedHolds(replies, &state);
   return reply;
 }
 
@@ -325,6 +338,10 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
       co_return co_await ReadIndexes(context, request.read_indexes());
     case v1::SideRequest::kAdopt:
       co_return co_await AdoptIndexes(context, request.adopt());
+    case v1::SideRequest::kReadFeed:
+      co_return co_await ReadFeed(context);
+    case v1::SideRequest::kFollowFeed:
+      co_return co_await FollowFeed(context, request.follow_feed());
     case v1::SideRequest::kDigest:
       co_return co_await ExtendDigest(context, request.digest(), request.digest_shard());
     case v1::SideRequest::kRaise:

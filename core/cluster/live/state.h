@@ -35,9 +35,6 @@ inline bool IsSuspect(const v1::LiveState& state) {
          state.verification().differences() != 0;
 }
 
-// `readonly disable --arbiter-lost` raises a side's epoch by this much.
-inline constexpr uint64_t kAbandonedEpochStep = uint64_t{1} << 32;
-
 // False while the cluster has a role in its own migration, which an aborted one keeps.
 bool MayBeSource(const v1::LiveState& state);
 

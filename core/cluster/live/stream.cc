@@ -103,6 +103,7 @@ Task<absl::StatusOr<v1::SideState>> Stream::Apply(v1::SideReply* read, bool ever
   if (every_shard) {
     announced_at_ = Now();
     Note(reply.state(), &follower_);
+    feed_.NoteFollower(reply.state());
   }
   co_return std::move(*reply.mutable_state());
 }
@@ -136,10 +137,12 @@ Task<absl::StatusOr<Duration>> Stream::Round() {
   const bool early = GRAPHDB_MUTANT("rule-M4.checkpoint-before-drop");
   *pull->mutable_checkpoint() = early ? progress_.position() : checkpoint_.position();
   pull->set_copied(checkpoint_.copy_done());
+  feed_.BeforePull();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply pulled,
                               co_await CallPrimary(ends_, std::move(request)));
   Note(pulled.state(), &primary_);
   for (Completion<uint64_t>& fresh : arrived) readers_.push_back({fresh, pulled.timestamp()});
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await feed_.AfterPull(pulled, progress_.through()));
   const bool has_data = HasCopies(pulled);
   const LiveOptions& options = context_.options.live;
   const bool announce = !announced_at_.has_value() ||
@@ -159,8 +162,10 @@ Task<absl::StatusOr<Stream::Fenced>> Stream::Drain(v1::AssignRole fence) {
     v1::SideRequest request;
     *request.mutable_assign() = fence;
     *request.mutable_assign()->mutable_from() = progress_.position();
+    feed_.BeforePull();
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply last,
                                 co_await CallPrimary(ends_, std::move(request)));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await feed_.AfterPull(last, progress_.through()));
     const bool complete = Reaches(last.read_to(), last.end());
     if (complete) {
       // Saves the follower a log entry after the decision. If this fails, it raises them then.
@@ -171,7 +176,8 @@ Task<absl::StatusOr<Stream::Fenced>> Stream::Drain(v1::AssignRole fence) {
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideState follower, co_await Apply(&last, complete));
     Advance(last, begun);
-    if (complete) co_return Fenced{last.timestamp(), last.id_bound(), last.state(), follower};
+    if (complete)
+      co_return Fenced{last.timestamp(), last.id_bound(), last.state(), follower, feed_.Loss()};
     GRAPHDB_COVER("live.drain_in_parts");
   }
 }
@@ -242,6 +248,7 @@ void Stream::Describe(const v1::LiveState& state, v1::MigrationStatus* status) c
   status->set_lag_records(lag_records_);
   status->set_lag_ms(static_cast<uint64_t>(Lag().value_or(Duration()).milliseconds()));
   status->set_records_shipped(records_shipped_);
+  if (auto loss = feed_.Loss()) *status->mutable_feed_loss() = *std::move(loss);
   status->set_remaining_ms(progress.copy_done()
                                ? pace_.RemainingMs(Now(), records_shipped_, lag_records_)
                                : backfill_.RemainingMs(total - std::min(total, copied)));

@@ -18,6 +18,7 @@
 
 #include "core/cluster/live/backfill.h"
 #include "core/cluster/live/digest_scan.h"
+#include "core/cluster/live/feed_follower.h"
 #include "core/cluster/live/index_follower.h"
 #include "core/cluster/live/pace.h"
 #include "core/cluster/live/stream_calls.h"
@@ -34,6 +35,7 @@ class Stream {
     uint64_t id_bound = 0;
     v1::SideState primary;
     v1::SideState follower;
+    std::optional<v1::FeedLoss> feed_loss;
   };
 
   Stream(const Context& context, Link& link, const v1::LiveState& state);
@@ -97,6 +99,7 @@ class Stream {
   SideFacts primary_;
   SideFacts follower_;
   const std::shared_ptr<IndexFollower> indexes_ = std::make_shared<IndexFollower>(context_, ends_);
+  FeedFollower feed_{context_, ends_};
 
   v1::LiveProgress progress_;
   v1::LiveProgress checkpoint_;

@@ -26,6 +26,14 @@ SideResult CallPrimary(StreamEnds ends, v1::SideRequest request) {
   co_return reply;
 }
 
+SideResult CallFollower(StreamEnds ends, v1::SideRequest request) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      v1::SideReply reply,
+      co_await ends.link->Call(ends.source, ends.follower, std::move(request)));
+  if (reply.refused()) co_return RoleChangedError();
+  co_return reply;
+}
+
 SideResult ApplyToFollower(StreamEnds ends, v1::ApplyCopy copy, bool every_shard) {
   copy.set_stream(ends.stream);
   GRAPHDB_CO_ASSIGN_OR_RETURN(

@@ -22,6 +22,7 @@ struct StreamEnds {
 };
 
 SideResult CallPrimary(StreamEnds ends, v1::SideRequest request);
+SideResult CallFollower(StreamEnds ends, v1::SideRequest request);
 SideResult ApplyToFollower(StreamEnds ends, v1::ApplyCopy copy, bool every_shard);
 
 inline bool HasCopies(const v1::SideReply& read) {

@@ -49,6 +49,8 @@ Task<absl::Status> Decide(const Context& context, StateStore& store, v1::LiveSta
     next->mutable_last_switch()->set_fence_timestamp(fenced.timestamp);
     next->mutable_last_switch()->set_id_bound(fenced.id_bound);
     next->mutable_last_switch()->set_digest(HexOf(fenced.primary.digest()));
+    next->mutable_last_switch()->clear_feed_loss();
+    if (fenced.feed_loss) *next->mutable_last_switch()->mutable_feed_loss() = *fenced.feed_loss;
     BeginStream(v1::MIGRATION_STREAMING, fenced.timestamp, next);
     AppendAudit({context.env.clock.WallUnixMilliseconds(), "", name,
                  absl::StrCat("fence timestamp ", fenced.timestamp, "; both digests ",

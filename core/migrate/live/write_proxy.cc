@@ -34,6 +34,8 @@ constexpr size_t kPromptSendsMax = 3;
 // While requests are held, the oldest is sent again at every such poll. The node that is polled may
 // learn of its side's new role later than the shard leaders do.
 constexpr uint64_t kScoutEveryPolls = 2;
+// Named limit "proxy.feed_held_max". A stream of the change feed usually has no deadline.
+constexpr Duration kFeedHeldMax = Duration::Seconds(30);
 
 struct Request {
   uint64_t id = 0;
@@ -43,7 +45,8 @@ struct Request {
   Instant deadline;
   bool may_write = true;
   client::SafeRetry retry;  // knows only the sends of this proxy
-  bool delivered = false;   // a part of the answer was passed on
+  bool delivered = false;   // a part of the answer was passed on, which a resend would repeat
+  bool resumes = false;     // a stream of the change feed that a side has begun or refused
   std::string problem;      // why the last send failed
 
   // The send in flight. Callbacks of earlier sends carry a lower number.
@@ -82,6 +85,8 @@ bool IsCommand(const v1::ClientRequest& message) {
   return message.has_admin() && !message.admin().raft_stats().for_login();
 }
 
+bool IsCommand(const Request& request) { return IsCommand(request.message) && !request.resumes; }
+
 // Such a node has not run the request, and counts as one that cannot be reached. A client
 // retries FORMING only briefly, and a restart may take longer.
 bool IsStartingOrStopping(const v1::ErrorInfo& error) {
@@ -118,6 +123,17 @@ void Fail(Request& request, absl::StatusCode code, absl::string_view why) {
   const bool passing = code == absl::StatusCode::kUnavailable;
   Finish(request,
          ErrorResponse(code, passing ? v1::UNAVAILABLE_SHARD : v1::REASON_NONE, std::string(why)));
+}
+
+// The stream can continue on any node of either side from the cursor that its client has last
+// received, unless the client has a part of the next transaction (rule B7).
+void NoteChanges(const v1::ChangeBatch& batch, Request& request) {
+  request.resumes = true;
+  request.first_held.reset();
+  if (batch.cursor().empty() && !GRAPHDB_MUTANT("rule-B7.proxy-between-commits")) return;
+  request.delivered = false;
+  if (batch.cursor().empty() || GRAPHDB_MUTANT("rule-B7.proxy-resumes-at-cursor")) return;
+  request.message.mutable_admin()->mutable_changes()->set_from(batch.cursor());
 }
 
 // The proxy repeats a request after a broken connection. Its client handles a node's refusal.
@@ -193,7 +209,9 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
   const bool only_reads =
       message.has_batch() ? txn::OnlyReads(message.batch()) : message.query().read_only();
   const bool logs_in = message.has_admin() && !IsCommand(message);
-  SetMayWrite(*request, !only_reads && !message.has_begin() && !logs_in);
+  const bool follows = message.admin().has_changes();
+  if (follows) message.mutable_admin()->mutable_changes()->set_through_proxy(true);
+  SetMayWrite(*request, !only_reads && !message.has_begin() && !logs_in && !follows);
   request->message = std::move(message);
   request->reply = std::move(reply);
   request->backlog = std::move(backlog);
@@ -278,6 +296,7 @@ void WriteProxy::Impl::Received(const RequestPtr& request, const std::string& by
   }
   if (response.last()) return Answered(request, std::move(response));
   request->delivered = true;
+  if (request->message.admin().has_changes()) NoteChanges(response.admin().changes(), *request);
   if (const std::string& id = response.transaction_id(); !id.empty()) {
     transactions_.Begun(id, routes_.Address(request->target));
     request->reply = [this, id,
@@ -309,6 +328,13 @@ void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse re
   if (response.error().code() != 0) {
     v1::ErrorInfo& error = *response.mutable_error();
     error.clear_leader_hint();
+    // An older release does not say that a switch has ended its feed.
+    if (request->message.admin().has_changes() && !request->delivered &&
+        (error.has_redirect() || request->target.side != routes_.Primary())) {
+      request->resumes = true;
+      request->problem = error.message();
+      return Hold(request);
+    }
     if (error.has_redirect() && !request->message.has_admin()) {
       ++side.refusals;
       return Refused(request, error);
@@ -321,8 +347,7 @@ void WriteProxy::Impl::Answered(const RequestPtr& request, v1::ClientResponse re
     routes_.Avoid(request->target);
   }
   if (request->shifted && next != Next::kDone && !request->delivered) return Send(request);
-  if (IsStartingOrStopping(response.error()) && !IsCommand(request->message) &&
-      !request->delivered) {
+  if (IsStartingOrStopping(response.error()) && !IsCommand(*request) && !request->delivered) {
     request->problem = response.error().message();
     return SendOrHold(request, routes_.AddressCount(request->target.side) > 1);
   }
@@ -378,11 +403,11 @@ void WriteProxy::Impl::Broken(const RequestPtr& request, const absl::Status& sta
   const bool unsafe =
       action == client::RetryAction::kGiveUp && !GRAPHDB_MUTANT("rule-M4.proxy-needs-session");
   const bool admin_ends =
-      IsCommand(request->message) && (sent || request->sends >= routes_.AddressCount(target.side));
+      IsCommand(*request) && (sent || request->sends >= routes_.AddressCount(target.side));
   if (client_gone || half_answered || unsafe || admin_ends) {
     return Fail(*request, absl::StatusCode::kUnavailable, request->problem);
   }
-  if (request->shifted || IsCommand(request->message)) return Send(request);
+  if (request->shifted || IsCommand(*request)) return Send(request);
   if (next == Next::kSettle) {
     ++counters_.resends;
     if (!GRAPHDB_MUTANT("rule-M4.proxy-resends-as-retry")) {
@@ -472,7 +497,8 @@ void WriteProxy::Impl::Release(const Due& due) {
     const Duration waited = now - request->first_held.value_or(now);
     counters_.longest_hold = std::max(counters_.longest_hold, waited);
     const bool client_gone = request->backlog != nullptr && !request->backlog().has_value();
-    if (now < request->deadline && !client_gone) {
+    const bool patient = !request->resumes || waited < kFeedHeldMax;
+    if (now < request->deadline && patient && !client_gone) {
       Send(request);
       continue;
     }

@@ -6,7 +6,8 @@
 //   1. Each request gets exactly one last response, which never names another address.
 //   2. A write whose outcome is unknown is sent again only with `retry`, and only if it has a
 //      session. It is never reported as having had no effect unless a node has settled it.
-//   3. A request is not sent again after a part of its answer was passed on.
+//   3. A request is not sent again after a part of its answer was passed on. A stream of the
+//      change feed continues between two transactions, from its last cursor.
 //   4. The held requests stay within held_requests_max and held_bytes_max.
 //
 // Deterministic thread only. The ports must not run callbacks after the proxy is destroyed.

@@ -499,6 +499,50 @@ TEST_F(WriteProxyTest, HoldsALoginButNotACommandWhileThePrimaryRestarts) {
   EXPECT_EQ(Reason(), v1::REASON_NONE);
 }
 
+v1::ClientRequest ChangesFromNow() {
+  v1::ClientRequest request;
+  request.mutable_admin()->mutable_changes()->set_from("now");
+  return request;
+}
+
+// A batch without a cursor ends within a transaction.
+std::string BatchWithCursor(const std::string& cursor) {
+  v1::ClientResponse response;
+  response.mutable_admin()->mutable_changes()->add_transactions()->set_cursor(cursor);
+  response.mutable_admin()->mutable_changes()->set_cursor(cursor);
+  return response.SerializeAsString();
+}
+
+TEST_F(WriteProxyTest, TheFeedContinuesFromItsCursorOnTheNewPrimary) {
+  Start();
+  Ask(ChangesFromNow());
+  Sent first = Take();
+  first.call.on_response(BatchWithCursor(""));
+  first.call.on_response(BatchWithCursor("h:7"));
+  CutOver();
+  Pass(300);
+  first.Answer(Refusal(v1::Redirect::MOVED));
+  Pass(150);
+  Sent second = Take();
+  EXPECT_FALSE(second.ToSource());
+  EXPECT_EQ(second.request.admin().changes().from(), "h:7");
+  second.call.on_response(BatchWithCursor("h:9"));
+  ASSERT_EQ(answers_.size(), 3U);
+  EXPECT_FALSE(answers_.back().last());
+}
+
+TEST_F(WriteProxyTest, TheFeedEndsIfItBreaksWithinATransaction) {
+  Start();
+  Ask(ChangesFromNow());
+  Sent first = Take();
+  first.call.on_response(BatchWithCursor("h:7"));
+  first.call.on_response(BatchWithCursor(""));
+  first.Break();
+  Pass(200);
+  EXPECT_TRUE(sent_.empty());
+  EXPECT_EQ(Reason(), v1::UNAVAILABLE_SHARD);
+}
+
 }  // namespace
 }  // namespace migrate
 }  // namespace graphdb

@@ -41,10 +41,14 @@ void PrintTransaction(const v1::ChangedTransaction& transaction, const Console& 
     const char* const kind = change.has_node() ? "node" : "relationship";
     if (console.format != Format::kTable) {
       changes.push_back({{"operation", operation}, {kind, ValueJson(ValueOf(change))}});
+      if (change.has_before()) changes.back()["before"] = ValueJson(change.before());
       continue;
     }
     console.out << "  " << operation << " " << kind << " "
-                << EscapeControl(ValueText(ValueOf(change))) << "\n";
+                << EscapeControl(ValueText(ValueOf(change)));
+    if (change.has_before())
+      console.out << ", before " << EscapeControl(ValueText(change.before()));
+    console.out << "\n";
   }
   if (console.format == Format::kTable) return;
   PrintJson({{"commit_timestamp", transaction.commit_timestamp()},

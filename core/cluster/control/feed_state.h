@@ -1,0 +1,37 @@
+// The record of the change feed's hold in the meta group. The feed changes it on a database that
+// serves clients, and the driver of a live migration changes it on the follower (rules B6 and B7).
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/cluster/control/context.h"
+#include "core/cluster/control/shard_control.h"
+
+namespace graphdb::cluster::control {
+
+// A use of the feed is recorded at most this often within history.changes_retention.
+inline constexpr uint64_t kFeedRenewalsPerRetention = 8;
+
+// What precedes the colon in the cursors of a feed that has a hold.
+inline const std::string& CursorHistory(const v1::FeedState& feed) {
+  return feed.cursor_history().empty() ? feed.hold().history() : feed.cursor_history();
+}
+
+// Null unless the shard has that hold, and the hold is intact.
+const v1::ShardHold* FindFeedHold(const v1::ShardControlReply& shard, const std::string& id);
+
+// Records a hold that has just been taken, or releases it if another has been recorded first.
+Task<absl::StatusOr<v1::MetaStateView>> RecordFeedHold(const Context& context,
+                                                       v1::MetaStateView meta,
+                                                       v1::StandingHold hold,
+                                                       std::string cursor_history);
+// Releases the hold of `meta`, and then removes its record.
+Task<absl::StatusOr<v1::MetaStateView>> DropFeedHold(const Context& context,
+                                                     v1::MetaStateView meta);
+// Keeps the hold from being dropped as unused. It changes the meta state only now and then.
+Task<absl::Status> NoteFeedUse(const Context& context);
+
+}  // namespace graphdb::cluster::control
