@@ -1,15 +1,12 @@
 // FeedClient: follows the change feed through random gateways, and resumes at its last cursor.
 //
-// As the oracle `feed` it checks that it has received exactly the commits between its first and its
-// last cursor, each once, whole and in order.
+// FeedLog judges what it has received.
 //
 // Deterministic thread only.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "sim/history/caller.h"
+#include "sim/history/feed_log.h"
 #include "sim/model/version_history.h"
 
 namespace graphdb::sim {
@@ -25,14 +22,9 @@ class FeedClient {
  private:
   bool HasExpired(const v1::ErrorInfo& error) const;
   void Take(const v1::ChangeBatch& batch);
-  void MoveTo(const std::string& cursor);
 
   Caller& caller_;
-  std::string cursor_ = "now";
-  Timestamp first_;  // of the cursors; 0: there has been none
-  Timestamp last_;
-  v1::ChangedTransaction partial_;
-  std::vector<v1::ChangedTransaction> received_;
+  FeedLog log_;
 };
 
 }  // namespace graphdb::sim

@@ -67,7 +67,7 @@ bool Ending::Run() {
   if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
     return false;
   }
-  return !inspects_ || InspectEnd(parts_);
+  return parts_.feed.CatchUp() && (!inspects_ || InspectEnd(parts_));
 }
 
 bool Ending::CheckHistory(LedgerGraph* graph) {

@@ -73,9 +73,11 @@ class LiveMigration final : public Activity {
     if (parts_.plan.stray_proxy != 0) stray_.Start();
     if (parts_.migration.hold_bytes != 0) parts_.watch.AllowExceededBudget();
     if (parts_.migration.lease_ms != 0) parts_.watch.AllowExpiredBase();
+    if (parts_.plan.feed != 0 || backups_.wanted()) parts_.watch.AllowFeed();
     deployment_.SayPhase(DescribePhase(parts_.watch.state()));
     parts_.clients.Start();
     parts_.schema.Start();
+    parts_.feed.Start();
     // The members of a cluster that is gone cannot be changed.
     if (!Plans(Action::kLoseCluster)) parts_.reshaper.Start();
     parts_.clients.Hurry();
@@ -103,7 +105,7 @@ class LiveMigration final : public Activity {
     return deployment_.For(deployment_.outside().options().duration);
   }
 
-  bool Check() override { return CheckMigration(parts_); }
+  bool Check() override { return CheckMigration(parts_) && parts_.feed.Check(); }
 
   void Collect(RunResult* result) override {
     result->AddClients(parts_.clients.counters());

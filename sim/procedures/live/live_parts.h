@@ -9,6 +9,7 @@
 #include "sim/deployment/proxies.h"
 #include "sim/deployment/remote_network.h"
 #include "sim/procedures/drills/reshaper.h"
+#include "sim/procedures/live/feed_consumers.h"
 #include "sim/procedures/live/live_clients.h"
 #include "sim/procedures/live/live_history.h"
 #include "sim/procedures/live/migration_watch.h"
@@ -33,6 +34,7 @@ struct LiveParts {
   LiveClients clients;
   Terminals terminals;
   SchemaChanges schema;
+  FeedConsumers feed{network, watch, migration};
   std::string first_snapshot;  // of the source; empty if the operator has taken none
 
  private:

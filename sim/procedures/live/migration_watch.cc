@@ -114,7 +114,9 @@ void MigrationWatch::CheckFollowerEntry(Side side, ShardId shard, uint64_t throu
   }
   for (const env::KvBatch::Op& op : batch.ops()) {
     if (op.kind != env::KvBatch::Kind::kPut) continue;
-    if (storage::TagOfKey(op.key) == storage::Tag::kChangeLog) fail("logs a change of its own");
+    if (storage::TagOfKey(op.key) == storage::Tag::kChangeLog && !has_feed_) {
+      fail("logs a change that no feed needs");
+    }
     absl::string_view logical;
     Timestamp ts;
     if (!IsVersionKey(op.key) || !storage::SplitVersionedKey(op.key, &logical, &ts)) continue;

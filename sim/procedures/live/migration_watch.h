@@ -4,7 +4,8 @@
 //   - At the decision of a switch both sides have the same graph. At each checkpoint they had the
 //     same graph at the checkpoint's timestamp.
 //   - Each maintained digest equals one that is computed anew.
-//   - A follower does not log the changes that it receives, and neither changes nor collects what a
+//   - A follower logs the changes that it receives only for a feed, and neither changes nor
+//   collects what a
 //     read at its `through` sees. A fenced primary gives it no timestamp for shifted reads.
 //   - The rules of retry_watch.h.
 //   - The arbiter keeps the rules of arbiter_rules.h and event_rules.h. It reports a lost log, a
@@ -54,6 +55,7 @@ class MigrationWatch {
   void AllowLostLog() { may_lose_log_ = true; }
   void AllowExceededBudget() { may_exceed_budget_ = true; }
   void AllowExpiredBase() { base_may_expire_ = true; }
+  void AllowFeed() { has_feed_ = true; }
   void AllowDamage(std::string key);
   void AllowAbandonment() { abandoned_ = true; }
   void DetachCluster() { cluster_attached_ = false; }
@@ -91,6 +93,7 @@ class MigrationWatch {
   bool may_exceed_budget_ = false;
   bool base_may_expire_ = false;
   bool abandoned_ = false;
+  bool has_feed_ = false;
   std::vector<std::pair<uint64_t, std::string>> damaged_;  // stream and key
   std::function<void()> on_step_;
 };

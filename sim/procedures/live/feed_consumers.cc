@@ -1,0 +1,176 @@
+#include "sim/procedures/live/feed_consumers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/client/wire.h"
+#include "core/shard/cluster_version.h"
+
+namespace graphdb::sim {
+namespace {
+
+// They share the machine of the operator's second terminal.
+constexpr Host kFeedHost{Host::Kind::kClient, kFirstTerminal + 1};
+constexpr Duration kEagerFeedPause = Duration::Milliseconds(60);
+constexpr Duration kLazyFeedPause = Duration::Seconds(2);
+constexpr Duration kFeedWayBack = Duration::Milliseconds(500);
+// With small pages on slow links, the last request takes long.
+constexpr int64_t kLastFeedRequestMs = 20'000;
+
+bool HasStep(const LivePlan& plan, LiveStep::Action action) {
+  return absl::c_any_of(plan.steps, [action](const LiveStep& one) { return one.action == action; });
+}
+
+bool MayLoseChanges(const MigrationPlan& migration, const RunOptions& options) {
+  const LivePlan plan = LivePlanOf(migration);
+  return migration.hold_bytes != 0 || options.knobs.changes_seconds < NodeKnobs().changes_seconds ||
+         HasStep(plan, LiveStep::Action::kRelease) || HasStep(plan, LiveStep::Action::kLoseCluster);
+}
+
+}  // namespace
+
+FeedConsumers::FeedConsumers(RemoteNetwork& network, const MigrationWatch& watch,
+                             const MigrationPlan& plan)
+    : network_(network),
+      deployment_(network.deployment()),
+      watch_(watch),
+      plan_(LivePlanOf(plan)),
+      may_lose_changes_(MayLoseChanges(plan, deployment_.outside().options())),
+      random_(StreamSeed(deployment_.seed(), "live.feed", 0)) {
+  consumers_[1].lazy = true;
+}
+
+void FeedConsumers::Start() {
+  // A cluster that is reused has a feed of its own, which a stalled proxy would offer.
+  const bool runs = plan_.feed != 0 && !HasStep(plan_, LiveStep::Action::kReuse) &&
+                    deployment_.outside().options().version >= shard::kIntegrityClusterVersion;
+  for (Consumer& consumer : consumers_) {
+    consumer.done = !runs;
+    if (runs) AskLater(consumer);
+  }
+}
+
+bool FeedConsumers::IsStreaming() const {
+  return watch_.state().phase() == v1::MIGRATION_STREAMING;
+}
+
+void FeedConsumers::AskLater(Consumer& consumer) {
+  const bool rests = consumer.lazy && !finishing_ && consumer.logs.back().first() != Timestamp();
+  const Duration pause = random_.UniformDuration(rests ? kLazyFeedPause : kEagerFeedPause);
+  World& world = deployment_.outside();
+  world.loop().After(pause, world.ClientLife(kFeedHost.number), "feed.wait",
+                     [this, &consumer] { Ask(consumer); });
+}
+
+Host FeedConsumers::DrawHost(const Consumer& consumer) {
+  // Until the cluster follows, it is another database.
+  if (!consumer.lazy || random_.Chance(1, 2) || !watch_.cluster_attached() ||
+      HasStep(plan_, LiveStep::Action::kLoseCluster)) {
+    return {Host::Kind::kProxy, static_cast<uint32_t>(random_.Below(plan_.proxies))};
+  }
+  const std::vector<Host> nodes =
+      network_.NodesOf(random_.Chance(3, 4) ? watch_.primary() : OtherSide(watch_.primary()));
+  return nodes[random_.Below(nodes.size())];
+}
+
+void FeedConsumers::Ask(Consumer& consumer) {
+  begun_ = begun_ || plan_.feed == 1 || IsStreaming() || finishing_;
+  if (!begun_) return AskLater(consumer);
+  FeedLog& log = consumer.logs.back();
+  log.BeginStream();
+  if (log.first() == Timestamp()) consumer.asked_in_state = watch_.states().size() - 1;
+  const bool last = finishing_;
+  const int64_t timeout_ms = last ? kLastFeedRequestMs : random_.Between(500, 2'500);
+  v1::ClientRequest request;
+  request.set_timeout_ms(static_cast<uint32_t>(timeout_ms));
+  request.mutable_admin()->mutable_changes()->set_from(log.cursor());
+  request.mutable_admin()->mutable_changes()->set_until_now(last || consumer.lazy);
+  const Host host = DrawHost(consumer);
+  env::RemoteCall call;
+  call.address = host.address();
+  call.request = request.SerializeAsString();
+  call.timeout = Duration::Milliseconds(timeout_ms) + kFeedWayBack;
+  call.on_response = [this, &consumer, host, last](const std::string& bytes) {
+    v1::ClientResponse response;
+    GRAPHDB_CHECK(client::DecodeResponse(bytes, &response));
+    if (response.error().code() != 0) return OnError(consumer, host, response.error());
+    deployment_.Check(Side::kCluster, consumer.logs.back().Take(response.admin().changes()));
+    consumer.done = last && response.last();
+  };
+  call.on_end = [this, &consumer](const absl::Status&, bool) {
+    if (!consumer.done) AskLater(consumer);
+  };
+  network_.RemoteOf(kFeedHost).Call(std::move(call));
+}
+
+std::string FeedConsumers::WhyItContinues(const Consumer& consumer) const {
+  if (may_lose_changes_) return "";
+  const std::vector<v1::LiveState>& states = watch_.states();
+  const uint64_t cursor = consumer.logs.back().last().value();
+  uint64_t streamed_from = 0;  // the latest timestamp at which a follower's graph was copied
+  bool warned = false;
+  for (size_t i = 1; i < states.size(); ++i) {
+    const v1::LiveStream& stream = states[i].stream();
+    if (states[i].phase() == v1::MIGRATION_BACKFILLING) {
+      streamed_from = std::max({streamed_from, stream.base(), stream.progress().copy_at()});
+    }
+    if (i <= consumer.asked_in_state || states[i].switches() <= states[i - 1].switches()) continue;
+    const v1::LiveSwitch& done = states[i].last_switch();
+    const uint64_t from = done.feed_loss().continues_from();
+    warned = warned || (done.has_feed_loss() && (from == 0 || cursor < from));
+  }
+  if (cursor >= streamed_from) {
+    return absl::StrCat("the follower has streamed every commit above ", streamed_from);
+  }
+  return warned ? "" : "no switch has warned of that";
+}
+
+void FeedConsumers::OnError(Consumer& consumer, Host host, const v1::ErrorInfo& error) {
+  const auto fail = [&](absl::string_view why) {
+    deployment_.Fail(
+        "feed", absl::StrCat(host.address(), " answers the cursor ", consumer.logs.back().cursor(),
+                             " with \"", error.message(), "\", but ", why));
+  };
+  if (error.has_redirect()) {
+    if (host.kind == Host::Kind::kProxy) fail("a proxy must continue on the primary");
+    return;
+  }
+  if (error.reason() != v1::WRONG_STATE && error.reason() != v1::SEMANTIC) return;
+  if (!absl::StrContains(error.message(), "are not kept")) return fail("the request is valid");
+  if (absl::StrContains(error.message(), "recovery") && !may_lose_changes_) {
+    return fail("there has been no such event");
+  }
+  if (const std::string why = WhyItContinues(consumer); !why.empty()) return fail(why);
+  consumer.logs.emplace_back();
+}
+
+bool FeedConsumers::CatchUp() {
+  finishing_ = true;
+  return deployment_.Until("the consumers of the feed to catch up", [this] {
+    return absl::c_all_of(consumers_, [](const Consumer& one) { return one.done; });
+  });
+}
+
+bool FeedConsumers::Check() {
+  if (!begun_) return true;
+  // The consumers may have received commits that were lost, under timestamps that are used again.
+  if (HasStep(plan_, LiveStep::Action::kLoseCluster)) return true;
+  VersionHistory model;
+  for (const Side side : kBothSides) {
+    for (const auto& [key, value] : deployment_.written(side)) model.Add(key, value);
+  }
+  for (const Consumer& consumer : consumers_) {
+    for (const FeedLog& log : consumer.logs) {
+      if (!deployment_.Check(Side::kCluster, log.Judge(model, FeedLog::Before::kRequired))) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
+}  // namespace graphdb::sim

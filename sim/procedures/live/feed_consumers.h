@@ -1,0 +1,65 @@
+// FeedConsumers: two consumers of the change feed in a live migration (LivePlan::feed). The eager
+// one follows it through the proxies all the time. The lazy one asks only now and then, of a proxy
+// or of either side, and so reads on one side what the other has committed.
+//
+//   - Each receives what FeedLog demands, against the versions that the primaries have committed.
+//     It catches up in the end.
+//   - A cursor is refused only if it is older than a copy of the graph to a follower, and a switch
+//     has warned of it; or if the plan releases a hold, exhausts a budget or loses the cluster.
+//     The consumer then begins again at `now`.
+//   - No proxy passes a side's refusal on, and no error blames an import or a recovery.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/deployment/remote_network.h"
+#include "sim/history/feed_log.h"
+#include "sim/procedures/live/migration_watch.h"
+#include "sim/scenario/live_plan.h"
+
+namespace graphdb::sim {
+
+class FeedConsumers {
+ public:
+  FeedConsumers(RemoteNetwork& network, const MigrationWatch& watch, const MigrationPlan& plan);
+
+  void Start();
+  // After the migration has ended. These return false if the run has ended.
+  bool CatchUp();
+  bool Check();
+
+ private:
+  struct Consumer {
+    bool lazy = false;
+    std::vector<FeedLog> logs = {FeedLog()};  // a refusal begins another
+    // The newest of MigrationWatch::states when it asked for the first cursor of its last log.
+    size_t asked_in_state = 0;
+    bool done = false;
+  };
+
+  void AskLater(Consumer& consumer);
+  void Ask(Consumer& consumer);
+  Host DrawHost(const Consumer& consumer);
+  void OnError(Consumer& consumer, Host host, const v1::ErrorInfo& error);
+  // Why the consumer's cursor must not have been refused; empty if it may.
+  std::string WhyItContinues(const Consumer& consumer) const;
+  bool IsStreaming() const;
+
+  RemoteNetwork& network_;
+  Deployment& deployment_;
+  const MigrationWatch& watch_;
+  const LivePlan plan_;
+  const bool may_lose_changes_;
+  Random random_;
+  std::array<Consumer, 2> consumers_;
+  bool begun_ = false;
+  bool finishing_ = false;
+};
+
+}  // namespace graphdb::sim
