@@ -169,8 +169,8 @@ void RemoteNetwork::Call(Host from, env::RemoteCall call) {
   pending->timer = pending->loop->After(
       pending->call.timeout, pending->life, "remote.timeout",
       [pending] { pending->End(absl::DeadlineExceededError("no answer in time"), true); });
-  const bool streams =
-      request.has_begin() || (pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy);
+  const bool streams = request.has_begin() || request.admin().has_changes() ||
+                       (pending->call.backlog != nullptr && from.kind == Host::Kind::kProxy);
   const bool reads = request.routing().shadow_only() || request.query().read_only();
   const Route route{from,    to.value_or(from), request.admin().has_migration_link(),
                     pending, streams,           reads && from.kind == Host::Kind::kProxy};

@@ -93,7 +93,7 @@ class RemoteNetwork {
     Host to;
     bool link = false;
     std::weak_ptr<Pending> pending;
-    bool streams = false;  // it begins a transaction, or a proxy's client has flow control
+    bool streams = false;  // a transaction, the feed, or a proxy's client with flow control
     bool proxy_reads = false;
   };
 

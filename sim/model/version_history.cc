@@ -49,6 +49,14 @@ std::map<Timestamp, VersionHistory::State> VersionHistory::Commits(Timestamp abo
   return commits;
 }
 
+std::optional<std::string> VersionHistory::RecordBefore(const std::string& key,
+                                                        Timestamp at) const {
+  const auto versions = versions_.find(key);
+  if (versions == versions_.end()) return std::nullopt;
+  auto earlier = versions->second.lower_bound(at);
+  return earlier == versions->second.begin() ? std::nullopt : (--earlier)->second;
+}
+
 MaybeViolation CompareStates(absl::string_view oracle, absl::string_view subject,
                              const VersionHistory::State& found,
                              const VersionHistory::State& expected) {

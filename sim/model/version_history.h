@@ -38,6 +38,8 @@ class VersionHistory {
   State At(Timestamp at) const;
   // What each commit in (above, through] has written.
   std::map<Timestamp, State> Commits(Timestamp above, Timestamp through) const;
+  // Unset if the element did not exist just before `at`.
+  std::optional<std::string> RecordBefore(const std::string& key, Timestamp at) const;
 
  private:
   std::map<std::string, std::map<Timestamp, std::optional<std::string>>> versions_;

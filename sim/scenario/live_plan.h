@@ -89,6 +89,8 @@ struct LivePlan {
   uint32_t stray_proxy = 0;
   // 1: the operator sends each request first to the node that is furthest behind.
   uint32_t ask_laggard = 0;
+  // Consumers follow the change feed: 1 from the beginning, 2 from when the follower streams.
+  uint32_t feed = 0;
   uint32_t abandon_percent = 0;  // of the operator's commands
 
   uint32_t pace_ms = 200;  // at most, between two requests of a client; less during a command

@@ -334,6 +334,7 @@ MigrationPlan DrawLivePlan(Dice dice) {
   plan.lease_ms = OneOf<uint32_t>(dice, {0, 0, 2'500});
   live.abandon_percent = OneOf<uint32_t>(dice, {0, 0, 0, 0, 20, 50});
   if (dice(5) >= 2) Condense(dice, &plan, &live);
+  live.feed = OneOf<uint32_t>(dice, {0, 0, 0, 1, 2});
   plan.live = LivePlanText(live);
   return plan;
 }

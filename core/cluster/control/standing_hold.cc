@@ -53,7 +53,8 @@ absl::Status CheckOwnWrites(const v1::ShardControlReply& shard, Timestamp at) {
 }  // namespace
 
 Task<absl::StatusOr<v1::StandingHold>> TakeStandingHold(const Context& context, v1::HoldKind kind,
-                                                        std::string history) {
+                                                        std::string history,
+                                                        uint64_t follows_stream) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await NewTimestamp(context));
   Random random = context.env.random.Stream("cluster.standing_hold", now.value());
   v1::StandingHold standing;
@@ -62,6 +63,7 @@ Task<absl::StatusOr<v1::StandingHold>> TakeStandingHold(const Context& context, 
   standing.set_history(std::move(history));
   v1::ShardControl control;
   control.mutable_take_hold()->set_duration_ms(kUnrecordedHoldMs);
+  control.mutable_take_hold()->set_follows_stream(follows_stream);
   v1::ShardHold& hold = *control.mutable_take_hold()->mutable_hold();
   hold.set_id(standing.id());
   hold.set_kind(kind);
@@ -93,7 +95,8 @@ Task<absl::Status> ReleaseStandingHold(const Context& context, v1::StandingHold 
   co_return (co_await ControlAll(context, std::move(control))).status();
 }
 
-Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHold hold) {
+Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHold hold,
+                                         ControlReplies* shards) {
   ClosedLog log;
   GRAPHDB_CO_ASSIGN_OR_RETURN(log.at, co_await NewTimestamp(context));
   log.changes_above = Timestamp(hold.begin());
@@ -106,6 +109,7 @@ Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHol
   const auto job = std::make_shared<Job>(Job{context, {}, {}});
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
                               co_await ControlUntil(job, close, resolved));
+  if (shards != nullptr) *shards = replies;
   for (const v1::ShardControlReply& shard : replies) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardHold* const held, FindIntact(shard, hold.id()));
     v1::ReadChanges& range = log.ranges.emplace_back();

@@ -28,13 +28,17 @@ struct ClosedLog {
   bool expires = false;                 // the hold has not been advanced on every shard yet
 };
 
-// kFailedPrecondition if this database is not the primary of its live migration.
+// kFailedPrecondition if this database is not the primary of its live migration. With
+// `follows_stream`, it must be the follower in that stream instead, and the caller sets `begin`.
 Task<absl::StatusOr<v1::StandingHold>> TakeStandingHold(const Context& context, v1::HoldKind kind,
-                                                        std::string history);
+                                                        std::string history,
+                                                        uint64_t follows_stream = 0);
 Task<absl::Status> ReleaseStandingHold(const Context& context, v1::StandingHold hold);
 
 // Closes every shard at a new timestamp. kDataLoss says why the hold is lost for good.
-Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHold hold);
+// `shards` receives their replies, also if these are the reason for an error.
+Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHold hold,
+                                         std::vector<v1::ShardControlReply>* shards = nullptr);
 
 // Lets the shards drop the changes through `through`, which must not be above `log.at`.
 Task<absl::Status> AdvanceHold(const Context& context, v1::StandingHold hold, const ClosedLog& log,

@@ -27,6 +27,10 @@ struct Outcome {
   std::string unchanged;  // the migration was already in the wanted state
 };
 
+void WarnOfFeedLoss(const v1::MigrationStatus& status, const Console& console) {
+  if (status.has_feed_loss()) PrintError("warning: " + status.feed_loss().warning(), console);
+}
+
 ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outcome& outcome) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
@@ -46,6 +50,9 @@ ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outco
   } else {
     call.console().out << (response->changed() ? outcome.changed : outcome.unchanged) << "\n"
                        << MigrationText(response->status());
+  }
+  if (request.has_cutover() || request.has_rollback()) {
+    WarnOfFeedLoss(response->status(), call.console());
   }
   return kOk;
 }
@@ -188,6 +195,7 @@ ExitCode DryRun(Invocation& call, const v1::MigrateRequest& request) {
                         ? "the cluster is already the primary\n"
                         : "the source is the primary; a rollback would return all reads to it\n");
   }
+  if (needed) WarnOfFeedLoss(status, console);
   return ready ? kOk : Fail(kRefused, absl::StrCat("the ", name, " cannot begin yet"), console);
 }
 

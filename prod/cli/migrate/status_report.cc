@@ -205,6 +205,10 @@ Json MigrationJson(const v1::MigrationStatus& status) {
                            {"digest", status.digest()},
                            {"pause_us", OrNull(status.last_pause_us())}};
   }
+  if (status.has_feed_loss()) {
+    json["feed_loss"] = {{"continues_from", OrNull(status.feed_loss().continues_from())},
+                         {"warning", status.feed_loss().warning()}};
+  }
   for (const v1::MigrationCheck& check : status.checks()) {
     json["checks"].push_back({{"name", check.name()},
                               {"value", check.value()},
