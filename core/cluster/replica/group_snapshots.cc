@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
+#include "core/cluster/replica/damage.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/raft/codec.h"
 
@@ -21,6 +22,7 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
   request.header.snapshot = raft::SnapshotMeta{applied_.index, applied_.term, applied_.config};
   SnapshotTransfer transfer;
   transfer.group = group_;
+  transfer.from_name = OwnNodeName(options_);
   transfer.to = request.node;
   transfer.to_replica = request.to;
   transfer.id = next_transfer_++;

@@ -1,7 +1,6 @@
 #include "core/cluster/replica/replica_scan.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -9,8 +8,11 @@
 
 #include "absl/strings/numbers.h"
 #include "core/base/hash128.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/counting_reader.h"
+#include "core/cluster/replica/damage.h"
 #include "core/env/workers.h"
 #include "core/graph/element_digest.h"
 #include "core/shard/intents.h"
@@ -43,6 +45,7 @@ ReplicaScan::ReplicaScan(const NodeOptions& options, env::Env& env, Router& rout
     : env_(env),
       router_(router),
       group_(group),
+      node_(OwnNodeName(options)),
       ts_(ts),
       step_entries_(options.tuning.count_step_entries) {
   std::vector<storage::SlotRange> slots;
@@ -150,13 +153,13 @@ Task<absl::StatusOr<uint64_t>> ReplicaScan::CountDangling(const env::KvReader& r
 
 Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awaited,
                                                       bool structure) {
-  const std::unique_ptr<env::KvReader> reader = env_.kv.Snapshot();
-  const absl::StatusOr<std::optional<AppliedRecord>> applied = ReadApplied(*reader, group_.group());
+  const CountingReader reader(env_.kv.Snapshot(), group_.group(), node_);
+  const absl::StatusOr<std::optional<AppliedRecord>> applied = ReadApplied(reader, group_.group());
   if (!applied.ok()) co_return applied.status();
   // Half of the shard is cleared, or not there yet.
   if (!applied->has_value()) co_return absl::UnavailableError("the replica installs a snapshot");
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp ts, VisibleAt(*reader));
-  storage::DigestScan scan(*reader, slots_, ts, graph::kDefaultDigestKey);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp ts, VisibleAt(reader.uncounted()));
+  storage::DigestScan scan(reader, slots_, ts, graph::kDefaultDigestKey);
   const auto step = [&] { return scan.Step(step_entries_); };
   for (;;) {  // ends with the shard's keys
     if (!awaited()) co_return absl::CancelledError("nobody waits for the count any more");
@@ -165,6 +168,12 @@ Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awai
     if (*done) break;
   }
   v1::ShardStats stats;
+  if (!GRAPHDB_MUTANT("rule-K1.scan-counts")) {
+    const absl::StatusOr<bool> confirmed = reader.CompareCounts();
+    if (absl::IsDataLoss(confirmed.status())) StopAfterAnswering(env_, confirmed.status());
+    if (!confirmed.ok()) co_return confirmed.status();
+    stats.set_uncounted(!*confirmed);
+  }
   stats.set_shard(group_.group().value());
   stats.set_nodes(scan.result().nodes);
   stats.set_edges(scan.result().edges);
@@ -175,7 +184,7 @@ Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awai
   stats.set_in_ends(scan.result().in_ends.ToHex());
   stats.set_record_ends(scan.result().record_ends.ToHex());
   GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t dangling,
-                              co_await CountDangling(*reader, ts, std::move(awaited)));
+                              co_await CountDangling(reader.uncounted(), ts, std::move(awaited)));
   stats.set_dangling(dangling);
   co_return stats;
 }

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "core/base/hash128.h"
@@ -43,7 +44,8 @@ class ReplicaScan {
   // `copied` is as in ReadRequest.
   Task<absl::Status> SettleOnLeader(bool copied);
   Task<absl::Status> WaitApplied(LogIndex index);
-  // kCancelled as soon as nobody waits for it. `structure` is as in StatsRequest.
+  // kCancelled as soon as nobody waits for it. `structure` is as in StatsRequest. If the scan
+  // contradicts the maintained counts, the result is kDataLoss and the node stops soon afterwards.
   Task<absl::StatusOr<v1::ShardStats>> Run(std::function<bool()> awaited, bool structure = false);
 
  private:
@@ -57,6 +59,7 @@ class ReplicaScan {
   env::Env& env_;
   Router& router_;
   const GroupHost& group_;
+  const std::string node_;
   const Timestamp ts_;
   const uint32_t step_entries_;
   storage::SlotSet slots_;

@@ -1,8 +1,14 @@
 #include "core/cluster/replica/snapshot_sender.h"
 
+#include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
+#include "core/base/group_text.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/cluster/replica/counting_reader.h"
+#include "core/cluster/replica/damage.h"
 #include "core/cluster/replica/piece_codec.h"
 #include "core/cluster/replica/staged_snapshot.h"
 #include "core/env/workers.h"
@@ -17,6 +23,8 @@ constexpr Duration kResendSoon = Duration::Microseconds(100);
 constexpr Duration kSilentMin = Duration::Seconds(2);
 // A pipelined transfer that has begun is continued after a silence of up to a minute.
 constexpr int kResumedResendsMax = 120;
+// Several fit into the silence that a receiver accepts.
+constexpr Duration kKeepAlivePeriod = Duration::Seconds(3);
 
 }  // namespace
 
@@ -25,28 +33,30 @@ class SnapshotSender::Source {
  public:
   Source(std::unique_ptr<env::KvReader> reader, std::vector<storage::KeyRange> ranges,
          const SnapshotTransfer& transfer)
-      : reader_(std::move(reader)),
+      : reader_(std::move(reader), transfer.group, transfer.from_name),
         ranges_(std::move(ranges)),
         piece_bytes_(transfer.piece_bytes),
         compresses_(transfer.pipelined) {}
 
-  std::optional<Piece> Next() {
+  absl::StatusOr<Piece> Next() {
     Piece piece;
     std::string data;
     while (data.size() < piece_bytes_) {
       if (iterator_ == nullptr) {
         if (range_ == ranges_.size()) {
-          piece.message.set_last(true);
+          GRAPHDB_ASSIGN_OR_RETURN(const bool confirmed, CheckStream());
+          piece.message.set_last(confirmed);
+          piece.awaits_verification = !confirmed;
           break;
         }
-        iterator_ = reader_->Iterate(ranges_[range_].begin, ranges_[range_].end);
+        iterator_ = reader_.Iterate(ranges_[range_].begin, ranges_[range_].end);
       }
       if (iterator_->Valid()) {
         PutStagedPair(&data, iterator_->key(), iterator_->value());
         iterator_->Next();
         continue;
       }
-      if (!iterator_->status().ok()) return std::nullopt;
+      GRAPHDB_RETURN_IF_ERROR(iterator_->status());
       iterator_ = nullptr;
       ++range_;
     }
@@ -63,10 +73,19 @@ class SnapshotSender::Source {
   }
 
  private:
-  const std::unique_ptr<env::KvReader> reader_;
+  // False if the files must be verified first. The caller asks again when they have been.
+  absl::StatusOr<bool> CheckStream() {
+    if (std::exchange(checked_, true) || GRAPHDB_MUTANT("rule-K1.transfer-counts")) return true;
+    GRAPHDB_ASSIGN_OR_RETURN(const bool confirmed, reader_.CompareCounts());
+    if (!ranges_.empty()) GRAPHDB_RETURN_IF_ERROR(reader_.CheckOwnRecords());
+    return confirmed || GRAPHDB_MUTANT("rule-K1.transfer-files");
+  }
+
+  const CountingReader reader_;
   const std::vector<storage::KeyRange> ranges_;
   const size_t piece_bytes_;
   const bool compresses_;
+  bool checked_ = false;
   size_t range_ = 0;
   std::unique_ptr<env::KvIterator> iterator_;
   uint64_t offset_ = 0;
@@ -97,9 +116,14 @@ void SnapshotSender::ReadNext() {
   const size_t window = acknowledged_ == 0 ? 1 : transfer_.window;
   if (reading_ || done_ == nullptr || unacknowledged_.size() >= window) return;
   if (!unacknowledged_.empty() && unacknowledged_.back().message.last()) return;
+  if (unverified_end_.has_value()) {
+    // Not sooner, or every attempt to reach a dead node would read all files.
+    if (unacknowledged_.empty()) VerifyFiles();
+    return;
+  }
   reading_ = true;
   if (!transfer_.pipelined || env_.workers == nullptr) return OnRead(source_->Next());
-  const auto piece = std::make_shared<std::optional<Piece>>();
+  const auto piece = std::make_shared<absl::StatusOr<Piece>>();
   env_.workers->Run(
       env::Workers::Lane::kBackground, "snapshot.read",
       [piece, source = source_] { *piece = source->Next(); },
@@ -108,12 +132,23 @@ void SnapshotSender::ReadNext() {
       });
 }
 
-void SnapshotSender::OnRead(std::optional<Piece> piece) {
-  if (!piece.has_value()) return Finish(false);
+void SnapshotSender::OnRead(absl::StatusOr<Piece> piece) {
+  if (!piece.ok()) return Fail(piece.status());
   piece->message.set_group(transfer_.group.value());
   piece->message.set_snapshot(transfer_.id);
   piece->message.set_meta(transfer_.meta);
   piece->message.set_to_replica(transfer_.to_replica.value());
+  if (piece->awaits_verification) {
+    unverified_end_.emplace(*piece);
+    v1::SnapshotPiece& empty = unverified_end_->message;
+    empty.clear_data();
+    empty.clear_compressed();
+    empty.set_offset(piece->end);
+    if (piece->message.offset() == piece->end) {
+      reading_ = false;
+      return ReadNext();
+    }
+  }
   const Duration pause =
       link_.PaceTransfer(piece->message.compressed().size(), transfer_.bytes_per_second);
   unacknowledged_.push_back(*std::move(piece));
@@ -125,6 +160,34 @@ void SnapshotSender::OnRead(std::optional<Piece> piece) {
   };
   if (pause == Duration()) return go_on();
   pause_ = env_.scheduler.After(pause, "snapshot.throttle", go_on);
+}
+
+void SnapshotSender::VerifyFiles() {
+  reading_ = true;
+  if (acknowledged_ > 0) KeepAlive();
+  env_.kv.Verify(0, [this, alive = alive_](const absl::Status& verified) {
+    if (!*alive || done_ == nullptr) return;
+    env_.scheduler.Cancel(timer_);
+    if (!verified.ok()) return Fail(FileCheckError(transfer_.from_name, verified));
+    unverified_end_.reset();
+    reading_ = false;
+    ReadNext();
+  });
+}
+
+void SnapshotSender::KeepAlive() {
+  timer_ = env_.scheduler.After(kKeepAlivePeriod, "snapshot.keep_alive", [this] {
+    Send(*unverified_end_);
+    KeepAlive();
+  });
+}
+
+void SnapshotSender::Fail(const absl::Status& why) {
+  if (absl::IsDataLoss(why)) return env_.process.Halt(why);
+  env_.log.Log(
+      env::LogLevel::kWarning, "cluster",
+      absl::StrCat(GroupText(transfer_.group), ": a snapshot was not sent: ", why.message()));
+  Finish(false);
 }
 
 void SnapshotSender::Send(const Piece& piece) {

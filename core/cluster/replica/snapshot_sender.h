@@ -9,6 +9,9 @@
 //      has acknowledged the first. After a silence, all of them are sent again.
 //   2. `done` is called exactly once: true when the receiver has installed.
 //   3. However often pieces are lost, who gets on is not given up.
+//   4. The last piece, without which nothing is installed, is sent only after the stream has been
+//      checked against the shard's counts or, without counts, the engine's files have been verified
+//      (rule K1). Damage halts the process.
 //
 // Bytes of the stream: for every key in order, varint length and key, varint
 // length and value. Deterministic thread only.
@@ -22,6 +25,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/replica/state_machine.h"
@@ -34,6 +38,7 @@ inline constexpr int kSnapshotResendsMax = 20;
 
 struct SnapshotTransfer {
   ShardId group;
+  std::string from_name;  // of this node, for errors
   NodeId to;
   ReplicaId to_replica;
   uint64_t id = 0;         // drawn; names the transfer in pieces and acks
@@ -64,12 +69,16 @@ class SnapshotSender {
   class Source;
   struct Piece {
     v1::SnapshotPiece message;
-    uint64_t end = 0;  // in the stream
+    uint64_t end = 0;                  // in the stream
+    bool awaits_verification = false;  // only an empty last piece follows
   };
 
   void ReadNext();
-  // Unset if the engine could not be read.
-  void OnRead(std::optional<Piece> piece);
+  void OnRead(absl::StatusOr<Piece> piece);
+  void VerifyFiles();
+  // The receiver gives up after a silence, so it gets empty pieces while the files are verified.
+  void KeepAlive();
+  void Fail(const absl::Status& why);
   void Send(const Piece& piece);
   void AwaitAck();
   void Finish(bool installed);
@@ -84,7 +93,9 @@ class SnapshotSender {
   // The last piece stays until the end, because it also asks whether the install is done.
   std::deque<Piece> unacknowledged_;
   uint64_t acknowledged_ = 0;
-  bool reading_ = false;  // or waiting for the throttle
+  bool reading_ = false;  // or waiting for the throttle or the verification
+  // The end of the stream, from when it has been read until the files have been verified.
+  std::optional<Piece> unverified_end_;
   int resends_ = 0;
   Instant moved_;  // when acknowledged_ rose last
   env::TimerId timer_ = env::kNoTimer;
