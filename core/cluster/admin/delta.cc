@@ -9,6 +9,7 @@
 #include "core/cluster/admin/file_stream.h"
 #include "core/cluster/admin/holds.h"
 #include "core/cluster/control/hold.h"
+#include "core/cluster/replica/damage.h"
 #include "core/env/workers.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/live_side.h"
@@ -78,6 +79,16 @@ absl::Status AddRecord(const v1::ChangeRecord& record, const SnapshotHeader& hea
   return absl::OkStatus();
 }
 
+// Only a leader of an earlier release sends a page with a gap; any other stops instead.
+absl::Status GapError(const control::Context& context, ShardId shard, uint64_t expected,
+                      uint64_t found) {
+  std::vector<std::string> suspects;
+  const NodeId leader = context.host.LeaderOf(shard);
+  if (leader != kNoNode) suspects.push_back(context.NodeName(leader));
+  return DamageError(suspects, absl::StrCat("the change log of shard ", shard.value(),
+                                            " has record ", found, " in place of ", expected));
+}
+
 // The numbers of the records to read, by shard.
 struct Backlog {
   std::vector<v1::ReadChanges> ranges;
@@ -103,9 +114,7 @@ Task<absl::Status> CopyShard(control::JobRef job, ShardId shard, SnapshotHeader 
     }
     for (const v1::ChangeRecord& record : response.changes().records()) {
       if (record.number() != range.first()) {
-        co_return absl::DataLossError(absl::StrCat("record ", range.first(), " of the change log ",
-                                                   "of shard ", shard.value(), " is missing",
-                                                   kTakeFullSnapshot));
+        co_return GapError(job->context, shard, range.first(), record.number());
       }
       range.set_first(range.first() + 1);
       ++backlog->done;

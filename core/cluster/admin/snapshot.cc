@@ -120,8 +120,7 @@ control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::
   const control::Context& context = job->context;
   FileStream file(job);
   GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
-  control::SnapshotSource source(context.router, context.env.workers, std::move(map), header.at,
-                                 context.options.snapshot_page_entries);
+  control::SnapshotSource source(context, std::move(map), header.at);
   const control::SnapshotSource::Visit add = [&file](const ElementVersion& e) {
     return file.Add(e);
   };

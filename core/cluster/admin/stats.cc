@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/control/file_verification.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/replica/replica_scan.h"
@@ -132,6 +133,7 @@ Task<absl::StatusOr<v1::ShardStats>> ScanLeader(control::JobRef job, v1::Replica
       const control::NodeAnswer answer = co_await AskForScan(job, node, scan);
       if (answer.ok()) co_return answer->scan();
       error = answer.status();
+      if (absl::IsDataLoss(error)) co_return error;
       if (absl::IsCancelled(error)) break;
       if (absl::IsDeadlineExceeded(error) && ++silences == kLeaderSilencesMax) break;
     }
@@ -180,15 +182,16 @@ std::vector<NodeId> HoldersOf(const control::Context& context, uint32_t shard) {
   return holders;
 }
 
-// Compares the other replicas of the shard with its leader's.
-Task<bool> ScanFollowers(control::JobRef job, v1::ReplicaScanRequest scan, v1::ShardStats leader,
-                         GivenUp* given_up, v1::Stats* stats) {
+// Compares the other replicas of the shard with its leader's. Fails only if one is damaged.
+Task<absl::Status> ScanFollowers(control::JobRef job, v1::ReplicaScanRequest scan,
+                                 v1::ShardStats leader, GivenUp* given_up, v1::Stats* stats) {
   scan.set_applied(leader.applied_index());
   const std::vector<NodeId> holders = HoldersOf(job->context, scan.shard());
   for (const NodeId node : holders) {
     const std::string name = job->context.NodeName(node);
     if (name == leader.node()) continue;
     const control::NodeAnswer answer = co_await AskFollower(job, node, scan, given_up);
+    if (absl::IsDataLoss(answer.status())) co_return answer.status();
     if (!answer.ok() || !SameContent(answer->scan(), leader)) stats->set_replicas_equal(false);
     if (answer.ok()) {
       *stats->add_shards() = answer->scan();
@@ -199,7 +202,24 @@ Task<bool> ScanFollowers(control::JobRef job, v1::ReplicaScanRequest scan, v1::S
     skipped->set_node(name);
     skipped->set_reason(std::string(answer.status().message()));
   }
-  co_return true;
+  co_return absl::OkStatus();
+}
+
+// Once for each node, however many of its replicas had no counts to check their scan against.
+Task<absl::Status> VerifyUncounted(control::JobRef job, const v1::Stats& stats) {
+  const auto& peers = job->context.options.peers;
+  control::PendingVerifications pending;
+  for (const v1::ShardStats& replica : stats.shards()) {
+    for (uint32_t node = 0; node < peers.size() && replica.uncounted(); ++node) {
+      if (peers[node].removed || peers[node].name != replica.node()) continue;
+      control::AddVerification(NodeId(node), &pending);
+    }
+  }
+  while (!pending.empty()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await control::PollVerifications(job->context, &pending));
+  }
+  co_return absl::OkStatus();
 }
 
 // Sums one digest over the leaders.
@@ -234,7 +254,9 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(control::JobRef job, ScanScope scope,
       stats.set_edges(stats.edges() + leader->edges());
       stats.add_shards()->CopyFrom(*leader);
       stats.mutable_shards()->rbegin()->set_leader(true);
-      if (scope.all_replicas) (void)co_await ScanFollowers(job, scan, *leader, &given_up, &stats);
+      if (scope.all_replicas) {
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await ScanFollowers(job, scan, *leader, &given_up, &stats));
+      }
     }
     // A scan that was cancelled for the client's sake says nothing about its replica.
     GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
@@ -244,6 +266,10 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(control::JobRef job, ScanScope scope,
           absl::StrCat(leader->node(), " runs an older version that cannot check relationships; ",
                        "upgrade every node first"));
     }
+  }
+  // An import compares the newest versions with the digest in its file.
+  if (!scope.newest) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await VerifyUncounted(job, stats));
   }
   if (!scope.counts_only) stats.set_digest(Sum(stats, &v1::ShardStats::digest).ToHex());
   const Hash128 out = Sum(stats, &v1::ShardStats::out_ends);

@@ -17,6 +17,7 @@ struct ScanScope {
   bool newest = false;       // as in ReplicaScanRequest
 };
 
+// kDataLoss if a replica is damaged (rule K1).
 Task<absl::StatusOr<v1::Stats>> ScanReplicas(control::JobRef job, ScanScope scope);
 
 }  // namespace graphdb::cluster::admin

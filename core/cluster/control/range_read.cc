@@ -32,7 +32,8 @@ bool IsBound(storage::Tag tag, absl::string_view key) {
 }
 
 Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::ReadRequest read,
-                                                   storage::KeyRange* range, uint32_t limit) {
+                                                   storage::KeyRange* range, uint32_t limit,
+                                                   CopyCheck* check) {
   const shard::ShardMap& map = context.router.map();
   if (map.empty()) co_return absl::UnavailableError("this node does not know the shard map yet");
   const Slot slot = storage::SlotOfKey(range->begin);
@@ -49,11 +50,16 @@ Task<absl::StatusOr<v1::ReadRangeResult>> ReadPage(const Context& context, v1::R
   wanted->mutable_range()->set_begin(range->begin);
   wanted->mutable_range()->set_end(end);
   const uint64_t timestamp = read.read_ts();
+  read.set_for_copy(check != nullptr);
   v1::ShardRequest request;
   *request.mutable_read() = std::move(read);
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ShardResponse response,
                               co_await context.router.Send(shard, std::move(request)));
   GRAPHDB_CO_RETURN_IF_ERROR(StatusOf(response, timestamp));
+  if (check != nullptr) {
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        check->NotePage(shard, storage::TagOfKey(range->begin), response.read()));
+  }
   v1::ReadRangeResult& page = *response.mutable_read()->mutable_ranges(0);
   range->begin = page.resume().empty() ? end : page.resume();
   co_return std::move(page);

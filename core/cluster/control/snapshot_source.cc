@@ -19,13 +19,11 @@ storage::KeyRange RangeOf(storage::Tag tag, const shard::SlotSpan& span) {
 }  // namespace
 
 std::string SnapshotSource::BeginOfRange() const {
-  const storage::Tag tag = phase_ == Phase::kNodes ? storage::Tag::kNode : storage::Tag::kEdge;
-  return RangeOf(tag, map_.shards()[shard_].slots[span_]).begin;
+  return RangeOf(tag(), map_.shards()[shard_].slots[span_]).begin;
 }
 
 std::string SnapshotSource::EndOfRange() const {
-  const storage::Tag tag = phase_ == Phase::kNodes ? storage::Tag::kNode : storage::Tag::kEdge;
-  return RangeOf(tag, map_.shards()[shard_].slots[span_]).end;
+  return RangeOf(tag(), map_.shards()[shard_].slots[span_]).end;
 }
 
 void SnapshotSource::NextRange() {
@@ -34,30 +32,44 @@ void SnapshotSource::NextRange() {
   span_ = 0;
   if (++shard_ < map_.shards().size()) return;
   shard_ = 0;
-  phase_ = phase_ == Phase::kNodes ? Phase::kRelationships : Phase::kDone;
+  phase_ = phase_ == Phase::kNodes ? Phase::kRelationships : Phase::kCheck;
 }
 
 double SnapshotSource::PhaseDone() const {
-  if (phase_ == Phase::kDone) return 1;
+  if (phase_ >= Phase::kCheck) return 1;
   const Slot slot =
       resume_.empty() ? map_.shards()[shard_].slots[span_].first : storage::SlotOfKey(resume_);
   return static_cast<double>(slot.value()) / kSlotCount;
 }
 
 Task<absl::Status> SnapshotSource::Next(Visit visit) {
+  if (phase_ != Phase::kCheck) {
+    v1::ReadRequest read;
+    read.set_read_ts(at_.value());
+    const bool at_one_timestamp = !GRAPHDB_MUTANT("prop-P7.at-one-timestamp");
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await check_.Begin(std::move(read), at_one_timestamp));
+    co_return co_await VisitPage(std::move(visit));
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool passed, co_await check_.Conclude());
+  if (passed) phase_ = Phase::kDone;
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
   const ShardId shard = map_.shards()[shard_].shard;
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(at_.value());
+  request.mutable_read()->set_for_copy(true);
   if (GRAPHDB_MUTANT("prop-P7.at-one-timestamp")) {
-    const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
+    const absl::StatusOr<Timestamp> now = co_await context_.router.GetTimestamp();
     if (now.ok()) request.mutable_read()->set_read_ts(now->value());
   }
   v1::ReadRange* range = request.mutable_read()->add_ranges();
-  range->set_limit(page_entries_);
+  range->set_limit(context_.options.snapshot_page_entries);
   range->mutable_range()->set_begin(resume_.empty() ? BeginOfRange() : resume_);
   range->mutable_range()->set_end(EndOfRange());
   v1::ShardResponse* const response = &response_;
-  const absl::Status sent = co_await router_.SendInto(shard, std::move(request), response);
+  const absl::Status sent = co_await context_.router.SendInto(shard, std::move(request), response);
   if (!sent.ok()) co_return sent;
   if (response->status() == v1::SHARD_TOO_OLD) {
     co_return absl::AbortedError(
@@ -68,6 +80,7 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
     co_return absl::UnavailableError(
         absl::StrCat("shard ", shard.value(), ": ", response->message()));
   }
+  GRAPHDB_CO_RETURN_IF_ERROR(check_.NotePage(shard, tag(), response->read()));
   const v1::ReadRangeResult& result = response->read().ranges(0);
   int count = result.entries_size();
   if (GRAPHDB_MUTANT("prop-P7.page-boundary") && !result.resume().empty()) --count;
@@ -79,7 +92,8 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
     }
     return absl::OkStatus();
   };
-  auto visited = OnWorker(workers_, env::Workers::Lane::kBackground, "snapshot.encode", visit_all);
+  auto visited =
+      OnWorker(context_.env.workers, env::Workers::Lane::kBackground, "snapshot.encode", visit_all);
   const absl::Status status = co_await visited;
   if (!status.ok()) co_return status;
   if (result.resume().empty()) {

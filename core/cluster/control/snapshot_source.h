@@ -1,6 +1,6 @@
 // SnapshotSource: the whole graph at one timestamp, page by page, read through
 // the shards' leaders like any other reader, so that no transaction is seen in
-// part (P7, docs/rules.md).
+// part (P7, docs/rules.md). It is done only after CopyCheck has confirmed the totals.
 //
 // Deterministic thread only.
 #pragma once
@@ -11,7 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/cluster/api/snapshot_service.h"
-#include "core/cluster/topology/router.h"
+#include "core/cluster/control/context.h"
+#include "core/cluster/control/copy_check.h"
 #include "core/env/task.h"
 #include "core/shard/shard_map.h"
 
@@ -20,16 +21,15 @@ namespace graphdb::cluster::control {
 class SnapshotSource {
  public:
   // `map` has a shard.
-  SnapshotSource(Router& router, env::Workers* workers, shard::ShardMap map, Timestamp at,
-                 uint32_t page_entries)
-      : router_(router),
-        workers_(workers),
+  SnapshotSource(const Context& context, shard::ShardMap map, Timestamp at)
+      : context_(context),
         map_(std::move(map)),
         at_(at),
-        page_entries_(page_entries) {}
+        check_(context, CopyCheck::Extent::kElements) {}
 
   using Visit = std::function<absl::Status(const ElementVersion&)>;
-  // Reads the next page and visits its elements, on a worker. Requires !done().
+  // Reads the next page and visits its elements, on a worker. The last calls visit nothing, and
+  // return kDataLoss if the pages were not complete. Requires !done().
   Task<absl::Status> Next(Visit visit);
   bool done() const { return phase_ == Phase::kDone; }
   const char* phase() const { return phase_ == Phase::kNodes ? "nodes" : "relationships"; }
@@ -37,17 +37,20 @@ class SnapshotSource {
   double PhaseDone() const;
 
  private:
-  enum class Phase { kNodes, kRelationships, kDone };
+  enum class Phase { kNodes, kRelationships, kCheck, kDone };
 
+  Task<absl::Status> VisitPage(Visit visit);
+  storage::Tag tag() const {
+    return phase_ == Phase::kNodes ? storage::Tag::kNode : storage::Tag::kEdge;
+  }
   std::string BeginOfRange() const;
   std::string EndOfRange() const;
   void NextRange();
 
-  Router& router_;
-  env::Workers* const workers_;
+  const Context& context_;
   const shard::ShardMap map_;
   const Timestamp at_;
-  const uint32_t page_entries_;
+  CopyCheck check_;
   Phase phase_ = Phase::kNodes;
   size_t shard_ = 0;
   size_t span_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 
@@ -15,18 +16,20 @@ constexpr uint64_t kThrottledStepsPerSecond = 100;
 // pages.
 constexpr Threshold kPageKeysMin{"backfill-page-keys", 1'000};
 constexpr Duration kStoreTimeMax = Duration::Milliseconds(150);
+constexpr int kVerificationFailuresMax = 3;
 
 uint32_t PageKeys(uint64_t wanted, const LiveOptions& options, uint64_t throttle) {
   const uint32_t most = KeysPerStep(options.page_keys, throttle, kThrottledStepsPerSecond);
   return static_cast<uint32_t>(std::min<uint64_t>(std::max(wanted, kPageKeysMin()), most));
 }
 
-PendingReply FetchPage(StreamEnds ends, uint64_t timestamp, const std::string& after,
-                       uint32_t keys) {
+PendingReply FetchPage(StreamEnds ends, uint64_t timestamp, const std::string& after, uint32_t keys,
+                       const v1::CopyTally& tally) {
   v1::SideRequest request;
   request.mutable_read_page()->set_timestamp(timestamp);
   request.mutable_read_page()->set_after(after);
   request.mutable_read_page()->set_keys_max(keys);
+  *request.mutable_read_page()->mutable_tally() = tally;
   return Begin(CallPrimary(std::move(ends), std::move(request)));
 }
 
@@ -47,8 +50,9 @@ void Backfill::Restart() {
 }
 
 PendingReply Backfill::Fetch(const std::string& after) const {
-  return FetchPage(ends_, progress_.copy_at(), after,
-                   PageKeys(0, context_.options.live, throttle_));
+  // Another driver may have advanced the progress. Without a tally, the primary verifies its files.
+  return FetchPage(ends_, progress_.copy_at(), after, PageKeys(0, context_.options.live, throttle_),
+                   after == tally_after_ ? tally_ : v1::CopyTally::default_instance());
 }
 
 Task<absl::Status> Backfill::AwaitOldest() {
@@ -61,6 +65,8 @@ Task<absl::Status> Backfill::AwaitOldest() {
     progress_.set_through(progress_.copy_at());
   } else {
     progress_.set_copy_after(oldest.page.after());
+    tally_after_ = oldest.page.after();
+    tally_ = oldest.page.tally();
   }
   co_return absl::OkStatus();
 }
@@ -74,6 +80,7 @@ Task<absl::StatusOr<Duration>> Backfill::CopyPage() {
   const bool last = page.done();
   const uint64_t keys = page.keys();
   const std::string after = page.after();
+  const v1::CopyTally tally = page.tally();
   if (last && GRAPHDB_MUTANT("rule-M1.backfill-last-page")) page.clear_versions();
   const Instant sent_at = Now();
   const PendingReply stored = Begin(Store(ends_, TakeCopies(&page)));
@@ -84,8 +91,10 @@ Task<absl::StatusOr<Duration>> Backfill::CopyPage() {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOldest());
   }
   const uint64_t wanted = Now() - sent_at <= kStoreTimeMax ? keys * 2 : keys / 2;
-  if (!last)
-    next_ = FetchPage(ends_, progress_.copy_at(), after, PageKeys(wanted, options, throttle_));
+  if (!last) {
+    next_ =
+        FetchPage(ends_, progress_.copy_at(), after, PageKeys(wanted, options, throttle_), tally);
+  }
   co_return std::max(TimeFor(keys, throttle_) - (Now() - begun), Duration());
 }
 
@@ -108,7 +117,18 @@ Task<absl::StatusOr<Duration>> Backfill::Step() {
     co_return Duration();
   }
   const absl::StatusOr<Duration> pause = co_await CopyPage();
-  if (!pause.ok()) Restart();
+  if (pause.ok()) {
+    failures_ = 0;
+    co_return pause;
+  }
+  Restart();
+  if (absl::IsDataLoss(pause.status())) {
+    co_return absl::OutOfRangeError(
+        absl::StrCat("the backfill is incomplete: ", pause.status().message()));
+  }
+  // A node that was to verify its files may be gone for good. The present leaders take its place,
+  // and the digests at the cutover show whether the copy differs from theirs.
+  if (tally_.compared() && ++failures_ >= kVerificationFailuresMax) tally_.Clear();
   co_return pause;
 }
 

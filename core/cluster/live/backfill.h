@@ -3,7 +3,10 @@
 // Several pages are on their way at once. The progress covers only those pages that the follower
 // has stored together with all before them, and after an error the copy continues from there.
 //
-// Errors are those of stream_calls.h. One step runs at a time. Deterministic thread only.
+// The copy is done only after the primary has checked its totals (checked_page.h).
+//
+// Errors are those of stream_calls.h, with kOutOfRange also if that check fails. One step runs at a
+// time. Deterministic thread only.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +53,10 @@ class Backfill {
   Pace pace_;
   std::optional<PendingReply> next_;  // the page after the last of `sent_`
   std::deque<SentPage> sent_;
+  // The primary's check of the pages up to `tally_after_`. It is no part of the checkpoint.
+  v1::CopyTally tally_;
+  std::string tally_after_;
+  int failures_ = 0;  // in a row, while the primary verifies its files
 };
 
 }  // namespace graphdb::cluster::live

@@ -80,6 +80,7 @@ class Side {
     scan->set_copied(copied);
     scan->set_relationships(relationships_);
     scan->set_cursor(page_.next());
+    *scan->mutable_tally() = page_.tally();
     if (options_.sample_rate < 1) {
       constexpr double kTwoToThe64 = 18446744073709551616.0;
       scan->set_sample_max(

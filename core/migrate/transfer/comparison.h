@@ -5,7 +5,8 @@
 // Each side is read at one timestamp, which a hold protects for as long as the comparison takes.
 // Elements are equal if id, labels or type and ends, and properties are equal. Commit timestamps
 // are not compared. The comparison reads the stored bytes through its own scan, and uses neither
-// the snapshot format nor the scan that snapshots use.
+// the snapshot format nor the scan that snapshots use. Each server checks that its scan was
+// complete (rule K1).
 //
 // Memory is bounded by one page of each side and the listed differences. Not synchronised.
 #pragma once
