@@ -121,7 +121,8 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
                                      out->mutable_search()));
     }
   }
-  if (read.counts.empty()) return absl::OkStatus();
+  // The journal lacks the versions that this side received as the follower of a migration.
+  if (read.counts.empty() || ts.value() < state->live().serves_from()) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> counts,
                            CountsAt(reader, options.shard, state->indexes(), read.counts, ts));
   for (const uint64_t count : counts) out->add_counts(count);

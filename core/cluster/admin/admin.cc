@@ -88,13 +88,16 @@ void Admin::TickAsMetaLeader() {
 }
 
 void Admin::Serve(v1::NodeRequest request, absl::AnyInvocable<void(v1::NodeResponse)> reply) {
-  Spawn(Answer(std::move(request)), [reply = std::move(reply)](control::NodeAnswer answer) mutable {
-    v1::NodeResponse refusal;
-    if (!answer.ok() && !GRAPHDB_MUTANT("cluster.scan-failure-lost")) {
-      refusal.set_refusal(std::string(answer.status().message()));
-    }
-    reply(answer.ok() ? *std::move(answer) : std::move(refusal));
-  });
+  const bool checks = request.has_scan() || request.has_verify_files();
+  Spawn(Answer(std::move(request)),
+        [checks, reply = std::move(reply)](control::NodeAnswer answer) mutable {
+          v1::NodeResponse refusal;
+          if (!answer.ok() && !GRAPHDB_MUTANT("cluster.scan-failure-lost")) {
+            refusal.set_refusal(std::string(answer.status().message()));
+            refusal.set_damaged(checks && absl::IsDataLoss(answer.status()));
+          }
+          reply(answer.ok() ? *std::move(answer) : std::move(refusal));
+        });
 }
 
 Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
@@ -122,6 +125,9 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
   } else if (request.has_scan()) {
     NoteAwaited(Timestamp(request.scan().timestamp()));
     co_return co_await ScanOrJoin(request.scan());
+  } else if (request.has_verify_files()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_verified_files(),
+                                co_await file_verifier_.Poll(request.verify_files().ticket()));
   } else if (request.has_compact_log()) {
     co_return co_await admin::CompactOwnLog(context_);
   } else if (request.has_shard_map()) {

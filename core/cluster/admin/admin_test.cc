@@ -4,7 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "core/cluster/live/audit.h"
 #include "core/cluster/live/commands.h"
 #include "core/cluster/live/start.h"
+#include "core/cluster/testing/no_groups.h"
 #include "core/cluster/testing/standing_env_testing.h"
 #include "core/storage/packed_versions.h"
 
@@ -40,18 +40,24 @@ class ScanningNode final : public RouterHost {
       scan_ = std::move(reply);
       return;
     }
+    if (request.has_verify_files()) return Answer(verification, &reply);
     if (request.status().awaits_scans_at() == kCountAt) ++awaited;
     v1::NodeResponse response;
     response.mutable_status()->add_shards_led(0);
     Answer(response, &reply);
   }
-  void EndScan() {
+  void EndScan(bool uncounted = false) {
     v1::NodeResponse response;
     response.mutable_scan()->set_nodes(5);
+    response.mutable_scan()->set_node("node1");
+    response.mutable_scan()->set_uncounted(uncounted);
     Answer(response, &scan_);
   }
 
-  int awaited = 0;  // how often it was told that somebody waits for the scan
+  void RefuseScan(const v1::NodeResponse& refusal) { Answer(refusal, &scan_); }
+
+  v1::NodeResponse verification;  // the answer to a request to verify the files
+  int awaited = 0;                // how often it was told that somebody waits for the scan
 
  private:
   static constexpr uint64_t kCountAt = 7;
@@ -63,31 +69,6 @@ class ScanningNode final : public RouterHost {
 
   const shard::ShardMap map_;
   Reply scan_;
-};
-
-class NoGroups final : public ControlHost {
- public:
-  const v1::MetaStateView& Meta() const override { return meta_; }
-  const GroupHost* Group(ShardId) const override { return nullptr; }
-  void VisitHosts(absl::FunctionRef<void(const GroupHost&)>) const override {}
-  const storage::AdjacencyCache& Adjacency() const override { return adjacency_; }
-  bool groups_started() const override { return true; }
-  bool draining() const override { return false; }
-  bool declines_leadership() const override { return false; }
-  uint64_t LogBytes() const override { return 0; }
-  uint64_t LogSegments() const override { return 0; }
-  void CompactLog(absl::AnyInvocable<void(absl::Status)>) override {}
-  NodeId LeaderOf(ShardId) const override { return kNoNode; }
-  const std::string* AnnouncedRole(ShardId) const override { return nullptr; }
-  std::string Ailment() const override { return ""; }
-  bool HasStoppedAsOutdated(NodeId) const override { return false; }
-  void ExpectUsers(uint64_t) override {}
-  absl::Status ForceAlone(ShardId, Term, std::string) override { return absl::OkStatus(); }
-  txn::TransactionManager& transactions() override { std::abort(); }
-
- private:
-  const v1::MetaStateView meta_;
-  const storage::AdjacencyCache adjacency_{0};
 };
 
 class AdminTest : public testing::Test, protected StandingEnv {
@@ -234,6 +215,37 @@ TEST_F(AdminTest, ACountTakesTheTimeThatItNeeds) {
   EXPECT_GT(node_.awaited, 100);
   node_.EndScan();
   ASSERT_TRUE(answer_.has_value());
+  EXPECT_EQ(answer_->admin().stats().nodes(), 5u) << answer_->ShortDebugString();
+}
+
+v1::NodeResponse ReportOfDamage() {
+  v1::NodeResponse report;
+  report.set_refusal("the data on node1 is damaged");
+  report.set_damaged(true);
+  return report;
+}
+
+TEST_F(AdminTest, ACountOfADamagedReplicaIsNotTriedAgain) {
+  Count(Duration::Seconds(600));
+  timers_.RunFor(Duration::Seconds(1));
+  node_.RefuseScan(ReportOfDamage());
+  ASSERT_TRUE(answer_.has_value());
+  EXPECT_EQ(answer_->error().code(), static_cast<int>(absl::StatusCode::kDataLoss));
+  EXPECT_NAMES(answer_->error().message(), "node1 is damaged");
+}
+
+TEST_F(AdminTest, ACountThatNothingConfirmsNeedsIntactFiles) {
+  node_.verification = ReportOfDamage();
+  Count(Duration::Seconds(600));
+  timers_.RunFor(Duration::Seconds(1));
+  node_.EndScan(/*uncounted=*/true);
+  ASSERT_TRUE(answer_.has_value());
+  EXPECT_NAMES(answer_->error().message(), "node1 is damaged");
+  node_.verification.Clear();
+  node_.verification.mutable_verified_files()->set_done(true);
+  Count(Duration::Seconds(600));
+  timers_.RunFor(Duration::Seconds(1));
+  node_.EndScan(/*uncounted=*/true);
   EXPECT_EQ(answer_->admin().stats().nodes(), 5u) << answer_->ShortDebugString();
 }
 

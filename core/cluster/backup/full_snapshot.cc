@@ -39,8 +39,7 @@ Task<absl::Status> WriteFile(const Context& context, const v1::MetaStateView& be
   header.users = control::UsersOf(meta);
   const std::unique_ptr<SnapshotFileWriter> file = context.options.make_snapshot_writer();
   GRAPHDB_CO_RETURN_IF_ERROR(file->Begin(header, writer->data()));
-  control::SnapshotSource source(context.router, context.env.workers, std::move(map), at,
-                                 context.options.snapshot_page_entries);
+  control::SnapshotSource source(context, std::move(map), at);
   const control::SnapshotSource::Visit add = [&](const ElementVersion& element) {
     return file->Add(element, writer->data());
   };

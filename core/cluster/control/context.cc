@@ -25,6 +25,7 @@ Task<NodeAnswer> Context::AskNode(NodeId node, v1::NodeRequest request, Duration
   if (!answer->status.ok()) co_return answer->status;
   v1::NodeResponse response;
   if (!response.ParseFromString(answer->body)) co_return absl::DataLossError("malformed answer");
+  if (response.damaged()) co_return absl::DataLossError(response.refusal());
   if (response.has_refusal()) co_return absl::UnavailableError(response.refusal());
   if (response.body_case() == v1::NodeResponse::BODY_NOT_SET && !request.has_scan()) {
     co_return absl::UnavailableError("the node runs an older version without this command");

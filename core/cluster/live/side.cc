@@ -12,6 +12,7 @@
 #include "core/base/threshold.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/live/bolt_addresses.h"
+#include "core/cluster/live/checked_page.h"
 #include "core/cluster/live/side_changes.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/shard/import_target.h"
@@ -243,6 +244,7 @@ v1::SideReply Summarize(const Context& context, const ControlReplies& replies) {
     if (shard.write_fence().enabled()) state.set_read_only(true);
     if (shard::BlocksWrites(shard.import())) state.set_importing(true);
     shard::AddDigest(shard.live().digest(), state.mutable_digest());
+    if (!shard.digest_damage().empty()) state.set_digest_damage(shard.digest_damage());
     AddHold(shard, &state);
   }
   DescribeIndexes(context, replies, &state);
@@ -316,7 +318,7 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
     case v1::SideRequest::kPull:
       co_return co_await PullChanges(context, request.pull());
     case v1::SideRequest::kReadPage:
-      co_return co_await ReadCopyPage(context, request.read_page());
+      co_return co_await ReadCheckedPage(context, request.read_page());
     case v1::SideRequest::kReadRetries:
       co_return co_await ReadRetries(context, request.read_retries());
     case v1::SideRequest::kApply:

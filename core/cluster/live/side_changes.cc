@@ -172,7 +172,7 @@ SideResult ReadLastChanges(const Context& context, ControlReplies replies, v1::L
   co_return reply;
 }
 
-SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
+SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page, control::CopyCheck* check) {
   v1::SideReply reply;
   v1::ReadRequest read;
   read.set_read_ts(page.timestamp());
@@ -186,7 +186,7 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page) {
     }
     while (range.begin < range.end) {
       const absl::StatusOr<v1::ReadRangeResult> found = co_await control::ReadPage(
-          context, read, &range, static_cast<uint32_t>(keys_max - reply.keys()));
+          context, read, &range, static_cast<uint32_t>(keys_max - reply.keys()), check);
       if (absl::IsFailedPrecondition(found.status())) {
         reply.set_log_lost(std::string(found.status().message()));
         co_return reply;

@@ -4,6 +4,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include "core/cluster/control/copy_check.h"
 #include "core/cluster/live/side.h"
 
 namespace graphdb::cluster::live {
@@ -12,7 +13,8 @@ SideResult PullChanges(const control::Context& context, v1::PullChanges pull);
 // `replies` show every shard fenced and without prepared transactions.
 SideResult ReadLastChanges(const control::Context& context, control::ControlReplies replies,
                            v1::LogPosition from);
-SideResult ReadCopyPage(const control::Context& context, v1::ReadCopyPage page);
+SideResult ReadCopyPage(const control::Context& context, v1::ReadCopyPage page,
+                        control::CopyCheck* check);
 SideResult ReadRetries(const control::Context& context, v1::ReadRetries read);
 
 }  // namespace graphdb::cluster::live

@@ -93,6 +93,10 @@ Task<absl::Status> TrySwitch(const Context& context, StateStore& store, Stream& 
   bool diverged = false;
   if (!primary.complete() || !follower.complete()) {
     why = "the digests are not ready";
+  } else if (!fenced->primary.digest_damage().empty() &&
+             (state.switches() == 0 || state.stream().base() == 0)) {
+    // Otherwise an earlier switch has confirmed the digest, and the follower is the way out.
+    why = fenced->primary.digest_damage();
   } else if (Describe(primary) != Describe(follower) && !GRAPHDB_MUTANT("rule-M3.digests-equal")) {
     diverged = true;
     why = absl::StrCat("the primary has digest ", Describe(primary), ", but the follower has ",

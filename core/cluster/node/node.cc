@@ -27,6 +27,7 @@
 #include "core/cluster/node/write_room.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/peer/peer_link.h"
+#include "core/cluster/replica/damage.h"
 #include "core/cluster/replica/disk_watch.h"
 #include "core/cluster/replica/fitness.h"
 #include "core/cluster/replica/group_table.h"
@@ -92,6 +93,7 @@ class Node::Impl final : public PeerHandler,
   void OnRequest(NodeId from, StoreId store, RpcRequest request) override;
   // BootstrapHost
   void WriteFirstState() override;
+  void WriteVerifiedFirstState();
   void BecameMember() override;
   void AdoptRecord() override;
   // AdmissionHost
@@ -259,6 +261,11 @@ void Node::Impl::OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered) {
 
 // Idempotent: a crash before the identity says kMember runs it again.
 void Node::Impl::WriteFirstState() {
+  if (!HoldsRestoredData(options_, env_.kv)) return WriteVerifiedFirstState();
+  VerifyRestoredFiles(env_, [this] { WriteVerifiedFirstState(); });
+}
+
+void Node::Impl::WriteVerifiedFirstState() {
   raft::LogBatch batch;
   const absl::Status made = MakeFirstState(options_, identity_.store, env_.kv, &recovered_, &batch);
   if (!made.ok()) return env_.process.Halt(made);

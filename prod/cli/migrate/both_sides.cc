@@ -95,12 +95,14 @@ absl::StatusOr<uint64_t> BothSides::Count(const Side& side, bool relationships) 
   scan->set_timestamp(timestamp_);
   scan->set_copied(true);
   scan->set_relationships(relationships);
+  scan->mutable_tally();
   uint64_t count = 0;
   for (uint64_t pages = 1;; ++pages) {
     GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, side.admin->Admin(request));
     count += static_cast<uint64_t>(response.scan().elements_size());
     if (response.scan().next().empty()) return count;
     scan->set_cursor(response.scan().next());
+    *scan->mutable_tally() = response.scan().tally();
     if (pages % kRenewEveryPages != 0) continue;
     for (const Side* held : {&source_, &cluster_}) {
       v1::AdminRequest renew;
