@@ -7,9 +7,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/cluster/admin/health.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/member_names.h"
-#include "core/cluster/admin/zones.h"
 #include "core/cluster/api/repair.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
@@ -48,12 +48,25 @@ void SummarizeFences(v1::ClusterStatus* status) {
   if (agreed && fences.size() == status->num_shards()) state->set_fence_timestamp(timestamp);
 }
 
-void SummarizePlacement(const control::Context& context, v1::ClusterStatus* status) {
-  const GroupHost* const meta = context.host.Group(kMetaGroup);
-  if (meta == nullptr || !meta->running()) return;
-  std::vector<NodeId> voters;
-  for (const auto& [replica, node] : meta->raft()->config().voters) voters.push_back(node);
-  DescribeZones(context.host.Meta(), voters, status);
+// Earlier releases describe their replicas only in answer to a request of its own.
+Task<bool> AskForMissingReplicas(const control::Context& context,
+                                 std::vector<NodeReport>* reports) {
+  v1::NodeRequest request;
+  request.set_replica_logs(true);
+  for (uint32_t i = 0; i < reports->size(); ++i) {
+    NodeReport& report = (*reports)[i];
+    if (!report.status.has_value() || report.replicas.has_value()) continue;
+    const control::NodeAnswer answer =
+        co_await context.AskNode(NodeId(i), request, kAskHeardNodeFor);
+    if (answer.ok() && answer->has_replica_logs()) report.replicas = answer->replica_logs();
+  }
+  co_return true;
+}
+
+void SummarizePlacement(const control::Context& context, const std::vector<NodeReport>& reports,
+                        v1::ClusterStatus* status) {
+  *status->mutable_health() = JudgeHealth(context.host.Meta(), reports);
+  *status->mutable_zones() = status->health().zones();
   status->set_repair_note(context.host.RepairNote());
 }
 
@@ -123,6 +136,43 @@ std::string WhyUnreachable(const control::Context& context, NodeId node) {
   return context.host.HasStoppedAsOutdated(node) ? OutdatedText(context.NodeName(node)) : "";
 }
 
+v1::NodeStatus UnreachableStatus(const control::Context& context, NodeId node) {
+  const PeerSpec& peer = context.options.peers[node.value()];
+  v1::NodeStatus status;
+  status.set_name(peer.name);
+  status.set_client_address(peer.client_address);
+  status.set_health(v1::UNREACHABLE);
+  status.set_note(WhyUnreachable(context, node));
+  const auto& members = context.host.Meta().topology().members();
+  const auto index = static_cast<int>(node.value());
+  if (index < members.size()) status.set_zone(members[index].zone());
+  return status;
+}
+
+// Returns one report for each node number.
+Task<std::vector<NodeReport>> CollectReports(const control::Context& context,
+                                             v1::ClusterStatusRequest asked) {
+  std::vector<NodeReport> reports;
+  for (const PeerSpec& peer : context.options.peers) reports.push_back({peer.name, peer.removed});
+  v1::NodeRequest request;
+  request.mutable_status()->set_outages(asked.outages());
+  request.mutable_status()->set_replicas(true);
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, asked.skip_silent() ? kAskHeardNodeFor : control::kAskNodeFor);
+  for (uint32_t i = 0; i < reports.size(); ++i) {
+    const NodeId node(i);
+    if (reports[i].removed) continue;
+    if (asked.skip_silent() && node != context.options.self && !context.router.Hears(node))
+      continue;
+    const control::NodeAnswer answer = co_await answers[i];
+    if (!answer.ok() || !answer->has_status()) continue;
+    reports[i].status = answer->status();
+    if (answer->has_replicas()) reports[i].replicas = answer->replicas();
+  }
+  (void)co_await AskForMissingReplicas(context, &reports);
+  co_return reports;
+}
+
 }  // namespace
 
 v1::NodeStatus OwnStatus(const control::Context& context) {
@@ -179,22 +229,13 @@ control::JobResult ClusterStatus(control::JobRef job) {
   const bool forming =
       voters < VotersToServe(kMetaGroup, context.host.Meta(), options.peers.size());
   std::map<uint32_t, NodeId> leaders;
-  const bool skip_silent = job->request.cluster_status().skip_silent();
-  v1::NodeRequest request;
-  request.mutable_status()->set_outages(job->request.cluster_status().outages());
-  std::vector<Completion<control::NodeAnswer>> answers =
-      context.AskAll(request, skip_silent ? kAskHeardNodeFor : control::kAskNodeFor);
+  const std::vector<NodeReport> reports =
+      co_await CollectReports(context, job->request.cluster_status());
   for (const NodeId id : nodes) {
     const uint32_t i = id.value();
     v1::NodeStatus* node = status->add_nodes();
-    node->set_name(options.peers[i].name);
-    node->set_client_address(options.peers[i].client_address);
-    node->set_health(v1::UNREACHABLE);
-    node->set_note(WhyUnreachable(context, id));
-    if (skip_silent && id != options.self && !context.router.Hears(id)) continue;
-    const control::NodeAnswer answer = co_await answers[i];
-    if (!answer.ok() || !answer->has_status()) continue;
-    *node = answer->status();
+    *node = reports[i].status.value_or(UnreachableStatus(context, id));
+    if (!reports[i].status.has_value()) continue;
     if (forming) node->set_health(v1::NODE_FORMING);
     for (const uint32_t shard : node->shards_led()) leaders[shard] = NodeId(i);
     if (node->meta_leader()) leaders[kMetaGroup.value()] = NodeId(i);
@@ -207,7 +248,8 @@ control::JobResult ClusterStatus(control::JobRef job) {
   status->set_preferred_leaders(preferred);
   status->set_cluster_version(context.host.Meta().cluster_version());
   SummarizeFences(status);
-  SummarizePlacement(context, status);
+  if (!forming && context.host.Meta().num_shards() > 0)
+    SummarizePlacement(context, reports, status);
   v1::MigrationRoute route = live::OwnRoute(context);
   if (route.role() != v1::MigrationRoute::NONE) *status->mutable_migration() = std::move(route);
   DescribeOrigin(context.host.Meta().copy(), status);

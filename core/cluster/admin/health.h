@@ -1,0 +1,32 @@
+// The health of the meta group and of each shard, judged from what the nodes say of their replicas
+// (rule H1). `cluster status`, `node can-stop`, the status page and the metrics all show this
+// result. It needs no majority of any group.
+//
+// Invariants:
+//   1. A voter counts only if its own store has answered. Silence never counts in its favor.
+//   2. While a config is joint, a majority means one in both halves.
+//
+// Pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "proto/peer.pb.h"
+#include "proto/shard.pb.h"
+
+namespace graphdb::cluster::admin {
+
+// What one node has answered.
+struct NodeReport {
+  std::string name;
+  bool removed = false;
+  std::optional<v1::NodeStatus> status = {};     // unset if it did not answer
+  std::optional<v1::ReplicaLogs> replicas = {};  // also unset if its release cannot tell
+};
+
+// `nodes` is indexed by node number, and `meta` may be out of date.
+v1::ClusterHealth JudgeHealth(const v1::MetaStateView& meta, const std::vector<NodeReport>& nodes);
+
+}  // namespace graphdb::cluster::admin
