@@ -1,5 +1,6 @@
 // The job behind the `node` commands, `shard move` and `shard balance`.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,11 @@ namespace {
 // A change of leaders after the drain must not make `node remove` fail.
 constexpr Duration kConfirmWithin = Duration::Seconds(3);
 constexpr Duration kCensusPause = Duration::Milliseconds(200);
+// Named limit "cluster.destination_wait": a command that needs a silent node waits this long for
+// it, so that a restart does not make a script fail.
+constexpr Duration kDestinationReturnsWithin = Duration::Seconds(5);
+// One lost answer must not change a plan.
+constexpr int kProbesMin = 2;
 
 const std::string& NameOf(const v1::Topology& topology, uint32_t node) {
   return topology.members(static_cast<int>(node)).name();
@@ -175,6 +181,48 @@ Task<absl::Status> PrepareRemove(const control::Context& context, const v1::Meta
   }
 }
 
+// Asks every node afresh. What this node has heard says nothing of one that has just failed, and
+// nothing at all after a restart.
+Task<std::set<NodeId>> FindDownNodes(const control::Context& context, const v1::MetaStateView& meta,
+                                     const v1::MembershipRequest& command) {
+  std::set<NodeId> down;
+  const bool places = command.has_drain() || command.has_move() || command.has_balance();
+  if (!places || GRAPHDB_MUTANT("rule-H3.plan-avoids-down")) co_return down;
+  for (int i = 0; i < meta.topology().members_size(); ++i) {
+    const v1::Member& member = meta.topology().members(i);
+    const NodeId node(i);
+    const bool known = shard::FindMember(meta, node) != nullptr || AwaitsReplacement(meta, node);
+    const bool leaves = command.has_drain() && command.drain() == member.name();
+    if (member.standing() == v1::Member::ACTIVE && known && !leaves) down.insert(node);
+  }
+  const auto fits = [&](const std::set<NodeId>& without) {
+    v1::Topology planned = meta.topology();
+    return EditTopology(command, meta, &planned, without).ok();
+  };
+  v1::NodeRequest request;
+  request.mutable_status();
+  const Instant begun = context.env.clock.Monotonic();
+  for (int probes = 1;; ++probes) {  // ends with the time
+    std::vector<Completion<control::NodeAnswer>> answers =
+        context.AskAll(request, control::kAskNodeFor);
+    for (uint32_t i = 0; i < answers.size(); ++i) {
+      if (!down.contains(NodeId(i))) continue;
+      const control::NodeAnswer answer = co_await answers[i];
+      if (!answer.ok() || !answer->has_status()) continue;
+      const v1::MetaMember* const member = shard::FindMember(meta, NodeId(i));
+      const uint64_t store = answer->status().store_id();
+      if (member != nullptr ? store == member->store_id()
+                            : !IsRetired(meta, NodeId(i), ReplicaId(store))) {
+        down.erase(NodeId(i));
+      }
+    }
+    if (down.empty() || !fits({})) co_return down;
+    const bool late = context.env.clock.Monotonic() - begun >= kDestinationReturnsWithin;
+    if (probes >= kProbesMin && (late || fits(down))) co_return down;
+    (void)co_await context.router.Sleep(kCensusPause);
+  }
+}
+
 absl::Status Prepare(const control::Context& context, const v1::MetaStateView& meta,
                      v1::MembershipRequest* request) {
   const NodeOptions& options = context.options;
@@ -207,15 +255,16 @@ control::JobResult Membership(control::JobRef job) {
   if (request.has_remove()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareRemove(context, meta, request.remove()));
   }
+  const std::set<NodeId> down = co_await FindDownNodes(context, meta, request);
   const v1::Topology before = meta.topology();
-  const TopologyEdit edit = [&request, &before](const v1::MetaStateView& state,
-                                                v1::Topology* topology) {
+  const TopologyEdit edit = [&request, &before, &down](const v1::MetaStateView& state,
+                                                       v1::Topology* topology) {
     // The drain may have been cancelled and begun again since the census.
     if (request.has_remove() && topology->revision() != before.revision() &&
         FindNode(*topology, request.remove()) >= 0) {
       return absl::UnavailableError("another command has changed the members; try again");
     }
-    return EditTopology(request, state, topology);
+    return EditTopology(request, state, topology, down);
   };
   if (request.balance().dry_run()) {
     v1::Topology planned = before;
@@ -229,6 +278,7 @@ control::JobResult Membership(control::JobRef job) {
   v1::MembershipState& state = *response.mutable_admin()->mutable_membership();
   state = Describe(meta, census);
   DescribeChange(before, meta.topology(), &state);
+  for (const NodeId node : down) state.add_passed_over(NameOf(before, node.value()));
   co_return response;
 }
 

@@ -59,7 +59,8 @@ bool IsOn(const google::protobuf::RepeatedPtrField<v1::Replica>& replicas, int n
 
 class Editor {
  public:
-  Editor(const v1::MetaStateView& meta, v1::Topology* topology) : meta_(meta), next_(*topology) {}
+  Editor(const v1::MetaStateView& meta, v1::Topology* topology, const std::set<NodeId>& down)
+      : meta_(meta), next_(*topology), down_(down) {}
 
   absl::Status Add(const v1::NodeChange& change) {
     const std::string& name = change.name();
@@ -112,8 +113,10 @@ class Editor {
   absl::Status Drain(const std::string& name) {
     GRAPHDB_ASSIGN_OR_RETURN(const int node, Find(name));
     const Member& member = next_.members(node);
-    if (member.standing() == Member::DRAINING && !member.drained_by_repair())
+    if (member.standing() == Member::DRAINING && !member.drained_by_repair()) {
+      Redirect();
       return absl::OkStatus();
+    }
     next_.mutable_members(node)->clear_drained_by_repair();
     next_.mutable_members(node)->set_standing(Member::DRAINING);
     const auto holds = [node](const v1::Placement& placement) { return Holds(placement, node); };
@@ -130,8 +133,7 @@ class Editor {
           " would be left to hold replicas; add and start a node first, or run `shard balance ",
           "--replication-factor ", started, "`"));
     }
-    Rebalance(Active(/*only_started=*/factor != 0), /*even_out=*/false, &next_);
-    return absl::OkStatus();
+    return Place(/*even_out=*/false);
   }
 
   absl::Status CancelDrain(const std::string& name) {
@@ -187,10 +189,15 @@ class Editor {
       return absl::FailedPreconditionError(absl::StrCat(
           move.to(), " cannot receive replicas: it is draining, or has not started yet"));
     }
-    const size_t crowded = CountCrowded(Active(/*only_started=*/true), next_);
+    if (down_.contains(NodeId(to))) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          move.to(), " cannot receive replicas: it is down; start it, or choose another node"));
+    }
+    const size_t crowded = CountCrowded(Active(/*only_started=*/true), next_, down_);
     absl::c_replace(*placement.mutable_nodes(), static_cast<uint32_t>(from),
                     static_cast<uint32_t>(to));
-    if (CountCrowded(Active(/*only_started=*/true), next_) <= crowded) return absl::OkStatus();
+    if (CountCrowded(Active(/*only_started=*/true), next_, down_) <= crowded)
+      return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat("zone ", next_.members(to).zone(), " of ", move.to(),
                      " already has its share of the replicas of shard ", move.shard(),
@@ -216,12 +223,44 @@ class Editor {
     if (balance.on_every_node() || balance.replication_factor() != 0) {
       next_.set_replication_factor(balance.replication_factor());
     }
-    const bool everywhere = next_.replication_factor() == 0;
-    Rebalance(everywhere ? Active(/*only_started=*/false) : started, /*even_out=*/true, &next_);
-    return absl::OkStatus();
+    return Place(/*even_out=*/true);
   }
 
  private:
+  absl::Status Place(bool even_out) {
+    Redirect();
+    const std::vector<NodeId> eligible = Active(/*only_started=*/next_.replication_factor() != 0);
+    // A node that has never started takes part only if every node holds every shard.
+    std::set<NodeId> down;
+    std::vector<std::string> names;
+    for (const NodeId node : Active(/*only_started=*/true)) {
+      if (!down_.contains(node)) continue;
+      down.insert(node);
+      names.push_back(next_.members(static_cast<int>(node.value())).name());
+    }
+    if (RebalanceAround(down, eligible, even_out, &next_)) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "too few running nodes can take the replicas (down: ", absl::StrJoin(names, ", "),
+        "); start those, add a node, or run `shard balance` with a lower --replication-factor"));
+  }
+
+  // Chooses other destinations for the replicas that wait for a node that has gone down since.
+  void Redirect() {
+    std::vector<NodeId> running = Active(/*only_started=*/true);
+    std::erase_if(running, [this](NodeId node) { return down_.contains(node); });
+    for (int shard = 0; shard < next_.shards_size() && shard < meta_.replicas_size(); ++shard) {
+      const auto& voters = meta_.replicas(shard).voters();
+      for (uint32_t& node : *next_.mutable_shards(shard)->mutable_nodes()) {
+        if (!down_.contains(NodeId(node)) || shard::FindMember(meta_, NodeId(node)) == nullptr ||
+            voters.empty() || IsOn(voters, static_cast<int>(node))) {
+          continue;
+        }
+        const NodeId other = NextNodeFor(running, next_, shard);
+        if (other != kNoNode) node = other.value();
+      }
+    }
+  }
+
   absl::StatusOr<int> Find(const std::string& name) const {
     const int node = FindNode(next_, name);
     if (node < 0) return NoSuchNode(next_, name);
@@ -295,13 +334,14 @@ class Editor {
 
   const v1::MetaStateView& meta_;
   v1::Topology& next_;
+  const std::set<NodeId>& down_;
 };
 
 }  // namespace
 
 absl::Status EditTopology(const v1::MembershipRequest& request, const v1::MetaStateView& meta,
-                          v1::Topology* topology) {
-  Editor editor(meta, topology);
+                          v1::Topology* topology, const std::set<NodeId>& down) {
+  Editor editor(meta, topology, down);
   switch (request.action_case()) {
     case v1::MembershipRequest::kList:
       return absl::OkStatus();

@@ -3,7 +3,11 @@
 // Pure functions.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "absl/status/status.h"
+#include "core/base/ids.h"
 #include "proto/client.pb.h"
 #include "proto/shard.pb.h"
 
@@ -15,8 +19,9 @@ inline constexpr int kMemberNamesMax = 1024;
 
 // Changes `*topology`, a copy of the one in `meta`. If the request has already taken effect, it is
 // left as it is. Errors: kInvalidArgument, and kFailedPrecondition if it does not fit the cluster.
+// A drain, a move or a balance gives no replica to the nodes that are `down` (rule H3).
 absl::Status EditTopology(const v1::MembershipRequest& request, const v1::MetaStateView& meta,
-                          v1::Topology* topology);
+                          v1::Topology* topology, const std::set<NodeId>& down = {});
 
 // Retires the node's store, if it has one.
 void RetireStore(const v1::MetaStateView& meta, int node, v1::Topology* topology);

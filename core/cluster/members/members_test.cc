@@ -95,13 +95,49 @@ class EditsTest : public ::testing::Test {
     v1::MembershipRequest request;
     EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request));
     v1::Topology next = meta_.topology();
-    const absl::Status status = EditTopology(request, meta_, &next);
+    const absl::Status status = EditTopology(request, meta_, &next, down_);
     if (status.ok()) *meta_.mutable_topology() = next;
     return std::string(status.message());
   }
 
+  int ReplicasOn(uint32_t node) const {
+    int count = 0;
+    for (const v1::Placement& shard : meta_.topology().shards()) {
+      count += static_cast<int>(std::count(shard.nodes().begin(), shard.nodes().end(), node));
+    }
+    return count;
+  }
+
   v1::MetaStateView meta_;
+  std::set<NodeId> down_;
 };
+
+TEST_F(EditsTest, ANodeThatIsDownReceivesNothing) {
+  Found(6, 3);
+  down_ = {NodeId(5)};
+  const int before = ReplicasOn(5);
+  for (const char* const command :
+       {"drain: 'n5'", "balance {}", "balance { replication_factor: 4 }"}) {
+    EXPECT_EQ(Edit(command), "");
+    EXPECT_LE(ReplicasOn(5), before) << command;
+  }
+  EXPECT_THAT(Edit("balance { on_every_node: true }"), HasSubstr("down: n6"));
+  EXPECT_THAT(Edit("drain: 'n4'"), HasSubstr("down: n6"));
+}
+
+TEST_F(EditsTest, ARepeatedDrainAvoidsADestinationThatHasFailed) {
+  Found(6, 3);
+  std::vector<int> before;
+  before.reserve(6);
+  for (uint32_t node = 0; node < 6; ++node) before.push_back(ReplicasOn(node));
+  EXPECT_EQ(Edit("drain: 'n6'"), "");
+  uint32_t taker = 0;
+  while (ReplicasOn(taker) <= before.at(taker)) ++taker;
+  down_ = {NodeId(taker)};
+  EXPECT_EQ(Edit("drain: 'n6'"), "");
+  EXPECT_EQ(ReplicasOn(taker), before[taker]);
+  EXPECT_EQ(ReplicasOn(5), 0);
+}
 
 TEST_F(EditsTest, ANodeLeavesOnlyAfterItsReplicas) {
   Found(4, 3);

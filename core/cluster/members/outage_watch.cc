@@ -1,5 +1,6 @@
 #include "core/cluster/members/outage_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace graphdb::cluster {
@@ -44,7 +45,8 @@ void OutageWatch::NoteProcess(NodeId node, uint64_t process) {
 
 Duration OutageWatch::SilenceOf(NodeId node) const {
   const auto peer = peers_.find(node);
-  return peer == peers_.end() ? Duration() : peer->second.silence;
+  if (peer == peers_.end()) return Duration();
+  return peer->second.heard ? peer->second.silence : std::max(peer->second.silence, kOutageAfter);
 }
 
 v1::Outage* OutageWatch::LastOutageOf(NodeId node) {

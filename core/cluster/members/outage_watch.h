@@ -29,6 +29,7 @@ class OutageWatch {
   // `process` changes with every start of the peer.
   void NoteProcess(NodeId node, uint64_t process);
 
+  // At least kOutageAfter for a peer that has not been heard since this node started (rule H3).
   Duration SilenceOf(NodeId node) const;
   std::vector<v1::Outage> outages() const { return {outages_.begin(), outages_.end()}; }
 

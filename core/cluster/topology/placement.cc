@@ -19,7 +19,8 @@ using Nodes = std::vector<uint32_t>;
 
 class Layout {
  public:
-  Layout(const std::vector<NodeId>& eligible, const v1::Topology& topology) {
+  Layout(const std::vector<NodeId>& eligible, const v1::Topology& topology,
+         const std::set<NodeId>& down = {}) {
     std::map<std::string, uint32_t> named;
     for (const NodeId node : eligible) {
       const uint32_t number = node.value();
@@ -27,6 +28,7 @@ class Layout {
       const bool alone = zone.empty() || GRAPHDB_MUTANT("rule-P5.zones-constrain");
       zones_[number] = alone ? number : named.emplace(zone, number).first->second;
       replicas_[number] = 0;
+      if (!down.contains(node)) takers_.push_back(number);
     }
     for (const v1::Placement& placement : topology.shards()) {
       Nodes& nodes = shards_.emplace_back();
@@ -34,12 +36,17 @@ class Layout {
         if (replicas_.contains(node)) Add(node, &nodes);
       }
     }
+    absl::c_sort(takers_);
   }
 
-  void Resize(size_t copies) {
+  // Returns false if a shard needs another replica that no node can take.
+  bool Resize(size_t copies) {
     copies = std::min(copies, replicas_.size());
     for (Nodes& nodes : shards_) {
-      while (nodes.size() < copies) Add(EmptiestWithout(nodes), &nodes);
+      while (nodes.size() < copies) {
+        if (!HasTaker(nodes)) return false;
+        Add(EmptiestWithout(nodes), &nodes);
+      }
       while (nodes.size() > copies) {
         const auto fullest = std::max_element(nodes.begin() + 1, nodes.end(), ByLoad{this, nodes});
         --replicas_[*fullest];
@@ -50,6 +57,7 @@ class Layout {
         Move(&*crowded, EmptiestWithout(nodes));
       }
     }
+    return true;
   }
 
   void EvenOutReplicas() {
@@ -75,7 +83,7 @@ class Layout {
 
   NodeId NextNodeFor(int shard) const {
     const Nodes& nodes = shards_[static_cast<size_t>(shard)];
-    return nodes.size() < replicas_.size() ? NodeId(EmptiestWithout(nodes)) : kNoNode;
+    return HasTaker(nodes) ? NodeId(EmptiestWithout(nodes)) : kNoNode;
   }
 
   void EvenOutLeaders() {
@@ -114,8 +122,7 @@ class Layout {
   bool IsSpread(const Nodes& nodes) const {
     int64_t most = 0;
     for (const uint32_t node : nodes) most = std::max(most, InZoneOf(node, nodes));
-    return most < 2 || nodes.size() == replicas_.size() ||
-           most < InZoneOf(EmptiestWithout(nodes), nodes) + 2;
+    return most < 2 || !HasTaker(nodes) || most < InZoneOf(EmptiestWithout(nodes), nodes) + 2;
   }
 
   std::optional<Pair> MostUneven(const Pairs& blocked) const {
@@ -124,6 +131,7 @@ class Layout {
     absl::c_sort(loads);
     for (auto from = loads.rbegin(); from != loads.rend(); ++from) {
       for (auto to = loads.begin(); to->first + 1 < from->first; ++to) {
+        if (!absl::c_linear_search(takers_, to->second)) continue;
         if (!blocked.contains({from->second, to->second})) return Pair(from->second, to->second);
       }
     }
@@ -153,9 +161,15 @@ class Layout {
     ++replicas_[node];
   }
 
+  bool HasTaker(const Nodes& nodes) const {
+    return absl::c_any_of(takers_,
+                          [&](uint32_t node) { return !absl::c_linear_search(nodes, node); });
+  }
+
+  // Requires HasTaker(nodes).
   uint32_t EmptiestWithout(const Nodes& nodes) const {
     Nodes others;
-    for (const auto& [node, count] : replicas_) {
+    for (const uint32_t node : takers_) {
       if (!absl::c_linear_search(nodes, node)) others.push_back(node);
     }
     return *absl::c_min_element(others, ByLoad{this, nodes});
@@ -191,6 +205,7 @@ class Layout {
   std::vector<Nodes> shards_;
   std::map<uint32_t, size_t> replicas_;  // by eligible node
   std::map<uint32_t, uint32_t> zones_;   // likewise: the first node of its zone
+  Nodes takers_;                         // the eligible nodes that may receive replicas
 };
 
 bool IsActive(const v1::MetaStateView& meta, uint32_t node) {
@@ -254,16 +269,23 @@ v1::Topology FirstTopology(const NodeOptions& options, uint32_t replication_fact
 }
 
 void Rebalance(const std::vector<NodeId>& eligible, bool even_out, v1::Topology* topology) {
-  Layout layout(eligible, *topology);
+  (void)RebalanceAround({}, eligible, even_out, topology);  // it fails only for nodes that are down
+}
+
+bool RebalanceAround(const std::set<NodeId>& down, const std::vector<NodeId>& eligible,
+                     bool even_out, v1::Topology* topology) {
+  Layout layout(eligible, *topology, down);
   const uint32_t factor = topology->replication_factor();
-  layout.Resize(factor == 0 ? eligible.size() : factor);
+  if (!layout.Resize(factor == 0 ? eligible.size() : factor)) return false;
   if (even_out) layout.EvenOutReplicas();
   layout.EvenOutLeaders();
   layout.Store(topology);
+  return true;
 }
 
-size_t CountCrowded(const std::vector<NodeId>& eligible, const v1::Topology& topology) {
-  return Layout(eligible, topology).CountCrowded();
+size_t CountCrowded(const std::vector<NodeId>& eligible, const v1::Topology& topology,
+                    const std::set<NodeId>& down) {
+  return Layout(eligible, topology, down).CountCrowded();
 }
 
 NodeId NextNodeFor(const std::vector<NodeId>& eligible, const v1::Topology& topology, int shard) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -29,9 +30,15 @@ v1::Topology FirstTopology(const NodeOptions& options, uint32_t replication_fact
 // `even_out`, also moves replicas until the nodes' numbers differ by at most one. Preferred leaders
 // are always evened out. A second call changes nothing. Requires an eligible node.
 void Rebalance(const std::vector<NodeId>& eligible, bool even_out, v1::Topology* topology);
+// The same, but the nodes that are `down` receive no replica (rule H3). Returns false, and changes
+// nothing, if the other nodes do not suffice.
+[[nodiscard]] bool RebalanceAround(const std::set<NodeId>& down,
+                                   const std::vector<NodeId>& eligible, bool even_out,
+                                   v1::Topology* topology);
 
 // The shards of which a replica could move to an eligible node in a zone that has two fewer.
-size_t CountCrowded(const std::vector<NodeId>& eligible, const v1::Topology& topology);
+size_t CountCrowded(const std::vector<NodeId>& eligible, const v1::Topology& topology,
+                    const std::set<NodeId>& down = {});
 // The eligible node that should receive another replica of the shard; kNoNode if all have one.
 NodeId NextNodeFor(const std::vector<NodeId>& eligible, const v1::Topology& topology, int shard);
 
