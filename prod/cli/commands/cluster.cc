@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/escape.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/health.h"
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
@@ -97,7 +98,7 @@ void AddZones(const v1::ClusterStatus& status, Json* out) {
 
 // The lines below the table. There are none for a healthy cluster that accepts writes.
 std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
-  std::vector<std::string> lines;
+  std::vector<std::string> lines = HealthLines(status.health());
   for (const v1::NodeStatus& node : status.nodes()) {
     if (!node.note().empty()) lines.push_back(absl::StrCat(node.name(), ": ", node.note()));
   }
@@ -225,7 +226,7 @@ bool IsHealthy(const v1::ClusterStatus& status) {
   for (const v1::NodeStatus& node : status.nodes()) {
     if (node.health() != v1::HEALTHY) return false;
   }
-  return true;
+  return status.health().problems().empty();
 }
 
 Json StatusJson(const v1::ClusterStatus& status) {
@@ -238,6 +239,7 @@ Json StatusJson(const v1::ClusterStatus& status) {
   out["preferred_leaders"] = status.preferred_leaders();
   AddMigrationState(status, &out);
   AddZones(status, &out);
+  out["health"] = HealthJson(status);
   out["nodes"] = Json::array();
   for (const v1::NodeStatus& node : status.nodes()) {
     Json line;

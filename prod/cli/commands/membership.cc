@@ -7,7 +7,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/commands/health.h"
 #include "prod/cli/period.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
@@ -20,6 +22,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto kPollEvery = std::chrono::milliseconds(100);
 constexpr auto kReportEvery = std::chrono::seconds(5);
+constexpr Duration kExplainWithin = Duration::Seconds(3);
 
 std::string StateText(const v1::MemberInfo& member) {
   return absl::AsciiStrToLower(v1::MemberInfo::State_Name(member.state()));
@@ -85,6 +88,7 @@ Json MembersJson(const v1::MembershipState& state) {
       {"repair_after_ms", state.repair_after_ms() == 0 ? Json() : Json(state.repair_after_ms())},
       {"moves", MovesJson(state.moves())},
       {"leader_moves", MovesJson(state.leader_moves())},
+      {"passed_over", List(state.passed_over())},
       {"nodes", Json::array()},
       {"shards", Json::array()}};
   for (const v1::MemberInfo& node : state.nodes()) {
@@ -143,12 +147,35 @@ absl::Status Membership::Send(const v1::MembershipRequest& request) {
   state_.set_changed(state_.changed() || earlier.changed());
   state_.mutable_moves()->MergeFrom(earlier.moves());
   state_.mutable_leader_moves()->MergeFrom(earlier.leader_moves());
+  state_.mutable_passed_over()->MergeFrom(earlier.passed_over());
   return absl::OkStatus();
+}
+
+void Membership::ExplainObstacles() {
+  if (for_status_ == nullptr)
+    for_status_ = call_->Connect({.timeout = kExplainWithin, .number = 1});
+  if (for_status_ == nullptr) return;
+  v1::AdminRequest request;
+  request.mutable_cluster_status();
+  const absl::StatusOr<v1::AdminResponse> answer = for_status_->Admin(request);
+  if (!answer.ok()) return;
+  for (const std::string& line : HealthLines(answer->cluster_status().health())) {
+    PrintError(line, call_->console());
+  }
 }
 
 ExitCode Membership::Ask(const v1::MembershipRequest& request) {
   if (given_ == nullptr) given_ = call_->Connect();
-  return given_ == nullptr ? kUsage : Report(Send(request), call_->console());
+  if (given_ == nullptr) return kUsage;
+  const int known = state_.passed_over_size();
+  const ExitCode code = Report(Send(request), call_->console());
+  if (code == kUnavailable) ExplainObstacles();
+  if (state_.passed_over_size() > known) {
+    PrintError(
+        "nodes that are down receive no replicas: " + absl::StrJoin(state_.passed_over(), ", "),
+        call_->console());
+  }
+  return code;
 }
 
 ExitCode Membership::List() {
@@ -175,6 +202,7 @@ ExitCode Membership::Wait(absl::FunctionRef<bool(const v1::MembershipState&)> do
   while (!done(state_)) {
     const std::optional<int64_t> limit = call_->flags().timeout_s;
     if (limit.has_value() && Clock::now() - begun >= std::chrono::seconds(*limit)) {
+      ExplainObstacles();
       return Fail(kUnavailable,
                   absl::StrCat("stopped waiting after ", *limit, " s with ", ProgressText(state_),
                                "; the cluster continues, and the command can be repeated"),
@@ -182,10 +210,12 @@ ExitCode Membership::Wait(absl::FunctionRef<bool(const v1::MembershipState&)> do
     }
     if (Clock::now() - reported >= kReportEvery) {
       PrintError("waiting: " + ProgressText(state_), console);
+      ExplainObstacles();
       reported = Clock::now();
     }
     std::this_thread::sleep_for(kPollEvery);
     if (const absl::Status listed = Send(request); !listed.ok()) {
+      ExplainObstacles();
       return Fail(prod::ExitCodeOfAnswer(listed),
                   absl::StrCat("stopped waiting, but the cluster continues: ", listed.message()),
                   console);

@@ -39,9 +39,12 @@ class Membership {
 
  private:
   absl::Status Send(const v1::MembershipRequest& request);
+  // Prints what is wrong with the cluster, if anything, and the way out.
+  void ExplainObstacles();
 
   Invocation* const call_;
   client::Client* given_ = nullptr;
+  client::Client* for_status_ = nullptr;
   std::vector<client::Client*> preferred_;
   v1::MembershipState state_;
 };

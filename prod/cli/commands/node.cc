@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "prod/cli/commands/health.h"
 #include "prod/cli/commands/membership.h"
 #include "prod/cli/period.h"
 #include "prod/cli/text.h"
@@ -163,6 +164,17 @@ void AddAutoRepairCommands(CommandSet* set) {
             .run = [](Invocation& call) { return SetAutoRepair(call, nullptr); }});
 }
 
+void AddCanStopCommand(CommandSet* set) {
+  const auto name = std::make_shared<std::string>();
+  set->Add({.name = "node can-stop",
+            .summary = "Check that every shard keeps its majority without a node.",
+            .details = "Exits with 0 only if that is certain, and otherwise with 1. Only replicas\n"
+                       "that are running and have caught up count. Nothing is changed or reserved.",
+            .examples = {"node can-stop node2"},
+            .options = {{"name", "The node_id of the node", name.get(), "", /*required=*/true}},
+            .run = [name](Invocation& call) { return CanStop(call, *name); }});
+}
+
 }  // namespace
 
 void AddNodeCommands(CommandSet* set) {
@@ -222,6 +234,7 @@ void AddNodeCommands(CommandSet* set) {
             .examples = {"node remove node5"},
             .options = {name},
             .run = with(Remove)});
+  AddCanStopCommand(set);
   AddAutoRepairCommands(set);
 }
 
