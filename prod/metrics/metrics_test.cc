@@ -12,6 +12,7 @@ namespace graphdb::prod {
 namespace {
 
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 TEST(SampleTest, IsPrometheusText) {
   Sample sample;
@@ -71,12 +72,43 @@ TEST(StatusPageTest, TextStaysText) {
   node->set_note(text);
   node->add_transfers()->set_to(text);
   view.members.add_shards();
+  view.cluster.mutable_health()->add_groups()->add_down(text);
+  view.cluster.mutable_health()->add_problems(text);
+  view.cluster.mutable_health()->add_remedies("`" + text);
   view.migration.set_phase(v1::MIGRATION_STOPPED);
   view.migration.set_source(text);
   view.migration.set_problem(text);
   const std::string page = StatusPage(view);
   EXPECT_EQ(page.find("<x"), std::string::npos);
   EXPECT_NE(page.find("to &lt;x a=&#39;&quot;&amp;"), std::string::npos);
+}
+
+TEST(StatusPageTest, OnlyAWholeClusterIsGreen) {
+  StatusView view;
+  view.cluster.add_nodes()->set_name("node1");
+  EXPECT_THAT(StatusPage(view), Not(HasSubstr(">Ready<")));
+  v1::GroupHealth* const group = view.cluster.mutable_health()->add_groups();
+  EXPECT_THAT(StatusPage(view), HasSubstr("<b class=good>Ready<"));
+  group->set_state(v1::GroupHealth::NO_MAJORITY);
+  group->add_down("node1");
+  view.cluster.mutable_health()->add_problems("the problem");
+  const std::string page = StatusPage(view);
+  EXPECT_THAT(page, Not(HasSubstr(">Ready<")));
+  EXPECT_THAT(page, HasSubstr("<div id=health class=bad>"));
+  EXPECT_THAT(page, HasSubstr("<td class=down>"));
+  EXPECT_LT(page.find("the problem"), page.find("id=state"));
+}
+
+TEST(SampleTest, CountsMissingReplicas) {
+  Sample sample;
+  EXPECT_THAT(SampleText(sample), Not(HasSubstr("graphdb_group_")));
+  v1::GroupHealth* const group = sample.health.add_groups();
+  group->set_group(7);
+  group->set_state(v1::GroupHealth::NO_MAJORITY);
+  group->set_replicas_wanted(3);
+  group->add_current("node1");
+  EXPECT_THAT(SampleText(sample), HasSubstr("graphdb_group_replicas_missing{group=\"7\"} 2\n"));
+  EXPECT_THAT(SampleText(sample), HasSubstr("graphdb_group_has_majority{group=\"7\"} 0\n"));
 }
 
 TEST(HistoryTest, APointDescribesOnlyItsOwnPeriod) {

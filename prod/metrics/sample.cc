@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "prod/metrics/families.h"
+#include "prod/metrics/health_metrics.h"
 
 namespace graphdb::prod {
 namespace {
@@ -104,6 +105,7 @@ std::string SampleText(const Sample& sample) {
           {{"version", sample.version}, {"node", sample.node}}, 1);
   out.Gauge("graphdb_ready", "1 if the node is serving in a formed cluster", sample.ready ? 1 : 0);
   AddRaft(sample.raft, &out);
+  AddHealthMetrics(sample.health, &out);
   out.Counter("graphdb_raft_elections_total", "New terms in all groups since the process started",
               static_cast<double>(sample.elections));
   out.Counter("graphdb_peer_messages_sent_total", "Messages sent to peers",

@@ -45,10 +45,11 @@ struct Sample {
   uint64_t read_cache_statements = 0;
   uint64_t worker_jobs_queued = 0;
   bool write_stall = false;
-  std::string ailment;  // why clients should prefer another node; may be empty
+  std::string problem;  // why the node is not ready; may be empty
   uint64_t peers_configured = 0;
   bool holds_upgrade = false;
   v1::BackupStatus backup;
+  v1::ClusterHealth health;       // empty if it is not known
   v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };
 

@@ -10,8 +10,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "core/cluster/api/health_text.h"
 
 namespace graphdb::prod {
 namespace {
@@ -21,10 +23,11 @@ constexpr char kHead[] = R"(<!DOCTYPE html>
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="refresh" content="5">
 <style>
-:root { color-scheme: light dark; --line: #8884; --good: #1a7f37; --bad: #cf222e;
+:root { color-scheme: light dark; --line: #8884; --good: #1a7f37; --bad: #cf222e; --warn: #9a6700;
   --reads: #0969da; --writes: #bc4c00; }
 @media (prefers-color-scheme: dark) {
-  :root { --good: #3fb950; --bad: #ff7b72; --reads: #58a6ff; --writes: #f0883e; } }
+  :root { --good: #3fb950; --bad: #ff7b72; --warn: #d29922; --reads: #58a6ff;
+    --writes: #f0883e; } }
 body { font: 15px/1.45 system-ui, sans-serif; max-width: 68rem; margin: 1.5rem auto;
   padding: 0 1rem; overflow-wrap: anywhere; }
 h1 { font-size: 1.5rem; margin: 0; } h2 { font-size: 1.1rem; margin: 1.8rem 0 .5rem; }
@@ -34,6 +37,11 @@ th, td { padding: .3rem .7rem; border-bottom: 1px solid var(--line); text-align:
 th { white-space: nowrap; } .good { color: var(--good); } .bad { color: var(--bad); }
 .leader { background: #0969da; color: #fff; } .replica { background: #0969da33; }
 .moving { background: #d4a72c66; } .quiet { opacity: .75; }
+.down { background: #cf222e; color: #fff; } .warn { color: var(--warn); }
+#health { border-left: .4rem solid; background: #8881; padding: .2rem 1rem; margin: 1rem 0; }
+#health h2 { font-size: 1.25rem; margin: .5rem 0; }
+#health p { color: CanvasText; margin: .4rem 0; }
+code { background: #8883; padding: 0 .2rem; }
 .charts { display: flex; flex-wrap: wrap; gap: 1.5rem; } figure { margin: 0; flex: 1 1 20rem; }
 svg text { fill: currentColor; font-size: 12px; } svg line { stroke: var(--line); }
 polyline { fill: none; stroke: currentColor; stroke-width: 2; }
@@ -57,6 +65,44 @@ v1::MemberInfo MemberOf(const StatusView& view, const std::string& name) {
   return {};
 }
 
+// Escapes the text, and shows what is between backticks as code.
+std::string Prose(absl::string_view text) {
+  std::string out;
+  bool code = false;
+  for (const absl::string_view part : absl::StrSplit(text, '`')) {
+    absl::StrAppend(&out, code ? "<code>" : "", Text(part), code ? "</code>" : "");
+    code = !code;
+  }
+  return out;
+}
+
+// The state of the whole cluster comes first, because a ready node says nothing about that.
+std::string Banner(const v1::ClusterHealth& health) {
+  if (health.groups().empty()) {
+    return "<div id=health class=warn><h2>The health of the cluster is not known</h2></div>\n";
+  }
+  std::string out = "<div id=health class=good><h2>All shards are available</h2>\n";
+  if (absl::c_any_of(health.groups(), cluster::IsUnavailable)) {
+    out = "<div id=health class=bad><h2>Outage: requests fail or time out</h2>\n";
+  } else if (!health.problems().empty()) {
+    out = "<div id=health class=warn><h2>All shards serve, but replicas are missing</h2>\n";
+  }
+  for (const std::string& problem : health.problems()) {
+    absl::StrAppend(&out, "<p><b>", Prose(problem), "</b></p>\n");
+  }
+  for (const std::string& remedy : health.remedies()) {
+    absl::StrAppend(&out, "<p>", Prose(remedy), "</p>\n");
+  }
+  return out + "</div>\n";
+}
+
+std::string OwnState(const StatusView& view) {
+  if (!view.problem.empty()) return "<b class=bad>Not ready: " + Text(view.problem) + "</b>";
+  const v1::ClusterHealth& health = view.cluster.health();
+  const bool whole = !health.groups().empty() && health.problems().empty();
+  return whole ? "<b class=good>Ready</b>" : "This node accepts requests";
+}
+
 std::string Nodes(const StatusView& view) {
   std::string out = "<h2>Nodes</h2>\n";
   if (view.cluster.nodes().empty())
@@ -76,31 +122,40 @@ std::string Nodes(const StatusView& view) {
   return out + "</table></div>\n";
 }
 
-const char* Cell(const StatusView& view, const v1::NodeStatus& node, uint32_t shard) {
-  if (absl::c_linear_search(node.shards_led(), shard)) return "<td class=leader>L";
-  // Before cluster version 4, every node holds every shard.
-  if (static_cast<int>(shard) >= view.members.shards_size()) return "<td class=quiet>?";
-  const v1::ShardPlacement& placement = view.members.shards(static_cast<int>(shard));
-  const bool wanted = absl::c_linear_search(placement.target(), node.name());
-  if (absl::c_linear_search(placement.voters(), node.name())) {
-    return wanted ? "<td class=replica>R" : "<td class=moving>&minus;";
-  }
-  return wanted ? "<td class=moving>+" : "<td>";
+// Whether the node is to give its replica of the shard up.
+bool IsGivingUp(const StatusView& view, const std::string& node, uint32_t group) {
+  return group < static_cast<uint32_t>(view.members.shards_size()) &&
+         !absl::c_linear_search(view.members.shards(static_cast<int>(group)).target(), node);
+}
+
+const char* Cell(const StatusView& view, const std::string& node, const v1::GroupHealth& group) {
+  const auto among = [&node](const auto& names) { return absl::c_linear_search(names, node); };
+  if (among(group.down())) return "<td class=down>&times;";
+  if (among(group.awaited())) return "<td class=down>+";
+  if (among(group.copying())) return "<td class=moving>+";
+  if (among(group.behind())) return "<td class=moving>B";
+  if (!among(group.current())) return "<td>";
+  if (group.leader() == node) return "<td class=leader>L";
+  return IsGivingUp(view, node, group.group()) ? "<td class=moving>&minus;" : "<td class=replica>R";
 }
 
 std::string Shards(const StatusView& view) {
-  if (view.cluster.nodes().empty()) return "";
+  const auto& groups = view.cluster.health().groups();
+  if (groups.empty()) return "";
   std::string out = "<h2>Shards</h2>\n<div class=scroll><table id=shards><tr><th>";
-  for (uint32_t shard = 0; shard < view.cluster.num_shards(); ++shard)
-    absl::StrAppend(&out, "<th>", shard);
+  for (const v1::GroupHealth& group : groups) {
+    const char* const style = cluster::IsUnavailable(group) ? "<th class=down>" : "<th>";
+    absl::StrAppend(&out, group.state() == v1::GroupHealth::SHORT ? "<th class=warn>" : style,
+                    group.group() == kMetaGroup.value() ? "meta" : absl::StrCat(group.group()));
+  }
   for (const v1::NodeStatus& node : view.cluster.nodes()) {
     absl::StrAppend(&out, "\n<tr><th>", Text(node.name()));
-    for (uint32_t shard = 0; shard < view.cluster.num_shards(); ++shard)
-      out += Cell(view, node, shard);
+    for (const v1::GroupHealth& group : groups) out += Cell(view, node.name(), group);
   }
   return out +
-         "</table></div>\n<p class=quiet>L leader, R replica, + replica being added, "
-         "&minus; replica being removed, ? not known</p>\n";
+         "</table></div>\n<p class=quiet>L leader, R replica, B replica that is behind, "
+         "&times; replica that is down, + replica being added (red: its node is down), "
+         "&minus; replica being removed. A red heading marks an unavailable group.</p>\n";
 }
 
 std::string Moves(const StatusView& view) {
@@ -247,21 +302,19 @@ std::string Chart(const char* title, const std::deque<History::Point>& history,
 
 std::string StatusPage(const StatusView& view) {
   const std::string node = Text(view.node);
-  return absl::StrCat(
-      kHead, "<title>", node, " - GraphDB</title></head><body>\n<h1>GraphDB ", node,
-      "</h1>\n<p id=state>",
-      view.problem.empty() ? "<b class=good>Ready</b>"
-                           : absl::StrCat("<b class=bad>Not ready: ", Text(view.problem), "</b>"),
-      " <span class=quiet>&middot; version ", Text(view.version),
-      view.cluster.cluster_id().empty()
-          ? ""
-          : absl::StrCat(" &middot; cluster ", Text(view.cluster.cluster_id())),
-      "</span></p>\n", Nodes(view), Zones(view.cluster), Shards(view), Moves(view), Backup(view),
-      Migration(view.migration), "<h2>Load on this node</h2>\n<div class=charts>",
-      Chart("Requests per second", view.history, &History::Load::per_second),
-      Chart("99th percentile latency in ms", view.history, &History::Load::p99_ms),
-      "</div>\n<p class=quiet><a href=metrics>Metrics</a> &middot; This page "
-      "reloads every 5 seconds.</p>\n</body></html>\n");
+  return absl::StrCat(kHead, "<title>", node, " - GraphDB</title></head><body>\n<h1>GraphDB ", node,
+                      "</h1>\n", Banner(view.cluster.health()), "<p id=state>", OwnState(view),
+                      " <span class=quiet>&middot; version ", Text(view.version),
+                      view.cluster.cluster_id().empty()
+                          ? ""
+                          : absl::StrCat(" &middot; cluster ", Text(view.cluster.cluster_id())),
+                      "</span></p>\n", Nodes(view), Zones(view.cluster), Shards(view), Moves(view),
+                      Backup(view), Migration(view.migration),
+                      "<h2>Load on this node</h2>\n<div class=charts>",
+                      Chart("Requests per second", view.history, &History::Load::per_second),
+                      Chart("99th percentile latency in ms", view.history, &History::Load::p99_ms),
+                      "</div>\n<p class=quiet><a href=metrics>Metrics</a> &middot; This page "
+                      "reloads every 5 seconds.</p>\n</body></html>\n");
 }
 
 }  // namespace graphdb::prod

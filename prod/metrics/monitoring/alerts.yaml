@@ -24,6 +24,45 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Group {{ $labels.group }} has no leader"
+      # A node that is cut off sees the others as down, so the most favorable view counts.
+      - alert: GraphDBGroupWithoutMajority
+        expr: >-
+          max by (job, group) (graphdb_group_has_majority) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has no majority"
+          description: >-
+            Start the nodes that graphdb-cli cluster status names. Only if their data is lost,
+            run graphdb-cli cluster recover.
+      - alert: GraphDBReplicasMissing
+        expr: >-
+          min by (job, group) (graphdb_group_replicas_missing) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is short of replicas"
+          description: >-
+            Start the nodes that graphdb-cli cluster status names, or run graphdb-cli node replace
+            or node remove. Stop no other node.
+      - alert: GraphDBMoveBlocked
+        expr: >-
+          min by (job, group) (graphdb_group_replicas_blocked) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of group {{ $labels.group }} waits for a node that is down"
+          description: >-
+            Start the node that graphdb-cli cluster status names, or run graphdb-cli node drain.
+      - alert: GraphDBZoneIndispensable
+        expr: >-
+          min by (job) (graphdb_zones_indispensable) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster would not survive the loss of a zone"
+          description: >-
+            graphdb-cli cluster status names the zone and the groups.
       - alert: GraphDBPeerUnreachable
         expr: >-
           graphdb_peers_connected < graphdb_peers

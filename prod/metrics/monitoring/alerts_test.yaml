@@ -3,6 +3,60 @@ rule_files: [alerts.yaml]
 tests:
   - interval: 1m
     input_series:
+      # Node b is cut off from the start. Shard 2 loses a replica, and later its majority.
+      - series: graphdb_group_has_majority{job="graphdb", instance="a", group="2"}
+        values: 1+0x19 0+0x40
+      - series: graphdb_group_has_majority{job="graphdb", instance="b", group="2"}
+        values: 0+0x60
+      - series: graphdb_group_replicas_missing{job="graphdb", instance="a", group="2"}
+        values: 0+0x11 1+0x48
+      - series: graphdb_group_replicas_missing{job="graphdb", instance="b", group="2"}
+        values: 2+0x60
+      - series: graphdb_group_replicas_blocked{job="graphdb", instance="a", group="2"}
+        values: 0+0x11 1+0x48
+      - series: graphdb_zones_indispensable{job="graphdb", instance="a"}
+        values: 0+0x11 2+0x48
+    alert_rule_test:
+      - {eval_time: 11m, alertname: GraphDBGroupWithoutMajority, exp_alerts: []}
+      - eval_time: 50m
+        alertname: GraphDBGroupWithoutMajority
+        exp_alerts:
+          - exp_labels: {job: graphdb, group: "2", severity: critical}
+            exp_annotations:
+              summary: Group 2 has no majority
+              description: >-
+                Start the nodes that graphdb-cli cluster status names. Only if their data is lost,
+                run graphdb-cli cluster recover.
+      - {eval_time: 11m, alertname: GraphDBReplicasMissing, exp_alerts: []}
+      - eval_time: 50m
+        alertname: GraphDBReplicasMissing
+        exp_alerts:
+          - exp_labels: {job: graphdb, group: "2", severity: warning}
+            exp_annotations:
+              summary: Group 2 is short of replicas
+              description: >-
+                Start the nodes that graphdb-cli cluster status names, or run graphdb-cli node replace
+                or node remove. Stop no other node.
+      - {eval_time: 11m, alertname: GraphDBMoveBlocked, exp_alerts: []}
+      - eval_time: 50m
+        alertname: GraphDBMoveBlocked
+        exp_alerts:
+          - exp_labels: {job: graphdb, group: "2", severity: warning}
+            exp_annotations:
+              summary: A replica of group 2 waits for a node that is down
+              description: >-
+                Start the node that graphdb-cli cluster status names, or run graphdb-cli node drain.
+      - {eval_time: 11m, alertname: GraphDBZoneIndispensable, exp_alerts: []}
+      - eval_time: 50m
+        alertname: GraphDBZoneIndispensable
+        exp_alerts:
+          - exp_labels: {job: graphdb, severity: warning}
+            exp_annotations:
+              summary: The cluster would not survive the loss of a zone
+              description: >-
+                graphdb-cli cluster status names the zone and the groups.
+  - interval: 1m
+    input_series:
       - series: graphdb_disk_free_bytes{instance="a"}
         values: 900 900 50 50 50
       - series: graphdb_disk_min_free_bytes{instance="a"}
