@@ -81,6 +81,7 @@ std::string WithoutNews(State state) {
   state.clear_changed();
   state.clear_moves();
   state.clear_leader_moves();
+  state.clear_passed_over();
   return state.ShortDebugString();
 }
 

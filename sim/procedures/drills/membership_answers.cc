@@ -69,9 +69,19 @@ bool IsEven(const State& state, uint32_t (Info::*count)() const) {
   return ((*most).*count)() <= ((*least).*count)() + 1;
 }
 
+bool IsEvenAmongRunning(const State& state) {
+  State running;
+  for (const Info& node : state.nodes()) {
+    if (!absl::c_linear_search(state.passed_over(), node.name())) *running.add_nodes() = node;
+  }
+  return running.nodes().empty() || !AllActive(running) || IsEven(running, &Info::target_replicas);
+}
+
 bool IsBalanced(const v1::BalanceShards& balance, const State& state) {
   const bool sets_factor = balance.on_every_node() || balance.replication_factor() != 0;
   if (sets_factor && state.replication_factor() != balance.replication_factor()) return false;
+  // Whether those were really down is checked by the drill of health.
+  if (!state.passed_over().empty()) return IsEvenAmongRunning(state);
   return !AllActive(state) ||
          (IsEven(state, &Info::target_replicas) && IsEven(state, &Info::preferred_leaders));
 }

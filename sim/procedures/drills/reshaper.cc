@@ -240,7 +240,11 @@ Task<bool> Reshaper::RegainShape() {
   Note("give every node every shard");
   v1::MembershipRequest request;
   request.mutable_balance()->set_on_every_node(true);
-  (void)co_await Ask(request);
+  for (;;) {  // it is refused while a node is down
+    const State everywhere = co_await Ask(request);
+    if (everywhere.has_value()) break;
+    (void)co_await Sleep(kPoll);
+  }
   (void)co_await AwaitSettled();
   while (!CanLoseADisk()) (void)co_await Sleep(kPoll);
   co_return true;

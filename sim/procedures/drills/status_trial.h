@@ -5,7 +5,7 @@
 // It steps the world until the answers are there. Where something changed meanwhile it asks
 // again, and at last says nothing.
 //
-// What it does not see: what is told while things go wrong.
+// What it does not see: what is told while things go wrong (health_oracle.h).
 //
 // Deterministic thread only.
 #pragma once

@@ -103,7 +103,13 @@ class ZonesDrill {
   void Balance() {
     console_.Note("shard balance");
     world_.SetReshaping(true);
-    const CallResult result = console_.Settle(MembersCommand("balance { replication_factor: 3 }"));
+    CallResult result;
+    // A node that is still restarting rightly receives nothing.
+    console_.Eventually([&]() -> MaybeViolation {
+      result = console_.Settle(MembersCommand("balance { replication_factor: 3 }"));
+      if (result.response.admin().membership().passed_over().empty()) return std::nullopt;
+      return Violation{"", "a running node is passed over: " + Describe(result)};
+    });
     for (const v1::ShardPlacement& shard : result.response.admin().membership().shards()) {
       std::set<std::string> zones;
       for (const NodeId node : console_.nodes()) {
