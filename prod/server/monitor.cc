@@ -18,6 +18,7 @@ constexpr std::chrono::milliseconds kLoopAnswers{2'000};
 constexpr std::chrono::milliseconds kScrapeWait{1'000};
 constexpr std::chrono::milliseconds kPageWait{4'000};
 constexpr Duration kMigrationWait = Duration::Milliseconds(400);
+constexpr Duration kHealthWait = Duration::Milliseconds(700);
 constexpr Duration kClusterWait = Duration::Milliseconds(1'500);
 // The page asks every node, and anybody may request it.
 constexpr Duration kPageKept = Duration::Seconds(1);
@@ -27,7 +28,7 @@ double Seconds(Duration duration) { return static_cast<double>(duration.nanoseco
 
 void AddNode(const cluster::Node& node, Sample* sample) {
   sample->ready = node.ready();
-  sample->ailment = node.Ailment();
+  sample->problem = node.WhyNotReady();
   sample->backup = node.backup();
   sample->holds_upgrade = node.holds_upgrade();
   const auto member = [](const cluster::PeerSpec& peer) { return !peer.removed; };
@@ -54,12 +55,6 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->read_cache_bytes = work.read_cache_bytes;
   sample->read_cache_loads = work.read_cache_loads_total;
   sample->read_cache_statements = work.read_cache_statements_total;
-}
-
-// Empty if the node is ready.
-std::string Problem(const Sample& sample) {
-  if (!sample.ailment.empty()) return sample.ailment;
-  return sample.ready ? "" : "the node is forming, has no leader, or is draining";
 }
 
 }  // namespace
@@ -106,9 +101,9 @@ void Monitor::Collect(absl::AnyInvocable<void(Sample)> done) {
     sample.elections = elections_;
     {
       const std::lock_guard<std::mutex> lock(mutex_);
-      const v1::MigrationStatus migration = last_.migration;
-      last_ = sample;
-      last_.migration = migration;
+      Sample previous = std::exchange(last_, sample);
+      last_.migration = std::move(previous.migration);
+      last_.health = std::move(previous.health);
     }
     done(std::move(sample));
   };
@@ -140,13 +135,25 @@ void Monitor::AskMigration(const Answer& done) {
   });
 }
 
+void Monitor::RefreshHealth(const std::function<void(bool)>& done) {
+  v1::AdminRequest request;
+  request.mutable_cluster_status()->set_skip_silent(true);
+  Ask(request, kHealthWait, [this, done](const v1::AdminResponse& response) {
+    {
+      const std::lock_guard<std::mutex> lock(mutex_);
+      last_.health = response.cluster_status().health();
+    }
+    done(true);
+  });
+}
+
 void Monitor::CollectView(const std::function<void(StatusView)>& done) {
   const auto view = std::make_shared<StatusView>();
   const auto arrived = [view, done, missing = std::make_shared<int>(4)] {
     if (--*missing == 0) done(*view);
   };
   Collect([this, view, arrived](const Sample& sample) {
-    view->problem = Problem(sample);
+    view->problem = sample.problem;
     view->backup = sample.backup;
     view->shows_backup_target = !in_.node->has_users();
     arrived();
@@ -212,10 +219,14 @@ std::optional<Sample> Monitor::TakeSample() {
 std::string Monitor::MetricsText() {
   OnLoop<bool>(kScrapeWait, [this](const auto& done) {
     Collect([](const Sample&) {});
-    AskMigration([this, done](const v1::AdminResponse& response) {
+    const auto arrived = [done, missing = std::make_shared<int>(2)](bool) {
+      if (--*missing == 0) done(true);
+    };
+    RefreshHealth(arrived);
+    AskMigration([this, arrived](const v1::AdminResponse& response) {
       const std::lock_guard<std::mutex> lock(mutex_);
       last_.migration = response.migrate().status();
-      done(true);
+      arrived(true);
     });
   });
   return LastMetricsText();
@@ -236,8 +247,16 @@ std::string Monitor::LastMetricsText() {
 
 absl::Status Monitor::Ready() {
   const std::optional<Sample> sample = TakeSample();
-  const std::string problem = sample.has_value() ? Problem(*sample) : kStuck;
-  return problem.empty() ? absl::OkStatus() : absl::UnavailableError(problem);
+  if (!sample.has_value()) return absl::UnavailableError(kStuck);
+  if (sample->problem.empty()) return absl::OkStatus();
+  std::string text = sample->problem;
+  if (sample->ready) return absl::UnavailableError(text);
+  // The cause may lie with other nodes.
+  OnLoop<bool>(kScrapeWait, [this](const auto& done) { RefreshHealth(done); });
+  const std::lock_guard<std::mutex> lock(mutex_);
+  for (const std::string& line : last_.health.problems()) text += "\n" + line;
+  for (const std::string& line : last_.health.remedies()) text += "\n" + line;
+  return absl::UnavailableError(text);
 }
 
 std::string Monitor::Status() {

@@ -58,6 +58,8 @@ class Monitor {
   // Calls `done` once, with an empty response if the node's answer takes too long.
   void Ask(const v1::AdminRequest& request, Duration wait, const Answer& done);
   void AskMigration(const Answer& done);
+  // Asks the nodes that are heard, and stores the result in `last_`.
+  void RefreshHealth(const std::function<void(bool)>& done);
   void CollectView(const std::function<void(StatusView)>& done);
 
   // Any thread. Unset if the loop does not answer in time.

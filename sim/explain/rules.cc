@@ -44,6 +44,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kRules[] = {
     {"forming", "a cluster serves only after a majority of its nodes has started"},
     {"graph-ledger restored-cluster", "the graph is the result of the acknowledged writes"},
     {"graph-symmetry", "a relationship is listed at both of its nodes"},
+    {"health", "status, readiness and plans fit the replicas that are really running"},
     {"hold", "a hold is listed until it expires or is released, and no longer"},
     {"holds", "a shard keeps exactly what its live holds need"},
     {"import restore", "a valid file gives exactly its graph, and any other file is refused"},

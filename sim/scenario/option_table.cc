@@ -26,7 +26,7 @@ constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-foun
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
 constexpr const char* kDrills[] = {"none",    "users",    "members",    "recover",
                                    "rebuild", "transfer", "statements", "backup",
-                                   "zones",   "upgrade",  "abandon"};
+                                   "zones",   "upgrade",  "abandon",    "health"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);

@@ -145,7 +145,8 @@ enum class Drill : uint8_t {
   kBackup,
   kZones,
   kUpgrade,
-  kAbandon
+  kAbandon,
+  kHealth
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the

@@ -146,6 +146,13 @@ void DrawZones(Random& rng, RunOptions* options) {
   options->shards = 5;
 }
 
+void DrawHealth(Random& rng, RunOptions* options) {
+  options->drill = Drill::kHealth;
+  if (rng.Chance(1, 3)) return;
+  options->nodes = static_cast<uint32_t>(rng.Between(5, 6));
+  options->shards = 4;
+}
+
 void DrawCopies(Random&, RunOptions* options) {
   options->epilogue = Epilogue::kRestore;
   std::erase(options->buggify, "cluster.late_control");
@@ -248,6 +255,7 @@ constexpr Feature kFeatures[] = {
     OnNodes(4, Procedure("drill-zones", 22, 229, 6'000, "", &DrawZones)),
     Procedure("drill-upgrade", 10, 76, 6'000, "", &SetDrill<Drill::kUpgrade>),
     Procedure("drill-abandon", 15, 53, 6'000, "", &SetDrill<Drill::kAbandon>),
+    Procedure("drill-health", 25, 250, 6'000, "drill.health_", &DrawHealth),
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
 

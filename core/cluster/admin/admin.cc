@@ -107,6 +107,7 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
       (void)co_await saved;
     }
     *response.mutable_status() = admin::OwnStatus(context_);
+    if (request.status().replicas()) *response.mutable_replicas() = admin::OwnReplicaLogs(context_);
     if (request.status().outages()) {
       for (v1::Outage& outage : context_.host.Outages()) {
         *response.mutable_status()->add_outages() = std::move(outage);

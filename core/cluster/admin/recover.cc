@@ -212,6 +212,10 @@ v1::ReplicaLogs OwnReplicaLogs(const control::Context& context) {
     AddReplicas(raft.config().voters, log->mutable_voters());
     AddReplicas(raft.config().outgoing, log->mutable_outgoing());
     log->set_settled_leader(raft.MayProposeConfig().ok() && !raft.config().joint());
+    log->set_first_index(raft.log().first_index().value());
+    log->set_lag(host.lag());
+    log->set_leaderless(host.leader_node() == kNoNode);
+    log->set_receives_snapshot(host.receives_snapshot());
   });
   return logs;
 }

@@ -46,7 +46,7 @@ class ControlHost {
   virtual NodeId LeaderOf(ShardId group) const = 0;
   // An encoded LiveRole of a shard in which this node has no vote; null if none was announced.
   virtual const std::string* AnnouncedRole(ShardId shard) const = 0;
-  // As Node::Ailment.
+  // Names a full disk or a replica that is far behind; empty if there is neither.
   virtual std::string Ailment() const = 0;
   virtual bool HasStoppedAsOutdated(NodeId node) const = 0;
   // No client is admitted until this node has applied that revision.

@@ -60,6 +60,30 @@ void RemoveSurplus(const raft::Status& status, const WantedReplicas& wanted,
   if (heard >= MajorityOf(smaller.voters.size())) *next = smaller;
 }
 
+// Nobody chooses the successor of a voter of the meta group, so it may be a node that is down. A
+// draining node then leaves without one, and the successor votes when it returns (rule H3).
+void RemoveDraining(const raft::Status& status, const v1::MetaStateView& meta,
+                    absl::FunctionRef<bool(NodeId)> hears, raft::Config* next) {
+  constexpr size_t kVotersMin = 3;
+  const WantedReplicas wanted = Wanted(kMetaGroup, meta);
+  for (const auto& [replica, node] : wanted.voters) {
+    if (next->voters.count(replica) == 0 && hears(node)) return;
+  }
+  raft::Config smaller = *next;
+  size_t heard = 0;
+  for (const auto& [replica, node] : next->voters) {
+    const v1::Member& member = meta.topology().members(static_cast<int>(node.value()));
+    if (replica == status.self || member.standing() != v1::Member::DRAINING) {
+      heard += replica == status.self || hears(node) ? 1 : 0;
+      continue;
+    }
+    smaller.voters.erase(replica);
+    smaller.learners[replica] = node;
+  }
+  const size_t left = smaller.voters.size();
+  if (left >= kVotersMin && heard >= MajorityOf(left)) *next = smaller;
+}
+
 }  // namespace
 
 std::optional<raft::Config> NextConfig(const raft::Status& status, const v1::MetaStateView& meta,
@@ -76,6 +100,8 @@ std::optional<raft::Config> NextConfig(const raft::Status& status, const v1::Met
   }
   AddAndPromote(status, wanted, hears, &next);
   RemoveSurplus(status, wanted, hears, &next);
+  if (status.shard == kMetaGroup && next == status.config)
+    RemoveDraining(status, meta, hears, &next);
   if (next == status.config) return std::nullopt;
   return next;
 }

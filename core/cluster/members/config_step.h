@@ -3,7 +3,7 @@
 // Invariants:
 //   1. A replica becomes a voter only as a learner that has every committed entry.
 //   2. A voter leaves only if its store is retired, or together with or after the arrival of the
-//      last wanted voter.
+//      last wanted voter. A draining voter of the meta group does not wait for one that is down.
 //   3. The leader never removes itself.
 //
 // Pure function.

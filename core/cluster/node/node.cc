@@ -6,7 +6,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/base/group_text.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/admin.h"
@@ -14,6 +13,7 @@
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/outage_watch.h"
 #include "core/cluster/members/presence.h"
+#include "core/cluster/members/readiness.h"
 #include "core/cluster/members/replica_keeper.h"
 #include "core/cluster/members/self_repair.h"
 #include "core/cluster/members/steward.h"
@@ -43,8 +43,6 @@ namespace {
 
 // A deadline that is past, and stays so for another reason, doesn't spin.
 constexpr Duration kTickMin = Duration::Milliseconds(5);
-// A replica that is further behind makes its node unfit for clients.
-constexpr uint64_t kLagEntriesMax = 5'000;
 
 }  // namespace
 
@@ -66,6 +64,7 @@ class Node::Impl final : public PeerHandler,
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
+  std::string WhyNotReady() const;
   v1::BackupStatus backup() const {
     return backup::StatusOf(Meta(), env_.clock.WallUnixMilliseconds());
   }
@@ -130,7 +129,7 @@ class Node::Impl final : public PeerHandler,
   const std::string* AnnouncedRole(ShardId shard) const override {
     return presence_.LiveRoleOf(shard);
   }
-  std::string Ailment() const override;
+  std::string Ailment() const override { return disk_.low() ? disk_.Text() : readiness_.Lag(); }
   bool HasStoppedAsOutdated(NodeId node) const override {
     return presence_.HasStoppedAsOutdated(node);
   }
@@ -175,6 +174,7 @@ class Node::Impl final : public PeerHandler,
   Upgrade upgrade_{options_, env_};
   Fitness fitness_{env_};
   DiskWatch disk_{options_, env_};
+  Readiness readiness_{groups_};
   Gateway gateway_{options_, env_, router_};
   Admin admin_{options_, env_, identity_, router_, *this};
   std::optional<bool> last_marks_stored_;  // unset until a drain has proposed them
@@ -335,6 +335,7 @@ void Node::Impl::SlowTick() {
     admin_.TickAsMetaLeader();
   }
   steward_.Tick();
+  readiness_.Tick();
   if (HasMajorityOfPeers()) keeper_.Tick();
   groups_.TickShards(upgrade_.OfShards(Meta(), router_.ClusterVersion()));
 }
@@ -458,16 +459,13 @@ std::string Node::Impl::RepairNote() const {
   return step.next.has_value() ? "" : step.note;
 }
 
-std::string Node::Impl::Ailment() const {
+std::string Node::Impl::WhyNotReady() const {
   if (disk_.low()) return disk_.Text();
-  std::string text;
-  groups_.VisitHosts([&](const GroupHost& host) {
-    if (!text.empty() || host.lag() <= kLagEntriesMax) return;
-    if (!host.raft()->config().IsVoter(ReplicaId(identity_.store.value()))) return;
-    text = absl::StrCat("its replica of ", GroupText(host.group()), " is ", host.lag(),
-                        " log entries behind");
-  });
-  return text;
+  if (drainer_.started()) return "the node is shutting down";
+  // A learner never campaigns, so it remembers a leader that has died.
+  const NodeId leader = LeaderOf(kMetaGroup);
+  return readiness_.Problem(leader != kNoNode && (Hears(leader) || outages_.SilenceOf(leader) <
+                                                                       OutageWatch::kOutageAfter));
 }
 
 bool Node::Impl::HandOver() {
@@ -533,7 +531,7 @@ void Node::Drain(Duration limit, absl::AnyInvocable<void()> done) {
 void Node::HandLeadership(ShardId group, NodeId to) { impl_->HandLeadership(group, to); }
 StoreId Node::member_store() const { return impl_->member_store(); }
 bool Node::ready() const { return impl_->ready(); }
-std::string Node::Ailment() const { return impl_->Ailment(); }
+std::string Node::WhyNotReady() const { return impl_->WhyNotReady(); }
 const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }
 v1::BackupStatus Node::backup() const { return impl_->backup(); }
 

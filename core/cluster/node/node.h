@@ -69,8 +69,9 @@ class Node {
   // The store as which it belongs to a cluster; 0: it belongs to none.
   StoreId member_store() const;
   bool ready() const;  // is in a formed cluster and knows a meta leader
-  // Why clients should prefer another node although this one is ready; empty if there is no reason.
-  std::string Ailment() const;
+  // Why load balancers and schedulers should not count on this node, which may be so although
+  // ready() is true. Empty if there is no reason.
+  std::string WhyNotReady() const;
   // In the order of their numbers, including removed ones.
   const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;

@@ -72,6 +72,7 @@ class GroupHost {
   bool installs_snapshot() const {
     return !halted_ && (staged_.has_value() || install_ != nullptr);
   }
+  bool receives_snapshot() const { return (!halted_ && stage_ != nullptr) || installs_snapshot(); }
   void Tick();
   void OnRaftMessage(NodeId from, const raft::Message& message);
   // What NodeBeats asks for. What a round makes ready waits for PumpRound(), so

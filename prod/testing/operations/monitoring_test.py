@@ -73,9 +73,9 @@ class MonitoringTest(ClusterTest):
         new.cli("node", "replace", "node3")
         self.writer(old)
         eventually("every group has a leader again",
-                   lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6)
+                   lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6 + 1)
         page = self.browse(node, "status")
-        self.assertEqual(len(re.findall(r'class="leader"', page)), 6)
+        self.assertEqual(len(re.findall(r'class="leader"', page)), 6 + 1)  # with the meta group
         for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline",
                      "not the primary"):
             self.assertIn(part, page)

@@ -34,6 +34,7 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kZones, .oracle = "zones", .run = &DrillZones},
     {.drill = Drill::kUpgrade, .oracle = "upgrade-hold", .run = &DrillUpgrade},
     {.drill = Drill::kAbandon, .oracle = "abandon", .run = &DrillAbandon},
+    {.drill = Drill::kHealth, .oracle = "health", .run = &DrillHealth},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.

@@ -33,5 +33,6 @@ void DrillBackup(Console& console);
 void DrillZones(Console& console);
 void DrillUpgrade(Console& console);
 void DrillAbandon(Console& console);
+void DrillHealth(Console& console);
 
 }  // namespace graphdb::sim

@@ -61,6 +61,14 @@ TEST(DrillsTest, TheProductPassesTheDrillsOfOperations) {
   }
 }
 
+TEST(DrillsTest, TheReportedHealthIsTrue) {
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    EXPECT_EQ(Verdict(Drill::kHealth, seed), "") << "seed " << seed;
+  }
+  EXPECT_TRUE(Finds(Drill::kHealth, "rule-H1.stop-keeps-majority"));
+  EXPECT_TRUE(Finds(Drill::kHealth, "rule-H2.ready-after-copy"));
+}
+
 TEST(DrillsTest, PlantedBugsAreNoticed) {
   EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.recovery-forks"));
   EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.delta-same-history"));
