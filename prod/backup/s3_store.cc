@@ -1,107 +1,51 @@
-// The target of an s3: URL. libcurl signs the requests, and redirections are not followed.
-#include <curl/curl.h>
+#include "prod/backup/s3_store.h"
+
+#include <md5.h>
 
 #include <array>
-#include <boost/property_tree/xml_parser.hpp>
-#include <sstream>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
-#include "prod/backup/blocking_store.h"
+#include "prod/backup/aws_request.h"
+#include "prod/backup/s3_settings.h"
 #include "prod/backup/secret_files.h"
 #include "prod/security/secrets.h"
 
 namespace graphdb::backup {
 namespace {
 
-using Xml = boost::property_tree::ptree;
-
-constexpr long kConnectSeconds = 10;
-constexpr long kSilentSeconds = 20;
-constexpr long kSecondsMax = 540;
-constexpr size_t kXmlTagsMax = 50'000;  // a page of 1,000 objects has about 20,000
-constexpr int kXmlDepthMax = 32;
-constexpr size_t kQuotedBytesMax = 200;
-
-struct Response {
-  long code = 0;
-  std::string body;
-};
-
-size_t Append(char* bytes, size_t /*size*/, size_t count, void* target) {
-  std::string& body = *static_cast<std::string*>(target);
-  if (body.size() + count > env::kObjectBytesMax) return 0;
-  body.append(bytes, count);
-  return count;
-}
-
-int AbortIfSet(void* flag, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return *static_cast<const std::atomic<bool>*>(flag) ? 1 : 0;
-}
-
-// Empty if the text is not the kind of XML that S3 sends. The parser recurses for each level.
-Xml ParseXml(const std::string& text) {
-  int depth = 0;
-  size_t tags = 0;
-  for (size_t at = text.find('<'); at != std::string::npos; at = text.find('<', at + 1)) {
-    const size_t end = text.find('>', at);
-    if (end == std::string::npos || ++tags > kXmlTagsMax || text[at + 1] == '!') return {};
-    if (text[at + 1] == '/') {
-      --depth;
-    } else if (text[end - 1] != '/' && ++depth > kXmlDepthMax) {
-      return {};
-    }
-  }
-  Xml xml;
-  try {
-    std::istringstream in(text);
-    boost::property_tree::read_xml(in, xml);
-  } catch (const boost::property_tree::xml_parser_error&) {
-    xml.clear();
-  }
-  return xml;
-}
-
-// The rest of an error's body may repeat the request's credentials.
-absl::Status ErrorOf(const Response& response) {
-  const Xml xml = ParseXml(response.body);
-  const std::string code = xml.get("Error.Code", "");
-  if (response.code == 404 && code == "NoSuchKey") return absl::NotFoundError("no such object");
-  std::string text = absl::StrCat("the S3 server answers with the status ", response.code);
-  if (!code.empty()) {
-    const std::string reason = absl::StrCat(code, ": ", xml.get("Error.Message", ""));
-    absl::StrAppend(&text, " (", absl::CHexEscape(reason.substr(0, kQuotedBytesMax)), ")");
-  }
-  if (response.code == 507) return absl::ResourceExhaustedError(text);
-  if (response.code >= 500 || response.code == 429 || code == "RequestTimeout")
-    return absl::UnavailableError(text);
-  if (response.code / 100 == 3) text += "; check backup.s3.region and backup.s3.endpoint";
-  return absl::PermissionDeniedError(text);
-}
-
-// Signatures cover a query in which all but the unreserved characters are escaped.
-std::string Escaped(const std::string& text) {
-  const std::unique_ptr<char, void (*)(void*)> escaped(
-      curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size())), curl_free);
-  return escaped == nullptr ? "" : escaped.get();
+// A bucket with Object Lock demands a checksum. Content-MD5 is the one that every service knows.
+std::vector<std::string> ContentHeaders(const std::string* content) {
+  const absl::string_view bytes = content == nullptr ? absl::string_view("") : *content;
+  std::vector<std::string> headers = {"x-amz-content-sha256: " +
+                                      absl::BytesToHexString(security::Sha256(bytes))};
+  if (content == nullptr) return headers;
+  MD5_CTX md5;
+  std::array<uint8_t, MD5_DIGEST_LENGTH> digest{};
+  MD5Init(&md5);
+  MD5Update(&md5, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
+  MD5Final(digest.data(), &md5);
+  headers.push_back("Content-MD5: " +
+                    absl::Base64Escape(std::string(digest.begin(), digest.end())));
+  headers.emplace_back("Content-Type: application/octet-stream");
+  return headers;
 }
 
 class S3Store final : public BlockingStore {
  public:
-  S3Store(std::string bucket_url, std::string prefix, config::BackupConfig settings,
-          std::shared_ptr<const std::atomic<bool>> stopping)
+  S3Store(std::string bucket_url, std::string prefix, S3Access access)
       : bucket_url_(std::move(bucket_url)),
         prefix_(std::move(prefix)),
-        settings_(std::move(settings)),
-        stopping_(std::move(stopping)) {}
+        access_(std::move(access)),
+        retries_(access_.retry_limits, access_.stopping) {}
 
   absl::Status Put(const std::string& name, const std::string& bytes) const override {
     return Request("PUT", absl::StrCat("/", prefix_, name), &bytes).status();
@@ -121,10 +65,10 @@ class S3Store final : public BlockingStore {
     std::string token;
     do {  // A server may send an empty page before the last one.
       // This version of libcurl signs the parameters in the order given, so they are sorted.
-      std::string query = token.empty() ? "" : "continuation-token=" + Escaped(token) + "&";
+      std::string query = token.empty() ? "" : "continuation-token=" + QueryEscaped(token) + "&";
       query += "list-type=2";
-      if (!prefix_.empty()) query += "&prefix=" + Escaped(prefix_);
-      if (!after.empty() && token.empty()) query += "&start-after=" + Escaped(prefix_ + after);
+      if (!prefix_.empty()) query += "&prefix=" + QueryEscaped(prefix_);
+      if (!after.empty() && token.empty()) query += "&start-after=" + QueryEscaped(prefix_ + after);
       GRAPHDB_ASSIGN_OR_RETURN(const std::string body, Request("GET", "/?" + query, nullptr));
       const std::string used = token;
       GRAPHDB_RETURN_IF_ERROR(ParsePage(body, after, &page, &token));
@@ -155,108 +99,68 @@ class S3Store final : public BlockingStore {
     return absl::OkStatus();
   }
 
-  void SetConnectionOptions(CURL* curl) const {
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "GraphDB");
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, kSilentSeconds);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT, kSecondsMax);
-    curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-    curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, AbortIfSet);
-    curl_easy_setopt(curl, CURLOPT_XFERINFODATA, stopping_.get());
-    if (!settings_.s3_ca_file.empty())
-      curl_easy_setopt(curl, CURLOPT_CAINFO, settings_.s3_ca_file.c_str());
-  }
-
   // Returns the body of a successful response. `content` is null except for PUT.
   absl::StatusOr<std::string> Request(const char* method, const std::string& path,
                                       const std::string* content) const {
-    // Each thread keeps its connections open. They end with the process, because a destructor could
-    // run after the TLS library has been shut down.
-    thread_local CURL* const curl = curl_easy_init();
-    if (curl == nullptr) return absl::ResourceExhaustedError("cannot start an HTTP request");
-    GRAPHDB_ASSIGN_OR_RETURN(const S3Credentials credentials,
-                             ReadCredentials(settings_.s3_credentials_file));
-    const std::string hash = absl::BytesToHexString(
-        security::Sha256(content == nullptr ? absl::string_view("") : absl::string_view(*content)));
-    std::vector<std::string> lines = {"x-amz-content-sha256: " + hash};
-    if (content != nullptr) lines.emplace_back("Content-Type: application/octet-stream");
-    if (!credentials.session_token.empty())
-      lines.push_back("x-amz-security-token: " + credentials.session_token);
-    std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(nullptr, curl_slist_free_all);
-    for (const std::string& line : lines)
-      headers.reset(curl_slist_append(headers.release(), line.c_str()));
+    const AwsRequest request{.server = "the S3 server",
+                             .endpoint_key = "backup.s3.endpoint",
+                             .method = method,
+                             .url = bucket_url_ + path,
+                             .headers = ContentHeaders(content),
+                             .content = content};
+    return retries_.Run([&] { return Attempt(request); });
+  }
 
-    Response response;
-    std::array<char, CURL_ERROR_SIZE> error{};
-    SetConnectionOptions(curl);
-    curl_easy_setopt(curl, CURLOPT_URL, (bucket_url_ + path).c_str());
-    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
-    curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, ("aws:amz:" + settings_.s3_region + ":s3").c_str());
-    curl_easy_setopt(curl, CURLOPT_USERNAME, credentials.key_id.c_str());
-    curl_easy_setopt(curl, CURLOPT_PASSWORD, credentials.secret.c_str());
-    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, Append);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &response.body);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, error.data());
-    if (content != nullptr) {
-      curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(content->size()));
-      curl_easy_setopt(curl, CURLOPT_POSTFIELDS, content->data());
+  absl::StatusOr<std::string> Attempt(const AwsRequest& request) const {
+    WebIdentity* const identity = access_.web_identity.get();
+    GRAPHDB_ASSIGN_OR_RETURN(S3Credentials credentials,
+                             identity != nullptr
+                                 ? identity->Credentials()
+                                 : ReadCredentials(access_.settings.s3_credentials_file));
+    absl::StatusOr<std::string> result = SendSigned(request, credentials);
+    if (identity == nullptr || !SaysTokenIsStale(result.status())) return result;
+    identity->Discard(credentials);
+    GRAPHDB_ASSIGN_OR_RETURN(credentials, identity->Credentials());
+    return SendSigned(request, credentials);
+  }
+
+  absl::StatusOr<std::string> SendSigned(AwsRequest request,
+                                         const S3Credentials& credentials) const {
+    request.signer = &credentials;
+    request.region = access_.settings.s3_region;
+    request.secrets = {credentials.secret};
+    if (!credentials.session_token.empty()) {
+      request.headers.push_back("x-amz-security-token: " + credentials.session_token);
+      request.secrets.push_back(credentials.session_token);
     }
-    const CURLcode result = curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response.code);
-    curl_easy_reset(curl);
-    if (result == CURLE_WRITE_ERROR)
-      return absl::DataLossError("backup.object_bytes_max: it is larger than any piece");
-    if (result != CURLE_OK)
-      return absl::UnavailableError(error[0] != '\0' ? error.data() : curl_easy_strerror(result));
-    if (response.code / 100 != 2) return ErrorOf(response);
-    return std::move(response.body);
+    return SendAwsRequest(request, access_.settings.s3_ca_file, *access_.stopping);
   }
 
   const std::string bucket_url_;  // without a final slash
   const std::string prefix_;      // empty, or with a final slash
-  const config::BackupConfig settings_;
-  const std::shared_ptr<const std::atomic<bool>> stopping_;
+  const S3Access access_;
+  mutable Retries retries_;
 };
-
-bool IsPlainName(absl::string_view name) {
-  const auto allowed = [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
-  };
-  return !name.empty() && name != "." && name != ".." && absl::c_all_of(name, allowed);
-}
-
-// The config comes first, and then the variables that the AWS tools read.
-absl::Status CompleteFromEnvironment(config::BackupConfig* settings) {
-  for (const char* const name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
-    if (settings->s3_endpoint.empty()) settings->s3_endpoint = EnvironmentVariable(name);
-    if (settings->s3_endpoint.empty() || config::IsEndpoint(settings->s3_endpoint)) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        name, ": expected an address without a path, such as https://s3.example.com:9000"));
-  }
-  for (const char* const name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
-    if (settings->s3_region.empty()) settings->s3_region = EnvironmentVariable(name);
-    if (settings->s3_region.empty() || IsPlainName(settings->s3_region)) continue;
-    return absl::InvalidArgumentError(absl::StrCat(name, ": expected a name such as eu-west-1"));
-  }
-  if (settings->s3_region.empty()) settings->s3_region = "us-east-1";
-  return absl::OkStatus();
-}
 
 }  // namespace
 
-absl::StatusOr<StorePtr> MakeS3Store(absl::string_view location, config::BackupConfig settings,
-                                     std::shared_ptr<const std::atomic<bool>> stopping) {
+absl::StatusOr<S3Access> MakeS3Access(config::BackupConfig settings, RetryLimits retry_limits,
+                                      std::shared_ptr<const std::atomic<bool>> stopping) {
+  GRAPHDB_ASSIGN_OR_RETURN(settings, CompleteS3Settings(std::move(settings), EnvironmentVariable));
+  std::shared_ptr<WebIdentity> web_identity;
+  if (!settings.s3_role_arn.empty())
+    web_identity = std::make_shared<WebIdentity>(settings, stopping);
+  return S3Access{std::move(settings), std::move(web_identity), retry_limits, std::move(stopping)};
+}
+
+absl::StatusOr<StorePtr> MakeS3Store(absl::string_view location, const S3Access& access) {
   const std::vector<std::string> parts = absl::StrSplit(absl::StripSuffix(location, "/"), '/');
   if (!absl::c_all_of(parts, IsPlainName)) {
     return absl::InvalidArgumentError(
         "expected s3://BUCKET or s3://BUCKET/PREFIX with letters, digits, '.', '-' and '_'; the "
         "endpoint and the credentials belong in the config");
   }
-  GRAPHDB_RETURN_IF_ERROR(CompleteFromEnvironment(&settings));
+  const config::BackupConfig& settings = access.settings;
   const std::string& bucket = parts.front();
   const std::string amazon = absl::StrCat("s3.", settings.s3_region, ".amazonaws.com");
   std::string url = absl::StrCat(absl::StripSuffix(settings.s3_endpoint, "/"), "/", bucket);
@@ -267,8 +171,7 @@ absl::StatusOr<StorePtr> MakeS3Store(absl::string_view location, config::BackupC
   }
   std::string prefix;
   for (size_t i = 1; i < parts.size(); ++i) absl::StrAppend(&prefix, parts[i], "/");
-  return std::make_shared<S3Store>(std::move(url), std::move(prefix), std::move(settings),
-                                   std::move(stopping));
+  return std::make_shared<S3Store>(std::move(url), std::move(prefix), access);
 }
 
 }  // namespace graphdb::backup

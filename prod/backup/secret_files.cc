@@ -87,6 +87,18 @@ absl::StatusOr<std::vector<std::string>> ReadKeys(const std::string& path) {
   return keys;
 }
 
+absl::StatusOr<std::string> ReadIdentityToken(const std::string& path) {
+  GRAPHDB_ASSIGN_OR_RETURN(std::string token, ReadSmallText(path));
+  absl::StripAsciiWhitespace(&token);
+  if (!token.empty() && absl::c_all_of(token, absl::ascii_isgraph)) return token;
+  return Invalid(path, "expected one line with a web identity token");
+}
+
+bool S3Credentials::IsUsable() const {
+  return !key_id.empty() && !secret.empty() &&
+         absl::c_all_of(key_id + secret + session_token, absl::ascii_isgraph);
+}
+
 absl::StatusOr<S3Credentials> ReadCredentials(const std::string& path) {
   S3Credentials out{EnvironmentVariable("AWS_ACCESS_KEY_ID"),
                     EnvironmentVariable("AWS_SECRET_ACCESS_KEY"),
@@ -97,10 +109,9 @@ absl::StatusOr<S3Credentials> ReadCredentials(const std::string& path) {
   if (out.key_id.empty() || out.secret.empty()) {
     return absl::InvalidArgumentError(
         "there are no S3 credentials; set backup.s3.credentials_file, or AWS_ACCESS_KEY_ID and "
-        "AWS_SECRET_ACCESS_KEY");
+        "AWS_SECRET_ACCESS_KEY, or backup.s3.role_arn and backup.s3.web_identity_token_file");
   }
-  // Two of them become part of a header.
-  if (absl::c_all_of(out.key_id + out.secret + out.session_token, absl::ascii_isgraph)) return out;
+  if (out.IsUsable()) return out;
   return Invalid(
       path.empty() ? "AWS_ACCESS_KEY_ID" : path,
       "a credential contains a space or a special character; put comments on lines of their own");

@@ -18,10 +18,16 @@ struct S3Credentials {
   std::string key_id;
   std::string secret;
   std::string session_token;  // may be empty
+
+  // Whether it has a key, and nothing that would break a header.
+  bool IsUsable() const;
 };
 
 // Reads a file like ~/.aws/credentials, or the AWS_* environment variables if `path` is empty.
 absl::StatusOr<S3Credentials> ReadCredentials(const std::string& path);
+
+// The one word of the file, such as a JSON Web Token.
+absl::StatusOr<std::string> ReadIdentityToken(const std::string& path);
 
 // Empty if it is not set.
 std::string EnvironmentVariable(const char* name);

@@ -94,7 +94,8 @@ absl::StatusOr<std::shared_ptr<env::ObjectStore>> Targets::Open(const std::strin
   if (absl::ConsumePrefix(&rest, "file:")) {
     store = OpenFolder(rest);
   } else if (absl::ConsumePrefix(&rest, "s3://")) {
-    store = MakeS3Store(rest, settings_, pool_.stopping());
+    GRAPHDB_RETURN_IF_ERROR(s3_.status());
+    store = MakeS3Store(rest, *s3_);
   }
   GRAPHDB_RETURN_IF_ERROR(store.status());
   return std::make_shared<PooledStore>(WithEncryption(*std::move(store), settings_.key_file),
@@ -109,6 +110,10 @@ absl::Status CheckSecretFiles(const config::Config& config) {
   const config::BackupConfig& backup = config.backup;
   if (!backup.key_file.empty())
     GRAPHDB_RETURN_IF_ERROR(about("backup.key_file", ReadKeys(backup.key_file).status()));
+  if (!backup.s3_web_identity_token_file.empty()) {
+    GRAPHDB_RETURN_IF_ERROR(about("backup.s3.web_identity_token_file",
+                                  ReadIdentityToken(backup.s3_web_identity_token_file).status()));
+  }
   if (backup.s3_credentials_file.empty()) return absl::OkStatus();
   return about("backup.s3.credentials_file", ReadCredentials(backup.s3_credentials_file).status());
 }

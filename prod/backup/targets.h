@@ -14,6 +14,7 @@
 
 #include "core/env/object_store.h"
 #include "prod/backup/call_pool.h"
+#include "prod/backup/s3_store.h"
 #include "prod/config/config.h"
 
 namespace graphdb::backup {
@@ -22,7 +23,10 @@ class Targets final : public env::ObjectStores {
  public:
   // `loop` is null in a program that calls Pump.
   Targets(config::BackupConfig settings, env::Scheduler* loop)
-      : settings_(std::move(settings)), pool_(loop) {}
+      : settings_(std::move(settings)),
+        pool_(loop),
+        s3_(MakeS3Access(settings_, loop != nullptr ? kNodeRetries : kOfflineRetries,
+                         pool_.stopping())) {}
 
   absl::StatusOr<std::shared_ptr<env::ObjectStore>> Open(const std::string& url) override;
   void Pump() { pool_.Pump(); }
@@ -31,6 +35,7 @@ class Targets final : public env::ObjectStores {
  private:
   const config::BackupConfig settings_;
   CallPool pool_;
+  const absl::StatusOr<S3Access> s3_;  // its error concerns only s3: URLs
 };
 
 // Reads the files that the section `backup` names. The error begins with the place of the key.
