@@ -1,10 +1,14 @@
 // Download: the content of a web address in a file without a name, for LOAD CSV and apoc.load.json.
 //
-// Calls block. Several threads may download at once.
+// Invariants:
+//   1. A download runs on a thread of its own, so a slow server occupies no worker.
+//   2. It ends within about a second after its Download or its Downloader has been destroyed.
+//
+// No call waits for the network. A Downloader is thread-safe; a Download is for one thread at a
+// time.
 #pragma once
 
 #include <cstdint>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,26 +18,38 @@
 
 namespace graphdb::prod {
 
-// Whether `url` begins with one of the prefixes, and has nothing that could lead a server
-// elsewhere: a user name, a dot segment, or an escaped slash.
-bool IsAllowedUrl(absl::string_view url, const std::vector<std::string>& prefixes);
+// Returns the address to request, in which spaces are escaped. It begins with one of the prefixes,
+// and has nothing that could lead a server elsewhere. kPermissionDenied says what it has instead.
+absl::StatusOr<std::string> AllowedUrl(absl::string_view url,
+                                       const std::vector<std::string>& prefixes);
 
 class Download {
  public:
-  // Follows redirections only to allowed addresses. The file lies in `folder`.
-  static absl::StatusOr<Download> Fetch(const std::string& url,
-                                        const std::vector<std::string>& prefixes,
-                                        const std::string& folder, uint64_t bytes_max);
+  virtual ~Download() = default;
 
-  // Opens the content for as long as this object lives.
-  std::string path() const;
+  // Begins the download if it has been waiting for its turn, which has come.
+  virtual bool HasEnded() = 0;
+  // Requires HasEnded. The path opens the content for as long as this object lives.
+  virtual absl::StatusOr<std::string> Path() const = 0;
+};
+
+class Downloader {
+ public:
+  // The files lie in `folder`.
+  Downloader(std::vector<std::string> prefixes, std::string folder);
+  // Waits briefly for the threads.
+  ~Downloader();
+  Downloader(const Downloader&) = delete;
+  Downloader& operator=(const Downloader&) = delete;
+
+  // Requests only allowed addresses, also after a redirection.
+  std::unique_ptr<Download> Fetch(std::string url, uint64_t bytes_max) const;
 
  private:
-  using File = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+  struct Shared;
+  class Transfer;
 
-  explicit Download(File file) : file_(std::move(file)) {}
-
-  File file_;
+  const std::shared_ptr<Shared> shared_;
 };
 
 }  // namespace graphdb::prod
