@@ -4,30 +4,17 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
+#include "core/cluster/control/version_gate.h"
 
 namespace graphdb::cluster::schema {
-namespace {
-
-// A new cluster switches to its newest version within a few seconds of its last member's arrival.
-constexpr Duration kVersionArrivesWithin = Duration::Seconds(6);
-constexpr Duration kPause = Duration::Milliseconds(50);
-
-}  // namespace
 
 Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context,
                                                           bool basic) {
   const uint32_t needed = basic ? shard::kIndexClusterVersion : shard::kIndexKindsClusterVersion;
-  const Instant begun = context.env.clock.Monotonic();
-  while (context.env.clock.Monotonic() - begun < kVersionArrivesWithin) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
-    if (meta.cluster_version() >= needed) co_return meta;
-    (void)co_await context.router.Sleep(kPause);
-  }
-  co_return absl::FailedPreconditionError(absl::StrCat(
-      basic ? "indexes and constraints" : "these kinds of indexes and constraints",
-      " need cluster version ", needed,
-      "; the cluster switches to it once every node is running and has been upgraded"));
+  return control::AwaitClusterVersion(
+      context,
+      basic ? "indexes and constraints need" : "these kinds of indexes and constraints need",
+      needed);
 }
 
 Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit) {
