@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <functional>
 #include <future>
 #include <map>
 #include <thread>
@@ -69,6 +70,26 @@ absl::StatusOr<ProxyTls> LoadProxyTls(const config::ProxyConfig& config) {
   return out;
 }
 
+// Reads the files of each side again, so that its CA or certificate can change while the proxy
+// runs.
+std::function<std::optional<ChannelTls>(const std::string& address)> ReloadingSideTls(
+    const config::ProxyConfig& config, const ProxyTls& first, env::EventLog* log) {
+  using Files = Reloaded<std::optional<ChannelTls>>;
+  const KeyPlace at = [&config](const std::string& key) { return config.At(key); };
+  std::map<std::string, std::shared_ptr<Files>> by_address;
+  for (const auto& side :
+       {std::pair(&config.primary, "primary.tls"), std::pair(&config.shadow, "shadow.tls")}) {
+    const auto load = [at, side] { return LoadClientTls(at, side.first->tls, side.second); };
+    std::shared_ptr<Files> files;
+    for (const config::HostPort& address : side.first->addresses) {
+      const std::string name = address.ToString();
+      if (files == nullptr) files = std::make_shared<Files>(first.by_address.at(name), load, log);
+      by_address[name] = files;
+    }
+  }
+  return [by_address](const std::string& address) { return by_address.at(address)->Get(); };
+}
+
 migrate::WriteProxyOptions OptionsOf(const config::ProxyConfig& config) {
   migrate::WriteProxyOptions options;
   for (const config::HostPort& address : config.primary.addresses) {
@@ -87,12 +108,11 @@ class ProxyServer {
   ProxyServer(const config::ProxyConfig& config, const ProxyTls& tls)
       : config_(config),
         server_tls_(tls.clients),
-        remote_(
-            {.clock = &clock_,
-             .loop = &loop_,
-             .tls_for = [tls](const std::string& address) { return tls.by_address.at(address); },
-             .authorization_for =
-                 [tls](const std::string& address) { return tls.authorization.at(address); }}),
+        remote_({.clock = &clock_,
+                 .loop = &loop_,
+                 .tls_for = ReloadingSideTls(config_, tls, &log_),
+                 .authorization_for =
+                     [tls](const std::string& address) { return tls.authorization.at(address); }}),
         proxy_(OptionsOf(config), clock_, loop_, remote_, random_, log_) {}
 
   absl::Status Run();
