@@ -172,6 +172,7 @@ Json NodeJson(const v1::NodeValue& node, int depth) {
   out["labels"] = Json::array();
   for (const std::string& label : node.labels()) out["labels"].push_back(label);
   out["properties"] = MapJson(node.properties(), depth);
+  out["element_id"] = ElementIdString(node.id());
   return out;
 }
 
@@ -182,6 +183,9 @@ Json RelationshipJson(const v1::RelationshipValue& edge, int depth) {
   out["start"] = edge.start();
   out["end"] = edge.end();
   out["properties"] = MapJson(edge.properties(), depth);
+  out["element_id"] = ElementIdString(edge.id());
+  out["start_element_id"] = ElementIdString(edge.start());
+  out["end_element_id"] = ElementIdString(edge.end());
   return out;
 }
 
@@ -266,6 +270,8 @@ std::vector<Counter> Changes(const v1::QueryCounters& c) {
 std::string ValueText(const v1::Value& value) { return TextAt(value, 0); }
 
 Json ValueJson(const v1::Value& value) { return JsonAt(value, 0); }
+
+std::string ElementIdString(uint64_t id) { return absl::StrCat(static_cast<int64_t>(id)); }
 
 std::string ChangesText(const v1::QueryCounters& counters) {
   std::vector<std::string> changes;

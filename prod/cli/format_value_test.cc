@@ -43,7 +43,24 @@ TEST(FormatValueTest, TextIsCypher) {
   *entry->mutable_value() = Text("Alice");
   EXPECT_EQ(ValueText(node), "(#12:Person:`odd label` {name: 'Alice'})");
   EXPECT_EQ(ValueJson(node).dump(),
-            R"({"id":12,"labels":["Person","odd label"],"properties":{"name":"Alice"}})");
+            R"({"id":12,"labels":["Person","odd label"],"properties":{"name":"Alice"},)"
+            R"("element_id":"12"})");
+}
+
+TEST(FormatValueTest, EveryIdOfAnElementIsAlsoAString) {
+  v1::Value value;
+  v1::PathValue* const path = value.mutable_list_value()->add_items()->mutable_path_value();
+  path->add_nodes()->set_id(9007199254740993);
+  v1::RelationshipValue* const edge = path->add_relationships();
+  edge->set_id(3306571175288370911);
+  edge->set_type("R");
+  edge->set_start(9007199254740993);
+  edge->set_end(7);
+  EXPECT_EQ(ValueJson(value)[0]["nodes"][0]["element_id"].dump(), R"("9007199254740993")");
+  EXPECT_EQ(ValueJson(value)[0]["relationships"][0].dump(),
+            R"({"id":3306571175288370911,"type":"R","start":9007199254740993,"end":7,)"
+            R"("properties":{},"element_id":"3306571175288370911",)"
+            R"("start_element_id":"9007199254740993","end_element_id":"7"})");
 }
 
 TEST(FormatValueTest, JsonHasNoNumberForInfinity) {
