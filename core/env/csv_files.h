@@ -1,7 +1,8 @@
 // CsvFiles: the files that LOAD CSV and apoc.load.json may read.
 //
-// Every call may block, so a statement makes it on a worker where it has one. Several statements
-// may call Open at once; a CsvFile belongs to one of them.
+// Every call may wait for the disk, so a statement makes it on a worker where it has one. None
+// waits for the network. Several statements may call Request at once; what it returns belongs to
+// one of them.
 #pragma once
 
 #include <cstdint>
@@ -56,12 +57,23 @@ class CsvFiles {
     bool has_header = false;
   };
 
+  // A file that may still be on its way. Destroying it ends its download.
+  class Requested {
+   public:
+    virtual ~Requested() = default;
+    // Whether it has arrived or failed. The caller asks repeatedly, and then calls one of the two
+    // methods below, once.
+    virtual bool IsReady() = 0;
+    virtual absl::StatusOr<std::unique_ptr<CsvFile>> Open(Format format) = 0;
+    // The whole content. More than `bytes_max` bytes are refused.
+    virtual absl::StatusOr<std::string> ReadText(size_t bytes_max) = 0;
+  };
+
   virtual ~CsvFiles() = default;
-  // `path` is relative to the import folder, or is a web address. A file outside that folder, and
-  // an address that the node's config does not allow, is refused.
-  virtual absl::StatusOr<std::unique_ptr<CsvFile>> Open(const std::string& path, Format format) = 0;
-  // The whole content of such a file. One that has more than `bytes_max` bytes is refused.
-  virtual absl::StatusOr<std::string> ReadText(const std::string& path, size_t bytes_max) = 0;
+  // `path` is relative to the import folder, or is a web address. A file outside that folder, an
+  // address that the node's config does not allow, and a larger download cannot be opened or read.
+  virtual std::unique_ptr<Requested> Request(const std::string& path,
+                                             uint64_t download_bytes_max) = 0;
 };
 
 }  // namespace graphdb::env

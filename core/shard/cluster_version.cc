@@ -21,4 +21,10 @@ absl::Status CheckClusterVersion(absl::string_view what, uint32_t version, uint3
 
 bool IsTooOld(const absl::Status& status) { return status.GetPayload(kPayload).has_value(); }
 
+absl::string_view UpgradeAdvice(bool held) {
+  if (held) return "the version is held until `graphdb-cli cluster upgrade finalize` is run";
+  return "the cluster switches to it once every node is running and has been upgraded, unless "
+         "`graphdb-cli cluster upgrade status` shows a hold that is still to be finalized";
+}
+
 }  // namespace graphdb::shard

@@ -51,4 +51,8 @@ absl::Status CheckClusterVersion(absl::string_view what, uint32_t version, uint3
 // Whether that was it.
 bool IsTooOld(const absl::Status& status);
 
+// Ends the refusal of a feature that needs a higher version. `held`: this node holds the version.
+// It does not learn of a hold in the config of another node.
+absl::string_view UpgradeAdvice(bool held);
+
 }  // namespace graphdb::shard

@@ -134,6 +134,10 @@ struct BackupConfig {
   std::string s3_region;
   std::string s3_credentials_file;
   std::string s3_ca_file;
+  std::string s3_role_arn;
+  std::string s3_role_session_name;
+  std::string s3_web_identity_token_file;
+  std::string s3_sts_endpoint;  // as s3_endpoint
 };
 
 // Whether it is a valid value of backup.s3.endpoint.

@@ -21,15 +21,27 @@ void ReadName(const YamlSection& section, const std::string& key, std::string* o
     section.AddValue(key, "at most 64 letters, digits, '.', '-' and '_'");
 }
 
+void ReadEndpoint(const YamlSection& section, const std::string& key, std::string* out) {
+  section.String(key, out);
+  if (!out->empty() && !IsEndpoint(*out))
+    section.AddValue(key, "an address without a path, such as https://s3.example.com:9000");
+}
+
 void ReadBackup(const YamlSection& backup, BackupConfig* out) {
   backup.String("key_file", &out->key_file);
   const YamlSection s3 = backup.Section("s3");
-  s3.String("endpoint", &out->s3_endpoint);
-  if (!out->s3_endpoint.empty() && !IsEndpoint(out->s3_endpoint))
-    s3.AddValue("endpoint", "an address without a path, such as https://s3.example.com:9000");
+  ReadEndpoint(s3, "endpoint", &out->s3_endpoint);
   ReadName(s3, "region", &out->s3_region);
   s3.String("credentials_file", &out->s3_credentials_file);
   s3.String("ca_file", &out->s3_ca_file);
+  s3.String("role_arn", &out->s3_role_arn);
+  s3.String("role_session_name", &out->s3_role_session_name);
+  s3.String("web_identity_token_file", &out->s3_web_identity_token_file);
+  ReadEndpoint(s3, "sts_endpoint", &out->s3_sts_endpoint);
+  if (!out->s3_credentials_file.empty() &&
+      !(out->s3_role_arn.empty() && out->s3_web_identity_token_file.empty())) {
+    s3.AddValue("credentials_file", "either this key, or role_arn and web_identity_token_file");
+  }
 }
 
 }  // namespace

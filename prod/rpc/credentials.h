@@ -42,6 +42,8 @@ struct ChannelTls {
   std::string ca_pem;
   std::string cert_pem;  // our own, where the server asks for one
   std::string key_pem;
+
+  bool operator==(const ChannelTls&) const = default;
 };
 
 // Bytes of a PEM file. kInvalidArgument names file and reason, as an operator's

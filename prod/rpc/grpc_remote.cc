@@ -36,16 +36,16 @@ constexpr size_t kChannelsMax = 128;
 // A channel, and its methods in the order of RemoteCall::Method. A unary call is the same on the
 // wire as a stream of one response.
 struct Connection {
-  Connection(const std::shared_ptr<grpc::Channel>& opened, bool with_tls)
+  Connection(const std::shared_ptr<grpc::Channel>& opened, std::optional<ChannelTls> with_tls)
       : channel(opened),
         methods{RpcMethod("/graphdb.v1.GraphService/Query", RpcMethod::SERVER_STREAMING, opened),
                 RpcMethod("/graphdb.v1.GraphService/Batch", RpcMethod::SERVER_STREAMING, opened),
                 RpcMethod("/graphdb.v1.GraphService/Admin", RpcMethod::SERVER_STREAMING, opened)},
-        tls(with_tls) {}
+        tls(std::move(with_tls)) {}
 
   std::shared_ptr<grpc::Channel> channel;
   std::array<RpcMethod, 3> methods;
-  bool tls;
+  std::optional<ChannelTls> tls;
 };
 
 std::shared_ptr<Connection> Connect(const std::string& address,
@@ -69,8 +69,7 @@ std::shared_ptr<Connection> Connect(const std::string& address,
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, 1'000);
   // With the scheme given, gRPC takes no part of the address for one.
   return std::make_shared<Connection>(
-      grpc::CreateCustomChannel("dns:///" + address, ChannelCredentials(tls), arguments),
-      tls.has_value());
+      grpc::CreateCustomChannel("dns:///" + address, ChannelCredentials(tls), arguments), tls);
 }
 
 // gRPC would connect to port 443 instead.
@@ -263,11 +262,17 @@ class GrpcRemote::Impl {
  private:
   std::shared_ptr<Connection> ConnectionTo(const std::string& address) {
     const auto known = connections_.find(address);
-    if (known != connections_.end()) return known->second;
+    const bool is_known = known != connections_.end();
+    if (is_known &&
+        known->second->channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY)
+      return known->second;
     if (!HasPort(address)) return nullptr;
+    // A channel keeps the certificates that it was created with.
+    const std::optional<ChannelTls> tls =
+        options_.tls_for ? options_.tls_for(address) : std::nullopt;
+    if (is_known && known->second->tls == tls) return known->second;
     if (connections_.size() >= kChannelsMax) connections_.clear();
-    return connections_[address] =
-               Connect(address, options_.tls_for ? options_.tls_for(address) : std::nullopt);
+    return connections_[address] = Connect(address, tls);
   }
 
   Options options_;

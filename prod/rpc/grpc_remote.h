@@ -25,7 +25,8 @@ class GrpcRemote : public env::Remote {
   struct Options {
     env::Clock* clock = nullptr;
     QueueLoop* loop = nullptr;
-    // How to secure the connection to an address. Null, or an unset result: plain text.
+    // How to secure the connection to an address. Null, or an unset result: plain text. It is asked
+    // again whenever there is no connection, so the result may change.
     std::function<std::optional<ChannelTls>(const std::string& address)> tls_for;
     // The `authorization` header for an address. It applies to requests without credentials of
     // their own. Null, or an empty result: none.

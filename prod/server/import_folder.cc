@@ -17,11 +17,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr uint64_t kDownloadBytesMax = uint64_t{1} << 30;  // download_bytes_max
-
 class DownloadedCsv final : public env::CsvFile {
  public:
-  DownloadedCsv(Download download, std::unique_ptr<env::CsvFile> file)
+  DownloadedCsv(std::unique_ptr<Download> download, std::unique_ptr<env::CsvFile> file)
       : download_(std::move(download)), file_(std::move(file)) {}
 
   absl::StatusOr<bool> Next(Row* row) override { return file_->Next(row); }
@@ -29,27 +27,16 @@ class DownloadedCsv final : public env::CsvFile {
   std::vector<Remark> remarks() const override { return file_->remarks(); }
 
  private:
-  const Download download_;
+  const std::unique_ptr<Download> download_;
   const std::unique_ptr<env::CsvFile> file_;
 };
 
-}  // namespace
-
-absl::StatusOr<ImportFolder::Located> ImportFolder::Locate(const std::string& path,
-                                                           uint64_t download_bytes_max) const {
-  std::string name = FirstInvalidUtf8(path) ? absl::CHexEscape(path) : path;
-  if (env::IsWebAddress(path)) {
-    name.resize(std::min(name.size(), name.find('?')));  // the query may hold a secret
-    absl::StatusOr<Download> download =
-        Download::Fetch(path, url_prefixes_, scratch_folder_, download_bytes_max);
-    if (download.ok()) return Located{download->path(), name, *std::move(download)};
-    return absl::Status(download.status().code(),
-                        absl::StrCat("cannot read ", name, ": ", download.status().message()));
-  }
-  if (folder_.empty())
+absl::StatusOr<std::string> FindInFolder(const std::string& import_dir, const std::string& path,
+                                         const std::string& name) {
+  if (import_dir.empty())
     return absl::NotFoundError("files cannot be read; set query.import_dir on the server");
   std::error_code error;
-  const fs::path folder = fs::canonical(folder_, error);
+  const fs::path folder = fs::canonical(import_dir, error);
   if (error) return absl::NotFoundError("query.import_dir cannot be read: " + error.message());
   const fs::path file = fs::canonical(folder / path, error);
   const bool inside =
@@ -59,33 +46,70 @@ absl::StatusOr<ImportFolder::Located> ImportFolder::Locate(const std::string& pa
     return absl::NotFoundError(absl::StrCat(
         "there is no file '", name, "' in query.import_dir of the node that runs the query"));
   }
-  return Located{file.string(), name, std::nullopt};
+  return file.string();
 }
 
-absl::StatusOr<std::unique_ptr<env::CsvFile>> ImportFolder::Open(const std::string& path,
-                                                                 Format format) {
-  GRAPHDB_ASSIGN_OR_RETURN(Located found, Locate(path, kDownloadBytesMax));
-  GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<env::CsvFile> file,
-                           OpenLoadCsvFile(found.file, found.name, format));
-  if (!found.download.has_value()) return file;
-  return std::make_unique<DownloadedCsv>(*std::move(found.download), std::move(file));
-}
-
-absl::StatusOr<std::string> ImportFolder::ReadText(const std::string& path, size_t bytes_max) {
-  GRAPHDB_ASSIGN_OR_RETURN(const Located found, Locate(path, bytes_max));
-  TextInput input(found.file, "", TextInput::kOnce);
-  std::string text;
-  while (text.size() <= bytes_max) {
-    const absl::StatusOr<absl::string_view> more = input.Next();
-    if (!more.ok()) {
-      return absl::Status(more.status().code(),
-                          absl::StrReplaceAll(more.status().message(), {{found.file, found.name}}));
-    }
-    if (more->empty()) return text;
-    absl::StrAppend(&text, *more);
+class RequestedImport final : public env::CsvFiles::Requested {
+ public:
+  // `download` is null unless `path` is a web address.
+  RequestedImport(std::string folder, const std::string& path, std::unique_ptr<Download> download)
+      : folder_(std::move(folder)),
+        path_(path),
+        name_(FirstInvalidUtf8(path) ? absl::CHexEscape(path) : path),
+        download_(std::move(download)) {
+    // The query may hold a secret.
+    if (download_ != nullptr) name_.resize(std::min(name_.size(), name_.find('?')));
   }
-  return absl::ResourceExhaustedError(
-      absl::StrCat(found.name, " has more than ", bytes_max >> 20, " MiB"));
+
+  bool IsReady() override { return download_ == nullptr || download_->HasEnded(); }
+
+  absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(env::CsvFiles::Format format) override {
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string file, Locate());
+    GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<env::CsvFile> rows,
+                             OpenLoadCsvFile(file, name_, format));
+    if (download_ == nullptr) return rows;
+    return std::make_unique<DownloadedCsv>(std::move(download_), std::move(rows));
+  }
+
+  absl::StatusOr<std::string> ReadText(size_t bytes_max) override {
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string file, Locate());
+    TextInput input(file, "", TextInput::kOnce);
+    std::string text;
+    while (text.size() <= bytes_max) {
+      const absl::StatusOr<absl::string_view> more = input.Next();
+      if (!more.ok()) {
+        return absl::Status(more.status().code(),
+                            absl::StrReplaceAll(more.status().message(), {{file, name_}}));
+      }
+      if (more->empty()) return text;
+      absl::StrAppend(&text, *more);
+    }
+    return absl::ResourceExhaustedError(
+        absl::StrCat(name_, " has more than ", bytes_max >> 20, " MiB"));
+  }
+
+ private:
+  absl::StatusOr<std::string> Locate() const {
+    if (download_ == nullptr) return FindInFolder(folder_, path_, name_);
+    absl::StatusOr<std::string> file = download_->Path();
+    if (file.ok()) return file;
+    return absl::Status(file.status().code(),
+                        absl::StrCat("cannot read ", name_, ": ", file.status().message()));
+  }
+
+  const std::string folder_;
+  const std::string path_;
+  std::string name_;  // for messages
+  std::unique_ptr<Download> download_;
+};
+
+}  // namespace
+
+std::unique_ptr<env::CsvFiles::Requested> ImportFolder::Request(const std::string& path,
+                                                                uint64_t download_bytes_max) {
+  return std::make_unique<RequestedImport>(
+      folder_, path,
+      env::IsWebAddress(path) ? downloader_.Fetch(path, download_bytes_max) : nullptr);
 }
 
 }  // namespace graphdb::prod

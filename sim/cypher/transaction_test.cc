@@ -321,6 +321,16 @@ TEST_F(TransactionTest, BatchesBeforeADamagedRowStayCommitted) {
   EXPECT_EQ(Run("MATCH (q:Q) RETURN count(q)"), 1500);
 }
 
+TEST_F(TransactionTest, AStatementThatWaitsForADownloadTimesOutWithoutEffect) {
+  v1::ClientRequest request;
+  request.mutable_query()->set_text("LOAD CSV FROM 'http://silent/v.csv' AS r CREATE (:Q)");
+  request.set_timeout_ms(500);
+  EXPECT_EQ(cluster_.Call(NodeId(2), request).response.error().reason(), v1::TIMED_OUT);
+  cluster_.world().csv_files().Put("http://silent/v.csv", SimCsvFiles::Rows(3, {"x"}));
+  EXPECT_EQ(Try(request.query().text()).error().message(), "");
+  EXPECT_EQ(Run("MATCH (q:Q) RETURN count(q)"), 3);
+}
+
 // The transaction begins at once, and commits when all work in the background has ended.
 TEST_F(TransactionTest, NoConflictWithTheRemovalOfUniqueKeys) {
   const auto commits_after_drop = [this](const std::string& mutant) {

@@ -22,14 +22,9 @@ class SimCsvFiles final : public env::CsvFiles {
     files_.insert_or_assign(path, File(std::move(rows), damaged));
   }
 
-  absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(const std::string& path, Format) override {
-    const auto found = files_.find(path);
-    if (found == files_.end()) return absl::NotFoundError(path + ": no such file");
-    return std::make_unique<File>(found->second);
-  }
-
-  absl::StatusOr<std::string> ReadText(const std::string& path, size_t) override {
-    return absl::NotFoundError(path + ": no such file");
+  // A web address that has not been put never answers.
+  std::unique_ptr<Requested> Request(const std::string& path, uint64_t) override {
+    return std::make_unique<Pending>(*this, path);
   }
 
  private:
@@ -49,6 +44,25 @@ class SimCsvFiles final : public env::CsvFiles {
     Rows rows_;
     bool damaged_;
     size_t next_ = 0;
+  };
+
+  class Pending final : public Requested {
+   public:
+    Pending(const SimCsvFiles& owner, std::string path) : owner_(owner), path_(std::move(path)) {}
+
+    bool IsReady() override { return !env::IsWebAddress(path_) || owner_.files_.contains(path_); }
+    absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(Format) override {
+      const auto found = owner_.files_.find(path_);
+      if (found == owner_.files_.end()) return absl::NotFoundError(path_ + ": no such file");
+      return std::make_unique<File>(found->second);
+    }
+    absl::StatusOr<std::string> ReadText(size_t) override {
+      return absl::NotFoundError(path_ + ": no such file");
+    }
+
+   private:
+    const SimCsvFiles& owner_;
+    const std::string path_;
   };
 
   std::map<std::string, File> files_;

@@ -20,6 +20,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/control/shard_control.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/cluster/live/follower_reads.h"
 #include "core/cluster/live/route.h"
 #include "core/graph/schema_rules.h"
@@ -147,12 +148,16 @@ Task<absl::StatusOr<bool>> HasDigest(control::JobRef job, std::string digest, bo
 }
 
 // PlanImport, which also refuses a file that does not fit the cluster's own indexes.
-absl::StatusOr<ImportPlan> PlanWithIndexes(const v1::CopyState& copy, const TargetFacts& target,
+absl::StatusOr<ImportPlan> PlanWithIndexes(const control::Context& context,
+                                           const v1::CopyState& copy, const TargetFacts& target,
                                            const v1::ImportBegin& file,
                                            const v1::MetaStateView& meta) {
   if (!file.source_history().empty() && meta.cluster_version() < shard::kHistoryClusterVersion) {
-    return control::Refuse("the file comes from a recovered cluster, and importing it needs ",
-                           "cluster version 6; finish upgrading every node first");
+    return control::Refuse(
+        control::VersionRefusal(context,
+                                "the file comes from a recovered cluster, and importing it needs",
+                                shard::kHistoryClusterVersion)
+            .message());
   }
   GRAPHDB_ASSIGN_OR_RETURN(const ImportPlan plan, PlanImport(copy, target, file));
   if (plan != ImportPlan::kNothing) GRAPHDB_RETURN_IF_ERROR(CheckOwnIndexes(meta, file.indexes()));
@@ -169,7 +174,7 @@ State Block(control::JobRef job, v1::CopyState copy, absl::Status* refusal) {
   if (control::AnyRefused(replies)) co_return ImportReplacedError();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
-  absl::StatusOr<ImportPlan> plan = PlanWithIndexes(copy, target, file, meta);
+  absl::StatusOr<ImportPlan> plan = PlanWithIndexes(job->context, copy, target, file, meta);
   if (plan.ok() && *plan != ImportPlan::kNothing) {
     copy.clear_next_indexes();
     const bool drops = !copy.indexes().indexes().empty() && !GRAPHDB_MUTANT("rule-M6.import-drops");
@@ -212,7 +217,7 @@ Task<absl::StatusOr<ImportPlan>> Preview(control::JobRef job, v1::CopyState copy
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
-  co_return PlanWithIndexes(copy, target, job->request.import().begin(), meta);
+  co_return PlanWithIndexes(job->context, copy, target, job->request.import().begin(), meta);
 }
 
 absl::Status CheckBegin(const v1::ImportBegin& file) {

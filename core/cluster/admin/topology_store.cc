@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/cluster/control/version_gate.h"
 #include "core/shard/meta_members.h"
 
 namespace graphdb::cluster::admin {
@@ -21,9 +22,8 @@ Task<absl::StatusOr<v1::MetaStateView>> MetaWithTopology(const control::Context&
     if (context.env.clock.Monotonic() - begun >= kVersionArrivesWithin) {
       if (shard::HasTopology(meta))
         co_return absl::UnavailableError("the cluster is still forming");
-      co_return absl::FailedPreconditionError(
-          "this command needs cluster version 4; the cluster switches to it once every node is "
-          "running and has been upgraded");
+      co_return control::VersionRefusal(context, "this command needs",
+                                        shard::kMembershipClusterVersion);
     }
     (void)co_await context.router.Sleep(kPause);
   }

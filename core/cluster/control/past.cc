@@ -5,15 +5,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/time_marks.h"
 
 namespace graphdb::cluster::control {
 namespace {
 
-// A new cluster switches to its newest version within a few seconds of its last member's arrival.
-constexpr Duration kVersionArrivesWithin = Duration::Seconds(6);
-constexpr Duration kVersionPause = Duration::Milliseconds(50);
 // A client's clock may be ahead by this much. Such a time stands for the present.
 constexpr int64_t kAheadMsMax = 1000;
 constexpr int kLookupsMax = 3;
@@ -63,19 +61,8 @@ std::vector<graph::UserRecord> UsersOf(const v1::MetaStateView& meta) {
 
 Task<absl::StatusOr<v1::MetaStateView>> AwaitOperationsVersion(const Context& context,
                                                                const char* feature) {
-  const Instant end = context.env.clock.Monotonic() + kVersionArrivesWithin;
-  for (;;) {  // ends with the time
-    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
-    if (meta.cluster_version() >= shard::kOperationsClusterVersion) co_return meta;
-    const bool held = context.host.holds_version();
-    if (held || context.env.clock.Monotonic() >= end) {
-      co_return absl::FailedPreconditionError(absl::StrCat(
-          feature, " needs cluster version ", shard::kOperationsClusterVersion, "; ",
-          held ? "the version is held until `graphdb-cli cluster upgrade finalize` is run"
-               : "the cluster switches to it once every node is running and has been upgraded"));
-    }
-    (void)co_await context.router.Sleep(kVersionPause);
-  }
+  return AwaitClusterVersion(context, absl::StrCat(feature, " needs"),
+                             shard::kOperationsClusterVersion);
 }
 
 Task<absl::StatusOr<v1::FoundMarks>> FindMarks(const Context& context, v1::FindMarks request) {

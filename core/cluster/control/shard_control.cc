@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
+#include "core/cluster/control/version_gate.h"
 
 namespace graphdb::cluster::control {
 namespace {
@@ -17,10 +18,8 @@ constexpr Duration kSettlesWithin = Duration::Seconds(20);
 constexpr Duration kLateBy = Duration::Milliseconds(15);
 constexpr Duration kSettlePauseFirst = Duration::Milliseconds(2);
 
-absl::Status OldVersionError() {
-  return absl::FailedPreconditionError(
-      "this command needs cluster version 2; the cluster switches to it once every node is "
-      "running and has been upgraded");
+absl::Status OldVersionError(const Context& context) {
+  return VersionRefusal(context, "this command needs", shard::kMigrationClusterVersion);
 }
 
 Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, ShardId shard,
@@ -37,7 +36,7 @@ Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, S
     const bool old = response.ok() && (response->status() == v1::SHARD_OLD_VERSION ||
                                        response->status() == v1::SHARD_INVALID);
     const bool switched = context.host.Meta().cluster_version() >= shard::kMigrationClusterVersion;
-    if (old && !switched && waited >= kVersionArrivesWithin) co_return OldVersionError();
+    if (old && !switched && waited >= kVersionArrivesWithin) co_return OldVersionError(context);
     if (waited >= kTryFor) {
       const absl::string_view why =
           response.ok() ? absl::string_view("it is not ready") : response.status().message();
@@ -50,7 +49,8 @@ Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, S
 }  // namespace
 
 Task<absl::StatusOr<ControlReplies>> Control(const Context& context, ShardControls controls) {
-  if (context.options.newest_version < shard::kMigrationClusterVersion) co_return OldVersionError();
+  if (context.options.newest_version < shard::kMigrationClusterVersion)
+    co_return OldVersionError(context);
   using Reply = absl::StatusOr<v1::ShardControlReply>;
   std::vector<Completion<Reply>> pending(controls.size());
   for (size_t i = 0; i < controls.size(); ++i) {

@@ -80,7 +80,9 @@ v1::MigrationCheck IndexFollower::Check(const IndexFollower* indexes) {
       break;
     case State::kUnsupported:
       check.set_value("not supported by the follower");
-      check.set_remedy("upgrade every node of the follower, or drop the indexes and constraints");
+      check.set_remedy(
+          "upgrade every node of the follower and finalize a held upgrade, or drop the indexes and "
+          "constraints");
       break;
     case State::kBuilding:
       check.set_value("being built");

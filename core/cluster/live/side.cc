@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/cluster/control/hold.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/cluster/live/bolt_addresses.h"
 #include "core/cluster/live/side_changes.h"
 #include "core/cluster/live/side_indexes.h"
@@ -255,7 +256,9 @@ Task<absl::StatusOr<Timestamp>> RaiseAllocators(const Context& context, uint64_t
     co_return absl::InvalidArgumentError("a bound is beyond the range of timestamps or ids");
   }
   if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
-    co_return absl::UnavailableError("this node has not switched to cluster version 2 yet");
+    co_return absl::UnavailableError(
+        control::VersionRefusal(context, "a live migration needs", shard::kMigrationClusterVersion)
+            .message());
   }
   v1::MetaRequest request;
   v1::RaiseAllocators* const raise = request.mutable_raise_allocators();

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/graph/schema_rules.h"
 
 namespace graphdb::cluster::live {
@@ -107,7 +108,9 @@ SideResult AdoptIndexes(const Context& context, v1::AdoptIndexes adopt) {
     if (reply.refused() || meta.cluster_version() < shard::kIndexClusterVersion) co_return reply;
     if (meta.cluster_version() < shard::kIndexKindsClusterVersion &&
         !graph::AreBasic(schema::FromProto(adopt.indexes()))) {
-      co_return absl::InvalidArgumentError("the definitions need cluster version 8");
+      co_return absl::InvalidArgumentError(
+          control::VersionRefusal(context, "the definitions need", shard::kIndexKindsClusterVersion)
+              .message());
     }
     v1::Schema next = schema::Successor(meta.schema());
     if (Follow(adopt, reply.state().role(), &next)) {

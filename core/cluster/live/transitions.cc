@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutant.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/cluster/live/status.h"
 #include "core/cluster/live/switch.h"
 
@@ -58,7 +59,10 @@ Changed PauseOrResume(Order order, v1::LiveState* state) {
 Changed Throttle(Order order, v1::LiveState* state) {
   if (state->phase() == v1::MIGRATION_FINALIZED) return CheckActive(*state);
   if (order.driver.context().host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
-    return absl::UnavailableError("the cluster has not switched to cluster version 2 yet");
+    return absl::UnavailableError(control::VersionRefusal(order.driver.context(),
+                                                          "a live migration needs",
+                                                          shard::kMigrationClusterVersion)
+                                      .message());
   }
   const uint64_t rate = order.request.throttle();
   if (state->throttle() == rate) return false;

@@ -48,6 +48,7 @@ class RouterHost {
   virtual const v1::MetaStateView* KnownMeta() const { return nullptr; }
   // Whether something came from that node just now.
   virtual bool Hears(NodeId node) const = 0;
+  virtual bool holds_version() const { return false; }
 };
 
 class Router final : public txn::ShardClient {
@@ -71,6 +72,7 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
   uint64_t IdFloor() const override { return id_floor_; }
   uint32_t ClusterVersion() const override;
+  bool HoldsVersion() const override { return host_.holds_version(); }
   uint64_t users_revision() const { return users_revision_; }
   // Whether a message of the node has arrived lately.
   bool Hears(NodeId node) const { return host_.Hears(node); }

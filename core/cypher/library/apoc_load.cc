@@ -40,8 +40,9 @@ Task<absl::Status> LoadJson(ProcedureCall& call) {
   if (!location.ok()) co_return Failure(location.status());
   const size_t leaves_loop = call.options().limits.yield_rows;  // reading may block
   GRAPHDB_CO_RETURN_IF_ERROR(co_await call.Work(leaves_loop));
-  const absl::StatusOr<std::string> text =
-      call.options().csv_files->ReadText(*location, kFileBytesMax);
+  auto file = call.options().csv_files->Request(*location, kFileBytesMax);
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*file, call.options()));
+  const absl::StatusOr<std::string> text = std::exchange(file, nullptr)->ReadText(kFileBytesMax);
   if (!text.ok()) co_return Failure(text.status());
   GRAPHDB_CO_RETURN_IF_ERROR(call.Hold(text->size()));
   for (absl::string_view rest = absl::StripAsciiWhitespace(*text); !rest.empty();

@@ -6,11 +6,15 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {
 
 constexpr absl::string_view kFileScheme = "file:";
+constexpr Duration kImportPauseFirst = Duration::Milliseconds(1);
+constexpr Duration kImportPauseMax = Duration::Milliseconds(25);
 
 // Decodes the percent escapes of what follows the scheme.
 std::string PathOf(absl::string_view url) {
@@ -43,6 +47,16 @@ absl::StatusOr<std::string> ImportLocation(absl::string_view reader, const Datum
       absl::StrCat(reader,
                    " reads only files in query.import_dir, named as 'file:///NAME', and the web "
                    "addresses that query.import_urls allows"));
+}
+
+Task<absl::Status> AwaitImport(env::CsvFiles::Requested& file, const ExecuteOptions& options) {
+  // Ends with the time limit of the download or of the statement.
+  for (Duration pause = kImportPauseFirst; !file.IsReady();
+       pause = std::min(pause * 2, kImportPauseMax)) {
+    if (!options.sleep) co_return NotSupported(kNoOffset, "a download in this context");
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await options.sleep(pause));
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace graphdb::cypher

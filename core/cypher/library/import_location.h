@@ -1,12 +1,13 @@
-// Where a statement may read a file from.
+// Where a statement may read a file from, and how it waits for one.
 //
-// Pure function; thread-safe.
+// Thread-safe (no state).
 #pragma once
 
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/cypher/api/query.h"
 #include "core/cypher/value/datum.h"
 #include "core/env/csv_files.h"
 
@@ -16,5 +17,8 @@ namespace graphdb::cypher {
 // An error names `reader`, and has no Cypher error.
 absl::StatusOr<std::string> ImportLocation(absl::string_view reader, const Datum& url,
                                            const env::CsvFiles* files, bool scheme_optional);
+
+// Waits until the file is ready, without occupying a thread. Fails if the statement is stopped.
+Task<absl::Status> AwaitImport(env::CsvFiles::Requested& file, const ExecuteOptions& options);
 
 }  // namespace graphdb::cypher

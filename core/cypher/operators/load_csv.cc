@@ -23,6 +23,7 @@ namespace graphdb::cypher {
 namespace {
 
 constexpr Threshold kBatchBytesMax{"csv-batch-bytes", 4u << 20};
+constexpr uint64_t kCsvDownloadBytesMax = uint64_t{1} << 30;  // download_bytes_max
 
 struct Warning {
   absl::string_view code;
@@ -96,17 +97,19 @@ class LoadCsv : public Operator {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum url,
                                 co_await writer.Value(*load_.url, rows_.row(row_)));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await LeaveTheLoop());
-    GRAPHDB_CO_RETURN_IF_ERROR(Open(url));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Open(url));
     co_return true;
   }
 
-  absl::Status Open(const Datum& url) {
+  Task<absl::Status> Open(const Datum& url) {
     env::CsvFiles* const files = context_.options().csv_files;
     const absl::StatusOr<std::string> path =
         ImportLocation("LOAD CSV", url, files, /*scheme_optional=*/false);
-    if (!path.ok()) return Failure(path.status().message());
-    auto file = files->Open(*path, {load_.delimiter, load_.has_headers});
-    if (!file.ok()) return Failure(file.status().message());
+    if (!path.ok()) co_return Failure(path.status().message());
+    const auto requested = files->Request(*path, kCsvDownloadBytesMax);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*requested, context_.options()));
+    auto file = requested->Open({load_.delimiter, load_.has_headers});
+    if (!file.ok()) co_return Failure(file.status().message());
     file_ = *std::move(file);
     path_ = FirstInvalidUtf8(*path).has_value() ? absl::CHexEscape(*path) : *path;
     headers_.clear();
@@ -116,7 +119,7 @@ class LoadCsv : public Operator {
     for (env::CsvFile::Remark& remark : file_->remarks()) {
       Notify(WarningOf(remark.kind), std::move(remark.text));
     }
-    return absl::OkStatus();
+    co_return absl::OkStatus();
   }
 
   void Notify(const Warning& warning, std::string description) const {

@@ -25,9 +25,9 @@ absl::Status CheckVersion(const graph::PropertyMap& properties, ShardClient& cli
       client.ClusterVersion() >= shard::kTemporalClusterVersion) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("temporal values and points can be stored from cluster version ",
-                   shard::kTemporalClusterVersion, "; finish upgrading every node first"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "temporal values and points can be stored from cluster version ",
+      shard::kTemporalClusterVersion, "; ", shard::UpgradeAdvice(client.HoldsVersion())));
 }
 
 absl::Status Validate(const graph::Node& node, ShardClient& client) {

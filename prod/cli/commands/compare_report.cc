@@ -129,8 +129,10 @@ Json ComparisonJson(const migrate::Comparison& result, double sample_rate) {
   for (const migrate::Difference& difference : result.listed) {
     const storage::LogicalKey key = KeyOf(difference);
     const bool node = key.tag == storage::Tag::kNode;
+    const uint64_t id = node ? key.node.value() : key.relationship.value();
     differences.push_back({{"kind", node ? "node" : "relationship"},
-                           {"id", node ? key.node.value() : key.relationship.value()},
+                           {"id", id},
+                           {"element_id", ElementIdString(id)},
                            {"source", ElementJson(difference.source)},
                            {"target", ElementJson(difference.target)}});
   }

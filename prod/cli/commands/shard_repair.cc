@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/format_value.h"
 #include "prod/cli/invocation.h"
 #include "prod/cli/table.h"
 #include "prod/cli/text.h"
@@ -25,7 +26,10 @@ Json ToJson(const v1::RepairReport& report, bool applied) {
                         {"type", one.type()},
                         {"start", one.start()},
                         {"end", one.end()},
-                        {"action", ActionText(one)}});
+                        {"action", ActionText(one)},
+                        {"element_id", ElementIdString(one.id())},
+                        {"start_element_id", ElementIdString(one.start())},
+                        {"end_element_id", ElementIdString(one.end())}});
   }
   return {{"applied", applied},
           {"completed", report.completed()},

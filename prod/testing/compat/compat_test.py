@@ -239,7 +239,11 @@ class Cases:
             expect_state(cluster, self.expected["held"])
             history.expect_entries(cluster, history.BEFORE_MOMENT)
             features.expect_unique_keys(cluster, "UNAVAILABLE")
-            features.expect_refused(cluster.attempt("exec", newer), "cluster version")
+            for command in (("exec", newer),
+                            ("exec", "CREATE FULLTEXT INDEX f FOR (e:Entry) ON EACH [e.text]"),
+                            ("backup", "status"), ("changes", "--until-now"),
+                            ("query", "--at", 1, "MATCH (n) RETURN n")):
+                features.expect_refused(cluster.attempt(*command), "cluster upgrade finalize")
             status = cluster.json("cluster", "upgrade", "status")
             expect_equal("the held version", (status["cluster_version"], status["held"]),
                          (_HELD_CLUSTER_VERSION, True))

@@ -47,6 +47,10 @@ class ProductionTest(ClusterTest):
         nodes = [change["node"] for one in small for change in one["changes"][:2]]
         self.assertEqual([node["properties"]["n"] for node in nodes if node["labels"] == ["W"]],
                          writer.acknowledged)
+        edges = [one["changes"][2]["relationship"] for one in small]
+        self.assertCountEqual(
+            [[edge[f"{end}element_id"] for end in ("", "start_", "end_")] for edge in edges],
+            cluster.rows("MATCH (a:W)-[r]->(b) RETURN elementId(r), elementId(a), elementId(b)"))
         self.assertEqual(self.changes(cluster, small[1]["cursor"]), [*small[2:], large])
         past = cluster.json("query", "--at", small[1]["commit_timestamp"], "MATCH (n) RETURN n")
         self.assertEqual(len(past["rows"]), 4)

@@ -5,11 +5,13 @@ import contextlib
 import json
 import os
 import resource
+import shutil
 import signal
 import socket
 import ssl
 import subprocess
 import time
+import types
 
 from cluster import PROXY, SERVER, ClusterTest, eventually, get, main
 from prod.testing.launcher.nodes import Node, free_address
@@ -276,6 +278,40 @@ class SecurityTest(ClusterTest):
         self.assertIn("Migration: primary", new.cli("cluster", "status"))
         writer.finish(self)
         self.assertIn("ada", new.cli("migrate", "audit"))
+
+    def test_the_proxy_follows_a_change_of_ca_on_both_sides(self):
+        sides = {"primary": self.cluster(size=1), "shadow": self.cluster(size=1)}
+        proxy = types.SimpleNamespace(metrics=free_address())
+        config = {"listen_addr": free_address(), "metrics": {"listen_addr": proxy.metrics}}
+
+        def start_with_new_ca(side):
+            shutil.rmtree(side.folder / "certs", ignore_errors=True)
+            certs = make_certificates(side)
+            side.more = lambda node: {"grpc": tls_of(certs, node.name)}
+            side.start()
+
+        def await_sides_up(count):
+            eventually(f"{count} sides answer the proxy", lambda: count == sum(
+                line.startswith("graphdb_proxy_side_up") and line.endswith(" 1")
+                for line in get(proxy, "/metrics")[1].splitlines()))
+
+        for name, side in sides.items():
+            start_with_new_ca(side)
+            trusted = shutil.copy(side.folder / "certs/ca.crt", side.folder / "trusted.crt")
+            config[name] = {"addresses": [side.addresses()],
+                            "tls": {"enabled": True, "ca_file": str(trusted)}}
+        file = self.folder() / "proxy.yaml"
+        file.write_text(json.dumps(config))
+        process = subprocess.Popen([PROXY, "--config", file], stderr=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        await_sides_up(2)
+        for side in sides.values():
+            side.kill()
+            start_with_new_ca(side)
+            await_sides_up(1)
+            shutil.copy(side.folder / "certs/ca.crt", side.folder / "trusted.crt")
+            await_sides_up(2)
 
 
 if __name__ == "__main__":
