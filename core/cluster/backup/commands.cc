@@ -1,5 +1,6 @@
 #include "core/cluster/backup/commands.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,8 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/status_macros.h"
-#include "core/cluster/backup/inventory.h"
+#include "core/cluster/backup/inspection.h"
 #include "core/cluster/backup/state.h"
+#include "core/cluster/backup/target_check.h"
 #include "core/cluster/control/past.h"
 
 namespace graphdb::cluster::backup {
@@ -20,7 +22,7 @@ constexpr uint64_t kPeriodMsMax = 3650 * kDayMs;
 constexpr uint64_t kFlushMsMax = 3'600'000;
 constexpr size_t kUrlBytesMax = 512;
 constexpr Duration kProbeWithin = Duration::Seconds(15);
-constexpr Duration kReportEvery = Duration::Seconds(1);
+constexpr Duration kCheckWithin = Duration::Seconds(3);
 
 using control::Context;
 
@@ -61,27 +63,52 @@ absl::StatusOr<v1::StartBackup> Complete(const v1::StartBackup& given,
   return settings;
 }
 
+// What the nodes have found out about a target.
+struct Probed {
+  std::string token;  // of the marker
+  MissingRights own;
+  std::vector<std::string> warnings;  // of all nodes
+};
+
+void AddWarnings(const MissingRights& rights, std::vector<std::string>* warnings) {
+  if (!rights.list.empty()) warnings->push_back(rights.list);
+  if (!rights.remove.empty()) warnings->push_back(rights.remove);
+}
+
+Task<absl::StatusOr<MissingRights>> ProbeAsPeer(const Context& context, v1::ProbeTarget probe) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, probe.url()));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, probe.token()));
+  co_return co_await ProbeRights(context, store);
+}
+
 // A node that is down is not asked. It checks the marker before it ever writes.
-Task<absl::Status> ProbeAll(const Context& context, std::string url, std::string token) {
+Task<absl::Status> ProbeAll(const Context& context, StoreRef store, std::string url,
+                            Probed* probed) {
   v1::NodeRequest request;
   request.mutable_probe_target()->set_url(url);
-  request.mutable_probe_target()->set_token(std::move(token));
+  request.mutable_probe_target()->set_token(probed->token);
   const std::vector<NodeId> nodes = OtherPeers(context.options);
   std::vector<Completion<control::NodeAnswer>> answers = context.AskAll(request, kProbeWithin);
+  const absl::StatusOr<MissingRights> own = co_await ProbeRights(context, store);
+  if (!own.ok()) co_return TargetError(url, context.identity.node, own.status().message());
+  probed->own = *own;
+  AddWarnings(*own, &probed->warnings);
   for (const NodeId node : nodes) {
     if (!context.router.Hears(node)) continue;
     const control::NodeAnswer answer = co_await answers[node.value()];
-    if (answer.ok() && !answer->answer().empty()) {
+    if (!answer.ok()) continue;
+    if (!answer->answer().empty())
       co_return TargetError(url, context.NodeName(node), answer->answer());
-    }
+    for (const std::string& warning : answer->warnings()) probed->warnings.push_back(warning);
   }
   co_return absl::OkStatus();
 }
 
-// Returns the token of the marker, which is the old one if the target still has that.
-Task<absl::StatusOr<std::string>> MarkTarget(const Context& context, const v1::BackupState& state,
-                                             StoreRef store, std::string url) {
-  std::string token = state.token();
+// The token is the old one if the target still has that marker.
+Task<absl::StatusOr<Probed>> MarkTarget(const Context& context, const v1::BackupState& state,
+                                        StoreRef store, std::string url) {
+  Probed probed;
+  std::string& token = probed.token = state.token();
   absl::Status status = absl::NotFoundError("");
   if (state.settings().url() == url) status = co_await ReadMarker(store, token);
   const bool anew = absl::IsNotFound(status);
@@ -89,10 +116,10 @@ Task<absl::StatusOr<std::string>> MarkTarget(const Context& context, const v1::B
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
     token = absl::StrFormat("%016x", context.env.random.Stream("backup.token", now.value()).Next());
   }
-  if (anew || status.ok()) status = co_await WriteMarker(store, token);
+  if (anew || (status.ok() && store->encrypts())) status = co_await WriteMarker(store, token);
   if (!status.ok()) co_return TargetError(url, context.identity.node, status.message());
-  status = co_await ProbeAll(context, url, token);
-  if (status.ok()) co_return token;
+  status = co_await ProbeAll(context, store, url, &probed);
+  if (status.ok()) co_return probed;
   if (anew) {
     auto removed = store->Remove(MarkerName(token));
     (void)co_await removed;
@@ -100,13 +127,17 @@ Task<absl::StatusOr<std::string>> MarkTarget(const Context& context, const v1::B
   co_return status;
 }
 
+// `warnings` receives those of all nodes; the state keeps only one node's.
 Task<absl::StatusOr<v1::MetaStateView>> Start(const Context& context, v1::MetaStateView meta,
-                                              v1::StartBackup given) {
+                                              v1::StartBackup given,
+                                              std::vector<std::string>* warnings) {
   const v1::BackupState before = meta.backup();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::StartBackup settings, Complete(given, before));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, settings.url()));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string token,
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Probed probed,
                               co_await MarkTarget(context, before, store, settings.url()));
+  const std::string& token = probed.token;
+  *warnings = probed.warnings;
   const int64_t now_ms = context.env.clock.WallUnixMilliseconds();
   const Edit start = [&](const v1::MetaStateView&, v1::BackupState* state) {
     const bool continues = state->running() && state->token() == token;
@@ -124,12 +155,21 @@ Task<absl::StatusOr<v1::MetaStateView>> Start(const Context& context, v1::MetaSt
     state->set_token(token);
     state->set_encrypted(store->encrypts());
     *state->mutable_settings() = settings;
+    state->clear_marker_missing();
+    state->set_list_warning(probed.own.list);
+    state->set_remove_warning(probed.own.remove);
     return absl::OkStatus();
   };
   if (!before.running() || before.token() != token) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await DropHold(context, meta, std::string()));
   }
-  co_return co_await Update(context, meta, start);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, start));
+  if (meta.backup().fulls().empty()) co_return meta;
+  // What this check cannot finish is left to the periodic one.
+  CheckOptions check;
+  check.until = context.env.clock.Monotonic() + kCheckWithin;
+  (void)co_await CheckTarget(context, std::move(check));
+  co_return co_await context.MetaState();
 }
 
 Task<absl::StatusOr<v1::MetaStateView>> Stop(const Context& context, v1::MetaStateView meta) {
@@ -138,102 +178,35 @@ Task<absl::StatusOr<v1::MetaStateView>> Stop(const Context& context, v1::MetaSta
     state->clear_log_problem();
     state->clear_full_problem();
     state->clear_prune_problem();
+    state->clear_waiting();
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, stop));
   co_return co_await DropHold(context, meta, std::string());
 }
 
-Task<absl::Status> ReportProgress(control::JobRef job, Instant* reported,
-                                  const v1::BackupInventory& inventory) {
-  const Instant now = job->context.env.clock.Monotonic();
-  if (now - *reported >= kReportEvery) {
-    *reported = now;
-    v1::ClientResponse part;
-    v1::BackupInventory& counts = *part.mutable_admin()->mutable_backup_inventory();
-    counts.set_pieces(inventory.pieces());
-    counts.set_pieces_verified(inventory.pieces_verified());
-    job->caller.reply(std::move(part));
-  }
-  co_return co_await job->WaitForCaller();
-}
-
-// Only the cluster knows whether the newest pieces, or the oldest, have been removed.
-void CheckAgainstState(const v1::MetaStateView& meta, v1::BackupInventory* inventory) {
-  const v1::BackupState& state = meta.backup();
-  for (const v1::FullBackup& full : state.fulls()) {
-    const uint64_t at = full.moment().timestamp();
-    const auto is_it = [at](const v1::BackupSnapshot& one) {
-      return one.moment().timestamp() == at;
-    };
-    if (absl::c_any_of(inventory->snapshots(), is_it)) continue;
-    AddProblem(absl::StrCat("the full snapshot of timestamp ", at, " is missing"), inventory);
-  }
-  const auto has_newest = [&state](const v1::BackupRange& range) {
-    return range.history() == state.fulls().rbegin()->history() &&
-           range.last().timestamp() >= state.newest().timestamp();
+Task<absl::StatusOr<v1::MetaStateView>> AskForFull(const Context& context, v1::MetaStateView meta) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
+  const Edit ask = [now](const v1::MetaStateView&, v1::BackupState* state) {
+    if (!state->running()) {
+      return absl::FailedPreconditionError("no backup is running; see `graphdb-cli backup start`");
+    }
+    state->set_full_wanted(std::max(state->full_wanted(), now.value()));
+    return absl::OkStatus();
   };
-  if (state.fulls().empty() || absl::c_any_of(inventory->ranges(), has_newest)) return;
-  AddProblem(absl::StrCat("the log up to timestamp ", state.newest().timestamp(),
-                          " was stored, but part of it is missing"),
-             inventory);
-}
-
-// `outcome` tells a failure of the cluster from one of the target.
-Task<absl::Status> Refresh(const Context& context, v1::MetaStateView* meta, absl::Status* outcome) {
-  absl::StatusOr<v1::MetaStateView> fresh = co_await context.MetaState();
-  *outcome = fresh.status();
-  if (fresh.ok()) *meta = *std::move(fresh);
-  co_return *outcome;
-}
-
-Task<absl::StatusOr<v1::BackupInventory>> Inspect(control::JobRef job, v1::MetaStateView meta) {
-  const Context& context = job->context;
-  const std::string url = meta.backup().settings().url();
-  if (url.empty()) {
-    co_return absl::FailedPreconditionError(
-        "this database has no backup; run `backup start`, or name a target with --from URL");
-  }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, url));
-  Instant reported = context.env.clock.Monotonic();
-  InventoryOptions options;
-  options.verify = job->request.backup().has_verify();
-  options.workers = context.env.workers;
-  // This node's replica of the meta group may not know yet what the leader is pruning.
-  v1::MetaStateView now = meta;
-  absl::Status refreshed;
-  options.refresh = [&] { return Refresh(context, &now, &refreshed); };
-  options.is_expired = [&now](const std::string& history, bool full, Timestamp to) {
-    return now.backup().running() && IsExpired(now, history, full, to);
-  };
-  options.on_progress = [job, &reported](const v1::BackupInventory& inventory) {
-    return ReportProgress(job, &reported, inventory);
-  };
-  absl::StatusOr<v1::BackupInventory> inventory = co_await TakeInventory(*store, options);
-  GRAPHDB_CO_RETURN_IF_ERROR(refreshed);
-  if (!inventory.ok()) {
-    if (absl::IsDeadlineExceeded(inventory.status())) co_return inventory;
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("cannot read ", url, ": ", inventory.status().message()));
-  }
-  // What has expired since the listing began may have been pruned.
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView after, co_await context.MetaState());
-  const v1::FullBackup* const horizon = HorizonOf(after);
-  auto& fulls = *meta.mutable_backup()->mutable_fulls();
-  while (horizon != nullptr && !fulls.empty() &&
-         fulls[0].moment().timestamp() < horizon->moment().timestamp()) {
-    fulls.DeleteSubrange(0, 1);
-  }
-  CheckAgainstState(meta, &*inventory);
-  co_return inventory;
+  co_return co_await Update(context, std::move(meta), ask);
 }
 
 }  // namespace
 
-Task<absl::Status> Probe(const Context& context, v1::ProbeTarget probe) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, probe.url()));
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, probe.token()));
-  co_return co_await WriteMarker(store, probe.token());
+Task<v1::NodeResponse> Probe(const Context& context, v1::ProbeTarget probe) {
+  const absl::StatusOr<MissingRights> rights = co_await ProbeAsPeer(context, std::move(probe));
+  v1::NodeResponse response;
+  response.set_answer(std::string(rights.status().message()));
+  std::vector<std::string> warnings;
+  if (rights.ok()) AddWarnings(*rights, &warnings);
+  response.mutable_warnings()->Assign(warnings.begin(), warnings.end());
+  co_return response;
 }
 
 control::JobResult RunCommand(control::JobRef job) {
@@ -247,8 +220,16 @@ control::JobResult RunCommand(control::JobRef job) {
                                 co_await Inspect(job, meta));
     co_return response;
   }
+  if (request.has_forget()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_admin()->mutable_backup_inventory(),
+                                co_await Forget(job, meta));
+    co_return response;
+  }
+  std::vector<std::string> warnings;
   if (request.has_start()) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Start(context, meta, request.start()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Start(context, meta, request.start(), &warnings));
+  } else if (request.has_now()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await AskForFull(context, meta));
   } else if (request.has_stop()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Stop(context, meta));
   } else if (!request.has_status()) {
@@ -258,6 +239,9 @@ control::JobResult RunCommand(control::JobRef job) {
   v1::BackupStatus& status = *response.mutable_admin()->mutable_backup();
   status = StatusOf(meta, context.env.clock.WallUnixMilliseconds());
   status.set_present(present.value());
+  for (const std::string& warning : warnings) {
+    if (!absl::c_linear_search(status.warnings(), warning)) status.add_warnings(warning);
+  }
   co_return response;
 }
 

@@ -9,7 +9,7 @@ namespace graphdb::cluster::backup {
 
 control::JobResult RunCommand(control::JobRef job);
 
-// Whether this node can read the marker of the target, and write there.
-Task<absl::Status> Probe(const control::Context& context, v1::ProbeTarget probe);
+// Whether this node can read the marker of the target and write there, and which rights it lacks.
+Task<v1::NodeResponse> Probe(const control::Context& context, v1::ProbeTarget probe);
 
 }  // namespace graphdb::cluster::backup

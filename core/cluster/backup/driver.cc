@@ -1,29 +1,25 @@
 #include "core/cluster/backup/driver.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
+#include "proto/live.pb.h"
 
 namespace graphdb::cluster::backup {
 namespace {
 
-constexpr Duration kFirstPause = Duration::Milliseconds(200);
 constexpr Duration kLogPauseMax = Duration::Seconds(2);
 constexpr Duration kLongPauseMax = Duration::Seconds(30);
-constexpr int kDoublingsMax = 10;
+// How often a backup that waits looks whether its database has become the primary.
+constexpr Duration kWaitingPause = Duration::Seconds(1);
 constexpr int kPutsMax = 4;
 // An election is no problem of the backup.
 constexpr int kFailuresBeforeReport = 2;
-constexpr size_t kProblemBytesMax = 600;
-
-Duration PauseAfter(int failures) {
-  return kFirstPause * (int64_t{1} << std::min(failures - 1, kDoublingsMax));
-}
 
 Task<bool> PauseBeforePut(const control::Context& context, v1::StandingHold hold, int failures) {
   if (failures >= kPutsMax) co_return false;
-  (void)co_await context.router.Sleep(PauseAfter(failures));
+  (void)co_await context.router.Sleep(PauseAfter(failures, kLongPauseMax));
   co_return IsInCharge(context, hold);
 }
 
@@ -49,11 +45,14 @@ void Driver::Tick() {
   const v1::MetaStateView& meta = context_.host.Meta();
   const v1::BackupState& state = meta.backup();
   if (!state.running() && !state.has_hold()) return;
+  NoticeMigration();
   const Instant now = context_.env.clock.Monotonic();
+  const bool waits = state.running() && state.waiting() && !state.has_hold();
   const Duration interval =
-      Duration::Milliseconds(static_cast<int64_t>(state.settings().flush_every_ms()));
-  const bool urgent = !state.running() || !state.has_hold() || log_.failures > 0 ||
-                      state.through().timestamp() == state.hold().begin();
+      waits ? kWaitingPause
+            : Duration::Milliseconds(static_cast<int64_t>(state.settings().flush_every_ms()));
+  const bool urgent = !waits && (!state.running() || !state.has_hold() || log_.failures > 0 ||
+                                 state.through().timestamp() == state.hold().begin());
   // The interval may have been shortened.
   const bool due = !flush_due_.has_value() || now >= *flush_due_ || now + interval < *flush_due_;
   if (IsReady(log_) && (urgent || due)) {
@@ -66,9 +65,37 @@ void Driver::Tick() {
   if (IsFullSnapshotDue(context_.host.Meta()) && IsReady(full_)) {
     Start(&full_, ShipFullSnapshot(context_, &progress_), kLongPauseMax);
   }
-  if (IsPruningDue(context_.host.Meta()) && IsReady(pruning_)) {
-    Start(&pruning_, Prune(context_), kLongPauseMax);
+  // After a loss, pruning may no longer be due, and then it has no problem either.
+  const bool ends_problem = !context_.host.Meta().backup().prune_problem().empty();
+  if ((IsPruningDue(context_.host.Meta()) || ends_problem) && IsReady(pruning_)) {
+    Start(&pruning_, Prune(context_, &progress_), kLongPauseMax);
   }
+  CheckIfDue();
+}
+
+// When the roles of a live migration change, the backup does not wait for its next flush.
+void Driver::NoticeMigration() {
+  const v1::LiveCell& cell = context_.host.Meta().live();
+  if (std::exchange(live_revision_, cell.revision()) == cell.revision()) return;
+  v1::LiveState live;
+  if (!live.ParseFromString(cell.state())) return;
+  if (std::exchange(live_epoch_, live.epoch()) != live.epoch()) flush_due_.reset();
+}
+
+// A check that fails is simply repeated at the next turn. The log reports a target that is down.
+void Driver::CheckIfDue() {
+  const v1::BackupState& state = context_.host.Meta().backup();
+  const Instant now = context_.env.clock.Monotonic();
+  if (!checked_at_.has_value()) checked_at_ = now;
+  if (checking_ || !state.running() || now < *checked_at_ + CheckInterval(state, patrol_) ||
+      GRAPHDB_MUTANT("rule-B7.checks-periodically")) {
+    return;
+  }
+  checking_ = true;
+  Spawn(CheckTarget(context_, {.patrol = &patrol_}), [this](const absl::Status&) {
+    checking_ = false;
+    checked_at_ = context_.env.clock.Monotonic();
+  });
 }
 
 void Driver::Start(Activity* activity, Task<absl::Status> work, Duration pause_max) {
@@ -83,17 +110,12 @@ Task<absl::Status> Driver::RunAndReport(Activity* activity, Task<absl::Status> w
   activity->failures = status.ok() ? 0 : activity->failures + 1;
   activity->retry_at.reset();
   if (!status.ok()) {
-    const Duration pause = std::min(PauseAfter(activity->failures), pause_max);
+    const Duration pause = PauseAfter(activity->failures, pause_max);
     activity->retry_at = context_.env.clock.Monotonic() + pause;
     if (absl::IsCancelled(status) || activity->failures < kFailuresBeforeReport) co_return status;
   }
-  std::string problem;
-  if (!status.ok()) {
-    problem =
-        absl::StrCat(context_.identity.node, ": ", status.message().substr(0, kProblemBytesMax));
-    // The field must be valid UTF-8, and a target's answer need not be.
-    std::replace_if(problem.begin(), problem.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
-  }
+  const std::string problem =
+      status.ok() ? "" : absl::StrCat(context_.identity.node, ": ", Printable(status.message()));
   v1::BackupState known = context_.host.Meta().backup();
   const std::string before = *(known.*activity->problem)();
   if (before == problem) co_return status;

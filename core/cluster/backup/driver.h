@@ -34,12 +34,20 @@ class Driver {
   void Start(Activity* activity, Task<absl::Status> work, Duration pause_max);
   Task<absl::Status> RunAndReport(Activity* activity, Task<absl::Status> work, Duration pause_max);
 
+  void NoticeMigration();
+  void CheckIfDue();
+
   const control::Context& context_;
   Activity log_{&v1::BackupState::mutable_log_problem};
   Activity full_{&v1::BackupState::mutable_full_problem};
   Activity pruning_{&v1::BackupState::mutable_prune_problem};
   std::optional<Instant> flush_due_;
   Progress progress_;
+  bool checking_ = false;
+  std::optional<Instant> checked_at_;
+  Patrol patrol_;
+  uint64_t live_revision_ = 0;
+  uint64_t live_epoch_ = 0;
 };
 
 }  // namespace graphdb::cluster::backup

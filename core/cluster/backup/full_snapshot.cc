@@ -73,8 +73,10 @@ void Remember(const v1::FullBackup& full, v1::BackupState* state) {
 bool IsFullSnapshotDue(const v1::MetaStateView& meta) {
   const v1::BackupState& state = meta.backup();
   if (!state.running() || !state.has_hold()) return false;
-  return !HasBase(state) || state.fulls().rbegin()->clock_ms() + state.settings().full_every_ms() <=
-                                meta.past().clock_ms();
+  if (!HasBase(state)) return true;
+  const v1::FullBackup& last = *state.fulls().rbegin();
+  return last.moment().timestamp() < state.full_wanted() ||
+         last.clock_ms() + state.settings().full_every_ms() <= meta.past().clock_ms();
 }
 
 Task<absl::Status> ShipFullSnapshot(const Context& context, Progress* progress) {
@@ -85,7 +87,7 @@ Task<absl::Status> ShipFullSnapshot(const Context& context, Progress* progress) 
   GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, state.settings().url()));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, state.token()));
   // The marker then has the newest key, so that older keys can be retired in time.
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await WriteMarker(store, state.token()));
+  if (store->encrypts()) GRAPHDB_CO_RETURN_IF_ERROR(co_await WriteMarker(store, state.token()));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await context.router.GetTimestamp());
   uint64_t clock_ms = 0;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto marks, co_await ReadMarks(context, at, at, &clock_ms));
@@ -106,6 +108,8 @@ Task<absl::Status> ShipFullSnapshot(const Context& context, Progress* progress) 
   full.set_history(hold.history());
   *full.mutable_moment() = piece.End();
   full.set_clock_ms(clock_ms);
+  full.set_chain(hold.begin());
+  full.set_parts(writer.parts());
   const Edit record = [&](const v1::MetaStateView&, v1::BackupState* next) {
     if (next->hold().id() == hold.id()) Remember(full, next);
     return absl::OkStatus();

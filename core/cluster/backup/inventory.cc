@@ -10,7 +10,7 @@
 namespace graphdb::cluster::backup {
 namespace {
 
-bool IsExpired(const InventoryOptions& options, const Piece& piece) {
+bool IsLeftOut(const InventoryOptions& options, const Piece& piece) {
   return options.is_expired != nullptr && options.is_expired(piece.history, piece.full, piece.to);
 }
 
@@ -30,15 +30,20 @@ void Describe(const Chain& chain, v1::BackupInventory* inventory) {
   }
 }
 
-Task<absl::Status> Verify(env::ObjectStore& store, const InventoryOptions& options,
-                          const std::vector<Piece>& pieces, v1::BackupInventory* inventory) {
-  PieceReader reader(store, options.workers, pieces);
+}  // namespace
+
+Task<absl::Status> VerifyPieces(env::ObjectStore& store, const InventoryOptions& options,
+                                const std::vector<Piece>& pieces, v1::BackupInventory* inventory) {
+  PieceReader reader(store, options.workers, pieces, options.retry);
   while (!reader.done()) {
     const Piece& piece = pieces[reader.position()];
     const absl::Status status = (co_await reader.Next()).status();
-    if (absl::IsDataLoss(status) || absl::IsFailedPrecondition(status)) {
+    if (IsDamage(status)) {
       if (options.refresh != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await options.refresh());
-      if (!IsExpired(options, piece)) AddProblem(status.message(), inventory);
+      if (!IsLeftOut(options, piece)) {
+        AddProblem(status.message(), inventory);
+        if (options.on_fault != nullptr) options.on_fault({piece, std::string(status.message())});
+      }
       reader.SkipPiece();
     } else if (!status.ok()) {
       co_return status;
@@ -50,8 +55,6 @@ Task<absl::Status> Verify(env::ObjectStore& store, const InventoryOptions& optio
   co_return absl::OkStatus();
 }
 
-}  // namespace
-
 void AddProblem(absl::string_view problem, v1::BackupInventory* inventory) {
   inventory->set_problem_count(inventory->problem_count() + 1);
   if (inventory->problems_size() < kProblemsMax) inventory->add_problems(std::string(problem));
@@ -59,20 +62,22 @@ void AddProblem(absl::string_view problem, v1::BackupInventory* inventory) {
 
 Task<absl::StatusOr<v1::BackupInventory>> TakeInventory(env::ObjectStore& store,
                                                         InventoryOptions options) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<Chain> chains, co_await ListChains(store));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<Chain> chains,
+                              co_await ListChains(store, options.retry, options.history));
   if (options.refresh != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await options.refresh());
   v1::BackupInventory inventory;
   std::vector<Piece> all;
   for (Chain& chain : chains) {
     for (std::vector<Piece>* const pieces : {&chain.fulls, &chain.logs}) {
-      std::erase_if(*pieces, [&options](const Piece& piece) { return IsExpired(options, piece); });
+      std::erase_if(*pieces, [&options](const Piece& piece) { return IsLeftOut(options, piece); });
       all.insert(all.end(), pieces->begin(), pieces->end());
     }
     Describe(chain, &inventory);
   }
   inventory.set_pieces(all.size());
   for (const Piece& piece : all) inventory.set_bytes(inventory.bytes() + piece.bytes);
-  if (options.verify) GRAPHDB_CO_RETURN_IF_ERROR(co_await Verify(store, options, all, &inventory));
+  if (options.verify)
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await VerifyPieces(store, options, all, &inventory));
   co_return inventory;
 }
 

@@ -5,8 +5,11 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "core/base/ids.h"
+#include "core/cluster/backup/listing.h"
+#include "core/cluster/backup/piece.h"
 #include "core/env/object_store.h"
 #include "core/env/task.h"
 #include "core/env/workers.h"
@@ -26,11 +29,19 @@ struct InventoryOptions {
   std::function<Task<absl::Status>()> refresh = nullptr;
   // Called after each object that was read. An error ends the verification.
   std::function<Task<absl::Status>(const v1::BackupInventory&)> on_progress = nullptr;
+  // Called for each piece that cannot be read.
+  std::function<void(Fault)> on_fault = nullptr;
+  Retry retry = nullptr;
+  std::string history = {};  // if it is not empty, the others are left out
 };
 
 // Fails only if the target cannot be read. What is wrong with its content is in the result.
 Task<absl::StatusOr<v1::BackupInventory>> TakeInventory(env::ObjectStore& store,
                                                         InventoryOptions options);
+
+// Reads the pieces, and adds their problems to `inventory`.
+Task<absl::Status> VerifyPieces(env::ObjectStore& store, const InventoryOptions& options,
+                                const std::vector<Piece>& pieces, v1::BackupInventory* inventory);
 
 void AddProblem(absl::string_view problem, v1::BackupInventory* inventory);
 

@@ -4,13 +4,16 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cluster/backup/steps.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/schema_definitions.h"
+#include "core/cluster/control/shard_control.h"
 #include "core/cluster/control/standing_hold.h"
+#include "core/shard/live_side.h"
 #include "core/shard/meta_past.h"
 
 namespace graphdb::cluster::backup {
@@ -31,6 +34,7 @@ Task<absl::Status> BeginChain(const Context& context, v1::MetaStateView meta) {
   const Edit record = [&](const v1::MetaStateView&, v1::BackupState* state) {
     if (!state->running() || state->has_hold() || state->token() != token) return absl::OkStatus();
     *state->mutable_hold() = hold;
+    state->clear_waiting();
     state->clear_through();
     state->mutable_through()->set_timestamp(hold.begin());
     return absl::OkStatus();
@@ -128,6 +132,38 @@ Task<absl::StatusOr<StoreRef>> OpenTarget(const Context& context, const v1::Back
   co_return store;
 }
 
+// Whether a live migration has taken the clients away, now or at any time after `since`.
+Task<absl::StatusOr<bool>> HasFollowed(const Context& context, Timestamp since) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                              co_await control::ControlAll(context, nothing));
+  co_return absl::c_any_of(shards, [since](const v1::ShardControlReply& one) {
+    return !shard::ServesClients(one.live().role().mode()) ||
+           one.live().serves_from() > since.value();
+  });
+}
+
+// The note makes a restore warn that the data of the migration is not in this backup.
+Task<absl::Status> WaitForCutover(const Context& context, v1::MetaStateView meta, StoreRef store) {
+  const v1::BackupState before = meta.backup();
+  if (before.waiting()) co_return absl::OkStatus();
+  if (before.has_through()) {
+    const Timestamp through(before.through().timestamp());
+    auto put = store->Put(MovedNoteName(control::HistoryOf(meta).id, through), EncodeObject(""));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await put);
+  }
+  const Edit wait = [&](const v1::MetaStateView&, v1::BackupState* state) {
+    if (!state->running() || state->has_hold()) return absl::OkStatus();
+    state->set_waiting(true);
+    state->clear_full_problem();
+    return absl::OkStatus();
+  };
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await Update(context, meta, wait)).status());
+  context.env.log.Log(env::LogLevel::kInfo, "backup",
+                      "the backup waits until this database is the primary of its live migration");
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 Task<absl::Status> ShipLog(const Context& context, const Progress& progress) {
@@ -137,6 +173,8 @@ Task<absl::Status> ShipLog(const Context& context, const Progress& progress) {
   const absl::StatusOr<StoreRef> store = co_await OpenTarget(context, state);
   if (!state.has_hold()) {
     GRAPHDB_CO_RETURN_IF_ERROR(store.status());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool follows, co_await HasFollowed(context, kMaxTimestamp));
+    if (follows) co_return co_await WaitForCutover(context, meta, *store);
     co_return co_await BeginChain(context, meta);
   }
   // Also while the target is down, so that a lost hold is noticed and a new one does not expire.
@@ -147,7 +185,10 @@ Task<absl::Status> ShipLog(const Context& context, const Progress& progress) {
     log = std::move(same);
   }
   if (absl::IsDataLoss(log.status())) {
-    const std::string gap(log.status().message());
+    // A follower has no writes of its own, so its backup misses none.
+    const Timestamp through(state.through().timestamp());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool follows, co_await HasFollowed(context, through));
+    const std::string gap = follows ? "" : std::string(log.status().message());
     co_return (co_await DropHold(context, meta, gap)).status();
   }
   GRAPHDB_CO_RETURN_IF_ERROR(log.status());

@@ -37,12 +37,14 @@ v1::Moment Piece::End() const {
   return moment;
 }
 
+bool IsHistoryId(absl::string_view text) {
+  return text.size() == kHistoryBytes &&
+         text.find_first_not_of("0123456789abcdef") == absl::string_view::npos;
+}
+
 std::optional<PieceObject> ParseObjectName(absl::string_view name) {
   const std::vector<absl::string_view> words = absl::StrSplit(name, absl::ByAnyChar("/-."));
-  if (words.size() < 6 || words[0].size() != kHistoryBytes ||
-      words[0].find_first_not_of("0123456789abcdef") != absl::string_view::npos) {
-    return std::nullopt;
-  }
+  if (words.size() < 6 || !IsHistoryId(words[0])) return std::nullopt;
   PieceObject object;
   uint64_t chain = 0;
   uint64_t from = 0;
@@ -56,6 +58,19 @@ std::optional<PieceObject> ParseObjectName(absl::string_view name) {
   object.piece = {std::string(words[0]), Timestamp(chain), words[2] == "full",
                   Timestamp(from),       Timestamp(to),    unix_ms};
   return object.piece.ObjectName(object.part) == name ? std::optional(object) : std::nullopt;
+}
+
+std::string MovedNoteName(const std::string& history, Timestamp through) {
+  return absl::StrFormat("%s/moved-%020d", history, through.value());
+}
+
+std::optional<Timestamp> ParseMovedNote(absl::string_view name, const std::string& history) {
+  uint64_t through = 0;
+  if (!absl::ConsumePrefix(&name, history) || !absl::ConsumePrefix(&name, "/moved-") ||
+      !absl::SimpleAtoi(name, &through)) {
+    return std::nullopt;
+  }
+  return Timestamp(through);
 }
 
 std::string EncodeObject(absl::string_view content) {
@@ -92,6 +107,10 @@ absl::StatusOr<std::string> DecodeObject(absl::string_view object) {
   const size_t result = ZSTD_decompress(content.data(), size, object.data(), object.size());
   if (result == size) return content;
   return absl::DataLossError(absl::StrCat("it is damaged: ", ZSTD_getErrorName(result)));
+}
+
+bool IsDamage(const absl::Status& status) {
+  return absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
 }
 
 absl::Status AboutObject(absl::string_view name, const absl::Status& status) {

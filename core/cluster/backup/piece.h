@@ -37,12 +37,28 @@ struct PieceObject {
   uint32_t part = 0;
 };
 
+// A piece that has a manifest, but cannot be read.
+struct Fault {
+  Piece piece;
+  std::string what;
+};
+
+bool IsHistoryId(absl::string_view text);
 // Unset if the object is not one of a piece.
 std::optional<PieceObject> ParseObjectName(absl::string_view name);
+
+// The empty object which says that the database became the follower of a live migration after it
+// had written the chains of that history up to `through`.
+std::string MovedNoteName(const std::string& history, Timestamp through);
+// Returns `through`. Unset if the object is not such a note.
+std::optional<Timestamp> ParseMovedNote(absl::string_view name, const std::string& history);
 
 std::string EncodeObject(absl::string_view content);
 // kDataLoss if it is damaged, and kFailedPrecondition if a later release has written it.
 absl::StatusOr<std::string> DecodeObject(absl::string_view object);
+
+// Whether an error in reading an object lies in that object, and not in the way to the target.
+bool IsDamage(const absl::Status& status);
 
 // Puts the name of an object before the message.
 absl::Status AboutObject(absl::string_view name, const absl::Status& status);

@@ -17,19 +17,6 @@ constexpr Threshold kManifestsAhead{"backup-manifests-ahead", 8};
 constexpr int kPartsAhead = 3;
 constexpr size_t kNameBytesShown = 160;
 
-absl::StatusOr<v1::BackupPiece> DecodeManifest(const std::string& name, absl::string_view object) {
-  const absl::StatusOr<std::string> content = DecodeObject(object);
-  GRAPHDB_RETURN_IF_ERROR(AboutObject(name, content.status()));
-  v1::BackupPiece manifest;
-  if (!manifest.ParseFromString(*content)) {
-    return AboutObject(name, absl::DataLossError("it is damaged: it is not a manifest"));
-  }
-  if (manifest.name() == name || GRAPHDB_MUTANT("rule-B4.own-name")) return manifest;
-  return absl::DataLossError(
-      absl::StrCat(name, " does not belong here; it was written as '",
-                   absl::CHexEscape(manifest.name().substr(0, kNameBytesShown)), "'"));
-}
-
 absl::StatusOr<std::string> DecodePart(const std::string& name, absl::string_view object,
                                        const std::string& sha256) {
   const Sha256Digest hash = Sha256Of(object);
@@ -43,16 +30,34 @@ absl::StatusOr<std::string> DecodePart(const std::string& name, absl::string_vie
 
 }  // namespace
 
-Task<absl::StatusOr<v1::BackupPiece>> ReadManifest(env::ObjectStore& store, Piece piece) {
-  const std::string name = piece.ObjectName();
-  auto fetch = store.Get(name);
-  const absl::StatusOr<std::string> object = co_await fetch;
-  GRAPHDB_CO_RETURN_IF_ERROR(AboutObject(name, object.status()));
-  co_return DecodeManifest(name, *object);
+absl::StatusOr<v1::BackupPiece> DecodeManifest(const std::string& name, absl::string_view object) {
+  const absl::StatusOr<std::string> content = DecodeObject(object);
+  GRAPHDB_RETURN_IF_ERROR(AboutObject(name, content.status()));
+  v1::BackupPiece manifest;
+  if (!manifest.ParseFromString(*content)) {
+    return AboutObject(name, absl::DataLossError("it is damaged: it is not a manifest"));
+  }
+  if (manifest.name() == name || GRAPHDB_MUTANT("rule-B4.own-name")) return manifest;
+  return absl::DataLossError(
+      absl::StrCat(name, " does not belong here; it was written as '",
+                   absl::CHexEscape(manifest.name().substr(0, kNameBytesShown)), "'"));
 }
 
-PieceReader::PieceReader(env::ObjectStore& store, env::Workers* workers, std::vector<Piece> pieces)
-    : store_(store), workers_(workers), pieces_(std::move(pieces)) {}
+Task<absl::StatusOr<v1::BackupPiece>> ReadManifest(env::ObjectStore& store, Piece piece,
+                                                   Retry retry) {
+  const std::string name = piece.ObjectName();
+  for (int failures = 1;; ++failures) {  // ends when `retry` says so
+    auto fetch = store.Get(name);
+    const absl::StatusOr<std::string> object = co_await fetch;
+    if (object.ok()) co_return DecodeManifest(name, *object);
+    const bool again = co_await ShouldRepeat(retry, failures, object.status());
+    if (!again) co_return AboutObject(name, object.status());
+  }
+}
+
+PieceReader::PieceReader(env::ObjectStore& store, env::Workers* workers, std::vector<Piece> pieces,
+                         Retry retry)
+    : store_(store), workers_(workers), pieces_(std::move(pieces)), retry_(std::move(retry)) {}
 
 void PieceReader::FetchAhead() {
   const auto fetch = [this](const std::string& name) {
@@ -71,13 +76,18 @@ void PieceReader::FetchAhead() {
 }
 
 Task<absl::StatusOr<std::string>> PieceReader::Take(std::string name) {
-  FetchAhead();
-  Fetch fetch = fetches_.at(name);
-  fetches_.erase(name);
-  absl::StatusOr<std::string> object = co_await fetch;
-  GRAPHDB_CO_RETURN_IF_ERROR(AboutObject(name, object.status()));
-  fetched_bytes_ += object->size();
-  co_return object;
+  for (int failures = 1;; ++failures) {  // ends when `retry_` says so
+    FetchAhead();
+    Fetch fetch = fetches_.at(name);
+    fetches_.erase(name);
+    absl::StatusOr<std::string> object = co_await fetch;
+    if (object.ok()) {
+      fetched_bytes_ += object->size();
+      co_return object;
+    }
+    const bool again = co_await ShouldRepeat(retry_, failures, object.status());
+    if (!again) co_return AboutObject(name, object.status());
+  }
 }
 
 Task<absl::StatusOr<std::string>> PieceReader::Next() {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cluster/backup/listing.h"
 #include "core/cluster/backup/piece.h"
 #include "core/env/object_store.h"
 #include "core/env/task.h"
@@ -19,12 +20,15 @@
 
 namespace graphdb::cluster::backup {
 
-Task<absl::StatusOr<v1::BackupPiece>> ReadManifest(env::ObjectStore& store, Piece piece);
+absl::StatusOr<v1::BackupPiece> DecodeManifest(const std::string& name, absl::string_view object);
+Task<absl::StatusOr<v1::BackupPiece>> ReadManifest(env::ObjectStore& store, Piece piece,
+                                                   Retry retry);
 
 class PieceReader {
  public:
-  // `store` outlives the reader, and `workers` may be null.
-  PieceReader(env::ObjectStore& store, env::Workers* workers, std::vector<Piece> pieces);
+  // `store` outlives the reader, and `workers` and `retry` may be null.
+  PieceReader(env::ObjectStore& store, env::Workers* workers, std::vector<Piece> pieces,
+              Retry retry);
 
   bool done() const { return position_ == pieces_.size(); }
   // The index of the piece that Next reads from.
@@ -44,6 +48,7 @@ class PieceReader {
   env::ObjectStore& store_;
   env::Workers* const workers_;
   const std::vector<Piece> pieces_;
+  const Retry retry_;
   size_t position_ = 0;
   std::optional<v1::BackupPiece> manifest_;  // of that piece, once it has been read
   int parts_read_ = 0;

@@ -33,6 +33,7 @@ class PieceWriter {
   PieceWriter(env::ObjectStore& store, env::Workers* workers, Piece piece, Options options);
 
   std::string* data() { return &data_; }
+  uint32_t parts() const { return static_cast<uint32_t>(hashes_.size()); }
   uint64_t stored_bytes() const { return stored_bytes_; }
 
   // Stores data() as a part if it is large enough for one.

@@ -23,9 +23,18 @@ struct Candidate {
   Stretch stretch;
 };
 
+// A note sorts after the chains of its history.
+void NoteMove(absl::string_view name, std::vector<Chain>* chains) {
+  for (Chain& chain : *chains) {
+    const Piece& piece = (chain.logs.empty() ? chain.fulls : chain.logs).back();
+    const std::optional<Timestamp> through = ParseMovedNote(name, piece.history);
+    if (through.has_value() && piece.chain <= *through) chain.moved = true;
+  }
+}
+
 void AddObject(const env::ObjectPage::Object& object, std::vector<Chain>* chains) {
   std::optional<PieceObject> parsed = ParseObjectName(object.name);
-  if (!parsed.has_value()) return;
+  if (!parsed.has_value()) return NoteMove(object.name, chains);
   Piece& piece = parsed->piece;
   Piece* previous = nullptr;
   if (!chains->empty()) {
@@ -138,13 +147,20 @@ absl::StatusOr<const Candidate*> Choose(const std::vector<Candidate>& candidates
 }
 
 Task<absl::StatusOr<Timestamp>> TimestampOf(env::ObjectStore& store, const Stretch& stretch,
-                                            int64_t unix_ms) {
+                                            int64_t unix_ms, Retry retry) {
   const Piece* const found = PieceOfTime(stretch, unix_ms);
   if (found == nullptr) co_return stretch.full.to;
   const Piece& piece = *found;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::BackupPiece manifest, co_await ReadManifest(store, piece));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::BackupPiece manifest,
+                              co_await ReadManifest(store, piece, retry));
   const auto mark = shard::LastMarkBefore(shard::UnpackMarks(manifest.marks()), unix_ms);
   co_return std::clamp(mark.has_value() ? mark->timestamp : piece.from, stretch.full.to, piece.to);
+}
+
+std::string WarnOfMove(const Piece& last) {
+  return absl::StrCat("this backup ends at ", MomentTimeText(last.unix_ms),
+                      ", because its database then became the follower of a live migration; it "
+                      "lacks the data of the primary, so restore the primary's backup for that");
 }
 
 std::string WarnOfLaterChain(const std::vector<Chain>& chains, const Piece& last) {
@@ -161,15 +177,15 @@ std::string WarnOfLaterChain(const std::vector<Chain>& chains, const Piece& last
 
 }  // namespace
 
-Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store) {
+Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store, Retry retry,
+                                                    std::string prefix) {
   std::vector<Chain> chains;
-  for (std::string after;;) {  // ends with the objects
-    auto listed = store.List(after);
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const env::ObjectPage page, co_await listed);
-    for (const env::ObjectPage::Object& object : page.objects) AddObject(object, &chains);
-    if (!page.more) co_return chains;
-    after = page.objects.back().name;
-  }
+  const VisitPage add = [&chains](const Objects& objects) {
+    for (const env::ObjectPage::Object& object : objects) AddObject(object, &chains);
+    return Finished(absl::OkStatus());
+  };
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachPage(store, prefix, retry, add));
+  co_return chains;
 }
 
 std::vector<Stretch> StretchesOf(const Chain& chain) {
@@ -181,8 +197,9 @@ std::vector<Stretch> StretchesOf(const Chain& chain) {
   return stretches;
 }
 
-Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<Chain> chains, co_await ListChains(store));
+Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish, Retry retry) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<Chain> chains,
+                              co_await ListChains(store, retry, std::string()));
   std::vector<Candidate> candidates;
   for (const Chain& chain : chains) {
     for (Stretch& stretch : StretchesOf(chain)) candidates.push_back({&chain, std::move(stretch)});
@@ -194,9 +211,11 @@ Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish) {
     route.at = stretch.last().to;
     route.unix_ms = stretch.last().unix_ms;
     route.warning = WarnOfLaterChain(chains, stretch.last());
+    if (chosen->chain->moved) route.warning = WarnOfMove(stretch.last());
   } else if (wish.moment->is_time()) {
     route.unix_ms = wish.moment->unix_ms;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(route.at, co_await TimestampOf(store, stretch, *route.unix_ms));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(route.at,
+                                co_await TimestampOf(store, stretch, *route.unix_ms, retry));
   } else {
     route.at = wish.moment->timestamp;
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/cluster/api/moment.h"
+#include "core/cluster/backup/listing.h"
 #include "core/cluster/backup/piece.h"
 #include "core/env/object_store.h"
 #include "core/env/task.h"
@@ -21,6 +22,7 @@ namespace graphdb::cluster::backup {
 struct Chain {
   std::vector<Piece> fulls;
   std::vector<Piece> logs;
+  bool moved = false;  // its database has since become the follower of a live migration
 };
 
 // A full snapshot and as much of the log as continues it without a hole.
@@ -32,8 +34,9 @@ struct Stretch {
   absl::Status hole;  // names the piece that is missing after them, if the log goes on
 };
 
-// By history, and then from the oldest to the newest.
-Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store);
+// By history, and then from the oldest to the newest. `prefix` is a history, or empty for all.
+Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store, Retry retry,
+                                                    std::string prefix);
 
 // Oldest first. Every moment that the chain can restore lies in exactly one.
 std::vector<Stretch> StretchesOf(const Chain& chain);
@@ -51,6 +54,6 @@ struct Route {
 };
 
 // kDataLoss if a piece is missing, and kFailedPrecondition if the target never had the moment.
-Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish);
+Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish, Retry retry = nullptr);
 
 }  // namespace graphdb::cluster::backup

@@ -1,6 +1,7 @@
 #include "core/cluster/backup/state.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -17,12 +18,43 @@ namespace {
 
 // Of one piece. After a long outage of the target, times are resolved more coarsely instead.
 constexpr size_t kMarksMax = 500'000;
+constexpr size_t kProblemBytesMax = 600;
+constexpr int kReadTriesMax = 10;
+constexpr Duration kReadPauseMax = Duration::Seconds(5);
 
 void ThinOut(std::vector<shard::TimeMark>* marks) {
   const shard::TimeMark last = marks->back();
   for (size_t i = 0; 2 * i < marks->size(); ++i) (*marks)[i] = (*marks)[2 * i];
   marks->resize((marks->size() + 1) / 2);
   marks->back() = last;
+}
+
+Task<bool> PauseOnNode(const control::Context& context, int failures) {
+  if (failures >= kReadTriesMax) co_return false;
+  (void)co_await context.router.Sleep(PauseAfter(failures, kReadPauseMax));
+  co_return true;
+}
+
+void AddActivity(const v1::BackupState& state, v1::BackupStatus* status) {
+  const bool waits = state.waiting() && !state.has_hold();
+  if (waits) {
+    status->set_waiting(
+        "this database is not the primary of its live migration; the backup begins by itself when "
+        "it becomes the primary");
+  } else if (state.losses() > 0 && !HasUsableFull(state)) {
+    status->set_problem(absl::StrCat("the latest writes cannot be restored until a new full ",
+                                     "snapshot is complete, because ", state.last_loss()));
+  }
+  if (!state.prune_problem().empty()) status->set_problem(state.prune_problem());
+  if (!state.full_problem().empty() && !waits) status->set_problem(state.full_problem());
+  if (!state.log_problem().empty()) status->set_problem(state.log_problem());
+  for (const std::string& warning : {state.list_warning(), state.remove_warning()}) {
+    if (!warning.empty()) status->add_warnings(warning);
+  }
+  status->set_full_bytes(waits ? 0 : state.full_bytes());
+  if (state.full_wanted() > status->last_full().timestamp()) {
+    status->set_full_wanted(state.full_wanted());
+  }
 }
 
 }  // namespace
@@ -37,47 +69,24 @@ v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms) {
   if (!state.fulls().empty()) {
     status.set_history(state.fulls().rbegin()->history());
     *status.mutable_last_full() = state.fulls().rbegin()->moment();
-    *status.mutable_newest() = state.newest();
   }
-  const int64_t since_ms = status.has_newest() ? state.newest().unix_ms() : state.started_unix_ms();
+  // If the log is being stored, the node that missed the marker was looking at the wrong place.
+  const bool emptied = state.marker_missing() && (!state.running() || !state.log_problem().empty());
+  if (const std::optional<v1::BackupRange> period = PeriodOf(meta); period && !emptied) {
+    *status.mutable_oldest() = period->first();
+    *status.mutable_newest() = period->last();
+  }
+  const int64_t since_ms =
+      status.has_newest() ? status.newest().unix_ms() : state.started_unix_ms();
   status.set_age_ms(static_cast<uint64_t>(std::max<int64_t>(now_unix_ms - since_ms, 0)));
-  for (const std::string& problem :
-       {state.prune_problem(), state.full_problem(), state.log_problem()}) {
-    if (state.running() && !problem.empty()) status.set_problem(problem);
-  }
+  if (state.running()) AddActivity(state, &status);
+  status.set_losses(state.losses());
+  status.set_last_loss(state.last_loss());
+  status.set_last_loss_unix_ms(state.last_loss_unix_ms());
   status.set_gaps(state.gaps());
   status.set_last_gap(state.last_gap());
   status.set_last_gap_unix_ms(state.last_gap_unix_ms());
-  status.set_full_bytes(state.running() ? state.full_bytes() : 0);
   return status;
-}
-
-bool HasBase(const v1::BackupState& state) {
-  return state.has_hold() && !state.fulls().empty() &&
-         state.fulls().rbegin()->moment().timestamp() >= state.hold().begin();
-}
-
-void UpdateNewest(v1::BackupState* state) {
-  if (!HasBase(*state)) return;
-  // A later snapshot that is ahead of the log does not count, or there would be moments before the
-  // newest one that cannot be restored yet.
-  const auto in_chain = [state](const v1::FullBackup& one) {
-    return one.moment().timestamp() >= state->hold().begin();
-  };
-  const v1::Moment& full = absl::c_find_if(state->fulls(), in_chain)->moment();
-  *state->mutable_newest() =
-      full.timestamp() > state->through().timestamp() ? full : state->through();
-}
-
-const v1::FullBackup* HorizonOf(const v1::MetaStateView& meta) {
-  const v1::FullBackup* horizon = nullptr;
-  for (const v1::FullBackup& full : meta.backup().fulls()) {
-    if (full.clock_ms() + meta.backup().settings().keep_ms() <= meta.past().clock_ms() ||
-        GRAPHDB_MUTANT("rule-B3.keeps-period")) {
-      horizon = &full;
-    }
-  }
-  return horizon;
 }
 
 bool IsExpired(const v1::MetaStateView& meta, const std::string& history, bool full, Timestamp to) {
@@ -117,6 +126,16 @@ absl::StatusOr<StoreRef> OpenStore(const control::Context& context, const std::s
     return absl::UnimplementedError("this program writes no backups");
   }
   return context.env.object_stores->Open(url);
+}
+
+Retry RetryOnNode(const control::Context& context) {
+  return [&context](int failures, const absl::Status&) { return PauseOnNode(context, failures); };
+}
+
+std::string Printable(absl::string_view text) {
+  std::string shown(text.substr(0, kProblemBytesMax));
+  std::replace_if(shown.begin(), shown.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  return shown;
 }
 
 std::string MarkerName(const std::string& token) { return "target-" + token; }

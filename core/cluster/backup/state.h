@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "core/cluster/backup/listing.h"
+#include "core/cluster/backup/period.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/meta_cell.h"
 #include "core/env/object_store.h"
@@ -24,13 +26,6 @@ inline Task<absl::StatusOr<v1::MetaStateView>> Update(const control::Context& co
 
 v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms);
 
-// Whether the chain of the present hold has a full snapshot.
-bool HasBase(const v1::BackupState& state);
-// Call it after `through` or `fulls` has changed.
-void UpdateNewest(v1::BackupState* state);
-// The newest full snapshot that is older than the moments to keep; null if there is none. Nothing
-// before it is needed (rule B3).
-const v1::FullBackup* HorizonOf(const v1::MetaStateView& meta);
 // Whether no moment from the horizon on needs the piece.
 bool IsExpired(const v1::MetaStateView& meta, const std::string& history, bool full, Timestamp to);
 
@@ -39,6 +34,11 @@ Task<absl::StatusOr<v1::MetaStateView>> DropHold(const control::Context& context
                                                  v1::MetaStateView meta, std::string gap);
 
 absl::StatusOr<StoreRef> OpenStore(const control::Context& context, const std::string& url);
+// Outlasts about half a minute of failures. `context` outlives the result.
+Retry RetryOnNode(const control::Context& context);
+// Makes the answer of a target fit for the state: short, and valid UTF-8.
+std::string Printable(absl::string_view text);
+
 // The marker shows that a node sees the same target as the others, and has the same key.
 std::string MarkerName(const std::string& token);
 Task<absl::Status> WriteMarker(StoreRef store, std::string token);

@@ -1,4 +1,4 @@
-// The three activities of a continuous backup (docs/internals/backup.md). Each call does one piece
+// The activities of a continuous backup that change its target. Each call does one piece
 // of work, may fail at any point, and does no harm on a node that has lost its leadership.
 //
 // Deterministic thread only.
@@ -8,6 +8,7 @@
 
 #include "core/cluster/backup/piece_writer.h"
 #include "core/cluster/backup/state.h"
+#include "core/cluster/backup/target_check.h"
 #include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::backup {
@@ -15,6 +16,9 @@ namespace graphdb::cluster::backup {
 // What the activities on one node tell each other.
 struct Progress {
   uint64_t full_bytes = 0;  // stored of the running full snapshot
+  // The full snapshot that pruning has read last, and when.
+  uint64_t verified_full = 0;
+  Instant verified_at;
 };
 
 // Takes or drops the hold as needed, and stores the changes since the last piece (rule B2).
@@ -24,7 +28,7 @@ bool IsFullSnapshotDue(const v1::MetaStateView& meta);
 Task<absl::Status> ShipFullSnapshot(const control::Context& context, Progress* progress);
 
 bool IsPruningDue(const v1::MetaStateView& meta);
-Task<absl::Status> Prune(const control::Context& context);
+Task<absl::Status> Prune(const control::Context& context, Progress* progress);
 
 // Whether this node still leads the meta group, and the backup still has that hold.
 bool IsInCharge(const control::Context& context, const v1::StandingHold& hold);
