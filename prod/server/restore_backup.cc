@@ -1,6 +1,12 @@
 #include "prod/server/restore_backup.h"
 
+#include <chrono>
+#include <thread>
+#include <vector>
+
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/api/moment.h"
@@ -9,8 +15,21 @@
 namespace graphdb::prod {
 namespace {
 
+// The list of restorable periods has one line for each.
 absl::Status About(absl::string_view subject, const absl::Status& status) {
-  return {status.code(), EscapeControl(absl::StrCat(subject, ": ", status.message()))};
+  std::vector<std::string> lines = absl::StrSplit(status.message(), '\n');
+  for (std::string& line : lines) line = EscapeControl(line);
+  return {status.code(), absl::StrCat(EscapeControl(subject), ": ", absl::StrJoin(lines, "\n"))};
+}
+
+cluster::backup::Retry RetryOfRestore(const RestoreOptions& options) {
+  return cluster::backup::BlockingRetry(
+      [](Duration pause) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(pause.milliseconds()));
+      },
+      [warn = options.warn](const std::string& note) {
+        if (warn != nullptr) warn(EscapeControl(note));
+      });
 }
 
 }  // namespace
@@ -29,8 +48,9 @@ absl::StatusOr<std::unique_ptr<BackupInput>> BackupInput::Open(const RestoreOpti
   auto store = input->targets_.Open(given.url);
   if (!store.ok()) return About("--from", store.status());
   input->store_ = *std::move(store);
-  auto source = migrate::BackupSource::Open(*input->store_, std::move(wish),
-                                            [targets = &input->targets_] { targets->Pump(); });
+  auto source = migrate::BackupSource::Open(
+      *input->store_, std::move(wish), [targets = &input->targets_] { targets->Pump(); },
+      RetryOfRestore(options));
   if (!source.ok()) return About(given.url, source.status());
   input->source_ = *std::move(source);
   return input;

@@ -32,6 +32,9 @@ struct BackupFlags {
   std::string keep{kAbsent};
   std::string flush_every{kAbsent};
   bool wait_current = false;
+  bool wait = false;
+  std::string history;
+  bool yes = false;
   std::string from{kAbsent};
   std::string key_file;
 };
@@ -77,7 +80,13 @@ ExitCode Start(Invocation& call, const BackupFlags& flags) {
   if (!settings.ok()) return Fail(kUsage, settings.status().message(), call.console());
   v1::AdminRequest request;
   *request.mutable_backup()->mutable_start() = *settings;
-  return AskAndPrint(call, request);
+  v1::AdminResponse response;
+  if (const ExitCode code = call.Admin(request, &response); code != kOk) return code;
+  v1::BackupStatus& status = *response.mutable_backup();
+  for (const std::string& warning : status.warnings())
+    PrintError("warning: " + warning, call.console());
+  if (!call.json()) status.clear_warnings();
+  return PrintBackup(call, status);
 }
 
 ExitCode Stop(Invocation& call, const BackupFlags& /*flags*/) {
@@ -86,10 +95,10 @@ ExitCode Stop(Invocation& call, const BackupFlags& /*flags*/) {
   return AskAndPrint(call, request);
 }
 
-ExitCode Status(Invocation& call, const BackupFlags& flags) {
+// Waits until every write so far can be restored, and a full snapshot from `full_from` on.
+ExitCode AwaitBackup(Invocation& call, uint64_t full_from) {
   v1::AdminRequest request;
   request.mutable_backup()->set_status(true);
-  if (!flags.wait_current) return AskAndPrint(call, request);
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
   const Console& console = call.console();
@@ -100,20 +109,70 @@ ExitCode Status(Invocation& call, const BackupFlags& flags) {
     if (!answer.ok()) return Report(answer.status(), console);
     const v1::BackupStatus& status = answer->backup();
     if (present == 0) present = status.present();
-    if (status.newest().timestamp() >= present) return PrintBackup(call, status);
+    const uint64_t full_at = status.last_full().timestamp();
+    if (status.newest().timestamp() >= present && full_at >= full_from)
+      return PrintBackup(call, status);
     if (!status.running())
       return Fail(kRefused, "no backup is running; see `graphdb-cli backup start`", console);
     const std::optional<int64_t> limit = call.flags().timeout_s;
     if (limit.has_value() && Clock::now() - begun >= std::chrono::seconds(*limit)) {
-      PrintError(absl::StrCat("the backup is not current after ", *limit, " s"), console);
+      PrintError(absl::StrCat(full_at < full_from ? "the full snapshot is not complete"
+                                                  : "the backup is not current",
+                              " after ", *limit, " s"),
+                 console);
       console.err << BackupText(status);
       return kUnavailable;
     }
     if (Clock::now() - reported < kReportEvery) continue;
     reported = Clock::now();
-    PrintError("waiting for the backup" + (status.problem().empty() ? "" : ": " + status.problem()),
-               console);
+    const std::string& why = status.problem().empty() ? status.waiting() : status.problem();
+    PrintError("waiting for the backup" + (why.empty() ? "" : ": " + why), console);
   }
+}
+
+ExitCode Status(Invocation& call, const BackupFlags& flags) {
+  if (flags.wait_current) return AwaitBackup(call, 0);
+  v1::AdminRequest request;
+  request.mutable_backup()->set_status(true);
+  return AskAndPrint(call, request);
+}
+
+ExitCode TakeFullNow(Invocation& call, const BackupFlags& flags) {
+  v1::AdminRequest request;
+  request.mutable_backup()->set_now(true);
+  v1::AdminResponse response;
+  if (const ExitCode code = call.Admin(request, &response); code != kOk) return code;
+  return flags.wait ? AwaitBackup(call, response.backup().full_wanted())
+                    : PrintBackup(call, response.backup());
+}
+
+ExitCode ForgetHistory(Invocation& call, const BackupFlags& flags) {
+  const Console& console = call.console();
+  if (!cluster::backup::IsHistoryId(flags.history)) {
+    return Fail(kUsage,
+                absl::StrCat("--history: got '", flags.history,
+                             "', expected 32 hexadecimal digits from `backup list`"),
+                console);
+  }
+  v1::AdminRequest request;
+  request.mutable_backup()->mutable_forget()->set_history(flags.history);
+  request.mutable_backup()->mutable_forget()->set_confirmed(flags.yes);
+  v1::AdminResponse response;
+  const ExitCode code = call.Admin(request, &response, {.long_running = true});
+  if (code != kOk) return code;
+  const v1::BackupInventory& found = response.backup_inventory();
+  if (call.json()) {
+    nlohmann::ordered_json json = InventoryJson(found);
+    json["removed"] = flags.yes;
+    PrintJson(json, console);
+  } else if (found.pieces() == 0) {
+    console.out << "the target has no piece of that history\n";
+  } else {
+    console.out << InventoryText(found, false)
+                << (flags.yes ? "removed these pieces\n"
+                              : "nothing was changed; add --yes to remove these pieces for good\n");
+  }
+  return kOk;
 }
 
 void Show(const v1::BackupInventory& inventory, terminal::Progress* progress) {
@@ -121,8 +180,6 @@ void Show(const v1::BackupInventory& inventory, terminal::Progress* progress) {
   progress->Update(inventory.pieces_verified(), static_cast<double>(inventory.pieces_verified()) /
                                                     static_cast<double>(inventory.pieces()));
 }
-
-Task<absl::Status> Succeed() { co_return absl::OkStatus(); }
 
 absl::StatusOr<v1::BackupInventory> InspectTarget(const Invocation& call, const BackupFlags& flags,
                                                   bool verify) {
@@ -135,8 +192,13 @@ absl::StatusOr<v1::BackupInventory> InspectTarget(const Invocation& call, const 
   options.verify = verify;
   options.on_progress = [&progress](const v1::BackupInventory& inventory) {
     Show(inventory, &progress);
-    return Succeed();
+    return cluster::backup::Finished(absl::OkStatus());
   };
+  options.retry = cluster::backup::BlockingRetry(
+      [](Duration pause) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(pause.milliseconds()));
+      },
+      [&call](const std::string& note) { PrintError(note, call.console()); });
   return env::RunBlocking(cluster::backup::TakeInventory(*store, std::move(options)),
                           [&targets] { targets.Pump(); });
 }
@@ -161,7 +223,10 @@ ExitCode Inspect(Invocation& call, const BackupFlags& flags, bool verify) {
   if (flags.from != kAbsent) {
     inventory = InspectTarget(call, flags, verify);
     if (!inventory.ok()) {
-      return Fail(prod::ExitCodeOf(inventory.status()),
+      // An outage of a server is no finding about the backup. A folder that is not there is one.
+      const bool outage =
+          absl::IsUnavailable(inventory.status()) && !flags.from.starts_with("file:");
+      return Fail(outage ? kUnavailable : prod::ExitCodeOf(inventory.status()),
                   absl::StrCat(backup::ShownUrl(flags.from), ": ", inventory.status().message()),
                   console);
     }
@@ -209,11 +274,16 @@ void AddBackupCommands(CommandSet* set) {
                          &flags->flush_every, "PERIOD"}},
             .run = with(Start)});
   set->Add({.name = "backup status",
-            .summary = "Show the newest moment that can be restored, and any problem.",
+            .summary = "Show the period that can be restored, and any problem.",
             .examples = {"backup status", "backup status --wait-current --timeout 60"},
             .options = {{"--wait-current", "Wait until every write so far can be restored",
                          &flags->wait_current}},
             .run = with(Status)});
+  set->Add({.name = "backup now",
+            .summary = "Take a full snapshot now, in addition to the schedule.",
+            .examples = {"backup now", "backup now --wait --timeout 3600"},
+            .options = {{"--wait", "Wait until the snapshot can be restored", &flags->wait}},
+            .run = with(TakeFullNow)});
   set->Add({.name = "backup list",
             .summary = "List the periods that can be restored, and the full snapshots.",
             .examples = {"backup list", "backup list --from s3://bucket/graph"},
@@ -230,6 +300,15 @@ void AddBackupCommands(CommandSet* set) {
             .details = "Run `backup status --wait-current` first to include the latest writes.",
             .examples = {"backup stop"},
             .run = with(Stop)});
+  set->Add({.name = "backup forget",
+            .summary = "Remove the history from before a restore from the target.",
+            .details = "Without --yes, it only shows what would be removed. The database's own\n"
+                       "backup must be running and restorable.",
+            .examples = {"backup forget --history 6f1c2a9e0b7d4c3f8a5e1d2c3b4a5968 --yes"},
+            .options = {{"--history", "The history, as `backup list` shows it", &flags->history,
+                         "ID", /*required=*/true},
+                        {"--yes", "Remove its pieces for good", &flags->yes}},
+            .run = with(ForgetHistory)});
 }
 
 }  // namespace graphdb::cli

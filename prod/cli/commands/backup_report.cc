@@ -28,6 +28,12 @@ std::string Count(uint64_t count, const char* noun) {
   return CountText(static_cast<int64_t>(count), noun);
 }
 
+const char* BackupStateText(const v1::BackupStatus& status) {
+  if (!status.running()) return "stopped";
+  if (!status.problem().empty()) return "failing";
+  return status.waiting().empty() ? "running" : "waiting";
+}
+
 }  // namespace
 
 std::string BackupText(const v1::BackupStatus& status) {
@@ -37,25 +43,38 @@ std::string BackupText(const v1::BackupStatus& status) {
     absl::StrAppendFormat(&out, "%-15s%s\n", name, EscapeControl(value));
   };
   const v1::StartBackup& settings = status.settings();
-  line("State:", status.running() ? (status.problem().empty() ? "running" : "failing") : "stopped");
+  line("State:", BackupStateText(status));
   line("Target:", absl::StrCat(settings.url(), status.encrypted() ? ", encrypted" : ""));
   line("Schedule:", absl::StrCat("log every ", PeriodText(settings.flush_every_ms()),
                                  ", full snapshot every ", PeriodText(settings.full_every_ms()),
                                  ", kept for ", PeriodText(settings.keep_ms())));
+  if (status.has_oldest()) line("Oldest moment:", MomentText(status.oldest()));
   if (status.has_newest()) {
     line("Newest moment:", absl::StrFormat("%s, %.1f s ago", MomentText(status.newest()),
                                            static_cast<double>(status.age_ms()) / 1000));
     line("Last full:", MomentText(status.last_full()));
   } else {
-    line("Newest moment:", "none until the first full snapshot is complete");
+    line("Newest moment:", status.has_last_full() || status.losses() > 0
+                               ? "none; `backup list` shows any earlier periods"
+                               : "none until the first full snapshot is complete");
   }
-  if (status.full_bytes() > 0)
+  if (status.full_bytes() > 0) {
     line("Writing:", "a full snapshot, " + BytesText(status.full_bytes()) + " so far");
+  } else if (status.full_wanted() != 0) {
+    line("Writing:", "a full snapshot is due");
+  }
   if (status.gaps() > 0) {
     line("Gaps:", absl::StrCat(status.gaps(), "; the last at ",
                                MomentTimeText(status.last_gap_unix_ms()), ": ", status.last_gap()));
   }
+  if (status.losses() > 0) {
+    line("Losses:",
+         absl::StrCat(status.losses(), "; the last found at ",
+                      MomentTimeText(status.last_loss_unix_ms()), ": ", status.last_loss()));
+  }
+  if (!status.waiting().empty()) line("Waiting:", status.waiting());
   if (!status.problem().empty()) line("Problem:", status.problem());
+  for (const std::string& warning : status.warnings()) line("Warning:", warning);
   return out;
 }
 
@@ -74,7 +93,14 @@ Json BackupJson(const v1::BackupStatus& status) {
           {"full_bytes_written", status.full_bytes()},
           {"gaps", status.gaps()},
           {"last_gap", status.last_gap()},
-          {"problem", status.problem()}};
+          {"problem", status.problem()},
+          {"state", BackupStateText(status)},
+          {"oldest", MomentJson(status.oldest())},
+          {"full_requested", status.full_wanted() != 0},
+          {"losses", status.losses()},
+          {"last_loss", status.last_loss()},
+          {"waiting", status.waiting()},
+          {"warnings", List(status.warnings())}};
 }
 
 std::string InventoryText(const v1::BackupInventory& inventory, bool verified) {

@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/migrate/backup_warning.h"
 #include "prod/cli/migrate/calls.h"
 #include "prod/cli/migrate/status_report.h"
 
@@ -27,9 +28,16 @@ struct Outcome {
   std::string unchanged;  // the migration was already in the wanted state
 };
 
+void WarnBefore(Invocation& call, const v1::MigrateRequest& request) {
+  if (request.has_cutover()) WarnAboutBackup(call, MigrationStep::kCutover);
+  if (request.has_rollback()) WarnAboutBackup(call, MigrationStep::kRollback);
+  if (request.has_finalize()) WarnAboutBackup(call, MigrationStep::kAfterCutover);
+}
+
 ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outcome& outcome) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
+  WarnBefore(call, request);
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
   if (!response.ok()) {
     const ExitCode code = ReportUnanswered(response.status(), call.console());
@@ -168,6 +176,7 @@ ExitCode DryRun(Invocation& call, const v1::MigrateRequest& request) {
   const Console& console = call.console();
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
+  WarnBefore(call, request);
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
   if (!response.ok()) return Report(response.status(), console);
   const v1::MigrationStatus& status = response->status();

@@ -16,6 +16,7 @@
 #include "core/base/status_macros.h"
 #include "core/storage/slots.h"
 #include "prod/cli/activity.h"
+#include "prod/cli/migrate/backup_warning.h"
 #include "prod/cli/migrate/both_sides.h"
 #include "prod/cli/migrate/calls.h"
 #include "prod/cli/migrate/commands.h"
@@ -259,6 +260,7 @@ ExitCode Run(Invocation& call, const PostflightFlags& flags) {
                    "look for the cause with `logs` and `cluster connectivity`",
                    [&seen] { return seen.Elections(); }});
   WarnAboutSecurity(cluster, console);
+  WarnAboutBackup(call, MigrationStep::kAfterCutover, flags.source);
   return RunChecklist(lines, flags.skip, console);
 }
 
