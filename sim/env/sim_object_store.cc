@@ -1,5 +1,6 @@
 #include "sim/env/sim_object_store.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -16,6 +17,10 @@ struct Fate {
   Duration answer_after;
   absl::Status error = {};  // replaces the result
 };
+
+Fate AccessDenied() {
+  return {std::nullopt, kLatencyMax, absl::PermissionDeniedError("access denied (injected)")};
+}
 
 template <typename T>
 Task<T> Await(Completion<T> completion) {
@@ -45,14 +50,14 @@ class SimObjectStores::Store final : public env::ObjectStore {
 
   Completion<absl::StatusOr<env::ObjectPage>> List(std::string after) override {
     return Call<absl::StatusOr<env::ObjectPage>>(
-        DrawFate(),
+        bucket_.refuses_list ? AccessDenied() : DrawFate(),
         [after = std::move(after)](env::ObjectStore& store) { return store.List(after); });
   }
 
   Completion<absl::Status> Remove(std::string name) override {
-    return Call<absl::Status>(DrawFate(), [name = std::move(name)](env::ObjectStore& store) {
-      return store.Remove(name);
-    });
+    return Call<absl::Status>(
+        bucket_.refuses_remove ? AccessDenied() : DrawFate(),
+        [name = std::move(name)](env::ObjectStore& store) { return store.Remove(name); });
   }
 
  private:
@@ -65,6 +70,7 @@ class SimObjectStores::Store final : public env::ObjectStore {
     const Duration late = random.UniformDuration(kLongMax);
     const absl::Status broken = absl::UnavailableError("the connection broke (injected)");
     const uint64_t fault = random.Chance(bucket_.fault_ppm, 1'000'000) ? 1 + random.Below(10) : 0;
+    if (fault != 0) bucket_.calm_from = std::max(bucket_.calm_from, now + back + late);
     if (fault == 1) bucket_.down_until = now + late;
     if (fault == 2) bucket_.full_until = now + late;
     if (fault == 3 && put != nullptr)

@@ -24,6 +24,9 @@ struct SimBucket {
   uint32_t fault_ppm = 0;  // of calls
   Duration down_until;     // every call fails
   Duration full_until;     // every Put fails
+  Duration calm_from;      // no call that has met a fault takes effect after it
+  bool refuses_list = false;
+  bool refuses_remove = false;
   // For each name, the number of further Puts that take effect but report an error.
   std::map<std::string, int> unconfirmed;
 };

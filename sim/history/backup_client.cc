@@ -74,6 +74,7 @@ Task<bool> BackupClient::Run() {
 void BackupClient::CheckTarget(const v1::BackupStatus& status) {
   if (!status.running()) return Fail("the backup has stopped by itself");
   if (status.gaps() > 0) return Fail("the backup has a gap: " + status.last_gap());
+  if (status.losses() > 0) return Fail("the backup reports a false loss: " + status.last_loss());
   if (!status.has_newest()) return;
   if (first_full_ == Timestamp()) first_full_ = Timestamp(status.last_full().timestamp());
   Random& rng = caller_.rng();

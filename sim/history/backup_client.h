@@ -5,7 +5,8 @@
 //   2. Every moment from the first full snapshot to the newest that the status has promised can be
 //      restored, unless it is older than the period to keep.
 //   3. A restore to a time includes a moment exactly if the status gave that an earlier time.
-//   4. There is no gap, and in the end the backup is current and `backup verify` finds nothing.
+//   4. There is no gap or loss, and in the end the backup is current and `backup verify` finds
+//      nothing.
 //
 // Deterministic thread only.
 #pragma once

@@ -1,5 +1,6 @@
 // A backup runs while the graph, the schema and the users change under faults. Each moment must
-// restore to what a snapshot of that moment had. Then the target is damaged, and the hold is lost.
+// restore to what a snapshot of that moment had. Then the target is damaged, the hold is lost, and
+// the target loses objects.
 #include <map>
 #include <set>
 #include <string>
@@ -14,6 +15,7 @@
 #include "sim/model/restored.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/procedures.h"
+#include "sim/procedures/drills/target_loss.h"
 
 namespace graphdb::sim {
 namespace {
@@ -43,6 +45,7 @@ class BackupDrill {
     if (console_.ok()) DamageTheTarget();
     if (console_.ok() && console_.rng().Chance(1, 4)) LoseTheHold();
     for (const Moment& moment : moments_) Check(moment);
+    if (console_.ok() && console_.rng().Chance(2, 3)) OutliveALoss();
     console_.Insist(AdminCommand("backup { stop: true }"));
   }
 
@@ -72,20 +75,7 @@ class BackupDrill {
     gaps_ = AwaitCurrent().gaps();
   }
 
-  v1::BackupStatus Status() {
-    return console_.Insist(AdminCommand("backup { status: true }")).admin().backup();
-  }
-
-  v1::BackupStatus AwaitCurrent() {
-    v1::BackupStatus status = Status();
-    const uint64_t present = status.present();
-    console_.Eventually([&]() -> MaybeViolation {
-      status = Status();
-      if (status.newest().timestamp() >= present) return std::nullopt;
-      return Violation{"", "the backup is not current: " + status.ShortDebugString()};
-    });
-    return status;
-  }
+  v1::BackupStatus AwaitCurrent() { return AwaitCurrentBackup(console_); }
 
   void Step() {
     if (console_.rng().Chance(1, 3)) console_.Disturb();
@@ -208,6 +198,14 @@ class BackupDrill {
     console_.ExpectEqual("the gaps in the status", gaps_ + 1, AwaitCurrent().gaps());
     Remember();
     AwaitCurrent();
+  }
+
+  void OutliveALoss() {
+    DrillTargetLoss(console_, writes_);
+    if (!console_.ok()) return;
+    Remember();
+    AwaitCurrent();
+    Check(moments_.back());
   }
 
   CallResult ReadChanges(const std::string& from) {
