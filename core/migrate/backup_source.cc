@@ -15,24 +15,26 @@ namespace graphdb::migrate {
 using cluster::backup::Piece;
 using cluster::backup::Route;
 
-BackupSource::BackupSource(env::ObjectStore& store, Route route, Pump pump)
+BackupSource::BackupSource(env::ObjectStore& store, Route route, Pump pump,
+                           const cluster::backup::Retry& retry)
     : route_(std::move(route)),
       pump_(std::move(pump)),
-      full_(store, nullptr, {route_.pieces.full}),
-      log_(store, nullptr, route_.pieces.logs),
+      full_(store, nullptr, {route_.pieces.full}, retry),
+      log_(store, nullptr, route_.pieces.logs, retry),
       total_bytes_(route_.pieces.full.bytes) {
   for (const Piece& piece : route_.pieces.logs) total_bytes_ += piece.bytes;
 }
 
-absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(env::ObjectStore& store,
-                                                                 cluster::backup::Wish wish,
-                                                                 Pump pump) {
-  GRAPHDB_ASSIGN_OR_RETURN(Route route, env::RunBlocking(PlanRoute(store, std::move(wish)), pump));
-  std::unique_ptr<BackupSource> source(new BackupSource(store, std::move(route), pump));
+absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(
+    env::ObjectStore& store, cluster::backup::Wish wish, Pump pump,
+    const cluster::backup::Retry& retry) {
+  GRAPHDB_ASSIGN_OR_RETURN(Route route,
+                           env::RunBlocking(PlanRoute(store, std::move(wish), retry), pump));
+  std::unique_ptr<BackupSource> source(new BackupSource(store, std::move(route), pump, retry));
   const cluster::backup::Stretch& pieces = source->route_.pieces;
   if (pieces.logs.empty()) return source;
   GRAPHDB_ASSIGN_OR_RETURN(source->last_manifest_,
-                           env::RunBlocking(ReadManifest(store, pieces.last()), pump));
+                           env::RunBlocking(ReadManifest(store, pieces.last(), retry), pump));
   source->last_manifest_.clear_data();
   if (!source->last_manifest_.catalogs().empty()) return source;
   return absl::DataLossError(pieces.last().ObjectName() + " lacks the schema and the users");

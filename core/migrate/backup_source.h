@@ -24,9 +24,10 @@ class BackupSource final : public env::ImportSource, public LaterChanges {
   using Pump = std::function<void()>;  // as in env::RunBlocking
   using OnProgress = std::function<void(uint64_t bytes_done, uint64_t bytes)>;
 
-  // `store` outlives the source.
-  static absl::StatusOr<std::unique_ptr<BackupSource>> Open(env::ObjectStore& store,
-                                                            cluster::backup::Wish wish, Pump pump);
+  // `store` outlives the source. Without `retry`, a call to it is not repeated.
+  static absl::StatusOr<std::unique_ptr<BackupSource>> Open(
+      env::ObjectStore& store, cluster::backup::Wish wish, Pump pump,
+      const cluster::backup::Retry& retry = nullptr);
 
   const cluster::backup::Route& route() const { return route_; }
   void set_on_progress(OnProgress on_progress) { on_progress_ = std::move(on_progress); }
@@ -39,7 +40,8 @@ class BackupSource final : public env::ImportSource, public LaterChanges {
   absl::Status Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)> add) override;
 
  private:
-  BackupSource(env::ObjectStore& store, cluster::backup::Route route, Pump pump);
+  BackupSource(env::ObjectStore& store, cluster::backup::Route route, Pump pump,
+               const cluster::backup::Retry& retry);
 
   absl::StatusOr<std::string> NextData(cluster::backup::PieceReader& reader);
 

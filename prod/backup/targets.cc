@@ -115,10 +115,10 @@ absl::Status CheckSecretFiles(const config::Config& config) {
 
 absl::StatusOr<config::BackupConfig> OfflineSettings(const std::optional<std::string>& config_file,
                                                      const std::string& key_file) {
-  const absl::StatusOr<config::Config> config =
-      config::LoadConfig(config_file.value_or(config::DefaultConfigPath()));
+  const absl::StatusOr<config::BackupConfig> config =
+      config::LoadBackupSection(config_file.value_or(config::DefaultConfigPath()));
   if (!config.ok() && config_file.has_value()) return config.status();
-  config::BackupConfig settings = config.ok() ? config->backup : config::BackupConfig();
+  config::BackupConfig settings = config.value_or(config::BackupConfig());
   if (!key_file.empty()) settings.key_file = key_file;
   if (!settings.key_file.empty()) GRAPHDB_RETURN_IF_ERROR(ReadKeys(settings.key_file).status());
   return settings;

@@ -317,6 +317,19 @@ absl::StatusOr<Config> LoadConfig(const std::string& path) {
   return ParseConfig(text, path);
 }
 
+absl::StatusOr<BackupConfig> LoadBackupSection(const std::string& path) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string text, ReadConfigFile(path));
+  GRAPHDB_RETURN_IF_ERROR(CheckSize(text, path));
+  const absl::StatusOr<YAML::Node> document = LoadYaml(text, path, FileKind::kNode);
+  if (!document.ok()) return WithBestReason(document.status(), text, path, FileKind::kNode);
+  Config config;
+  Mistakes mistakes(path, FileKind::kNode);
+  const YamlSection root(&mistakes, "", *document, document->Mark());
+  if (document->IsMap()) ReadOperationsSections(root, &config);
+  if (!mistakes.empty()) return WithBestReason(mistakes.ToStatus(), text, path, FileKind::kNode);
+  return config.backup;
+}
+
 absl::StatusOr<bool> IsMilestone2File(const std::string& path) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::string text, ReadConfigFile(path));
   GRAPHDB_RETURN_IF_ERROR(CheckSize(text, path));

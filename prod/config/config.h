@@ -199,6 +199,8 @@ std::string Milestone2ConfigPath();
 // `file` is used in messages only.
 absl::StatusOr<Config> ParseConfig(absl::string_view text, const std::string& file);
 absl::StatusOr<Config> LoadConfig(const std::string& path);
+// Reads a file that need not have the keys that only a running node requires.
+absl::StatusOr<BackupConfig> LoadBackupSection(const std::string& path);
 
 // Whether the file is one of a Milestone 2 node (no raft section), whatever else may be
 // wrong with it. kNotFound where there is no such file, kInvalidArgument where it can't be

@@ -30,7 +30,10 @@ bool IsAudited(const v1::AdminRequest& request) {
   if (request.has_membership()) return !members.has_list() && !members.balance().dry_run();
   if (request.has_upgrade()) return !request.upgrade().has_status();
   if (request.has_key()) return request.key().rotate_generation() != 0;
-  if (request.has_backup()) return request.backup().has_stop();
+  if (request.has_backup()) {
+    const v1::BackupRequest& backup = request.backup();
+    return backup.has_stop() || backup.has_now() || backup.forget().confirmed();
+  }
   return request.has_snapshot() || request.has_read_only() || request.has_compact_log() ||
          request.hold().has_release() || request.recover().apply() || request.repair().apply();
 }

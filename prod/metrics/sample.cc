@@ -42,7 +42,7 @@ void AddBackup(const v1::BackupStatus& backup, Families* out) {
   out->Gauge("graphdb_backup_running", "1 while a continuous backup is running",
              backup.running() ? 1 : 0);
   if (!backup.running()) return;
-  out->Gauge("graphdb_backup_restorable", "1 once the first full snapshot is complete",
+  out->Gauge("graphdb_backup_restorable", "1 while some moment can be restored",
              backup.has_newest() ? 1 : 0);
   out->Gauge("graphdb_backup_age_seconds",
              "Age of the newest restorable moment, or else time since the backup was started",
@@ -53,6 +53,12 @@ void AddBackup(const v1::BackupStatus& backup, Families* out) {
              backup.problem().empty() ? 0 : 1);
   out->Counter("graphdb_backup_gaps_total", "Times that the backup had to begin again",
                static_cast<double>(backup.gaps()));
+  out->Counter("graphdb_backup_losses_total", "Times that pieces were found missing or damaged",
+               static_cast<double>(backup.losses()));
+  out->Gauge("graphdb_backup_missing_rights", "Of the rights to list and to delete, those missing",
+             static_cast<double>(backup.warnings_size()));
+  out->Gauge("graphdb_backup_waiting", "1 while the backup waits for a migration's cutover",
+             backup.waiting().empty() ? 0 : 1);
 }
 
 void AddWork(const Sample& sample, Families* out) {

@@ -152,8 +152,9 @@ std::string Backup(const StatusView& view) {
   std::string out = "<h2>Backup</h2>\n<p id=backup>";
   if (!backup.has_settings()) return out + "No continuous backup has been started.</p>\n";
   const bool failing = !backup.problem().empty();
+  const char* const activity = backup.waiting().empty() ? "Running" : "Waiting";
   absl::StrAppend(&out, backup.running() && !failing ? "<b class=good>" : "<b class=bad>",
-                  backup.running() ? (failing ? "Failing" : "Running") : "Stopped", "</b>",
+                  backup.running() ? (failing ? "Failing" : activity) : "Stopped", "</b>",
                   view.shows_backup_target ? ", to " + Text(backup.settings().url()) : "",
                   backup.encrypted() ? ", encrypted. " : ". ");
   if (backup.has_newest()) {
@@ -161,7 +162,11 @@ std::string Backup(const StatusView& view) {
                     backup.age_ms() / 1000, " s ago. The last full snapshot is of ",
                     TimeOf(backup.last_full()), ".</p>\n");
   } else {
-    out += "Nothing can be restored until the first full snapshot is complete.</p>\n";
+    out += "Nothing can be restored until a full snapshot is complete.</p>\n";
+  }
+  if (!backup.waiting().empty()) absl::StrAppend(&out, "<p>", Text(backup.waiting()), "</p>\n");
+  if (!backup.warnings().empty()) {
+    out += "<p class=bad>Rights on the target are missing; see graphdb-cli backup status.</p>\n";
   }
   if (!failing) return out;
   return absl::StrCat(

@@ -156,6 +156,9 @@ absl::StatusOr<std::string> RestoreFrom(const RestoreOptions& options, env::Impo
   GRAPHDB_RETURN_IF_ERROR(target->Finish(*marker));
   const std::string warning = UsersWarning(options, restore->header(), *marker);
   if (!warning.empty() && options.warn != nullptr) options.warn(warning);
+  if (changes != nullptr && marker->nodes == 0 && options.warn != nullptr) {
+    options.warn("the backup has an empty graph at this moment; check --from, --history and --at");
+  }
   return Report(options, *restore, *marker, target->damage());
 }
 

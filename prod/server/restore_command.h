@@ -21,7 +21,7 @@ struct RestoreOptions {
   bool force_consistency = false;
   milestone2::Options milestone2 = {};  // a backup uses only its key file
   bool without_users = false;
-  // Optional. Receives a warning about a restore that has succeeded.
+  // Optional. Receives warnings, which do not make the restore fail.
   std::function<void(const std::string&)> warn = {};
   struct Backup {
     std::string url;  // if it is not empty, this is the input in place of `snapshot_file`

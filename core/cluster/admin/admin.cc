@@ -127,8 +127,7 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
   } else if (request.has_shard_map()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_shard_map(), admin::OwnShardMap(context_));
   } else if (request.has_probe_target()) {
-    const absl::Status probed = co_await backup::Probe(context_, request.probe_target());
-    response.set_answer(std::string(probed.message()));
+    response = co_await backup::Probe(context_, request.probe_target());
   } else if (request.has_live()) {
     response.set_live(co_await live::ServeAtDriver(*driver_, request.live()));
   } else if (request.has_question() && context_.options.answer_question != nullptr) {

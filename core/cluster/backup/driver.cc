@@ -88,7 +88,7 @@ void Driver::CheckIfDue() {
   const Instant now = context_.env.clock.Monotonic();
   if (!checked_at_.has_value()) checked_at_ = now;
   if (checking_ || !state.running() || now < *checked_at_ + CheckInterval(state, patrol_) ||
-      GRAPHDB_MUTANT("rule-B7.checks-periodically")) {
+      GRAPHDB_MUTANT("rule-B9.checks-periodically")) {
     return;
   }
   checking_ = true;

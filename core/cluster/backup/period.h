@@ -1,5 +1,5 @@
 // The period that the state of a backup promises, and how a loss in the target narrows it (rule
-// B7).
+// B9).
 //
 // `fulls`, `through` and `newest` of the state say what was written. The period is what is left.
 //

@@ -1,5 +1,5 @@
 // Survey: a compact record of what a listing of the target shows, and its comparison with what the
-// cluster believes that it has stored there (rule B7).
+// cluster believes that it has stored there (rule B9).
 //
 //   Survey survey;
 //   for (const auto& object : objects) survey.Add(object);

@@ -192,7 +192,7 @@ class TargetCheck {
       if (list_warning_.has_value()) state->set_list_warning(*list_warning_);
       if (remove_warning_.has_value()) state->set_remove_warning(*remove_warning_);
       const uint64_t losses = state->losses();
-      if (loss_.has_value() && !GRAPHDB_MUTANT("rule-B7.loss-recorded")) {
+      if (loss_.has_value() && !GRAPHDB_MUTANT("rule-B9.loss-recorded")) {
         RecordLoss(*loss_, now_ms, state);
       }
       is_news = is_news || state->losses() > losses;

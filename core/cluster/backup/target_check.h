@@ -1,4 +1,4 @@
-// The check of the target: whether it still has what the backup has stored there (rule B7), and
+// The check of the target: whether it still has what the backup has stored there (rule B9), and
 // whether this node may list and delete its objects.
 //
 // Any node may run a check at any time, also beside another one.

@@ -159,6 +159,7 @@ groups:
         expr: >-
           min by (job) (graphdb_backup_age_seconds - 2 * graphdb_backup_flush_interval_seconds) > 60
           and max by (job) (graphdb_backup_restorable) == 1
+          unless max by (job) (graphdb_backup_waiting) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -173,6 +174,7 @@ groups:
       - alert: GraphDBBackupIncomplete
         expr: >-
           max by (job) (graphdb_backup_restorable) == 0
+          unless max by (job) (graphdb_backup_waiting) == 1
         for: 6h
         labels: {severity: warning}
         annotations:
@@ -184,6 +186,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The backup had to begin again, so a period cannot be restored"
+      - alert: GraphDBBackupLoss
+        expr: >-
+          max by (job) (increase(graphdb_backup_losses_total[1h])) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The target has lost part of the backup; see graphdb-cli backup status"
+      - alert: GraphDBBackupLacksRights
+        expr: >-
+          max by (job) (graphdb_backup_missing_rights) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup cannot list or delete in its target"
+      - alert: GraphDBBackupStopped
+        expr: >-
+          max by (job) (graphdb_backup_running) == 0
+          and max by (job) (max_over_time(graphdb_backup_running[7d])) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup was stopped, or not started again after a restore"
       - alert: GraphDBUpgradeHeld
         expr: >-
           max by (job) (graphdb_upgrade_held) == 1

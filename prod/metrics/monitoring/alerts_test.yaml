@@ -47,3 +47,28 @@ tests:
           - exp_labels: {job: graphdb, severity: critical}
             exp_annotations:
               summary: The newest moment that the backup can restore is more than a minute overdue
+  - interval: 1m
+    input_series:
+      # A restored cluster takes the place of one that had a backup.
+      - series: graphdb_backup_running{job="restored", instance="a"}
+        values: 1 1 1 stale
+      - series: graphdb_backup_running{job="restored", instance="b"}
+        values: _x10 0+0x30
+      - series: graphdb_backup_running{job="never", instance="c"}
+        values: 0+0x40
+      - series: graphdb_backup_losses_total{job="graphdb", instance="d"}
+        values: 0 0 0 1+0x10
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: GraphDBBackupStopped
+        exp_alerts:
+          - exp_labels: {job: restored, severity: warning}
+            exp_annotations:
+              summary: The backup was stopped, or not started again after a restore
+      - {eval_time: 2m, alertname: GraphDBBackupLoss, exp_alerts: []}
+      - eval_time: 6m
+        alertname: GraphDBBackupLoss
+        exp_alerts:
+          - exp_labels: {job: graphdb, severity: critical}
+            exp_annotations:
+              summary: The target has lost part of the backup; see graphdb-cli backup status

@@ -60,7 +60,7 @@ class MonitoringTest(ClusterTest):
         old.cli("exec", "UNWIND range(1, 3000) AS i CREATE (:P {i: i})")
         new.cli("migrate", "start", "--source", old.addresses())
         new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
-        new.cli("backup", "start", "--to", f"file:{self.folder()}")  # fails until the cutover
+        new.cli("backup", "start", "--to", f"file:{self.folder()}")  # waits for the cutover
         node = new.nodes[0]
         eventually("the migration is seen", lambda: "migration_lag" in get(node, "/metrics")[1])
         text = get(node, "/metrics")[1]
