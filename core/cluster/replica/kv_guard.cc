@@ -1,5 +1,7 @@
 #include "core/cluster/replica/kv_guard.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 
@@ -77,6 +79,29 @@ std::unique_ptr<env::KvIterator> KvGuard::Iterate(absl::string_view lower,
 
 std::unique_ptr<env::KvReader> KvGuard::Snapshot() {
   return std::make_unique<GuardedReader>(engine_.Snapshot(), process_);
+}
+
+absl::Status KvGuard::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
+  absl::Status written = engine_.Write(shard, index, std::move(batch));
+  if (observer_ != nullptr && written.ok()) observer_(shard, index);
+  return written;
+}
+
+void KvGuard::Verify(uint64_t bytes_per_second, Done done) {
+  const bool unlimited = bytes_per_second == 0 || (!waiting_.empty() && waiting_rate_ == 0);
+  waiting_rate_ = unlimited ? 0 : std::max(waiting_rate_, bytes_per_second);
+  waiting_.push_back(std::move(done));
+  if (!verifying_) StartVerification();
+}
+
+void KvGuard::StartVerification() {
+  verifying_ = true;
+  engine_.Verify(std::exchange(waiting_rate_, 0),
+                 [this, callers = std::exchange(waiting_, {})](const absl::Status& status) mutable {
+                   for (Done& done : callers) done(status);
+                   verifying_ = false;
+                   if (!waiting_.empty()) StartVerification();
+                 });
 }
 
 }  // namespace graphdb::cluster

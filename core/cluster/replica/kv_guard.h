@@ -12,14 +12,17 @@
 //   1. A read that fails halts the process before its caller hears of it; the
 //      caller gets the error, too, and what it does with it has no effect.
 //   2. Snapshots and iterators are guarded like the engine they come from.
+//   3. The engine runs one verification at a time. One that fails does not halt the process.
 //
 // Deterministic thread only, except that a worker may read a snapshot.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/cluster/replica/record_cache.h"
 #include "core/env/env.h"
@@ -28,6 +31,8 @@ namespace graphdb::cluster {
 
 class KvGuard final : public env::KvEngine {
  public:
+  using WriteObserver = std::function<void(ShardId shard, LogIndex index)>;
+
   // Both outlive the guard and every reader it gave out.
   KvGuard(env::KvEngine& engine, env::Process& process) : engine_(engine), process_(process) {}
   KvGuard(const KvGuard&) = delete;
@@ -37,9 +42,9 @@ class KvGuard final : public env::KvEngine {
                                            absl::string_view upper) const override;
   std::unique_ptr<env::KvReader> Snapshot() override;
   // A write that fails is its caller's to judge: it knows what it was for.
-  absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override {
-    return engine_.Write(shard, index, std::move(batch));
-  }
+  absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
+  // It is called after each successful Write, and may only take snapshots. Null removes it.
+  void SetWriteObserver(WriteObserver observer) { observer_ = std::move(observer); }
   void RequestFlush(Done done) override { engine_.RequestFlush(std::move(done)); }
   void SetDurableListener(DurableListener listener) override {
     engine_.SetDurableListener(std::move(listener));
@@ -50,10 +55,18 @@ class KvGuard final : public env::KvEngine {
               Done done) override {
     engine_.Ingest(shard, index, std::move(load), std::move(done));
   }
+  // Callers that arrive during a verification share the next one, at the highest of their rates.
+  void Verify(uint64_t bytes_per_second, Done done) override;
 
  private:
+  void StartVerification();
+
   env::KvEngine& engine_;
   env::Process& process_;
+  WriteObserver observer_;
+  bool verifying_ = false;
+  std::vector<Done> waiting_;  // for the next verification
+  uint64_t waiting_rate_ = 0;
 };
 
 // The ports of a node, with its engine under guard and behind the record cache.
@@ -68,6 +81,7 @@ class GuardedEnv {
   GuardedEnv(const GuardedEnv&) = delete;
 
   env::Env& get() { return env_; }
+  KvGuard& guard() { return kv_; }
   const RecordCache& records() const { return records_; }
 
  private:

@@ -53,6 +53,9 @@ class RecordCache final : public env::KvEngine {
                      done(std::move(status));
                    });
   }
+  void Verify(uint64_t bytes_per_second, Done done) override {
+    engine_.Verify(bytes_per_second, std::move(done));
+  }
 
  private:
   absl::StatusOr<std::optional<std::string>> GetOfSeries(absl::string_view key) const;
