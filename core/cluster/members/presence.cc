@@ -13,9 +13,6 @@
 namespace graphdb::cluster {
 namespace {
 
-// Lets the last message leave before the process ends.
-constexpr Duration kLastWords = Duration::Milliseconds(200);
-
 bool VotesOn(const raft::Config& config, NodeId node) {
   return absl::c_any_of(config.voters, [node](const auto& voter) { return voter.second == node; });
 }
@@ -67,6 +64,12 @@ void Presence::Tick(bool disk_low) {
   SendToAll();
 }
 
+void Presence::SetScrub(uint64_t request, const v1::Damage& damage) {
+  scrub_request_ = std::max(scrub_request_, request);
+  damage_ = damage;
+  if (damage.ByteSizeLong() != 0) SendToAll();
+}
+
 v1::Presence Presence::Compose(NodeId to) const {
   v1::Presence presence;
   check_.Fill(to, groups_.started() ? groups_.log().durable_sequence() : 0, &presence);
@@ -76,6 +79,8 @@ v1::Presence Presence::Compose(NodeId to) const {
   presence.set_disk_low(disk_low_);
   presence.set_zone(options_.zone);
   presence.set_key_epoch(roster_.durable_key_epoch());
+  presence.set_scrub_request(scrub_request_);
+  if (damage_.ByteSizeLong() != 0) *presence.mutable_damage() = damage_;
   if (roster_.upgrade_hold().ByteSizeLong() != 0) {
     *presence.mutable_upgrade_hold() = roster_.upgrade_hold();
   }
@@ -108,7 +113,7 @@ void Presence::SendToAll() {
   for (const NodeId node : OtherPeers(options_)) Send(node, Compose(node));
 }
 
-void Presence::OnPresence(NodeId from, const v1::Presence& presence) {
+void Presence::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
   if (!roster_.has_key()) return;
   if (check_.Take(from, presence) && !GRAPHDB_MUTANT("rule-P4.outdated-stops")) {
     return StopAsOutdated(from);
@@ -117,7 +122,8 @@ void Presence::OnPresence(NodeId from, const v1::Presence& presence) {
   if (presence.outdated() && !HasStoppedAsOutdated(from)) {
     env_.log.Log(env::LogLevel::kError, "cluster", OutdatedText(options_.peers[from.value()].name));
   }
-  said_[from] = {now, presence.disk_low(), presence.outdated()};
+  said_[from] = {now, presence.disk_low(), presence.outdated(), store, presence.damage()};
+  scrub_request_ = std::max(scrub_request_, presence.scrub_request());
   users_revision_ = std::max(users_revision_, presence.users_revision());
   if (groups_.started()) roster_.MergeHold(presence.upgrade_hold(), nullptr);
   std::erase_if(leaders_, [from](const auto& leader) { return leader.second.node == from; });
@@ -177,6 +183,13 @@ bool Presence::IsAnyDiskLow() const {
   return disk_low_ || absl::c_any_of(said_, [this](const auto& said) {
            return said.second.disk_low && IsRecent(said.second.at);
          });
+}
+
+const v1::Damage& Presence::DamageOf(NodeId node, StoreId store) const {
+  if (store == identity_.store) return damage_;
+  const auto said = said_.find(node);
+  const bool known = said != said_.end() && said->second.store == store;
+  return known ? said->second.damage : v1::Damage::default_instance();
 }
 
 bool Presence::HasStoppedAsOutdated(NodeId node) const {

@@ -1,5 +1,6 @@
 // Presence: what the members tell each other apart from Raft, since cluster version 4: how far
-// their logs are (store_check.h), which shards they lead, and whether their disks are nearly full.
+// their logs are (store_check.h), which shards they lead, whether their disks are nearly full, what
+// is damaged, and whether a scrub has been requested.
 //
 // Deterministic thread only.
 #pragma once
@@ -21,6 +22,8 @@ class Presence {
   static constexpr Duration kValidFor = Duration::Milliseconds(1500);
   // How long a member that starts waits for peers that do not answer.
   static constexpr Duration kCheckFor = Duration::Seconds(1);
+  // Lets the last message leave before the process ends.
+  static constexpr Duration kLastWords = Duration::Milliseconds(200);
 
   Presence(const NodeOptions& options, env::Env& env, const Identity& identity, PeerLink& link,
            Roster& roster, const GroupTable& groups);
@@ -30,7 +33,9 @@ class Presence {
   void CheckStore(uint64_t recovered_sequence, absl::AnyInvocable<void()> passed);
   // Called once per heartbeat interval.
   void Tick(bool disk_low);
-  void OnPresence(NodeId from, const v1::Presence& presence);
+  void OnPresence(NodeId from, StoreId store, const v1::Presence& presence);
+  // Sets what this node says about scrubs. Damage is announced at once, even before the start.
+  void SetScrub(uint64_t request, const v1::Damage& damage);
 
   // What the leader of a shard in which this node has no vote has said lately; otherwise kNoNode
   // and null.
@@ -41,12 +46,18 @@ class Presence {
   bool IsAnyDiskLow() const;
   bool HasStoppedAsOutdated(NodeId node) const;
   uint64_t users_revision() const { return users_revision_; }
+  // What that store has last said of itself, however long ago.
+  const v1::Damage& DamageOf(NodeId node, StoreId store) const;
+  // The highest that this node or a peer has named.
+  uint64_t scrub_request() const { return scrub_request_; }
 
  private:
   struct Said {
     Instant at;
     bool disk_low = false;
     bool outdated = false;
+    StoreId store;
+    v1::Damage damage;
   };
   struct Leader {
     NodeId node;
@@ -75,6 +86,8 @@ class Presence {
   Instant next_;
   bool disk_low_ = false;
   uint64_t users_revision_ = 0;  // the highest that a peer has named
+  uint64_t scrub_request_ = 0;
+  v1::Damage damage_;
   std::map<NodeId, Said> said_;
   std::map<ShardId, Leader> leaders_;
 };

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/admin.h"
+#include "core/cluster/admin/rebuild.h"
 #include "core/cluster/backup/state.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/outage_watch.h"
@@ -22,6 +23,7 @@
 #include "core/cluster/node/client_gate.h"
 #include "core/cluster/node/drain.h"
 #include "core/cluster/node/first_state.h"
+#include "core/cluster/node/handover.h"
 #include "core/cluster/node/start_checks.h"
 #include "core/cluster/node/upgrade.h"
 #include "core/cluster/node/write_room.h"
@@ -33,6 +35,7 @@
 #include "core/cluster/replica/kv_guard.h"
 #include "core/cluster/replica/staged_snapshot.h"
 #include "core/cluster/schema/commands.h"
+#include "core/cluster/scrub/scrubber.h"
 #include "core/cluster/statement/access.h"
 #include "core/cluster/statement/gateway.h"
 #include "core/cluster/topology/roster.h"
@@ -62,10 +65,12 @@ class Node::Impl final : public PeerHandler,
   Gateway& gateway() { return gateway_; }
   const RecordCache& records() const { return guarded_.records(); }
   GroupTable& groups() { return groups_; }
+  const scrub::Scrubber& scrubber() const { return scrubber_; }
   const NodeOptions& options() const { return options_; }
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
+  std::string AilmentOr(std::string finding) const;
   v1::BackupStatus backup() const {
     return backup::StatusOf(Meta(), env_.clock.WallUnixMilliseconds());
   }
@@ -130,7 +135,7 @@ class Node::Impl final : public PeerHandler,
   const std::string* AnnouncedRole(ShardId shard) const override {
     return presence_.LiveRoleOf(shard);
   }
-  std::string Ailment() const override;
+  std::string Ailment() const override { return AilmentOr(scrubber_.Finding()); }
   bool HasStoppedAsOutdated(NodeId node) const override {
     return presence_.HasStoppedAsOutdated(node);
   }
@@ -143,19 +148,21 @@ class Node::Impl final : public PeerHandler,
   }
   std::vector<v1::Outage> Outages() const override { return outages_.outages(); }
   std::string RepairNote() const override;
+  v1::Damage DamageOf(NodeId node) const override {
+    return presence_.DamageOf(node, MemberStore(node).value_or(StoreId()));
+  }
 
  private:
   void Receive(NodeId from, absl::string_view message, bool has_key);
   void Serve(ShardId group, const std::string& body, const raft::Witness& witness,
              absl::AnyInvocable<void(RpcResponse)> reply);
+  void OpenLog();
   void OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered);
   void StartGroups();
   void OnMeta();
-  bool IsFit() const { return fitness_.fit() && !disk_.low(); }
+  bool IsFit() const { return fitness_.fit() && !disk_.low() && !scrubber_.damaged(); }
   void Tick();
   void SlowTick();
-  bool HandOver();
-  bool StoreLastMarks();
 
   NodeOptions options_;
   GuardedEnv guarded_;
@@ -177,8 +184,11 @@ class Node::Impl final : public PeerHandler,
   DiskWatch disk_{options_, env_};
   Gateway gateway_{options_, env_, router_};
   Admin admin_{options_, env_, identity_, router_, *this};
-  std::optional<bool> last_marks_stored_;  // unset until a drain has proposed them
-  Drainer drainer_{env_, [this] { return HandOver(); }};
+  scrub::Scrubber scrubber_{admin_.context(), guarded_.guard(), roster_, presence_, groups_};
+  admin::AutoRebuild auto_rebuild_{admin_.context()};
+  Handover handover_{groups_, membership_};
+  Drainer drainer_{env_,
+                   [this] { return handover_.Step(gateway_.running() + gate_.past_reads() == 0); }};
   ClientGate gate_{{roster_, groups_, bootstrap_, presence_, gateway_, admin_, drainer_}};
 
   raft::RecoveredLog recovered_;
@@ -200,8 +210,8 @@ absl::Status Node::Impl::Start() {
   if (!stored.has_value()) GRAPHDB_RETURN_IF_ERROR(CheckNoLog(options_, env_.disk, env_.kv));
   if (stored.has_value()) {
     GRAPHDB_RETURN_IF_ERROR(CheckIdentity(options_, *stored));
-    GRAPHDB_RETURN_IF_ERROR(CheckVersions(options_, env_.kv));
     identity_ = *std::move(stored);
+    if (!scrubber_.DistrustsFiles()) GRAPHDB_RETURN_IF_ERROR(CheckVersions(options_, env_.kv));
   }
   if (identity_.state != Identity::State::kMember &&
       !GRAPHDB_MUTANT("rule-M1.unfinished-refused")) {
@@ -209,7 +219,7 @@ absl::Status Node::Impl::Start() {
     GRAPHDB_RETURN_IF_ERROR(CheckRestored(options_, env_.kv));
   }
   // No client is served before the cluster has been founded with these users (rule A4).
-  if (HoldsRestoredUsers(options_, env_.kv)) gate_.ExpectUsers(1);
+  if (!scrubber_.DistrustsFiles() && HoldsRestoredUsers(options_, env_.kv)) gate_.ExpectUsers(1);
   if (identity_.store.value() == 0) {
     store_unsaved_ = !GRAPHDB_MUTANT("rule-I1.store-saved-first");
     Random rng = env_.random.Stream("cluster.store", 0);
@@ -233,14 +243,24 @@ absl::Status Node::Impl::Start() {
   SaveIdentity(env_.disk, identity_, [this](absl::Status status) {
     if (!status.ok()) return env_.process.Halt(status);
     store_unsaved_ = false;
-    groups_.log().Open(
-        [this](absl::StatusOr<raft::RecoveredLog> recovered) { OnLogOpen(std::move(recovered)); });
+    scrubber_.Load();
+    if (!scrubber_.DistrustsFiles()) return OpenLog();
+    scrubber_.CheckBeforeStart([this] {
+      const absl::Status versions = CheckVersions(options_, env_.kv);
+      if (!versions.ok()) return env_.process.Halt(versions);
+      if (HoldsRestoredUsers(options_, env_.kv)) gate_.ExpectUsers(1);
+      OpenLog();
+    });
   });
   return absl::OkStatus();
 }
 
+void Node::Impl::OpenLog() {
+  groups_.log().Open([this](absl::StatusOr<raft::RecoveredLog> log) { OnLogOpen(std::move(log)); });
+}
+
 void Node::Impl::OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered) {
-  if (!recovered.ok()) return env_.process.Halt(recovered.status());
+  if (!recovered.ok()) return scrubber_.HaltForLog(recovered.status());
   recovered_ = *std::move(recovered);
   if (!recovered_.groups.empty() && identity_.state == Identity::State::kAlone) {
     env_.process.Halt(absl::FailedPreconditionError(
@@ -289,6 +309,7 @@ void Node::Impl::BecameMember() {
 void Node::Impl::StartGroups() {
   const absl::Status started = groups_.Start(std::exchange(recovered_.groups, {}));
   if (!started.ok()) return env_.process.Halt(started);
+  scrubber_.RestrictReplicas();
   keeper_.ResumeDeletions();
   admission_.Start();
 }
@@ -319,8 +340,9 @@ void Node::Impl::SlowTick() {
   if (disk_.low() != presence_.IsDiskLow(options_.self)) presence_.Tick(disk_.low());
   groups_.SetTakesData(!disk_.at_reserve(), disk_.low() && LacksRoom(admin_.context(), presence_));
   groups_.Maintain([this](GroupHost& group) {
-    if (!drainer_.started()) membership_.Advance(group, Meta(), IsFit());
+    if (!drainer_.started() && !group.muted()) membership_.Advance(group, Meta(), IsFit());
   });
+  scrubber_.Tick();
   if (groups_.meta_host() == nullptr) return;
   // A node that waits to be admitted is silent between its greetings.
   outages_.Tick(Membership::kPeriod, [this](NodeId node) {
@@ -333,6 +355,7 @@ void Node::Impl::SlowTick() {
     const std::optional<uint32_t> next = holds_version() ? std::nullopt : upgrade_.Next(Meta());
     if (next.has_value()) groups_.meta_host()->ProposeVersion(*next);
     admin_.TickAsMetaLeader();
+    auto_rebuild_.Tick();
   }
   steward_.Tick();
   if (HasMajorityOfPeers()) keeper_.Tick();
@@ -379,7 +402,7 @@ void Node::Impl::OnStranger(NodeId from, const v1::PeerMessage& message) {
 }
 
 void Node::Impl::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
-  presence_.OnPresence(from, presence);
+  presence_.OnPresence(from, store, presence);
   if (presence.has_own()) outages_.NoteProcess(from, presence.own().process());
   steward_.OnPresence(from, store, presence);
 }
@@ -411,6 +434,7 @@ void Node::Impl::Serve(ShardId group, const std::string& body, const raft::Witne
     reply({.body = answer.SerializeAsString()});
   };
   if (request.has_statements()) return finish(gateway_.Serve(request.statements()));
+  if (request.has_scrub()) return scrubber_.Serve(request.scrub(), std::move(finish));
   admin_.Serve(std::move(request), std::move(finish));
 }
 
@@ -453,12 +477,14 @@ bool Node::Impl::holds_version() const {
 }
 
 std::string Node::Impl::RepairNote() const {
+  if (std::string note = auto_rebuild_.note(); !note.empty()) return note;
   const RepairStep step =
       NextRepairStep(Meta(), [this](NodeId node) { return outages_.SilenceOf(node); });
   return step.next.has_value() ? "" : step.note;
 }
 
-std::string Node::Impl::Ailment() const {
+std::string Node::Impl::AilmentOr(std::string finding) const {
+  if (!finding.empty()) return finding;
   if (disk_.low()) return disk_.Text();
   std::string text;
   groups_.VisitHosts([&](const GroupHost& host) {
@@ -468,33 +494,6 @@ std::string Node::Impl::Ailment() const {
                         " log entries behind");
   });
   return text;
-}
-
-bool Node::Impl::HandOver() {
-  std::vector<ShardId> led;
-  groups_.VisitHosts([&led](const GroupHost& host) {
-    if (host.is_leader()) led.push_back(host.group());
-  });
-  bool leads = false;
-  for (const ShardId id : led) {
-    GroupHost& group = *groups_.Find(id);
-    if (group.is_leader()) leads |= membership_.HandAway(group, Meta());
-  }
-  return !leads && gateway_.running() == 0 && gate_.past_reads() == 0 && StoreLastMarks();
-}
-
-// A meta leader without a successor stores its time marks once before it stops (rule B5). Returns
-// false while it waits for that.
-bool Node::Impl::StoreLastMarks() {
-  if (!LeadsMeta() || !HasMajorityOfPeers()) return true;
-  if (!last_marks_stored_.has_value()) {
-    std::optional<v1::MetaRequest> store = groups_.meta_host()->marks().TakeUnsaved();
-    if (!store.has_value()) return true;
-    last_marks_stored_ = false;
-    groups_.meta_host()->Serve(*std::move(store),
-                               [this](const v1::MetaResponse&) { last_marks_stored_ = true; });
-  }
-  return *last_marks_stored_;
 }
 
 void Node::Impl::HandLeadership(ShardId group, NodeId to) {
@@ -533,7 +532,8 @@ void Node::Drain(Duration limit, absl::AnyInvocable<void()> done) {
 void Node::HandLeadership(ShardId group, NodeId to) { impl_->HandLeadership(group, to); }
 StoreId Node::member_store() const { return impl_->member_store(); }
 bool Node::ready() const { return impl_->ready(); }
-std::string Node::Ailment() const { return impl_->Ailment(); }
+std::string Node::Ailment() const { return impl_->AilmentOr(impl_->scrubber().WhyAvoided()); }
+v1::NodeScrub Node::scrub() const { return impl_->scrubber().Describe(); }
 const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }
 v1::BackupStatus Node::backup() const { return impl_->backup(); }
 

@@ -79,6 +79,8 @@ class Node {
   void SetImageListener(ImageListener listener);
   // As this node's replica of the meta group has it.
   v1::BackupStatus backup() const;
+  // What this node has checked and found.
+  v1::NodeScrub scrub() const;
   // Whether it keeps the cluster version below that of its program.
   bool holds_upgrade() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;
