@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "core/base/check.h"
@@ -89,6 +90,15 @@ class SimEngine : public env::KvEngine {
   uint32_t flushes_under_way_ = 0;
 };
 
+// Damage that a drill plants in the files of an engine.
+struct Corruption {
+  env::KvBatch changes;         // take effect silently: reads return them without an error
+  bool fails_checksum = false;  // of Verify
+  // Reads of these keys and those between them fail, and so does Verify. Empty: none.
+  std::string unreadable_first = {};
+  std::string unreadable_last = {};
+};
+
 class EngineStore {
  public:
   virtual ~EngineStore() = default;
@@ -103,6 +113,10 @@ class EngineStore {
   virtual bool Damage(Random& random) { return false; }
   // It can be read again.
   virtual void EndDamage() {}
+  // Replaces the faults of an earlier call. False if the store has no such fault.
+  virtual bool Corrupt(Corruption corruption) { return false; }
+  // Whether Corrupt has ever been called.
+  virtual bool corrupted() const { return false; }
 };
 
 using EngineStoreFactory = std::function<std::unique_ptr<EngineStore>()>;

@@ -14,6 +14,9 @@ namespace {
 using Op = env::KvBatch::Op;
 using Kind = env::KvBatch::Kind;
 
+constexpr Duration kVerifyTime = Duration::Milliseconds(5);
+constexpr Duration kThrottledVerifyTime = Duration::Milliseconds(120);
+
 uint64_t BatchBytes(const env::KvBatch& batch) {
   uint64_t bytes = 0;
   for (const Op& op : batch.ops()) bytes += op.key.size() + op.value.size();
@@ -73,6 +76,16 @@ bool SimKvState::Damage(Random& random) {
   const uint64_t end = std::min(begin + count / 8, count - 1);
   damage_.first = *std::next(keys.begin(), static_cast<ptrdiff_t>(begin));
   damage_.last = *std::next(keys.begin(), static_cast<ptrdiff_t>(end));
+  return true;
+}
+
+bool SimKvState::Corrupt(Corruption corruption) {
+  pending_.clear();  // only files rot, and no crash may undo it
+  versions_->Apply(std::move(corruption.changes));
+  damage_.first = std::move(corruption.unreadable_first);
+  damage_.last = std::move(corruption.unreadable_last);
+  fails_checksum_ = corruption.fails_checksum;
+  corrupted_ = true;
   return true;
 }
 
@@ -306,6 +319,17 @@ void SimKv::RequestFlush(Done done) {
                       [this, sequence, status, done = std::move(done)]() mutable {
                         FinishFlush(sequence, status, std::move(done));
                       });
+}
+
+void SimKv::Verify(uint64_t bytes_per_second, Done done) {
+  GRAPHDB_CHECK(!std::exchange(verifying_, true)) << "two verifications at once";
+  const Duration time = bytes_per_second == 0 ? kVerifyTime : kThrottledVerifyTime;
+  scheduler_.Complete(time, "kv.verify", 0, [this, done = std::move(done)]() mutable {
+    verifying_ = false;
+    const bool damaged = state_.fails_checksum_ || !state_.damage_.last.empty();
+    done(damaged ? absl::DataLossError("000007.sst: a block's checksum is wrong (injected)")
+                 : absl::OkStatus());
+  });
 }
 
 void SimKv::FinishFlush(uint64_t sequence, absl::Status status, Done done) {

@@ -46,6 +46,8 @@ class SimKvState final : public EngineStore {
   void Crash(Random& random) override;
   bool Damage(Random& random) override;
   void EndDamage() override { damage_.last.clear(); }
+  bool Corrupt(Corruption corruption) override;
+  bool corrupted() const override { return corrupted_; }
 
  private:
   friend class SimKv;
@@ -65,6 +67,8 @@ class SimKvState final : public EngineStore {
   uint64_t stalls_asked_ = 0;
   uint64_t behind_asked_ = 0;
   EngineDamage damage_;
+  bool corrupted_ = false;
+  bool fails_checksum_ = false;
 };
 
 class SimKv final : public SimEngine {
@@ -75,6 +79,7 @@ class SimKv final : public SimEngine {
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
   std::unique_ptr<env::KvReader> Snapshot() override;
   void RequestFlush(Done done) override;
+  void Verify(uint64_t bytes_per_second, Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }
   void SetWatching(bool watching) const override { reads_->SetWatching(watching); }
   bool met_damage() const override { return reads_->met_damage(); }
@@ -103,6 +108,7 @@ class SimKv final : public SimEngine {
   uint64_t bytes_until_flush_ = 0;
   bool falling_behind_ = false;  // from the Write that causes a stall to its end
   bool stalled_ = false;
+  bool verifying_ = false;
   bool written_while_stalled_ = false;
 };
 

@@ -34,6 +34,7 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kZones, .oracle = "zones", .run = &DrillZones},
     {.drill = Drill::kUpgrade, .oracle = "upgrade-hold", .run = &DrillUpgrade},
     {.drill = Drill::kAbandon, .oracle = "abandon", .run = &DrillAbandon},
+    {.drill = Drill::kScrub, .oracle = "scrub", .run = &DrillScrub},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.
@@ -121,6 +122,7 @@ class Drills final : public Activity {
       return WipeFounder(deployment_, options_.epilogue == Epilogue::kWipeCutOffFounder);
     }
     if (console_ && options_.drill == Drill::kRecover) DrillRecover(*console_);
+    if (console_ && options_.drill == Drill::kScrub) DrillDamage(*console_);
     if (console_ && AwaitsOtherBackup()) DrillBackup(*console_);
     return !deployment_.ended();
   }

@@ -33,5 +33,7 @@ void DrillBackup(Console& console);
 void DrillZones(Console& console);
 void DrillUpgrade(Console& console);
 void DrillAbandon(Console& console);
+void DrillScrub(Console& console);
+void DrillDamage(Console& console);  // clients may read the damage, so the load must have ended
 
 }  // namespace graphdb::sim

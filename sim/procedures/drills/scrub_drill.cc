@@ -1,0 +1,399 @@
+// Scrubs of an intact cluster under load and faults, and then of engines in which the drill has
+// omitted or altered keys. The drill knows what it has damaged, and reads the engines itself.
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/base/cover.h"
+#include "core/graph/codec.h"
+#include "core/storage/element_keys.h"
+#include "sim/model/snapshot_graph.h"
+#include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/procedures.h"
+#include "sim/procedures/drills/stored_graph.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr char kMarkedLabel[] = "Scrubbed";
+constexpr char kMarkedValue[] = "intact-";  // followed by one digit
+constexpr size_t kMarkedNodes = 9;
+
+// The scrub has ended, and every running node has taken part in it.
+v1::ScrubReport ScrubFully(Console& console) {
+  console.Note("cluster scrub start");
+  v1::ScrubReport report;
+  bool start = true;
+  console.Eventually([&]() -> MaybeViolation {
+    const char* const command = start ? "scrub { start: true }" : "scrub {}";
+    report = console.Insist(AdminCommand(command)).admin().scrub();
+    start = !report.running();
+    if (report.running()) return Violation{"", "the scrub has not ended: " + report.DebugString()};
+    for (const NodeId node : console.nodes()) {
+      // A node with a bad checksum may keep stopping.
+      const auto i = static_cast<int>(node.value());
+      if (!console.ok() || !console.world().Up(node) ||
+          !report.nodes(i).record().damage().files().empty()) {
+        continue;
+      }
+      for (const v1::ReplicaCheck& check : report.groups()) {
+        if (check.ended_unix_ms() != 0 && !absl::c_linear_search(check.missing(), NodeName(node)))
+          continue;
+        return Violation{"", "a scrub leaves out a running node: " + check.ShortDebugString()};
+      }
+    }
+    return std::nullopt;
+  });
+  return report;
+}
+
+void ExpectAllEqual(Console& console) {
+  const v1::ScrubReport report = ScrubFully(console);
+  const auto is_clean = [](const v1::NodeScrub& node) { return node.finding().empty(); };
+  const auto agrees = [&](const v1::ReplicaCheck& check) {
+    return static_cast<size_t>(check.equal_size()) == console.nodes().size() && check.keys() > 0;
+  };
+  console.Expect(absl::c_all_of(report.nodes(), is_clean) &&
+                     absl::c_all_of(report.groups(), agrees) &&
+                     static_cast<uint32_t>(report.groups_size()) == console.shards() + 1,
+                 "a scrub does not find all replicas equal: " + report.ShortDebugString());
+}
+
+class DamageDrill {
+ public:
+  explicit DamageDrill(Console& console) : console_(console), world_(console.world()) {}
+
+  void Run() {
+    if (!WriteMarkedNodes()) return;
+    const uint64_t dice = console_.rng().Below(10);
+    if (dice == 0) return DamageTheLastCopy();
+    if (dice == 1) return DamageAMajority();
+    if (dice <= 3 && console_.nodes().size() == 3) return DamageOneOfTwo();
+    DamageAndHealOne();
+  }
+
+ private:
+  using Keys = std::map<std::string, std::string>;
+  enum class Harm : uint8_t { kAlter, kOmit, kOmitDerived, kUnreadable };
+
+  // ---- the truth ----
+
+  // The keys with that tag that contain the text in key or value.
+  Keys Find(NodeId node, storage::Tag tag, absl::string_view text) const {
+    Keys keys;
+    if (!world_.Up(node)) return keys;
+    for (auto it = world_.engine(node)->Iterate("", "\xff"); it->Valid(); it->Next()) {
+      if (storage::TagOfKey(it->key()) != tag) continue;
+      if (absl::StrContains(it->value(), text) || absl::StrContains(it->key(), text))
+        keys.emplace(it->key(), it->value());
+    }
+    return keys;
+  }
+
+  Keys MarkedOn(NodeId node) const { return Find(node, storage::Tag::kNode, kMarkedValue); }
+
+  Keys OfShard(Keys keys) const {
+    std::erase_if(keys, [this](const auto& entry) {
+      return ShardOfStoredKey(entry.first, console_.shards()) != shard_;
+    });
+    return keys;
+  }
+
+  bool WriteMarkedNodes() {
+    console_.Note("write the nodes that will be damaged");
+    for (size_t i = 0; i < kMarkedNodes; ++i) {
+      console_.Insist(
+          CypherCommand(absl::StrCat("CREATE (:", kMarkedLabel, " {v: '", kMarkedValue, i, "'})")));
+    }
+    console_.Eventually([this]() -> MaybeViolation {
+      for (const NodeId node : console_.nodes()) {
+        marked_ = MarkedOn(node);
+        if (marked_.size() != kMarkedNodes) return Violation{"", "a replica lacks written nodes"};
+      }
+      return std::nullopt;
+    });
+    CompactLogs(console_);
+    if (!console_.ok()) return false;
+    shard_ = ShardOfStoredKey(std::next(marked_.begin(), console_.rng().Between(0, 8))->first,
+                              console_.shards());
+    return true;
+  }
+
+  void Plant(NodeId node, Harm harm, bool fails_checksum) {
+    console_.Note(absl::StrCat("damage ", GroupName(shard_), " on ", NodeName(node), ", kind ",
+                               static_cast<int>(harm), fails_checksum ? "" : ", silently"));
+    const Keys keys = OfShard(marked_);
+    const auto& [first, value] = *keys.begin();
+    const std::string& last = keys.rbegin()->first;
+    const Keys derived = OfShard(Find(node, storage::Tag::kLabelIndex, kMarkedLabel));
+    Corruption corruption{.changes = {}, .fails_checksum = fails_checksum};
+    if (harm == Harm::kAlter) {
+      const std::string other = absl::StrCat("broke", node.value(), "-");
+      corruption.changes.Put(first, absl::StrReplaceAll(value, {{kMarkedValue, other}}));
+    } else if (harm == Harm::kUnreadable) {
+      corruption.unreadable_first = first;
+      corruption.unreadable_last = last;
+    } else if (harm == Harm::kOmitDerived && !derived.empty()) {
+      corruption.changes.Delete(derived.begin()->first);
+    } else {
+      corruption.changes.DeleteRange(first, last + '\0');
+    }
+    console_.Expect(world_.Corrupt(node, std::move(corruption)), "this engine cannot be damaged");
+    damaged_[node] = fails_checksum;
+  }
+
+  // As when an operator puts the right file back. Only altered values can be restored.
+  void UndoDamage() {
+    console_.Note("undo the damage");
+    for (const auto& [node, fails_checksum] : std::exchange(damaged_, {})) {
+      Corruption undo;
+      for (const auto& [key, value] : OfShard(marked_)) undo.changes.Put(key, value);
+      world_.Corrupt(node, std::move(undo));
+    }
+  }
+
+  // ---- expectations ----
+
+  void ExpectIntact(NodeId node) {
+    console_.Expect(MarkedOn(node) == marked_, "damage has reached " + NodeName(node),
+                    {.nodes = {node}, .groups = {shard_}});
+  }
+
+  bool IsTrue(const v1::Damage& reported, NodeId node) const {
+    const auto planted = damaged_.find(node);
+    if (planted == damaged_.end()) return reported.ByteSizeLong() == 0;
+    const auto is_shard = [this](uint32_t group) { return group == shard_.value(); };
+    return reported.files().empty() != planted->second &&
+           absl::c_all_of(reported.groups(), is_shard) &&
+           (planted->second || !reported.groups().empty());
+  }
+
+  // A node that keeps stopping may need a few starts to make itself heard.
+  void ExpectFindings() {
+    console_.Eventually([this]() -> MaybeViolation {
+      const v1::ScrubReport report = ScrubFully(console_);
+      const v1::ClusterStatus status =
+          console_.Insist(AdminCommand("cluster_status {}")).admin().cluster_status();
+      if (!console_.ok()) return std::nullopt;
+      for (const NodeId node : console_.nodes()) {
+        const auto i = static_cast<int>(node.value());
+        const bool advised = absl::StrContains(status.nodes(i).note(), "node rebuild");
+        if (IsTrue(report.nodes(i).record().damage(), node) && advised == damaged_.contains(node))
+          continue;
+        return Violation{"",
+                         absl::StrCat("the findings are not the damage that was planted: ",
+                                      report.nodes(i).ShortDebugString(),
+                                      "\n    status: ", status.nodes(i).ShortDebugString()),
+                         {.nodes = {node}, .groups = {shard_}}};
+      }
+      return std::nullopt;
+    });
+  }
+
+  void ExpectExactSnapshotOrError() {
+    console_.Note("snapshot create");
+    const CallResult result = console_.Call(console_.DrawGateway(), AdminCommand("snapshot {}"));
+    if (!Succeeded(result)) return;
+    const absl::StatusOr<SnapshotGraph> file =
+        ReadSnapshot(result.response.admin().snapshot().data());
+    if (!console_.Expect(file.ok(), "a snapshot is unreadable: " + file.status().ToString()))
+      return;
+    std::set<std::string> values;
+    for (const auto& [id, node] : file->graph.nodes) {
+      if (!node.element.HasLabel(kMarkedLabel)) continue;
+      std::string bytes;
+      graph::EncodeProperties(&bytes, node.element.properties);
+      if (absl::StrContains(bytes, kMarkedValue)) values.insert(bytes);
+    }
+    console_.ExpectEqual("the intact nodes in a snapshot that succeeded", kMarkedNodes,
+                         values.size(), {.groups = {shard_}});
+  }
+
+  StoreId StoreOf(NodeId node) {
+    const Program* const program = world_.program(node);
+    return program == nullptr ? StoreId() : program->MemberStore();
+  }
+
+  static v1::ClientRequest Rebuild(NodeId node, StoreId store) {
+    return MembersCommand(
+        absl::StrCat("rebuild { name: '", NodeName(node), "' store_id: ", store.value(), " }"));
+  }
+
+  void SetAutomaticRepair(bool enabled) {
+    console_.Insist(MembersCommand(enabled ? "repair_after_ms: 3600000" : "repair_after_ms: 0"));
+  }
+
+  void ExpectNoRebuild(NodeId node, absl::string_view why) {
+    console_.Note(absl::StrCat("try to rebuild ", NodeName(node)));
+    const StoreId store = StoreOf(node);
+    console_.ExpectRefusal(Rebuild(node, store), v1::WRONG_STATE, why);
+    SetAutomaticRepair(true);
+    console_.RunFor(Duration::Seconds(1));
+    SetAutomaticRepair(false);
+    console_.Expect(StoreOf(node) == store, NodeName(node) + " has lost a copy that was needed",
+                    {.nodes = {node}});
+  }
+
+  void Recover() {
+    UndoDamage();
+    console_.Calm();
+    ExpectFindings();
+    RegainShape(console_);
+    ExpectAllEqual(console_);
+  }
+
+  // ---- the cases ----
+
+  void DamageAndHealOne() {
+    const NodeId victim = console_.rng().Chance(1, 2) ? world_.LeaderOf(shard_).value_or(NodeId(0))
+                                                      : console_.DrawNode();
+    const StoreId store = StoreOf(victim);
+    const auto harm = static_cast<Harm>(console_.rng().Below(4));
+    console_.SetGateways(console_.AllBut(victim));
+    Plant(victim, harm, harm == Harm::kUnreadable || console_.rng().Chance(1, 3));
+    // Before a scrub, nothing can tell an altered value from a true one.
+    if (harm != Harm::kAlter) ExpectExactSnapshotOrError();
+    if (console_.rng().Chance(1, 2)) writes_.WriteDurably(1);
+    ExpectFindings();
+    if (console_.rng().Chance(1, 3)) console_.Reboot(victim);
+    ExpectExactSnapshotOrError();
+    if (console_.nodes().size() == 3 && harm != Harm::kUnreadable && console_.rng().Chance(1, 2)) {
+      MakeItTheOnlySource(victim);
+    }
+    for (const NodeId node : console_.AllBut(victim)) ExpectIntact(node);
+    world_.SetReshaping(true);
+    console_.Note("rebuild " + NodeName(victim));
+    const bool automatic = console_.rng().Chance(1, 2);
+    if (automatic) SetAutomaticRepair(true);
+    console_.Eventually([&]() -> MaybeViolation {
+      if (!world_.Corrupted(victim)) return std::nullopt;
+      // It is refused while a node that has just been restarted runs no replicas yet.
+      const std::string answer = automatic ? "" : Describe(console_.Settle(Rebuild(victim, store)));
+      return Violation{"", absl::StrCat(NodeName(victim), " has not been rebuilt ", answer)};
+    });
+    damaged_.clear();
+    writes_.WriteDurably(1);
+    AwaitWhole(console_);
+    if (automatic) SetAutomaticRepair(false);
+    console_.Expect(StoreOf(victim) != store, NodeName(victim) + " has kept its identity");
+    for (const NodeId node : console_.nodes()) ExpectIntact(node);
+    ExpectAllEqual(console_);
+    writes_.Check(victim);
+    GRAPHDB_COVER("drill.damage_healed");
+  }
+
+  // Of the two running nodes, only the victim can be elected, and the other needs a snapshot.
+  void MakeItTheOnlySource(NodeId victim) {
+    console_.Note("leave the damaged node as the only source of a snapshot");
+    const NodeId behind = console_.Pick(console_.AllBut(victim));
+    const NodeId current(3 - victim.value() - behind.value());
+    console_.Crash(behind);
+    console_.SetGateways({current});
+    console_.ExpectRefusal(Rebuild(victim, StoreId()), v1::WRONG_STATE, "intact replicas");
+    writes_.WriteDurably(2);
+    console_.RunFor(Duration::Seconds(1));
+    CompactLogs(console_);
+    console_.Crash(current);
+    console_.Restart(behind);
+    console_.RunFor(Duration::Seconds(4));
+    ExpectIntact(behind);
+    console_.Restart(current);
+    console_.SetGateways(console_.AllBut(victim));
+    console_.Eventually([&]() -> MaybeViolation {
+      if (MarkedOn(behind) == marked_ && HasCaughtUp(behind, current)) return std::nullopt;
+      return Violation{"", NodeName(behind) + " does not catch up with an intact replica"};
+    });
+    GRAPHDB_COVER("drill.damage_contained");
+  }
+
+  bool HasCaughtUp(NodeId node, NodeId with) const {
+    std::map<NodeId, LogIndex> applied;
+    for (const NodeId one : {node, with}) {
+      world_.VisitReplicas(one, [&](const ReplicaView& view) {
+        if (view.group == shard_) applied[one] = view.applied;
+      });
+    }
+    return applied.size() == 2 && applied[node] >= applied[with];
+  }
+
+  void DamageOneOfTwo() {
+    const NodeId down = console_.DrawNode();
+    const std::vector<NodeId> running = console_.AllBut(down);
+    console_.Crash(down);
+    console_.SetGateways(running);
+    Plant(console_.Pick(running), Harm::kAlter, /*fails_checksum=*/false);
+    const v1::ScrubReport report = ScrubFully(console_);
+    for (const v1::ReplicaCheck& check : report.groups()) {
+      const int disputed = check.group() == shard_.value() ? 2 : 0;
+      console_.Expect(check.disputed_size() == disputed && check.differing().empty(),
+                      "a wrong verdict on two replicas: " + check.ShortDebugString());
+    }
+    ExpectNoRebuild(console_.Pick(running), "cannot be rebuilt");
+    console_.ExpectRefusal(Rebuild(down, StoreId()), v1::WRONG_STATE, "disagrees");
+    UndoDamage();
+    ScrubFully(console_);
+    GRAPHDB_COVER("drill.damage_disputed");
+    Recover();
+  }
+
+  void DamageAMajority() {
+    std::vector<NodeId> intact = console_.nodes();
+    while (intact.size() > console_.nodes().size() / 2) {
+      const NodeId node = console_.Pick(intact);
+      std::erase(intact, node);
+      Plant(node, Harm::kAlter, /*fails_checksum=*/true);
+    }
+    ExpectFindings();
+    ExpectExactSnapshotOrError();
+    ExpectNoRebuild(damaged_.begin()->first, "is damaged");
+    for (const NodeId node : intact) ExpectIntact(node);
+    GRAPHDB_COVER("drill.damage_on_majority");
+    Recover();
+  }
+
+  void DamageTheLastCopy() {
+    ChangeMembers(console_, "balance { replication_factor: 1 }");
+    AwaitWhole(console_);
+    const NodeId holder = world_.LeaderOf(shard_).value_or(NodeId(0));
+    if (!console_.ok()) return;
+    Plant(holder, Harm::kAlter, /*fails_checksum=*/true);
+    ExpectFindings();
+    ExpectNoRebuild(holder, "the only copy");
+    writes_.WriteDurably(2);  // it still serves
+    GRAPHDB_COVER("drill.damage_on_last_copy");
+    Recover();
+  }
+
+  Console& console_;
+  World& world_;
+  DrillWrites writes_{console_};
+  Keys marked_;  // as every intact replica holds them
+  ShardId shard_;
+  std::map<NodeId, bool> damaged_;  // whether a checksum fails there
+};
+
+}  // namespace
+
+void DrillScrub(Console& console) {
+  console.Insist(AdminCommand("scrub { start: true }"));
+  for (int64_t left = console.rng().Between(0, 3); left > 0; --left) {
+    console.RunFor(console.rng().UniformDuration(Duration::Milliseconds(400)));
+    console.Disturb();
+  }
+  RegainShape(console);
+  console.Eventually([&console]() -> MaybeViolation {
+    if (!console.Insist(AdminCommand("scrub {}")).admin().scrub().running()) return std::nullopt;
+    return Violation{"", "a scrub that was disturbed does not end"};
+  });
+  ExpectAllEqual(console);
+}
+
+void DrillDamage(Console& console) { DamageDrill(console).Run(); }
+
+}  // namespace graphdb::sim
