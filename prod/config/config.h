@@ -127,6 +127,11 @@ struct HistoryConfig {
   uint64_t changes_retention_seconds = uint64_t{24} * 3600;  // 0: there is no change feed
 };
 
+struct ScrubConfig {
+  uint64_t period_seconds = uint64_t{24} * 3600;  // 0: only on request
+  uint64_t bytes_per_second = uint64_t{8} << 20;  // 0: no limit
+};
+
 // Every field may be empty.
 struct BackupConfig {
   std::string key_file;
@@ -164,6 +169,7 @@ struct Config {
   MetricsConfig metrics;
   HoldsConfig holds;
   HistoryConfig history;
+  ScrubConfig scrub;
   BackupConfig backup;
   bool holds_upgrade = false;  // upgrade.hold
   ResourcesConfig resources;

@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t kNameBytesMax = 64;
 constexpr uint64_t kRetentionSecondsMax = uint64_t{30} * 86400;
+constexpr uint64_t kScrubPeriodSecondsMax = uint64_t{365} * 86400;
+constexpr uint64_t kScrubRateMin = uint64_t{64} << 10;
 
 void ReadName(const YamlSection& section, const std::string& key, std::string* out) {
   section.String(key, out);
@@ -32,6 +34,13 @@ void ReadBackup(const YamlSection& backup, BackupConfig* out) {
   s3.String("ca_file", &out->s3_ca_file);
 }
 
+void ReadScrub(const YamlSection& scrub, ScrubConfig* out) {
+  scrub.Seconds("period", 0, kScrubPeriodSecondsMax, &out->period_seconds);
+  scrub.Bytes("rate", 0, uint64_t{1} << 40, &out->bytes_per_second);
+  if (out->bytes_per_second != 0 && out->bytes_per_second < kScrubRateMin)
+    scrub.AddValue("rate", "at least 64KiB (per second), or 0 for no limit");
+}
+
 }  // namespace
 
 bool IsEndpoint(absl::string_view url) {
@@ -47,6 +56,7 @@ void ReadOperationsSections(const YamlSection& root, Config* config) {
   history.Seconds("changes_retention", 0, kRetentionSecondsMax,
                   &config->history.changes_retention_seconds);
   ReadBackup(root.Section("backup"), &config->backup);
+  ReadScrub(root.Section("scrub"), &config->scrub);
   root.Section("upgrade").Boolean("hold", &config->holds_upgrade);
 }
 

@@ -29,6 +29,7 @@ bool IsAudited(const v1::AdminRequest& request) {
     return !migrate.has_status() && !migrate.has_route() && !migrate.has_audit();
   if (request.has_membership()) return !members.has_list() && !members.balance().dry_run();
   if (request.has_upgrade()) return !request.upgrade().has_status();
+  if (request.has_scrub()) return request.scrub().start();
   if (request.has_key()) return request.key().rotate_generation() != 0;
   if (request.has_backup()) return request.backup().has_stop();
   return request.has_snapshot() || request.has_read_only() || request.has_compact_log() ||

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "prod/metrics/families.h"
+#include "prod/metrics/scrub_metrics.h"
 
 namespace graphdb::prod {
 namespace {
@@ -134,6 +135,7 @@ std::string SampleText(const Sample& sample) {
             static_cast<double>(sample.adjacency_bytes));
   AddWork(sample, &out);
   AddBackup(sample.backup, &out);
+  AddScrub(sample.scrub, &out);
   out.Gauge("graphdb_upgrade_held", "1 while this node holds the cluster version back",
             sample.holds_upgrade ? 1 : 0);
   AddMigration(sample.migration, &out);

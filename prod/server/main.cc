@@ -25,6 +25,7 @@
 #include "prod/install/account.h"
 #include "prod/install/install.h"
 #include "prod/rpc/library_logs.h"
+#include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
 #include "prod/server/process_setup.h"
@@ -126,6 +127,7 @@ int CheckConfig(const Flags& flags) {
 
 // For a node that cannot start. Does not return if the node has been replaced.
 int ReportStart(const config::Config& config, const absl::Status& status, env::EventLog& log) {
+  NoteDamage(config, status);
   RestartIfReplaced(config, status, log);
   const std::string advice = RepairAdvice(config);
   const bool damaged = absl::IsDataLoss(status) ||
@@ -164,6 +166,22 @@ std::optional<int> WaitForMachine(const config::Config& config, int timeout_s, e
   return kOk;
 }
 
+// A supervisor gives up on a node that keeps stopping, and `node rebuild` could then not reach it.
+// Returns false if the process is to end.
+bool PauseAfterRepeatedDamage(const config::Config& config, env::EventLog& log) {
+  const DamageNote note = ReadDamageNote(config);
+  if (!KeepsStopping(note)) return true;
+  log.Log(env::LogLevel::kError, "server",
+          absl::StrCat("this node has stopped ", note.stops, " times because of damage (",
+                       note.message, "); waiting ", kDamagePauseSeconds,
+                       " s for `graphdb-cli node rebuild ", config.node_id, "`"));
+  for (int second = 0; second < kDamagePauseSeconds; ++second) {
+    RestartIfReplaced(config, absl::DataLossError(note.message), log);
+    if (!PauseUnlessStopped()) return false;
+  }
+  return true;
+}
+
 int RunServer(const Flags& flags) {
   BlockStopSignals();
   DisableDeadlockDetection();
@@ -175,6 +193,7 @@ int RunServer(const Flags& flags) {
   SendLibraryLogs(&libraries);
   if (const absl::Status moved = SetAsideIfReplaced(*config, libraries); !moved.ok())
     return Report(moved);
+  if (!PauseAfterRepeatedDamage(*config, libraries)) return kOk;
   if (const auto code = WaitForMachine(*config, flags.start_timeout_s, libraries)) return *code;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(*config);
   if (!server.ok()) return ReportStart(*config, server.status(), libraries);

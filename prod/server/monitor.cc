@@ -29,6 +29,7 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->ready = node.ready();
   sample->ailment = node.Ailment();
   sample->backup = node.backup();
+  sample->scrub = node.scrub();
   sample->holds_upgrade = node.holds_upgrade();
   const auto member = [](const cluster::PeerSpec& peer) { return !peer.removed; };
   sample->peers_configured = static_cast<uint64_t>(

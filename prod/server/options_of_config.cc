@@ -40,6 +40,8 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
       Duration::Seconds(static_cast<int64_t>(config.history.retention_seconds));
   options.history.changes_retention =
       Duration::Seconds(static_cast<int64_t>(config.history.changes_retention_seconds));
+  options.scrub.period = Duration::Seconds(static_cast<int64_t>(config.scrub.period_seconds));
+  options.scrub.bytes_per_second = config.scrub.bytes_per_second;
   options.zone = config.zone;
   options.holds_upgrade = config.holds_upgrade;
   migrate::FillNodeSeams(absl::StrCat("graphdb ", VersionOf(config)), &options);

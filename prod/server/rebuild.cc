@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/api/repair.h"
 #include "prod/operator/connectivity.h"
+#include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/options_of_config.h"
 #include "prod/server/preflight.h"
@@ -75,6 +76,7 @@ absl::Status SetAsideIfReplaced(const config::Config& config, env::EventLog& log
   const std::string name =
       absl::FormatTime("replaced-%Y%m%dT%H%M%E3SZ", absl::Now(), absl::UTCTimeZone());
   GRAPHDB_RETURN_IF_ERROR(DataFolder::SetAside(config, name));
+  RemoveDamageNote(config);
   log.Log(env::LogLevel::kWarning, "server",
           absl::StrCat("moved the old store to ", config.storage.data_dir, "/", name, " and ",
                        config.LogFolder(), "/", name,

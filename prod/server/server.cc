@@ -31,6 +31,7 @@
 #include "prod/rpc/grpc_remote.h"
 #include "prod/rpc/loopback_network.h"
 #include "prod/rpc/queue_loop.h"
+#include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/disk_space.h"
 #include "prod/server/import_folder.h"
@@ -116,8 +117,10 @@ absl::Status Server::Impl::OpenStorage() {
   folder.emplace(std::move(opened));
   process.SetFolders(folder->engine_folder(), folder->log_folder());
   process.SetRepairAdvice(RepairAdvice(config));
-  process.SetLastStep(
-      [this](const absl::Status& reason) { RestartIfReplaced(config, reason, log); });
+  process.SetLastStep([this](const absl::Status& reason) {
+    NoteDamage(config, reason);
+    RestartIfReplaced(config, reason, log);
+  });
   space.emplace(config);
   const auto post = [this](absl::AnyInvocable<void()> callback) {
     loop.Post("io.done", std::move(callback));
@@ -276,6 +279,7 @@ absl::Status Server::Impl::StartNode() {
   cluster::NodeOptions options = NodeOptionsOf(config);
   options.procedures = procedures;
   options.min_free_bytes = space->min_free();
+  options.scrub.last_damage = ReadDamageNote(config).message;
   options.answer_question = [this](const std::string& question, OperatorService::Done done) {
     operator_service->Answer(question, std::move(done));
   };
@@ -298,6 +302,7 @@ void Server::Impl::WatchReadiness() {
   if (now != serving) {
     serving = now;
     service->SetServing(now);
+    if (now) SettleDamageNote(config);
     log.Log(env::LogLevel::kInfo, "server", now ? "ready" : "not ready");
   }
   if (now && has_users != node->has_users()) {

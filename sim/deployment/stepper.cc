@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "sim/env/mutants_on.h"
+#include "sim/oracles/false_findings.h"
 #include "sim/oracles/halt_report.h"
 #include "sim/world/world_watcher.h"
 
@@ -84,6 +85,7 @@ MaybeViolation Stepper::RunPeriodicOracles() {
   }
   if (auto violation = observer_.leadership().Look()) return violation;
   if (auto violation = observer_.LookAtPrepared()) return violation;
+  if (auto violation = FindFalseFinding(world_)) return violation;
   return checks_answers_ ? answers_.Look() : std::nullopt;
 }
 

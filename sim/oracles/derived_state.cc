@@ -184,7 +184,7 @@ void DerivedState::Impl::OnImage(NodeId id, const image::GraphImage& image, Time
   std::set<ShardId> shards;
   for (uint32_t n = 0; n < nodes_.size(); ++n) {
     const cluster::Node* const node = Running(NodeId(n));
-    if (node == nullptr) continue;
+    if (node == nullptr || world_.Corrupted(NodeId(n))) continue;
     const cluster::MemoryView memory = node->memory();
     if (memory.installs_snapshot || memory.meta.cluster_id() != meta.cluster_id() ||
         memory.meta.history().id() != meta.history().id()) {
@@ -249,7 +249,7 @@ void DerivedState::Impl::CheckLeases(NodeId id, ShardId shard, const txn::Leader
 void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& watched, bool all) {
   const cluster::MemoryView memory = node.memory();
   Report(id, CheckLeaks(node.work(), memory));
-  if (memory.installs_snapshot) return;
+  if (memory.installs_snapshot || world_.Corrupted(id)) return;
   all |= std::exchange(watched.replaced, false);
   const QuietEngine engine(world_, id);
   for (const ElementId element : all ? node_ids_ : watched.written_nodes) {
@@ -281,7 +281,7 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
 
 // A wrong entry or count may be gone at the end of the run, with its index or its version.
 void DerivedState::Impl::CheckStoredIndexes(NodeId id, const cluster::Node& node) {
-  if (!node.ready() || node.memory().installs_snapshot) return;
+  if (!node.ready() || node.memory().installs_snapshot || world_.Corrupted(id)) return;
   const QuietEngine engine(world_, id);
   const auto faults = FindIndexFaults(*engine, world_.options().shards, /*mid_commit=*/false);
   if (!faults.ok()) return;

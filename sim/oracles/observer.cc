@@ -57,7 +57,7 @@ std::string DescribeReplicas(const World& world, ShardId group) {
 
 MaybeViolation Observer::Look() {
   for (const AppliedBatch& batch : world_.TakeApplied()) {
-    if (IsDisowned(batch.node)) continue;
+    if (IsDisowned(batch.node) || world_.Corrupted(batch.node)) continue;
     if (auto v = safety_.OnApplied(batch.group, batch.node, batch.index, batch.digest)) return v;
   }
   for (const InstallBegun& begun : world_.TakeInstallsBegun()) {

@@ -26,7 +26,7 @@ constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-foun
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
 constexpr const char* kDrills[] = {"none",    "users",    "members",    "recover",
                                    "rebuild", "transfer", "statements", "backup",
-                                   "zones",   "upgrade",  "abandon"};
+                                   "zones",   "upgrade",  "abandon",    "scrub"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);
@@ -235,6 +235,7 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::records_dropped_max>("drop-records", 1, kAny32),
     Node<&NodeKnobs::hold_budget_bytes>("hold-budget", 1024, kAny),
     Node<&NodeKnobs::history_seconds>("history", 0, kAny32),
+    Node<&NodeKnobs::scrub_ms>("scrub", 0, kAny32),
     Node<&NodeKnobs::changes_seconds>("changes", 1, kAny32),
     Node<&NodeKnobs::backup_part_bytes>("backup-part", 1, kAny32),
     Node<&NodeKnobs::feed_buffer_bytes>("feed-buffer", 1, kAny32),

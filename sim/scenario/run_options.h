@@ -117,6 +117,7 @@ struct NodeKnobs {
   uint32_t changes_seconds = 24 * 3600;
   uint64_t backup_part_bytes = 8u << 20;
   uint64_t feed_buffer_bytes = 16u << 20;
+  uint32_t scrub_ms = 0;  // scrub.period
   // By name (sim/scenario/thresholds.h). Those of RunOptions apply to all nodes for the whole run.
   std::map<std::string, uint64_t> thresholds;
 
@@ -145,7 +146,8 @@ enum class Drill : uint8_t {
   kBackup,
   kZones,
   kUpgrade,
-  kAbandon
+  kAbandon,
+  kScrub
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the

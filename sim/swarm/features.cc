@@ -161,6 +161,10 @@ void DrawRaftGroups(Random&, RunOptions* options) {
   options->epilogue = Epilogue::kRaft;
 }
 
+void DrawScrubPeriod(Random& rng, RunOptions* options) {
+  options->knobs.scrub_ms = static_cast<uint32_t>(rng.Between(100, 1'500));
+}
+
 void SetUsers(Random&, RunOptions* options) { options->users = true; }
 
 void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(options->seed); }
@@ -211,6 +215,9 @@ constexpr Feature kFeatures[] = {
                  "shard.versions_collected", &DrawShortRetention)),
     With(0, kOldVersion,
          Setting("history", 45, 63, 2'200, "bank elements edges indexes", "backup.", &DrawBackup)),
+    // A lasting fault of an engine would be found, and the node would then lead nothing.
+    OnNodes(3, With(0, kLosesNode,
+                    Setting("scrub", 15, 45, 2'500, kTransactions, "scrub.", &DrawScrubPeriod))),
     With(kPlanned, 0, Setting("schema-races", 25, 59, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
 
     OnNodes(1, Faults("power", 15, 20, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
@@ -248,6 +255,8 @@ constexpr Feature kFeatures[] = {
     OnNodes(4, Procedure("drill-zones", 22, 229, 6'000, "", &DrawZones)),
     Procedure("drill-upgrade", 10, 76, 6'000, "", &SetDrill<Drill::kUpgrade>),
     Procedure("drill-abandon", 15, 53, 6'000, "", &SetDrill<Drill::kAbandon>),
+    With(0, kLowLimits,
+         Procedure("drill-scrub", 20, 150, 3'000, "drill.damage", &SetDrill<Drill::kScrub>)),
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
 

@@ -112,6 +112,9 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
                   .changes_retention = Duration::Seconds(options.knobs.changes_seconds),
                   .backup_part_bytes = options.knobs.backup_part_bytes,
                   .feed_buffer_bytes = options.knobs.feed_buffer_bytes};
+  node.scrub = {.period = Duration::Milliseconds(options.knobs.scrub_ms),
+                .bytes_per_second = uint64_t{4} << 20,
+                .last_damage = options.last_damage};
   node.tuning = TuningOf(options.knobs);
   return node;
 }

@@ -179,6 +179,7 @@ struct ProgramOptions {
   uint32_t version = shard::kNewestClusterVersion;  // the newest cluster version it knows
   std::string zone = {};
   bool holds_upgrade = false;
+  std::string last_damage = {};  // as in cluster::ScrubOptions
 };
 
 using ProgramFactory =

@@ -207,6 +207,10 @@ ProgramOptions World::ConfigOf(NodeId node) const {
       changes.memory_budget_bytes.value_or(config.knobs.memory_budget_bytes);
   config.zone = changes.zone;
   config.holds_upgrade = changes.holds_upgrade;
+  if (Corrupted(node) && slot.halt.incarnation + 1 == slot.starts &&
+      absl::IsDataLoss(slot.halt.reason)) {
+    config.last_damage = std::string(slot.halt.reason.message());  // as the server notes it
+  }
   config.version = slot.version;
   return config;
 }

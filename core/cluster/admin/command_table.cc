@@ -31,6 +31,10 @@ bool ShowsUpgrade(const Request& request, const std::string& /*user*/) {
   return request.upgrade().has_status();
 }
 
+bool ShowsScrub(const Request& request, const std::string& /*user*/) {
+  return !request.scrub().start();
+}
+
 bool SetsOwnPassword(const Request& request, const std::string& user) {
   return request.user().has_set_password() && request.user().set_password().name() == user;
 }
@@ -58,6 +62,7 @@ constexpr Command kCommands[] = {
     {Request::kChanges, Requires::kFormedCluster, v1::ROLE_READER, &feed::StreamChanges},
     {Request::kUpgrade, Requires::kFormedCluster, v1::ROLE_ADMIN, &ControlUpgrade, &ShowsUpgrade},
     {Request::kKey, Requires::kFormedCluster, v1::ROLE_ADMIN, &ClusterKey},
+    {Request::kScrub, Requires::kFormedCluster, v1::ROLE_ADMIN, &Scrub, &ShowsScrub},
 };
 
 }  // namespace

@@ -54,6 +54,9 @@ control::JobResult ControlUpgrade(control::JobRef job);
 // cluster_key.cc
 control::JobResult ClusterKey(control::JobRef job);
 
+// scrub.cc
+control::JobResult Scrub(control::JobRef job);
+
 // repair.cc
 control::JobResult Repair(control::JobRef job);
 

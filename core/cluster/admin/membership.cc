@@ -9,6 +9,7 @@
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/rebuild.h"
 #include "core/cluster/admin/topology_store.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/members/edits.h"
@@ -203,6 +204,10 @@ control::JobResult Membership(control::JobRef job) {
   GRAPHDB_CO_RETURN_IF_ERROR(Prepare(context, meta, &request));
   if (request.has_replace()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareReplace(context, meta, request.mutable_replace()));
+  }
+  if (request.has_rebuild()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await RebuildNode(context, meta, request.rebuild()));
+    request.set_list(true);
   }
   if (request.has_remove()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareRemove(context, meta, request.remove()));

@@ -13,6 +13,7 @@
 #include "core/cluster/api/repair.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
+#include "core/cluster/scrub/findings.h"
 #include "core/cluster/topology/placement.h"
 #include "core/shard/shard_state_machine.h"
 
@@ -112,6 +113,8 @@ void AddHealth(const control::Context& context, v1::NodeStatus* status) {
 }
 
 std::string WhyUnreachable(const control::Context& context, NodeId node) {
+  std::string damage = scrub::DamageText(context.NodeName(node), context.host.DamageOf(node));
+  if (!damage.empty()) return damage;
   const v1::MetaStateView& meta = context.host.Meta();
   if (IsLeaving(meta, node) &&
       meta.topology().members(static_cast<int>(node.value())).drained_by_repair()) {

@@ -64,6 +64,13 @@ struct HistoryOptions {
   size_t feed_buffer_bytes = 16u << 20;  // of the changes that one stream is sorting
 };
 
+// The background search for damage.
+struct ScrubOptions {
+  Duration period;                // scrub.period; 0: only on request
+  uint64_t bytes_per_second = 0;  // scrub.rate; 0: no limit
+  std::string last_damage;        // why the previous process stopped, if it met damage
+};
+
 // Sizes and periods of a live migration. No result depends on them.
 struct LiveOptions {
   uint32_t page_keys = 8'000;      // of the backfill
@@ -126,6 +133,7 @@ struct NodeOptions {
   HoldOptions holds;
   LiveOptions live;
   HistoryOptions history;
+  ScrubOptions scrub;
   AnswerQuestion answer_question;  // null: questions are refused
   // Procedures beside the built-in ones, for tests. May be null.
   const cypher::ProcedureRegistry* procedures = nullptr;

@@ -62,6 +62,8 @@ class ControlHost {
   virtual std::vector<v1::Outage> Outages() const { return {}; }
   // As in ClusterStatus.
   virtual std::string RepairNote() const { return ""; }
+  // What the node has said of its present store, even if it is down by now.
+  virtual v1::Damage DamageOf(NodeId node) const { return {}; }
 };
 
 namespace control {

@@ -309,6 +309,8 @@ absl::Status EditTopology(const v1::MembershipRequest& request, const v1::MetaSt
       return editor.Add(request.add());
     case v1::MembershipRequest::kReplace:
       return editor.Replace(request.replace());
+    case v1::MembershipRequest::kRebuild:
+      return editor.Replace(request.rebuild());
     case v1::MembershipRequest::kSetAddress:
       return editor.SetAddress(request.set_address());
     case v1::MembershipRequest::kDrain:

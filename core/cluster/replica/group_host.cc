@@ -346,7 +346,12 @@ void GroupHost::NoticeRole() {
     led_ = false;
     senders_.clear();
     if (announced_) machine_->LostLeadership(led_term_);
+    announced_ = deposed_ = false;
+  }
+  if (announced_ && !may_serve_) {
     announced_ = false;
+    deposed_ = true;
+    machine_->LostLeadership(led_term_);
   }
   if (!led_ && raft_->is_leader()) {
     led_ = true;
@@ -358,7 +363,7 @@ void GroupHost::NoticeRole() {
   // acknowledged before is in the state by then.
   const bool up_to_date =
       applied_.term == led_term_ || GRAPHDB_MUTANT("raft.read-before-own-commit");
-  if (led_ && !announced_ && up_to_date) {
+  if (led_ && !announced_ && up_to_date && !muted()) {
     announced_ = true;
     machine_->BecameLeader(led_term_);
   }

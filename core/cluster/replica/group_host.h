@@ -91,6 +91,11 @@ class GroupHost {
   // As raft::Group::ForceAlone.
   absl::Status ForceAlone(Term term, std::string command);
 
+  // What a replica with doubtful data may do (rule D2). One that may not serve still votes. If it
+  // is elected, it is muted: it only passes its log on, until it has handed over.
+  void Restrict(bool may_serve, bool may_send_snapshots);
+  bool muted() const { return running() && led_ && (!may_serve_ || deposed_); }
+
   // The engine holds everything of this group through `through` durably.
   void OnEngineDurable(LogIndex through);
   // Lets go of entries that are applied and durable in the engine, but for the last `keep`
@@ -141,6 +146,7 @@ class GroupHost {
   LogIndex Settled() const;
   void LetGo(LogIndex through);
   void StartSnapshot(raft::SnapshotRequest request);
+  void FailSnapshotLater(ReplicaId to);
   void OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSnapshot> staged);
   void Install(StagedSnapshot staged, raft::SnapshotMeta meta);
   void FinishInstall(const raft::SnapshotMeta& meta);
@@ -175,6 +181,9 @@ class GroupHost {
 
   bool led_ = false;
   bool announced_ = false;  // to the machine
+  bool deposed_ = false;    // the machine has ceased to lead in this term
+  bool may_serve_ = true;
+  bool may_send_snapshots_ = true;
   Term led_term_;
   FlatMap<ReplicaId, NodeId> routes_;  // whom we heard from, beside the config
   Fifo<raft::ReadState> reads_;        // given, not applied so far yet; as commit, they rise

@@ -12,7 +12,27 @@
 
 namespace graphdb::cluster {
 
+void GroupHost::Restrict(bool may_serve, bool may_send_snapshots) {
+  may_send_snapshots_ = may_send_snapshots;
+  if (!may_send_snapshots) {
+    for (const auto& [node, sender] : senders_) FailSnapshotLater(sender->transfer().to_replica);
+    senders_.clear();
+  }
+  if (std::exchange(may_serve_, may_serve) != may_serve && running()) Pump();
+}
+
+// Raft asks again as soon as it hears of the failure.
+void GroupHost::FailSnapshotLater(ReplicaId to) {
+  env_.scheduler.After(options_.election_timeout, "snapshot.withheld", [this, to] {
+    if (!running()) return;
+    raft_->Tick(env_.clock.Monotonic());
+    raft_->ReportSnapshot(to, false);
+    Pump();
+  });
+}
+
 void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
+  if (!may_send_snapshots_) return FailSnapshotLater(request.to);
   // One at a time to each node. A transfer to a store that has been replaced gives way.
   const auto under_way = senders_.find(request.node);
   if (under_way != senders_.end() && under_way->second->transfer().to_replica == request.to) return;

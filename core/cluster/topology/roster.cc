@@ -162,6 +162,11 @@ void Roster::MarkOutdated(Saved saved) {
   Save(std::move(saved));
 }
 
+void Roster::PutScrub(const v1::ScrubRecord& scrub, Saved saved) {
+  *identity_.record.mutable_scrub() = scrub;
+  Save(std::move(saved));
+}
+
 void Roster::MergeHold(const v1::UpgradeHold& hold, Saved saved) {
   const bool news = hold.revision() > upgrade_hold_.revision() ||
                     hold.finalized_version() > upgrade_hold_.finalized_version();

@@ -55,6 +55,8 @@ class Roster {
   // `saved` runs when the change is durable. If that fails, the node halts.
   void PutDropped(const v1::DroppedReplica& dropped, Saved saved);
   void MarkOutdated(Saved saved);
+  // Requires has_key().
+  void PutScrub(const v1::ScrubRecord& scrub, Saved saved);
   // Below cluster version 4 there is no record, and the hold lasts only as long as the process.
   // `saved` may be null.
   void MergeHold(const v1::UpgradeHold& hold, Saved saved);

@@ -20,6 +20,7 @@
 #include "prod/cli/commands/raft.h"
 #include "prod/cli/commands/readonly.h"
 #include "prod/cli/commands/recover.h"
+#include "prod/cli/commands/scrub.h"
 #include "prod/cli/commands/shard.h"
 #include "prod/cli/commands/shard_move.h"
 #include "prod/cli/commands/shard_repair.h"
@@ -47,6 +48,7 @@ CommandSet AllCommands() {
   AddUpgradeCommands(&set);
   AddClusterKeyCommands(&set);
   AddNodeCommands(&set);
+  AddScrubCommands(&set);
   AddShardCommands(&set);
   AddShardMoveCommands(&set);
   AddShardValidateCommands(&set);

@@ -184,6 +184,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The backup had to begin again, so a period cannot be restored"
+      - alert: GraphDBDataDamaged
+        expr: >-
+          max_over_time(graphdb_scrub_damaged[5m]) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data; see graphdb-cli cluster scrub status"
+      - alert: GraphDBReplicasDisagree
+        expr: >-
+          max by (job) (graphdb_scrub_disputed_groups) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Replicas differ, and nothing shows which is intact"
+      - alert: GraphDBScrubOverdue
+        expr: >-
+          graphdb_scrub_age_seconds > 3 * graphdb_scrub_period_seconds
+          and graphdb_scrub_period_seconds > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The data of {{ $labels.instance }} has not been checked for three periods"
       - alert: GraphDBUpgradeHeld
         expr: >-
           max by (job) (graphdb_upgrade_held) == 1

@@ -61,6 +61,16 @@ TEST(DrillsTest, TheProductPassesTheDrillsOfOperations) {
   }
 }
 
+TEST(DrillsTest, DamageIsFoundContainedAndHealed) {
+  for (uint64_t seed = 1; seed <= 24; ++seed) {
+    EXPECT_EQ(Verdict(Drill::kScrub, seed), "") << "seed " << seed;
+  }
+  for (const char* mutant :
+       {"rule-D1.two-agree", "rule-D2.quarantine", "rule-D3.intact-majority"}) {
+    EXPECT_TRUE(Finds(Drill::kScrub, mutant)) << mutant;
+  }
+}
+
 TEST(DrillsTest, PlantedBugsAreNoticed) {
   EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.recovery-forks"));
   EXPECT_TRUE(Finds(Drill::kRecover, "rule-C4.delta-same-history"));

@@ -42,6 +42,14 @@ void AddKey(const storage::LogicalKey& key, absl::string_view value, StoredGraph
 
 }  // namespace
 
+ShardId ShardOfStoredKey(absl::string_view key, uint32_t shards) {
+  const auto contains = [key](const storage::KeyRange& range) { return range.Contains(key); };
+  uint16_t shard = 0;
+  while (shard + 1U < shards && absl::c_none_of(RangesOf(ShardId(shard), shards), contains))
+    ++shard;
+  return ShardId(shard);
+}
+
 bool HoldsKeysOf(const env::KvReader& engine, ShardId shard, uint32_t shards) {
   return absl::c_any_of(RangesOf(shard, shards), [&](const storage::KeyRange& range) {
     return engine.Iterate(range.begin, range.end)->Valid();

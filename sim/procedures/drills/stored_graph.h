@@ -13,6 +13,8 @@
 
 namespace graphdb::sim {
 
+// Requires a key that some shard owns.
+ShardId ShardOfStoredKey(absl::string_view key, uint32_t shards);
 bool HoldsKeysOf(const env::KvReader& engine, ShardId shard, uint32_t shards);
 // Whether both engines hold the same keys and values for the shard.
 bool HoldEqualKeys(const env::KvReader& a, const env::KvReader& b, ShardId shard, uint32_t shards);

@@ -41,7 +41,8 @@ _INNER = {
     "core/cypher": [{"value"}, {"api"}, {"parser"}, {"expression"}, {"library"}, {"binder"},
                     {"cost"}, {"runtime"}, {"operators"}, {"optimizer"}, {"planner"}, {""}],
     "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"statement"},
-                     {"schema", "members", "live", "backup", "feed"}, {"admin"}, {"node"}],
+                     {"schema", "members", "live", "backup", "feed"}, {"scrub"}, {"admin"},
+                     {"node"}],
 }
 # The order inside sim, with the same meaning. A test may use any package, to run whole clusters.
 _SIM = [{"tripwire"}, {"env"}, {"check", "mutants"}, {"model", "scenario"},
