@@ -17,7 +17,7 @@ const Sections& NodeSections() {
   static const Sections* const sections = new Sections{
       {"",
        {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds",
-        "migration", "query", "security", "bolt", "node", "history", "backup", "upgrade"}},
+        "migration", "query", "security", "bolt", "node", "history", "backup", "upgrade", "scrub"}},
       {"node", {"zone"}},
       {"history", {"retention", "changes_retention"}},
       {"backup", {"key_file", "s3"}},
@@ -25,6 +25,7 @@ const Sections& NodeSections() {
        {"endpoint", "region", "credentials_file", "ca_file", "role_arn", "role_session_name",
         "web_identity_token_file", "sts_endpoint"}},
       {"upgrade", {"hold"}},
+      {"scrub", {"period", "rate"}},
       {"raft",
        {"raft_addr", "listen_addr", "data_dir", "bootstrap", "peers", "max_append_entries", "tls",
         "transfer_rate", "join_secret_file"}},
