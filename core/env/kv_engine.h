@@ -108,6 +108,12 @@ class SortedLoad {
   virtual absl::Status EndRun() = 0;
 };
 
+struct KvVerification {
+  uint64_t bytes_per_second = 0;  // 0 means no limit
+  // Only the files that overlap one of these ranges [first, second). All files if there is none.
+  std::vector<std::pair<std::string, std::string>> ranges = {};
+};
+
 class KvEngine : public KvReader {
  public:
   using Done = absl::AnyInvocable<void(absl::Status)>;
@@ -126,10 +132,10 @@ class KvEngine : public KvReader {
   virtual void Ingest(ShardId shard, LogIndex index, std::unique_ptr<SortedLoad> load, Done done) {
     done(absl::UnimplementedError("this engine has no loads"));
   }
-  // Reads every stored file in the background, past any cache, and compares it with its checksums.
+  // Reads stored files in the background, past any cache, and compares them with their checksums.
   // `done` gets kDataLoss with the name of the first damaged file; other errors are no evidence of
-  // damage. A rate of 0 means no limit. At most one verification may be under way.
-  virtual void Verify(uint64_t bytes_per_second, Done done) { done(absl::OkStatus()); }
+  // damage. A verification without a limit on its rate never waits for one with a limit.
+  virtual void Verify(KvVerification what, Done done) { done(absl::OkStatus()); }
 };
 
 }  // namespace graphdb::env

@@ -321,11 +321,10 @@ void SimKv::RequestFlush(Done done) {
                       });
 }
 
-void SimKv::Verify(uint64_t bytes_per_second, Done done) {
-  GRAPHDB_CHECK(!std::exchange(verifying_, true)) << "two verifications at once";
-  const Duration time = bytes_per_second == 0 ? kVerifyTime : kThrottledVerifyTime;
+// All keys count as one file, so the ranges select it.
+void SimKv::Verify(env::KvVerification what, Done done) {
+  const Duration time = what.bytes_per_second == 0 ? kVerifyTime : kThrottledVerifyTime;
   scheduler_.Complete(time, "kv.verify", 0, [this, done = std::move(done)]() mutable {
-    verifying_ = false;
     const bool damaged = state_.fails_checksum_ || !state_.damage_.last.empty();
     done(damaged ? absl::DataLossError("000007.sst: a block's checksum is wrong (injected)")
                  : absl::OkStatus());

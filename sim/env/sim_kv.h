@@ -79,7 +79,7 @@ class SimKv final : public SimEngine {
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
   std::unique_ptr<env::KvReader> Snapshot() override;
   void RequestFlush(Done done) override;
-  void Verify(uint64_t bytes_per_second, Done done) override;
+  void Verify(env::KvVerification what, Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }
   void SetWatching(bool watching) const override { reads_->SetWatching(watching); }
   bool met_damage() const override { return reads_->met_damage(); }
@@ -108,7 +108,6 @@ class SimKv final : public SimEngine {
   uint64_t bytes_until_flush_ = 0;
   bool falling_behind_ = false;  // from the Write that causes a stall to its end
   bool stalled_ = false;
-  bool verifying_ = false;
   bool written_while_stalled_ = false;
 };
 

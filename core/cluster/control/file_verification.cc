@@ -57,7 +57,7 @@ Task<absl::Status> PollVerifications(const Context& context, PendingVerification
 void FileVerifier::StartIfWanted() {
   if (started_ > finished_ || started_ >= wanted_) return;
   ++started_;
-  context_.env.kv.Verify(0, [this](const absl::Status& verified) {
+  context_.env.kv.Verify({}, [this](const absl::Status& verified) {
     ++finished_;
     if (!absl::IsDataLoss(result_)) {
       result_ = FileCheckError(OwnNodeName(context_.options), verified);

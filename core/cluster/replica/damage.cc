@@ -44,7 +44,7 @@ absl::Status FileCheckError(const std::string& node, const absl::Status& verifie
 
 void VerifyRestoredFiles(env::Env& env, absl::AnyInvocable<void()> then) {
   if (GRAPHDB_MUTANT("rule-K1.restored-files")) return then();
-  env.kv.Verify(0, [&env, then = std::move(then)](const absl::Status& verified) mutable {
+  env.kv.Verify({}, [&env, then = std::move(then)](const absl::Status& verified) mutable {
     if (verified.ok()) return then();
     const absl::string_view advice =
         absl::IsDataLoss(verified)

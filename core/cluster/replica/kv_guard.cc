@@ -87,21 +87,4 @@ absl::Status KvGuard::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   return written;
 }
 
-void KvGuard::Verify(uint64_t bytes_per_second, Done done) {
-  const bool unlimited = bytes_per_second == 0 || (!waiting_.empty() && waiting_rate_ == 0);
-  waiting_rate_ = unlimited ? 0 : std::max(waiting_rate_, bytes_per_second);
-  waiting_.push_back(std::move(done));
-  if (!verifying_) StartVerification();
-}
-
-void KvGuard::StartVerification() {
-  verifying_ = true;
-  engine_.Verify(std::exchange(waiting_rate_, 0),
-                 [this, callers = std::exchange(waiting_, {})](const absl::Status& status) mutable {
-                   for (Done& done : callers) done(status);
-                   verifying_ = false;
-                   if (!waiting_.empty()) StartVerification();
-                 });
-}
-
 }  // namespace graphdb::cluster

@@ -12,7 +12,7 @@
 //   1. A read that fails halts the process before its caller hears of it; the
 //      caller gets the error, too, and what it does with it has no effect.
 //   2. Snapshots and iterators are guarded like the engine they come from.
-//   3. The engine runs one verification at a time. One that fails does not halt the process.
+//   3. A verification that fails does not halt the process.
 //
 // Deterministic thread only, except that a worker may read a snapshot.
 #pragma once
@@ -22,7 +22,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "core/cluster/replica/record_cache.h"
 #include "core/env/env.h"
@@ -55,18 +54,14 @@ class KvGuard final : public env::KvEngine {
               Done done) override {
     engine_.Ingest(shard, index, std::move(load), std::move(done));
   }
-  // Callers that arrive during a verification share the next one, at the highest of their rates.
-  void Verify(uint64_t bytes_per_second, Done done) override;
+  void Verify(env::KvVerification what, Done done) override {
+    engine_.Verify(std::move(what), std::move(done));
+  }
 
  private:
-  void StartVerification();
-
   env::KvEngine& engine_;
   env::Process& process_;
   WriteObserver observer_;
-  bool verifying_ = false;
-  std::vector<Done> waiting_;  // for the next verification
-  uint64_t waiting_rate_ = 0;
 };
 
 // The ports of a node, with its engine under guard and behind the record cache.

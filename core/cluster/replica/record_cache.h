@@ -53,8 +53,8 @@ class RecordCache final : public env::KvEngine {
                      done(std::move(status));
                    });
   }
-  void Verify(uint64_t bytes_per_second, Done done) override {
-    engine_.Verify(bytes_per_second, std::move(done));
+  void Verify(env::KvVerification what, Done done) override {
+    engine_.Verify(std::move(what), std::move(done));
   }
 
  private:

@@ -38,6 +38,8 @@ class SnapshotSender::Source {
         piece_bytes_(transfer.piece_bytes),
         compresses_(transfer.pipelined) {}
 
+  const std::vector<storage::KeyRange>& ranges() const { return ranges_; }
+
   absl::StatusOr<Piece> Next() {
     Piece piece;
     std::string data;
@@ -165,7 +167,9 @@ void SnapshotSender::OnRead(absl::StatusOr<Piece> piece) {
 void SnapshotSender::VerifyFiles() {
   reading_ = true;
   if (acknowledged_ > 0) KeepAlive();
-  env_.kv.Verify(0, [this, alive = alive_](const absl::Status& verified) {
+  env::KvVerification what;
+  for (const auto& range : source_->ranges()) what.ranges.emplace_back(range.begin, range.end);
+  env_.kv.Verify(std::move(what), [this, alive = alive_](const absl::Status& verified) {
     if (!*alive || done_ == nullptr) return;
     env_.scheduler.Cancel(timer_);
     if (!verified.ok()) return Fail(FileCheckError(transfer_.from_name, verified));

@@ -1,5 +1,4 @@
-// Checks the verdicts and the refusals of rules D1 and D3 on written-out cases, and the queue of
-// verifications on an engine that answers when the test tells it to.
+// Checks the verdicts and the refusals of rules D1 and D3 on written-out cases.
 #include "core/cluster/scrub/findings.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +6,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cluster/replica/kv_guard.h"
 
 namespace graphdb::cluster::scrub {
 namespace {
@@ -77,42 +75,6 @@ TEST(RebuildTest, NeedsAnIntactMajorityOnOtherNodes) {
                                     {"!!-oo", "needs 3 intact replicas"}}) {
     EXPECT_TRUE(absl::StrContains(RefusalForFirst(states), why)) << RefusalForFirst(states);
   }
-}
-
-class HeldEngine final : public env::KvEngine, public env::Process {
- public:
-  absl::StatusOr<std::optional<std::string>> Get(absl::string_view) const override {
-    return std::nullopt;
-  }
-  std::unique_ptr<env::KvIterator> Iterate(absl::string_view, absl::string_view) const override {
-    return nullptr;
-  }
-  absl::Status Write(ShardId, LogIndex, env::KvBatch) override { return absl::OkStatus(); }
-  std::unique_ptr<env::KvReader> Snapshot() override { return nullptr; }
-  void RequestFlush(Done) override {}
-  void SetDurableListener(DurableListener) override {}
-  void Halt(const absl::Status& reason) override { ADD_FAILURE() << reason; }
-  void Verify(uint64_t bytes_per_second, Done done) override {
-    EXPECT_TRUE(running == nullptr);
-    rates.push_back(bytes_per_second);
-    running = std::move(done);
-  }
-
-  std::vector<uint64_t> rates;
-  Done running;
-};
-
-TEST(KvGuardTest, CallersDuringAVerificationShareTheNextOne) {
-  HeldEngine engine;
-  KvGuard guard(engine, engine);
-  std::vector<bool> results;
-  for (const uint64_t rate : {5, 7, 0, 9}) {
-    guard.Verify(rate, [&results](const absl::Status& status) { results.push_back(status.ok()); });
-  }
-  std::exchange(engine.running, nullptr)(absl::OkStatus());
-  std::exchange(engine.running, nullptr)(absl::DataLossError("000007.sst"));
-  EXPECT_EQ(engine.rates, (std::vector<uint64_t>{5, 0}));
-  EXPECT_EQ(results, (std::vector<bool>{true, false, false, false}));
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ class OmittingKv final : public storage::MemoryKv {
   std::unique_ptr<env::KvReader> Snapshot() override {
     return std::make_unique<Frozen>(MemoryKv::Snapshot(), omitted);
   }
-  void Verify(uint64_t, Done done) override { verifications.push_back(std::move(done)); }
+  void Verify(env::KvVerification, Done done) override { verifications.push_back(std::move(done)); }
 
   void EndVerifications(const absl::Status& result) {
     for (Done& done : std::exchange(verifications, {})) done(result);
