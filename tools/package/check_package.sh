@@ -237,6 +237,7 @@ check_deb() {
   ! grep -E "^(replaced|created $target/usr)" deb.log || fail "the package and install disagree"
   [ -d "$target/var/lib/graphdb/data" ] || fail "the package did not create the folders"
   check_units "$target" /usr
+  expect 0 "ca-certificates" dpkg-deb --field "$package"/graphdb_*.deb Depends
   expect 0 "graphdb-cli" "$target/usr/bin/graphdb-cli" --version
   expect 0 "graphdb-write-proxy" "$target/usr/bin/graphdb-write-proxy" --version
   for program in "$single_file" "$target"/usr/bin/graphdb{,-cli,-write-proxy,-sim}; do

@@ -25,7 +25,7 @@ Version: {version}
 Architecture: {architecture}
 Maintainer: GraphDB maintainers <maintainers@graphdb.invalid>
 Installed-Size: {kibibytes}
-Depends: libc6 (>= {libc}), libgcc-s1, libstdc++6 (>= {libstdcxx}), passwd, tzdata
+Depends: ca-certificates, libc6 (>= {libc}), libgcc-s1, libstdc++6 (>= {libstdcxx}), passwd, tzdata
 Recommends: tzdata-legacy
 Section: database
 Priority: optional
