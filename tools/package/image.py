@@ -19,8 +19,10 @@ import bundle
 SOURCES = pathlib.Path(__file__).absolute().parent / "containers"
 USER = 10001
 STATE = "/var/lib/graphdb"
-# For the entry point, and for an operator's shell and `kubectl cp`.
-TOOLS = ("bash", "cat", "df", "env", "ls", "mkdir", "rm", "sleep", "sort", "tar")
+SCRATCH = "/var/tmp"
+# For the scripts of the image, and for an operator's shell and `kubectl cp`.
+TOOLS = ("bash", "cat", "curl", "df", "env", "ls", "mkdir", "mv", "rm", "sleep", "sort", "sync",
+         "tar")
 ZONES = pathlib.Path("/usr/share/zoneinfo")
 # The machine's own list of authorities may have private ones, which must not enter the image.
 AUTHORITIES = pathlib.Path("/usr/share/ca-certificates/mozilla")
@@ -85,8 +87,9 @@ def _root_folder(programs: dict[str, pathlib.Path], own_license: pathlib.Path) -
     packages = _add_system(root, list(programs.values()))
     for name, path in programs.items():
         root.file(f"/usr/local/bin/{name}", bundle.without_debug_info(path), 0o755)
-    for name in ("graphdb-entrypoint", "graphdb-probe"):
+    for name in ("graphdb-entrypoint", "graphdb-probe", "graphdb-zone"):
         root.file(f"/usr/local/bin/{name}", (SOURCES / name).read_bytes(), 0o755)
+    root.file("/usr/local/lib/graphdb-restore.sh", (SOURCES / "graphdb-restore.sh").read_bytes())
     root.file("/usr/share/doc/graphdb/copyright", bundle.notices(own_license, packages))
     # Vulnerability scanners read these two.
     root.file("/etc/os-release", pathlib.Path("/etc/os-release").read_bytes())
@@ -97,7 +100,8 @@ def _root_folder(programs: dict[str, pathlib.Path], own_license: pathlib.Path) -
     root.link("/etc/graphdb/config.yaml", f"{STATE}/config.yaml")
     for name in ("dev", "proc", "run", "sys"):
         root.folder(name)
-    root.folder("tmp", 0o1777)
+    for name in ("tmp", SCRATCH):
+        root.folder(name, 0o1777)
     state = root.folder(STATE, 0o770)
     state.uid = state.gid = USER
     return root.to_bytes()
@@ -113,7 +117,7 @@ def _path_of(digest: str) -> str:
 
 def _runtime_settings(version: str) -> dict[str, Any]:
     second = 10**9
-    return {"User": f"{USER}:{USER}", "Env": ["PATH=/usr/local/bin:/bin"],
+    return {"User": f"{USER}:{USER}", "Env": ["PATH=/usr/local/bin:/bin", f"TMPDIR={SCRATCH}"],
             "Entrypoint": ["graphdb-entrypoint"], "Cmd": ["node"], "WorkingDir": STATE,
             "Volumes": {STATE: {}},
             "ExposedPorts": {f"{port}/tcp": {} for port in (7000, 7687, 9000, 9464)},

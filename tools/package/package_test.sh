@@ -16,4 +16,5 @@ for option in "$@"; do
 done
 python3 -B "$here/make_package.py" "${options[@]}" "$folder"
 "$here/check_package.sh" "$folder"
-"$here/testing/containers_test.py" "$folder" ImageTest ComposeTest
+"$here/testing/chart_test.py" "$folder"
+"$here/testing/containers_test.py" "$folder" ImageTest RestoreTest ComposeTest

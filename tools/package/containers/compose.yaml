@@ -20,6 +20,7 @@ x-node: &node
 
 x-environment: &environment
   GRAPHDB_PEERS: node1,node2,node3
+  TMPDIR: /var/tmp
   GRAPHDB_ADMIN_PASSWORD: ${GRAPHDB_ADMIN_PASSWORD:?set it to the password of the user admin}
 
 services:
@@ -30,7 +31,7 @@ services:
       <<: *environment
       GRAPHDB__BOLT__ADVERTISED_ADDR: 127.0.0.1:7687
     ports: ["127.0.0.1:7687:7687", "127.0.0.1:9000:9000", "127.0.0.1:9464:9464"]
-    volumes: ["node1:/var/lib/graphdb"]
+    volumes: ["node1:/var/lib/graphdb", "scratch1:/var/tmp"]
   node2:
     <<: *node
     hostname: node2
@@ -38,7 +39,7 @@ services:
       <<: *environment
       GRAPHDB__BOLT__ADVERTISED_ADDR: 127.0.0.1:7688
     ports: ["127.0.0.1:7688:7687", "127.0.0.1:9001:9000", "127.0.0.1:9465:9464"]
-    volumes: ["node2:/var/lib/graphdb"]
+    volumes: ["node2:/var/lib/graphdb", "scratch2:/var/tmp"]
   node3:
     <<: *node
     hostname: node3
@@ -46,9 +47,13 @@ services:
       <<: *environment
       GRAPHDB__BOLT__ADVERTISED_ADDR: 127.0.0.1:7689
     ports: ["127.0.0.1:7689:7687", "127.0.0.1:9002:9000", "127.0.0.1:9466:9464"]
-    volumes: ["node3:/var/lib/graphdb"]
+    volumes: ["node3:/var/lib/graphdb", "scratch3:/var/tmp"]
 
 volumes:
   node1:
   node2:
   node3:
+  # For temporary files. A tmpfs would count towards the memory limit.
+  scratch1:
+  scratch2:
+  scratch3:

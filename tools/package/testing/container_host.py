@@ -75,6 +75,7 @@ class Spec:
     environment: dict[str, str]
     mounts: dict[str, Path]  # by their path in the container
     arguments: list[str] = field(default_factory=list)
+    before: list["Spec"] = field(default_factory=list)  # the init containers of a pod
 
 
 class Host:

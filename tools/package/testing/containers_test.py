@@ -7,21 +7,25 @@ It needs root. The chart needs `helm`, and the driver needs $GRAPHDB_DRIVERS.
 """
 
 import base64
+import http.server
 import json
 import os
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 import urllib.request
 from pathlib import Path
 
 import yaml
 
-from container_host import Container, Host, Spec, enter_namespaces, shell, wait_until
+import chart
+from container_host import GATEWAY, Container, Host, Spec, enter_namespaces, shell, wait_until
 
 STATE = "/var/lib/graphdb"
 PASSWORD = "it's a $ecret: #1"
@@ -38,9 +42,36 @@ class Case(unittest.TestCase):
     probe = ["graphdb-probe", "ready"]
 
     def start(self, spec):
+        for step in spec.before:
+            self.run_to_end(step)
         container = Container(host, spec)
         self.addCleanup(container.stop, signal.SIGKILL)
         return container
+
+    def start_all(self, specs):
+        """The first node comes last, because its restore waits for the others."""
+        nodes = [self.start(spec) for spec in reversed(specs)][::-1]
+        self.await_ready(*nodes)
+        return nodes
+
+    def run_to_end(self, spec, status=0, message=""):
+        container = self.start(spec)
+        self.assertEqual(container.wait(), status, container.log())
+        self.assertIn(message, container.log())
+
+    def await_log(self, container, message):
+        wait_until(lambda: message in container.log(), container.log)
+
+    def items(self, node):
+        return self.number(node, "MATCH (n:Item) RETURN count(n)")
+
+    def write_backup_files(self, node, folder):
+        """A snapshot with 20 items, and a delta with one more."""
+        self.cli(node, "exec", "UNWIND range(1, 20) AS i CREATE (:Item {i: i})")
+        self.cli(node, "snapshot", "create", f"{folder}/full 1.json")
+        self.cli(node, "exec", "CREATE (:Item)")
+        self.cli(node, "snapshot", "create", "--incremental", f"{folder}/delta.json")
+        return [f"{folder}/full 1.json", f"{folder}/delta.json"]
 
     def await_ready(self, *nodes):
         def is_ready(node):
@@ -58,10 +89,14 @@ class Case(unittest.TestCase):
     def number(self, node, statement):
         return int(self.cli(node, "query", statement).splitlines()[1])
 
+    def check_scratch_folder(self, node):
+        result = node.execute("sh", "-ec", 'echo kept >"${TMPDIR:?}/file"; cat /var/tmp/file')
+        self.assertEqual(result.stdout, "kept\n")
+
     def check_cluster(self, specs, while_one_is_down=lambda nodes: None):
-        nodes = [self.start(spec) for spec in reversed(specs)][::-1]
-        self.await_ready(*nodes)
+        nodes = self.start_all(specs)
         for node in nodes:
+            self.check_scratch_folder(node)
             self.assertIn("requires a user", node.execute("graphdb-cli", "stats").stdout)
         self.cli(nodes[0], "exec", "UNWIND range(1, 20) AS i CREATE (:Item {i: i})")
         # Each node returns at a new address: after a crash, and after an orderly stop.
@@ -74,9 +109,8 @@ class Case(unittest.TestCase):
             self.cli(nodes[i], "cluster", "status", "--wait-healthy")
         for node in nodes:
             node.stop(signal.SIGKILL)
-        nodes = [self.start(spec) for spec in specs]
-        self.await_ready(*nodes)
-        self.assertEqual(self.number(nodes[1], "MATCH (n:Item) RETURN count(n)"), 22)
+        nodes = self.start_all(specs)
+        self.assertEqual(self.items(nodes[1]), 22)
         self.assertIn("Replicas: equal", self.cli(nodes[0], "stats", "--digest"))
         return nodes
 
@@ -89,6 +123,8 @@ class ImageTest(Case):
         node = self.single("single", GRAPHDB__QUERY__READ_CACHE="32MiB")
         self.await_ready(node)
         self.assertRegex(Path(f"/proc/{node.pid()}/status").read_text(), r"Uid:\t10001\t")
+        self.assertEqual(node.execute("sh", "-c", "echo $TMPDIR").stdout, "/var/tmp\n")
+        self.assertEqual((host.root / "var/tmp").stat().st_mode & 0o7777, 0o1777)
         if commit := os.environ.get("PACKAGED_COMMIT"):
             for program in "graphdb", "graphdb-cli", "graphdb-write-proxy":
                 self.assertIn(f"commit {commit}\n", node.execute(program, "--version").stdout)
@@ -112,6 +148,10 @@ class ImageTest(Case):
                 ("GRAPHDB__QUERY__READ_CASH", "1GiB", "did you mean 'query.read_cache'"),
                 ("GRAPHDB__QUERY__READ_CACHE", "1GiB\nnode_id: x", "must be one line"),
                 ("GRAPHDB__QUERY__READ_CACHE", "it's: #", r"got 'it\'s: #'"),
+                ("GRAPHDB_ZONE_FILE", "/none", "cannot read '/none'"),
+                ("GRAPHDB_RESTORE_AT", "5", "needs GRAPHDB_RESTORE_FROM"),
+                ("GRAPHDB_RESTORE_FILE", "/a", "GRAPHDB_RESTORE_FILE is unknown"),
+                ("GRAPHDB_RESTORE_WITHOUT_USERS", "yes", "expected true or false"),
                 ("GRAPHDB_ADMIN_PASSWORD_FILE", "/none", "cannot read '/none'")]:
             node = self.single("wrong", **{name: value})
             self.assertEqual(node.wait(), 2, node.log())
@@ -119,6 +159,81 @@ class ImageTest(Case):
         node = self.start(Spec("a", "a", {}, {}))
         self.assertEqual(node.wait(), 2)
         self.assertIn("is not writable", node.log())
+
+
+class RestoreTest(Case):
+    @classmethod
+    def setUpClass(cls):
+        case = cls()
+        cls.addClassCleanup(case.doCleanups)
+        source = case.start(case.spec("source", GRAPHDB_ADMIN_PASSWORD=PASSWORD))
+        case.await_ready(source)
+        cls.files = case.write_backup_files(source, "/backup")
+        source.stop()
+
+    def spec(self, name, *files, volume=None, **environment):
+        return Spec(name, name, {"GRAPHDB_RESTORE_FILES": ",".join(files), **environment},
+                    {STATE: host.volume(volume or name), "/backup": host.volume("files")})
+
+    def test_a_failed_restore_starts_no_node_and_a_finished_one_is_not_repeated(self):
+        full, delta = self.files
+        (host.volume("files") / "cut.json").write_bytes(
+            (host.volume("files") / "delta.json").read_bytes()[:-20])
+        self.run_to_end(self.spec("copy", full, "/none"), 2, "cannot read '/none'")
+        self.run_to_end(self.spec("copy", full, "/backup/cut.json"), 1, "the restore has failed")
+        self.run_to_end(self.spec("copy"), 2, "has not finished")
+        waiting = self.start(self.spec("copy", "/none", GRAPHDB_RESTORE_WAIT_FOR_FILES="true"))
+        self.await_log(waiting, "waits for '/none'")
+        self.assertEqual(waiting.stop(), 143)
+        for items in 21, 22:
+            (node,) = self.start_all([self.spec("copy", full, delta)])
+            self.assertIn("requires a user", node.execute("graphdb-cli", "stats").stdout)
+            self.assertEqual(self.items(node), items)
+            self.cli(node, "exec", "CREATE (:Item)")
+            node.stop(signal.SIGKILL)
+
+    def test_a_database_is_not_overwritten(self):
+        (node,) = self.start_all([self.spec("source", self.files[0])])
+        self.assertIn("nothing is restored", node.log())
+        self.assertEqual(self.items(node), 21)
+
+    def test_a_founder_that_has_lost_its_volume_rejoins_instead_of_restoring(self):
+        def spec(name, volume=None):
+            return self.spec(name, *self.files, volume=volume, GRAPHDB_PEERS="r1,r2,r3")
+
+        nodes = [self.start(spec("r1"))]
+        self.await_log(nodes[0], "waits for a majority")
+        nodes += [self.start(spec(name)) for name in ("r2", "r3")]
+        self.await_ready(*nodes)
+        self.cli(nodes[0], "cluster", "status", "--wait-healthy")
+        self.cli(nodes[1], "exec", "CREATE (:Item)")
+        nodes[0].stop()
+        self.cli(nodes[1], "node", "replace", "r1")
+        (node,) = self.start_all([spec("r1", "r1-new")])
+        self.assertIn("belongs to a cluster", node.log())
+        self.assertIn("raft.bootstrap: false", (host.volume("r1-new") / "config.yaml").read_text())
+        self.assertEqual(self.items(node), 22)
+
+
+class KubernetesApi(http.server.BaseHTTPRequestHandler):
+    """Has the machines machine-N in the zones zone-N, and the machine `bare` without a zone."""
+
+    def do_GET(self):
+        if self.headers["Authorization"] != "Bearer secret-token":
+            return self.send_error(403)
+        name = self.path.removeprefix("/api/v1/nodes/")
+        label = "topology.kubernetes.io/zone"
+        zone = {} if name == "bare" else {label: name.replace("machine", "zone")}
+        metadata = {"name": name, "labels": {"kubernetes.io/hostname": name, **zone},
+                    "annotations": {label: "wrong", "old": json.dumps({"labels": {label: "old"}})}}
+        body = json.dumps({"kind": "Node", "metadata": metadata}, indent=2).encode()
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *arguments):
+        pass
 
 
 class ComposeTest(Case):
@@ -147,32 +262,70 @@ class ChartTest(Case):
                 (folder / key).chmod(0o440)
         return folder
 
-    def render(self, release, *values):
+    def render(self, release, **values):
         """Returns the pods. A Secret keeps the values of its first rendering."""
-        text = subprocess.check_output(["helm", "template", release, *dist.glob("*.tgz"),
-                                        "--namespace=db", *(f"--set={one}" for one in values)])
-        objects = {item["kind"]: item for item in yaml.safe_load_all(text)}
+        objects = chart.render(next(dist.glob("*.tgz")), release, values)
         name, stateful = objects["StatefulSet"]["metadata"]["name"], objects["StatefulSet"]["spec"]
         pod = stateful["template"]["spec"]
-        (container,) = pod["containers"]
+        (self.container,) = pod["containers"]
         self.assertEqual(pod["securityContext"]["runAsUser"], host.user)
         selected = objects["PodDisruptionBudget"]["spec"]["selector"]["matchLabels"]
         self.assertLessEqual(selected.items(), stateful["template"]["metadata"]["labels"].items())
         data = {key: base64.b64decode(value) for key, value in objects["Secret"]["data"].items()}
         self.password = (self.secret(objects["Secret"]["metadata"]["name"], data)
                          / "admin-password").read_text()
-        self.probe = container["readinessProbe"]["exec"]["command"]
-        self.container = container
-        secrets = {one["name"]: host.folder / "secrets" / one["secret"]["secretName"]
-                   for one in pod["volumes"]}
-        # A variable that refers to a label which the pod lacks is empty.
-        environment = {one["name"]: one.get("value", "").replace("$$", "$")
-                       for one in container["env"]}
-        return [Spec(f"{name}-{i}", f"{name}-{i}.{stateful['serviceName']}.db.svc.cluster.local",
-                     environment,
-                     {one["mountPath"]: secrets.get(one["name"]) or host.volume(f"{name}-{i}")
-                      for one in container["volumeMounts"]}, container["args"])
-                for i in range(stateful["replicas"])]
+        self.probe = self.container["readinessProbe"]["exec"]["command"]
+        return [self.pod(name, i, stateful) for i in range(stateful["replicas"])]
+
+    def pod(self, name, i, stateful):
+        pod = stateful["template"]["spec"]
+        volumes = {"data": host.volume(f"{name}-{i}")}
+        for one in pod["volumes"]:
+            if "emptyDir" in one:
+                folder = host.volume(f"{name}-{i}-{one['name']}")
+            elif "persistentVolumeClaim" in one:
+                folder = host.volume(one["persistentVolumeClaim"]["claimName"])
+            else:
+                folder = host.folder / "secrets" / one.get("secret", {}).get("secretName", "api")
+            volumes[one["name"]] = folder
+
+        def value(variable):
+            if "value" in variable:
+                return variable["value"].replace("$$", "$")
+            # A variable that refers to a label which the pod lacks is empty.
+            field = variable["valueFrom"]["fieldRef"]["fieldPath"]
+            return f"machine-{i}" if field == "spec.nodeName" else ""
+
+        def spec(container, before=()):
+            return Spec(
+                f"{name}-{i}", f"{name}-{i}.{stateful['serviceName']}.db.svc.cluster.local",
+                {"KUBERNETES_SERVICE_HOST": GATEWAY,
+                 **{one["name"]: value(one) for one in container["env"]}},
+                {one["mountPath"]: volumes[one["name"]] for one in container["volumeMounts"]},
+                container["args"], list(before))
+
+        return spec(self.container, map(spec, pod.get("initContainers", [])))
+
+    def certificates(self, name, hosts):
+        """Returns the files of a new CA, and of a certificate for each name and host."""
+        folder = host.volume(f"certificates-{name}")
+        for words in [["ca"], *(["node", node, "--host", at] for node, at in hosts.items())]:
+            self.run_to_end(Spec("tool", "tool", {}, {STATE: folder},
+                                 ["graphdb-cli", "cert", *words]))
+        return {path.name: path.read_bytes() for path in folder.iterdir()}
+
+    def tls_secret(self, name, specs):
+        self.secret(name, self.certificates(name, {one.host_name: one.dns_name for one in specs}))
+
+    def is_alive(self, node, kind="livenessProbe"):
+        ports = {one["name"]: one["containerPort"] for one in self.container["ports"]}
+        get = self.container[kind]["httpGet"]
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            direct.open(f"http://{node.address}:{ports[get['port']]}{get['path']}").close()
+        except OSError:
+            return False
+        return True
 
     def count_with_driver(self, nodes):
         if "GRAPHDB_DRIVERS" not in os.environ:
@@ -186,35 +339,112 @@ class ChartTest(Case):
         self.assertEqual(self.number(nodes[2], "MATCH (c:Counter) RETURN sum(c.n)"), before + 12)
 
     def test_three_nodes_with_tls(self):
-        specs = self.render("shop", "tls.existingSecret=tls", "config.query.read_cache=32MiB")
-        certs = host.volume("certs")
-        for words in [["ca"], *(["node", one.host_name, "--host", one.dns_name] for one in specs)]:
-            command = ["graphdb-cli", "cert", *words]
-            tool = self.start(Spec("tool", "tool", {}, {STATE: certs}, command))
-            self.assertEqual(tool.wait(), 0, tool.log())
-        self.secret("tls", {path.name: path.read_bytes() for path in certs.iterdir()})
+        specs = self.render("shop", tls={"existingSecret": "tls"},
+                            config={"query": {"read_cache": "32MiB"}})
+        self.tls_secret("tls", specs)
         shell(f"mount --bind {host.root}/etc/resolv.conf /etc/resolv.conf")
         nodes = self.check_cluster(specs, self.count_with_driver)
         self.assertIn("33554432B", self.cli(nodes[0], "query", "SHOW SETTINGS 'query.read_cache'"))
-        ports = {one["name"]: one["containerPort"] for one in self.container["ports"]}
         for kind in "startupProbe", "livenessProbe":
-            get = self.container[kind]["httpGet"]
-            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            direct.open(f"http://{nodes[0].address}:{ports[get['port']]}{get['path']}").close()
+            self.assertTrue(self.is_alive(nodes[0], kind))
 
-    def test_adding_and_replacing_a_node(self):
-        nodes = [self.start(spec) for spec in self.render("graphdb")]
-        self.await_ready(*nodes)
-        self.cli(nodes[0], "exec", "UNWIND range(1, 20) AS i CREATE (:Item {i: i})")
-        specs = self.render("graphdb", "nodes=4")
-        self.cli(nodes[0], "node", "add", specs[3].host_name, "--raft-address",
-                 f"{specs[3].dns_name}:7000", "--client-address", f"{specs[3].dns_name}:9000")
-        nodes.append(self.start(specs[3]))
-        self.await_ready(*nodes)
-        for i in 2, 1, 0:
+    def grow(self, nodes, specs):
+        """The manual's `node add`, and the rolling update that follows `helm upgrade`."""
+        old = len(nodes)
+        for spec in specs[old:]:
+            self.cli(nodes[0], "node", "add", spec.host_name, "--raft-address",
+                     f"{spec.dns_name}:7000", "--client-address", f"{spec.dns_name}:9000")
+        nodes += self.start_all(specs[old:])
+        for i in reversed(range(old)):
             self.assertEqual(nodes[i].stop(), 0, nodes[i].log())
             nodes[i] = self.start(specs[i])
             self.await_ready(*nodes)
+
+    def test_one_node_grows_to_the_configured_factor(self):
+        nodes = self.start_all(self.render("small", nodes=1))
+        self.cli(nodes[0], "exec", "UNWIND range(1, 20) AS i CREATE (:Item {i: i})")
+        self.grow(nodes, self.render("small"))
+        self.assertIn("Replication factor: 3; 9 of 9 shards in place",
+                      self.cli(nodes[0], "shard", "balance", "--replication-factor", "3"))
+        nodes[0].stop(signal.SIGKILL)
+        self.assertEqual(self.items(nodes[1]), 20)
+
+    def test_restoring_a_moment_in_place_with_tls(self):
+        values = {"tls": {"existingSecret": "back"},
+                  "extraVolumes": [{"name": "b", "persistentVolumeClaim": {"claimName": "target"}}],
+                  "extraVolumeMounts": [{"name": "b", "mountPath": "/backup"}],
+                  "backup": {"existingSecret": "keys"},
+                  "config": {"backup.key_file": "/run/secrets/backup/key"}}
+        self.secret("keys", {"key": b"5a" * 32 + b"\n"})
+        specs = self.render("back", **values)
+        self.tls_secret("back", specs)
+        nodes = self.start_all(specs)
+        self.cli(nodes[0], "backup", "start", "--to", "file:/backup/graph", "--flush-every=250ms")
+        self.cli(nodes[0], "exec", "UNWIND range(1, 20) AS i CREATE (:Item {i: i})")
+        current = self.cli(nodes[0], "backup", "status", "--wait-current")
+        moment = int(re.search(r"Newest moment: .*timestamp (\d+)", current)[1])
+        self.cli(nodes[0], "exec", "MATCH (n:Item) DELETE n")
+        self.cli(nodes[0], "backup", "status", "--wait-current")
+        self.assertEqual(self.render("back", nodes=0, **values), [])
+        for node in nodes:
+            node.stop()
+            shutil.rmtree(node.spec.mounts[STATE])
+
+        specs = self.render("back", restore={"from": "file:/backup/graph", "at": 10**12}, **values)
+        others = [self.start(spec) for spec in specs[1:]]
+        self.run_to_end(specs[0].before[0], 2, "the restore has failed")
+        for node in others:
+            wait_until(lambda: self.is_alive(node), node.log)
+            self.assertEqual(node.execute(*self.probe).returncode, 1)
+            node.stop()
+        specs = self.render("back", restore={"from": "file:/backup/graph", "at": moment}, **values)
+        for items in 20, 21:
+            nodes = self.start_all(specs)
+            self.assertEqual(self.items(nodes[2]), items)
+            self.cli(nodes[2], "exec", "CREATE (:Item)")
+            self.cli(nodes[2], "cluster", "status", "--wait-healthy")
+            for node in nodes:
+                node.stop(signal.SIGKILL)
+
+    def test_restoring_files_that_are_copied_into_the_first_pod(self):
+        (source,) = self.start_all(self.render("old", nodes=1))
+        files = self.write_backup_files(source, "/var/tmp")
+        specs = self.render("new", restore={"files": files, "waitForFiles": True,
+                                            "withoutUsers": True})
+        others = [self.start(spec) for spec in specs[1:]]
+        restore = self.start(specs[0].before[0])
+        self.await_log(restore, "waits for '/var/tmp/full 1.json'")
+        for file in source.spec.mounts["/var/tmp"].iterdir():
+            file.rename(specs[0].mounts["/var/tmp"] / file.name)
+        self.assertEqual(restore.wait(), 0, restore.log())
+        self.await_ready(self.start(specs[0]), *others)
+        self.assertIn("requires a user", others[0].execute("graphdb-cli", "stats").stdout)
+        self.assertEqual(self.items(others[0]), 21)
+
+    def test_each_pod_gets_the_zone_of_its_machine(self):
+        files = self.certificates("api", {"api": GATEWAY})
+        folder = self.secret("api", {**files, "token": b"secret-token"})
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(folder / "api.crt", folder / "api.key")
+        api = http.server.HTTPServer((GATEWAY, 443), KubernetesApi)
+        api.socket = tls.wrap_socket(api.socket, server_side=True)
+        threading.Thread(target=api.serve_forever, daemon=True).start()
+        self.addCleanup(api.server_close)
+        self.addCleanup(api.shutdown)
+        specs = self.render("zoned", zone={"source": "machine"})
+        for i, node in enumerate(self.start_all(specs)):
+            self.assertIn(f"zone-{i}", self.cli(node, "cluster", "status", "--wait-healthy"))
+        (ask,) = specs[0].before
+        ask.environment["GRAPHDB_MACHINE"] = "bare"
+        self.run_to_end(ask, 1, "bare has no label")
+        (folder / "token").write_text("other")
+        self.run_to_end(ask, 1, "needs the right to get nodes")
+
+    def test_adding_and_replacing_a_node(self):
+        nodes = self.start_all(self.render("graphdb"))
+        self.cli(nodes[0], "exec", "UNWIND range(1, 20) AS i CREATE (:Item {i: i})")
+        specs = self.render("graphdb", nodes=4)
+        self.grow(nodes, specs)
         self.cli(nodes[0], "shard", "balance")
         # The first pod is the founder, and must not found another cluster on its new volume.
         nodes[0].stop(signal.SIGKILL)
@@ -223,7 +453,7 @@ class ChartTest(Case):
         nodes[0] = self.start(specs[0])
         self.await_ready(*nodes)
         self.cli(nodes[0], "node", "list", "--wait")
-        self.assertEqual(self.number(nodes[0], "MATCH (n:Item) RETURN count(n)"), 20)
+        self.assertEqual(self.items(nodes[0]), 20)
         status = self.cli(nodes[0], "cluster", "status", "--wait-healthy", "--format=json")
         self.assertEqual(len(json.loads(status)["nodes"]), 4)
 

@@ -1,3 +1,8 @@
+{{- /*
+Kubernetes refuses an update that changes serviceName, podManagementPolicy, selector or
+volumeClaimTemplates. With `helm upgrade --reuse-values`, values that the earlier chart did not have
+are missing, so the templates must not depend on their defaults in values.yaml.
+*/ -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,93 +14,72 @@ spec:
   # No node is ready until a majority runs. Updates still restart one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
+  {{- with .Values.updateStrategy }}
+  updateStrategy: {{- toYaml . | nindent 4 }}
+  {{- end }}
   selector:
     matchLabels: {{- include "graphdb.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "graphdb.labels" . | nindent 8 }}
+      labels: {{- include "graphdb.podLabels" . | nindent 8 }}
       annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
     spec:
+      {{- with include "graphdb.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 30 | int }}
       imagePullSecrets: {{- toYaml .Values.image.pullSecrets | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      topologySpreadConstraints:
-        {{- range $key, $rule := dict "topology.kubernetes.io/zone" .Values.spread.zones "kubernetes.io/hostname" .Values.spread.machines }}
-        - maxSkew: 1
-          topologyKey: {{ $key }}
-          whenUnsatisfiable: {{ $rule }}
-          labelSelector:
-            matchLabels: {{- include "graphdb.selector" $ | nindent 14 }}
+      {{- range $key := list "priorityClassName" "runtimeClassName" "schedulerName" "dnsConfig" "hostAliases" }}
+      {{- with get $.Values $key }}
+      {{ $key }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      securityContext: {{- include "graphdb.podSecurityContext" . | nindent 8 }}
+      affinity: {{- include "graphdb.affinity" . | nindent 8 }}
+      topologySpreadConstraints: {{- include "graphdb.spread" . | nindent 8 }}
+      {{- if or .Values.initContainers (include "graphdb.readsZone" .) (include "graphdb.restores" .) }}
+      initContainers:
+        {{- with .Values.initContainers }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
+        {{- if include "graphdb.readsZone" . }}
+        - name: zone
+          {{- include "graphdb.container" . | nindent 10 }}
+          args: [graphdb-zone, /run/secrets/kubernetes, /run/zone/name]
+          env:
+            - name: GRAPHDB_MACHINE
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+          volumeMounts:
+            - {name: kubernetes, mountPath: /run/secrets/kubernetes, readOnly: true}
+            - {name: zone, mountPath: /run/zone}
+        {{- end }}
+        {{- if include "graphdb.restores" . }}
+        # No probe limits the time of an init container.
+        - name: restore
+          {{- include "graphdb.container" . | nindent 10 }}
+          args: [restore]
+          {{- include "graphdb.nodeSettings" . | nindent 10 }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: graphdb
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "graphdb.container" . | nindent 10 }}
           args: [node]
-          env:
-            - name: GRAPHDB_PEERS
-              value: {{ include "graphdb.peers" . | quote }}
-            - name: GRAPHDB_ADMIN_PASSWORD_FILE
-              value: /run/secrets/graphdb/admin-password
-            - name: GRAPHDB__RAFT__JOIN_SECRET_FILE
-              value: /run/secrets/graphdb/join-secret
-            - name: GRAPHDB__SHARDING__NUM_SHARDS
-              value: {{ .Values.shards | quote }}
-            - name: GRAPHDB__SHARDING__REPLICATION_FACTOR
-              value: {{ min .Values.replicationFactor .Values.nodes | quote }}
-            # Empty, and so without effect, if the pod lacks the label.
-            - name: GRAPHDB__NODE__ZONE
-              valueFrom:
-                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            {{- if .Values.tls.existingSecret }}
-            - name: GRAPHDB_TLS_DIR
-              value: /run/secrets/tls
-            {{- end }}
-            {{- include "graphdb.configVariables" (dict "prefix" "GRAPHDB" "config" .Values.config) | indent 12 }}
+          {{- include "graphdb.nodeSettings" . | nindent 10 }}
           ports:
             - {name: raft, containerPort: 7000}
             - {name: bolt, containerPort: 7687}
             - {name: grpc, containerPort: 9000}
             - {name: metrics, containerPort: 9464}
-          # Replaying a long log can take minutes.
-          startupProbe:
-            httpGet: {path: /healthz, port: metrics}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 900
-          livenessProbe:
-            httpGet: {path: /healthz, port: metrics}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            exec: {command: [graphdb-probe, ready]}
-            periodSeconds: 2
-            timeoutSeconds: 5
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/graphdb}
-            - {name: secrets, mountPath: /run/secrets/graphdb, readOnly: true}
-            {{- if .Values.tls.existingSecret }}
-            - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.backup.existingSecret }}
-            - {name: backup, mountPath: /run/secrets/backup, readOnly: true}
-            {{- end }}
+          {{- include "graphdb.probes" . | trim | nindent 10 }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: secrets
           secret: {secretName: {{ include "graphdb.secret" . | quote }}, defaultMode: 0440}
@@ -106,6 +90,18 @@ spec:
         {{- with .Values.backup.existingSecret }}
         - name: backup
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+        - {{ merge (dict "name" "scratch") (.Values.scratchVolume | default (dict "emptyDir" dict)) | toJson }}
+        {{- if include "graphdb.readsZone" . }}
+        - {name: zone, emptyDir: {}}
+        - name: kubernetes
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
