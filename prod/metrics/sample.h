@@ -49,7 +49,7 @@ struct Sample {
   uint64_t peers_configured = 0;
   bool holds_upgrade = false;
   v1::BackupStatus backup;
-  v1::ClusterHealth health;       // empty if it is not known
+  v1::ClusterHealth health;  // empty if it is not known
   v1::NodeScrub scrub;
   v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };

@@ -24,9 +24,9 @@ constexpr uint64_t kHour = 3'600'000'000'000;  // in nanoseconds
 constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-founder", "restore",
                                       "raft"};
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
-constexpr const char* kDrills[] = {"none",    "users",    "members",    "recover",
-                                   "rebuild", "transfer", "statements", "backup",
-                                   "zones",   "upgrade",  "abandon",    "health", "scrub"};
+constexpr const char* kDrills[] = {"none",     "users",      "members", "recover", "rebuild",
+                                   "transfer", "statements", "backup",  "zones",   "upgrade",
+                                   "abandon",  "health",     "scrub"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);

@@ -156,7 +156,7 @@ void Scrubber::VerifyFiles(uint64_t bytes_per_second, Roster::Saved then) {
   record_.mutable_files()->set_interrupted(record_.files().interrupted() + 1);
   Publish(nullptr);
   env_.kv.Verify({bytes_per_second}, [this, request = record_.request(),
-                                    then = std::move(then)](const absl::Status& status) mutable {
+                                      then = std::move(then)](const absl::Status& status) mutable {
     OnVerified(status, request);
     Publish(std::move(then));
   });
